@@ -121,6 +121,8 @@ std::map<std::string, std::string> member_tags(const config::Config& config,
     std::string& list = tags[std::string(cluster::kExecutorsTag)] = allowed->empty() ? "none" : "";
     for (const std::string& name : *allowed) list.append(list.empty() ? "" : ",").append(name);
   }
+  if (config.max_running_jobs != 0)
+    tags[std::string(cluster::kMaxJobsTag)] = std::to_string(config.max_running_jobs);
   if (config.security.requires_authentication())
     tags[std::string(cluster::kAuthenticationTag)] = "1";
   tags["rpc_addr"] = addresses.rpc();

@@ -41,6 +41,7 @@ Core::Core(net::Loop& loop, DaemonOptions options, Addresses addresses)
       plugins_(find_plugins_at_startup(config())),
       peers_(system_clock(), config().region),
       disk_(loop, *workers_, std::bind_front(read_disk_space, config().data_dir)),
+      load_(loop, *workers_, read_machine_load),
       drain_timer_(loop.make_timer()) {
   telemetry::add_process_metrics(metrics_);
   add_node_gauges(metrics_, config());
@@ -57,6 +58,7 @@ net::WorkerPool& Core::request_workers() {
 void Core::stop_workers() {
   plugins_.stop();  // Releases the threads that wait for a processor plugin.
   disk_.stop();
+  load_.stop();
   request_workers_.reset();
   workers_.reset();
 }
@@ -251,6 +253,7 @@ Result<void> Core::open_calls(NetworkHooks hooks) {
     recover::probe_servers(client_->recovery(), addresses, std::move(done));
   };
   const auto report_health = [this](v1::NodeReport* report) {
+    cluster::write_loads({{config().node_name, load()}}, report);
     if (network_.health_report) return network_.health_report(report);
     cluster::write_report(own_findings(), system_clock().wall(), report);
   };
@@ -416,6 +419,7 @@ Result<void> Core::reload(const config::Config& config) {
   if (auto fit = check_tags_fit(config, addresses_); !fit) return fit;
   if (auto loaded = security_.secrets().load_keys(config); !loaded) return loaded;
   options_.config.tags = config.tags;
+  options_.config.max_running_jobs = config.max_running_jobs;
   if (push_ != nullptr) push_->set_dog_tags(config.statsd.dog_tags);
   refresh_tags();
   if (managed_ != nullptr) managed_->reload(config);

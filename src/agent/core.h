@@ -24,6 +24,7 @@
 #include "agent/metrics/metrics_push.h"
 #include "agent/security.h"
 #include "coordination/cluster/health/checks.h"
+#include "coordination/cluster/health/machine_load.h"
 #include "coordination/cluster/membership.h"
 #include "coordination/cluster/peer_table.h"
 #include "coordination/rpc/client/client.h"
@@ -89,6 +90,7 @@ class Core {
   Result<void> reload(const config::Config& config);
   void dump_metrics();
   cluster::Findings own_findings();
+  const cluster::MachineLoad& load() const { return load_.value(); }
   // Tells the others that this node takes no more runs, and waits until its own are settled, at
   // most config.drain_timeout; `drained` tells how many are left.
   void drain(std::function<void(std::size_t runs_left)> drained);
@@ -169,6 +171,7 @@ class Core {
   std::unique_ptr<ManagedNode> managed_;
   std::optional<Instant> certificate_expiry_;
   Sampled<std::optional<cluster::DiskSpace>> disk_;
+  Sampled<cluster::MachineLoad> load_;
   net::LogLimit refusal_log_limit_;
   std::unique_ptr<rpc::Client> client_;
   std::unique_ptr<node::OwnRuns> own_runs_;

@@ -59,6 +59,7 @@ ServerHealth::ServerHealth(const Services& services)
 
 void ServerHealth::write_report(v1::NodeReport* report) const {
   cluster::write_report(monitor_.report(), system_clock().wall(), report);
+  cluster::write_loads(monitor_.loads(false), report);
   if (backup_) backup_->write_report(report);
 }
 
@@ -114,6 +115,8 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
                               .is_read_only = services_.replica.is_paused(),
                               .drained_nodes = services_.core.peers().drained()};
   facts.regions = std::make_shared<cluster::RegionStatus>(regions_.status());
+  facts.loads = monitor_.loads(true);
+  facts.loads[services_.core.config().node_name] = services_.core.load();
   if (backup_) facts.backup = backup_->status();
   // Without a leader, the nodes that seem to be down may only be cut off from this server.
   const bool has_leader = services_.replica.raft().status().has_leader;
@@ -127,6 +130,12 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
   for (const auto& [name, peer] : services_.core.peers().all()) {
     if (peer.is_server) facts.server_versions[name] = cluster::tag_of(peer.tags, "version");
     if (peer.is_alive() && peer.is_dkron4_server()) facts.dkron4_servers.insert(name);
+    if (has_leader && peer.is_alive() && peer.max_running_jobs != 0 &&
+        services_.replica.cluster_version() < 9) {
+      facts.reported.push_back(cluster::make_finding(
+          "node_limit_ignored", name,
+          "max-running-jobs of " + name + " is not enforced below cluster version 9"));
+    }
     if (has_leader && !peer.is_server && peer.status == gossip::MemberStatus::Failed)
       facts.failed_agents.insert(name);
   }

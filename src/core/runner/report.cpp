@@ -50,6 +50,8 @@ raft::Command done_command(std::uint64_t uid, model::Execution execution, Instan
   command.set_output_bytes(execution.output_bytes);
   command.set_output_truncated(execution.output_truncated);
   command.set_retry_delay_ns(retry_delay(execution.attempt, random).count());
+  command.set_retry_after_ns(
+      std::clamp(execution.retry_after, Duration(0), model::Execution::kRetryAfterLimit).count());
   command.set_chance(static_cast<std::uint32_t>(random.below(1000)));
   set_time(command.mutable_now(), now);
   return state::make_command(state::Kind::Done, command);

@@ -142,6 +142,9 @@ constexpr std::array kOptions = {
            "Highest cluster version that this node advertises.\n"
            "On a server, this caps the cluster version so that a rollback stays possible.\n"
            "0 means no limit."},
+    Option{"max-running-jobs", Type::Int, "",
+           "Most jobs that run on this node at once, up to 1000000. Further runs go to\n"
+           "another matching node, or wait. 0 means no limit."},
     Option{"node-name", Type::String, "",
            "Name of this node, which must be unique in the cluster.\n"
            "Defaults to the name in a server's data directory, or else the host name."},
@@ -250,7 +253,7 @@ constexpr std::array kOptions = {
            "Header for webhook requests, as Name:value. Can be repeated."},
     Option{"webhook-payload", Type::String, "", "Template for the body of webhook requests"},
     Option{"webhook-secret", Type::String, "",
-           "Secret used to sign webhook requests in the X-Hub-Signature-256 header"},
+           "Secret used to sign webhook requests (Standard Webhooks and X-Hub-Signature-256)"},
     Option{"webhook-url", Type::String, "", "Deprecated name of webhook-endpoint"},
     Option{"acl.enabled", Type::Bool, "", "The same as acl-enabled", kFileOnly},
     Option{"bootstrap", Type::Bool, "",

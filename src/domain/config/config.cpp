@@ -104,6 +104,9 @@ Result<void> read_numbers(const Settings& settings, Config* config) {
   const auto leave_status = read_number(settings, "leave-exit-status", 0, 255);
   if (!leave_status) return fail(leave_status.error());
   config->leave_exit_status = *leave_status;
+  const auto max_jobs = read_number(settings, "max-running-jobs", 0, 1'000'000);
+  if (!max_jobs) return fail(max_jobs.error());
+  config->max_running_jobs = static_cast<std::uint32_t>(*max_jobs);
   auto expect = read_number(settings, "bootstrap-expect", 0, 99);
   auto rpc_port = read_number(settings, "rpc-port", 0, 65535);
   auto advertise = read_number(settings, "advertise-rpc-port", -1, 65535);

@@ -156,6 +156,7 @@ struct Config {
   Duration dead_server_limit{0};          // 0: votes of dead servers are kept.
   Duration lost_run_limit{0};             // Their node may be gone for so long.
   RunOffers run_offers;
+  std::uint32_t max_running_jobs = 0;  // 0: no limit.
 
   Snapshots snapshots;
   KeptOutputs kept_outputs;

@@ -34,6 +34,8 @@ struct OutputPart {
 };
 
 struct Execution {
+  static constexpr Duration kRetryAfterLimit = hours(1);
+
   std::string job_name;
   Instant started_at;   // Zero: it never started.
   Instant finished_at;  // Zero: it runs.
@@ -57,6 +59,7 @@ struct Execution {
   std::int64_t root_group = 0;
   Instant retry_at;  // The next attempt begins then; zero: none waits.
   bool is_backfill = false;
+  Duration retry_after{0};  // The least pause before a retry, if its receiver asked for one.
 
   std::string id() const { return make_id(started_at, node_name); }
   static std::string make_id(Instant started_at, const std::string& node_name) {

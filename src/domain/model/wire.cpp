@@ -147,6 +147,7 @@ void to_wire(const Execution& e, types::v1::Execution* message) {
   message->set_output_truncated(e.output_truncated);
   message->set_canceled_by(e.canceled_by);
   set_ending(e, message);
+  message->set_retry_after_ns(e.retry_after.count());
 }
 
 Execution from_wire(const types::v1::Execution& message) {
@@ -165,6 +166,7 @@ Execution from_wire(const types::v1::Execution& message) {
   e.output_truncated = message.output_truncated();
   e.canceled_by = message.canceled_by();
   read_ending(message, &e);
+  e.retry_after = Duration(message.retry_after_ns());
   return e;
 }
 

@@ -47,7 +47,7 @@ struct TlsSettings {
 // Appends the TLS settings under these names.
 std::vector<Setting> with_tls_settings(const TlsSettings& tls, std::vector<Setting> settings);
 
-// JOB/GROUP/TARGET, which a retry shares with the attempt that it follows, on any node. It is
+// The run ID: JOB/GROUP/TARGET, which is the same for every attempt, on any node. It is
 // printable ASCII and at most kShortTextBytes long.
 std::string deduplication_key(const RunContext& context);
 

@@ -74,6 +74,7 @@ struct RunResult {
   std::optional<std::int32_t> exit_code{};  // See model::Execution.
   bool timed_out = false;
   std::optional<std::string> output{};  // The whole output of a run that has no spool file.
+  Duration retry_after{0};              // See model::Execution.
 };
 
 // Of a run that is lost because its node was away when it ended.

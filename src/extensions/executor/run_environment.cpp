@@ -4,6 +4,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "extensions/executor/broker_settings.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
 
@@ -46,13 +47,14 @@ std::vector<std::string> make_environment(const std::vector<std::string>& inheri
                                           const std::vector<std::string>& own,
                                           const RunContext& context) {
   std::vector<std::string> entries;
-  entries.reserve(inherited.size() + own.size() + 8);
+  entries.reserve(inherited.size() + own.size() + 9);
   entries.insert(entries.end(), inherited.begin(), inherited.end());
   entries.insert(entries.end(), own.begin(), own.end());
   entries.push_back("ENV_JOB_NAME=" + context.job_name);
   entries.push_back("DKRON_JOB_NAME=" + context.job_name);
   entries.push_back("DKRON_EXECUTION_ID=" + context.execution_id);
   entries.push_back("DKRON_EXECUTION_GROUP=" + std::to_string(context.group));
+  entries.push_back("DKRON_RUN_ID=" + deduplication_key(context));
   entries.push_back("DKRON_ATTEMPT=" + std::to_string(context.attempt));
   entries.push_back("DKRON_FENCE=" + std::to_string(context.fence));
   entries.push_back("DKRON_NODE_NAME=" + context.node_name);

@@ -10,6 +10,7 @@
 #include "extensions/notify/template.h"
 #include "lib/base/text/go_text.h"
 #include "lib/net/http/http_token.h"
+#include "lib/net/http/webhook_signature.h"
 
 namespace dkron::notify {
 namespace {
@@ -61,6 +62,10 @@ std::vector<std::string> find_faults(const config::Notifications& settings) {
     faults.emplace_back("mail-from: not an address like dkron@example.com, so no mail is sent");
   if (const auto fault = find_template_fault(settings.mail_payload, Escaping::None))
     faults.push_back("mail-payload: " + *fault);
+  const std::string& secret = settings.webhook.secret;
+  if (const auto keys = net::parse_signing_secrets(secret);
+      !keys && secret.starts_with(net::kSigningSecretPrefix))
+    faults.push_back("webhook-secret: " + keys.error().message + "; it is used as a raw key");
   find_webhook_faults("webhook", settings.webhook, &faults);
   find_webhook_faults("pre-webhook", settings.pre_webhook, &faults);
   return faults;

@@ -1,10 +1,6 @@
 #include "extensions/notify/notifications.h"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-
 #include <algorithm>
-#include <array>
 #include <memory>
 
 #include "extensions/notify/json_payload.h"
@@ -17,6 +13,8 @@
 #include "lib/net/http/http_client.h"
 #include "lib/net/http/http_url.h"
 #include "lib/net/http/retry_after.h"
+#include "lib/net/http/webhook_signature.h"
+#include "lib/net/tls/certificate_info.h"
 
 namespace dkron::notify {
 namespace {
@@ -129,24 +127,25 @@ net::FetchOptions request_to(std::string url, Duration limit) {
   return request;
 }
 
-Notification notification_of(const char* what, std::string destination, net::FetchOptions request) {
+// Each try is signed when it is sent, because receivers reject an old timestamp.
+Notification notification_of(const char* what, std::string destination, net::FetchOptions request,
+                             std::vector<std::string> keys = {}, std::string id = {}) {
   const std::size_t size_bytes = request.body.size();
   return {what, std::move(destination), size_bytes,
-          [request = std::move(request), what](const std::atomic<bool>& canceled) {
-            return call(request, what, canceled);
+          [request = std::move(request), what, keys = std::move(keys),
+           id = std::move(id)](const std::atomic<bool>& canceled) {
+            net::FetchOptions sent = request;
+            if (!keys.empty()) net::sign_webhook(keys, id, system_clock().wall(), &sent);
+            return call(std::move(sent), what, canceled);
           }};
 }
 
 std::string sign(const std::string& secret, const std::string& body) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned int size = 0;
-  ::HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()),
-         reinterpret_cast<const unsigned char*>(body.data()), body.size(), digest.data(), &size);
   std::string text = "sha256=";
-  for (unsigned int i = 0; i < size; ++i) {
+  for (const char byte : net::hmac_sha256(secret, body)) {
     constexpr std::string_view kHex = "0123456789abcdef";
-    text += kHex[digest[i] >> 4];
-    text += kHex[digest[i] & 15];
+    text += kHex[static_cast<unsigned char>(byte) >> 4];
+    text += kHex[static_cast<unsigned char>(byte) & 15U];
   }
   return text;
 }
@@ -179,9 +178,15 @@ void add_webhook(const config::Webhook& hook, const Report& report, const char* 
     request.headers.emplace_back("Content-Type", "application/json");
   if (net::find_header(request.headers, "User-Agent").empty())
     request.headers.emplace_back("User-Agent", "dkron");
-  if (!hook.secret.empty())
-    request.headers.emplace_back("X-Hub-Signature-256", sign(hook.secret, request.body));
-  out->push_back(notification_of(what, hook.endpoint, std::move(request)));
+  if (hook.secret.empty())
+    return out->push_back(notification_of(what, hook.endpoint, std::move(request)));
+  request.headers.emplace_back("X-Hub-Signature-256", sign(hook.secret, request.body));
+  const std::string event =
+      message_id(report) + std::to_string(report.execution.group) + request.body;
+  out->push_back(
+      notification_of(what, hook.endpoint, std::move(request),
+                      net::parse_signing_secrets(hook.secret).value_or(std::vector{hook.secret}),
+                      "msg_" + net::sha256_hex(event).substr(0, 32)));
 }
 
 void add_cronitor(const std::string& endpoint, const Report& report, const std::string& state,

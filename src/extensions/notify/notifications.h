@@ -2,8 +2,8 @@
 // when it is not as it should be (spec notifications).
 //
 // Made of a report by pure functions; sending blocks: worker threads only. Calls of webhooks are
-// signed when there is a secret: X-Hub-Signature-256 has the HMAC-SHA256 of the body, as GitHub's
-// webhooks do it, so that what is there to check it fits. Their URLs are as good as a password with
+// signed when there is a secret: by the Standard Webhooks specification, and also in GitHub's
+// X-Hub-Signature-256 header. Their URLs are as good as a password with
 // most services, so no error shows more of them than scheme and host.
 #pragma once
 

@@ -583,6 +583,7 @@ model::Execution NodeRuns::describe(const RunKey& key, const Run& run) const {
   execution.success = run.result.success;
   execution.exit_code = run.result.exit_code;
   execution.timed_out = run.result.timed_out;
+  execution.retry_after = run.result.retry_after;
   execution.lost = run.result.lost;
   execution.canceled_by = run.canceled_by;
   execution.node_name = env_.node_name;

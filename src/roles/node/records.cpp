@@ -92,6 +92,7 @@ journal::Record finished_record(const RunKey& key, Instant started_at, Instant f
   finished->set_error(result.error.substr(0, executor::kOutputLimitBytes));
   finished->set_trailer(result.trailer.substr(0, executor::kOutputLimitBytes));
   if (result.exit_code) finished->set_exit_code(*result.exit_code);
+  finished->set_retry_after_ns(result.retry_after.count());
   finished->set_timed_out(result.timed_out);
   finished->set_canceled_by(canceled_by);
   if (result.output) finished->set_output(*result.output);

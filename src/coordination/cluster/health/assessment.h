@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "coordination/cluster/health/finding.h"
+#include "coordination/cluster/health/machine_load.h"
 #include "core/archive/continuous/status.h"
 #include "domain/model/raft_servers.h"
 #include "lib/base/time.h"
@@ -35,6 +36,7 @@ struct ClusterFacts {
   std::vector<std::string> fenced_servers{};  // That the cluster has recorded.
   std::shared_ptr<const RegionStatus> regions{};
   std::optional<archive::BackupStatus> backup{};
+  MachineLoads loads{};
 };
 
 struct ServerHealth {

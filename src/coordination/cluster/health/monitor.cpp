@@ -82,6 +82,7 @@ void HealthMonitor::record(const std::string& name, Duration sent_at, const Resu
     node = {.address = node.address, .is_server = node.is_server, .due_at = node.due_at};
     if (!result) return;
     node.report = read_report(report, node.is_server ? "" : name);
+    node.loads = read_loads(report, node.is_server ? "" : name);
     if (!report.has_backup()) node.lacks_backup_since = lacks_backup_since;
     if (!report.backup().location().empty() && name == services_.leader() && services_.on_backup)
       services_.on_backup(read_backup_status(report));
@@ -154,6 +155,15 @@ Findings HealthMonitor::findings() const {
   }
   Findings all;
   for (const auto& entry : reports) add_findings(&all, *entry.second);
+  return all;
+}
+
+MachineLoads HealthMonitor::loads(bool includes_servers) const {
+  MachineLoads all;
+  for (const auto& [name, node] : nodes_) {
+    if (node.report && (includes_servers || !node.is_server))
+      all.insert(node.loads.begin(), node.loads.end());
+  }
   return all;
 }
 

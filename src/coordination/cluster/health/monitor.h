@@ -15,6 +15,7 @@
 #include <string>
 
 #include "coordination/cluster/health/finding.h"
+#include "coordination/cluster/health/machine_load.h"
 #include "coordination/cluster/peer_table.h"
 #include "coordination/rpc/client/client.h"
 #include "core/archive/continuous/status.h"
@@ -49,6 +50,8 @@ class HealthMonitor {
   Findings report() const;
   // The reports of all servers, which may overlap.
   Findings findings() const;
+  // From the agents that this server checks, and optionally from the reports of the other servers.
+  MachineLoads loads(bool includes_servers) const;
   // Null unless the latest check of the node returned a report.
   const Findings* find_report(const std::string& node) const;
   // Why the latest check of the node failed, or empty.
@@ -71,6 +74,7 @@ class HealthMonitor {
     std::optional<Duration> failing_since{};
     bool is_unreachable = false;
     std::optional<Duration> lacks_backup_since{};
+    MachineLoads loads{};
   };
 
   void tick();

@@ -70,4 +70,24 @@ archive::BackupStatus read_backup_status(const v1::NodeReport& report) {
   return status;
 }
 
+void write_loads(const MachineLoads& loads, v1::NodeReport* report) {
+  for (const auto& [node, load] : loads) {
+    v1::NodeReport::Load& row = *report->add_loads();
+    row.set_node(node);
+    if (load.load_hundredths) row.set_load_hundredths(*load.load_hundredths);
+    if (load.free_memory_bytes) row.set_free_memory_bytes(*load.free_memory_bytes);
+  }
+}
+
+MachineLoads read_loads(const v1::NodeReport& report, const std::string& agent) {
+  MachineLoads loads;
+  for (const v1::NodeReport::Load& row : report.loads()) {
+    if (!agent.empty() && row.node() != agent) continue;
+    MachineLoad& load = loads[row.node()];
+    if (row.has_load_hundredths()) load.load_hundredths = row.load_hundredths();
+    if (row.has_free_memory_bytes()) load.free_memory_bytes = row.free_memory_bytes();
+  }
+  return loads;
+}
+
 }  // namespace dkron::cluster

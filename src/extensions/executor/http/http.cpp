@@ -12,9 +12,13 @@
 #include <mutex>
 #include <optional>
 
+#include "extensions/executor/broker_settings.h"
 #include "extensions/executor/builtin.h"
 #include "extensions/executor/http/http_config.h"
+#include "lib/base/clock.h"
 #include "lib/net/http/capped_body.h"
+#include "lib/net/http/retry_after.h"
+#include "lib/net/http/webhook_signature.h"
 #include "lib/net/worker_pool.h"
 #include "lib/process/masker.h"
 
@@ -68,6 +72,8 @@ struct Exchange {
   std::vector<std::string> mask_patterns;
   model::RunInputsPtr inputs;
   Path spool_path;
+  std::string run_id;
+  net::Headers run_headers;
   HttpPlan plan;
   std::atomic<bool> is_canceled{false};
   Shown shown;
@@ -76,6 +82,16 @@ struct Exchange {
   std::weak_ptr<Waiter> waiter;
 };
 using ExchangePtr = std::shared_ptr<Exchange>;
+
+net::Headers make_run_headers(const RunContext& context, const std::string& id) {
+  net::Headers headers{{"Dkron-Job", net::encode_segment(context.job_name)},
+                       {"Dkron-Run-Id", id},
+                       {"Dkron-Attempt", std::to_string(context.attempt)},
+                       {"Dkron-Fence", std::to_string(context.fence)}};
+  if (!context.scheduled_at.is_zero())
+    headers.emplace_back("Dkron-Scheduled-At", format_rfc3339(context.scheduled_at));
+  return headers;
+}
 
 // Whether prepare() neither reads a file nor takes long.
 bool is_quick_to_prepare(const Config& config) {
@@ -92,6 +108,12 @@ Result<void> prepare(Exchange* exchange) {
   net::FetchOptions& request = exchange->plan.request;
   if (exchange->inputs != nullptr && exchange->inputs->payload)
     request.body = *exchange->inputs->payload;
+  if (exchange->plan.sends_run_headers) {
+    for (auto& [name, value] : exchange->run_headers)
+      net::add_default_header(&request.headers, name, std::move(value));
+  }
+  if (const auto& keys = exchange->plan.signing_keys; !keys.empty())
+    net::sign_webhook(keys, exchange->run_id, system_clock().wall(), &request);
   request.canceled = &exchange->is_canceled;
   request.reads_to_end = true;
   return {};
@@ -157,6 +179,10 @@ RunResult conclude(Exchange& exchange, Result<net::FetchResult>& answer) {
         answer->body_truncated ? append_tail(&exchange.tail, &answer->body) : 0;
     output += answer->body;
     result.error = check_answer(exchange.plan, answer->status, answer->body);
+    if (!result.error.empty()) {
+      const auto header = net::find_header(answer->headers, "Retry-After");
+      result.retry_after = net::retry_after(header, system_clock().wall()).value_or(Duration(0));
+    }
     if (omitted > 0) {
       result.trailer = "Warning: the response body has " + std::to_string(exchange.tail.body_size) +
                        " bytes; " + std::to_string(omitted) + " in the middle were not kept" +
@@ -216,6 +242,8 @@ class HttpExecutor final : public Executor {
     waiter->events = std::move(events);
     auto exchange = std::make_shared<Exchange>();
     exchange->id = next_id_++;
+    exchange->run_id = deduplication_key(context);
+    exchange->run_headers = make_run_headers(context, exchange->run_id);
     exchange->config = std::move(context.config);
     exchange->secrets = std::move(context.secrets);
     exchange->inputs = std::move(context.inputs);

@@ -10,7 +10,9 @@
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "lib/net/http/http.h"
+#include "lib/net/http/webhook_signature.h"
 
 namespace dkron::executor {
 namespace {
@@ -154,6 +156,22 @@ Result<void> read_body(const Config& config, HttpPlan* plan) {
   return {};
 }
 
+// An empty value turns signing off only if the job itself says so, not if a secret is empty.
+Result<void> read_identification(const Config& config, const Config& secret_config,
+                                 HttpPlan* plan) {
+  if (const std::string_view text = find_value(config, "runHeaders"); !text.empty()) {
+    const auto is_on = go::parse_bool(text);
+    if (!is_on) return invalid("runHeaders must be true or false");
+    plan->sends_run_headers = *is_on;
+  }
+  const std::string_view secrets = find_value(config, "signingSecret");
+  if (secrets.empty() && !secret_config.contains("signingSecret")) return {};
+  auto keys = net::parse_signing_secrets(secrets);
+  if (!keys) return invalid("signingSecret: " + keys.error().message);
+  plan->signing_keys = std::move(*keys);
+  return {};
+}
+
 std::string expression_without_slashes(const std::string& expression) {
   const bool is_enclosed =
       expression.size() >= 2 && expression.front() == '/' && expression.back() == '/';
@@ -202,7 +220,7 @@ std::string redacted_url(const std::string& url) {
 std::string redacted(const std::string& key, const std::string& value) {
   if (key == "headers") return redacted_headers(value);
   if (key == "url") return redacted_url(value);
-  return key == "password" ? "***" : value;
+  return key == "password" || key == "signingSecret" ? "***" : value;
 }
 
 }  // namespace
@@ -246,6 +264,7 @@ Result<void> validate_http(const Config& config) {
     return invalid("expectCode: " + codes.error().message);
   }
   HttpPlan plan;
+  DK_TRY(read_identification(config, {}, &plan));
   return read_body(config, &plan);
 }
 
@@ -274,6 +293,7 @@ Result<HttpPlan> plan_http(const Config& config, const Config& secret_config) {
   if (auto read = read_headers(find_value(config, "headers"), &plan); !read)
     return fail(read.error());
   if (auto read = read_body(config, &plan); !read) return fail(read.error());
+  DK_TRY(read_identification(config, secret_config, &plan));
   const std::string_view username = find_value(config, "username");
   if (!username.empty() && !has_header(plan.request.headers, "Authorization")) {
     const std::string pair =

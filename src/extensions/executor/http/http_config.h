@@ -18,6 +18,8 @@ struct HttpPlan {
   std::string preamble;  // Debug dump and warnings, in front of the body.
   std::optional<std::string> expect_code;
   std::optional<std::string> expect_body;
+  bool sends_run_headers = true;
+  std::vector<std::string> signing_keys;
 };
 
 // The setting `headers` as "Name: value" lines. It is a JSON array of such lines, or a JSON object.

@@ -55,7 +55,7 @@ Hop follow_redirect(Hop hop, int status, std::string url) {
     const std::string& name = header.first;
     if (is_same_header(name, "Host")) return to != from;
     if (is_header_among(name, {"Authorization", "Cookie", "Cookie2", "Www-Authenticate",
-                               "Proxy-Authorization", "Proxy-Authenticate"}))
+                               "Proxy-Authorization", "Proxy-Authenticate", "Webhook-Signature"}))
       return !is_same_domain;
     return !repeats && is_header_among(name, {"Content-Type", "Content-Encoding",
                                               "Content-Language", "Content-Location"});
