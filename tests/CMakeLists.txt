@@ -136,6 +136,8 @@ dkron_integration_test(simulate TIMEOUT 120 CORES 0.3 SECONDS 12)
 dkron_integration_test(secrets TIMEOUT 120 CORES 0.3 SECONDS 20)
 dkron_integration_test(brokers TIMEOUT 300 CORES 0.7 SECONDS 25)
 dkron_integration_test(pubsub TIMEOUT 180 CORES 0.4 SECONDS 10)
+dkron_integration_test(http_receivers TIMEOUT 180 CORES 0.3 SECONDS 10)
+dkron_integration_test(node_load TIMEOUT 180 CORES 0.3 SECONDS 15)
 dkron_integration_test(stalls TIMEOUT 400 CORES 1.5 SECONDS 30)
 dkron_integration_test(slow_clients TIMEOUT 120)
 set_tests_properties(integration.slow_clients PROPERTIES RUN_SERIAL TRUE)  # It measures start lag.

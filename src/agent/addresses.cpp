@@ -153,7 +153,8 @@ Result<> check_tags_fit(const config::Config& config, const Addresses& addresses
   return fail(ErrorCode::InvalidArgument,
               "config: the tags are too large: they take " + std::to_string(size) +
                   " bytes including dkron's own, and the limit is " +
-                  std::to_string(gossip::kMaxMetaBytes) + ". Remove or shorten some tags");
+                  std::to_string(gossip::kMaxMetaBytes) + ". Remove or shorten some tags" +
+                  (config.max_running_jobs == 0 ? "" : "; max-running-jobs also takes one"));
 }
 
 Result<cluster::Membership::Options> membership_options(const config::Config& config,

@@ -77,6 +77,8 @@ TEST(Addresses, tags_leave_room_for_those_of_the_node_itself) {
   tags.erase("bootstrap");
   for (const auto key : states) tags[std::string(key)] = "true";
   EXPECT_EQ(gossip::encode_tags(cluster::to_compatible_form(tags)).size(), gossip::kMaxMetaBytes);
+  config.max_running_jobs = 1;
+  EXPECT_FALSE(check_tags_fit(config, *addresses));
 }
 
 }  // namespace

@@ -28,6 +28,14 @@ constexpr Duration kDialLimit = seconds(5);
 // about a second apart, and an idle one survives the loss of one keepalive probe.
 constexpr Duration kRaftDeadPeerTimeout = milliseconds(2200);
 
+// The tags of a join token need not be in the configuration, but they take space too.
+Result<void> check_limit_fits(config::Config config, const Addresses& addresses,
+                              const ManagedNode* managed) {
+  if (managed == nullptr || config.max_running_jobs == 0) return {};
+  managed->bind_tags(&config.tags);
+  return check_tags_fit(config, addresses);
+}
+
 }  // namespace
 
 Core::Core(net::Loop& loop, DaemonOptions options, Addresses addresses)
@@ -271,6 +279,7 @@ Result<void> Core::open_calls(NetworkHooks hooks) {
 }
 
 Result<void> Core::join(std::set<std::string> lost) {
+  DK_TRY(check_limit_fits(config(), addresses_, managed_.get()));
   auto membership = membership_options(config(), addresses_, tags());
   if (!membership) return fail(membership.error());
   cluster::Membership::Handlers events{[this](const gossip::MemberEvent& e) { on_member_event(e); },
@@ -417,6 +426,7 @@ void Core::refresh_tags() {
 
 Result<void> Core::reload(const config::Config& config) {
   if (auto fit = check_tags_fit(config, addresses_); !fit) return fit;
+  DK_TRY(check_limit_fits(config, addresses_, managed_.get()));
   if (auto loaded = security_.secrets().load_keys(config); !loaded) return loaded;
   options_.config.tags = config.tags;
   options_.config.max_running_jobs = config.max_running_jobs;

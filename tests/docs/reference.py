@@ -185,6 +185,7 @@ def generate():
         for server in cluster.servers:
             server.arguments.append(f"--tag=test={server.name}")
         leader = cluster.start().wait_leader()
+        eventually(lambda: leader.call("PUT", "/v1/pools/example", {"max_running": 1}).status < 300, "a pool")
         cluster.add("server3", True, arguments=["--region=west", "--federation-mode=passive"]).start()
         pages = {"api": endpoints(leader.get("/v1/openapi.json")), "metrics": metrics(scrape_metrics(leader)),
                  "executors": executors(leader.get("/v1/executors"))}

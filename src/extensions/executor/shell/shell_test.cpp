@@ -161,10 +161,11 @@ TEST_F(ShellTest, gives_the_job_its_variables_and_hides_those_of_the_agent) {
   context_.scheduled_at = Instant::from_unix(1'700'000'000);
   run({{"command", "env"}, {"env", "A=1,B=two words,A=2,ENV_JOB_NAME=mine"}});
   const std::string text = "\n" + output();
-  for (const char* line : {"A=2", "B=two words", "ENV_JOB_NAME=job-1", "DKRON_JOB_NAME=job-1",
-                           "DKRON_EXECUTION_ID=123-node1", "DKRON_EXECUTION_GROUP=77",
-                           "DKRON_ATTEMPT=2", "DKRON_FENCE=9", "DKRON_NODE_NAME=node1",
-                           "DKRON_SCHEDULED_AT=2023-11-14T22:13:20Z", "VISIBLE_TO_JOBS=yes"}) {
+  for (const char* line :
+       {"A=2", "B=two words", "ENV_JOB_NAME=job-1", "DKRON_JOB_NAME=job-1",
+        "DKRON_EXECUTION_ID=123-node1", "DKRON_EXECUTION_GROUP=77", "DKRON_ATTEMPT=2",
+        "DKRON_FENCE=9", "DKRON_RUN_ID=job-1/77/node1", "DKRON_NODE_NAME=node1",
+        "DKRON_SCHEDULED_AT=2023-11-14T22:13:20Z", "VISIBLE_TO_JOBS=yes"}) {
     EXPECT_NE(text.find("\n" + std::string(line) + "\n"), std::string::npos) << line;
   }
   for (const char* hidden : {"DKRON_ENCRYPT", "PLUGIN_MIN_PORT", "A=1\n", "ENV_JOB_NAME=mine"}) {

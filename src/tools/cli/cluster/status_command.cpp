@@ -1,7 +1,10 @@
 // `dkron status` and `dkron members`: the state of the cluster, over the REST API.
+#include <fmt/format.h>
+
 #include <array>
 #include <boost/json.hpp>
 #include <cstdio>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -11,6 +14,7 @@
 #include "lib/codec/json_fields.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/jobs/job_support.h"
 #include "tools/cli/regions/region_text.h"
 #include "tools/cli/table.h"
 
@@ -110,7 +114,23 @@ Result<int> run_status(const Flags& flags) {
   return kExitUnavailable;
 }
 
-std::string members_table(const json::array& members) {
+void add_load_cells(const json::object& node, std::vector<std::string>* row) {
+  const auto limit = codec::find_count(node, "max_running_jobs").value_or(0);
+  const auto load = codec::find_number(&node, "load");
+  const auto bytes = codec::find_count(node, "free_memory_bytes");
+  row->insert(row->end(),
+              {text_or_dash(node, "running_jobs"), limit == 0 ? "-" : std::to_string(limit),
+               load ? fmt::format("{:.2f}", *load) : "-",
+               bytes ? std::to_string(*bytes >> 20) + "MiB" : "-"});
+}
+
+std::string members_table(const ApiClient& client, const json::array& members) {
+  // An older server lacks the route, and a token may lack the permission.
+  std::map<std::string, json::object> loads;
+  for (const json::value& node :
+       array_from(client.call("GET", "/v1/nodes/load")).value_or(json::array())) {
+    if (node.is_object()) loads[text_of(node.as_object(), "name")] = node.as_object();
+  }
   std::vector<std::vector<std::string>> rows;
   for (const json::value& value : members) {
     const json::object* member = value.if_object();
@@ -125,12 +145,17 @@ std::string members_table(const json::array& members) {
     rows.push_back({text_of(*member, "Name"), host.empty() ? "-" : address,
                     text_of(*member, "statusText"), is_true(tags, "server") ? "server" : "agent",
                     text_or_dash(tags, "version"), is_true(*member, "drained") ? "yes" : "no"});
+    add_load_cells(loads[text_of(*member, "Name")], &rows.back());
   }
-  return format_table({"NAME", "ADDRESS", "STATUS", "TYPE", "VERSION", "DRAINED"}, rows);
+  return format_table({"NAME", "ADDRESS", "STATUS", "TYPE", "VERSION", "DRAINED", "RUNNING",
+                       "LIMIT", "LOAD", "FREE MEMORY"},
+                      rows);
 }
 
 Result<int> run_members(const Flags& flags) {
-  return print_list(flags, kStatusOptions, "/v1/members", members_table);
+  return print_list(flags, kStatusOptions, "/v1/members", [&flags](const json::array& members) {
+    return members_table(client_of(flags), members);
+  });
 }
 
 }  // namespace

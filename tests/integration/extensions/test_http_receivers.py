@@ -1,0 +1,179 @@
+"""What the receiver of an http job or a webhook sees: run headers and signatures, and the effect of its Retry-After."""
+
+import base64
+import email.utils
+import json
+import pathlib
+import socket
+import subprocess
+import time
+
+import cases
+from cluster import ClusterTest
+from harness import DEADLINE_S, ServerTest, eventually, parse_time
+from receivers import open_web
+
+UI = pathlib.Path(__file__).resolve().parents[3] / "ui"
+QUICK = {"delay": "10ms", "max_delay": "10ms", "jitter": 0}
+VERIFY = """
+const { Webhook } = require('standardwebhooks');
+const verdicts = JSON.parse(process.argv[1]).map(([secret, [, headers, body]]) => {
+  try {
+    new Webhook(secret).verify(body, headers);
+    return true;
+  } catch {
+    return false;
+  }
+});
+console.log(JSON.stringify(verdicts));
+"""
+
+
+def secret_of(key):
+    return "whsec_" + base64.b64encode(key).decode()
+
+
+OLD, NEW = secret_of(bytes(range(24))), secret_of(bytes(range(192, 256)))
+
+
+def verify(*checks):
+    """Whether the Standard Webhooks library accepts each (secret, request)."""
+    return json.loads(subprocess.check_output(["node", "-e", VERIFY, json.dumps(checks)], cwd=UI, timeout=DEADLINE_S))
+
+
+def set_http_job(server, port, name, config=None, **fields):
+    config = {"method": "POST", "url": f"http://127.0.0.1:{port}/{name}", "expectCode": "200", "body": '"ä"',
+              **(config or {})}
+    server.set_job(name, executor="http", executor_config=config, **fields)
+
+
+def retry_pause_s(server, name):
+    first = eventually(lambda: [e for e in server.finished(name) if e.get("retry_at")], "a retry that waits")[0]
+    return (parse_time(first["retry_at"]) - parse_time(first["finished_at"])).total_seconds()
+
+
+class OneServer(ServerTest):
+    def test_run_headers_can_be_replaced_and_turned_off(self):
+        server, web = self.server(), open_web(self)
+        set_http_job(server, web.port, "größe", {"headers": '["dkron-attempt: mine"]'}, schedule="@every 1s")
+        headers = web.get()[1]
+        self.assertEqual((headers["Dkron-Job"], headers["dkron-attempt"]), ("gr%C3%B6%C3%9Fe", "mine"))
+        self.assertFalse({"Dkron-Attempt", "webhook-signature"} & set(headers))
+        self.assertIn(headers["Dkron-Scheduled-At"], [row["scheduled_at"] for row in server.ledger(headers["Dkron-Job"])])
+        web = open_web(self)
+        set_http_job(server, web.port, "plain", {"runHeaders": "false"})
+        server.run("plain")
+        self.assertEqual([name for name in web.get()[1] if name.startswith("Dkron")], [])
+
+    def test_requests_are_signed(self):
+        server, web = self.server(), open_web(self)
+        set_http_job(server, web.port, "signed", {"signingSecret": f"{OLD} {NEW}", "debug": "true"})
+        server.run("signed")
+        both = web.get()
+        self.assertEqual(both[1]["webhook-id"], both[1]["Dkron-Run-Id"])
+        self.assertNotIn("whsec_", server.finished("signed")[0]["output"])
+        set_http_job(server, web.port, "own", {"signingSecret": NEW, "headers": '["Webhook-Id: mine"]'})
+        server.call("POST", "/v1/jobs/own/run", {"payload": "[1]"})
+        own = web.get()
+        self.assertEqual((own[1]["Webhook-Id"], own[2]), ("mine", "[1]"))
+        self.assertEqual(verify((OLD, both), (NEW, both), (NEW, own), (OLD, own), (NEW, (*own[:2], "[2]"))),
+                         [True, True, True, False, False])
+        for bad in (" ", "password", "whsec_!", secret_of(bytes(23)), secret_of(bytes(65)), f"{OLD} " * 5):
+            with self.assertRaisesRegex(AssertionError, "400.*signingSecret"):
+                set_http_job(server, web.port, "bad", {"signingSecret": bad})
+
+    def test_webhooks_are_signed(self):
+        for setting, secret in ((NEW, NEW), ("any text", secret_of(b"any text"))):
+            web = open_web(self, hook=[503])
+            server = self.server(arguments=[f"--webhook-endpoint=http://127.0.0.1:{web.port}/hook",
+                                            "--webhook-payload={}", f"--webhook-secret={setting}"])
+            server.set_job("job")
+            server.run("job")
+            requests = [web.get(), web.get()]
+            server.run("job")
+            requests.append(web.get())
+            first, retried, other = (request[1]["webhook-id"] for request in requests)
+            self.assertTrue(first == retried != other)
+            self.assertEqual(verify(*((secret, request) for request in requests)), [True] * 3)
+
+    def test_the_forms_of_retry_after(self):
+        server = self.server()
+        date = email.utils.formatdate(time.time() + 900, usegmt=True)
+        for name, value, pause_s in (("date", date, 900), ("huge", "9" * 30, 3600), ("short", "1", 300),
+                                     ("invalid", "soon", 300)):
+            web = open_web(self, **{name: [(503, {"Retry-After": value})]})
+            set_http_job(server, web.port, name, retries=1, retry={"delay": "5m", "max_delay": "5m", "jitter": 0})
+            server.run(name, wait=False)
+            self.assertAlmostEqual(retry_pause_s(server, name), pause_s, delta=60, msg=name)
+
+
+class Agents(ClusterTest):
+    def start(self):
+        """The agent "old" gets its runs, and returns their results, without the dispatch stream."""
+        cluster = self.cluster(servers=1)
+        keys = cluster.directory / "secrets.key"
+        keys.touch(0o600)
+        keys.write_bytes(base64.b64encode(bytes(range(32))))
+        cluster["server1"].arguments += [f"--secrets-key-file={keys}", "--tag=node=server1"]
+        cluster.add("new", False, arguments=["--tag=node=new", "--tag=kind=worker"])
+        cluster.add("old", False, arguments=["--tag=node=old", "--tag=kind=worker", "--max-cluster-version=7"])
+        server = cluster.start().wait_leader()
+        eventually(lambda: len(server.members()) == 3, "the agents")
+        return cluster, server
+
+    def test_the_run_id_stays_when_a_retry_moves(self):
+        (_, server), web = self.start(), open_web(self, moves=[500])
+        server.call("PUT", "/v1/pools/one", {"max_running": 1})
+        moving = {"tags": {"kind": "worker:1"}, "retries": 1, "retry": QUICK, "retry_node": "other"}
+        set_http_job(server, web.port, "moves", **moving)
+        server.set_job("shell", "printenv DKRON_RUN_ID UNSET", pool="one", **moving)
+        for name in ("moves", "shell"):
+            server.run(name)
+            self.assertEqual({e["node_name"] for e in server.wait_finished(name, 2)}, {"new", "old"})
+        for execution in server.finished("shell"):
+            self.assertIn(f"shell/{execution['group']}/1\n", execution["output"])
+        first, second = web.get()[1], web.get()[1]
+        run_id = f"moves/{server.finished('moves')[0]['group']}/1"
+        self.assertEqual([(h["Dkron-Run-Id"], h["Dkron-Attempt"]) for h in (first, second)], [(run_id, "1"), (run_id, "2")])
+        self.assertLess(int(first["Dkron-Fence"]), int(second["Dkron-Fence"]))
+        self.assertNotIn("Dkron-Scheduled-At", first)
+        set_http_job(server, web.port, "all", pool="one")
+        server.run("all")
+        self.assertEqual({web.get()[1]["Dkron-Run-Id"][-2:] for _ in range(3)}, {"/1", "/2", "/3"})
+
+    def test_nothing_is_sent_unsigned(self):
+        (_, server), web = self.start(), open_web(self)
+        set_http_job(server, web.port, "signed", {"signingSecret": NEW}, tags={"kind": "worker"})
+        server.run("signed")
+        self.assertEqual([e["node_name"] for e in server.finished("signed")], ["new"])
+        for name, value in (("valid", NEW + "\n"), ("invalid", "not a key")):
+            self.assertLess(server.call("PUT", f"/v1/secrets/{name}", {"value": value}).status, 300)
+            set_http_job(server, web.port, name, secrets={"config": {"signingSecret": name}})
+            server.run(name)
+            self.assertEqual({e["node_name"] for e in server.finished(name)}, {"new", "server1"})
+        self.assertIn("signingSecret: expected whsec_", server.finished("invalid")[0]["output"])
+        self.assertEqual(verify(*((NEW, request) for request in web.take_all())), [True] * 3)
+
+    def test_retry_after_survives_both_result_paths_and_a_crash(self):
+        cluster, server = self.start()
+        for name in ("new", "old"):
+            web = open_web(self, **{name: [(429, {"Retry-After": "600"})]})
+            set_http_job(server, web.port, name, tags={"node": name}, retries=1, retry=QUICK)
+            server.run(name, wait=False)
+            self.assertAlmostEqual(retry_pause_s(server, name), 600, delta=60)
+        with socket.create_server(("127.0.0.1", 0)) as listener:
+            listener.settimeout(DEADLINE_S)
+            set_http_job(server, listener.getsockname()[1], "crash", tags={"node": "new"}, retries=1, retry=QUICK)
+            server.run("crash", wait=False)
+            with listener.accept()[0] as connection:
+                server.kill()
+                connection.sendall(b"HTTP/1.1 503 Busy\r\nRetry-After: 600\r\nContent-Length: 9\r\n\r\ntry later")
+                journal = next(cluster["new"].directory.rglob("journal"))
+                eventually(lambda: b"try later" in journal.read_bytes(), "the result in the journal")
+        cluster["new"].kill()
+        cluster.start()
+        self.assertAlmostEqual(retry_pause_s(server, "crash"), 600, delta=60)
+
+
+if __name__ == "__main__":
+    cases.main()
