@@ -45,12 +45,12 @@ class Managed(ManagedTest):
 
 class Findings(ServerTest):
     def test_a_limit_that_is_not_enforced(self):
-        server = self.server(arguments=["--max-running-jobs=1", "--max-cluster-version=8"])
+        server = self.server(arguments=["--max-running-jobs=1", "--max-cluster-version=8"]).start()
         self.assertEqual(causes(server, "node_limit_ignored"),
                          ["max-running-jobs of node1 is not enforced below cluster version 9"])
 
     def test_runs_that_wait(self):
-        server = self.server(arguments=["--enable-prometheus"])
+        server = self.server(arguments=["--enable-prometheus"]).start()
         server.call("PUT", "/v1/pools/db", {"max_running": 1})
         server.set_job("slow", "sleep 1000", pool="db")
         for _ in range(3):

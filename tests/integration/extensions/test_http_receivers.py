@@ -54,7 +54,7 @@ def retry_pause_s(server, name):
 
 class OneServer(ServerTest):
     def test_run_headers_can_be_replaced_and_turned_off(self):
-        server, web = self.server(), open_web(self)
+        server, web = self.server().start(), open_web(self)
         set_http_job(server, web.port, "größe", {"headers": '["dkron-attempt: mine"]'}, schedule="@every 1s")
         headers = web.get()[1]
         self.assertEqual((headers["Dkron-Job"], headers["dkron-attempt"]), ("gr%C3%B6%C3%9Fe", "mine"))
@@ -66,7 +66,7 @@ class OneServer(ServerTest):
         self.assertEqual([name for name in web.get()[1] if name.startswith("Dkron")], [])
 
     def test_requests_are_signed(self):
-        server, web = self.server(), open_web(self)
+        server, web = self.server().start(), open_web(self)
         set_http_job(server, web.port, "signed", {"signingSecret": f"{OLD} {NEW}", "debug": "true"})
         server.run("signed")
         both = web.get()
@@ -86,7 +86,7 @@ class OneServer(ServerTest):
         for setting, secret in ((NEW, NEW), ("any text", secret_of(b"any text"))):
             web = open_web(self, hook=[503])
             server = self.server(arguments=[f"--webhook-endpoint=http://127.0.0.1:{web.port}/hook",
-                                            "--webhook-payload={}", f"--webhook-secret={setting}"])
+                                            "--webhook-payload={}", f"--webhook-secret={setting}"]).start()
             server.set_job("job")
             server.run("job")
             requests = [web.get(), web.get()]
@@ -97,7 +97,7 @@ class OneServer(ServerTest):
             self.assertEqual(verify(*((secret, request) for request in requests)), [True] * 3)
 
     def test_the_forms_of_retry_after(self):
-        server = self.server()
+        server = self.server().start()
         date = email.utils.formatdate(time.time() + 900, usegmt=True)
         for name, value, pause_s in (("date", date, 900), ("huge", "9" * 30, 3600), ("short", "1", 300),
                                      ("invalid", "soon", 300)):

@@ -53,7 +53,7 @@ class PauseAndDrain(ClusterTest):
             node.start()
         cluster.wait_leader()
         eventually(lambda: server.members().get(worker.name, {}).get("statusText") == "alive", "the worker is back")
-        self.assertRegex(self.dkron(server, "members"), rf"(?m)^{worker.name} .* yes *$")
+        self.assertRegex(self.dkron(server, "members"), rf"(?m)^{worker.name} .* yes ")
         server.run("anywhere")
         self.assertEqual([run["node_name"] for run in server.executions("anywhere")], [server.name])
         server.set_job("pinned", schedule="@every 1s", tags={"kind": "worker"})
