@@ -3,11 +3,13 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "coordination/cluster/health/node_report.h"
 #include "core/archive/snapshot_files.h"
 #include "lib/base/log.h"
 #include "lib/base/paths.h"
+#include "lib/base/text/lists.h"
 #include "roles/leader/run_requirement.h"
 
 namespace dkron::agent {
@@ -16,6 +18,24 @@ namespace {
 // The reports of the other servers must be newer than the secret or the key that caused the
 // problem, because they may have it too.
 constexpr Duration kKeylessLeaderDelay = seconds(5);
+
+cluster::Findings check_waits(const leader::Leader& leader) {
+  constexpr std::size_t kPoolsShown = 5;
+  std::vector<std::string> places;
+  for (const auto& [name, usage] : leader.pool_usage()) {
+    if (usage.waiting == 0 || system_clock().wall() - usage.oldest_wait <= usage.max_wait / 2)
+      continue;
+    places.push_back((name.empty() ? "without a pool" : "in the pool " + name) + " (" +
+                     format_duration(usage.max_wait) + ")");
+  }
+  if (places.empty()) return {};
+  if (const std::size_t count = places.size(); count > kPoolsShown) {
+    places.resize(kPoolsShown);
+    places.push_back("and in " + std::to_string(count - kPoolsShown) + " more");
+  }
+  return {cluster::make_finding(
+      "runs_waiting", "", "runs have waited for more than half of their limit " + joined(places))};
+}
 
 }  // namespace
 
@@ -95,6 +115,8 @@ cluster::Findings ServerHealth::own_findings() const {
   if (backup_) add_findings(&found, backup_->findings(services_.replica.raft().status()));
   if (!services_.parts.leader.is_established()) return found;
   add_findings(&found, services_.credential_findings());
+  if (!services_.replica.is_scheduler_paused())  // No wait expires during a pause.
+    add_findings(&found, check_waits(services_.parts.leader));
   const cluster::BackupFacts backups{
       .leader = name,
       .leading_for = now - leading_since_,

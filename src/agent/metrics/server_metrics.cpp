@@ -36,7 +36,7 @@ void ServerMetrics::refresh_server_gauges() {
   const raft::Status status = services_.replica.raft().status();
   const cluster::ClusterHealth health = services_.assess();
   show_findings(services_.core.metrics(), health.findings);
-  standbys_.show(services_.regions.status());
+  gauges_.show(services_.regions.status(), leader.pool_usage());
   services_.instruments.show({status, leader.is_established(), services_.replica.index().size(),
                               services_.core.own_runs().runs().active(),
                               leader.runner_services().nodes.waiting(),

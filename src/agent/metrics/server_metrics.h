@@ -8,8 +8,8 @@
 #include <string>
 
 #include "agent/core.h"
+#include "agent/metrics/changing_gauges.h"
 #include "agent/metrics/instruments.h"
-#include "agent/metrics/standby_gauges.h"
 #include "coordination/cluster/regions/region_monitor.h"
 #include "roles/api/backend.h"
 #include "roles/leader/leader.h"
@@ -45,7 +45,7 @@ class ServerMetrics final : public api::MetricsBackend {
 
  private:
   Services services_;
-  StandbyGauges standbys_{services_.core.metrics()};
+  ChangingGauges gauges_{services_.core.metrics()};
 };
 
 }  // namespace dkron::agent

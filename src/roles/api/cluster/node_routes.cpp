@@ -1,11 +1,18 @@
 // /v1/nodes/{name}/drain and /undrain: a drained node stays in the cluster but gets no new runs.
+// /v1/nodes/load: how busy each node is.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <string>
+#include <vector>
 
+#include "coordination/cluster/peer_table.h"
+#include "core/state/pools/pools.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "domain/model/unicode.h"
+#include "lib/base/text/numbers.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
@@ -48,9 +55,40 @@ void set_drained(const Services& services, const ExchangePtr& exchange, bool dra
       });
 }
 
+std::string node_load_json(const Member& member, std::size_t running,
+                           const cluster::MachineLoad& load) {
+  std::string name;
+  model::append_json_string(&name, member.name);
+  return fmt::format(
+      R"({{"name":{},"running_jobs":{},"max_running_jobs":{},"load":{},"free_memory_bytes":{}}})",
+      name, running,
+      leading_number<std::uint32_t>(cluster::tag_of(member.tags, cluster::kMaxJobsTag)),
+      load.load_hundredths ? fmt::format("{:.2f}", *load.load_hundredths / 100.0) : "null",
+      load.free_memory_bytes ? std::to_string(*load.free_memory_bytes) : "null");
+}
+
+void get_node_loads(const Services& services, const ExchangePtr& exchange) {
+  on_worker(services, exchange,
+            [&services, members = services.cluster.members(),
+             loads = services.status.cluster_facts({}).loads](const ExchangePtr& e) mutable {
+              auto usage = state::read_slot_usage(services.store.reader());
+              if (!usage) return e->error(usage.error());
+              std::erase_if(members, [](const Member& member) { return !member.refused.empty(); });
+              std::ranges::sort(members, {}, &Member::name);
+              std::string body = "[";
+              for (const Member& member : members) {
+                if (body.size() > 1) body += ',';
+                body += node_load_json(member, usage->nodes[member.name], loads[member.name]);
+              }
+              e->json(200, body + "]");
+            });
+}
+
 }  // namespace
 
 void add_node_routes(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/nodes/load", auth::kByPath,
+             loop_handler(services, get_node_loads));
   router.add(net::Method::Post, "/v1/nodes/:name/drain", auth::kByPath,
              [&services](const ExchangePtr& exchange) { set_drained(services, exchange, true); });
   router.add(net::Method::Post, "/v1/nodes/:name/undrain", auth::kByPath,

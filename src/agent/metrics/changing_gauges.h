@@ -1,19 +1,23 @@
-// StandbyGauges: the metrics of the standby regions. A series ends when its region becomes active.
+// ChangingGauges: the metrics of standby regions and of pools. A series ends with its subject.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <vector>
 
 #include "coordination/cluster/regions/region_status.h"
+#include "core/state/pools/pools.h"
 #include "lib/telemetry/metrics.h"
 
 namespace dkron::agent {
 
-class StandbyGauges {
+class ChangingGauges {
  public:
-  explicit StandbyGauges(telemetry::Metrics& metrics);
-  void show(const cluster::RegionStatus& status);
+  explicit ChangingGauges(telemetry::Metrics& metrics);
+  void show(const cluster::RegionStatus& status,
+            const std::map<std::string, state::PoolUsage>& pools);
 
  private:
   struct Shown {

@@ -1,15 +1,16 @@
-#include "agent/metrics/standby_gauges.h"
+#include "agent/metrics/changing_gauges.h"
 
 namespace dkron::agent {
 
-StandbyGauges::StandbyGauges(telemetry::Metrics& metrics) {
+ChangingGauges::ChangingGauges(telemetry::Metrics& metrics) {
   metrics.add_series([shown = shown_] {
     const std::lock_guard lock(shown->mutex);
     return shown->series;
   });
 }
 
-void StandbyGauges::show(const cluster::RegionStatus& status) {
+void ChangingGauges::show(const cluster::RegionStatus& status,
+                          const std::map<std::string, state::PoolUsage>& pools) {
   telemetry::Series lag{.name = "dkron.standby_lag_seconds",
                         .help = "Age of the oldest change that a standby region may lack."};
   telemetry::Series ready{.name = "dkron.standby_ready",
@@ -20,8 +21,18 @@ void StandbyGauges::show(const cluster::RegionStatus& status) {
     if (region.lag) lag.values.emplace_back(labels, to_seconds(*region.lag));
     ready.values.emplace_back(labels, region.problems.empty() ? 1 : 0);
   }
+  telemetry::Series running{.name = "dkron.pool_running",
+                            .help = "Attempts that hold a slot of the pool. Leader only."};
+  telemetry::Series waiting{
+      .name = "dkron.pool_waiting",
+      .help = "Attempts that wait for a slot; unlabeled for jobs without a pool. Leader only."};
+  for (const auto& [name, pool] : pools) {
+    const auto labels = name.empty() ? telemetry::Labels() : telemetry::Labels{{"pool", name}};
+    if (!name.empty()) running.values.emplace_back(labels, static_cast<double>(pool.running));
+    waiting.values.emplace_back(labels, static_cast<double>(pool.waiting));
+  }
   const std::lock_guard lock(shown_->mutex);
-  shown_->series = {lag, ready};
+  shown_->series = {lag, ready, running, waiting};
   std::erase_if(shown_->series, [](const auto& series) { return series.values.empty(); });
 }
 
