@@ -14,12 +14,15 @@ struct Event {
     Started,
     Finished,
     Cancelled,
+    Waited,  // For a slot, as long as `wait`.
+    Dropped,
     Stopped  // The job was deleted or disabled.
   };
   Kind kind = Kind::Decided;
   JobNumber job = 0;
   Instant at;
   LedgerRow row{};
+  Duration wait{0};
 };
 
 using Events = std::vector<Event>;  // In order of time.

@@ -1,6 +1,8 @@
 #include "tools/simulate/group_simulation.h"
 
 #include <algorithm>
+#include <set>
+#include <string_view>
 #include <utility>
 
 namespace dkron::simulate {
@@ -11,10 +13,22 @@ constexpr std::size_t kEventsAhead = 24;
 constexpr std::size_t kEpisodeEvents = 512;
 constexpr std::size_t kEpisodeEventsPerJob = 128;
 
+// Node choices, the turns of several pools, and the time of a deletion depend on earlier episodes.
+bool has_independent_episodes(const Scenario& scenario, const JobGroup& group) {
+  std::set<std::string_view> pools;
+  for (const JobNumber number : group) {
+    const model::Job& job = scenario.jobs[number].job;
+    if (job.delete_after > Duration(0)) return false;
+    if (!job.pool.empty()) pools.insert(job.pool);
+  }
+  return scenario.nodes.empty() && pools.size() <= 1;
+}
+
 }  // namespace
 
 GroupSimulation::GroupSimulation(const Surroundings& surroundings, const JobGroup& group)
-    : copies_episodes_(surroundings.scenario.copies_episodes),
+    : copies_episodes_(surroundings.scenario.copies_episodes &&
+                       has_independent_episodes(surroundings.scenario, group)),
       cluster_(surroundings, group, events_),
       boundaries_{surroundings.scenario.to},
       episodes_(kEpisodeEvents + kEpisodeEventsPerJob * group.size()) {

@@ -24,6 +24,7 @@ class GroupSimulation {
 
   const Result<void>& status() const { return cluster_.status(); }
   const std::vector<ClusterJob>& jobs() const { return cluster_.jobs(); }
+  const NodeReports& nodes() const { return cluster_.nodes(); }
   std::uint64_t copied_runs() const { return copied_runs_; }
 
  private:

@@ -42,6 +42,8 @@ Result<void> check_job(const Scenario& scenario, const model::JobOrder& order,
     if (order.find(parent).empty())
       return invalid("its parent " + parent + " is not among the jobs; add its definition");
   }
+  if (!job.pool.empty() && !scenario.pools.contains(job.pool))
+    return invalid("its pool is not defined; add --pool " + job.pool + ",max-running=N");
   for (const auto* names : {&job.only_on, &job.not_on}) {
     for (const std::string& name : *names) {
       if (!scenario.calendars.contains(name))
@@ -56,18 +58,23 @@ Result<void> check_job(const Scenario& scenario, const model::JobOrder& order,
 Result<std::vector<JobGroup>> split_into_groups(const Scenario& scenario) {
   if (scenario.jobs.size() > kJobsLimit)
     return invalid("there are more than 100000 jobs; simulate them in parts");
+  if (scenario.nodes.size() > kNodesLimit) return invalid("there are more than 10000 nodes");
   model::JobOrder order;
   for (const SimulatedJob& one : scenario.jobs) order.add(one.job.name, one.job.all_parents());
   const model::JobOrder::Arrangement arranged = order.arrange();
 
   ConnectedJobs connected(scenario.jobs.size());
   std::map<std::string_view, JobNumber> first_with_key;
+  std::map<std::string_view, JobNumber> first_in_pool;
   for (JobNumber number = 0; number < order.size(); ++number) {
     const model::Job& job = scenario.jobs[number].job;
     if (auto checked = check_job(scenario, order, scenario.jobs[number]); !checked)
       return invalid("job " + job.name + ": " + checked.error().message);
     for (const std::string_view parent : order.parents(number))
       connected.connect(number, order.find(parent).front());
+    if (!scenario.nodes.empty()) connected.connect(number, 0);
+    if (!job.pool.empty())
+      connected.connect(number, first_in_pool.emplace(job.pool, number).first->second);
     if (!job.concurrency_key.empty())
       connected.connect(number, first_with_key.emplace(job.concurrency_key, number).first->second);
   }

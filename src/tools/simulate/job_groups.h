@@ -1,6 +1,7 @@
 // Splits the jobs of a scenario into groups that cannot affect each other.
 //
-// Two jobs are in the same group if one is the other's parent, or if they share a concurrency key.
+// Two jobs are in the same group if one is the other's parent, or if they share a concurrency key
+// or a pool. If the scenario has nodes, all jobs form one group.
 #pragma once
 
 #include <vector>

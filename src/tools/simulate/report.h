@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,7 +16,7 @@ namespace dkron::simulate {
 
 inline constexpr JobNumber kNoJob = std::numeric_limits<JobNumber>::max();
 
-enum class Outcome : std::uint8_t { Launched, Late, Skipped, Missed };
+enum class Outcome : std::uint8_t { Launched, Late, Skipped, Missed, Waiting };
 
 // As store::LedgerRow, but with an exact count.
 struct LedgerRow {
@@ -37,6 +38,9 @@ struct Counts {
   std::uint64_t overlaps = 0;   // Skipped because another run was in progress.
   std::uint64_t skipped = 0;    // For other reasons, such as expires_at.
   std::uint64_t missed = 0;     // Because of an outage.
+  std::uint64_t waited = 0;     // For a slot, whether they got one or not.
+  std::uint64_t dropped = 0;    // Their wait ended without a start.
+  Duration longest_wait{0};
   friend bool operator==(const Counts&, const Counts&) = default;
 };
 
@@ -85,8 +89,15 @@ struct JobReport {
   friend bool operator==(const JobReport&, const JobReport&) = default;
 };
 
+struct NodeReport {
+  std::uint64_t runs = 0;
+  std::uint32_t peak = 0;
+};
+using NodeReports = std::map<std::string, NodeReport>;
+
 struct Report {
   std::vector<JobReport> jobs;  // By JobNumber.
+  NodeReports nodes;            // Only those of Scenario::nodes.
   Counts total;
   Peak peak;
   std::uint64_t copied_runs = 0;  // Runs that were part of a copied episode.

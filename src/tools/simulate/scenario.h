@@ -11,10 +11,12 @@
 #include "lib/base/time.h"
 #include "lib/base/time_zone.h"
 #include "lib/cron/days.h"
+#include "store.pb.h"
 
 namespace dkron::simulate {
 
 inline constexpr std::size_t kJobsLimit = 100'000;
+inline constexpr std::size_t kNodesLimit = 10'000;
 inline constexpr std::size_t kOutagesLimit = 1'000;
 inline constexpr Duration kRangeLimit = hours(24 * 3'660);
 inline constexpr Duration kShortestRun = milliseconds(1);
@@ -36,9 +38,17 @@ struct Outage {
   Instant to;
 };
 
+struct SimulatedNode {
+  model::StringMap tags;
+  std::uint32_t max_running_jobs = 0;  // 0: no limit.
+};
+using SimulatedNodes = std::map<std::string, SimulatedNode>;
+
 struct Scenario {
   std::vector<SimulatedJob> jobs;
   std::map<std::string, cron::Days> calendars;
+  std::map<std::string, store::Pool> pools;
+  SimulatedNodes nodes;  // Empty: one node without a limit, which matches every job.
   Instant from;
   Instant to;  // Not included.
   TimeZone server_zone;

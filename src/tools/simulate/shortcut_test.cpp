@@ -27,6 +27,11 @@ class ScenarioMaker {
     scenario_.to = scenario_.from + hours(24) + up_to(hours(12));
     const std::int32_t day = model::day_of_second(scenario_.from.unix_seconds());
     scenario_.calendars["holiday"] = cron::Days({{day + 1, day + 1}});
+    store::Pool& pool = scenario_.pools["db"];
+    pool.set_max_running(pick({0U, 1U, 2U}));
+    pool.set_max_starts_per_second(pick({0.0, 0.01, 1.0}));
+    pool.set_max_wait_ns(pick<Duration>({seconds(1), minutes(2), minutes(6)}).count());
+    uses_pool_ = one_in(4);
     for (std::uint64_t count = 1 + random_.below(5); count > 0; --count) add_random_job();
     while (one_in(3)) {
       const Instant from = scenario_.from + up_to(hours(20));
@@ -68,6 +73,10 @@ class ScenarioMaker {
     if (one_in(6)) job.expires_at = scenario_.from + hours(12) + up_to(hours(12));
     if (one_in(4)) job.disable_after_failures = pick({1U, 3U, 8U});
     if (one_in(8)) job.wait_for_node = hours(1);
+    if (uses_pool_ && !one_in(4)) {
+      job.pool = "db";
+      job.priority = pick({0U, 1U});
+    }
     job.ephemeral = one_in(15);
     job.disabled = one_in(20);
     const auto duration = pick<Duration>({milliseconds(1), seconds(1), minutes(5), minutes(10),
@@ -106,6 +115,7 @@ class ScenarioMaker {
 
   SeededRandom random_;
   Scenario scenario_;
+  bool uses_pool_ = false;
 };
 
 std::string describe_scenario(const Scenario& scenario) {

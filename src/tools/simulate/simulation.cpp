@@ -83,7 +83,7 @@ Result<Report> simulate(const Scenario& scenario, const OnProgress& on_progress)
 
   telemetry::Metrics metrics;
   const telemetry::Counter unread = metrics.counter("unread");
-  SeededRandom random(0);  // Only for pauses before retries, and no simulated run is retried.
+  SeededRandom random(0);  // Chooses among nodes.
   const Surroundings surroundings{scenario, *outages, random, {unread, unread, unread}};
   std::deque<GroupSimulation> groups;
   for (const JobGroup& jobs : *job_groups) {
@@ -97,6 +97,7 @@ Result<Report> simulate(const Scenario& scenario, const OnProgress& on_progress)
   Report report = tally.finish();
   for (const GroupSimulation& group : groups) {
     report.copied_runs += group.copied_runs();
+    if (!scenario.nodes.empty()) report.nodes = group.nodes();
     explain_idle_jobs(scenario, group.jobs(), &report);
     for (const ClusterJob& job : group.jobs()) {
       JobReport& found = report.jobs[job.number];

@@ -10,7 +10,7 @@ namespace {
 
 // Whether a server's ledger shows both rows as one range.
 bool extends_range(const LedgerRow& range, const LedgerRow& row) {
-  const bool has_run = row.outcome == Outcome::Launched || row.outcome == Outcome::Late;
+  const bool has_run = row.outcome != Outcome::Skipped && row.outcome != Outcome::Missed;
   return !has_run && row.reason != state::reason_name(store::LedgerRow::QUEUED) &&
          range.outcome == row.outcome && range.reason == row.reason &&
          range.blocked_by == row.blocked_by && range.blocked_by_job == row.blocked_by_job;
@@ -56,6 +56,12 @@ Result<void> Tally::add(const Event& event) {
       --running_[event.job];
       --all_running_;
       break;
+    case Event::Kind::Waited:
+      ++job.counts.waited;
+      job.counts.longest_wait = std::max(job.counts.longest_wait, event.wait);
+      report_.total.longest_wait = std::max(report_.total.longest_wait, event.wait);
+      break;
+    case Event::Kind::Dropped: ++job.counts.dropped; break;
     case Event::Kind::Stopped: job.stopped_at = now_; break;
   }
   return {};
@@ -96,7 +102,7 @@ Report Tally::finish() {
   for (JobReport& job : report_.jobs) {
     job.ledger = arrange_ledger(std::move(job.ledger));
     for (const auto count : {&Counts::runs, &Counts::late, &Counts::cancelled, &Counts::overlaps,
-                             &Counts::skipped, &Counts::missed})
+                             &Counts::skipped, &Counts::missed, &Counts::waited, &Counts::dropped})
       report_.total.*count += job.counts.*count;
   }
   return std::move(report_);

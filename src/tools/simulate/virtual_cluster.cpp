@@ -9,9 +9,11 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
 #include "core/state/features.h"
+#include "core/state/pools/pools.h"
 #include "core/state/txn.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 #include "storage/store/keys.h"
 
 namespace dkron::simulate {
@@ -44,6 +46,7 @@ Instant first_time(model::Job job, const cron::Schedule& schedule, Instant from)
 }
 
 Outcome outcome_of(const store::LedgerRow& row) {
+  if (row.has_wait() && !row.wait().is_over()) return Outcome::Waiting;
   switch (row.outcome()) {
     case store::LedgerRow::LAUNCHED: return Outcome::Launched;
     case store::LedgerRow::LATE: return Outcome::Late;
@@ -65,7 +68,7 @@ VirtualCluster::VirtualCluster(const Surroundings& surroundings, const JobGroup&
     : surroundings_(surroundings),
       events_(events),
       loop_(surroundings.scenario.from - nanoseconds(1)),
-      nodes_(node_lane_, loop_, node_callbacks()),
+      nodes_(node_lane_, loop_, surroundings.scenario.nodes, surroundings.random, node_callbacks()),
       launcher_(services_on(launcher_lane_), group_ids_, kRangeLimit),
       runner_(services_on(runner_lane_), group_ids_),
       outage_timer_(outage_lane_.make_timer()) {
@@ -73,6 +76,12 @@ VirtualCluster::VirtualCluster(const Surroundings& surroundings, const JobGroup&
   if (!status_) return;
   take_over();
   loop_.run_tasks();
+  // A new leader assumes that each pool has just started a run, which is not so for the first one.
+  for (const store::Pool& pool :
+       state::list_pools(store_.reader()).value_or(std::vector<store::Pool>())) {
+    publish(state::PoolChanged{pool, true});
+    publish(state::PoolChanged{pool, false});
+  }
 }
 
 runner::Services VirtualCluster::services_on(VirtualLoop::Lane& lane) {
@@ -93,6 +102,7 @@ VirtualNodes::Callbacks VirtualCluster::node_callbacks() {
   return {.on_start =
               [this](std::uint64_t uid) {
                 record(Event::Kind::Started, uid);
+                last_start_ = now();
                 return surroundings_.scenario.jobs[jobs_[uid - 1].number].duration;
               },
           .on_end =
@@ -140,11 +150,27 @@ Result<void> VirtualCluster::create_calendars(const model::Job& job) {
   return {};
 }
 
+Result<void> VirtualCluster::create_pool(const std::string& name) {
+  DK_ASSIGN(const auto stored, state::find_pool(store_.reader(), name));
+  if (stored) return {};
+  store::Pool pool = surroundings_.scenario.pools.at(name);
+  pool.set_name(name);
+  DK_TRY(state::validate_pool(pool));
+  if (const double rate = pool.max_starts_per_second(); rate > 0)
+    start_interval_ = std::max(start_interval_, Duration(static_cast<std::int64_t>(1e9 / rate)));
+  return submit(state::make_command(state::Kind::SetPool, pool));
+}
+
 Result<void> VirtualCluster::create_job(JobNumber number) {
   const Scenario& scenario = surroundings_.scenario;
   ClusterJob& created =
       jobs_.emplace_back(ClusterJob{number, without_payload(scenario.jobs[number].job)});
   model::Job& job = created.job;
+  if (scenario.nodes.empty()) {
+    job.placement.clear();
+    job.prefer_tags.reset();
+  }
+  if (!job.pool.empty()) DK_TRY(create_pool(job.pool));
   if (auto stored = create_calendars(job); !stored) return stored;
   if (auto read = state::read_days(store_.reader(), &job); !read) return read;
   store::SetJobCommand command;
@@ -158,7 +184,10 @@ Result<void> VirtualCluster::create_job(JobNumber number) {
     if (!job.next.is_zero()) model::set_time(command.mutable_next(), job.next);
     created.schedule = std::move(*schedule);
   }
-  return submit(state::make_command(state::Kind::SetJob, command));
+  DK_TRY(submit(state::make_command(state::Kind::SetJob, command)));
+  if (job.delete_after == Duration(0)) return {};
+  if (!expiry_) expiry_ = std::make_unique<VirtualExpiry>(services_on(runner_lane_));
+  return expiry_->watch(jobs_.size(), job);
 }
 
 void VirtualCluster::await_outage() {
@@ -168,6 +197,7 @@ void VirtualCluster::await_outage() {
     has_leader_ = false;
     runner_.stop();
     launcher_.stop();
+    if (expiry_) expiry_->set_leading(false);
     nodes_.lose_leader();
     outage_timer_->start(outage.to - now(), [this] {
       nodes_.find_leader();
@@ -187,6 +217,8 @@ void VirtualCluster::take_over() {
   runner_.take_over(std::move(*work), [this](const Result<void>& taken) {
     if (!taken) status_ = taken;
     launcher_.start();
+    if (expiry_) expiry_->set_leading(true);
+    if (start_interval_ > Duration(0)) last_start_ = now();
     has_leader_ = true;
     await_outage();
   });
@@ -197,6 +229,8 @@ bool VirtualCluster::step() {
 }
 
 void VirtualCluster::finish() {
+  for (const auto& [key, since] : waiting_since_)
+    record_wait(std::get<0>(key), surroundings_.scenario.to - since);
   const auto scanned =
       store_.reader().scan(kLedgerPrefix, store::keys::end_of(kLedgerPrefix),
                            [this](std::string_view key, std::string_view value) {
@@ -209,7 +243,7 @@ void VirtualCluster::finish() {
 }
 
 bool VirtualCluster::is_idle() const {
-  if (!has_leader_ || !nodes_.is_idle()) return false;
+  if (!has_leader_ || !nodes_.is_idle() || !waiting_since_.empty()) return false;
   const Instant earliest = std::max(now(), settles_at());
   return std::ranges::all_of(jobs_, [earliest](const ClusterJob& job) {
     return job.next.is_zero() || job.next >= earliest;
@@ -254,12 +288,13 @@ Result<std::vector<raft::Outcome>> VirtualCluster::apply(std::span<const raft::C
   txn.finish();
   if (auto taken = take_ledger_rows(); !taken) return fail(taken.error());
   if (auto committed = store_.commit(); !committed) return fail(committed.error());
+  track_waits(changes);
   for (const state::Change& change : changes) publish(change);
   return outcomes;
 }
 
 // Moves new ledger rows from the batch to the events, so that the store neither trims nor folds
-// them. A queued row stays in the store until the apply rules have settled it.
+// them. A queued or waiting row stays in the store until the apply rules have settled it.
 Result<void> VirtualCluster::take_ledger_rows() {
   store::Overlay& batch = store_.batch();
   // Writing a key that the batch already has keeps the iterator valid.
@@ -275,6 +310,7 @@ Result<void> VirtualCluster::take_ledger_rows() {
     if (!row.ParseFromString(*value)) return fail(ErrorCode::Corrupt, "unreadable ledger row");
     if (row.outcome() == store::LedgerRow::SKIPPED && row.reason() == store::LedgerRow::QUEUED)
       continue;
+    if (outcome_of(row) == Outcome::Waiting) continue;
     record_row(key, row);
     batch.erase(key);
   }
@@ -289,6 +325,8 @@ void VirtualCluster::record_row(std::string_view key, const store::LedgerRow& st
   row.last = model::get_time(stored.last());
   row.count = stored.count_is_minimum() ? count_times(*jobs_[uid - 1].schedule, row.first, row.last)
                                         : stored.count();
+  const Instant expires_at = jobs_[uid - 1].job.expires_at;
+  if (expiry_ && (expires_at.is_zero() || row.first <= expires_at)) expiry_->on_outcome(uid);
   row.outcome = outcome_of(stored);
   row.reason = state::reason_name(stored.reason());
   row.group = stored.group();
@@ -298,9 +336,35 @@ void VirtualCluster::record_row(std::string_view key, const store::LedgerRow& st
     row.blocked_by_job = jobs_[blocker.uid - 1].number;
 }
 
+void VirtualCluster::track_waits(const state::Changes& changes) {
+  for (std::size_t i = 0; i < changes.size(); ++i) {
+    if (const auto* attempt = std::get_if<state::AttemptWaiting>(&changes[i])) {
+      const store::OpenGroup& run = *attempt->run;
+      waiting_since_.try_emplace({run.uid(), run.group(), run.targets(attempt->index).node()},
+                                 now());
+    }
+    const auto* ended = std::get_if<state::WaitEnded>(&changes[i]);
+    if (ended == nullptr) continue;
+    const auto since = waiting_since_.extract({ended->uid, ended->group, ended->node});
+    if (!since) continue;
+    record_wait(ended->uid, now() - since.mapped());
+    if (i + 1 < changes.size() && std::holds_alternative<state::AttemptOpened>(changes[i + 1]))
+      continue;
+    record(Event::Kind::Dropped, ended->uid);
+    if (jobs_[ended->uid - 1].job.disable_after_failures > 0) ++generation_;
+  }
+}
+
+void VirtualCluster::record_wait(std::uint64_t uid, Duration length) {
+  if (length <= Duration(0)) return;
+  record(Event::Kind::Waited, uid);
+  events_.back().wait = length;
+}
+
 void VirtualCluster::publish(const state::Change& change) {
   if (const auto* changed = std::get_if<state::JobChanged>(&change)) {
     index_.apply(*changed);
+    if (expiry_) expiry_->on_job_changed(changed->summary.uid);
     ClusterJob& job = jobs_[changed->summary.uid - 1];
     job.next = changed->summary.next;
     if (changed->definition_changed) ++generation_;
@@ -308,6 +372,8 @@ void VirtualCluster::publish(const state::Change& change) {
       record(Event::Kind::Stopped, changed->summary.uid);
   } else if (const auto* deleted = std::get_if<state::JobDeleted>(&change)) {
     index_.apply(*deleted);
+    waiting_since_.erase(waiting_since_.lower_bound({deleted->uid, 0, ""}),
+                         waiting_since_.lower_bound({deleted->uid + 1, 0, ""}));
     jobs_[deleted->uid - 1].next = Instant();
     ++generation_;
     record(Event::Kind::Stopped, deleted->uid);

@@ -4,10 +4,13 @@
 // is replaced by applying each proposal at once to a store in memory. One thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -17,6 +20,7 @@
 #include "storage/store/memory_store.h"
 #include "tools/simulate/event.h"
 #include "tools/simulate/job_groups.h"
+#include "tools/simulate/virtual_expiry.h"
 #include "tools/simulate/virtual_loop.h"
 #include "tools/simulate/virtual_nodes.h"
 
@@ -47,16 +51,19 @@ class VirtualCluster {
   Instant now() const { return loop_.wall(); }
   // A job's uid is its position plus one.
   const std::vector<ClusterJob>& jobs() const { return jobs_; }
+  const NodeReports& nodes() const { return nodes_.reports(); }
 
   // Advances to the next timer. False at the end of the range, and after an error.
   bool step();
-  // Call once, at the end: records the scheduled times that are still queued.
+  // Call once, at the end: records the scheduled times that are still queued or waiting.
   void finish();
 
-  // There is a leader, no run is in progress or queued, and no scheduled time is overdue.
+  // There is a leader, no run is in progress, queued or waiting, and nothing is overdue.
   bool is_idle() const;
-  // Until then, the ID of a new run may depend on earlier launches.
-  Instant settles_at() const { return last_launch_ + milliseconds(1); }
+  // Until then, the ID or the start of a new run may depend on earlier launches.
+  Instant settles_at() const {
+    return std::max(last_launch_, last_start_ + start_interval_) + milliseconds(1);
+  }
   // Changes whenever the same scheduled times might from now on be handled differently.
   std::uint64_t generation() const { return generation_ + launcher_lane_.worker_tasks(); }
   // Moves the next scheduled time of a job forward, without an outcome for those in between.
@@ -67,6 +74,7 @@ class VirtualCluster {
   VirtualNodes::Callbacks node_callbacks();
   Result<void> create_jobs(const JobGroup& group);
   Result<void> create_calendars(const model::Job& job);
+  Result<void> create_pool(const std::string& name);
   Result<void> create_job(JobNumber number);
 
   void await_outage();
@@ -77,6 +85,8 @@ class VirtualCluster {
   Result<std::vector<raft::Outcome>> apply(std::span<const raft::Command> commands);
   Result<void> take_ledger_rows();
   void record_row(std::string_view key, const store::LedgerRow& stored);
+  void track_waits(const state::Changes& changes);
+  void record_wait(std::uint64_t uid, Duration length);
   void publish(const state::Change& change);
   void record(Event::Kind kind, std::uint64_t uid);
 
@@ -87,6 +97,9 @@ class VirtualCluster {
   std::uint64_t log_index_ = 0;
   std::uint64_t generation_ = 0;
   Instant last_launch_;
+  Instant last_start_;  // Of a run or a leader. A pool's rate counts from it.
+  Duration start_interval_{0};
+  std::map<runner::SlotKey, Instant> waiting_since_;
   std::size_t past_outages_ = 0;
   bool has_leader_ = false;
 
@@ -102,6 +115,7 @@ class VirtualCluster {
   runner::GroupIds group_ids_{loop_};
   runner::Launcher launcher_;
   runner::Runner runner_;
+  std::unique_ptr<VirtualExpiry> expiry_;  // Null unless a job has delete_after.
   std::unique_ptr<Timer> outage_timer_;
 };
 

@@ -1,4 +1,4 @@
-// VirtualNodes: one node that matches every job, has unlimited capacity and executes nothing.
+// VirtualNodes: the nodes of a scenario, which are always alive and execute nothing.
 //
 // A run starts when it is dispatched, and succeeds after its job's duration unless it is cancelled.
 // As on a real node, runs continue while there is no leader, and their results wait for the next
@@ -16,6 +16,7 @@
 
 #include "core/runner/services.h"
 #include "domain/model/execution.h"
+#include "tools/simulate/report.h"
 
 namespace dkron::simulate {
 
@@ -31,14 +32,17 @@ class VirtualNodes final : public runner::Nodes {
     std::function<void(std::uint64_t, const model::Execution&)> deliver_result;
   };
 
-  VirtualNodes(TaskLoop& loop, const Clock& clock, Callbacks callbacks);
+  VirtualNodes(TaskLoop& loop, const Clock& clock, const SimulatedNodes& nodes, Random& random,
+               Callbacks callbacks);
 
   void lose_leader() { has_leader_ = false; }
   void find_leader();
   bool is_idle() const { return runs_.empty() && undelivered_.empty(); }
+  const NodeReports& reports() const { return reports_; }
 
   std::vector<state::RunTarget> select(const model::Job&,
-                                       const std::optional<model::StringMap>&) override;
+                                       const std::optional<model::StringMap>& tags) override;
+  std::uint32_t limit_of(const std::string& node) const override;
   bool is_alive(const std::string&) const override { return true; }
   std::uint64_t journal_of(const std::string&) const override { return 0; }
   void dispatch(const state::AttemptOpened& attempt) override;
@@ -52,13 +56,19 @@ class VirtualNodes final : public runner::Nodes {
     std::unique_ptr<Timer> timer;
   };
 
-  void end(const model::RunKey& key);
+  using Key = std::pair<model::RunKey, std::string>;  // With the node.
+
+  void end(const Key& key);
 
   TaskLoop& loop_;
   const Clock& clock_;
+  const SimulatedNodes& nodes_;
+  Random& random_;
   const Callbacks callbacks_;
   bool has_leader_ = true;
-  std::map<model::RunKey, Run> runs_;
+  std::map<Key, Run> runs_;
+  std::map<std::string, std::uint32_t> running_;
+  NodeReports reports_;
   std::vector<std::pair<std::uint64_t, model::Execution>> undelivered_;
 };
 

@@ -163,6 +163,54 @@ class Simulate(ServerTest):
             shown += os.read(controller, 1000)
         self.assertRegex(shown, rb"^\rSimulating \[[= ]{30}\] \d+%")
 
+    def simulate_day(self, jobs, *arguments):
+        report = self.simulate("-f", self.write(jobs), "--from", "2035-03-19", "--to", "+1d", "--server-timezone", "UTC",
+                               "--duration", "*=10m", "--ledger", "*", *arguments)
+        return report, {one["name"]: one for one in report["jobs"]}
+
+    def test_a_pool_delays_and_drops_runs_by_priority(self):
+        jobs = [job(name, "@hourly", pool="db", priority=priority) for priority, name in enumerate(("low", "mid", "top"))]
+        report, _ = self.simulate_day(jobs, "--pool", "db,max-running=1,max-wait=15m")
+        self.assertEqual([(j["runs"], j["waited"], j["longest_wait"], j["dropped"], j["ledger"][0]["outcome"],
+                           j["ledger"][0]["reason"]) for j in report["jobs"]],
+                         [(0, 24, "15m0s", 24, "skipped", "pool full"), (24, 24, "10m0s", 0, "late", "pool full"),
+                          (24, 0, "0s", 0, "launched", "")])
+        self.assertEqual(self.simulate_day(jobs, "--pool", "db,max-starts-per-second=0.1")[0]["longest_wait"], "20s")
+        for flags, text in (((), "add --pool db"), (("--pool", "db,max-running=x"), "use max-running=N"),
+                            (("--pool", "db,max-starts-per-second=nan"), "max_starts_per_second"),
+                            (("--node", "zone=a"), "start with a name")):
+            result = run_dkron("simulate", "-f", self.write(jobs), *WEEK, *flags)
+            self.assertEqual(result.returncode, 2)
+            self.assertIn(text, result.stderr)
+
+    def test_placement_and_node_limits(self):
+        def runs(count, **fields):
+            jobs = [job(f"job{i}", "@hourly", tags={"role": "dkron:1"}, **fields) for i in range(count)]
+            report, _ = self.simulate_day(jobs, "--node", "a,max-running-jobs=2,disk=ssd", "--node", "b,max-running-jobs=2")
+            return [node["runs"] for node in report["nodes"]], report["waited"]
+        self.assertEqual(runs(3, prefer_tags={"disk": "ssd"}), ([48, 24], 0))
+        self.assertEqual(runs(2, placement="least_busy"), ([24, 24], 0))
+        self.assertCountEqual(runs(1, placement="sticky")[0], [0, 24])
+        self.assertEqual(runs(8), ([96, 96], 96))
+
+    def test_pools_and_nodes_come_from_a_cluster(self):
+        server = self.server(arguments=["--max-running-jobs=2"]).start()
+        server.call("PUT", "/v1/pools/db", {"max_running": 1})
+        for name in "abc":
+            server.set_job(name, schedule="@at 2035-03-20T00:00:00Z", pool="db")
+        for flags, peak in (((), 1), (("--pool", "db,max-running=9"), 2), (("--pool", "db,max-running=9", "--node", "n"), 3)):
+            self.assertEqual(self.simulate("--api-addr", server.address, *WEEK, *flags)["peak_concurrency"], peak)
+
+    def test_schedules_and_delete_after(self):
+        _, jobs = self.simulate_day([
+            job("both", "", schedules=["0 0 */2 * * *", "0 0 */3 * * *"], delete_after="1s"),
+            job("once", "@at 2035-03-19T01:00:00Z", delete_after="1h"),
+            job("child", "", parent_job="once", delete_after="2h"),
+            job("missed", "@at 2035-03-19T10:30:00Z", delete_after="1h", missed_runs={"policy": "skip"}),
+        ], "--outage", "2035-03-19T10:20:00Z/1h")
+        self.assertEqual([(one["runs"], one["stopped_at"]) for one in jobs.values()],
+                         [(16, None), (1, "2035-03-19T03:20:00Z"), (1, "2035-03-19T03:20:00Z"), (0, "2035-03-19T12:20:00Z")])
+
 
 if __name__ == "__main__":
     cases.main()

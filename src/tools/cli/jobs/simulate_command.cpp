@@ -13,6 +13,7 @@
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/default_addresses.h"
+#include "tools/cli/jobs/simulate_capacity.h"
 #include "tools/cli/jobs/simulate_input.h"
 #include "tools/cli/jobs/simulate_output.h"
 #include "tools/cli/progress_bar.h"
@@ -42,9 +43,15 @@ constexpr std::array kSimulateOptions{
     Option{"outage", Type::Strings, "",
            "A period without a leader, as TIME/DURATION, such as 2027-03-01T02:00:00Z/2h\n"
            "(repeatable)"},
+    Option{"pool", Type::Strings, "",
+           "A pool and any of its limits, such as\n"
+           "db,max-running=2,max-starts-per-second=5,max-wait=10m (repeatable)"},
+    Option{"node", Type::Strings, "",
+           "A node with its limit and tags, such as web1,max-running-jobs=4,zone=a\n"
+           "(repeatable; replaces the nodes of the cluster)"},
     Option{"fail-on", Type::Strings, "",
-           "Exit with status 1 on any of: overlap, missed, cancelled, dst, never, idle,\n"
-           "peak=N (repeatable, or separated by commas)"},
+           "Exit with status 1 on any of: overlap, missed, cancelled, dropped, dst, never,\n"
+           "idle, peak=N (repeatable, or separated by commas)"},
     Option{"ledger", Type::Strings, "",
            "Show the outcome of each scheduled time of this job, or of all with *\n(repeatable)"},
     Option{"server-timezone", Type::String, "Local",
@@ -166,6 +173,8 @@ Result<void> read_scenario(const Flags& flags, SimulationResult* result) {
                        : add_jobs_of_files(flags.given.at("file"), &scenario);
   if (!added) return added;
   if (scenario.jobs.empty()) return fail(ErrorCode::NotFound, "there are no jobs to simulate");
+  added = add_pools_and_nodes(flags, cluster ? &*cluster : nullptr, &scenario);
+  if (!added) return added;
   if (auto chosen = choose_ledgers(flags, &scenario); !chosen) return chosen;
   return choose_durations(*durations, cluster ? &*cluster : nullptr, result);
 }

@@ -20,21 +20,6 @@ namespace {
 
 constexpr int kObservedExecutions = 20;
 
-void warn_about_input(const std::string& text) {
-  std::fprintf(stderr, "warning: %s\n", escape_control_characters(text).c_str());
-}
-
-Result<json::array> fetch_objects(const ApiClient& client, const std::string& path) {
-  const auto list = client.get_list(path);
-  if (!list) return fail(list.error());
-  auto value = parse(list->body);
-  if (!value) return fail(value.error());
-  if (!value->is_array() || !std::ranges::all_of(value->as_array(), &json::value::is_object))
-    return fail(ErrorCode::Corrupt, "the server's response is not a list of objects");
-  return std::move(value->as_array());
-}
-
-// Zero if the field is absent.
 Result<void> add_calendars_of_cluster(const ApiClient& client, simulate::Scenario* scenario) {
   const auto calendars = fetch_objects(client, "/v1/calendars");
   if (!calendars) return fail(calendars.error());
@@ -58,6 +43,20 @@ bool contradicts_zone(const model::Job& job, const TimeZone& server_zone) {
 }
 
 }  // namespace
+
+void warn_about_input(const std::string& text) {
+  std::fprintf(stderr, "warning: %s\n", escape_control_characters(text).c_str());
+}
+
+Result<json::array> fetch_objects(const ApiClient& client, const std::string& path) {
+  const auto list = client.get_list(path);
+  if (!list) return fail(list.error());
+  auto value = parse(list->body);
+  if (!value) return fail(value.error());
+  if (!value->is_array() || !std::ranges::all_of(value->as_array(), &json::value::is_object))
+    return fail(ErrorCode::Corrupt, "the server's response is not a list of objects");
+  return std::move(value->as_array());
+}
 
 Result<void> add_jobs_of_files(std::span<const std::string> paths, simulate::Scenario* scenario) {
   jobfile::Definitions definitions =

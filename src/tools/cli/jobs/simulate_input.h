@@ -1,6 +1,7 @@
 // Where `dkron simulate` gets its jobs, calendars and durations from. Blocks.
 #pragma once
 
+#include <boost/json/fwd.hpp>
 #include <optional>
 #include <span>
 #include <string>
@@ -9,6 +10,9 @@
 #include "tools/simulate/scenario.h"
 
 namespace dkron::cli {
+
+void warn_about_input(const std::string& text);
+Result<boost::json::array> fetch_objects(const ApiClient& client, const std::string& path);
 
 // Both add jobs and calendars to a scenario that has its range and time zone, and print warnings.
 Result<void> add_jobs_of_files(std::span<const std::string> paths, simulate::Scenario* scenario);

@@ -13,7 +13,7 @@ namespace {
 using TableRows = std::vector<std::vector<std::string>>;
 
 std::string name_of_outcome(simulate::Outcome outcome) {
-  constexpr std::array kNames{"launched", "late", "skipped", "missed"};
+  constexpr std::array kNames{"launched", "late", "skipped", "missed", "waiting"};
   return kNames.at(static_cast<std::size_t>(outcome));
 }
 
@@ -99,7 +99,10 @@ void add_count_fields(const simulate::Counts& counts, const simulate::Peak& peak
                   {"late", counts.late},
                   {"missed", counts.missed},
                   {"skipped", counts.skipped},
-                  {"cancelled", counts.cancelled}});
+                  {"cancelled", counts.cancelled},
+                  {"waited", counts.waited},
+                  {"longest_wait", format_duration(counts.longest_wait)},
+                  {"dropped", counts.dropped}});
 }
 
 json::array simulated_ledger_json(const simulate::Scenario& scenario,
@@ -156,6 +159,10 @@ std::string simulation_text(const SimulationResult& result) {
   TableRows idle;
   TableRows stopped;
   TableRows ledger;
+  TableRows waits;
+  TableRows nodes;
+  for (const auto& [name, node] : result.report.nodes)
+    nodes.push_back({name, std::to_string(node.runs), std::to_string(node.peak)});
   for (std::size_t number = 0; number < result.report.jobs.size(); ++number) {
     const std::string& name = result.scenario.jobs[number].job.name;
     const simulate::JobReport& found = result.report.jobs[number];
@@ -163,6 +170,12 @@ std::string simulation_text(const SimulationResult& result) {
     for (const simulate::ClockChange& change : found.clock_changes) {
       changes.push_back({name, change.local_time, change.zone, std::to_string(change.count),
                          std::to_string(change.lost_runs), describe_effect(change)});
+    }
+    if (const simulate::Counts& counts = found.counts; counts.waited + counts.dropped > 0) {
+      const std::string& pool = result.scenario.jobs[number].job.pool;
+      waits.push_back({name, pool.empty() ? "-" : pool, std::to_string(counts.waited),
+                       format_duration(std::chrono::ceil<milliseconds>(counts.longest_wait)),
+                       std::to_string(counts.dropped)});
     }
     if (found.idleness) idle.push_back({name, found.idleness->text});
     if (!found.stopped_at.is_zero()) stopped.push_back({name, format_rfc3339(found.stopped_at)});
@@ -173,6 +186,9 @@ std::string simulation_text(const SimulationResult& result) {
          format_table({"JOB", "DURATION", "RUNS", "PEAK", "OVERLAP", "LATE", "MISSED", "SKIPPED",
                        "CANCELLED"},
                       jobs) +
+         titled_table("Runs that wait for a slot", {"JOB", "POOL", "WAITED", "LONGEST", "DROPPED"},
+                      waits) +
+         titled_table("Nodes", {"NODE", "RUNS", "PEAK"}, nodes) +
          titled_table("Daylight saving time",
                       {"JOB", "LOCAL TIME", "ZONE", "TIMES", "LOST", "EFFECT"}, changes) +
          titled_table("Jobs without a run", {"JOB", "REASON"}, idle) +
@@ -187,6 +203,10 @@ std::string simulation_json(const SimulationResult& result) {
                       {"server_timezone", result.scenario.server_zone.name()}};
   add_count_fields(result.report.total, result.report.peak, &object);
   object["failed_checks"] = json::array(result.failed_checks.begin(), result.failed_checks.end());
+  json::array& nodes = object["nodes"].emplace_array();
+  for (const auto& [name, node] : result.report.nodes)
+    nodes.push_back(
+        json::object{{"name", name}, {"runs", node.runs}, {"peak_concurrency", node.peak}});
   json::array& jobs = object["jobs"].emplace_array();
   for (std::size_t number = 0; number < result.report.jobs.size(); ++number)
     jobs.push_back(simulated_job_json(result, number));
