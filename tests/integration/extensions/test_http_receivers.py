@@ -59,7 +59,8 @@ class OneServer(ServerTest):
         headers = web.get()[1]
         self.assertEqual((headers["Dkron-Job"], headers["dkron-attempt"]), ("gr%C3%B6%C3%9Fe", "mine"))
         self.assertFalse({"Dkron-Attempt", "webhook-signature"} & set(headers))
-        self.assertIn(headers["Dkron-Scheduled-At"], [row["scheduled_at"] for row in server.ledger(headers["Dkron-Job"])])
+        self.assertIn(headers["Dkron-Scheduled-At"],
+                      [row["scheduled_at"] for row in server.ledger(headers["Dkron-Job"])])
         web = open_web(self)
         set_http_job(server, web.port, "plain", {"runHeaders": "false"})
         server.run("plain")
@@ -134,7 +135,8 @@ class Agents(ClusterTest):
             self.assertIn(f"shell/{execution['group']}/1\n", execution["output"])
         first, second = web.get()[1], web.get()[1]
         run_id = f"moves/{server.finished('moves')[0]['group']}/1"
-        self.assertEqual([(h["Dkron-Run-Id"], h["Dkron-Attempt"]) for h in (first, second)], [(run_id, "1"), (run_id, "2")])
+        self.assertEqual([(h["Dkron-Run-Id"], h["Dkron-Attempt"]) for h in (first, second)],
+                         [(run_id, "1"), (run_id, "2")])
         self.assertLess(int(first["Dkron-Fence"]), int(second["Dkron-Fence"]))
         self.assertNotIn("Dkron-Scheduled-At", first)
         set_http_job(server, web.port, "all", pool="one")

@@ -164,12 +164,12 @@ class Simulate(ServerTest):
         self.assertRegex(shown, rb"^\rSimulating \[[= ]{30}\] \d+%")
 
     def simulate_day(self, jobs, *arguments):
-        report = self.simulate("-f", self.write(jobs), "--from", "2035-03-19", "--to", "+1d", "--server-timezone", "UTC",
-                               "--duration", "*=10m", "--ledger", "*", *arguments)
+        report = self.simulate("-f", self.write(jobs), "--from", "2035-03-19", "--to", "+1d",
+                               "--server-timezone", "UTC", "--duration", "*=10m", "--ledger", "*", *arguments)
         return report, {one["name"]: one for one in report["jobs"]}
 
     def test_a_pool_delays_and_drops_runs_by_priority(self):
-        jobs = [job(name, "@hourly", pool="db", priority=priority) for priority, name in enumerate(("low", "mid", "top"))]
+        jobs = [job(name, "@hourly", pool="db", priority=rank) for rank, name in enumerate(("low", "mid", "top"))]
         report, _ = self.simulate_day(jobs, "--pool", "db,max-running=1,max-wait=15m")
         self.assertEqual([(j["runs"], j["waited"], j["longest_wait"], j["dropped"], j["ledger"][0]["outcome"],
                            j["ledger"][0]["reason"]) for j in report["jobs"]],
@@ -186,7 +186,7 @@ class Simulate(ServerTest):
     def test_placement_and_node_limits(self):
         def runs(count, **fields):
             jobs = [job(f"job{i}", "@hourly", tags={"role": "dkron:1"}, **fields) for i in range(count)]
-            report, _ = self.simulate_day(jobs, "--node", "a,max-running-jobs=2,disk=ssd", "--node", "b,max-running-jobs=2")
+            report, _ = self.simulate_day(jobs, "--node=a,max-running-jobs=2,disk=ssd", "--node=b,max-running-jobs=2")
             return [node["runs"] for node in report["nodes"]], report["waited"]
         self.assertEqual(runs(3, prefer_tags={"disk": "ssd"}), ([48, 24], 0))
         self.assertEqual(runs(2, placement="least_busy"), ([24, 24], 0))
@@ -198,7 +198,7 @@ class Simulate(ServerTest):
         server.call("PUT", "/v1/pools/db", {"max_running": 1})
         for name in "abc":
             server.set_job(name, schedule="@at 2035-03-20T00:00:00Z", pool="db")
-        for flags, peak in (((), 1), (("--pool", "db,max-running=9"), 2), (("--pool", "db,max-running=9", "--node", "n"), 3)):
+        for flags, peak in (((), 1), (["--pool=db,max-running=9"], 2), (["--pool=db,max-running=9", "--node=n"], 3)):
             self.assertEqual(self.simulate("--api-addr", server.address, *WEEK, *flags)["peak_concurrency"], peak)
 
     def test_schedules_and_delete_after(self):
@@ -209,7 +209,8 @@ class Simulate(ServerTest):
             job("missed", "@at 2035-03-19T10:30:00Z", delete_after="1h", missed_runs={"policy": "skip"}),
         ], "--outage", "2035-03-19T10:20:00Z/1h")
         self.assertEqual([(one["runs"], one["stopped_at"]) for one in jobs.values()],
-                         [(16, None), (1, "2035-03-19T03:20:00Z"), (1, "2035-03-19T03:20:00Z"), (0, "2035-03-19T12:20:00Z")])
+                         [(16, None), (1, "2035-03-19T03:20:00Z"), (1, "2035-03-19T03:20:00Z"),
+                          (0, "2035-03-19T12:20:00Z")])
 
 
 if __name__ == "__main__":

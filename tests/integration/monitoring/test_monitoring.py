@@ -112,6 +112,7 @@ class Prometheus(ClusterTest):
         for server in cluster.servers:
             server.wait_up()
         leader = cluster.wait_leader()
+        eventually(lambda: leader.call("PUT", "/v1/pools/db", {"max_running": 1}).status < 300, "a pool")
         leader.set_job("succeeds", schedule="@every 1s")
         leader.set_job("fails", "false", schedule="@every 1s", processors={"slack": {"team": "none"}})
         leader.set_job("misses", schedule="@every 1s", tags={"no": "such node"})
