@@ -3,11 +3,13 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "coordination/cluster/health/node_report.h"
 #include "core/archive/snapshot_files.h"
 #include "lib/base/log.h"
 #include "lib/base/paths.h"
+#include "lib/base/text/lists.h"
 #include "roles/leader/run_requirement.h"
 
 namespace dkron::agent {
@@ -16,6 +18,24 @@ namespace {
 // The reports of the other servers must be newer than the secret or the key that caused the
 // problem, because they may have it too.
 constexpr Duration kKeylessLeaderDelay = seconds(5);
+
+cluster::Findings check_waits(const leader::Leader& leader) {
+  constexpr std::size_t kPoolsShown = 5;
+  std::vector<std::string> places;
+  for (const auto& [name, usage] : leader.pool_usage()) {
+    if (usage.waiting == 0 || system_clock().wall() - usage.oldest_wait <= usage.max_wait / 2)
+      continue;
+    places.push_back((name.empty() ? "without a pool" : "in the pool " + name) + " (" +
+                     format_duration(usage.max_wait) + ")");
+  }
+  if (places.empty()) return {};
+  if (const std::size_t count = places.size(); count > kPoolsShown) {
+    places.resize(kPoolsShown);
+    places.push_back("and in " + std::to_string(count - kPoolsShown) + " more");
+  }
+  return {cluster::make_finding(
+      "runs_waiting", "", "runs have waited for more than half of their limit " + joined(places))};
+}
 
 }  // namespace
 
@@ -59,6 +79,7 @@ ServerHealth::ServerHealth(const Services& services)
 
 void ServerHealth::write_report(v1::NodeReport* report) const {
   cluster::write_report(monitor_.report(), system_clock().wall(), report);
+  cluster::write_loads(monitor_.loads(false), report);
   if (backup_) backup_->write_report(report);
 }
 
@@ -94,6 +115,8 @@ cluster::Findings ServerHealth::own_findings() const {
   if (backup_) add_findings(&found, backup_->findings(services_.replica.raft().status()));
   if (!services_.parts.leader.is_established()) return found;
   add_findings(&found, services_.credential_findings());
+  if (!services_.replica.is_scheduler_paused())  // No wait expires during a pause.
+    add_findings(&found, check_waits(services_.parts.leader));
   const cluster::BackupFacts backups{
       .leader = name,
       .leading_for = now - leading_since_,
@@ -114,6 +137,8 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
                               .is_read_only = services_.replica.is_paused(),
                               .drained_nodes = services_.core.peers().drained()};
   facts.regions = std::make_shared<cluster::RegionStatus>(regions_.status());
+  facts.loads = monitor_.loads(true);
+  facts.loads[services_.core.config().node_name] = services_.core.load();
   if (backup_) facts.backup = backup_->status();
   // Without a leader, the nodes that seem to be down may only be cut off from this server.
   const bool has_leader = services_.replica.raft().status().has_leader;
@@ -127,6 +152,12 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
   for (const auto& [name, peer] : services_.core.peers().all()) {
     if (peer.is_server) facts.server_versions[name] = cluster::tag_of(peer.tags, "version");
     if (peer.is_alive() && peer.is_dkron4_server()) facts.dkron4_servers.insert(name);
+    if (has_leader && peer.is_alive() && peer.max_running_jobs != 0 &&
+        services_.replica.cluster_version() < 9) {
+      facts.reported.push_back(cluster::make_finding(
+          "node_limit_ignored", name,
+          "max-running-jobs of " + name + " is not enforced below cluster version 9"));
+    }
     if (has_leader && !peer.is_server && peer.status == gossip::MemberStatus::Failed)
       facts.failed_agents.insert(name);
   }
