@@ -439,14 +439,7 @@ void Witness::check_open_runs(std::uint64_t uid) const {
   const auto bytes = must(reader().get(keys::state(uid)));
   if (!bytes) return;
   const auto state = decode<store::JobState>(*bytes);
-  std::uint32_t open = 0;
-  const std::string groups = keys::groups_of(uid);
-  const auto scanned =
-      reader().scan(groups, keys::end_of(groups), [&open](std::string_view, std::string_view) {
-        ++open;
-        return true;
-      });
-  if (!scanned) fail_simulation("the witness cannot scan");
+  const std::uint32_t open = count_rows(reader(), keys::groups_of(uid));
   if (state.open_groups() != open) {
     fail_simulation("job " + state.name() + " counts " + std::to_string(state.open_groups()) +
                     " runs, it has " + std::to_string(open));

@@ -54,7 +54,7 @@ class Fairness(ServerTest):
         for first in range(0, count, 500):
             jobs = [{"name": f"b{number:06}", "schedule": due, "pool": "burst", "executor": "shell",
                      "executor_config": {"command": "true"}} for number in range(first, first + 500)]
-            self.assertEqual(s.restore_jobs(jobs).status, 200)
+            self.assertEqual(s.call("POST", "/v1/restore", jobs).status, 200)
         s.set_job("last", schedule=due, pool="other")
         s.set_job("tick", schedule="* * * * * *", pool="other", keep_executions=1000)
         (last,) = s.wait_finished("last", deadline_s=60)
