@@ -182,6 +182,7 @@ set_tests_properties(soak.sites.rates soak.sites.lag soak.sites.switches soak.si
 # Installs the package on three systems with their own systemd; needs root, debootstrap and a Debian mirror.
 dkron_soak_test(package package ENVIRONMENT DKRON_BUILD=${CMAKE_BINARY_DIR})
 dkron_soak_test(removals removals ENVIRONMENT ROUNDS=20)
+dkron_soak_test(bulk bulk ENVIRONMENT DKRON_BULK_JOBS=100000)
 dkron_soak_test(pools pools ENVIRONMENT BURST=50000)
 dkron_soak_test(portable portable)
 dkron_soak_test(stalls stalls ENVIRONMENT STALL_PATTERNS=all)

@@ -1,6 +1,5 @@
 """Enabling, disabling, running and deleting jobs by filter. DKRON_BULK_JOBS sets the size of the large case."""
 
-import json
 import os
 
 import cases
@@ -19,7 +18,7 @@ def names(caller, query=""):
 class Bulk(AccessTest):
     def test_a_token_changes_only_its_jobs_through_a_follower_and_learns_what_failed(self):
         cluster, admin = self.secured(servers=2)
-        for one in (job("team-a"), job("team-b"), job("team-c", tags={"no": "node"}),
+        for one in (job("team-a"), job("team-b", tags={"role": "dkron:1"}), job("team-c", tags={"no": "node"}),
                     job("other", parent_job="team-a", on_parent="failure")):
             admin.ok("POST", "/v1/jobs", one)
         rules = {"team-*": {"capabilities": ["read", "toggle", "run", "write"]}, "other": {"capabilities": ["read"]}}
@@ -52,12 +51,12 @@ class Bulk(AccessTest):
         cluster.start()
         server = cluster.wait_leader()
 
-        def dkron(*words, stdin=""):
-            result = run_dkron(*words, "--api-addr", server.address, stdin=stdin, deadline_s=60 + JOBS / 100)
+        def dkron(*words):
+            result = run_dkron(*words, "--api-addr", server.address, stdin="", deadline_s=60 + JOBS / 100)
             return result.stdout + result.stderr
 
         jobs = [job("a"), job("y", parent_job="a"), job("z", parent_job="y"), *(job(f"j{n}") for n in range(JOBS - 3))]
-        dkron("import", "-", stdin=json.dumps([{**one, "owner": "ops"} for one in jobs] + [job("kept")]))
+        server.call("POST", "/v1/restore", [{**one, "owner": "ops"} for one in jobs] + [job("kept")], timeout=600)
         self.assertIn(f"{JOBS} jobs match", dkron("job", "delete", "--where=owner=ops", "--dry-run"))
         self.assertIn("add --yes", dkron("job", "delete", "--all"))
         self.assertIn("cannot be used with a job name", dkron("job", "delete", "kept", "--dry-run"))

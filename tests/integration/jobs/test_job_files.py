@@ -23,6 +23,8 @@ EVERY_FIELD = [
      "only_on": ["xmas"], "not_on": ["off"], "jitter": "10m", "inputs": {"N": {"required": False, "default": "1"}},
      "concurrency_scope": "node", "concurrency_key": "k", "secrets": {"env": {"P": "p"}}, "stop_on_failure": True,
      "expect_success_within": "48h", "wait_for_node": "5m"},
+    {"name": "placed", "schedules": ["0 0 1 1 1 *", "@yearly"], "delete_after": "1h", "pool": "db", "priority": 5,
+     "tags": {"v": "1:1"}, "placement": "sticky", "prefer_tags": {"disk": "ssd"}},
     {"name": "left", "parent_job": "full", "on_parent": "always", "disable_after_failures": 3},
     {"name": "last", "parents": ["full", "left"], "parents_needed": "any"}]
 
@@ -144,6 +146,7 @@ class JobFiles(JobCommandTest):
         self.assertEqual((job["executor_config"]["command"], job["disabled"]), ("echo 1", True))
 
     def test_an_export_has_every_field_of_the_schema_and_applies_without_a_change(self):
+        self.shared.call("PUT", "/v1/pools/db", {})
         self.shared.call("PUT", "/v1/calendars/off", {"dates": ["2035-01-01"]})
         self.shared.call("PUT", "/v1/calendars/xmas",
                          b"BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nDTSTART;VALUE=DATE:20001225\r\n"
