@@ -81,7 +81,7 @@ class OlderCluster(AccessTest):
     def test_what_an_older_server_would_drop_is_refused(self):
         _, admin = self.secured(arguments=["--max-cluster-version=8"])
         for rule in ({"capabilities": ["trigger"]}, {"capabilities": ["write"], "users": []},
-                     {"capabilities": ["write"], "recipients": []}):
+                     {"capabilities": ["write"], "recipients": []}, {"capabilities": ["write"], "pools": ["a"]}):
             answer = admin.call("POST", "/v1/acl/policies/new", {"job": {"*": rule}})
             self.assertEqual((answer.status, "requires cluster version 9" in answer.text), (409, True), answer.text)
         team = admin.grant("team", TEAM)

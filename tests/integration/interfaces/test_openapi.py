@@ -75,7 +75,7 @@ class OpenApi(unittest.TestCase):
                      "/v1/scheduler", "/v1/calendars", "/v1/recovery/report", "/v1/schedule/preview?schedule=@daily",
                      "/v1/jobs/first/history", "/v1/jobs/first/ledger", "/v1/jobs/first/backfill",
                      "/v1/jobs/first/next", f"/v1/jobs/first/runs/{execution['group_id']}",
-                     "/v1/jobs/first/explain?at=2030-01-01T00:00:00Z",
+                     "/v1/jobs/first/explain?at=2030-01-01T00:00:00Z", "/v1/nodes/load",
                      f"/v1/jobs/first/executions/{execution['id']}"):
             with self.subTest(path):
                 call_described(s, "GET", path)

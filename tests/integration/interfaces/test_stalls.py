@@ -43,8 +43,8 @@ def names(size, overhead):
 
 
 def job(**fields):
-    return {"name": "job", "schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"},
-            **fields}
+    return {"name": "job", "schedule": "" if "schedules" in fields else "@manually", "executor": "shell",
+            "executor_config": {"command": "true"}, **fields}
 
 
 def field(number, value):
@@ -131,6 +131,7 @@ class Stalls(unittest.TestCase):
                             ("schedule", filled("1,", JOB_BYTES) + "1 1 1 1 1 *"),
                             ("schedule", "0 0 0 " + filled("L,", JOB_BYTES) + "L 2 *"),
                             ("schedule", "0 0 0 * 1 " + filled("1#1,", JOB_BYTES) + "1#2"),
+                            ("schedules", [filled("1,", JOB_BYTES // 17) + f"1 {i} 1 1 1 *" for i in range(16)]),
                             ("processors", {"log": dict.fromkeys(names(JOB_BYTES, 10), "a")}),
                             ("inputs", {"A": {"options": names(JOB_BYTES, 4)}})):
             self.save(f"{name}: {str(value)[:20]}", job(**{name: value}), runs=True)

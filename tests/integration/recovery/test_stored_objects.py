@@ -58,6 +58,7 @@ class StoredObjects(ClusterTest):
         self.ok(leader, "PUT", "/v1/secrets/db", VALUE + "-newer")
         for name in ("holidays", "unwanted"):
             self.ok(leader, "PUT", f"/v1/calendars/{name}", {"dates": ["2030-01-01"]})
+        self.ok(leader, "PUT", "/v1/pools/db", {"max_running": 3})
         self.ok(leader, "POST", "/v1/acl/policies/late", RULES)
         late = self.ok(leader, "POST", "/v1/acl/tokens", {"policies": ["late", "readonly"]})
         for node in old:
@@ -73,13 +74,14 @@ class StoredObjects(ClusterTest):
         self.assertRegex(plan, r"(?s)secrets: 1, tokens: .*valid again")
         self.assertNotIn("decrypt", plan)
 
-        names = [f"tokens/{late['accessor']}", "secrets/db", "policies/late", "calendars/holidays"]
+        names = [f"tokens/{late['accessor']}", "secrets/db", "policies/late", "calendars/holidays", "pools/db"]
         diff = self.dkron("recover", "diff", at=survivor)
         self.assertIn("has revoked this token",
                       self.dkron("recover", "merge", f"tokens/{dropped['accessor']}", at=survivor, status=1))
         self.assertIn("merges only jobs", self.dkron("recover", "merge", *names, at=leader, status=1))
         self.dkron("recover", "merge", *names, "--server", leader.name, at=survivor)
         self.assertEqual(status_for(late), 200)
+        self.assertEqual(self.ok(survivor, "GET", "/v1/pools/db")["max_running"], 3)
         self.ok(survivor, "POST", "/v1/jobs", {
             "name": "use", "schedule": soon(1), "executor": "shell", "secrets": {"env": {"DB": "db"}},
             "executor_config": {"command": 'echo "${DB##*-}"', "shell": "true"}})

@@ -12,5 +12,16 @@ test.each([
   expect(`${title} ${text}`).toMatch(expected);
 });
 
+test.each([
+  ['waiting', { since: '2030-01-01T00:00:00Z' }, 'Waiting for a slot in pool db'],
+  ['late', { seconds: 120 }, 'Waited 2 min for a slot in pool db'],
+  ['skipped', { seconds: 120 }, 'The pool was full'],
+])('a wait with the outcome %s is explained', (outcome, times, expected) => {
+  const reason = 'pool full';
+  expect(explainRow({ outcome, reason, wait: { pool: 'db', reason, ...times } } as LedgerRow).title).toBe(
+    expected,
+  );
+});
+
 test('a drain counts as a missed run, and a pause does not', () =>
   expect(['drained', 'paused'].map(isMissed)).toEqual([true, false]));
