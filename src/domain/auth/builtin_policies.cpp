@@ -41,7 +41,8 @@ constexpr std::string_view kReadOnlyRules = R"({
   "path": {
     "/{v1,metrics}": {"capabilities": ["read"]},
     "/v1/{members,leader,isleader,peers,regions,scheduler,cluster/*}": {"capabilities": ["read"]},
-    "/v1/{recoveries,pause,calendars,calendars/*,pools,pools/*,nodes/load}": {"capabilities": ["read"]}
+    "/v1/{recoveries,pause,nodes/load}": {"capabilities": ["read"]},
+    "/v1/{calendars,calendars/*,pools,pools/*}": {"capabilities": ["read"]}
   }
 })";
 

@@ -3,6 +3,7 @@
 // Reads the disk: worker threads only.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
