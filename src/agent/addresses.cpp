@@ -121,6 +121,8 @@ std::map<std::string, std::string> member_tags(const config::Config& config,
     std::string& list = tags[std::string(cluster::kExecutorsTag)] = allowed->empty() ? "none" : "";
     for (const std::string& name : *allowed) list.append(list.empty() ? "" : ",").append(name);
   }
+  if (config.max_running_jobs != 0)
+    tags[std::string(cluster::kMaxJobsTag)] = std::to_string(config.max_running_jobs);
   if (config.security.requires_authentication())
     tags[std::string(cluster::kAuthenticationTag)] = "1";
   tags["rpc_addr"] = addresses.rpc();
@@ -151,7 +153,8 @@ Result<> check_tags_fit(const config::Config& config, const Addresses& addresses
   return fail(ErrorCode::InvalidArgument,
               "config: the tags are too large: they take " + std::to_string(size) +
                   " bytes including dkron's own, and the limit is " +
-                  std::to_string(gossip::kMaxMetaBytes) + ". Remove or shorten some tags");
+                  std::to_string(gossip::kMaxMetaBytes) + ". Remove or shorten some tags" +
+                  (config.max_running_jobs == 0 ? "" : "; max-running-jobs also takes one"));
 }
 
 Result<cluster::Membership::Options> membership_options(const config::Config& config,

@@ -1,6 +1,7 @@
 // Commands about definitions (spec engine 2.3, rest-api 11).
 #include <algorithm>
 
+#include "core/state/backfill/backfill_rows.h"
 #include "core/state/backup/rules.h"
 #include "core/state/calendars/rules.h"
 #include "core/state/jobs/job_versions.h"
@@ -28,9 +29,10 @@ bool same_names(const Names& a, const Names& b) {
 }
 
 bool same_activations(const store::JobDefinition& a, const store::JobDefinition& b) {
-  return a.schedule() == b.schedule() && a.timezone() == b.timezone() &&
-         a.dst_policy() == b.dst_policy() && a.jitter_ns() == b.jitter_ns() &&
-         a.disabled() == b.disabled() && get_time(a.starts_at()) == get_time(b.starts_at()) &&
+  return a.schedule() == b.schedule() && same_names(a.schedules(), b.schedules()) &&
+         a.timezone() == b.timezone() && a.dst_policy() == b.dst_policy() &&
+         a.jitter_ns() == b.jitter_ns() && a.disabled() == b.disabled() &&
+         get_time(a.starts_at()) == get_time(b.starts_at()) &&
          same_names(a.only_on(), b.only_on()) && same_names(a.not_on(), b.not_on()) &&
          model::parents_of(a).empty() == model::parents_of(b).empty();
 }
@@ -149,6 +151,13 @@ Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& comman
   const store::JobDefinition& definition = found->definition;
   if (command.expected_uid() != 0 && command.expected_uid() != definition.uid()) {
     return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
+  }
+  if (command.expected_version() != 0) {
+    // Starting a backfill does not change the version.
+    DK_ASSIGN(const auto backfill, find_backfill(txn.batch(), definition.uid()));
+    if (command.expected_version() != found->state.version() ||
+        (backfill && has_pending(*backfill)))
+      return refuse(ErrorCode::Conflict, kChangedMeanwhile);
   }
   if (found->state.dependent_jobs_size() > 0) {
     return refuse(ErrorCode::Conflict,

@@ -33,7 +33,7 @@ constexpr std::array kSnapshotListOptions{kFormat};
 constexpr std::array kSnapshotInspectOptions{
     kFormat, Option{"jobs", Type::Bool, "", "Also list the jobs"},
     Option{"objects", Type::Bool, "",
-           "Also list every job, calendar, policy, token and secret by name"}};
+           "Also list every job, calendar, pool, policy, token and secret by name"}};
 constexpr std::array kSnapshotVerifyOptions{kSecretsKeyFile, kTimeline};
 
 using recover::ToldEntry;
@@ -143,6 +143,8 @@ std::string job_json(const store::JobDefinition& job) {
   model::append_json_string(&body, job.name());
   body += ",\"schedule\":";
   model::append_json_string(&body, job.schedule());
+  if (!job.schedules().empty())
+    model::append_texts(&body.append(",\"schedules\":"), job.schedules());
   body += ",\"executor\":";
   model::append_json_string(&body, job.executor());
   body += ",\"parent_job\":";
@@ -155,6 +157,7 @@ std::string job_line(const store::JobDefinition& job) {
   for (const std::string& parent : model::parents_of(job))
     when += (when.empty() ? "after " : ", ") + parent;
   if (when.empty()) when = job.schedule();
+  for (const std::string& entry : job.schedules()) when += (when.empty() ? "" : "; ") + entry;
   return "  " + job.name() + ": " + when + (job.disabled() ? " (disabled)" : "") + "\n";
 }
 
@@ -390,7 +393,7 @@ Command snapshot_command() {
                   {"stale", FlagRule::Kind::Excludes, "data-dir"}};
   Command restoring = snapshot_subcommand(
       "restore", "Restore the cluster state from a snapshot",
-      "Atomically replaces the jobs, calendars, secrets and history of a running cluster\n"
+      "Atomically replaces the jobs, calendars, pools, secrets and history of a running cluster\n"
       "with those in a snapshot. The set of servers does not change. The command first saves\n"
       "the current state next to FILE, shows what will change, and asks for confirmation.",
       restore_options(), restore_snapshot);
