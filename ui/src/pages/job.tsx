@@ -18,12 +18,12 @@ import { jobAddress } from '../parts/palette';
 import { askRun, hasInputs, useStart } from '../parts/run-dialog';
 import { WriteButton } from '../parts/write-button';
 import { useJobState } from './jobs/row';
-import { Dependencies } from './job/dependencies';
-import { History } from './job/history';
 import { JobOverview } from './job/overview';
 import { RunPage } from './job/run-page';
 import { RunList } from './job/run-list';
 
+const Dependencies = later(async () => ({ default: (await import('./job/dependencies')).Dependencies }));
+const History = later(async () => ({ default: (await import('./job/history')).History }));
 const JobForm = later(async () => ({ default: (await import('./edit')).JobForm }));
 
 /** Tabs of earlier releases that are now part of Runs. */

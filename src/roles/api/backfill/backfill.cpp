@@ -18,6 +18,7 @@
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "roles/api/json_fields.h"
+#include "roles/api/pools/wait_causes.h"
 #include "roles/api/routes.h"
 
 namespace dkron::api {
@@ -166,6 +167,10 @@ Result<std::string> backfill_json(const store::Reader& reader, const std::string
                                                                               : "cancelled");
   append_backfill_number(&body, "pending", backfill.total() - backfill.launched());
   append_backfill_number(&body, "running", state::running_of(backfill));
+  DK_ASSIGN(auto waiting, find_waiting_runs(reader, job.uid));
+  std::erase_if(waiting, [](auto& run) { return run.second.kind != store::OpenGroup::BACKFILL; });
+  append_backfill_number(&body, "waiting",
+                         std::min<std::uint64_t>(waiting.size(), state::running_of(backfill)));
   append_backfill_number(&body, "succeeded", backfill.succeeded());
   append_backfill_number(&body, "failed", backfill.failed());
   model::append_json_member(&body, "started_at",

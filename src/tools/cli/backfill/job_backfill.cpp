@@ -144,8 +144,10 @@ std::string backfill_summary(const json::object& backfill) {
           time_of(backfill, "from") + " to " + time_of(backfill, "to") + ": " +
           text_of(backfill, "succeeded") + " succeeded, " + text_of(backfill, "failed") +
           (status == "cancelled" ? " failed or canceled" : " failed");
-  if (backfill_count(backfill, "running") > 0)
-    text += ", " + text_of(backfill, "running") + " running";
+  const auto waiting = backfill_count(backfill, "waiting");
+  if (const auto open = backfill_count(backfill, "running"); open > waiting)
+    text += ", " + std::to_string(open - waiting) + " running";
+  if (waiting > 0) text += ", " + std::to_string(waiting) + " waiting for a slot";
   if (backfill_count(backfill, "pending") > 0)
     text += ", " + text_of(backfill, "pending") + (status == "running" ? " pending" : " not run");
   const std::string waits_for = text_of(backfill, "waiting_for");

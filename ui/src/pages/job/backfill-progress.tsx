@@ -19,13 +19,14 @@ export function BackfillProgress({ job, onlyRunning }: { job: Job; onlyRunning?:
   const actions = useActions();
   const backfill = useBackfill(job.name).data;
   if (!backfill) return null;
-  const { status, total, succeeded, failed, running, finished_at: end } = backfill;
+  const { status, total, succeeded, failed, running, waiting = 0, finished_at: end } = backfill;
   const isRunning = status === 'running';
   if (!isRunning && (onlyRunning || Date.now() - Date.parse(end ?? '') > DAY_MS)) return null;
   const parts: [State, number, string][] = [
     ['success', succeeded, 'succeeded'],
     ['failed', failed, 'failed'],
-    ['running', running, 'running'],
+    ['running', running - waiting, 'running'],
+    ['waiting', waiting, 'waiting for a slot'],
     ['new', total - succeeded - failed - running, isRunning ? 'pending' : 'not run'],
   ];
   const shown = parts.filter(([, count]) => count > 0);
