@@ -1,5 +1,6 @@
 // The jobs list as a table for spreadsheets.
 import { allJobs } from '../api/client';
+import { schedulesOf } from '../lib/draft';
 
 const COLUMNS = [
   'name',
@@ -19,6 +20,7 @@ const COLUMNS = [
   'executor',
   'retries',
   'concurrency',
+  'pool',
 ] as const;
 
 /** A spreadsheet takes what begins like a formula for one. */
@@ -30,8 +32,10 @@ export function csvCell(value: unknown): string {
 
 export async function exportJobs(search: string) {
   const lines = [COLUMNS.join(',')];
-  for await (const job of allJobs(search))
+  for await (const job of allJobs(search)) {
+    job.schedule = schedulesOf(job).join('; ');
     lines.push(COLUMNS.map((column) => csvCell(job[column])).join(','));
+  }
   save(new Blob([`${lines.join('\r\n')}\r\n`], { type: 'text/csv' }), 'jobs.csv');
 }
 
