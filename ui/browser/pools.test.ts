@@ -74,7 +74,7 @@ test('a job joins a new pool, and its run waits until the limit is raised', asyn
   await page.getByRole('dialog').waitFor();
   await server.set('newcomer', 'true', { pool: 'database' });
   await click('Delete 2 jobs');
-  await page.locator('.message.error').waitFor();
+  await page.getByText('nothing was changed').waitFor();
   await screenshot(page, 'bulk-refused');
   expect(await server.call('GET', '/v1/jobs')).toHaveLength(3);
   await finish(seen);
