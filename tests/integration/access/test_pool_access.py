@@ -122,6 +122,7 @@ class Reports(AccessTest):
         self.s.call("POST", "/v1/jobs/holder/cancel")
         eventually(lambda: self.get("/v1/jobs/timed/ledger")[0]["result"] == "success", "the run ends")
         self.assertRegex(self.dkron("job", "explain", "timed"), r"It waited \S+ for a slot in pool db")
+        eventually(lambda: "s to start." in self.dkron("job", "explain", "manual"), "the manual run's wait is shown")
         self.assertIn("pool full (waited ", self.dkron("job", "ledger", "timed"))
 
     def test_a_dropped_run_says_why(self):

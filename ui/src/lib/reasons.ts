@@ -91,7 +91,7 @@ export function awaited({ reason, pool }: { reason: string; pool: string }): str
 export function explainRow(row: LedgerRow): Reason {
   const { wait } = row;
   if (wait?.since) return { title: `Waiting for ${awaited(wait)}`, text: '' };
-  if (wait?.seconds && row.outcome !== 'skipped')
+  if (wait?.seconds && ['launched', 'late'].includes(row.outcome))
     return { title: `Waited ${formatDuration(wait.seconds * 1000)} for ${awaited(wait)}`, text: '' };
   if (row.outcome === 'launched') return { title: 'Launched on time', text: '' };
   if (row.outcome === 'backfilled') return { title: 'Launched by a backfill', text: '' };

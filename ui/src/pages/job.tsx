@@ -120,8 +120,8 @@ function JobHead({ job }: { job: Job }) {
           <StateBadge state={state} />
           {schedules.length > 0 ? (
             <>
-              <span>{words || schedules.join(' · ')}</span>
-              {words && <code>{schedules.join(' · ')}</code>}
+              <span>{words || schedules.join(' | ')}</span>
+              {words && <code>{schedules.join(' | ')}</code>}
             </>
           ) : (
             <span>

@@ -1,5 +1,7 @@
 #include "roles/api/pools/explain_wait.h"
 
+#include <algorithm>
+
 #include "core/state/views.h"
 #include "lib/base/text/go_text.h"
 #include "roles/api/pools/wait_causes.h"
@@ -27,18 +29,25 @@ Result<std::string> explain_unscheduled_wait(const store::Reader& reader, const 
   return std::string();
 }
 
-Result<std::string> explain_dropped_run(const store::Reader& reader, const model::Job& job,
-                                        Instant at) {
+Result<std::string> explain_unscheduled_run(const store::Reader& reader, const model::Job& job,
+                                            Instant at) {
   DK_ASSIGN(auto executions, state::list_executions(reader, job, UINT32_MAX));
   std::erase_if(executions, [at](const model::Execution& execution) {
     return Instant::from_unix_nanos(execution.group).floor_seconds() > at;
   });
   if (executions.empty() || !executions.back().scheduled_at.is_zero()) return std::string();
   model::Execution& last = executions.back();
-  // Without a node, the output is the leader's, so showing it needs no permission for logs.
+  Duration delay = Duration::max();
   for (const model::Execution& execution : executions) {
-    if (execution.group == last.group && !execution.node_name.empty()) return std::string();
+    if (execution.group == last.group && !execution.node_name.empty())
+      delay = std::min(delay, execution.started_at - Instant::from_unix_nanos(last.group));
   }
+  if (delay != Duration::max()) {
+    if (job.pool.empty() || delay < seconds(1)) return std::string();
+    return " Run " + std::to_string(last.group) + " waited " +
+           format_duration(std::chrono::floor<std::chrono::seconds>(delay)) + " to start.";
+  }
+  // Without a node, the output is the leader's, so showing it needs no permission for logs.
   DK_TRY(state::read_output(reader, job.uid, &last));
   return " Run " + std::to_string(last.group) +
          " did not start: " + go::quote(go::trim_space(last.output)) + ".";

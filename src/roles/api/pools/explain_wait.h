@@ -15,8 +15,8 @@ namespace dkron::api {
 std::string explain_past_wait(const store::LedgerRow& row);
 // The oldest manual or dependent run that is waiting now. Such runs have no ledger row.
 Result<std::string> explain_unscheduled_wait(const store::Reader& reader, const model::Job& job);
-// The last run up to `at`, if it was manual or dependent and never got a node.
-Result<std::string> explain_dropped_run(const store::Reader& reader, const model::Job& job,
-                                        Instant at);
+// The last run up to `at`, if it was manual or dependent, and was dropped or delayed.
+Result<std::string> explain_unscheduled_run(const store::Reader& reader, const model::Job& job,
+                                            Instant at);
 
 }  // namespace dkron::api

@@ -284,10 +284,10 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
     if (backfilled->waiting) *text += " That run " + explain_waiting(*backfilled->waiting);
     if (!entry) entry = backfilled;
   }
-  DK_ASSIGN(const auto dropped,
-            entry || at > now ? std::string() : explain_dropped_run(reader, job, at));
+  DK_ASSIGN(const auto last_run,
+            entry || at > now ? std::string() : explain_unscheduled_run(reader, job, at));
   DK_ASSIGN(const auto unscheduled, explain_unscheduled_wait(reader, job));
-  *text += dropped + unscheduled;
+  *text += last_run + unscheduled;
   std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
   model::append_json_member(&body, "outcome", entry ? outcome_name(*entry) : "none");
   model::append_json_member(&body, "reason", entry ? state::reason_name(entry->row.reason()) : "");

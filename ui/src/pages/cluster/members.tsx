@@ -18,7 +18,6 @@ const COLUMNS = [
   'Load',
   'Free memory',
   'Replication',
-  'Address',
   'Region',
   'Version',
   'Tags',
@@ -73,6 +72,9 @@ function NodeRow({ node, leader, own, peers, load }: RowProps) {
           <strong>{name}</strong>
           {name === own && <small className="soft">(this server)</small>}
         </span>
+        <small className="mono soft">
+          {rpc_addr ?? (member ? `${member.Addr}:${member.Port}` : node.peer?.address)}
+        </small>
       </td>
       <td>{roleOf(node, leader, peers)}</td>
       <td>
@@ -83,9 +85,6 @@ function NodeRow({ node, leader, own, peers, load }: RowProps) {
       <td>{load?.load?.toFixed(2)}</td>
       <td>{typeof load?.free_memory_bytes === 'number' && formatMemory(load.free_memory_bytes)}</td>
       <td>{node.peer && describePeer(peers, name)}</td>
-      <td className="mono soft">
-        {rpc_addr ?? (member ? `${member.Addr}:${member.Port}` : node.peer?.address)}
-      </td>
       <td>
         {region}
         {dc && ` · ${dc}`}

@@ -220,9 +220,7 @@ function Facts({ job }: { job: Job }) {
             <Moment at={job.expires_at} />
           </Fact>
         )}
-        {job.delete_after && (
-          <Fact name="Deleted">{shortDuration(job.delete_after)} after its last outcome</Fact>
-        )}
+        {job.delete_after && <Fact name="Delete after">{shortDuration(job.delete_after)}</Fact>}
         {job.ephemeral && <Fact name="Ephemeral">deleted after its first successful run</Fact>}
         {(job.owner || job.owner_email) && (
           <Fact name="Owner">

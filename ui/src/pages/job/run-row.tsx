@@ -73,8 +73,11 @@ export function RunRow({ job, entry, scale, now, onBackfill }: Props) {
     </>
   );
   const hasBars = !!run && hasNode(run);
+  // The group is the launch time in nanoseconds.
+  const waited = job.pool && hasBars && !row ? run.started - Number(run.group) / 1e6 : 0;
   const details = [
     describeCause(entry),
+    waited >= 1_000 && `waited ${formatDuration(waited)}`,
     hasBars && describePlaces(run!),
     Object.values(run?.executions[0]!.inputs?.env ?? {}).join(', '),
   ];

@@ -58,7 +58,7 @@ export const JobRow = memo(function JobRow({
   const start = useStart();
   const navigate = useNavigate();
   const state = useJobState(job, isRunning, !!recent?.some((run) => run.result === 'waiting'), isMoving);
-  const schedule = schedulesOf(job).join(' · ');
+  const schedule = schedulesOf(job).join(' | ');
   const words = schedule ? describeSchedules(job) : `After ${describeParents(job)}`;
   const ended = [job.last_success, job.last_error]
     .filter(isTime)
