@@ -149,10 +149,11 @@ class Agents(ClusterTest):
         server.run("signed")
         self.assertEqual([e["node_name"] for e in server.finished("signed")], ["new"])
         for name, value in (("valid", NEW + "\n"), ("invalid", "not a key")):
-            self.assertLess(server.call("PUT", f"/v1/secrets/{name}", {"value": value}).status, 300)
+            self.assertLess(server.call("PUT", f"/v1/secrets/{name}", value.encode()).status, 300)
             set_http_job(server, web.port, name, secrets={"config": {"signingSecret": name}})
             server.run(name)
             self.assertEqual({e["node_name"] for e in server.finished(name)}, {"new", "server1"})
+        self.assertEqual([e["output"] for e in server.finished("valid")], ["", ""])
         self.assertIn("signingSecret: expected whsec_", server.finished("invalid")[0]["output"])
         self.assertEqual(verify(*((NEW, request) for request in web.take_all())), [True] * 3)
 
@@ -173,7 +174,9 @@ class Agents(ClusterTest):
                 journal = next(cluster["new"].directory.rglob("journal"))
                 eventually(lambda: b"try later" in journal.read_bytes(), "the result in the journal")
         cluster["new"].kill()
-        cluster.start()
+        server.start()
+        cluster["new"].start()
+        cluster.wait_leader()
         self.assertAlmostEqual(retry_pause_s(server, "crash"), 600, delta=60)
 
 

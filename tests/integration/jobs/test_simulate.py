@@ -55,10 +55,13 @@ class Simulate(ServerTest):
         path.write_text(json.dumps(jobs))
         return str(path)
 
-    def simulate(self, *arguments):
+    def report(self, *arguments):
         result = run_dkron("simulate", "--format", "json", *arguments)
         self.assertEqual((result.returncode, result.stderr), (0, ""))
-        return {found["name"]: found for found in json.loads(result.stdout)["jobs"]}
+        return json.loads(result.stdout)
+
+    def simulate(self, *arguments):
+        return {found["name"]: found for found in self.report(*arguments)["jobs"]}
 
     def test_the_ledger_equals_that_of_a_real_server(self):
         server = self.server().start()
@@ -164,8 +167,8 @@ class Simulate(ServerTest):
         self.assertRegex(shown, rb"^\rSimulating \[[= ]{30}\] \d+%")
 
     def simulate_day(self, jobs, *arguments):
-        report = self.simulate("-f", self.write(jobs), "--from", "2035-03-19", "--to", "+1d",
-                               "--server-timezone", "UTC", "--duration", "*=10m", "--ledger", "*", *arguments)
+        report = self.report("-f", self.write(jobs), "--from", "2035-03-19", "--to", "+1d",
+                             "--server-timezone", "UTC", "--duration", "*=10m", "--ledger", "*", *arguments)
         return report, {one["name"]: one for one in report["jobs"]}
 
     def test_a_pool_delays_and_drops_runs_by_priority(self):
@@ -199,7 +202,7 @@ class Simulate(ServerTest):
         for name in "abc":
             server.set_job(name, schedule="@at 2035-03-20T00:00:00Z", pool="db")
         for flags, peak in (((), 1), (["--pool=db,max-running=9"], 2), (["--pool=db,max-running=9", "--node=n"], 3)):
-            self.assertEqual(self.simulate("--api-addr", server.address, *WEEK, *flags)["peak_concurrency"], peak)
+            self.assertEqual(self.report("--api-addr", server.address, *WEEK, *flags)["peak_concurrency"], peak)
 
     def test_schedules_and_delete_after(self):
         _, jobs = self.simulate_day([
