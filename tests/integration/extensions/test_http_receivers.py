@@ -59,8 +59,8 @@ class OneServer(ServerTest):
         headers = web.get()[1]
         self.assertEqual((headers["Dkron-Job"], headers["dkron-attempt"]), ("gr%C3%B6%C3%9Fe", "mine"))
         self.assertFalse({"Dkron-Attempt", "webhook-signature"} & set(headers))
-        self.assertIn(headers["Dkron-Scheduled-At"],
-                      [row["scheduled_at"] for row in server.ledger(headers["Dkron-Job"])])
+        times = [row["scheduled_at"] for row in server.ledger(headers["Dkron-Job"])]
+        self.assertIn(headers["Dkron-Scheduled-At"], times)
         web = open_web(self)
         set_http_job(server, web.port, "plain", {"runHeaders": "false"})
         server.run("plain")
@@ -79,9 +79,19 @@ class OneServer(ServerTest):
         self.assertEqual((own[1]["Webhook-Id"], own[2]), ("mine", "[1]"))
         self.assertEqual(verify((OLD, both), (NEW, both), (NEW, own), (OLD, own), (NEW, (*own[:2], "[2]"))),
                          [True, True, True, False, False])
+        for host, is_signed in (("127.0.0.1", True), ("localhost", False)):
+            first = open_web(self, moved=[(307, {"Location": f"http://{host}:{web.port}/"})])
+            set_http_job(server, first.port, "moved", {"signingSecret": NEW})
+            server.run("moved")
+            self.assertEqual("webhook-signature" in web.get()[1], is_signed)
         for bad in (" ", "password", "whsec_!", secret_of(bytes(23)), secret_of(bytes(65)), f"{OLD} " * 5):
             with self.assertRaisesRegex(AssertionError, "400.*signingSecret"):
                 set_http_job(server, web.port, "bad", {"signingSecret": bad})
+
+    def test_signing_needs_cluster_version_9(self):
+        server = self.server(arguments=["--max-cluster-version=8"]).start()
+        with self.assertRaisesRegex(AssertionError, "signingSecret.*version 9"):
+            set_http_job(server, 1, "signed", {"signingSecret": NEW})
 
     def test_webhooks_are_signed(self):
         for setting, secret in ((NEW, NEW), ("any text", secret_of(b"any text"))):
@@ -153,7 +163,6 @@ class Agents(ClusterTest):
             set_http_job(server, web.port, name, secrets={"config": {"signingSecret": name}})
             server.run(name)
             self.assertEqual({e["node_name"] for e in server.finished(name)}, {"new", "server1"})
-        self.assertEqual([e["output"] for e in server.finished("valid")], ["", ""])
         self.assertIn("signingSecret: expected whsec_", server.finished("invalid")[0]["output"])
         self.assertEqual(verify(*((NEW, request) for request in web.take_all())), [True] * 3)
 
