@@ -32,6 +32,7 @@ class SlotQueueTest : public testing_support::LeaderFixture {
     pool.set_max_starts_per_second(rate);
     pool.set_max_wait_ns(Duration(seconds(60)).count());
     bench_.apply(state::Kind::SetPool, pool);
+    publish();
   }
   void save(const std::string& name, const std::string& fields = "pool: 'p'") {
     store::SetJobCommand command;
@@ -54,6 +55,7 @@ class SlotQueueTest : public testing_support::LeaderFixture {
       state::add_targets(&command, {{"n1", 1}});
       command.set_has_limited_node(has_limited_node(leader_.nodes, command.targets()));
       ASSERT_EQ(bench_.apply(state::Kind::ManualRun, command).code, ErrorCode::Ok);
+      publish();
     }
     settle();
   }
