@@ -59,8 +59,8 @@ class OneServer(ServerTest):
         headers = web.get()[1]
         self.assertEqual((headers["Dkron-Job"], headers["dkron-attempt"]), ("gr%C3%B6%C3%9Fe", "mine"))
         self.assertFalse({"Dkron-Attempt", "webhook-signature"} & set(headers))
-        self.assertIn(headers["Dkron-Scheduled-At"],
-                      [row["scheduled_at"] for row in server.ledger(headers["Dkron-Job"])])
+        times = [row["scheduled_at"] for row in server.ledger(headers["Dkron-Job"])]
+        self.assertIn(headers["Dkron-Scheduled-At"], times)
         web = open_web(self)
         set_http_job(server, web.port, "plain", {"runHeaders": "false"})
         server.run("plain")
@@ -79,9 +79,19 @@ class OneServer(ServerTest):
         self.assertEqual((own[1]["Webhook-Id"], own[2]), ("mine", "[1]"))
         self.assertEqual(verify((OLD, both), (NEW, both), (NEW, own), (OLD, own), (NEW, (*own[:2], "[2]"))),
                          [True, True, True, False, False])
+        for host, is_signed in (("127.0.0.1", True), ("localhost", False)):
+            first = open_web(self, moved=[(307, {"Location": f"http://{host}:{web.port}/"})])
+            set_http_job(server, first.port, "moved", {"signingSecret": NEW})
+            server.run("moved")
+            self.assertEqual("webhook-signature" in web.get()[1], is_signed)
         for bad in (" ", "password", "whsec_!", secret_of(bytes(23)), secret_of(bytes(65)), f"{OLD} " * 5):
             with self.assertRaisesRegex(AssertionError, "400.*signingSecret"):
                 set_http_job(server, web.port, "bad", {"signingSecret": bad})
+
+    def test_signing_needs_cluster_version_9(self):
+        server = self.server(arguments=["--max-cluster-version=8"]).start()
+        with self.assertRaisesRegex(AssertionError, "signingSecret.*version 9"):
+            set_http_job(server, 1, "signed", {"signingSecret": NEW})
 
     def test_webhooks_are_signed(self):
         for setting, secret in ((NEW, NEW), ("any text", secret_of(b"any text"))):
@@ -149,7 +159,7 @@ class Agents(ClusterTest):
         server.run("signed")
         self.assertEqual([e["node_name"] for e in server.finished("signed")], ["new"])
         for name, value in (("valid", NEW + "\n"), ("invalid", "not a key")):
-            self.assertLess(server.call("PUT", f"/v1/secrets/{name}", {"value": value}).status, 300)
+            self.assertLess(server.call("PUT", f"/v1/secrets/{name}", value.encode()).status, 300)
             set_http_job(server, web.port, name, secrets={"config": {"signingSecret": name}})
             server.run(name)
             self.assertEqual({e["node_name"] for e in server.finished(name)}, {"new", "server1"})
@@ -173,7 +183,9 @@ class Agents(ClusterTest):
                 journal = next(cluster["new"].directory.rglob("journal"))
                 eventually(lambda: b"try later" in journal.read_bytes(), "the result in the journal")
         cluster["new"].kill()
-        cluster.start()
+        server.start()
+        cluster["new"].start()
+        cluster.wait_leader()
         self.assertAlmostEqual(retry_pause_s(server, "crash"), 600, delta=60)
 
 
