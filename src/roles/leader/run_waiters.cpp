@@ -57,12 +57,17 @@ void RunWaiters::give_up(const std::string& why) {
 
 void RunWaiters::on_change(const state::AttemptOpened& change) {
   const auto waiter = waiting_.find(change.group);
-  if (waiter != waiting_.end()) waiter->second.uid = change.job->uid;
+  if (waiter == waiting_.end()) return;
+  waiter->second.uid = change.job->uid;
+  if (change.attempt == 1) waiter->second.is_listed = false;
 }
 
 void RunWaiters::on_change(const state::AttemptWaiting& change) {
   const auto waiter = waiting_.find(change.run->group());
-  if (waiter != waiting_.end()) waiter->second.uid = change.job->uid;
+  if (waiter == waiting_.end()) return;
+  waiter->second.uid = change.job->uid;
+  // Until it gets a slot, it is listed among the waiting runs, and may not start for a long time.
+  waiter->second.is_listed = true;
 }
 
 void RunWaiters::on_change(const state::AttemptStarted& change) {
