@@ -89,6 +89,7 @@ void Promises::check_slots(const state::Changes& changes) const {
 }
 
 void Promises::on_change(const state::AttemptOpened& attempt) {
+  if (!attempt.pool.empty()) ++pool_runs_;
   if (attempt.attempt > 1) return;  // Retries continue during a pause or a drain.
   const model::Job& job = *attempt.job;
   const Instant time = attempt.scheduled_at;

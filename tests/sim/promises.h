@@ -42,6 +42,7 @@ class Promises {
   bool is_backfill(std::int64_t group) const { return backfill_groups_.contains(group); }
   std::uint64_t backfill_runs() const { return backfill_groups_.size(); }
   std::uint64_t catch_ups() const { return catch_ups_; }
+  std::uint64_t pool_runs() const { return pool_runs_; }
   std::uint64_t restores() const { return restores_; }
 
   // For state::notify().
@@ -87,6 +88,7 @@ class Promises {
   std::set<std::int64_t> backfill_groups_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, Instant> backfilled_;  // By job and backfill.
   std::uint64_t catch_ups_ = 0;
+  std::uint64_t pool_runs_ = 0;
   std::uint64_t restores_ = 0;
 };
 

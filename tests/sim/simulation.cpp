@@ -192,6 +192,7 @@ void Simulation::summarise() {
   summary_.misses = witness_.misses();
   summary_.refusals = witness_.refusals();
   summary_.catch_ups = witness_.promises().catch_ups();
+  summary_.pool_runs = witness_.promises().pool_runs();
   summary_.backfill_runs = witness_.promises().backfill_runs();
   summary_.restores = witness_.promises().restores();
   summary_.runs = fleet_.started();

@@ -13,6 +13,7 @@ Summary& Summary::operator+=(const Summary& o) {
   refusals += o.refusals;
   runs += o.runs;
   catch_ups += o.catch_ups;
+  pool_runs += o.pool_runs;
   backfill_runs += o.backfill_runs;
   restores += o.restores;
   moves += o.moves;
@@ -42,6 +43,7 @@ std::string describe(const Summary& s) {
   add(s.refusals, "refused");
   add(s.runs, "runs");
   add(s.catch_ups, "catch-up runs");
+  add(s.pool_runs, "runs in pools");
   add(s.backfill_runs, "backfill runs");
   add(s.restores, "restores");
   add(s.moves, "moved");

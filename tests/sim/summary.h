@@ -17,6 +17,7 @@ struct Summary {
   std::uint64_t refusals = 0;
   std::uint64_t runs = 0;
   std::uint64_t catch_ups = 0;
+  std::uint64_t pool_runs = 0;
   std::uint64_t backfill_runs = 0;
   std::uint64_t restores = 0;
   std::uint64_t moves = 0;

@@ -184,6 +184,7 @@ void Launcher::on_due(const std::vector<scheduler::Due>& due) {
 
 void Launcher::take_in_hand(std::vector<std::uint64_t> uids) {
   std::erase_if(uids, [this](std::uint64_t uid) { return !in_hand_.insert(uid).second; });
+  for (const std::uint64_t uid : uids) turns_.forget(uid);
   launch(uids);
 }
 

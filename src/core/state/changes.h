@@ -109,6 +109,7 @@ struct WaitEnded {
   std::uint64_t uid = 0;
   std::int64_t group = 0;
   std::string node;
+  bool run_complete = false;  // And no AttemptFinished will say so.
 };
 
 struct PoolChanged {

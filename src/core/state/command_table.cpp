@@ -30,7 +30,8 @@ const CommandInfo* find_command(Kind kind) {
 Result<Outcome> apply_command(Txn& txn, const raft::CommandView& command) {
   DK_ASSERT(!txn.deferred_dependents() && txn.failing_jobs().empty());
   const auto kind = static_cast<Kind>(command.kind);
-  txn.open_groups().set_deferring(kind == Kind::Started || kind == Kind::Done);
+  txn.open_groups().set_deferring(kind == Kind::Started || kind == Kind::Done ||
+                                  kind == Kind::EndWait);
   txn.batch().set_save_point();
   const std::size_t changes_before = txn.changes().size();
   DK_ASSIGN(Outcome outcome, apply_step(txn, command));

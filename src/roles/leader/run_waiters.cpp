@@ -64,10 +64,13 @@ void RunWaiters::on_change(const state::AttemptOpened& change) {
 
 void RunWaiters::on_change(const state::AttemptWaiting& change) {
   const auto waiter = waiting_.find(change.run->group());
-  if (waiter == waiting_.end()) return;
-  waiter->second.uid = change.job->uid;
-  // Until it gets a slot, it is listed among the waiting runs, and may not start for a long time.
-  waiter->second.is_listed = true;
+  if (waiter != waiting_.end()) waiter->second.uid = change.job->uid;
+  on_listed(change.run->group());
+}
+
+void RunWaiters::on_change(const state::WaitEnded& change) {
+  const auto waiter = waiting_.find(change.group);
+  if (change.run_complete && waiter != waiting_.end()) end(waiter);
 }
 
 void RunWaiters::on_change(const state::AttemptStarted& change) {

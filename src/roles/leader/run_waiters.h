@@ -45,6 +45,7 @@ class RunWaiters {
 
   void on_change(const state::AttemptOpened& change);
   void on_change(const state::AttemptWaiting& change);
+  void on_change(const state::WaitEnded& change);
   void on_change(const state::AttemptStarted& change);
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::JobDeleted& change);

@@ -8,6 +8,7 @@
 
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/invariants.h"
+#include "core/state/pools/waiting.h"
 #include "core/state/runs/node_reports.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
@@ -61,6 +62,11 @@ class LoadedRecoveries {
     store::SetClusterVersionCommand version;
     version.set_version(state::kMaxClusterVersion);
     std::vector commands{state::make_command(state::Kind::SetClusterVersion, version)};
+    store::Pool pool;
+    pool.set_name("shared");
+    pool.set_max_running(3);
+    pool.set_max_wait_ns(Duration(seconds(20)).count());
+    commands.push_back(state::make_command(state::Kind::SetPool, pool));
     const std::vector<std::vector<std::string>> parents = {{}, {"j0"}, {"j0"}, {"j1", "j2"},
                                                            {}, {"j4"}, {"j5"}};
     for (std::size_t i = 0; i < parents.size(); ++i) {
@@ -72,6 +78,7 @@ class LoadedRecoveries {
       job.mutable_parents()->Assign(parents[i].begin(), parents[i].end());
       if (parents[i].empty()) model::set_time(command.mutable_next(), clock_.wall() + seconds(1));
       job.set_retries(static_cast<std::uint32_t>(random_.below(3)));
+      if (i >= kChildUid && happens(random_, 400)) job.set_pool("shared");
       if (happens(random_, 500)) job.set_retry_node("other");
       (*job.mutable_tags()->mutable_entries())["pool"] =
           happens(random_, 700) ? "main:1" : "main:2";
@@ -190,7 +197,16 @@ class LoadedRecoveries {
   void check_end() {
     const store::Reader& reader = store_->reader();
     const auto work = must(state::list_open_work(reader));
-    if (!fleet_.is_idle() || !work.groups.empty()) fail_simulation("a run never ends");
+    if (!fleet_.is_idle()) fail_simulation("a process never ends");
+    for (const store::OpenGroup& run : work.groups) {
+      for (const store::Target& target : run.targets()) {
+        const bool is_paused = target.phase() == store::Target::WAITING &&
+                               state::is_paused(work.scheduler, run, target);
+        if (!is_paused && target.phase() != store::Target::FINAL)
+          fail_simulation("a run never ends");
+      }
+      followed_.insert(run.group());
+    }
     for (const store::FollowUp& pending : work.follow_ups) {
       if (!pending.has_queued_instant()) fail_simulation("a dependent job never starts");
     }

@@ -29,6 +29,8 @@ class LaunchTurns {
 
   // If it returns false, the job is passed to `on_turn` later.
   bool take(std::uint64_t uid, std::uint16_t pool);
+  // The job is due again, and needs a new turn.
+  void forget(std::uint64_t uid) { launching_.erase(uid); }
   void clear();
 
  private:

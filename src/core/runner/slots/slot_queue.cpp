@@ -50,6 +50,7 @@ void SlotQueue::load(const state::OpenWork& work) {
 
 void SlotQueue::open() {
   is_open_ = true;
+  opened_at_ = services_.clock.steady();
   for (const Task& change : std::exchange(deferred_, {})) change();
   wake_after(Duration(0));
 }
@@ -131,6 +132,7 @@ void SlotQueue::review(Waiter& waiter) {
   if (state::is_paused(scheduler_, *waiter.run, *waiter.target)) {
     line.ready.erase(&waiter);
     line.obstacle = store::LedgerRow::PAUSED;
+    line.blocked_at = services_.clock.wall();
   } else {
     line.ready.insert(&waiter);
   }
@@ -153,23 +155,33 @@ void SlotQueue::drop(const Waiter& waiter, Reason reason, const std::string& why
   if (!why.empty()) drops_.back().set_failure("the run did not start: " + why);
 }
 
-// A pause is no reason to fail, so the limit counts from its end.
+SlotQueue::Reason SlotQueue::last_obstacle(const Waiter& waiter) {
+  const WaitLine& line = waiter.line->second;
+  const Instant full_at = pools_[waiter.target->pool()].full_at;
+  if (std::max(full_at, line.blocked_at) < waiter.since) return store::LedgerRow::NONE;
+  return full_at > line.blocked_at ? store::LedgerRow::POOL_FULL : line.obstacle;
+}
+
+// A pause is no reason to fail, so the limit counts from its end. What a new leader takes over gets
+// some time to start.
 void SlotQueue::drop_expired() {
   if (scheduler_.has_pause()) return;
   const Instant now = services_.clock.wall();
   const Instant resumed_at =
       scheduler_.past().empty() ? Instant() : model::get_time(scheduler_.past().rbegin()->until());
+  const Duration leading = services_.clock.steady() - opened_at_;
   std::vector<const Waiter*> expired;
   for (const auto& [name, pool] : waiting_.pools()) {
     const Instant cutoff = now - state::max_wait_of(pools_[name].limits);
     for (const Waiter* waiter : pool.by_age) {
-      if (std::max(waiter->since, resumed_at) > cutoff) break;
+      if (std::max(waiter->since, resumed_at) > cutoff || expired.size() == kSlotBatch) break;
+      if (waiter->since < now - leading && leading < std::min(kNodeGrace, now - cutoff)) break;
       expired.push_back(waiter);
     }
   }
   for (const Waiter* waiter : expired) {
     const std::string& pool = waiter->target->pool();
-    Reason reason = waiter->line->second.obstacle;
+    Reason reason = last_obstacle(*waiter);
     if (reason == store::LedgerRow::NONE) reason = store::LedgerRow::OVERLOAD;
     drop(*waiter, reason,
          "it waited " + format_duration(state::max_wait_of(pools_[pool].limits)) +
@@ -190,8 +202,8 @@ void SlotQueue::decide() {
   wakes_at_.reset();
   if (is_held_()) return wake_after(kSlotPoll);
   const Duration began = services_.clock.steady();
-  drop_expired();
   start_in_turns();
+  drop_expired();
   // Deciding takes at most a third of the main loop's time.
   rests_until_ = began + 3 * (services_.clock.steady() - began);
   for (std::size_t count = 0; count < kSlotBatch && !drops_.empty(); ++count) {
@@ -208,6 +220,7 @@ void SlotQueue::decide() {
 void SlotQueue::start_in_turns() {
   std::map<std::pair<std::uint64_t, std::string>, std::set<Waiter*, ByPriority>> turns;
   for (const auto& [name, pool] : waiting_.pools()) {
+    if (!has_room(name)) continue;
     for (const auto& [key, line] : pool.lines) {
       if (!line.ready.empty()) turns[{pools_[name].last_turn, name}].insert(*line.ready.begin());
     }
@@ -221,34 +234,37 @@ void SlotQueue::start_in_turns() {
     Waiter* second = ready.size() > 1 ? *std::next(ready.begin()) : nullptr;
     if (try_to_start(first, placer) && second != nullptr) heads.insert(second);
     turn.key().first = pools_[turn.key().second].last_turn;
-    if (!heads.empty()) turns.insert(std::move(turn));
+    if (!heads.empty() && has_room(turn.key().second)) turns.insert(std::move(turn));
   }
 }
 
 bool SlotQueue::has_room(const std::string& name) {
-  const Pool& pool = pools_[name];
-  if (pool.limits.max_running() != 0 && slots_.in_pool(name) >= pool.limits.max_running())
-    return false;
-  if (!pool.last_start) return true;
-  const Duration remaining =
-      *pool.last_start + start_interval(pool.limits) - services_.clock.steady();
-  if (remaining > Duration(0)) wake_after(remaining);
-  return remaining <= Duration(0);
+  Pool& pool = pools_[name];
+  if (pool.limits.max_running() == 0 || slots_.in_pool(name) < pool.limits.max_running()) {
+    if (!pool.last_start) return true;
+    const Duration remaining =
+        *pool.last_start + start_interval(pool.limits) - services_.clock.steady();
+    if (remaining <= Duration(0)) return true;
+    wake_after(remaining);
+  }
+  pool.full_at = services_.clock.wall();
+  return false;
 }
 
 // Returns whether the waiter has left its line.
 bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
   const std::string& name = waiter.target->pool();
-  auto& [shared, line] = *waiter.line;
+  WaitLine& line = waiter.line->second;
   const Duration now = services_.clock.steady();
-  const auto [obstacle, node] =
-      has_room(name) ? placer.choose(waiter) : Placer::Choice{store::LedgerRow::POOL_FULL};
-  if (obstacle != store::LedgerRow::NONE) line.obstacle = obstacle;
-  if (obstacle == store::LedgerRow::POOL_FULL) return false;
+  const auto [obstacle, node] = placer.choose(waiter);
+  if (obstacle != store::LedgerRow::NONE) {
+    line.obstacle = obstacle;
+    line.blocked_at = services_.clock.wall();
+  }
   if (obstacle == store::LedgerRow::NO_TARGET) {
     const Duration since = line.without_node_since.emplace(line.without_node_since.value_or(now));
     if (std::min(now - since, services_.clock.wall() - waiter.since) <
-        std::max(kNodeGrace, shared.wait_for_node))
+        std::max(kNodeGrace, waiter.wait_for_node))
       return false;
     drop(waiter, obstacle,
          "its node became unavailable while it waited, and no other could take it");
@@ -260,10 +276,11 @@ bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
 
   Pool& pool = pools_[name];
   const Duration due = pool.last_start ? *pool.last_start + start_interval(pool.limits) : now;
-  pool.last_start = line.obstacle == store::LedgerRow::NONE ? now : std::max(due, now - kRateSlack);
+  const Reason reason = last_obstacle(waiter);
+  pool.last_start = reason == store::LedgerRow::NONE ? now : std::max(due, now - kRateSlack);
   pool.last_turn = ++turns_;
   slots_.take({waiter.run->uid(), waiter.run->group(), node}, SlotTable::kReserved, name);
-  batch_.push_back(end_wait(waiter, line.obstacle));
+  batch_.push_back(end_wait(waiter, reason));
   batch_.back().set_chosen_node(node);
   batch_.back().set_journal(services_.nodes.journal_of(node));
   return true;

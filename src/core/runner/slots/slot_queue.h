@@ -52,6 +52,7 @@ class SlotQueue {
     store::Pool limits;
     std::optional<Duration> last_start;  // Steady time, on the grid of its rate.
     std::uint64_t last_turn = 0;
+    Instant full_at{};  // When it last kept an attempt from starting.
   };
 
   void apply(const state::AttemptWaiting& change);
@@ -70,6 +71,7 @@ class SlotQueue {
   store::EndWaitCommand end_wait(const Waiter& waiter, Reason reason);
   void drop(const Waiter& waiter, Reason reason = store::LedgerRow::NONE,
             const std::string& why = {});
+  Reason last_obstacle(const Waiter& waiter);
   void drop_expired();
   void wake_after(Duration delay);
   void decide();
@@ -85,6 +87,7 @@ class SlotQueue {
   std::map<std::string, Pool> pools_;
   store::SchedulerState scheduler_;
   bool is_open_ = false;
+  Duration opened_at_{0};
   std::vector<Task> deferred_;
   std::deque<store::EndWaitCommand> drops_;
   std::vector<store::EndWaitCommand> batch_;  // Being decided or proposed.

@@ -3,6 +3,7 @@
 
 #include "core/runner/leader_fixture.h"
 #include "core/runner/node_choice.h"
+#include "core/state/pools/waiting.h"
 
 namespace dkron::runner {
 namespace {
@@ -36,8 +37,10 @@ class SlotQueueTest : public testing_support::LeaderFixture {
   }
   void save(const std::string& name, const std::string& fields = "pool: 'p'") {
     store::SetJobCommand command;
-    ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(
-        "schedule: '@every 1h' name: '" + name + "' " + fields, command.mutable_definition()));
+    ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString("name: '" + name + "' " + fields,
+                                                              command.mutable_definition()));
+    if (command.definition().schedule().empty())
+      command.mutable_definition()->set_schedule("@every 1h");
     model::set_time(command.mutable_now(), leader_.clock.wall());
     model::set_time(command.mutable_next(),
                     leader_.clock.wall() + (name == "a" ? seconds(1) : hours(1)));
@@ -178,6 +181,81 @@ TEST_F(SlotQueueTest, the_run_of_a_deleted_job_keeps_its_slot) {
   pass_until(3);
   fail_over();
   EXPECT_EQ(started(), "b");
+}
+
+TEST_F(SlotQueueTest, a_rescheduled_timer_runs_only_at_its_new_time) {
+  const auto timer = [](int second) {
+    return "schedule: '@at " +
+           format_rfc3339(testing_support::at(testing_support::kStart + second)) + "'";
+  };
+  block_a(timer(1));
+  save("a", "pool: 'p' " + timer(2));
+  pass_until(9);
+  finish(0, true);
+  EXPECT_EQ(rows(), (Texts{"1+1 edited", "2+1 pool full run"}));
+}
+
+TEST_F(SlotQueueTest, waiting_runs_get_the_safeguards_of_a_new_definition) {
+  block_a("schedule: '@every 1s'");
+  pass_until(4);
+  save(
+      "a",
+      "schedule: '@every 1s' concurrency: 'forbid' inputs <key: 'DIR' value <default_value: 'x'>>");
+  ASSERT_EQ(started(), "ba");
+  EXPECT_NE(leader_.nodes.dispatched[1].inputs, nullptr);
+}
+
+TEST_F(SlotQueueTest, a_replaced_time_that_never_started_is_missed) {
+  block_a("schedule: '@every 5s' concurrency: 'replace'");
+  pass_until(6);
+  EXPECT_EQ(rows().front(), "1+1 superseded");
+  EXPECT_TRUE(bench_.state("a").has_last_missed());
+}
+
+TEST_F(SlotQueueTest, a_run_goes_on_without_nodes_that_left_while_it_waited) {
+  block_a("tags <entries <key: 'fleet' value: 'all'>>");
+  leader_.nodes.dead = {"n2", "n3"};
+  finish(0, true);
+  finish(1, true);
+  pass_until(40);
+  EXPECT_EQ(bench_.state("a").status(), "success");
+}
+
+TEST_F(SlotQueueTest, a_lowered_count_applies_to_a_waiting_run) {
+  block_a("tags <entries <key: 'fleet' value: 'all'>>");
+  save_movable("a", "");
+  finish(1, true);
+  EXPECT_EQ(started(), "ba");
+  EXPECT_EQ(bench_.state("a").status(), "success");
+}
+
+TEST_F(SlotQueueTest, after_a_takeover_no_waiting_run_starts) {
+  block_a();
+  run("b");
+  store::SchedulerState scheduler;
+  const Instant now = leader_.clock.wall() + seconds(1);
+  model::set_time(scheduler.mutable_takeover_at(), now);
+  const auto waiting = published<state::AttemptWaiting>();
+  ASSERT_EQ(waiting.size(), 3U);
+  for (const state::AttemptWaiting& attempt : waiting)
+    EXPECT_EQ(state::reason_to_skip(scheduler, *attempt.run, attempt.run->targets(0), false, now),
+              store::LedgerRow::FAILOVER);
+}
+
+TEST_F(SlotQueueTest, the_failure_limit_skips_the_waiting_runs) {
+  save("a", "pool: 'p' schedule: '@every 1s' stop_on_failure: true");
+  save("b", "pool: 'p' priority: 1");
+  pass_until(3);
+  run("b");
+  finish(0, false);
+  EXPECT_EQ(bench_.state("a").open_groups(), 0U);
+}
+
+TEST_F(SlotQueueTest, a_run_stays_on_the_limited_node_that_was_drawn) {
+  leader_.nodes.limit = 9;
+  save_movable("b", "");
+  run("b", 6);
+  EXPECT_EQ(nodes(), "111111");
 }
 
 TEST_F(SlotQueueTest, starts_follow_the_rate) {

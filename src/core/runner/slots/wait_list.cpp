@@ -22,7 +22,7 @@ Waiter& WaitList::add(const state::AttemptWaiting& attempt) {
   // The Retry command has already chosen the node of a retry.
   WaitLine::Key shared{
       {tags_without_counts(job), job.executor, state::requirement_to_run(job).version},
-      job.wait_for_node,
+
       !model::has_node_count(job) || target.attempt() > 1};
   if (shared.keeps_node || attempt.run->targets_size() > 1 || !attempt.taken_nodes.empty())
     shared.node = target.node();
@@ -38,6 +38,7 @@ Waiter& WaitList::add(const state::AttemptWaiting& attempt) {
             .job_revision = job.revision,
             .priority = job.priority,
             .is_disabled = job.disabled,
+            .wait_for_node = job.wait_for_node,
             .placement = job.placement,
             .prefer_tags = job.prefer_tags,
             .sticky_nodes = job.sticky_nodes,

@@ -36,7 +36,6 @@ struct ByPriority {
 struct WaitLine {
   struct Key {
     NodeNeeds needs;
-    Duration wait_for_node{0};
     bool keeps_node = false;  // They move only if `node` can no longer run them.
     std::string node{};       // Empty if their provisional nodes make no difference.
     auto operator<=>(const Key&) const = default;
@@ -45,6 +44,7 @@ struct WaitLine {
   std::set<Waiter*, ByPriority> ready;
   std::size_t size = 0;                                        // Includes those that are not ready.
   store::LedgerRow::Reason obstacle = store::LedgerRow::NONE;  // The most recent one.
+  Instant blocked_at;
   std::optional<Duration> without_node_since;
 };
 using WaitLines = std::map<WaitLine::Key, WaitLine>;
@@ -58,6 +58,7 @@ struct Waiter {
   std::uint64_t job_revision = 0;
   std::uint32_t priority = 0;
   bool is_disabled = false;
+  Duration wait_for_node{0};
   std::string placement;
   std::optional<model::StringMap> prefer_tags;
   std::vector<std::string> sticky_nodes;

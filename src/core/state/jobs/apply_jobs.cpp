@@ -135,7 +135,7 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   adopt_failure_options(stored ? stored->definition : store::JobDefinition::default_instance(),
                         definition, get_time(command.now()), &state);
   DK_TRY_RULE(move_to_pool(txn, stored ? stored->definition.pool() : "", definition.pool()));
-  DK_TRY(update_waiting(txn, definition, state));
+  if (stored) DK_TRY(update_waiting(txn, stored->definition, definition, state));
   DK_TRY_RULE(move_to_key(txn, definition.uid(), old_key, definition.concurrency_key()));
   if (state.is_queued() && old_key != definition.concurrency_key())
     DK_TRY(give_turns(txn, definition, &state));
@@ -213,7 +213,7 @@ Result<Outcome> apply_toggle_job(Txn& txn, const store::ToggleJobCommand& comman
   set_next_row(&found->state, command.next_if_enabled(), !disable && command.has_next_if_enabled());
   txn.put(keys::definition(definition.name()), definition);
   txn.put_state(definition, &found->state, true);
-  DK_TRY(update_waiting(txn, definition, found->state));
+  DK_TRY(update_waiting(txn, definition, definition, found->state));
   return accept(answer_of(definition, found->state));
 }
 

@@ -71,41 +71,53 @@ struct EndingWait {
   }
 
   Result<Outcome> skip(LedgerRow::Reason reason) {
-    if (!is_unstarted(run))
+    if (!is_automatic(run) || !is_unstarted(run))
       return drop(reason,
                   "the run may have started in the lost region, so it was not started here");
+    if (reason == LedgerRow::SUPERSEDED && is_scheduled(run))
+      *state.mutable_last_missed() = run.scheduled_at();
     DK_TRY(skip_waiting_run(txn, reason, now, &run, &state));
     DK_TRY(close_group(txn, definition, run, &state));
     return Outcome{};
   }
 
-  // `reason` is NONE for an attempt that was canceled.
-  Result<Outcome> drop(LedgerRow::Reason reason, const std::string& output) {
+  Result<Outcome> drop(LedgerRow::Reason reason, std::string output) {
     txn.publish(WaitEnded{run.uid(), run.group(), target.node()});
-    target.set_phase(store::Target::FINAL);
-    target.clear_node();  // It ran nowhere.
-    if (is_complete(run) && is_unstarted(run)) {
-      if (reason == LedgerRow::NONE) {
-        DK_TRY(show_wait_in_ledger(txn, run));
-      } else if (is_scheduled(run)) {
-        DK_TRY(record_never_started(txn, run, reason, now, state));
-        *state.mutable_last_missed() = run.scheduled_at();
-      }
-    }
+    if (run.targets_size() > 1) output += " (it was meant for node " + target.node() + ")";
+    DK_TRY(close_target(reason));
     store::DoneCommand done = lost_result(run, target, output, now);
     done.set_lost(false);
     return finish_attempt(txn, done, definition, &run, &target, &state);
   }
 
-  // Whether an edit has moved the job away from the run's time. The run would use the new
-  // definition.
-  bool is_rescheduled() const {
-    if (!run.is_outdated() || !is_scheduled(run) || !is_unstarted(run)) return false;
-    const Instant time = model::get_time(run.scheduled_at());
-    const bool is_one_off =
-        definition.schedule().starts_with("@at ") || definition.schedule().starts_with("@after ");
-    return (is_one_off && state.has_next()) || time < model::get_time(definition.starts_at()) ||
-           (definition.has_expires_at() && time > model::get_time(definition.expires_at()));
+  // A launch would now leave this target out: its node is gone, or the job asks for fewer nodes.
+  bool is_surplus(const model::Job& job) const {
+    if (target.has_admitted_at() || run.targets_size() == 1) return false;
+    const auto targets = std::ranges::count_if(run.targets(), std::not_fn(is_retired));
+    if (targets == 1) return false;
+    if (command.chosen_node().empty() && command.reason() == LedgerRow::NO_TARGET) return true;
+    return job.tags && std::ranges::any_of(*job.tags, [targets](const auto& tag) {
+             const auto count =
+                 model::parse_tag_filter(tag.second).value_or(model::TagFilter()).count;
+             return count && targets > *count;
+           });
+  }
+
+  // `reason` is NONE for an attempt that was canceled.
+  Result<void> close_target(LedgerRow::Reason reason) {
+    target.set_phase(store::Target::FINAL);
+    target.clear_node();  // It ran nowhere.
+    if (!is_scheduled(run) || !is_complete(run) || !is_unstarted(run)) return {};
+    if (reason == LedgerRow::NONE) return show_wait_in_ledger(txn, run);
+    *state.mutable_last_missed() = run.scheduled_at();
+    return record_never_started(txn, run, reason, now, state);
+  }
+
+  Result<Outcome> retire() {
+    target.set_attempt(0);
+    DK_TRY(close_target(command.reason()));
+    txn.publish(WaitEnded{run.uid(), run.group(), command.node(), is_complete(run)});
+    return keep_or_complete(txn, definition, run, &state);
   }
 
   Result<bool> is_usable(const std::string& node) const {
@@ -145,6 +157,7 @@ struct EndingWait {
     DK_ASSIGN(const std::uint64_t fence, next_fence(txn, &state));
     target.set_fence(fence);
     if (definition.placement() == "sticky") remember_node();
+    add_defaults(definition, &run);  // An edit may have declared further inputs.
     AttemptOpened attempt = attempt_of(std::move(job), run, index, model::get_inputs(run));
     attempt.is_first_order = true;
     txn.publish(std::move(attempt));
@@ -181,22 +194,6 @@ Result<void> publish_waiting(Txn& txn, const store::JobDefinition& definition,
   return {};
 }
 
-Result<void> update_waiting(Txn& txn, const store::JobDefinition& definition,
-                            const store::JobState& state) {
-  DK_ASSIGN(auto runs, groups_to_outlive(txn, state));
-  for (store::OpenGroup& run : runs) {
-    if (std::ranges::count(run.targets(), store::Target::WAITING, &store::Target::phase) == 0)
-      continue;
-    for (store::Target& target : *run.mutable_targets()) {
-      if (target.phase() == store::Target::WAITING) target.set_pool(definition.pool());
-    }
-    txn.put(store::keys::group(run.uid(), run.group()), run);
-    DK_TRY(show_wait_in_ledger(txn, run));
-    DK_TRY(publish_waiting(txn, definition, state, run));
-  }
-  return {};
-}
-
 Result<void> show_wait_in_ledger(Txn& txn, const store::OpenGroup& run) {
   return edit_ledger_row(txn, run, [&run](LedgerRow& row) {
     const auto waiting =
@@ -227,12 +224,16 @@ Result<void> skip_waiting_run(Txn& txn, LedgerRow::Reason reason, Instant now,
 
 Result<Outcome> apply_end_wait(Txn& txn, const store::EndWaitCommand& command) {
   DK_ASSIGN(auto job, txn.find_runnable_job(command.uid()));
-  DK_ASSIGN(auto run,
-            txn.read<store::OpenGroup>(store::keys::group(command.uid(), command.group())));
+  // find_taken() reads the batch. A refusal would undo this flush, so the rule refuses nothing.
+  if (job && job->parsed->definition.concurrency_scope() == "node")
+    txn.open_groups().set_deferring(false);
+  DK_ASSIGN(auto* const open, txn.open_groups().edit(command.uid(), command.group()));
+  if (!job || open == nullptr) return Outcome{};
+  store::OpenGroup& run = *open;
   const auto target = std::ranges::find(run.targets(), command.node(), &store::Target::node);
-  if (!job || target == run.targets().end() || target->phase() != store::Target::WAITING ||
+  if (target == run.targets().end() || target->phase() != store::Target::WAITING ||
       target->attempt() != command.attempt())
-    return refuse(ErrorCode::Conflict, "the attempt is no longer waiting");
+    return Outcome{};
   const store::JobDefinition& definition = job->parsed->definition;
   EndingWait wait{txn,        command, definition,
                   job->state, run,     static_cast<int>(target - run.targets().begin())};
@@ -242,8 +243,8 @@ Result<Outcome> apply_end_wait(Txn& txn, const store::EndWaitCommand& command) {
   if (!target->canceled_by().empty())
     return wait.drop(LedgerRow::NONE,
                      "canceled by " + target->canceled_by() + " while it was waiting for a slot");
-  if (wait.is_rescheduled()) return wait.skip(LedgerRow::EDITED);
   if (definition.revision() != command.job_revision()) return wait.keep_waiting();
+  if (wait.is_surplus(job->parsed->job)) return wait.retire();
   if (!command.failure().empty()) return wait.drop(command.reason(), command.failure());
   DK_ASSIGN(const bool is_usable, wait.is_usable(command.chosen_node()));
   if (!is_usable || is_paused(scheduler, run, *target)) return wait.keep_waiting();

@@ -11,6 +11,14 @@ bool is_scheduled(const store::OpenGroup& run) {
   return run.kind() == store::OpenGroup::SCHEDULED || run.kind() == store::OpenGroup::LATE;
 }
 
+bool is_automatic(const store::OpenGroup& run) {
+  return is_scheduled(run) || run.kind() == store::OpenGroup::DEPENDENT;
+}
+
+bool is_retired(const store::Target& target) {
+  return target.has_waiting_since() && target.attempt() == 0;
+}
+
 bool is_unstarted(const store::OpenGroup& run) {
   return std::ranges::all_of(run.targets(), [](const store::Target& target) {
     return target.has_waiting_since() && !target.has_admitted_at();
@@ -25,21 +33,23 @@ bool is_paused(const store::SchedulerState& scheduler, const store::OpenGroup& r
     return pause.holds_all();
   if (run.kind() != store::OpenGroup::MANUAL) return true;
   return pause.holds_all() &&
-         model::get_time(target.waiting_since()) <
-             std::max(model::get_time(pause.since()), model::get_time(scheduler.takeover_at()));
+         model::get_time(target.waiting_since()) < model::get_time(pause.since());
 }
 
 store::LedgerRow::Reason reason_to_skip(const store::SchedulerState& scheduler,
                                         const store::OpenGroup& run, const store::Target& target,
                                         bool is_disabled, Instant now) {
   using store::LedgerRow;
-  const Instant time = model::get_time(run.scheduled_at());
-  if (is_scheduled(run) && !target.has_admitted_at() && time <= takeover_limit(scheduler, now))
+  const Instant time =
+      model::get_time(is_scheduled(run) ? run.scheduled_at() : target.waiting_since());
+  if (!target.has_admitted_at() && time <= takeover_limit(scheduler, now))
     return LedgerRow::FAILOVER;
-  if (is_scheduled(run) && time <= skip_limit(scheduler, now) && is_unstarted(run))
-    return LedgerRow::PAUSED;
-  const bool is_automatic = is_scheduled(run) || run.kind() == store::OpenGroup::DEPENDENT;
-  return is_disabled && is_automatic && is_unstarted(run) ? LedgerRow::DISABLED : LedgerRow::NONE;
+  auto reason = is_disabled ? LedgerRow::DISABLED : LedgerRow::NONE;
+  if (is_scheduled(run) && time <= skip_limit(scheduler, now)) reason = LedgerRow::PAUSED;
+  if (run.is_replaced())
+    reason = target.canceled_by().empty() ? LedgerRow::EDITED : LedgerRow::SUPERSEDED;
+  return reason != LedgerRow::NONE && is_automatic(run) && is_unstarted(run) ? reason
+                                                                             : LedgerRow::NONE;
 }
 
 std::vector<AttemptWaiting> waiting_attempts(const std::shared_ptr<const model::Job>& job,

@@ -9,6 +9,10 @@
 namespace dkron::state {
 
 bool is_scheduled(const store::OpenGroup& run);
+// Whether it is a scheduled or a dependent run. The ledger can record these as skipped.
+bool is_automatic(const store::OpenGroup& run);
+// Whether the run went on without this target, which then does not count for its status.
+bool is_retired(const store::Target& target);
 // Whether no part of the run has had a slot.
 bool is_unstarted(const store::OpenGroup& run);
 // Whether a pause keeps the attempt from starting.

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/state/machine.h"
+#include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
@@ -147,6 +148,8 @@ Result<Admission> admit(Txn& txn, const store::JobDefinition& definition,
     return Admission{LedgerRow::NOT_STARTED_YET, {}};
   if (definition.has_expires_at() && instant > get_time(definition.expires_at()))
     return Admission{LedgerRow::EXPIRED, {}};
+  if (!definition.pool().empty() && state.open_groups() >= kWaitingJobRunsLimit)
+    return Admission{LedgerRow::OVERLOAD, {}};
   DK_ASSIGN(const auto holder, find_holder(txn, definition, state, others, targets));
   if (!holder) return Admission{targets->empty() ? LedgerRow::NO_TARGET : LedgerRow::NONE, {}};
   // One more may wait, see give_turns().

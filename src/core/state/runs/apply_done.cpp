@@ -7,6 +7,7 @@
 #include "core/state/backfill/rules.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
+#include "core/state/pools/waiting.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
@@ -24,7 +25,8 @@ namespace {
 std::string_view status_of(const store::OpenGroup& group) {
   const auto successes = std::count_if(group.targets().begin(), group.targets().end(),
                                        [](const store::Target& t) { return t.success(); });
-  if (successes == group.targets_size()) return "success";
+  if (successes + std::ranges::count_if(group.targets(), is_retired) == group.targets_size())
+    return "success";
   return successes == 0 ? "failed" : "partially_failed";
 }
 
@@ -60,9 +62,14 @@ bool is_retried(const store::JobDefinition& definition, const store::Target& tar
 }
 
 // Of an attempt that was given up as lost; a later one of the same target has the last word.
-bool take_success(const store::DoneCommand& command, store::OpenGroup* group) {
+bool take_success(Txn& txn, const store::DoneCommand& command, store::OpenGroup* group) {
   for (store::Target& target : *group->mutable_targets()) {
-    if (target.node() != command.node() || target.attempt() != command.attempt()) continue;
+    const bool is_waiting = target.phase() == store::Target::WAITING;  // It has the retry's number.
+    if (target.node() != command.node() ||
+        target.attempt() != command.attempt() + (is_waiting ? 1 : 0))
+      continue;
+    if (is_waiting) txn.publish(WaitEnded{group->uid(), group->group(), target.node()});
+    target.set_attempt(command.attempt());
     target.set_phase(store::Target::FINAL);
     target.set_success(true);
     target.clear_retry_at();
@@ -147,7 +154,7 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
   replacement.set_is_backfill(row->is_backfill());
   if (!command.success() && !row->canceled_by().empty())
     replacement.set_canceled_by(row->canceled_by());
-  const bool ends_run = command.success() && group != nullptr && take_success(command, group);
+  const bool ends_run = command.success() && group != nullptr && take_success(txn, command, group);
   replacement.set_has_retry(row->has_retry() && !ends_run);
   txn.put(key, replacement);
   txn.batch().put(keys::output(command.uid(), command.group(), command.node(), command.attempt()),

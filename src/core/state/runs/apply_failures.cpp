@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/state/jobs/job_versions.h"
+#include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
@@ -87,6 +88,7 @@ Result<void> disable_failing_jobs(Txn& txn) {
                                                            : "disable_after_failures");
     txn.put(store::keys::definition(definition.name()), definition);
     txn.put_state(definition, &state, true);
+    DK_TRY(update_waiting(txn, definition, definition, state));
     txn.publish(JobAutoDisabled{uid, definition.name(), state.disabled_reason(),
                                 model::get_time(state.last_error())});
   }

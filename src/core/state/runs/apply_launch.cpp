@@ -450,6 +450,10 @@ Result<Outcome> open_group(Txn& txn, const store::JobDefinition& definition, sto
     if (present.has_value())
       return refuse(ErrorCode::Conflict, "a run with that group ID is in progress");
   }
+  if (waits && group.kind() == store::OpenGroup::MANUAL &&
+      state->open_groups() >= kWaitingJobRunsLimit)
+    return refuse(ErrorCode::Overloaded,
+                  "the job already has 5000 runs that are waiting or in progress; try again later");
   std::sort(targets.begin(), targets.end());
   const auto same_node = [](const RunTarget& a, const RunTarget& b) { return a.node == b.node; };
   targets.erase(std::unique(targets.begin(), targets.end(), same_node), targets.end());
