@@ -21,6 +21,10 @@ Duration start_interval(const store::Pool& pool) {
   return Duration(rate > 0 ? static_cast<std::int64_t>(1e9 / rate) : 0);
 }
 
+Instant last_resume(const store::SchedulerState& scheduler) {
+  return scheduler.past().empty() ? Instant() : model::get_time(scheduler.past().rbegin()->until());
+}
+
 std::string describe_obstacle(store::LedgerRow::Reason reason, const std::string& pool) {
   switch (reason) {
     case store::LedgerRow::POOL_FULL: return "a slot in the pool " + pool;
@@ -116,7 +120,7 @@ std::map<std::string, state::PoolUsage> SlotQueue::usage() const {
     usage[name] = {.running = slots_.in_pool(name), .max_wait = state::max_wait_of(pool.limits)};
   for (const auto& [name, pool] : waiting_.pools()) {
     usage[name].waiting = pool.by_age.size();
-    usage[name].oldest_wait = (*pool.by_age.begin())->since;
+    usage[name].oldest_wait = std::max((*pool.by_age.begin())->since, last_resume(scheduler_));
   }
   return usage;
 }
@@ -167,8 +171,7 @@ SlotQueue::Reason SlotQueue::last_obstacle(const Waiter& waiter) {
 void SlotQueue::drop_expired() {
   if (scheduler_.has_pause()) return;
   const Instant now = services_.clock.wall();
-  const Instant resumed_at =
-      scheduler_.past().empty() ? Instant() : model::get_time(scheduler_.past().rbegin()->until());
+  const Instant resumed_at = last_resume(scheduler_);
   const Duration leading = services_.clock.steady() - opened_at_;
   std::vector<const Waiter*> expired;
   for (const auto& [name, pool] : waiting_.pools()) {
