@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "domain/model/jobs/job_fields.h"
+#include "lib/base/text/go_text.h"
 
 namespace dkron::state {
 namespace {
@@ -12,11 +13,14 @@ Requirement requirement_of_field(const JobField& field) {
   return {field.since, "the job field \"" + std::string(field.name) + "\""};
 }
 
-// An older node would ignore the setting, and send the request unsigned.
-Requirement requirement_to_sign(const model::Job& job) {
+// An older node would ignore these settings, and send the request without their headers.
+Requirement requirement_of_http(const model::Job& job) {
   if (job.executor != "http") return {};
   const std::string key = "signingSecret";
   const auto& config = job.executor_config;
+  if (config && config->contains("runHeaders") &&
+      go::parse_bool(config->at("runHeaders")).value_or(false))
+    return {9, "the http setting \"runHeaders\""};
   const bool is_literal = config && config->contains(key) && !config->at(key).empty();
   if (!is_literal && !job.secrets.config.contains(key)) return {};
   return {9, "the http setting \"signingSecret\""};
@@ -51,7 +55,7 @@ Requirement requirement_to_save(const model::Job& job, std::span<const JobField>
   const auto zone = TimeZone::load(job.timezone);
   if (schedule && schedule->is_extended()) highest = {4, "the syntax of this schedule"};
   if (zone && !zone->is_spelled_exactly()) highest = {4, "a time zone name in another case"};
-  highest.raise_to(requirement_to_sign(job));
+  highest.raise_to(requirement_of_http(job));
   for (const JobField& field : fields) {
     if (field.is_set(job)) highest.raise_to(requirement_of_field(field));
   }
@@ -59,7 +63,7 @@ Requirement requirement_to_save(const model::Job& job, std::span<const JobField>
 }
 
 Requirement requirement_to_run(const model::Job& job, std::span<const JobField> fields) {
-  Requirement highest = requirement_to_sign(job);
+  Requirement highest = requirement_of_http(job);
   for (const JobField& field : fields) {
     if (field.is_read_by_nodes && field.is_set(job)) highest.raise_to(requirement_of_field(field));
   }

@@ -6,7 +6,7 @@ import time
 
 import cases
 from cluster import ClusterTest
-from harness import ServerTest, eventually, parse_time, soon
+from harness import ServerTest, eventually, parse_time, run_dkron, soon
 
 
 def set_pool(server, name, **limits):
@@ -34,6 +34,9 @@ class Limits(ClusterTest):
         old.kill()
         leader = cluster.wait_successor(old)
         self.assertTrue(waits(leader, 5))
+        listed = run_dkron("job", "list", "--pool=small", "--api-addr", leader.address)
+        self.assertEqual(listed.stdout.count(" waiting "), 5)
+        self.assertIn("unknown pool", leader.call("GET", "/v1/jobs?pool=smal").headers["X-Dkron-Warning"])
         set_pool(leader, "small", max_running=8)
         eventually(lambda: waits(leader, 4), "both nodes are full")
         gate.touch()

@@ -221,6 +221,12 @@ TEST_F(SlotQueueTest, a_run_goes_on_without_nodes_that_left_while_it_waited) {
   EXPECT_EQ(bench_.state("a").status(), "success");
 }
 
+TEST_F(SlotQueueTest, each_dropped_target_has_an_execution) {
+  block_a("tags <entries <key: 'fleet' value: 'all'>>");
+  pass_until(62);
+  EXPECT_EQ(bench_.count("x/"), 3U);
+}
+
 TEST_F(SlotQueueTest, a_lowered_count_applies_to_a_waiting_run) {
   block_a("tags <entries <key: 'fleet' value: 'all'>>");
   save_movable("a", "");

@@ -34,6 +34,8 @@ constexpr std::size_t kBytesErasedAtOnce = std::size_t{4} * 1024 * 1024;
 constexpr std::uint64_t kUidLimit = std::uint64_t{1} << 62;
 constexpr const char* kOtherRestore =
     "this restore was aborted, or another restore has replaced it";
+constexpr const char* kWaitingOutput =
+    "the run was waiting for a slot when the snapshot was taken; it is unknown whether it ran";
 constexpr const char* kLostOutput =
     "the run was in progress when the snapshot was taken; its result is unknown";
 
@@ -80,7 +82,8 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
     DK_TRY(skip_waiting_run(txn, store::LedgerRow::RESTORED, now, &group, &*state));
   for (store::Target& target : *group.mutable_targets()) {
     if (target.phase() == store::Target::OPEN || target.phase() == store::Target::WAITING) {
-      const store::DoneCommand done = lost_result(group, target, kLostOutput, now);
+      const store::DoneCommand done = lost_result(
+          group, target, target.phase() == store::Target::OPEN ? kLostOutput : kWaitingOutput, now);
       const store::Execution row = execution_row(done, definition->name(), &group);
       DK_TRY(store_result(txn, done, row, &*state));
       target.set_success(false);

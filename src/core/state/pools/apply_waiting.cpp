@@ -85,6 +85,7 @@ struct EndingWait {
     txn.publish(WaitEnded{run.uid(), run.group(), target.node()});
     if (run.targets_size() > 1) output += " (it was meant for node " + target.node() + ")";
     DK_TRY(close_target(reason));
+    DK_TRY(skip_used_attempts(txn, run, &target));  // Those without a node would share a key.
     store::DoneCommand done = lost_result(run, target, output, now);
     done.set_lost(false);
     return finish_attempt(txn, done, definition, &run, &target, &state);
@@ -106,7 +107,7 @@ struct EndingWait {
   // `reason` is NONE for an attempt that was canceled.
   Result<void> close_target(LedgerRow::Reason reason) {
     target.set_phase(store::Target::FINAL);
-    target.clear_node();  // It ran nowhere.
+    if (is_unstarted(run) || is_retired(target)) target.clear_node();
     if (!is_scheduled(run) || !is_complete(run) || !is_unstarted(run)) return {};
     if (reason == LedgerRow::NONE) return show_wait_in_ledger(txn, run);
     *state.mutable_last_missed() = run.scheduled_at();

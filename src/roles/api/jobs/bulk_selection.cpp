@@ -13,9 +13,10 @@
 namespace dkron::api {
 namespace {
 
-Result<void> check_bulk_request(const Exchange& exchange) {
+Result<void> check_bulk_request(const Exchange& exchange, const store::Reader& reader) {
   const auto faults = find_filter_faults(
-      exchange, {"all", "dry_run", "expect", "cursor", "respect_concurrency", "by", "pretty"});
+      exchange, reader,
+      {"all", "dry_run", "expect", "cursor", "respect_concurrency", "by", "pretty"});
   if (!faults.empty()) return invalid(faults.front());
   if (const auto body = go::trim_space(exchange.request().body); !body.empty() && body != "{}")
     return invalid("this request takes no body; put filters and dry_run in the query");
@@ -64,7 +65,7 @@ Result<BulkJob> read_bulk_cursor(std::string_view text) {
 
 Result<BulkSelection> select_bulk_jobs(const Services& services, const Exchange& exchange,
                                        auth::Capability capability, bool children_first) {
-  DK_TRY(check_bulk_request(exchange));
+  DK_TRY(check_bulk_request(exchange, services.store.reader()));
   DK_ASSIGN(const BulkJob after, read_bulk_cursor(exchange.query("cursor")));
   const auto expected = whole_number(exchange.query("expect"));
   if (exchange.has_query("expect") && !expected) return invalid("expect must be a number of jobs");

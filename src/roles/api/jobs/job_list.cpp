@@ -63,8 +63,9 @@ void add_job_list_route(Router& router, const Services& services) {
                                              services.clock.wall(), auth::Capability::Read);
                  if (!page) return e->error(page.error());
                  answer_jobs(services, cache, e, *page,
-                             find_filter_faults(*e, {"_start", "_end", "_sort", "_order", "pretty",
-                                                     "consistent", "by"}));
+                             find_filter_faults(*e, services.store.reader(),
+                                                {"_start", "_end", "_sort", "_order", "pretty",
+                                                 "consistent", "by"}));
                });
              });
 }

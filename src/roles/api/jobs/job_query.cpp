@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/state/access/job_access.h"
+#include "core/state/pools/pools.h"
 #include "core/state/views.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
@@ -242,7 +243,7 @@ bool is_job_filter(std::string_view parameter) {
          bracketed(parameter, "tags[", &key);
 }
 
-std::vector<std::string> find_filter_faults(const Exchange& exchange,
+std::vector<std::string> find_filter_faults(const Exchange& exchange, const store::Reader& reader,
                                             std::initializer_list<std::string_view> others) {
   const auto shown = [](const std::string& text) { return go::quote(text.substr(0, 64)); };
   std::vector<std::string> faults;
@@ -264,6 +265,9 @@ std::vector<std::string> find_filter_faults(const Exchange& exchange,
                state::parse_status(p.value) == state::Status::None) {
       faults.push_back("unknown value " + shown(p.value) +
                        " for status: use success, failed, partially_failed or untriggered");
+    } else if (p.name == "pool") {
+      if (const auto pool = state::find_pool(reader, p.value); pool && !*pool)
+        faults.push_back("unknown pool " + shown(p.value));
     } else if (p.name == "disabled" && p.value != "true" && p.value != "false") {
       faults.push_back("unknown value " + shown(p.value) + " for disabled: use true or false");
     }

@@ -19,7 +19,7 @@ namespace dkron::api {
 bool is_job_filter(std::string_view parameter);
 // A sentence for each of the first few parameters that are neither filters nor among `others`, are
 // repeated in vain, or have a value that no job can have.
-std::vector<std::string> find_filter_faults(const Exchange& exchange,
+std::vector<std::string> find_filter_faults(const Exchange& exchange, const store::Reader& reader,
                                             std::initializer_list<std::string_view> others);
 
 // Blocks on the disk. InvalidArgument: it cannot be sorted so, or a value has no meaning.

@@ -37,6 +37,7 @@ Result<std::string> explain_unscheduled_run(const store::Reader& reader, const m
   });
   if (executions.empty() || !executions.back().scheduled_at.is_zero()) return std::string();
   model::Execution& last = executions.back();
+  if (last.lost) return std::string();
   Duration delay = Duration::max();
   for (const model::Execution& execution : executions) {
     if (execution.group == last.group && !execution.node_name.empty())

@@ -88,7 +88,8 @@ void cancel_all(const Services& services, const ExchangePtr& exchange,
 void cancel_matching(const Services& services, const ExchangePtr& exchange) {
   auto jobs = find_busy(*exchange, services.index, services.store.reader(), services.clock.wall());
   if (!jobs) return exchange->error(jobs.error());
-  add_warning_header(exchange, find_filter_faults(*exchange, {"node", "all", "by", "pretty"}));
+  add_warning_header(exchange, find_filter_faults(*exchange, services.store.reader(),
+                                                  {"node", "all", "by", "pretty"}));
   services.loop.post(
       [&services, exchange, jobs = std::move(*jobs)] { cancel_all(services, exchange, jobs); });
 }

@@ -47,7 +47,21 @@ Result<JobNames> find_running_jobs(const Flags& flags) {
   return names;
 }
 
-std::string job_table(const json::array& jobs, const JobNames& running) {
+// An older server lacks the route.
+JobNames find_waiting_jobs(const Flags& flags) {
+  const auto attempts =
+      array_from(client_of(flags).call("GET", "/v1/waiting?_end=1000")).value_or(json::array());
+  if (attempts.size() == 1'000)
+    print_notes("note: ", {"only the first 1000 waiting runs are shown as waiting"});
+  JobNames names;
+  for (const json::value& attempt : attempts) {
+    if (attempt.is_object()) names.insert(text_of(attempt.get_object(), "job_name"));
+  }
+  return names;
+}
+
+std::string job_table(const json::array& jobs, const JobNames& running,
+                      const JobNames& waiting = {}) {
   const Instant now = system_clock().wall();
   std::vector<std::vector<std::string>> rows;
   for (const json::value& value : jobs) {
@@ -55,6 +69,7 @@ std::string job_table(const json::array& jobs, const JobNames& running) {
     if (job == nullptr) continue;
     const std::string name = text_of(*job, "name");
     const std::string status = running.contains(name)      ? "running"
+                               : waiting.contains(name)    ? "waiting"
                                : is_true(*job, "disabled") ? "disabled"
                                                            : text_of(*job, "status");
     const Instant last = std::max(instant_of(*job, "last_success"), instant_of(*job, "last_error"));
@@ -97,7 +112,7 @@ Result<int> list_jobs(const Flags& flags) {
   DK_ASSIGN(const std::string filters, where_query(flags));
   std::string path = "/v1/jobs?_start=0" + filters;
   if (flags.has("pool")) path += "&pool=" + net::encode_query(flags.get("pool", kJobListOptions));
-  if (!filters.empty()) {
+  if (!filters.empty() || flags.has("pool")) {
     DK_ASSIGN(const auto probe, client_of(flags).get_list(path + "&_end=1"));
     const std::string warning(net::find_header(probe.headers, "X-Dkron-Warning"));
     if (!warning.empty()) print_notes("warning: ", {warning});
@@ -114,7 +129,7 @@ Result<int> list_jobs(const Flags& flags) {
     const auto running = find_running_jobs(flags);
     if (!running)
       print_notes("warning: ", {"cannot tell which jobs are running: " + running.error().message});
-    return job_table(jobs, running.value_or(JobNames()));
+    return job_table(jobs, running.value_or(JobNames()), find_waiting_jobs(flags));
   });
 }
 

@@ -72,7 +72,11 @@ Result<int> show_waiting(const Flags& flags) {
   const std::int64_t limit = config::read_int(flags.get("limit", kPoolWaitingOptions));
   if (limit < 1 || limit > 1'000) return usage_error("--limit must be between 1 and 1000");
   std::string path = "/v1/waiting?_end=" + std::to_string(limit);
-  if (!flags.positional.empty()) path += "&pool=" + net::encode_query(flags.positional.front());
+  if (!flags.positional.empty()) {
+    DK_ASSIGN(const auto pool, client_of(flags).ask("GET", pool_path(flags.positional.front())));
+    if (pool.status == 404) return fail(ErrorCode::NotFound, ApiClient::error_text(pool));
+    path += "&pool=" + net::encode_query(flags.positional.front());
+  }
   return print_list(flags, kPoolWaitingOptions, path, waiting_table);
 }
 
