@@ -1,6 +1,7 @@
 #include "roles/node/own_runs.h"
 
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <system_error>
 
@@ -161,10 +162,15 @@ void OwnRuns::read_output(const node::RunKey& key, std::uint64_t offset, std::ui
   const auto shared = std::make_shared<rpc::NodeService::OnOutput>(std::move(done));
   const bool is_taken = options_.environment.workers.try_post(
       [shared, offset, newest_bytes, is_known,
-       path = is_known ? runs_->spool_path(key) : runs_->kept_path(key),
+       paths = std::array{runs_->spool_path(key), runs_->kept_path(key)},
        post = options_.environment.loop.poster()] {
-        model::OutputPart part{newest_from(path, offset, newest_bytes), {}, is_known};
-        part.text = node::read_part(path, model::OutputPart::kLimitBytes, &part.offset);
+        // Another thread moves the file some time after the result is committed.
+        model::OutputPart part{offset, {}, is_known};
+        for (const Path& path : paths) {
+          part.offset = newest_from(path, offset, newest_bytes);
+          part.text = node::read_part(path, model::OutputPart::kLimitBytes, &part.offset);
+          if (!part.text.empty()) break;
+        }
         post([shared, part = std::move(part)] { (*shared)(part); });
       });
   if (!is_taken)

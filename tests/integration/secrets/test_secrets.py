@@ -125,8 +125,10 @@ class Secrets(ClusterTest):
         gate.write_text("\n")
         run = self.result(server, "shell")
         self.assertEqual((run["node_name"], run["exit_code"]), ("agent1", 1))
-        self.assertIn("one *** two *** three\n" + "***\n" * 100000,
-                      self.ask(server, "GET", f"/v1/jobs/shell/executions/{run['id']}/output").text)
+        path = f"/v1/jobs/shell/executions/{run['id']}/output"
+        output = eventually(lambda: "cannot read them" not in (text := self.ask(server, "GET", path).text) and text,
+                            "the server's new connection to the agent")
+        self.assertTrue("one *** two *** three\n" + "***\n" * 100000 in output, output[:200])
 
         echo = http.server.ThreadingHTTPServer((server.ip, 0), Echo)
         echo.passwords, echo.may_finish = [], threading.Event()

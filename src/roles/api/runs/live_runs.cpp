@@ -122,9 +122,10 @@ class OutputSender : public std::enable_shared_from_this<OutputSender> {
     if (stream_ == nullptr) {
       if (!part && run_.finished_at.is_zero()) return exchange_->error(part.error());
       if (!has_more) {
-        return exchange_->text(
-            200, missing(run_.output_bytes - std::min(run_.output_bytes, run_.output.size())) +
-                     run_.output);
+        const auto omitted = run_.output_bytes - std::min(run_.output_bytes, run_.output.size());
+        const std::string why =
+            part ? kOnlyEndKept : "cannot read them from the node: " + part.error().message;
+        return exchange_->text(200, missing(omitted, why) + run_.output);
       }
       begin();
     }
@@ -134,18 +135,20 @@ class OutputSender : public std::enable_shared_from_this<OutputSender> {
                        "\n");
       return stream_->end();
     }
-    const std::string text = missing(part->offset - offset_) + part->text;
+    const std::string text = missing(part->offset - offset_, kOnlyEndKept) + part->text;
     offset_ = part->offset + part->text.size();
     stream_->when_taken(
         [self = shared_from_this()] { self->services_.loop.post([self] { self->next(); }); });
     stream_->write(text);
   }
 
+  static constexpr const char* kOnlyEndKept = "only the end of a long output is kept";
+
   // Stands where something was dropped.
-  static std::string missing(std::uint64_t bytes) {
+  static std::string missing(std::uint64_t bytes, const std::string& why) {
     return bytes == 0 ? ""
                       : "dkron: " + std::to_string(bytes) + (bytes == 1 ? " byte" : " bytes") +
-                            " omitted; only the end of a long output is kept\n";
+                            " omitted; " + why + "\n";
   }
 
   void begin() {
