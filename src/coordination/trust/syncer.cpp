@@ -138,8 +138,10 @@ void Syncer::tick() {
   const bool is_needed = is_urgent(servers);
   if (has_changed || !is_needed) backoff_ = Duration(0);
   const Duration wait = is_needed ? backoff_ : std::min(view.lifetime() / 2, kLongestSyncInterval);
-  if (has_changed || is_search_due(servers) || system_clock().steady() - synced_at_ >= wait)
-    return start_round(std::move(servers), !is_registered_ || (!has_changed && !is_needed));
+  const bool is_due = system_clock().steady() - synced_at_ >= wait;
+  if (has_changed || is_search_due(servers) || is_due)
+    return start_round(std::move(servers),
+                       !is_registered_ || (is_due && !has_changed && !is_needed));
   timer_->start(kSyncTick, [this] { tick(); });
 }
 
