@@ -1,6 +1,7 @@
 """What the test runner prints: a line per job, then the output of failures and a summary."""
 
 import collections
+import re
 
 from process import Result
 
@@ -22,9 +23,15 @@ def print_summary(results: list[Result], wall_s: float) -> None:
     print(f"\nFinished in {wall_s:.0f} s. CPU: " + ", ".join(f"{kind} {s:.0f} s" for kind, s in sorted(cpu_s.items())))
     skipped = [result for result in results if result.verdict == "skipped"]
     for result in skipped + failed:
-        print(f"{result.verdict:8}{result.job.name}  {result.log}")
+        print(f"{result.verdict:8}{result.job.name}  {result.log}{find_cause(result)}")
     passed = sum(result.verdict == "passed" and "build" not in result.job.labels for result in results)
     print(f"{passed} passed, {len(failed)} failed" + (f", {len(skipped)} skipped" if skipped else ""), flush=True)
+
+
+def find_cause(result: Result) -> str:
+    """The first failed case, for CI systems that show only the last lines of the output."""
+    pattern = r"^(?:FAIL: \w+|ERROR: \w+|\w*Error: .*|\[  FAILED  \] .*)|test_\w+\.py\", line \d+"
+    return "".join(f"  {line[:200]}" for line in re.findall(pattern, result.log.read_text(errors="replace"), re.M)[:4])
 
 
 def print_failure(result: Result) -> None:

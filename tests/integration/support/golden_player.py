@@ -157,7 +157,10 @@ class Play:
                 then = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=int(text[4:-1]))
                 self.variables[name] = then.strftime("%Y-%m-%dT%H:%M:%SZ")
         elif "kill_node" in step:
-            self.roles[step["kill_node"]].kill()
+            killed, leader = self.roles[step["kill_node"]], self.roles["leader"]
+            killed.kill()
+            if leader.is_running():  # On a busy machine, gossip can take longer than the recording's pause.
+                eventually(lambda: leader.members()[killed.name]["statusText"] == "failed", "the failure is detected")
         else:  # Our executors are parts of the server.
             self.differences.append(("kill_plugin", Difference("process", step["kill_plugin"], "none")))
 
