@@ -92,7 +92,7 @@ class Examples(PageTest):
             for block in blocks(f"docs/{page}.md", "json"):
                 # Disabled, so that no example runs or contacts the hosts that it names.
                 job = {**base, **json.loads(block["body"]), "disabled": True}
-                if "parent_job" in job or "parents" in job:
+                if job.keys() & {"parent_job", "parents", "schedules"}:
                     del job["schedule"]
                 answer = server.call("POST", "/v1/jobs", job)
                 self.assertEqual((answer.status, answer.headers["X-Dkron-Warning"]), (201, None), block["body"])

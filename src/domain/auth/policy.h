@@ -48,9 +48,9 @@ struct JobRule {
   Allowed executors{};
   Allowed processors{};
   Allowed secrets{};
-  Allowed users{};                                  // For the setting `su`.
-  Allowed recipients{};                             // Email addresses, in lower case.
-  Allowed pools{};  // The job must name one, unless the list is empty.
+  Allowed users{};       // For the setting `su`.
+  Allowed recipients{};  // Email addresses, in lower case.
+  Allowed pools{};       // The job must name one, unless the list is empty.
   std::map<std::string, std::vector<Glob>> tags{};  // The job must select nodes by each of them.
   std::vector<Glob> concurrency_keys{};             // In addition to keys that match `name`.
 

@@ -137,8 +137,8 @@ void Leader::log_change(const state::Change& change) const {
   const auto* finished = std::get_if<state::AttemptFinished>(&change);
   if (finished != nullptr && finished->execution.node_name.empty() &&
       finished->execution.canceled_by.empty()) {
-    log::error("job: Error running job", {{"job", finished->execution.job_name},
-                                          {"error", "no node matches, or none had a free slot"}});
+    log::error("job: Error running job",
+               {{"job", finished->execution.job_name}, {"error", "no node matches"}});
   }
   if (const auto* disabled = std::get_if<state::JobAutoDisabled>(&change)) {
     log::warning("job: Disabled the job",

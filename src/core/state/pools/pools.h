@@ -37,7 +37,7 @@ Result<void> validate_pool(const store::Pool& pool);
 struct PoolUsage {
   std::size_t running = 0;
   std::size_t waiting = 0;
-  Instant oldest_wait{};  // Zero if nothing waits.
+  Instant oldest_wait{};                // Zero if nothing waits.
   Duration max_wait = kDefaultMaxWait;  // Set only by the leader.
 };
 struct SlotUsage {

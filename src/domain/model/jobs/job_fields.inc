@@ -143,19 +143,18 @@ DK_JOB_SETTING("expect_success_within", expect_success_within, Interval, 7, kNot
 DK_JOB_SETTING("wait_for_node", wait_for_node, Interval, 7, kNotSensitive,
     "How long a run waits for a matching node before it fails.")
 DK_JOB_SETTING("pool", pool, Text, 9, kNotSensitive,
-    "Pool whose limits the job's runs count for.",
+    "Pool whose limits apply to the job's runs.",
     .schema = R"("$ref": "#/definitions/text")")
 DK_JOB_SETTING("priority", priority, Number, 9, kNotSensitive,
     "Among the waiting runs of a pool, those with a higher priority start first. The default is 0.",
     .schema = R"("type": "integer", "minimum": 0, "maximum": 1000)")
 DK_JOB_SETTING("placement", placement, Text, 9, kNotSensitive,
     "How to choose among the matching nodes: `random` (the default), `least_busy` or `sticky`.",
-    .default_text = "random",
     .schema = R"("type": "string", "enum": ["", "random", "least_busy", "sticky"])")
 DK_JOB_SETTING("prefer_tags", prefer_tags, Map, 9, kNotSensitive,
     "Tags of the preferred nodes. The other matching nodes are the fallback.")
 DK_JOB_SETTING("schedules", schedules, List, 9, kNotSensitive,
-    "Several schedules, instead of `schedule`. A time that they share runs once.",
+    "Up to 16 schedules, in place of `schedule`. A time that they share runs once.",
     .schema = R"("type": ["array", "null"], "items": {"type": "string"}, "maxItems": 16)")
 DK_JOB_SETTING("delete_after", delete_after, Interval, 9, kNotSensitive,
     "Delete the job this long after its last outcome, if it has no further scheduled time.")

@@ -26,7 +26,7 @@ constexpr std::array kSnapshotLogOptions{
     kFormat,
     Option{"limit", Type::Int, "1000", "Show only this many of the latest changes"},
     Option{"match", Type::String, "",
-           "Only changes whose WHO or WHAT contains this text, in this case"},
+           "Only changes whose WHO or WHAT contains this text (case-sensitive)"},
     Option{"since", Type::String, "", "First moment to include, in the same form as --until"},
     kTimeline,
     kSnapshotBuildOptions[1]};
