@@ -69,6 +69,15 @@ model::RunOrigin::Cause cause_of(const store::OpenGroup& group) {
   }
 }
 
+model::PipelineContextPtr pipeline_context_of(const store::OpenGroup& group) {
+  if (!group.has_step()) return nullptr;
+  const store::OpenGroup::Step& step = group.step();
+  return std::make_shared<const model::PipelineContext>(
+      model::PipelineContext{step.has_children(),
+                             model::get_time(step.scheduled_at()),
+                             {step.received().begin(), step.received().end()}});
+}
+
 }  // namespace
 
 Instant admission_time(const store::OpenGroup& group, const store::Target& target) {
@@ -89,12 +98,13 @@ AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::Ope
           .scheduled_at = model::get_time(group.scheduled_at()),
           .journal = target.journal(),
           .inputs = std::move(inputs),
-          .is_repetition = !group.repeats().empty() || target.has_lost_at() ||
+          .is_repetition = !group.repeats().empty() || group.has_root() || target.has_lost_at() ||
                            group.kind() == store::OpenGroup::BACKFILL,
           .started_at = model::get_time(target.started_at()),
           .origin = {cause_of(group), number, group.root().uid(), group.root().group()},
           .pool = target.pool(),
-          .admitted_at = admission_time(group, target)};
+          .admitted_at = admission_time(group, target),
+          .pipeline = pipeline_context_of(group)};
 }
 
 std::string_view reason_name(store::LedgerRow::Reason reason) {
@@ -118,6 +128,8 @@ std::string_view reason_name(store::LedgerRow::Reason reason) {
     case store::LedgerRow::PARENT_LOST: return "parent lost";
     case store::LedgerRow::POOL_FULL: return "pool full";
     case store::LedgerRow::NODE_FULL: return "node full";
+    case store::LedgerRow::BLOCKED: return "blocked";
+    case store::LedgerRow::HELD: return "held";
     default: return "";
   }
 }

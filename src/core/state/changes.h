@@ -90,6 +90,7 @@ struct AttemptOpened {
   model::RunOrigin origin{};
   std::string pool{};
   Instant admitted_at{};  // When the run was launched, or got its first slot for this target.
+  model::PipelineContextPtr pipeline{};
 };
 Instant admission_time(const store::OpenGroup& group, const store::Target& target);
 // Describes the target at `index` for a node that may already have the attempt.
@@ -168,6 +169,8 @@ struct AttemptFinished {
   bool is_recovery = false;  // The job's first success behind a failure.
   // The ephemeral job that this end has deleted; the execution has its output then.
   std::shared_ptr<const model::Job> last_of{};
+  std::uint32_t earlier_failures = 0;  // The job's consecutive_failures before this run.
+  bool was_waiting = false;            // It was dropped before it got a slot.
 };
 
 // An attempt has outlived its job, or such an attempt has ended.

@@ -76,6 +76,8 @@ enum class Kind : std::uint16_t {
   SetPool = 59,
   DeletePool = 60,
   EndWait = 61,
+  ResumePipeline = 62,
+  HoldJob = 63,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

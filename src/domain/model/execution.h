@@ -10,6 +10,7 @@
 #include <string>
 
 #include "domain/model/jobs/inputs.h"
+#include "domain/model/pipeline_context.h"
 #include "lib/base/time.h"
 
 namespace dkron::model {
@@ -60,6 +61,7 @@ struct Execution {
   Instant retry_at;  // The next attempt begins then; zero: none waits.
   bool is_backfill = false;
   Duration retry_after{0};  // The least pause before a retry, if its receiver asked for one.
+  Values values{};          // For the job's children. Only in a node's result.
 
   std::string id() const { return make_id(started_at, node_name); }
   static std::string make_id(Instant started_at, const std::string& node_name) {

@@ -90,6 +90,7 @@ void read_state(const store::JobState& s, Job* job) {
   job->open_groups = s.open_groups();
   job->consecutive_failures = s.consecutive_failures();
   job->disabled_reason = s.disabled_reason();
+  job->blocked_by = s.blocked_by();
   job->is_success_overdue = s.is_success_overdue();
 }
 

@@ -13,7 +13,7 @@ bool reads_replicated_state(std::string_view route) {
   return route.starts_with("/v1/jobs") || route.starts_with("/v1/calendars") ||
          route == "/v1/stats" || route == "/v1/backup" || route == "/v1/scheduler" ||
          route == "/v1/secrets" || route == "/v1/recent-runs" || route.starts_with("/v1/pools") ||
-         route == "/v1/waiting";
+         route == "/v1/waiting" || route == "/v1/runs" || route == "/v1/missed";
 }
 
 // `services` outlives what it is given to.

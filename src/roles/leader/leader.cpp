@@ -138,7 +138,8 @@ void Leader::log_change(const state::Change& change) const {
   if (finished != nullptr && finished->execution.node_name.empty() &&
       finished->execution.canceled_by.empty()) {
     log::error("job: Error running job",
-               {{"job", finished->execution.job_name}, {"error", "no node matches"}});
+               {{"job", finished->execution.job_name},
+                {"error", finished->was_waiting ? "the run got no slot" : "no node matches"}});
   }
   if (const auto* disabled = std::get_if<state::JobAutoDisabled>(&change)) {
     log::warning("job: Disabled the job",

@@ -33,6 +33,8 @@ Command logout_command();
 Command members_command();
 Command node_command();
 Command plugins_command();
+Command pipeline_command();
+Command runs_command();
 Command pool_command();
 Command raft_command();
 Command recover_command();

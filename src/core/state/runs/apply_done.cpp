@@ -168,6 +168,7 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
   if (group == nullptr && !replacement.is_backfill() && !replacement.has_retry())
     DK_TRY(record_forgone_children(txn, command, *state));
   bool recovers = false;
+  const std::uint32_t earlier_failures = state->consecutive_failures();
   if (group == nullptr && state->status_group() == command.group()) {
     DK_ASSIGN(auto status, recorded_status(txn, command.uid(), command.group()));
     recovers = is_recovery(*state, status);
@@ -177,7 +178,7 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
     recovers = is_recovery(*state, status_of(*group));
   }
   txn.publish(AttemptFinished{command.uid(), model::to_execution(replacement, {}), complete, true,
-                              false, recovers});
+                              false, recovers, nullptr, earlier_failures});
   if (group != nullptr) return keep_or_complete(txn, definition, *group, state);
   txn.put_state(definition, state);
   return Outcome{};
@@ -386,6 +387,7 @@ Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command) {
 Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
                                const store::JobDefinition& definition, store::OpenGroup* group,
                                store::Target* target, store::JobState* state) {
+  const bool was_waiting = target->phase() != store::Target::OPEN;
   store::Execution row = execution_row(command, definition.name(), group);
   // A retry would run the new definition of a one-off job before its time.
   const bool is_superseded = definition.ephemeral() && group->is_outdated();
@@ -414,7 +416,8 @@ Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
   const bool counts = is_complete(*group) && speaks_for_job(*group);
   txn.publish(AttemptFinished{command.uid(), model::to_execution(row, {}), is_complete(*group),
                               false, row.has_retry(),
-                              counts && is_recovery(*state, status_of(*group))});
+                              counts && is_recovery(*state, status_of(*group)), nullptr,
+                              state->consecutive_failures(), was_waiting});
   DK_TRY(trim_executions(txn, command, definition, state, row.is_backfill()));
   return keep_or_complete(txn, definition, *group, state);
 }
@@ -481,8 +484,11 @@ Result<void> record_without_node(Txn& txn, std::int64_t group_number,
   DK_TRY(store_result(txn, done, row, state));
   state->set_status("failed");
   state->set_status_group(group_number);
+  txn.publish(AttemptFinished{.uid = definition.uid(),
+                              .execution = model::to_execution(row, {}),
+                              .run_complete = true,
+                              .earlier_failures = state->consecutive_failures()});
   count_run(txn, definition, group, false, state);
-  txn.publish(AttemptFinished{definition.uid(), model::to_execution(row, {}), true});
   DK_TRY(start_followers(txn, definition, *state, group, "failed"));
   return trim_executions(txn, done, definition, state, false);
 }

@@ -114,6 +114,9 @@ struct Job {
   std::optional<StringMap> prefer_tags{};
   std::vector<std::string> schedules{};  // In place of `schedule`.
   Duration delete_after{0};              // 0: never.
+  std::optional<StringMap> outputs{};  // JSON pointers into the output, by the name of their value.
+  std::uint32_t notify_after_failures = 0;  // Consecutive failed runs; 0: the first.
+  Duration too_short_under{0};              // 0: no expectation.
   // Saved by a confined caller. Its runs may not read the credentials of their node.
   bool is_confined = false;
 
@@ -137,6 +140,11 @@ struct Job {
   std::uint32_t consecutive_failures = 0;  // Counted only while the job has a failure limit.
   std::string disabled_reason;             // Empty unless the failure limit disabled the job.
   bool is_success_overdue = false;
+  std::string blocked_by{};  // The job that kept it from running in its latest pipeline run.
+  std::string held_by{};
+  std::string held_reason{};
+  Instant held_since{};                     // Zero: it has no hold.
+  Instant held_until{};                     // Zero: until it is released.
   std::vector<std::string> sticky_nodes{};  // Where a job with sticky placement last ran.
   // What the calendars come to, when it was read from the store; null: every day.
   std::shared_ptr<const cron::Days> days;
