@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "backfill.pb.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject.h"
 #include "domain/auth/policy.h"
@@ -34,10 +35,12 @@ Result<Outcome> apply_command(Txn& txn, const raft::CommandView& command) {
                                   kind == Kind::EndWait);
   txn.batch().set_save_point();
   const std::size_t changes_before = txn.changes().size();
+  const std::size_t indexed_before = txn.indexed_runs().size();
   DK_ASSIGN(Outcome outcome, apply_step(txn, command));
   if (outcome.code != ErrorCode::Ok) {
     txn.batch().roll_back_to_save_point();
     txn.changes().resize(changes_before);
+    txn.indexed_runs().resize(indexed_before);
     txn.failing_jobs().clear();
   }
   DK_TRY(disable_failing_jobs(txn));
@@ -71,6 +74,10 @@ Requirement requirement_of(const Write& write) {
     if (policy && !policy->word_of_version_9.empty())
       return {9, "a policy with \"" + policy->word_of_version_9 + "\""};
   }
+  if (store::StartBackfillCommand start; write.kind == Kind::StartBackfill &&
+                                         start.ParseFromString(write.payload) &&
+                                         start.request().include_dependents())
+    return {9, "a backfill that includes dependent jobs"};
   return requirement_of(write.kind);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/state/history/rules.h"
 #include "core/state/manifest.h"
 #include "core/state/stored_versions.h"
 #include "core/state/txn.h"
@@ -74,15 +75,18 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
   std::vector<raft::Outcome> outcomes;
   outcomes.reserve(commands.size());
   Txn txn(store_.batch(), index, changes_, &definitions_);
-  for (const raft::CommandView& command : commands) {
-    auto outcome = apply_once(command, txn);
-    if (!outcome) {
-      store_.discard();
-      changes_.clear();
-      std::ignore = load();  // Without this entry's requests. The first error is the one to tell.
-      return fail(outcome.error());
+  const auto apply_all = [&]() -> Result<void> {
+    for (const raft::CommandView& command : commands) {
+      DK_ASSIGN(auto outcome, apply_once(command, txn));
+      outcomes.push_back(std::move(outcome));
     }
-    outcomes.push_back(std::move(*outcome));
+    return write_run_index(txn);
+  };
+  if (const auto result = apply_all(); !result) {
+    store_.discard();
+    changes_.clear();
+    std::ignore = load();  // Without this entry's requests. The first error is the one to tell.
+    return fail(result.error());
   }
   txn.finish();
   requests_.write(&store_.batch());

@@ -10,7 +10,7 @@ std::span<const Subject> subjects() {
   static const std::vector kSubjects{access_subject(),    backfill_subject(), backup_subject(),
                                      calendars_subject(), cluster_subject(),  jobs_subject(),
                                      pools_subject(),     runs_subject(),     secrets_subject(),
-                                     nodes_subject()};
+                                     nodes_subject(),     history_subject(),  pipelines_subject()};
   return kSubjects;
 }
 

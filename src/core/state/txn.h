@@ -102,6 +102,14 @@ class Txn {
   std::vector<std::uint64_t>& failing_jobs() { return failing_jobs_; }
   // The leader's time of the result that the current command records; zero if it records none.
   Instant& result_time() { return result_time_; }
+  // What the entry's commands add to the run index; see history/rules.h.
+  struct IndexedRun {
+    int series = 0;
+    std::int64_t time = 0;
+    std::int64_t length_ns = 0;
+    std::string bytes;  // A store::RunSummaries.
+  };
+  std::vector<IndexedRun>& indexed_runs() { return indexed_runs_; }
 
  private:
   store::Batch& batch_;
@@ -112,6 +120,7 @@ class Txn {
   std::optional<Dependents> deferred_dependents_;
   std::vector<std::uint64_t> failing_jobs_;
   Instant result_time_;
+  std::vector<IndexedRun> indexed_runs_;
 };
 
 }  // namespace dkron::state

@@ -11,6 +11,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/rules.h"
 #include "core/state/cluster/rules.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
@@ -72,6 +73,21 @@ void put_backfill(Txn& txn, const store::Backfill& backfill) {
   txn.put(store::keys::backfill(backfill.uid()), backfill);
   if (!has_pending(backfill)) txn.batch().erase(store::keys::backfill_times(backfill.uid()));
   txn.publish(BackfillChanged{backfill.uid(), has_pending(backfill)});
+}
+
+Result<void> cancel_backfill_steps(Txn& txn, store::CancelRunsCommand cancel) {
+  DK_ASSIGN(const auto runs,
+            list_messages<store::PipelineRun>(txn.batch(), pipelines_of(cancel.uid())));
+  for (const store::PipelineRun& run : runs) {
+    if (run.backfill_id() == 0) continue;
+    DK_ASSIGN(const auto steps, list_steps(txn.batch(), run.root()));
+    for (const store::PipelineStep& step : steps) {
+      cancel.set_uid(step.uid());
+      cancel.set_group(step.group());
+      if (step.open_runs() > 0 && step.group() != 0) DK_TRY(apply_cancel_runs(txn, cancel));
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -145,10 +161,11 @@ Result<Outcome> apply_cancel_backfill(Txn& txn, const store::CancelBackfillComma
   cancel.set_uid(state.uid());
   cancel.set_by(command.by());
   for (store::OpenGroup& group : groups) {
-    if (group.kind() != store::OpenGroup::BACKFILL) continue;
+    if (group.kind() != store::OpenGroup::BACKFILL || group.has_root()) continue;
     DK_TRY(cancel_targets(txn, cancel, definition.name(), &group));
     DK_TRY(keep_or_complete(txn, definition, group, &state));
   }
+  DK_TRY(cancel_backfill_steps(txn, cancel));
   return accept_backfill(*backfill);
 }
 
@@ -186,6 +203,37 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
   return Outcome{};
 }
 
+Result<Outcome> run_backfill_step(Txn& txn, const store::DependentRunCommand& command,
+                                  const store::PipelineRun& pipeline, FoundJob* job) {
+  auto& [definition, state] = *job;
+  const Instant now = model::get_time(command.now());
+  const auto skip = [&](store::LedgerRow::Reason reason) {
+    return skip_step(txn, pipeline.root(), command.name(), reason, now).map([] {
+      return Outcome{};
+    });
+  };
+  DK_ASSIGN(const auto backfill, find_backfill(txn.batch(), pipeline.root().uid()));
+  if (pipeline.backfill_id() != 0 && backfill && backfill->status() == store::Backfill::CANCELED)
+    return skip(store::LedgerRow::NONE);
+  DK_ASSIGN(const auto pause, read_scheduler_pause(txn.batch()));
+  if (pause) return refuse(ErrorCode::Unavailable, "the scheduler is paused");
+  DK_ASSIGN(const auto is_free, has_no_rival(txn, definition, state));
+  if (!is_free) return refuse(ErrorCode::Unavailable, "another run must finish first");
+  std::vector<RunTarget> targets = targets_of(command);
+  DK_TRY_RULE(check_not_drained(txn, targets, {}));
+  DK_ASSIGN(const auto admission, admit(txn, definition, state, now, {}, &targets));
+  if (admission.reason != store::LedgerRow::NONE) return skip(admission.reason);
+  store::OpenGroup group;
+  group.set_group(command.group());
+  group.set_kind(store::OpenGroup::BACKFILL);
+  *group.mutable_root() = pipeline.root();
+  DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
+  DK_TRY_RULE(
+      open_group(txn, definition, &state, std::move(group), std::move(targets), false, waits));
+  txn.put_state(definition, &state);
+  return Outcome{};
+}
+
 Result<void> end_backfill_run(Txn& txn, const store::OpenGroup& group, std::string_view status,
                               const store::JobState& state) {
   DK_ASSERT(group.kind() == store::OpenGroup::BACKFILL);
@@ -195,10 +243,17 @@ Result<void> end_backfill_run(Txn& txn, const store::OpenGroup& group, std::stri
   store::BackfilledRun run;
   run.set_group(group.group());
   run.set_result(std::string(is_canceled && !has_succeeded ? "cancelled" : status));
-  txn.put(store::keys::backfilled(group.uid(), model::get_time(group.scheduled_at())), run);
+  if (root_of(group).uid() == group.uid())
+    txn.put(store::keys::backfilled(group.uid(), model::get_time(group.scheduled_at())), run);
+  if (group.is_recalled() || group.has_step()) return {};
+  return count_backfilled_time(txn, group.uid(), has_succeeded,
+                               has_succeeded ? state.last_success() : state.last_error());
+}
 
-  DK_ASSIGN(auto found, find_backfill(txn.batch(), group.uid()));
-  if (!found || group.is_recalled()) return {};
+Result<void> count_backfilled_time(Txn& txn, std::uint64_t uid, bool has_succeeded,
+                                   const store::Time& now) {
+  DK_ASSIGN(auto found, find_backfill(txn.batch(), uid));
+  if (!found || (found->request().include_dependents() && running_of(*found) == 0)) return {};
   store::Backfill& backfill = *found;
   if (has_succeeded) {
     backfill.set_succeeded(backfill.succeeded() + 1);
@@ -208,7 +263,7 @@ Result<void> end_backfill_run(Txn& txn, const store::OpenGroup& group, std::stri
   if (backfill.status() == store::Backfill::RUNNING && !has_pending(backfill) &&
       running_of(backfill) == 0) {
     backfill.set_status(store::Backfill::COMPLETED);
-    *backfill.mutable_finished_at() = has_succeeded ? state.last_success() : state.last_error();
+    *backfill.mutable_finished_at() = now;
   }
   put_backfill(txn, backfill);
   return {};
@@ -224,7 +279,7 @@ Result<void> correct_backfill_run(Txn& txn, std::uint64_t uid, const store::Exec
   run->set_result(status);
   txn.put(key, *run);
   DK_ASSIGN(auto backfill, find_backfill(txn.batch(), uid));
-  if (!backfill || backfill->failed() == 0 ||
+  if (!backfill || backfill->failed() == 0 || execution.root_uid() != 0 ||
       Instant::from_unix_nanos(execution.group()) < model::get_time(backfill->started_at()))
     return {};
   backfill->set_failed(backfill->failed() - 1);

@@ -1,6 +1,7 @@
 // The descriptor of backfills.
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/rules.h"
+#include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/subject_builder.h"
 
 namespace dkron::state {
@@ -10,6 +11,15 @@ bool is_own_backfill(std::string_view key, std::string_view value) {
   store::Backfill backfill;
   return key.size() == kUidKeyBytes && parse_into(value, &backfill) &&
          backfill.uid() == uid_in(key);
+}
+
+// A restore ends all pipeline runs.
+bool fail_restored_pipelines(RestoredRow* row) {
+  auto backfill = parse_as<store::Backfill>(row->value);
+  if (!backfill.request().include_dependents()) return true;
+  backfill.set_failed(backfill.failed() + running_of(backfill));
+  row->value = to_row_bytes(backfill);
+  return true;
 }
 
 Result<void> check_backfill(InvariantCheck& check, const FoundJob& job) {
@@ -22,13 +32,20 @@ Result<void> check_backfill(InvariantCheck& check, const FoundJob& job) {
   check.expect_count(static_cast<std::uint64_t>(times.steps_ns_size()),
                      has_pending(*backfill) ? backfill->total() : 0, "backfill times");
   std::uint64_t running = 0;
-  DK_TRY(scan_prefix<store::OpenGroup>(check.reader, store::keys::groups_of(uid),
-                                       [&](std::string_view, const auto& group) {
-                                         if (group.kind() == store::OpenGroup::BACKFILL &&
-                                             !group.is_reopened() && !group.is_recalled())
-                                           ++running;
-                                         return true;
-                                       }));
+  DK_TRY(scan_prefix<store::OpenGroup>(
+      check.reader, store::keys::groups_of(uid), [&](std::string_view, const auto& group) {
+        if (group.kind() == store::OpenGroup::BACKFILL && !group.is_reopened() &&
+            !group.is_recalled() && !group.has_step())
+          ++running;
+        return true;
+      }));
+  if (backfill->request().include_dependents()) {
+    DK_TRY(scan_prefix<store::PipelineRun>(check.reader, pipelines_of(uid),
+                                           [&](auto, const auto& run) {
+                                             if (run.backfill_id() != 0) ++running;
+                                             return true;
+                                           }));
+  }
   check.expect_count(running, running_of(*backfill), "backfill runs in progress");
   check.expect(
       backfill->status() != store::Backfill::RUNNING || running > 0 || has_pending(*backfill),
@@ -58,7 +75,8 @@ Subject backfill_subject() {
        .is_readable = is_own_backfill,
        .owner = Owner::JobOnce,
        .noun = "backfill",
-       .json_name = "backfills"},
+       .json_name = "backfills",
+       .adapt = fail_restored_pipelines},
       {.prefix = "e/", .is_readable = is_timed_row_of<store::BackfilledRun>, .owner = Owner::Job},
       {.prefix = "n/",
        .is_readable = is_row_of<store::BackfillTimes, kUidKeyBytes>,

@@ -9,7 +9,9 @@
 
 #include "core/state/backfill/rules.h"
 #include "core/state/backup/rules.h"
+#include "core/state/history/rules.h"
 #include "core/state/machine.h"
+#include "core/state/pipelines/pipeline_editor.h"
 #include "core/state/pools/rules.h"
 #include "core/state/pools/waiting.h"
 #include "core/state/runs/rules.h"
@@ -101,7 +103,9 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
     stop_waiting(waiting);
     txn.put_state(rival.definition, waiting);
   }
-  return close_group(txn, *definition, group, &*state);
+  DK_TRY(close_group(txn, *definition, group, &*state));
+  DK_ASSIGN(auto pipeline, PipelineEditor::open(txn, root_of(group), now));
+  return pipeline ? pipeline->update_below(definition->name()) : Result<void>();
 }
 
 // The latest scheduled time that may have run. Outcomes far ahead of `now` had a wrong clock.
@@ -187,6 +191,7 @@ Result<Outcome> apply_settle_restore(Txn& txn, const store::SettleRestoreCommand
   for (store::OpenGroup& group : groups)
     DK_TRY(lose_run(restored, std::move(group), get_time(command.now())));
   DK_TRY(abandon_backfills(restored, command.now(), "a snapshot restore"));
+  DK_TRY(write_run_index(restored));
   return accept(progress(groups.size() < kRunsLostAtOnce));
 }
 

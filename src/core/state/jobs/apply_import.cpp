@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "core/state/history/rules.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
@@ -183,6 +184,8 @@ Result<Outcome> apply_import_history(Txn& txn, const store::ImportHistoryCommand
     answer.set_added_executions(answer.added_executions() + 1);
     if (command.adds_to_counters()) count_imported(execution.row().success(), &state);
   }
+  if (answer.added_executions() > 0)
+    DK_TRY(mark_run_index_incomplete(txn, model::get_time(command.now())));
   merge_imported_results(command.results(), &state);
   DK_TRY(trim_executions(txn, newest, definition, &state, false));
   txn.put_state(definition, &state);

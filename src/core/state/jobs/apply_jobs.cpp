@@ -7,6 +7,7 @@
 #include "core/state/jobs/job_versions.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject.h"
@@ -131,6 +132,7 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
     definition.set_schedule_revision(txn.index());
     set_next_row(&state, command.next(), command.has_next());
   }
+  if (old_parents != model::parents_of(definition)) state.clear_blocked_by();
   if (command.is_restore()) merge_restored(command.restored(), &state);
   adopt_failure_options(stored ? stored->definition : store::JobDefinition::default_instance(),
                         definition, get_time(command.now()), &state);
@@ -163,6 +165,7 @@ Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& comman
     return refuse(ErrorCode::Conflict,
                   "store: could not delete job with dependent jobs, delete children first");
   }
+  DK_TRY(cancel_steps(txn, found->state));
   DK_ASSIGN(const auto running, list_deleted_runs(txn, *found));
   DK_TRY(erase_job(txn, definition));
   for (const store::DeletedRun& run : running.list()) txn.publish(DeletedRunChanged{run, true});

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "core/state/cluster/rules.h"
+#include "core/state/history/rules.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/pools/rules.h"
 #include "core/state/pools/waiting.h"
 #include "core/state/runs/rules.h"
@@ -219,7 +221,15 @@ Result<void> skip_waiting_run(Txn& txn, LedgerRow::Reason reason, Instant now,
     model::set_time(&recorded_at, now);
     DK_TRY(add_skipped_child(txn, Instant::from_unix_nanos(run->group()), recorded_at, {reason, {}},
                              state));
+  } else {
+    LedgerRow row;
+    row.set_outcome(LedgerRow::SKIPPED);
+    row.set_reason(reason);
+    model::set_time(row.mutable_first(),
+                    is_scheduled(*run) ? model::get_time(run->scheduled_at()) : now);
+    index_times(txn, run->uid(), state->name(), row);
   }
+  if (run->has_step()) DK_TRY(skip_step(txn, root_of(*run), state->name(), reason, now));
   return record_never_started(txn, *run, reason, now, *state);
 }
 

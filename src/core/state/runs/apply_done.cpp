@@ -5,8 +5,10 @@
 #include <algorithm>
 
 #include "core/state/backfill/rules.h"
+#include "core/state/history/rules.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/pools/waiting.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
@@ -33,18 +35,6 @@ std::string_view status_of(const store::OpenGroup& group) {
 // A first success behind a failure. `status` of the run that ends now.
 bool is_recovery(const store::JobState& state, std::string_view status) {
   return status == "success" && !state.status().empty() && state.status() != "success";
-}
-
-// Whether a child runs behind a parent's run that ended so.
-bool follows(const store::JobDefinition& child, std::string_view status) {
-  if (child.on_parent() == "always") return true;
-  return (child.on_parent() == "failure") == (status != "success");
-}
-
-// A replaced run and a backfill run say nothing about how the job is doing now. They set no status
-// and trigger no children. A reopened run has already done both.
-bool speaks_for_job(const store::OpenGroup& group) {
-  return !group.is_replaced() && !group.is_reopened() && group.kind() != store::OpenGroup::BACKFILL;
 }
 
 // A restored counter may stand at the end of its range.
@@ -125,7 +115,7 @@ Result<void> record_forgone_children(Txn& txn, const store::DoneCommand& command
     if (name == parent.name()) continue;  // The caller would overwrite its state.
     DK_ASSIGN(auto child, txn.find_job(name));
     if (!child || child->definition.disabled() || child->state.has_next() ||
-        follows(child->definition, "failed"))
+        follows(child->definition, false))
       continue;
     DK_TRY(add_skipped_child(txn, now, command.now(), skipped, &child->state));
     txn.put_state(child->definition, &child->state);
@@ -151,11 +141,13 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
   if (row->has_inputs()) *replacement.mutable_inputs() = row->inputs();
   replacement.set_repeats(row->repeats());
   replacement.set_root_group(row->root_group());
+  replacement.set_root_uid(row->root_uid());
   replacement.set_is_backfill(row->is_backfill());
   if (!command.success() && !row->canceled_by().empty())
     replacement.set_canceled_by(row->canceled_by());
   const bool ends_run = command.success() && group != nullptr && take_success(txn, command, group);
   replacement.set_has_retry(row->has_retry() && !ends_run);
+  if (ends_run) keep_values(command, group);
   txn.put(key, replacement);
   txn.batch().put(keys::output(command.uid(), command.group(), command.node(), command.attempt()),
                   command.output());
@@ -167,6 +159,13 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
     DK_TRY(correct_backfill_run(txn, command.uid(), replacement));
   if (group == nullptr && !replacement.is_backfill() && !replacement.has_retry())
     DK_TRY(record_forgone_children(txn, command, *state));
+  if (group == nullptr && command.success() && !replacement.has_retry()) {
+    DK_ASSIGN(const auto status, recorded_status(txn, command.uid(), command.group()));
+    const auto outcome =
+        status == "success" ? store::RunSummary::SUCCESS : store::RunSummary::PARTIALLY_FAILED;
+    DK_TRY(correct_indexed_run(txn, command.uid(), command.group(), outcome));
+    DK_TRY(correct_step(txn, replacement, command, outcome));
+  }
   bool recovers = false;
   const std::uint32_t earlier_failures = state->consecutive_failures();
   if (group == nullptr && state->status_group() == command.group()) {
@@ -207,34 +206,6 @@ Result<Outcome> finish_reopened(Txn& txn, const store::DoneCommand& command,
   return late_result(txn, command, definition, nullptr, state);
 }
 
-// Children that run behind such an end of their parent.
-Result<bool> start_followers(Txn& txn, const store::JobDefinition& definition,
-                             const store::JobState& state, const store::OpenGroup& group,
-                             std::string_view status) {
-  store::FollowUp follow_up;
-  store::Root root = group.root();
-  if (!group.has_root()) {
-    root.set_uid(group.uid());
-    root.set_group(group.group());
-  }
-  for (const std::string& name : state.dependent_jobs()) {
-    DK_ASSIGN(const auto child, txn.find<store::JobDefinition>(keys::definition(name)));
-    if (!child || !follows(*child, status)) continue;
-    DK_ASSIGN(const auto is_ready, gather(txn, *child, definition.name(), root));
-    if (is_ready) follow_up.add_children(name);
-  }
-  const bool has_followers = follow_up.children_size() > 0;
-  if (has_followers) {
-    follow_up.set_uid(group.uid());
-    follow_up.set_group(group.group());
-    follow_up.set_job_name(definition.name());
-    *follow_up.mutable_root() = root;
-    txn.put(keys::follow_up(group.uid(), group.group()), follow_up);
-    txn.publish(FollowUpOpened{std::move(follow_up)});
-  }
-  return has_followers;
-}
-
 // Whoever is told of the run finds neither the job nor its output any more.
 Result<void> tell_last(Txn& txn, const store::JobDefinition& definition,
                        const store::JobState& state, std::int64_t group) {
@@ -258,10 +229,7 @@ Result<void> complete_group(Txn& txn, const store::JobDefinition& definition,
   const bool runs_again = state->is_queued();
   if (speaks_for_job(group)) count_run(txn, definition, group, status == "success", state);
   DK_TRY(close_group(txn, definition, group, state));
-  if (speaks_for_job(group)) {
-    DK_ASSIGN(const auto has_followers, start_followers(txn, definition, *state, group, status));
-    if (has_followers) return {};
-  }
+  DK_TRY(end_step(txn, *state, group));
   if (status != "success" || state->dependent_jobs_size() > 0 || runs_again) return {};
   // Another run of the job may still be under way; then the last one to succeed deletes it.
   if (!definition.ephemeral() || state->open_groups() > 0 || group.is_outdated()) return {};
@@ -334,6 +302,7 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
   if (group != nullptr) row.set_repeats(group->repeats());
   if (group != nullptr) row.set_is_backfill(group->kind() == store::OpenGroup::BACKFILL);
   if (group != nullptr) row.set_root_group(group->root().group());
+  if (group != nullptr && group->has_step()) row.set_root_uid(root_of(*group).uid());
   if (command.has_exit_code()) row.set_exit_code(command.exit_code());
   row.set_timed_out(command.timed_out());
   if (command.success()) return row;
@@ -344,6 +313,15 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
     if (is_it && !target.canceled_by().empty()) row.set_canceled_by(target.canceled_by());
   }
   return row;
+}
+
+bool speaks_for_job(const store::OpenGroup& group) {
+  return !group.is_replaced() && !group.is_reopened() && group.kind() != store::OpenGroup::BACKFILL;
+}
+
+Instant end_time(Txn& txn, const store::JobState& state) {
+  if (!txn.result_time().is_zero()) return txn.result_time();
+  return std::max(get_time(state.last_success()), get_time(state.last_error()));
 }
 
 bool is_complete(const store::OpenGroup& group) {
@@ -412,6 +390,7 @@ Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
                                definition.retry_node() == "other"});
   } else {
     target->set_phase(store::Target::FINAL);
+    keep_values(command, group);
   }
   const bool counts = is_complete(*group) && speaks_for_job(*group);
   txn.publish(AttemptFinished{command.uid(), model::to_execution(row, {}), is_complete(*group),
@@ -459,8 +438,7 @@ Result<void> put_execution(Txn& txn, const store::DoneCommand& command, const st
 
 // A run for which no node matched: a failed execution without node, so that people see it
 // where they look (spec engine 5.2).
-Result<void> record_without_node(Txn& txn, std::int64_t group_number,
-                                 const store::Time* scheduled_at, const store::Time& now,
+Result<void> record_without_node(Txn& txn, store::OpenGroup group, const store::Time& now,
                                  const store::JobDefinition& definition,
                                  store::LedgerRow::Reason reason, const std::string& why,
                                  store::JobState* state) {
@@ -468,7 +446,7 @@ Result<void> record_without_node(Txn& txn, std::int64_t group_number,
   const bool has_cause = !why.empty() && version >= 4;
   store::DoneCommand done;
   done.set_uid(definition.uid());
-  done.set_group(group_number);
+  done.set_group(group.group());
   done.set_attempt(1);
   *done.mutable_finished_at() = now;
   *done.mutable_now() = now;
@@ -476,20 +454,22 @@ Result<void> record_without_node(Txn& txn, std::int64_t group_number,
                   (reason == store::LedgerRow::DRAINED ? ": all matching nodes are drained" : "") +
                   (has_cause ? " (" + why + ")" : ""));
   done.set_output_bytes(done.output().size());
-  store::OpenGroup group;
   group.set_uid(definition.uid());
-  group.set_group(group_number);
-  if (scheduled_at != nullptr) *group.mutable_scheduled_at() = *scheduled_at;
+  if (version < 9) group.clear_root();
+  DK_TRY(begin_step(txn, definition, state, &group));
   const store::Execution row = execution_row(done, definition.name(), &group);
   DK_TRY(store_result(txn, done, row, state));
   state->set_status("failed");
-  state->set_status_group(group_number);
+  state->set_status_group(group.group());
   txn.publish(AttemptFinished{.uid = definition.uid(),
                               .execution = model::to_execution(row, {}),
                               .run_complete = true,
                               .earlier_failures = state->consecutive_failures()});
   count_run(txn, definition, group, false, state);
-  DK_TRY(start_followers(txn, definition, *state, group, "failed"));
+  store::RunSummary summary = summarize_run(definition.name(), group, get_time(now));
+  summary.set_reason(reason);
+  index_run(txn, std::move(summary));
+  DK_TRY(end_step(txn, *state, group));
   return trim_executions(txn, done, definition, state, false);
 }
 
@@ -512,6 +492,9 @@ Result<void> close_group(Txn& txn, const store::JobDefinition& definition,
   txn.open_groups().erase(group);
   DK_ASSERT(state->open_groups() > 0);
   state->set_open_groups(state->open_groups() - 1);
+  // skip_waiting_run() has indexed a run that never got a slot.
+  if (!group.is_reopened() && !(group.is_replaced() && is_automatic(group) && is_unstarted(group)))
+    index_run(txn, summarize_run(definition.name(), group, end_time(txn, *state)));
   if (speaks_for_job(group)) {
     state->set_status(std::string(status_of(group)));
     state->set_status_group(group.group());

@@ -7,8 +7,10 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/state/backfill/rules.h"
 #include "core/state/cluster/rules.h"
 #include "core/state/cluster/scheduler_pause.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
@@ -172,14 +174,14 @@ Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
 
   LedgerRow row = row_of(admission, command.instant(), command.now());
   move_on(&state, command.instant(), command.next(), command.has_next());
+  store::OpenGroup group;
+  group.set_group(command.group());
+  group.set_kind(command.late() ? store::OpenGroup::LATE : store::OpenGroup::SCHEDULED);
+  *group.mutable_scheduled_at() = command.instant();
   if (reason == LedgerRow::NONE) {
     row.set_outcome(command.late() ? LedgerRow::LATE : LedgerRow::LAUNCHED);
     if (command.was_paused()) row.set_reason(LedgerRow::PAUSED);
     row.set_group(command.group());
-    store::OpenGroup group;
-    group.set_group(command.group());
-    group.set_kind(command.late() ? store::OpenGroup::LATE : store::OpenGroup::SCHEDULED);
-    *group.mutable_scheduled_at() = command.instant();
     const auto& parsed = found->parsed;
     DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
     if (waits) row.mutable_wait()->set_pool(definition.pool());
@@ -190,8 +192,8 @@ Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
     if (reason == LedgerRow::QUEUED)
       DK_TRY(wait_for_turn(txn, command.instant(), std::nullopt, &state));
     if (lacks_node(reason)) {
-      DK_TRY(record_without_node(txn, command.group(), &command.instant(), command.now(),
-                                 definition, reason, command.why_no_target(), &state));
+      DK_TRY(record_without_node(txn, std::move(group), command.now(), definition, reason,
+                                 command.why_no_target(), &state));
     }
     txn.publish(InstantsSkipped{state.uid(), definition.name(), reason, 1, instant, instant});
   }
@@ -288,7 +290,14 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   }
 
   DK_ASSIGN(auto found, txn.find_job(command.name()));
-  if (!found) return accept(launch_answer(LedgerRow::DISABLED, 0));
+  const auto skip = [&](LedgerRow::Reason why) {
+    return root ? skip_step(txn, *root, command.name(), why, get_time(command.now()))
+                : Result<void>();
+  };
+  if (!found) {
+    DK_TRY(skip(LedgerRow::NONE));
+    return accept(launch_answer(LedgerRow::DISABLED, 0));
+  }
   auto& [definition, state] = *found;
   DK_ASSIGN(const bool is_recalled,
             root ? take_recalled_trigger(txn, *root, get_time(command.now()), &state)
@@ -299,12 +308,16 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   if (is_recalled || is_before_takeover ||
       (instant && is_recalled_time(state, get_time(*instant)))) {
     const auto why = is_before_takeover ? LedgerRow::FAILOVER : LedgerRow::RESTORED;
+    DK_TRY(skip(why));
     if (instant) DK_TRY(settle_queued(txn, state.uid(), *instant, why, 0));
     if (waited) DK_TRY(give_turns(txn, definition, &state));
     txn.put_state(definition, &state);
     return accept(launch_answer(why, 0));
   }
   DK_TRY_RULE(check_not_held(txn));
+  DK_ASSIGN(const auto pipeline, find_pipeline(txn.batch(), root.value_or(store::Root())));
+  if (pipeline && pipeline->is_backfill())
+    return run_backfill_step(txn, command, *pipeline, &*found);
   std::vector<RunTarget> targets = targets_of(command);
   const std::vector<RunTarget> others = others_of(command);
   // A queued run is the launch of a scheduled time, so it waits for the end of a pause.
@@ -321,11 +334,18 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
     DK_TRY(settle_queued(txn, state.uid(), *instant, reason,
                          reason == LedgerRow::NONE ? command.group() : 0));
   }
+  store::OpenGroup group;
+  group.set_group(command.group());
+  group.set_kind(instant ? store::OpenGroup::LATE : store::OpenGroup::DEPENDENT);
+  if (instant) *group.mutable_scheduled_at() = *instant;
+  if (root) *group.mutable_root() = *root;
   if (reason != LedgerRow::NONE) {
     if (reason == LedgerRow::QUEUED) DK_TRY(wait_for_turn(txn, instant, root, &state));
     if (lacks_node(reason)) {
-      DK_TRY(record_without_node(txn, command.group(), instant ? &*instant : nullptr, command.now(),
-                                 definition, reason, command.why_no_target(), &state));
+      DK_TRY(record_without_node(txn, std::move(group), command.now(), definition, reason,
+                                 command.why_no_target(), &state));
+    } else if (reason != LedgerRow::QUEUED) {
+      DK_TRY(skip(reason));
     }
     if (waited && reason == LedgerRow::QUEUED) {  // As before; that was told.
       txn.put_state(definition, &state);
@@ -342,11 +362,6 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
     txn.publish(InstantsSkipped{state.uid(), definition.name(), reason, 1, due, due});
     return accept(launch_answer(reason, 0));
   }
-  store::OpenGroup group;
-  group.set_group(command.group());
-  group.set_kind(instant ? store::OpenGroup::LATE : store::OpenGroup::DEPENDENT);
-  if (instant) *group.mutable_scheduled_at() = *instant;
-  if (root) *group.mutable_root() = *root;
   DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
   DK_TRY_RULE(
       open_group(txn, definition, &state, std::move(group), std::move(targets), true, waits));
@@ -463,6 +478,7 @@ Result<Outcome> open_group(Txn& txn, const store::JobDefinition& definition, sto
     DK_TRY(replace_runs(txn, definition, state));
   if (may_replace && definition.concurrency() == "replace")
     DK_TRY(replace_deleted_runs(txn, definition));
+  DK_TRY(begin_step(txn, definition, state, &group));
   add_defaults(definition, &group);
   const model::RunInputsPtr inputs = model::get_inputs(group);
   if (job == nullptr) job = std::make_shared<const model::Job>(model::to_job(definition, *state));

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/state/features.h"
+#include "core/state/history/rules.h"
 #include "core/state/machine.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
@@ -90,6 +91,7 @@ Result<void> trim_ledger(Txn& txn, store::JobState* state, Instant now) {
 Result<void> add_ledger_row(Txn& txn, store::JobState* state, const LedgerRow& row) {
   const Instant last = get_time(row.last());
   if (is_missed(row.reason())) set_time(state->mutable_last_missed(), last);
+  index_times(txn, state->uid(), state->name(), row);
   LedgerRow merged = row;
   std::string replaced;
   if (row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED) {
@@ -164,6 +166,8 @@ Result<void> settle_queued(Txn& txn, std::uint64_t uid, const store::Time& insta
     row->set_group(group);
   } else {
     row->set_reason(reason);
+    DK_ASSIGN(const auto name, txn.batch().get(keys::name_of(uid)));
+    index_times(txn, uid, name.value_or(""), *row);
   }
   txn.put(key, *row);
   return {};

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "core/state/machine.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/pools/rules.h"
 #include "core/state/runs/node_reports.h"
 #include "core/state/runs/rules.h"
@@ -59,8 +60,9 @@ store::OpenGroup open_recalled_run(Txn& txn, const store::RecallRunCommand& comm
     // A time far in the future was launched by a wrong clock.
     if (!is_recalled_time(state, time) && time - model::get_time(command.now()) <= kClockBack)
       *state.mutable_recalled_until() = command.scheduled_at();
-  } else if (cause == Cause::Parent) {
-    group.set_kind(store::OpenGroup::DEPENDENT);
+  } else if (cause == Cause::Parent || (cause == Cause::Backfill && command.has_root())) {
+    group.set_kind(cause == Cause::Parent ? store::OpenGroup::DEPENDENT
+                                          : store::OpenGroup::BACKFILL);
     txn.batch().put(trigger_key(command.uid(), command.root(), command.group()), "");
     *state.mutable_recalled_at() = command.now();
   } else {
@@ -238,7 +240,10 @@ Result<Outcome> apply_recall_run(Txn& txn, const store::RecallRunCommand& comman
   DK_ASSIGN(const bool is_known, has_run(txn.batch(), command.uid(), command.group()));
   if (is_known && (!group || group->is_reopened()))
     return refuse(ErrorCode::Conflict, "the run has already finished");
-  if (!group) group = open_recalled_run(txn, command, &*job);
+  if (!group) {
+    group = open_recalled_run(txn, command, &*job);
+    DK_TRY(begin_step(txn, job->definition, &job->state, &*group));
+  }
   for (int index = 0; !group->is_recalled() && index < group->targets_size(); ++index)
     group->mutable_targets(index)->set_number(static_cast<std::uint32_t>(index + 1));
 

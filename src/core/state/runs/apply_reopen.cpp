@@ -34,6 +34,10 @@ store::OpenGroup reopened_run(std::uint64_t uid, const store::Execution& lost) {
   group.set_kind(lost.is_backfill() ? store::OpenGroup::BACKFILL : store::OpenGroup::MANUAL);
   group.set_repeats(lost.repeats());
   if (lost.root_group() != 0) group.mutable_root()->set_group(lost.root_group());
+  if (lost.root_uid() != 0) {
+    group.mutable_step();
+    if (group.has_root()) group.mutable_root()->set_uid(lost.root_uid());
+  }
   if (lost.has_scheduled_at()) *group.mutable_scheduled_at() = lost.scheduled_at();
   if (lost.has_inputs()) *group.mutable_inputs() = lost.inputs();
   return group;

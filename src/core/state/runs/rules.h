@@ -78,6 +78,11 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
                                const store::OpenGroup* group);
 // Whether no attempt is open and no retry is pending.
 bool is_complete(const store::OpenGroup& group);
+// A replaced run and a backfill run say nothing about how the job is doing now, so they set no
+// status. A reopened run has already done so.
+bool speaks_for_job(const store::OpenGroup& group);
+// Of the job's run that the current command ends.
+Instant end_time(Txn& txn, const store::JobState& state);
 Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command);
 // Records the result of the target's attempt. A target that is already final gets no retry.
 Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
@@ -90,9 +95,7 @@ Result<void> store_result(Txn& txn, const store::DoneCommand& command, const sto
 // Stores the execution without counting it.
 Result<void> put_execution(Txn& txn, const store::DoneCommand& command, const store::Execution& row,
                            store::JobState* state);
-// `scheduled_at` is null for a run without a scheduled time.
-Result<void> record_without_node(Txn& txn, std::int64_t group_number,
-                                 const store::Time* scheduled_at, const store::Time& now,
+Result<void> record_without_node(Txn& txn, store::OpenGroup group, const store::Time& now,
                                  const store::JobDefinition& definition,
                                  store::LedgerRow::Reason reason, const std::string& why,
                                  store::JobState* state);

@@ -68,12 +68,15 @@ Result<BackfillBody> read_backfill_body(const net::Request& request) {
       return invalid("unknown parameter " + go::quote(parameter.name) + "; use the JSON body");
   }
   DK_ASSIGN(const auto fields,
-            read_json_fields(request.body, {"from", "to", "missed_only", "parallel", "dry_run"}));
+            read_json_fields(request.body, {"from", "to", "missed_only", "parallel", "dry_run",
+                                            "include_dependents"}));
   BackfillBody body;
   DK_TRY(read_backfill_time(fields, "from", body.request.mutable_from(), &body.from_day));
   DK_TRY(read_backfill_time(fields, "to", body.request.mutable_to(), &body.to_day));
   DK_ASSIGN(const auto missed_only, read_backfill_flag(fields, "missed_only"));
   DK_ASSIGN(const auto is_dry_run, read_backfill_flag(fields, "dry_run"));
+  DK_ASSIGN(const auto has_dependents, read_backfill_flag(fields, "include_dependents"));
+  body.request.set_include_dependents(has_dependents);
   body.request.set_missed_only(missed_only);
   body.request.set_parallel(read_backfill_parallel(fields));
   body.is_dry_run = is_dry_run;
@@ -123,6 +126,7 @@ std::string backfill_json_head(const std::string& job, const store::BackfillRequ
   model::append_json_member(&body, "from", format_rfc3339(model::get_time(request.from())));
   model::append_json_member(&body, "to", format_rfc3339(model::get_time(request.to())));
   body += request.missed_only() ? ",\"missed_only\":true" : ",\"missed_only\":false";
+  if (request.include_dependents()) body += ",\"include_dependents\":true";
   append_backfill_number(&body, "parallel", request.parallel());
   append_backfill_number(&body, "total", total);
   return body;
@@ -199,7 +203,8 @@ void answer_backfill(const Services& services, const ExchangePtr& exchange, int 
 std::string describe_range(const store::BackfillRequest& request) {
   return "from " + format_rfc3339(model::get_time(request.from())) + " to " +
          format_rfc3339(model::get_time(request.to())) +
-         (request.missed_only() ? ", missed only" : "");
+         (request.missed_only() ? ", missed only" : "") +
+         (request.include_dependents() ? ", with dependent jobs" : "");
 }
 
 void submit_backfill(const Services& services, const ExchangePtr& exchange,

@@ -6,7 +6,9 @@
 
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
+#include "domain/model/rows.h"
 #include "lib/base/try.h"
+#include "roles/api/history/pipeline_view.h"
 #include "roles/api/pools/wait_causes.h"
 
 namespace dkron::api {
@@ -70,11 +72,32 @@ Result<bool> has_succeeded_too_late(const store::Reader& reader, const ParentRun
   });
 }
 
+// Empty if the job ran in the pipeline run of that time, or if none is stored.
+Result<std::string> explain_step(const store::Reader& reader, const auth::Principal& caller,
+                                 const std::string& job, Instant at) {
+  DK_ASSIGN(const auto runs, list_pipeline_runs(reader, job));
+  for (const store::PipelineRun& run : runs) {
+    const Instant start = run.has_scheduled_at()
+                              ? model::get_time(run.scheduled_at())
+                              : Instant::from_unix_nanos(run.root().group()).floor_seconds();
+    if (run.is_backfill() ? start != at : start > at) continue;
+    DK_ASSIGN(const auto view, PipelineView::read(reader, caller, run));
+    const store::PipelineStep* step = view.find(job);
+    if (step == nullptr || step->group() != 0) break;
+    return "In pipeline run " + std::to_string(run.root().group()) + " of " +
+           view.name_of(run.job()) + " (" + format_rfc3339(start) + "), it " +
+           (step->outcome() == store::RunSummary::WAITING ? "is " : "was ") + view.describe(*step) +
+           ".";
+  }
+  return std::string();
+}
+
 }  // namespace
 
 Result<std::string> explain_child(const store::Reader& reader, const auth::Principal& caller,
                                   const model::Job& job, Instant at) {
-  std::string text;
+  DK_ASSIGN(std::string text, explain_step(reader, caller, job.name, at));
+  if (!text.empty()) return text;
   std::string skipped;
   std::int64_t root_group = 0;
   for (const std::string& name : job.all_parents()) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "roles/api/handlers.h"
+#include "roles/api/history/routes.h"
 
 namespace dkron::api {
 
@@ -19,6 +20,8 @@ inline void add_run_routes(Router& router, const Services& services) {
   add_job_run_routes(router, services);
   add_live_run_routes(router, services);
   add_bulk_cancel_route(router, services);
+  add_run_list_route(router, services);
+  add_pipeline_routes(router, services);
 }
 
 }  // namespace dkron::api

@@ -22,6 +22,7 @@ constexpr std::array kBackfillOptions{
            "First time of the range: an RFC 3339 time, a date, or -DURATION from now"},
     Option{"to", Type::String, "", "Last time of the range, in the same forms, or now"},
     Option{"missed-only", Type::Bool, "", "Run only the times that were missed or skipped"},
+    Option{"include-dependents", Type::Bool, "", "Also run the jobs below this one for each time"},
     Option{"parallel", Type::Int, "1", "Number of runs at a time, up to 100"},
     Option{"dry-run", Type::Bool, "", "List the times, and run nothing"},
     Option{"wait", Type::Bool, "",
@@ -42,6 +43,7 @@ Result<std::string> post_backfill(const Flags& flags, const ApiClient& client,
   json::object request{{"missed_only", flags.is_on("missed-only")},
                        {"dry_run", flags.is_on("dry-run")},
                        {"parallel", config::read_int(flags.get("parallel", kBackfillOptions))}};
+  if (flags.is_on("include-dependents")) request["include_dependents"] = true;
   for (const std::string_view end : {"from", "to"}) {
     const std::string text = flags.get(std::string(end), kBackfillOptions);
     request[end] = text;
@@ -174,6 +176,7 @@ Command job_backfill_command() {
           .rules = {{"from", kRequires, "to"},
                     {"to", kRequires, "from"},
                     {"missed-only", kRequires, "from"},
+                    {"include-dependents", kRequires, "from"},
                     {"parallel", kRequires, "from"},
                     {"dry-run", kRequires, "from"},
                     {"dry-run", kExcludes, "wait"},

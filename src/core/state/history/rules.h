@@ -1,0 +1,20 @@
+// The apply rules of the run index.
+#pragma once
+
+#include "core/state/history/run_index.h"
+#include "core/state/txn.h"
+
+namespace dkron::state {
+
+// These collect summaries in the Txn.
+void index_run(Txn& txn, store::RunSummary summary);
+void index_times(Txn& txn, std::uint64_t uid, const std::string& job, const store::LedgerRow& row);
+// Stores the collected summaries, and trims the index. No refusal may follow in the same command.
+Result<void> write_run_index(Txn& txn);
+// The real result of a lost attempt has changed the outcome of a finished run.
+Result<void> correct_indexed_run(Txn& txn, std::uint64_t uid, std::int64_t group,
+                                 store::RunSummary::Outcome outcome);
+// Executions from before `now` have been stored without a summary.
+Result<void> mark_run_index_incomplete(Txn& txn, Instant now);
+
+}  // namespace dkron::state

@@ -1,0 +1,106 @@
+#include "core/state/history/run_index.h"
+
+#include <array>
+
+#include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/pools/waiting.h"
+#include "domain/model/rows.h"
+#include "storage/store/keys.h"
+
+namespace dkron::state {
+
+using store::RunSummary;
+
+std::string run_index_key(int series, std::int64_t time) {
+  std::string key = "y/r/" + std::to_string(series);
+  store::keys::append_u64(&key, ~static_cast<std::uint64_t>(std::max<std::int64_t>(time + 1, 0)));
+  return key;
+}
+
+std::int64_t run_index_time(std::string_view key) {
+  return static_cast<std::int64_t>(~store::keys::read_u64(key.substr(5)) - 1);
+}
+
+bool is_routine(RunSummary::Outcome outcome) {
+  return outcome == RunSummary::SUCCESS || outcome == RunSummary::SKIPPED;
+}
+
+RunSeries series_of(const RunSummary& summary) {
+  if (Duration(summary.length_ns()) >= minutes(1)) return kLongRuns;
+  return is_routine(summary.outcome()) ? kRoutineRuns : kProblemRuns;
+}
+
+RunSummary::Outcome outcome_of(const store::OpenGroup& run) {
+  bool is_waiting = false;
+  bool has_success = false;
+  bool has_failure = run.targets().empty();
+  bool is_canceled = false;
+  for (const store::Target& target : run.targets()) {
+    if (target.phase() == store::Target::OPEN || target.phase() == store::Target::RETRY_PENDING)
+      return RunSummary::RUNNING;
+    is_waiting |= target.phase() == store::Target::WAITING;
+    has_success |= target.success();
+    has_failure |= !target.success() && !is_retired(target);
+    is_canceled |= !target.canceled_by().empty();
+  }
+  if (is_waiting) return RunSummary::WAITING;
+  if (!has_failure) return RunSummary::SUCCESS;
+  if (is_canceled) return RunSummary::CANCELED;
+  return has_success ? RunSummary::PARTIALLY_FAILED : RunSummary::FAILED;
+}
+
+RunSummary summarize_run(const std::string& job, const store::OpenGroup& run, Instant end) {
+  RunSummary summary;
+  summary.set_uid(run.uid());
+  summary.set_job(job);
+  summary.set_time(index_time(Instant::from_unix_nanos(run.group())));
+  summary.set_length_ns(std::max<std::int64_t>(index_time(end) - summary.time(), 0));
+  summary.set_outcome(outcome_of(run));
+  summary.set_kind(run.kind());
+  summary.set_scheduled_at(index_time(model::get_time(run.scheduled_at())));
+  for (const store::Target& target : run.targets()) {
+    summary.set_attempts(std::max(summary.attempts(), target.attempt()));
+    if (!target.pool().empty()) summary.set_pool(target.pool());
+    if (target.node().empty() || (target.has_waiting_since() && !target.has_admitted_at()))
+      continue;
+    const auto wait =
+        std::max<std::int64_t>(index_time(admission_time(run, target)) - summary.time(), 0);
+    summary.set_wait_ns(summary.nodes().empty() ? wait : std::min(wait, summary.wait_ns()));
+    summary.add_nodes(target.node());
+  }
+  if (run.has_step()) *summary.mutable_pipeline() = root_of(run);
+  return summary;
+}
+
+RunSummary summarize_times(std::uint64_t uid, const std::string& job, const store::LedgerRow& row) {
+  RunSummary summary;
+  summary.set_uid(uid);
+  summary.set_job(job);
+  summary.set_time(index_time(model::get_time(row.first())));
+  summary.set_length_ns(
+      std::max<std::int64_t>(index_time(model::get_time(row.last())) - summary.time(), 0));
+  const bool is_blocked =
+      row.reason() == store::LedgerRow::BLOCKED || row.reason() == store::LedgerRow::PARENT_LOST;
+  summary.set_outcome(is_blocked                                  ? RunSummary::BLOCKED
+                      : may_have_run(row.reason())                ? RunSummary::UNKNOWN
+                      : row.outcome() == store::LedgerRow::MISSED ? RunSummary::MISSED
+                                                                  : RunSummary::SKIPPED);
+  if (is_blocked) summary.set_kind(store::OpenGroup::DEPENDENT);
+  summary.set_reason(row.reason());
+  summary.set_count(std::max(row.count(), 1U));
+  summary.set_count_is_minimum(row.count_is_minimum());
+  summary.set_blocked_by(row.blocked_by_job());
+  if (row.reason() == store::LedgerRow::BLOCKED)
+    summary.mutable_pipeline()->set_group(row.blocked_by());
+  return summary;
+}
+
+bool is_listed_without_run(const store::LedgerRow& row) {
+  using store::LedgerRow;
+  constexpr std::array kOthers{LedgerRow::QUEUED, LedgerRow::NO_TARGET, LedgerRow::DRAINED,
+                               LedgerRow::POOL_FULL, LedgerRow::NODE_FULL};
+  return (row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED) &&
+         std::ranges::count(kOthers, row.reason()) == 0;
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,169 @@
+#include "core/state/history/run_search.h"
+
+#include <map>
+
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+// A finished run, as far as its executions show it.
+struct RebuiltRun {
+  store::OpenGroup run;
+  Instant end;
+
+  void add(const store::Execution& row) {
+    run.set_group(row.group());
+    if (row.has_scheduled_at()) *run.mutable_scheduled_at() = row.scheduled_at();
+    run.set_kind(row.is_backfill()                                 ? store::OpenGroup::BACKFILL
+                 : row.root_group() != 0                           ? store::OpenGroup::DEPENDENT
+                 : row.has_scheduled_at() && row.repeats().empty() ? store::OpenGroup::SCHEDULED
+                                                                   : store::OpenGroup::MANUAL);
+    end = std::max(end, model::get_time(row.finished_at()));
+    if (row.has_retry()) return;
+    store::Target& target = *run.add_targets();
+    target.set_phase(store::Target::FINAL);
+    target.set_node(row.node());
+    target.set_attempt(row.attempt());
+    target.set_success(row.success());
+    target.set_canceled_by(row.canceled_by());
+  }
+};
+
+class RunSearch {
+ public:
+  RunSearch(const store::Reader& reader, const RunQuery& query) : reader_(reader), query_(query) {}
+
+  Result<RunPage> find() {
+    DK_TRY(read_into(reader_, kRunIndexKey, &index_));
+    while (index_.series_size() < kRunSeriesCount)
+      index_.add_series()->set_complete_since(index_time(query_.now) + 1);
+    DK_TRY(add_open_runs());
+    std::int64_t complete_since = 0;
+    for (int series = 0; series < kRunSeriesCount; ++series) {
+      if (series == kRoutineRuns && !query_.outcomes.empty() &&
+          std::ranges::none_of(query_.outcomes, is_routine))
+        continue;
+      DK_TRY(add_series(series));
+      complete_since = std::max(complete_since, index_.series(series).complete_since());
+    }
+    RunPage page;
+    if (std::max(oldest_wanted(), query_.ended_since) < complete_since) {
+      const auto jobs = query_.jobs ? query_.jobs() : std::nullopt;
+      if (!jobs) page.complete_since = complete_since;
+      for (const JobRef& job : jobs.value_or(std::vector<JobRef>()))
+        DK_TRY(add_unindexed(job, complete_since));
+    }
+    if (examined_since_ > 0) page.next = {examined_since_, 0};
+    for (auto& [position, run] : found_) {
+      if (position.time < examined_since_) break;
+      if (page.runs.size() == query_.limit) {
+        page.next = {page.runs.back().time(), page.runs.back().uid()};
+        break;
+      }
+      page.runs.push_back(std::move(run));
+    }
+    return page;
+  }
+
+ private:
+  // No earlier run can be on the page.
+  std::int64_t oldest_wanted() const {
+    return std::max({query_.launched_since, examined_since_,
+                     found_.size() > query_.limit ? found_.rbegin()->first.time : 0});
+  }
+
+  void offer(const store::RunSummary& run) {
+    const RunPosition position{run.time(), run.uid()};
+    if (position >= query_.before || run.time() < oldest_wanted() ||
+        run.time() + run.length_ns() < query_.ended_since)
+      return;
+    if (!query_.outcomes.empty() && !query_.outcomes.contains(run.outcome())) return;
+    if (open_.contains(position) || (query_.filter && !query_.filter(run))) return;
+    found_.emplace(position, run);
+    if (found_.size() > query_.limit + 1) found_.erase(std::prev(found_.end()));
+  }
+
+  Result<void> add_open_runs() {
+    std::vector<store::RunSummary> runs;
+    DK_TRY(scan_prefix<store::OpenGroup>(reader_, "g/", [&](std::string_view, const auto& run) {
+      if (run.group() <= query_.before.time) runs.push_back(summarize_run("", run, query_.now));
+      return true;
+    }));
+    std::ranges::sort(runs, std::greater<>(), &store::RunSummary::time);
+    for (store::RunSummary& run : runs) {
+      if (run.time() < oldest_wanted()) break;
+      DK_ASSIGN(const auto name, reader_.get(store::keys::name_of(run.uid())));
+      run.set_job(name.value_or(""));
+      offer(run);
+      open_.insert({run.time(), run.uid()});
+    }
+    return {};
+  }
+
+  Result<void> add_series(int number) {
+    const auto& series = index_.series(number);
+    const std::int64_t newest = (query_.before.time / kSecondNs + 1) * kSecondNs - 1;
+    const std::int64_t oldest =
+        std::max(query_.ended_since - series.longest_ns(), series.oldest_second() * kSecondNs);
+    if (oldest > newest) return {};
+    std::size_t examined = 0;
+    store::RunSummaries row;
+    bool is_readable = true;
+    DK_TRY(reader_.scan(run_index_key(number, newest), run_index_key(number, oldest - 1),
+                        [&](std::string_view key, std::string_view value) {
+                          const std::int64_t latest = run_index_time(key);
+                          if (latest < oldest_wanted()) return false;
+                          if (examined >= query_.budget && latest + 1 < query_.before.time) {
+                            examined_since_ = latest + 1;
+                            return false;
+                          }
+                          is_readable = parse_into(value, &row);
+                          for (int i = row.list_size() - 1; i >= 0; --i, ++examined)
+                            offer(row.list(i));
+                          return is_readable;
+                        }));
+    if (!is_readable) return fail(ErrorCode::Corrupt, "store: unreadable row of the run index");
+    return {};
+  }
+
+  Result<void> add_unindexed(const JobRef& job, std::int64_t until) {
+    const auto offer_old = [this](const store::RunSummary& run) {
+      if (run.time() < index_.series(series_of(run)).complete_since()) offer(run);
+    };
+    std::map<std::int64_t, RebuiltRun> runs;
+    DK_TRY(scan_rows<store::Execution>(
+        reader_, store::keys::executions_from(job.uid, oldest_wanted()),
+        store::keys::executions_from(job.uid, until), [&](std::string_view, const auto& row) {
+          runs[row.group()].add(row);
+          return row.group() <= query_.before.time;
+        }));
+    for (auto& [group, rebuilt] : runs) {
+      rebuilt.run.set_uid(job.uid);
+      offer_old(summarize_run(job.name, rebuilt.run, rebuilt.end));
+    }
+    return scan_prefix<store::LedgerRow>(reader_, store::keys::ledger_of(job.uid),
+                                         [&](std::string_view, const auto& row) {
+                                           if (is_listed_without_run(row))
+                                             offer_old(summarize_times(job.uid, job.name, row));
+                                           return index_time(model::get_time(row.first())) >=
+                                                  std::max(oldest_wanted(), query_.ended_since);
+                                         });
+  }
+
+  const store::Reader& reader_;
+  const RunQuery& query_;
+  store::RunIndexState index_;
+  std::map<RunPosition, store::RunSummary, std::greater<>> found_;  // One more than the page.
+  std::set<RunPosition> open_;
+  std::int64_t examined_since_ = 0;  // Where the budget ran out.
+};
+
+}  // namespace
+
+Result<RunPage> search_runs(const store::Reader& reader, const RunQuery& query) {
+  return RunSearch(reader, query).find();
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,208 @@
+// How the start and the end of a run change its pipeline run.
+#include <algorithm>
+#include <array>
+
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/history/run_index.h"
+#include "core/state/jobs/rules.h"
+#include "core/state/pipelines/pipeline_editor.h"
+#include "core/state/pipelines/rules.h"
+#include "core/state/runs/rules.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using store::RunSummary;
+
+// For each root, and as many again for its backfills. Unfinished ones are always kept.
+constexpr int kKeptPipelineRuns = 100;
+constexpr std::uint64_t kPipelineRunsPerTrim = 16;
+
+Result<void> trim_pipeline_runs(Txn& txn, std::uint64_t uid) {
+  DK_ASSIGN(auto runs, list_messages<store::PipelineRun>(txn.batch(), pipelines_of(uid)));
+  std::ranges::reverse(runs);
+  std::array<int, 2> counts{};
+  for (const store::PipelineRun& run : runs) {
+    if (++counts.at(run.is_backfill() ? 1 : 0) <= kKeptPipelineRuns || run.open_runs() > 0)
+      continue;
+    const std::string steps = step_key(run.root(), "");
+    txn.batch().erase_range(steps, store::keys::end_of(steps));
+    txn.batch().erase(pipeline_key(run.root()));
+  }
+  return {};
+}
+
+Result<void> create_pipeline_run(Txn& txn, const store::OpenGroup& root, store::JobState* state) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto stored, find_pipeline(txn.batch(), root_of(root)));
+  if (version < 9 || stored) return {};
+  store::PipelineRun run;
+  if (root.kind() == store::OpenGroup::BACKFILL) {
+    DK_ASSIGN(const auto backfill, find_backfill(txn.batch(), root.uid()));
+    if (!backfill || !backfill->request().include_dependents() || root.is_recalled()) return {};
+    run.set_is_backfill(true);
+    run.set_backfill_id(backfill->id());
+  }
+  *run.mutable_root() = root_of(root);
+  run.set_job(state->name());
+  if (root.has_scheduled_at()) *run.mutable_scheduled_at() = root.scheduled_at();
+  if (root.has_inputs()) *run.mutable_inputs() = root.inputs();
+  state->set_pipeline_runs(state->pipeline_runs() + 1);
+  if (state->pipeline_runs() % kPipelineRunsPerTrim == 0)
+    DK_TRY(trim_pipeline_runs(txn, root.uid()));
+  txn.put(pipeline_key(run.root()), run);
+  return {};
+}
+
+// Several nodes of one run may each produce the most that is allowed. The first names are kept.
+template <class Map>
+void merge_values(const Map& added, Map* values) {
+  model::Values all(added.begin(), added.end());
+  all.insert(values->begin(), values->end());
+  values->clear();
+  std::size_t bytes = 0;
+  for (const auto& [name, value] : all) {
+    bytes += name.size() + value.size();
+    if (bytes <= model::kValuesLimitBytes && values->size() < model::kValuesLimit)
+      (*values)[name] = value;
+  }
+}
+
+// After a resume, the steps decide. A job that has succeeded or is running is not started again.
+Result<bool> is_triggered(Txn& txn, PipelineEditor* pipeline, const store::JobDefinition& child,
+                          const std::string& parent, const store::Root& root) {
+  if (pipeline == nullptr || pipeline->run().resumes() == 0)
+    return gather(txn, child, parent, root);
+  DK_ASSIGN(const auto step, pipeline->read(child.name()));
+  DK_ASSIGN(const auto verdict, judge_step(txn.batch(), pipeline->run(), child));
+  return verdict.outcome == RunSummary::RUNNING && step.open_runs() == 0 &&
+         step.outcome() != RunSummary::SUCCESS;
+}
+
+Result<void> trigger_children(Txn& txn, PipelineEditor* pipeline, const store::JobState& state,
+                              const store::OpenGroup& run) {
+  const bool has_succeeded = outcome_of(run) == RunSummary::SUCCESS;
+  store::FollowUp follow_up;
+  *follow_up.mutable_root() = root_of(run);
+  for (const std::string& name : state.dependent_jobs()) {
+    DK_ASSIGN(const auto child, txn.find<store::JobDefinition>(store::keys::definition(name)));
+    if (!child || !follows(*child, has_succeeded)) continue;
+    DK_ASSIGN(const bool starts,
+              is_triggered(txn, pipeline, *child, state.name(), follow_up.root()));
+    if (starts) follow_up.add_children(name);
+    if (starts && pipeline != nullptr) DK_TRY(pipeline->add_run(*child));
+  }
+  if (follow_up.children().empty()) return {};
+  follow_up.set_uid(run.uid());
+  follow_up.set_group(run.group());
+  follow_up.set_job_name(state.name());
+  txn.put(store::keys::follow_up(run.uid(), run.group()), follow_up);
+  txn.publish(FollowUpOpened{std::move(follow_up)});
+  return {};
+}
+
+}  // namespace
+
+Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
+                        store::OpenGroup* run) {
+  if (run->kind() != store::OpenGroup::BACKFILL) {
+    state->clear_blocked_by();
+    state->clear_blocked_run();
+  }
+  const bool has_children = !state->dependent_jobs().empty();
+  if (!run->has_root() && !has_children) return {};
+  if (!run->has_root()) DK_TRY(create_pipeline_run(txn, *run, state));
+  DK_ASSIGN(auto pipeline,
+            PipelineEditor::open(txn, root_of(*run), Instant::from_unix_nanos(run->group())));
+  if (!pipeline) return {};
+  // The trigger of a recalled run is still to come, and is then skipped.
+  DK_ASSIGN(const auto triggered, pipeline->read(definition.name()));
+  if (triggered.open_runs() == 0 || run->is_recalled()) DK_TRY(pipeline->add_run(definition));
+  DK_ASSIGN(auto step, pipeline->read(definition.name()));
+  step.set_uid(definition.uid());
+  step.set_group(run->group());
+  pipeline->put(step);
+
+  const store::PipelineRun& whole = pipeline->run();
+  const bool is_root = whole.root().uid() == definition.uid();
+  store::OpenGroup::Step& context = *run->mutable_step();
+  context.set_has_children(has_children);
+  if (whole.has_scheduled_at()) *context.mutable_scheduled_at() = whole.scheduled_at();
+  if (whole.has_scheduled_at() && (is_root || whole.is_backfill()))
+    *run->mutable_scheduled_at() = whole.scheduled_at();
+  if (is_root && whole.has_inputs()) *run->mutable_inputs() = whole.inputs();
+  for (const std::string& name : model::parents_of(definition)) {
+    DK_ASSIGN(const auto parent, pipeline->read(name));
+    for (const auto& [key, value] : parent.values()) (*context.mutable_received())[key] = value;
+  }
+  return pipeline->save();
+}
+
+void keep_values(const store::DoneCommand& result, store::OpenGroup* run) {
+  if (run->has_step()) merge_values(result.values(), run->mutable_step()->mutable_produced());
+}
+
+Result<void> end_step(Txn& txn, const store::JobState& state, const store::OpenGroup& run) {
+  if (run.is_reopened() || (!run.has_step() && state.dependent_jobs().empty())) return {};
+  DK_ASSIGN(auto pipeline, PipelineEditor::open(txn, root_of(run), end_time(txn, state)));
+  if (!pipeline || !run.has_step())
+    return speaks_for_job(run) ? trigger_children(txn, nullptr, state, run) : Result<void>();
+  DK_ASSIGN(auto step, pipeline->read(state.name()));
+  step.set_outcome(outcome_of(run));
+  step.clear_reason();
+  if (step.open_runs() <= 1) step.set_group(run.group());
+  step.set_is_replaced(run.is_replaced());
+  *step.mutable_values() = run.step().produced();
+  pipeline->end_run(std::move(step));
+  if (!run.is_replaced()) DK_TRY(trigger_children(txn, &*pipeline, state, run));
+  DK_TRY(pipeline->update_below(state.name()));
+  return pipeline->save();
+}
+
+Result<void> skip_step(Txn& txn, const store::Root& root, const std::string& job,
+                       store::LedgerRow::Reason reason, Instant now) {
+  DK_ASSIGN(auto pipeline, PipelineEditor::open(txn, root, now));
+  if (!pipeline) return {};
+  DK_ASSIGN(auto step, pipeline->read(job));
+  if (step.open_runs() == 0) return {};
+  if (step.outcome() == RunSummary::WAITING && step.open_runs() == 1) {
+    step.set_outcome(reason == store::LedgerRow::NONE ? RunSummary::CANCELED : RunSummary::SKIPPED);
+    step.set_reason(reason);
+    step.set_is_replaced(reason == store::LedgerRow::SUPERSEDED);
+    step.clear_group();
+  }
+  pipeline->end_run(std::move(step));
+  DK_TRY(pipeline->update_below(job));
+  return pipeline->save();
+}
+
+Result<void> cancel_steps(Txn& txn, const store::JobState& state) {
+  const auto cancel = [&](const store::Root& root, std::int64_t time) {
+    return skip_step(txn, root, state.name(), store::LedgerRow::NONE,
+                     Instant::from_unix_nanos(time));
+  };
+  DK_ASSIGN(const auto runs, groups_to_outlive(txn, state));
+  for (const store::OpenGroup& run : runs) {
+    if (run.has_step() && !run.is_reopened()) DK_TRY(cancel(root_of(run), run.group()));
+  }
+  return state.has_queued_root() ? cancel(state.queued_root(), state.queued_root().group())
+                                 : Result<void>();
+}
+
+Result<void> correct_step(Txn& txn, const store::Execution& lost, const store::DoneCommand& result,
+                          RunSummary::Outcome outcome) {
+  store::Root root;
+  root.set_uid(lost.root_uid());
+  root.set_group(lost.root_group() != 0 ? lost.root_group() : lost.group());
+  const std::string key = step_key(root, lost.job_name());
+  DK_ASSIGN(auto step, txn.find<store::PipelineStep>(key));
+  if (!step || step->group() != lost.group()) return {};
+  step->set_outcome(outcome);
+  step->clear_reason();
+  merge_values(result.values(), step->mutable_values());
+  txn.put(key, *step);
+  return {};
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,96 @@
+// The descriptor of pipeline runs.
+#include <map>
+
+#include "core/state/pipelines/rules.h"
+#include "core/state/subject_builder.h"
+
+namespace dkron::state {
+namespace {
+
+bool is_pipeline_row(std::string_view key, std::string_view value) {
+  store::PipelineRun run;
+  return parse_into(value, &run) && key == pipeline_key(run.root());
+}
+
+bool is_step_row(std::string_view key, std::string_view value) {
+  store::PipelineStep step;
+  return parse_into(value, &step) && key.size() == step_key({}, step.job()).size() &&
+         key.ends_with(step.job());
+}
+
+// A restore ends all runs and drops all triggers. The pipeline run can then be resumed.
+bool end_restored_pipeline(RestoredRow* row) {
+  auto run = parse_as<store::PipelineRun>(row->value);
+  run.clear_open_runs();
+  run.clear_backfill_id();
+  row->value = to_row_bytes(run);
+  return true;
+}
+
+bool end_restored_step(RestoredRow* row) {
+  auto step = parse_as<store::PipelineStep>(row->value);
+  if (step.open_runs() == 0) return true;
+  step.clear_open_runs();
+  step.set_outcome(store::RunSummary::SKIPPED);
+  step.set_reason(store::LedgerRow::RESTORED);
+  row->value = to_row_bytes(step);
+  return true;
+}
+
+// No step waits for a run that will never end.
+Result<void> check_pipelines(InvariantCheck& check) {
+  if (check.checked_index != 0) return {};
+  std::map<std::string, std::uint32_t> pending;  // By the key of the step.
+  DK_TRY(scan_prefix<store::OpenGroup>(check.reader, "g/", [&](auto, const auto& run) {
+    if (!run.has_step()) return true;
+    const auto name = check.reader.get(store::keys::name_of(run.uid())).value_or(std::nullopt);
+    ++pending[step_key(root_of(run), name.value_or(""))];
+    return true;
+  }));
+  DK_TRY(scan_prefix<store::FollowUp>(check.reader, "f/", [&](auto, const auto& trigger) {
+    for (const std::string& name : trigger.children())
+      ++pending[step_key(trigger.has_root() ? trigger.root() : trigger.queued_root(), name)];
+    return true;
+  }));
+  DK_TRY(scan_prefix<store::JobState>(check.reader, "s/", [&](auto, const auto& job) {
+    if (job.has_queued_root()) ++pending[step_key(job.queued_root(), job.name())];
+    return true;
+  }));
+  return check.for_each<store::PipelineRun>("y/p/", [&](auto, const auto& run) -> Result<void> {
+    DK_ASSIGN(const auto steps, list_steps(check.reader, run.root()));
+    std::uint64_t open = 0;
+    for (const store::PipelineStep& step : steps) {
+      open += step.open_runs();
+      check.expect(
+          step.open_runs() == 0 || step.open_runs() <= pending[step_key(run.root(), step.job())],
+          "a step of a pipeline run waits for a run that does not exist");
+    }
+    check.expect_count(open, run.open_runs(), "unfinished runs in a pipeline run");
+    return {};
+  });
+}
+
+}  // namespace
+
+Subject pipelines_subject() {
+  Subject subject;
+  subject.commands = {command_row<apply_resume_pipeline, prepare_resume_pipeline>(
+      Kind::ResumePipeline, "ResumePipeline", 9, Origin::User, [](auto& teller, auto& c) {
+        return "pipeline run " + std::to_string(c.root().group()) + " of " +
+               teller.job(c.root().uid()) + " resumed";
+      })};
+  subject.rows = {
+      {.prefix = "y/p/",
+       .is_readable = is_pipeline_row,
+       .owner = Owner::Job,
+       .adapt = end_restored_pipeline},
+      {.prefix = "y/s/",
+       .is_readable = is_step_row,
+       .owner = Owner::Job,
+       .adapt = end_restored_step},
+  };
+  subject.check = check_pipelines;
+  return subject;
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,19 @@
+// The routes for runs across jobs, and what they share.
+#pragma once
+
+#include <boost/json/value.hpp>
+
+#include "history.pb.h"
+#include "roles/api/handlers.h"
+
+namespace dkron::api {
+
+void add_run_list_route(Router& router, const Services& services);
+void add_pipeline_routes(Router& router, const Services& services);
+
+std::string_view run_outcome_name(store::RunSummary::Outcome outcome);
+// Null for 0.
+boost::json::value nanos_as_json(std::int64_t time);
+Result<std::size_t> read_limit(const Exchange& exchange, std::size_t standard, std::size_t most);
+
+}  // namespace dkron::api

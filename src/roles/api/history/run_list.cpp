@@ -1,0 +1,230 @@
+// GET /v1/runs: the runs and scheduled times of all jobs, newest first.
+#include <array>
+#include <boost/json.hpp>
+#include <unordered_set>
+
+#include "core/state/access/job_access.h"
+#include "core/state/history/run_search.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/text/numbers.h"
+#include "roles/api/history/routes.h"
+#include "roles/api/jobs/job_query.h"
+#include "roles/api/pools/wait_causes.h"
+
+namespace dkron::api {
+namespace {
+
+using store::RunSummary;
+
+// In the order of their numbers.
+constexpr auto kRunOutcomes =
+    std::to_array<std::string_view>({"waiting", "running", "success", "failed", "partially_failed",
+                                     "cancelled", "skipped", "blocked", "missed", "unknown"});
+// Runs from before the index are read job by job.
+constexpr std::size_t kUnindexedJobsLimit = 1'000;
+// Later runs were launched by a wrong clock.
+constexpr Duration kRunsAheadLimit = minutes(5);
+
+Result<std::int64_t> read_range_end(const Exchange& exchange, const std::string& name,
+                                    Instant standard) {
+  if (exchange.query(name).empty()) return state::index_time(standard);
+  const auto time = parse_rfc3339(exchange.query(name));
+  if (!time) return invalid(name + " must be a time such as 2026-01-02T03:04:05Z");
+  return state::index_time(*time);
+}
+
+Result<state::RunQuery> read_run_query(const Exchange& exchange, Instant now) {
+  state::RunQuery query{now};
+  DK_ASSIGN(query.limit, read_limit(exchange, 50, 1'000));
+  DK_ASSIGN(query.ended_since, read_range_end(exchange, "since", Instant()));
+  DK_ASSIGN(const std::int64_t until, read_range_end(exchange, "until", now + kRunsAheadLimit));
+  if (until < query.ended_since)
+    return invalid("since must not be later than until, or in the future");
+  query.before = {until, UINT64_MAX};
+  if (const std::string_view text = exchange.query("run"); !text.empty()) {
+    query.launched_since = whole_number<std::int64_t>(text).value_or(0);
+    if (query.launched_since <= 0) return invalid("run must be a run ID, which is a number");
+    query.before.time = std::min(until, query.launched_since);
+  }
+  if (const std::string_view text = exchange.query("cursor"); !text.empty()) {
+    const std::size_t dash = text.find('-');
+    const auto time = whole_number<std::int64_t>(text.substr(0, dash));
+    const auto uid = whole_number<std::uint64_t>(text.substr(dash + 1));
+    if (dash == text.npos || !time || !uid)
+      return invalid("cursor must be the next_cursor of the previous page");
+    query.before = std::min(query.before, {*time, *uid});
+  }
+  for (const auto& name : split_nonempty(exchange.query("outcome"), ',')) {
+    const auto found = std::ranges::find(kRunOutcomes, name);
+    if (found == kRunOutcomes.end())
+      return invalid("unknown outcome " + go::quote(name.substr(0, 64)) + ": use " +
+                     joined(kRunOutcomes));
+    query.outcomes.insert(static_cast<RunSummary::Outcome>(found - kRunOutcomes.begin()));
+  }
+  return query;
+}
+
+// The jobs and the node that a request asks for.
+struct RunSelection {
+  const auth::Grant& grant;
+  const state::JobIndex& index;
+  std::string_view node;
+  std::set<std::string> names{};
+  std::optional<std::vector<state::JobRef>> matches{};  // Of the job filters, if there are any.
+  std::unordered_set<std::uint64_t> uids{};
+
+  bool includes(const RunSummary& run) const {
+    return (!matches || uids.contains(run.uid())) && (names.empty() || names.contains(run.job())) &&
+           (node.empty() || std::ranges::count(run.nodes(), node) > 0) &&
+           grant.allows(auth::Capability::Read, run.job());
+  }
+
+  std::optional<std::vector<state::JobRef>> few_jobs() const {
+    std::vector<state::JobRef> jobs;
+    for (const std::string& name : names) {
+      if (state::JobRef job; index.find(name, &job)) jobs.push_back(std::move(job));
+    }
+    state::IndexQuery readable;
+    readable.end = kUnindexedJobsLimit + 1;
+    state::confine(grant, auth::Capability::Read, &readable);
+    if (names.empty()) jobs = matches ? *matches : index.list(readable).jobs;
+    if (jobs.size() > kUnindexedJobsLimit) return std::nullopt;
+    return jobs;
+  }
+};
+
+Result<RunSelection> read_run_selection(const Services& services, const store::Reader& reader,
+                                        const Exchange& exchange) {
+  const auto faults = find_filter_faults(exchange, reader,
+                                         {"since", "until", "outcome", "node", "job", "run",
+                                          "limit", "cursor", "consistent", "pretty"});
+  if (!faults.empty()) return invalid(faults.front());
+  RunSelection selection{exchange.grant(), services.index, exchange.query("node")};
+  bool has_filter = false;
+  for (const net::QueryParameter& parameter : exchange.request().query) {
+    if (parameter.value.empty()) continue;
+    if (parameter.name == "job") selection.names.insert(parameter.value);
+    has_filter |= is_job_filter(parameter.name);
+  }
+  if (!has_filter) return selection;
+  DK_ASSIGN(auto page, find_jobs(exchange, services.index, reader, services.clock.wall(),
+                                 auth::Capability::Read));
+  for (const state::JobRef& job : page.jobs) selection.uids.insert(job.uid);
+  selection.matches = std::move(page.jobs);
+  return selection;
+}
+
+boost::json::object run_summary_json(const RunSelection& selection, const RunSummary& run) {
+  const auto may_read = [&selection](const std::string& job) {
+    return selection.grant.allows(auth::Capability::Read, job);
+  };
+  const bool is_run = run.count() == 0;
+  const bool has_ended = run.outcome() > RunSummary::RUNNING;
+  const std::int64_t end = run.time() + run.length_ns();
+  boost::json::object row{
+      {"job", run.job()},
+      {"time", format_rfc3339(Instant::from_unix_nanos(run.time()))},
+      {"run_id", nullptr},
+      {"outcome", run_outcome_name(run.outcome())},
+      {"reason", state::reason_name(run.reason())},
+      {"kind", run_kind_name(run.kind())},
+      {"scheduled_at",
+       nanos_as_json(is_run || run.kind() == store::OpenGroup::DEPENDENT ? run.scheduled_at()
+                                                                         : run.time())},
+      {"started_at", nanos_as_json(run.nodes().empty() ? 0 : run.time() + run.wait_ns())},
+      {"finished_at", nanos_as_json(is_run && has_ended ? end : 0)},
+      {"nodes", boost::json::array(run.nodes().begin(), run.nodes().end())},
+      {"attempts", run.attempts()},
+      {"pool", run.pool()},
+      {"count", std::max(run.count(), 1U)},
+      {"until", nanos_as_json(is_run ? 0 : end)}};
+  if (is_run) row["run_id"] = std::to_string(run.time());
+  if (run.count_is_minimum()) row["count_is_minimum"] = true;
+  if (!run.blocked_by().empty())
+    row["blocked_by"] = may_read(run.blocked_by()) ? run.blocked_by() : "(hidden)";
+  if (run.has_pipeline()) {
+    state::JobSummary root;
+    const bool is_known = selection.index.find(run.pipeline().uid(), &root) && may_read(root.name);
+    row["pipeline"] = {{"job", is_known ? root.name : run.job()},
+                       {"id", std::to_string(run.pipeline().group())}};
+  }
+  return row;
+}
+
+Result<boost::json::array> list_interruptions(const store::Reader& reader,
+                                              const state::RunQuery& query) {
+  boost::json::array list;
+  const auto add = [&](const char* kind, const store::Time& since, const store::Time& until,
+                       const std::string& by) {
+    const std::int64_t first = state::index_time(model::get_time(since));
+    const std::int64_t last = state::index_time(model::get_time(until));
+    if (first == 0 || first > query.before.time || (last != 0 && last < query.ended_since)) return;
+    list.push_back({{"kind", kind},
+                    {"since", nanos_as_json(first)},
+                    {"until", nanos_as_json(last)},
+                    {"by", by}});
+  };
+  DK_ASSIGN(auto scheduler, state::read_scheduler(reader));
+  DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
+  DK_ASSIGN(const auto restore, state::read_restore(reader));
+  if (scheduler.has_pause()) *scheduler.add_past() = scheduler.pause();
+  for (const auto& pause : scheduler.past()) add("pause", pause.since(), pause.until(), pause.by());
+  for (const auto& recovery : recoveries.list()) add("recovery", recovery.at(), recovery.at(), "");
+  add("restore", restore.decided_until(), restore.decided_until(), "");
+  return list;
+}
+
+Result<std::string> run_list_json(const Services& services, const Exchange& exchange) {
+  const auto reader = services.store.snapshot();
+  DK_ASSIGN(auto query, read_run_query(exchange, services.clock.wall()));
+  DK_ASSIGN(const auto selection, read_run_selection(services, *reader, exchange));
+  query.filter = std::bind_front(&RunSelection::includes, &selection);
+  query.jobs = std::bind_front(&RunSelection::few_jobs, &selection);
+  DK_ASSIGN(const auto page, state::search_runs(*reader, query));
+  DK_ASSIGN(auto interruptions, list_interruptions(*reader, query));
+  boost::json::object body;
+  boost::json::array& runs = body["runs"].emplace_array();
+  for (const RunSummary& run : page.runs) runs.push_back(run_summary_json(selection, run));
+  body["next_cursor"] = nullptr;
+  if (page.next)
+    body["next_cursor"] = std::to_string(page.next->time) + "-" + std::to_string(page.next->uid);
+  body["complete_since"] = nanos_as_json(page.complete_since);
+  body["interruptions"] = std::move(interruptions);
+  return boost::json::serialize(body);
+}
+
+void get_run_list(const Services& services, const ExchangePtr& exchange) {
+  auto body = run_list_json(services, *exchange);
+  if (!body) return exchange->error(body.error());
+  exchange->json(200, std::move(*body));
+}
+
+}  // namespace
+
+std::string_view run_outcome_name(RunSummary::Outcome outcome) {
+  const auto number = static_cast<std::size_t>(outcome);
+  return number < kRunOutcomes.size() ? kRunOutcomes.at(number) : "not_needed";
+}
+
+boost::json::value nanos_as_json(std::int64_t time) {
+  if (time == 0) return nullptr;
+  return boost::json::string(format_rfc3339(Instant::from_unix_nanos(time)));
+}
+
+Result<std::size_t> read_limit(const Exchange& exchange, std::size_t standard, std::size_t most) {
+  if (!exchange.has_query("limit")) return standard;
+  const std::size_t limit = whole_number<std::size_t>(exchange.query("limit")).value_or(0);
+  if (limit == 0 || limit > most)
+    return invalid("limit must be between 1 and " + std::to_string(most));
+  return limit;
+}
+
+void add_run_list_route(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/runs", auth::on_some_jobs(auth::Capability::Read),
+             worker_handler(services, get_run_list));
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,127 @@
+// `dkron runs`: the runs and scheduled times of all jobs.
+#include <array>
+#include <boost/json.hpp>
+
+#include "lib/base/clock.h"
+#include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
+#include "lib/net/http/http.h"
+#include "tools/cli/commands.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/cli/table.h"
+#include "tools/cli/time_text.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kRunsOptions{
+    kApiAddr,
+    kFormat,
+    kWhere,
+    Option{"since", Type::String, "", "Start of the range: a time, a date, yesterday or -2h"},
+    Option{"until", Type::String, "", "End of the range, in the same forms. A day is included."},
+    Option{"outcome", Type::String, "",
+           "Outcomes, separated by commas: waiting, running, success, failed,\n"
+           "partially_failed, cancelled, skipped, blocked, missed or unknown"},
+    Option{"owner", Type::String, "", "Show only the jobs of this owner"},
+    Option{"pool", Type::String, "", "Show only the jobs of this pool"},
+    Option{"node", Type::String, "", "Show only runs on this node"},
+    Option{"run", Type::String, "", "Show only the run with this ID"},
+    Option{"limit", Type::Int, "50", "Maximum number of rows, up to 100000"}};
+
+Result<std::string> runs_query(const Flags& flags) {
+  DK_ASSIGN(std::string query, where_query(flags));
+  const auto add = [&query](const std::string& name, const std::string& value) {
+    query += "&" + name + "=" + net::encode_query(value);
+  };
+  for (const std::string& job : flags.positional) add("job", job);
+  for (const char* name : {"outcome", "owner", "pool", "node", "run"}) {
+    if (flags.has(name)) add(name, flags.get(name, kRunsOptions));
+  }
+  for (const std::string name : {"since", "until"}) {
+    if (!flags.has(name)) continue;
+    DK_ASSIGN(const auto span, SPAN(flags.get(name, kRunsOptions)));
+    add(name, format_rfc3339(name == "since" ? span.first : span.last));
+  }
+  return query;
+}
+
+std::string run_note(const json::object& run) {
+  std::string note = text_of(run, "reason");
+  if (run.contains("blocked_by"))
+    note = (note == "blocked" ? "by " : note + ": ") + text_of(run, "blocked_by");
+  if (note.empty() && text_of(run, "kind") != "scheduled") note = text_of(run, "kind");
+  if (text_of(run, "count") != "1")
+    note += ", " + text_of(run, "count") + (is_true(run, "count_is_minimum") ? "+" : "") +
+            " times until " + time_of(run, "until");
+  if (const std::string attempts = text_of(run, "attempts"); attempts != "0" && attempts != "1")
+    note += (note.empty() ? "attempt " : ", attempt ") + attempts;
+  return note.empty() ? "-" : note;
+}
+
+std::string runs_table(const json::array& runs) {
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : runs) {
+    const json::object* run = value.if_object();
+    if (run == nullptr) continue;
+    const json::array& nodes = array_in(*run, "nodes");
+    const bool has_one = nodes.size() == 1 && nodes[0].is_string();
+    rows.push_back({time_of(*run, "time"), text_of(*run, "job"), text_of(*run, "outcome"),
+                    nodes.empty() ? "-" : execution_duration(*run, system_clock().wall()),
+                    has_one         ? std::string(nodes[0].get_string())
+                    : nodes.empty() ? "-"
+                                    : count_text(nodes.size(), "node"),
+                    text_or_dash(*run, "run_id"), run_note(*run)});
+  }
+  return format_table({"TIME", "JOB", "OUTCOME", "DURATION", "NODE", "RUN", "NOTE"}, rows);
+}
+
+Result<int> list_all_runs(const Flags& flags) {
+  DK_ASSIGN(const bool as_json, wants_json(flags, kRunsOptions));
+  DK_ASSIGN(const auto query, runs_query(flags));
+  const std::int64_t limit = config::read_int(flags.get("limit", kRunsOptions));
+  if (limit < 1 || limit > 100'000) return usage_error("--limit must be between 1 and 100000");
+  const ApiClient client = client_of(flags);
+  json::array runs;
+  json::object page;
+  bool is_paused = false;
+  do {
+    const auto length = std::min<std::int64_t>(limit - std::ssize(runs), 1'000);
+    DK_ASSIGN(page, object_from(client.call(
+                        "GET", "/v1/runs?limit=" + std::to_string(length) + query +
+                                   "&cursor=" + net::encode_query(text_of(page, "next_cursor")))));
+    for (const json::value& run : array_in(page, "runs")) runs.push_back(run);
+    for (const json::value& pause : array_in(page, "interruptions"))
+      is_paused |= pause.is_object() && text_of(pause.get_object(), "until").empty();
+  } while (!text_of(page, "next_cursor").empty() && std::ssize(runs) < limit);
+  print_line(as_json ? formatted(flags, json::serialize(runs)) : runs_table(runs));
+  std::vector<std::string> notes;
+  if (!text_of(page, "next_cursor").empty())
+    notes.emplace_back("there are earlier runs; raise --limit, or narrow the filter");
+  if (!text_of(page, "complete_since").empty())
+    notes.push_back("runs before " + time_of(page, "complete_since") +
+                    " may be missing; select at most 1000 jobs to see them");
+  if (is_paused)
+    notes.emplace_back(
+        "the scheduler is paused; the times that are due get their outcome when it resumes");
+  print_notes("note: ", notes);
+  return 0;
+}
+
+}  // namespace
+
+Command runs_command() {
+  Command command{"runs",
+                  "List the runs and missed times of all jobs",
+                  "Lists runs, and scheduled times that did not run, newest first. Dates are in "
+                  "this\nmachine's time zone.",
+                  "[JOB...]",
+                  kRunsOptions,
+                  list_all_runs,
+                  {}};
+  command.is_ours = true;
+  return command;
+}
+
+}  // namespace dkron::cli
