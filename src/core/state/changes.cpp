@@ -49,6 +49,12 @@ JobSummary summarize(const store::JobDefinition& definition, const store::JobSta
   summary.last_missed = model::get_time(state.last_missed());
   if (state.has_success_deadline())
     summary.success_deadline_ns = model::get_time(state.success_deadline()).unix_nanos();
+  if (state.hold().has_until())
+    summary.hold_end_ns = model::get_time(state.hold().until()).unix_nanos();
+  summary.is_auto_disabled = !state.disabled_reason().empty();
+  summary.is_blocked = !state.blocked_by().empty();
+  summary.is_overdue = state.is_success_overdue();
+  summary.is_held = state.has_hold();
   summary.success_count = state.success_count();
   summary.error_count = state.error_count();
   summary.status = parse_status(state.status());

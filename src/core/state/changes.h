@@ -40,6 +40,7 @@ struct JobSummary {
   Instant last_error;
   Instant last_missed;
   std::int64_t success_deadline_ns = 0;  // Since 1970; 0: none. See store::JobState.
+  std::int64_t hold_end_ns = 0;          // Since 1970; 0: it has no hold that ends by itself.
   std::int32_t success_count = 0;
   std::int32_t error_count = 0;
   Status status = Status::None;
@@ -47,6 +48,10 @@ struct JobSummary {
   bool has_parent : 1 = false;
   bool has_delete_after : 1 = false;
   bool has_expiry : 1 = false;
+  bool is_auto_disabled : 1 = false;
+  bool is_blocked : 1 = false;
+  bool is_overdue : 1 = false;
+  bool is_held : 1 = false;
   bool has_processors = false;
   bool has_webhook = false;  // Of its own, see notify/notifications.h.
   bool is_running = false;   // A run is under way, or waits for its retry.
