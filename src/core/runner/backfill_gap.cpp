@@ -61,6 +61,7 @@ Result<std::string> find_backfill_obstacle(const store::Reader& reader, const mo
                                            const TimeZone& server_zone, Instant now) {
   DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
   if (pause) return "the scheduler to be resumed";
+  if (!job.held_since.is_zero()) return "the job to be released from its hold";
   if (job.concurrency.empty() || job.concurrency == "allow") return "";
   DK_ASSIGN(const auto blocked, read_blocked_jobs(reader, job));
   if (std::ranges::any_of(blocked, [](const model::Job& one) { return one.open_groups > 0; }))

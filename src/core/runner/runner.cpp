@@ -393,7 +393,7 @@ bool Runner::waits_for_node(const store::FollowUp& follow_up, const model::Job& 
   const Duration now = services_.clock.steady();
   const Duration since = waits.try_emplace(key, now).first->second;
   if (waits.size() <= kNodeWaitsLimit && now - since < child.wait_for_node && !child.disabled &&
-      services_.nodes.select(child, child.tags).empty())
+      child.held_since.is_zero() && services_.nodes.select(child, child.tags).empty())
     return true;
   waits.erase(key);
   if (waits.empty()) without_node_since_.erase(child.uid);

@@ -1,11 +1,28 @@
 #include "core/runner/success_watch.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "core/state/commands.h"
 #include "domain/model/rows.h"
 
 namespace dkron::runner {
+namespace {
+
+std::int64_t first_deadline_of(const state::JobSummary& job) {
+  const auto [first, second] = std::minmax(job.success_deadline_ns, job.hold_end_ns);
+  return first != 0 ? first : second;
+}
+
+raft::Command make_hold_expiry(const state::JobSummary& job) {
+  store::HoldJobCommand command;
+  command.set_name(job.name);
+  command.set_is_expiry(true);
+  model::set_time(command.mutable_now(), Instant::from_unix_nanos(job.hold_end_ns));
+  return state::make_command(state::Kind::HoldJob, command);
+}
+
+}  // namespace
 
 SuccessWatch::SuccessWatch(Services services)
     : services_(std::move(services)), timer_(services_.loop.make_timer()) {}
@@ -13,7 +30,7 @@ SuccessWatch::SuccessWatch(Services services)
 void SuccessWatch::start() {
   is_running_ = true;
   services_.index.visit(
-      [this](const state::JobSummary& job) { set_deadline(job.uid, job.success_deadline_ns); });
+      [this](const state::JobSummary& job) { set_deadline(job.uid, first_deadline_of(job)); });
 }
 
 void SuccessWatch::stop() {
@@ -24,7 +41,7 @@ void SuccessWatch::stop() {
 }
 
 void SuccessWatch::on_change(const state::JobChanged& change) {
-  if (is_running_) set_deadline(change.summary.uid, change.summary.success_deadline_ns);
+  if (is_running_) set_deadline(change.summary.uid, first_deadline_of(change.summary));
 }
 
 void SuccessWatch::set_deadline(std::uint64_t uid, std::int64_t deadline_ns) {
@@ -46,6 +63,10 @@ void SuccessWatch::check() {
   std::vector<raft::Command> commands;
   for (const auto& [deadline_ns, uid] : by_time_) {
     if (deadline_ns > now || commands.size() == kReportsAtOnce) break;
+    if (state::JobSummary job; services_.index.find(uid, &job) && job.hold_end_ns == deadline_ns) {
+      commands.push_back(make_hold_expiry(job));
+      continue;
+    }
     store::SuccessOverdueCommand command;
     command.set_uid(uid);
     model::set_time(command.mutable_deadline(), Instant::from_unix_nanos(deadline_ns));

@@ -1,5 +1,6 @@
-// SuccessWatch: reports jobs that have not succeeded within their expect_success_within; the leader
-// only. The report goes through the log, so a new leader does not repeat it. Main loop's thread.
+// SuccessWatch: reports jobs that have not succeeded within their expect_success_within, and ends
+// holds whose time is over; the leader only. Both go through the log, so a new leader does not
+// repeat them. Main loop's thread.
 #pragma once
 
 #include <cstddef>

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 
 #include "core/state/calendars/calendars.h"
 #include "core/state/pools/pools.h"
@@ -10,6 +11,7 @@
 #include "domain/model/run_limit.h"
 #include "domain/model/twin_messages.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/text/numbers.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
@@ -180,12 +182,32 @@ Result<std::optional<model::Execution>> find_execution(const store::Reader& read
                                                        const model::Job& job,
                                                        const std::string& id) {
   DK_ASSIGN(auto executions, list_executions(reader, job, UINT32_MAX));
-  for (model::Execution& e : executions) {
-    if (e.id() != id) continue;
-    DK_TRY(read_output(reader, job.uid, &e));
-    return std::optional(std::move(e));
-  }
-  return std::nullopt;
+  const std::int64_t run = whole_number<std::int64_t>(id).value_or(0);
+  std::erase_if(executions, [&](const model::Execution& e) {
+    return run > 0 ? e.group != run && e.root_group != run : e.id() != id;
+  });
+  if (executions.empty()) return std::nullopt;
+  const auto rank = [run](const model::Execution& e) {
+    return std::tuple(e.group == run, e.group, e.finished_at.is_zero(), e.attempt, !e.success);
+  };
+  model::Execution& found =
+      run > 0 ? *std::ranges::max_element(executions, {}, rank) : executions.front();
+  DK_TRY(read_output(reader, job.uid, &found));
+  return std::optional(std::move(found));
+}
+
+Result<std::vector<model::Execution>> list_started_attempts(const store::Reader& reader,
+                                                            std::size_t limit) {
+  std::vector<model::Execution> attempts;
+  Result<std::optional<std::string>> name;
+  DK_TRY(scan_prefix<store::OpenGroup>(reader, "g/", [&](std::string_view, store::OpenGroup&& run) {
+    run.clear_inputs();
+    name = reader.get(keys::name_of(run.uid()));
+    if (name && *name) append_running(run, **name, &attempts);
+    return name && attempts.size() < limit;
+  }));
+  if (!name) return fail(name.error());
+  return attempts;
 }
 
 namespace {

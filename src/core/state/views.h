@@ -47,9 +47,14 @@ Result<void> visit_definitions(const store::Reader& reader,
 Result<std::vector<model::Execution>> list_executions(const store::Reader& reader,
                                                       const model::Job& job, std::uint32_t limit);
 Result<void> read_output(const store::Reader& reader, std::uint64_t uid, model::Execution* e);
+// `id` may also be that of a run or a pipeline run. Of that run's attempts it takes one in
+// progress, or else the last one, and among nodes a failed one.
 Result<std::optional<model::Execution>> find_execution(const store::Reader& reader,
                                                        const model::Job& job,
                                                        const std::string& id);
+// The open attempts of all jobs whose start has been recorded, up to about `limit`.
+Result<std::vector<model::Execution>> list_started_attempts(const store::Reader& reader,
+                                                            std::size_t limit);
 // Whether the run is under way, or has an execution, or had one that was dropped for newer ones.
 Result<bool> has_run(const store::Reader& reader, std::uint64_t uid, std::int64_t group);
 // Why a run that its node still executes is to end: it counts as over without the node, and not

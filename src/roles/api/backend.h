@@ -43,6 +43,7 @@ struct Health {
 struct Busy {
   std::vector<model::Execution> executions;
   std::string partial_because;  // If not empty, why runs of other nodes may be missing.
+  std::string only_node{};  // Without a leader: this server, whose runs are the only ones listed.
 };
 
 class ClusterBackend {

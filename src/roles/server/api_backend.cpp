@@ -85,7 +85,8 @@ void ApiBackend::busy(std::function<void(api::Busy)> done) {
   using OnRuns = rpc::Client::OnExecutions;
   const OnRuns respond = [this, done = std::move(done)](Result<rpc::ActiveRuns> runs) {
     done(runs ? to_busy(std::move(*runs))
-              : api::Busy{services_.own.runs().running(), runs.error().message});
+              : api::Busy{services_.own.runs().running(), runs.error().message,
+                          services_.node_name});
   };
   services_.locator.route(
       false, respond,

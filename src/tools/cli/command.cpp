@@ -38,13 +38,16 @@ int report_unknown(const Found& group, const std::string& word) {
   return 1;
 }
 
-// Accepts "-n x", "-n=x" and "-nx".
+// Accepts "-n x", "-n=x" and "-nx". A TIME argument such as -2h becomes now-2h, which is no flag.
 void expand_short_flags(const Command& command, std::span<const config::Option> options,
                         std::vector<std::string>* arguments) {
   const auto short_flags = short_flags_of(command);
   if (short_flags.empty()) return;
   for (std::size_t i = 0; i < arguments->size() && (*arguments)[i] != "--"; ++i) {
     std::string& word = (*arguments)[i];
+    if (word.size() > 1 && word[0] == '-' && word[1] >= '0' && word[1] <= '9' &&
+        command.arguments.find("TIME") != std::string::npos)
+      word.insert(0, "now");
     if (const auto found = short_flags.find(word.substr(0, 2)); found != short_flags.end()) {
       if (word.size() > 2 && word[2] != '=') word.insert(2, "=");
       word.replace(0, 2, found->second);

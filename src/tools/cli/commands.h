@@ -13,6 +13,7 @@ Command acl_command();
 Command agent_command(std::vector<std::string> command_line);
 Command audit_command();
 Command calendar_command();
+Command catch_up_command();
 Command complete_command(const Command& root, bool with_texts);
 Command completion_command();
 Command context_command();

@@ -14,6 +14,7 @@ int main(int argc, char** argv) {
                    dkron::cli::agent_command(arguments),
                    dkron::cli::audit_command(),
                    dkron::cli::calendar_command(),
+                   dkron::cli::catch_up_command(),
                    dkron::cli::completion_command(),
                    dkron::cli::context_command(),
                    dkron::cli::debug_command(),

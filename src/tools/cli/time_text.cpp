@@ -4,6 +4,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
+
+#include "lib/base/clock.h"
+#include "lib/base/text/go_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -13,6 +17,16 @@ std::string in_two_units(Duration length, Duration large, const char* large_name
   const auto rest = length % large / small;
   return std::to_string(length / large) + large_name +
          (rest == 0 ? "" : std::to_string(rest) + small_name);
+}
+
+std::string with_date_for_day(const std::string& text, Instant now, const TimeZone& zone) {
+  for (const auto& [word, days] :
+       {std::pair<std::string, int>("yesterday", -1), {"today", 0}, {"tomorrow", 1}}) {
+    if (!text.starts_with(word)) continue;
+    const Instant day = now + seconds(zone.to_civil(now).utc_offset_seconds) + hours(24) * days;
+    return format_rfc3339(day).substr(0, 10) + text.substr(word.size());
+  }
+  return text;
 }
 
 }  // namespace
@@ -46,14 +60,30 @@ std::string relative_time(Instant time, Instant now) {
 std::optional<Instant> parse_time_argument(const std::string& text, Instant now, Instant base,
                                            const TimeZone& zone) {
   if (text == "now") return now;
+  if (text.starts_with("now-") || text.starts_with("now+"))
+    return parse_time_argument(text.substr(3), now, now, zone);
   if (text.starts_with('+') || text.starts_with('-')) {
     const auto offset = parse_duration(text);
     return offset ? std::optional(base + *offset) : std::nullopt;
   }
-  if (const auto time = parse_rfc3339(text)) return *time;
-  const auto midnight = parse_rfc3339(text + "T00:00:00Z");
-  if (!midnight) return std::nullopt;
-  return zone.from_civil(TimeZone::utc().to_civil(*midnight).civil).before;
+  std::string full = with_date_for_day(text, now, zone);
+  if (full.size() == 10) full += "T00:00";
+  if (full.size() == 16) full += ":00";
+  if (full.size() > 10 && full[10] == ' ') full[10] = 'T';
+  if (full.ends_with(" UTC")) full.replace(full.size() - 4, 4, "Z");
+  if (full.size() > 19 && full[19] == ' ') full.erase(19, 1);
+  if (const auto time = parse_rfc3339(full)) return *time;
+  const auto local = parse_rfc3339(full + "Z");
+  if (!local) return std::nullopt;
+  return zone.from_civil(TimeZone::utc().to_civil(*local).civil).before;
+}
+
+Result<Instant> read_time_argument(const std::string& text, const TimeZone& zone) {
+  const Instant now = system_clock().wall().floor_seconds();
+  if (const auto time = parse_time_argument(text, now, now, zone)) return *time;
+  return invalid(
+      "invalid time " + go::quote(text) +
+      ": write 2026-03-01T02:00:00Z, 2026-03-01, yesterday, \"today 02:00\", now, -2h or +2h");
 }
 
 }  // namespace dkron::cli

@@ -17,8 +17,12 @@ std::string readable_duration(Duration length);
 // "in 3m10s" or "2h5m ago"; "-" for the zero time.
 std::string relative_time(Instant time, Instant now);
 
-// RFC 3339, "now", a date (its midnight in `zone`), or +DURATION or -DURATION from `base`.
+// RFC 3339, what readable_time() prints, "now", "now-2h", or +DURATION or -DURATION from `base`. Or
+// a day in `zone`: a date, "today", "yesterday" or "tomorrow", at midnight unless "02:30" follows.
 std::optional<Instant> parse_time_argument(const std::string& text, Instant now, Instant base,
                                            const TimeZone& zone);
+// The same from the current time, with an error that lists the forms.
+Result<Instant> read_time_argument(const std::string& text,
+                                   const TimeZone& zone = TimeZone::local());
 
 }  // namespace dkron::cli

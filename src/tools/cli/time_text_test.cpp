@@ -27,7 +27,11 @@ TEST(TimeText, arguments_are_times_dates_or_offsets) {
   EXPECT_EQ(read("-2d"), "2026-03-08T12:00:00Z");
   EXPECT_EQ(read("2026-03-01T05:00:00+01:00"), "2026-03-01T04:00:00Z");
   EXPECT_EQ(read("2026-02-30"), "invalid");
-  EXPECT_EQ(read("yesterday"), "invalid");
+  EXPECT_EQ(read("yesterday"), "2026-03-08T22:00:00Z");
+  EXPECT_EQ(read("tomorrow 02:30"), "2026-03-11T00:30:00Z");
+  EXPECT_EQ(read("2026-03-01 05:00:00 +01:00"), "2026-03-01T04:00:00Z");
+  EXPECT_EQ(read("2026-03-01 05:00:00 UTC"), "2026-03-01T05:00:00Z");
+  EXPECT_EQ(read("todays"), "invalid");
 }
 
 }  // namespace

@@ -39,7 +39,8 @@ IdleSince end_of_schedule(model::Job job, const store::JobDefinition& definition
 Result<IdleSince> find_idle_since(const store::Reader& reader, const model::Job& job,
                                   const TimeZone& zone, Instant now) {
   namespace keys = store::keys;
-  const bool is_held_by_user = job.disabled && job.disabled_reason.empty();
+  const bool is_held_by_user =
+      !job.held_since.is_zero() || (job.disabled && job.disabled_reason.empty());
   if (is_held_by_user || job.open_groups > 0) return std::nullopt;
   DK_ASSIGN(const auto definition,
             state::read_message<store::JobDefinition>(reader, keys::definition(job.name)));

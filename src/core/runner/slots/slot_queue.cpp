@@ -128,8 +128,9 @@ std::map<std::string, state::PoolUsage> SlotQueue::usage() const {
 // ---- Deciding
 
 void SlotQueue::review(Waiter& waiter) {
-  const Reason skipped = state::reason_to_skip(scheduler_, *waiter.run, *waiter.target,
-                                               waiter.is_disabled, services_.clock.wall());
+  const Reason skipped =
+      state::reason_to_skip(scheduler_, *waiter.run, *waiter.target, waiter.is_disabled,
+                            services_.clock.wall(), waiter.is_held);
   if (skipped != store::LedgerRow::NONE || !waiter.target->canceled_by().empty())
     return drop(waiter);
   WaitLine& line = waiter.line->second;

@@ -2,6 +2,7 @@
 
 #include "core/runner/node_choice.h"
 #include "core/state/features.h"
+#include "core/state/jobs/hold.h"
 #include "domain/model/rows.h"
 
 namespace dkron::runner {
@@ -38,6 +39,7 @@ Waiter& WaitList::add(const state::AttemptWaiting& attempt) {
             .job_revision = job.revision,
             .priority = job.priority,
             .is_disabled = job.disabled,
+            .is_held = state::is_on_hold(job, model::get_time(target.waiting_since())),
             .wait_for_node = job.wait_for_node,
             .placement = job.placement,
             .prefer_tags = job.prefer_tags,

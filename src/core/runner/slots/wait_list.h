@@ -58,6 +58,7 @@ struct Waiter {
   std::uint64_t job_revision = 0;
   std::uint32_t priority = 0;
   bool is_disabled = false;
+  bool is_held = false;
   Duration wait_for_node{0};
   std::string placement;
   std::optional<model::StringMap> prefer_tags;

@@ -104,8 +104,10 @@ std::optional<model::Job> redacted(const auth::Grant& grant, const model::Job& j
     results.last_error = job.last_error;
     return results;
   }
-  if (std::ranges::none_of(job.dependent_jobs, is_hidden)) return std::nullopt;
+  const bool hides_blocker = !job.blocked_by.empty() && is_hidden(job.blocked_by);
+  if (!hides_blocker && std::ranges::none_of(job.dependent_jobs, is_hidden)) return std::nullopt;
   model::Job visible = job;
+  if (hides_blocker) visible.blocked_by = "(hidden)";
   std::erase_if(visible.dependent_jobs, is_hidden);
   return visible;
 }

@@ -1,6 +1,7 @@
 // The descriptor of job definitions.
 #include <algorithm>
 
+#include "core/state/jobs/hold.h"
 #include "core/state/jobs/job_versions.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/runs/rules.h"
@@ -89,6 +90,11 @@ Subject jobs_subject() {
       command_row<apply_toggle_job>(
           Kind::ToggleJob, "ToggleJob", 1, Origin::User,
           [](auto& teller, auto& c) { return teller.job(c.name()) + describe_toggle(c.wish()); }),
+      command_row<apply_hold_job, prepare_hold_job>(Kind::HoldJob, "HoldJob", 9, Origin::User,
+                                                    [](auto& teller, auto& c) {
+                                                      return teller.job(c.name()) +
+                                                             (c.has_hold() ? " held" : " released");
+                                                    }),
       command_row<apply_delete_executions>(
           Kind::DeleteExecutions, "DeleteExecutions", 1, Origin::User,
           [](auto& teller, auto& c) {

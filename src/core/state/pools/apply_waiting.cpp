@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/state/cluster/rules.h"
+#include "core/state/jobs/hold.h"
 #include "core/state/pools/rules.h"
 #include "core/state/pools/waiting.h"
 #include "core/state/runs/rules.h"
@@ -239,7 +240,9 @@ Result<Outcome> apply_end_wait(Txn& txn, const store::EndWaitCommand& command) {
   EndingWait wait{txn,        command, definition,
                   job->state, run,     static_cast<int>(target - run.targets().begin())};
   DK_ASSIGN(const auto scheduler, read_scheduler(txn.batch()));
-  const auto skipped = reason_to_skip(scheduler, run, *target, definition.disabled(), wait.now);
+  const auto skipped =
+      reason_to_skip(scheduler, run, *target, definition.disabled(), wait.now,
+                     is_on_hold(job->state, model::get_time(target->waiting_since())));
   if (skipped != LedgerRow::NONE) return wait.skip(skipped);
   if (!target->canceled_by().empty())
     return wait.drop(LedgerRow::NONE,

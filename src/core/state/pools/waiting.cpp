@@ -38,13 +38,14 @@ bool is_paused(const store::SchedulerState& scheduler, const store::OpenGroup& r
 
 store::LedgerRow::Reason reason_to_skip(const store::SchedulerState& scheduler,
                                         const store::OpenGroup& run, const store::Target& target,
-                                        bool is_disabled, Instant now) {
+                                        bool is_disabled, Instant now, bool is_held) {
   using store::LedgerRow;
   const Instant time =
       model::get_time(is_scheduled(run) ? run.scheduled_at() : target.waiting_since());
   if (!target.has_admitted_at() && time <= takeover_limit(scheduler, now))
     return LedgerRow::FAILOVER;
-  auto reason = is_disabled ? LedgerRow::DISABLED : LedgerRow::NONE;
+  auto reason = is_held ? LedgerRow::HELD : LedgerRow::NONE;
+  if (is_disabled) reason = LedgerRow::DISABLED;
   if (is_scheduled(run) && time <= skip_limit(scheduler, now)) reason = LedgerRow::PAUSED;
   if (run.is_replaced())
     reason = target.canceled_by().empty() ? LedgerRow::EDITED : LedgerRow::SUPERSEDED;

@@ -21,7 +21,7 @@ bool is_paused(const store::SchedulerState& scheduler, const store::OpenGroup& r
 // NONE, unless the attempt must never start.
 store::LedgerRow::Reason reason_to_skip(const store::SchedulerState& scheduler,
                                         const store::OpenGroup& run, const store::Target& target,
-                                        bool is_disabled, Instant now);
+                                        bool is_disabled, Instant now, bool is_held = false);
 
 std::vector<AttemptWaiting> waiting_attempts(const std::shared_ptr<const model::Job>& job,
                                              const store::OpenGroup& run);

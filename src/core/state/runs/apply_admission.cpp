@@ -4,6 +4,7 @@
 // over, however it ended, and nothing else has to be kept in step with them.
 #include <algorithm>
 
+#include "core/state/jobs/hold.h"
 #include "core/state/machine.h"
 #include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
@@ -148,6 +149,7 @@ Result<Admission> admit(Txn& txn, const store::JobDefinition& definition,
     return Admission{LedgerRow::NOT_STARTED_YET, {}};
   if (definition.has_expires_at() && instant > get_time(definition.expires_at()))
     return Admission{LedgerRow::EXPIRED, {}};
+  if (is_on_hold(state, instant)) return Admission{LedgerRow::HELD, {}};
   if (!definition.pool().empty() && state.open_groups() >= kWaitingJobRunsLimit)
     return Admission{LedgerRow::OVERLOAD, {}};
   DK_ASSIGN(const auto holder, find_holder(txn, definition, state, others, targets));

@@ -58,6 +58,23 @@ void list_acl_tokens(std::vector<auth::TokenPtr> tokens, Instant now, const Exch
   exchange->json(200, boost::json::serialize(body));
 }
 
+boost::json::array write_rules_json(const auth::Principal& caller) {
+  boost::json::array rules;
+  for (const auth::PolicyPtr& policy : caller.policies) {
+    if (!policy->jobs) continue;
+    for (const auth::JobRule& rule : *policy->jobs) {
+      if ((rule.capabilities & bit(auth::Capability::Write)) == 0) continue;
+      boost::json::object tags;
+      for (const auto& [key, patterns] : rule.tags) {
+        boost::json::array& texts = tags[key].emplace_array();
+        for (const auth::Glob& pattern : patterns) texts.emplace_back(pattern.text());
+      }
+      rules.push_back(boost::json::object{{"jobs", rule.name.text()}, {"tags", std::move(tags)}});
+    }
+  }
+  return rules;
+}
+
 // On a worker thread: it matches every route and many names against all of the caller's policies.
 void answer_self(const Router& router, const ExchangePtr& exchange) {
   const auth::Principal& caller = exchange->grant().principal();
@@ -82,6 +99,7 @@ void answer_self(const Router& router, const ExchangePtr& exchange) {
       {"acl_enabled", router.guard().access().authenticator.is_acl_enabled()},
       {"routes",
        boost::json::value_from(router.routes_allowed_to(exchange->grant().shared_principal()))},
+      {"write_rules", write_rules_json(caller)},
       {"jobs", std::move(jobs)}};
   exchange->add_header("Cache-Control", "no-store");
   exchange->json(200, boost::json::serialize(body));

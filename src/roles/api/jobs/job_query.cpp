@@ -133,6 +133,30 @@ bool read_state_conditions(const Exchange& exchange, state::JobConditions* condi
   return disabled.empty() || disabled == "true" || disabled == "false";
 }
 
+// Null for an unknown value of `attention`.
+using AttentionTest = bool (*)(const state::JobSummary&);
+AttentionTest attention_test(std::string_view name) {
+  using Job = const state::JobSummary&;
+  static constexpr AttentionTest kFailing = [](Job j) {
+    return !j.disabled &&
+           (j.status == state::Status::Failed || j.status == state::Status::PartiallyFailed);
+  };
+  static constexpr AttentionTest kBlocked = [](Job j) { return !j.disabled && j.is_blocked; };
+  static constexpr AttentionTest kMissed = [](Job j) {
+    return !j.disabled && j.last_missed > j.last_success;
+  };
+  if (name == "failing") return kFailing;
+  if (name == "blocked") return kBlocked;
+  if (name == "missed") return kMissed;
+  if (name == "auto_disabled") return [](Job j) { return j.is_auto_disabled; };
+  if (name == "overdue") return [](Job j) { return j.is_overdue; };
+  if (name == "held") return [](Job j) { return j.is_held; };
+  if (name != "any") return nullptr;
+  return [](Job j) {
+    return j.is_auto_disabled || j.is_overdue || kFailing(j) || kBlocked(j) || kMissed(j);
+  };
+}
+
 Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
   ListQuery query;
   const auto since = missed_since(exchange, now);
@@ -166,9 +190,14 @@ Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
   } else if (definition_field(query.sort) == nullptr) {
     return fail(ErrorCode::InvalidArgument, "cannot sort by " + query.sort);
   }
-  if (query.ids.empty() && since->is_zero()) return query;
-  query.index.filter = [ids = query.ids, since = *since](const state::JobSummary& job) {
-    return job.last_missed >= since && (ids.empty() || ids.count(job.name) != 0);
+  const AttentionTest test = attention_test(exchange.query("attention"));
+  if (test == nullptr && !exchange.query("attention").empty())
+    return invalid(
+        "attention must be any, failing, auto_disabled, blocked, overdue, missed or held");
+  if (query.ids.empty() && since->is_zero() && test == nullptr) return query;
+  query.index.filter = [ids = query.ids, since = *since, test](const state::JobSummary& job) {
+    return job.last_missed >= since && (ids.empty() || ids.count(job.name) != 0) &&
+           (test == nullptr || test(job));
   };
   return query;
 }
@@ -237,7 +266,8 @@ Result<state::IndexPage> list_by_definitions(const ListQuery& query, const state
 
 bool is_job_filter(std::string_view parameter) {
   static constexpr std::string_view kNames[] = {
-      "id", "q", "owner", "executor", "parent_job", "pool", "status", "disabled", "missed_within"};
+      "id",   "q",      "owner",    "executor",      "parent_job",
+      "pool", "status", "disabled", "missed_within", "attention"};
   std::string key;
   return std::ranges::count(kNames, parameter) > 0 || bracketed(parameter, "metadata[", &key) ||
          bracketed(parameter, "tags[", &key);

@@ -9,6 +9,7 @@ void add_job_list_route(Router& router, const Services& services);
 void add_restore_route(Router& router, const Services& services);
 void add_single_job_routes(Router& router, const Services& services);
 void add_history_routes(Router& router, const Services& services);
+void add_hold_routes(Router& router, const Services& services);
 void add_executor_routes(Router& router, const Services& services);
 void add_plugin_routes(Router& router, const Services& services);
 void add_preview_routes(Router& router, const Services& services);
@@ -21,6 +22,7 @@ inline void add_job_routes(Router& router, const Services& services) {
   add_restore_route(router, services);
   add_single_job_routes(router, services);
   add_history_routes(router, services);
+  add_hold_routes(router, services);
   add_executor_routes(router, services);
   add_plugin_routes(router, services);
   add_preview_routes(router, services);

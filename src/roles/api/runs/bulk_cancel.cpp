@@ -15,7 +15,8 @@ namespace dkron::api {
 namespace {
 
 constexpr std::array<std::string_view, 9> kFilters = {
-    "id", "owner", "executor", "parent_job", "pool", "status", "disabled", "q", "node"};
+    "id",     "owner",    "executor", "parent_job", "pool",
+    "status", "disabled", "q",        "attention",  "node"};
 
 // A slip of the pen must not end everything.
 Result<void> check_filters(const Exchange& exchange) {

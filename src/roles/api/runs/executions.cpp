@@ -77,6 +77,17 @@ void answer_busy(const ExchangePtr& exchange, Busy busy) {
   exchange->json(200, body + "]");
 }
 
+// On a worker thread. Runs continue without a leader, and the replica knows which had started.
+void add_recorded_attempts(const store::Reader& reader, Busy* busy) {
+  constexpr std::size_t kAttemptsLimit = 10'000;
+  auto attempts = state::list_started_attempts(reader, kAttemptsLimit);
+  if (!attempts) return;
+  busy->partial_because.insert(0, "runs on other nodes are shown as last recorded; ");
+  for (Execution& attempt : *attempts) {
+    if (attempt.node_name != busy->only_node) busy->executions.push_back(std::move(attempt));
+  }
+}
+
 // What the leader has written may not have come here yet.
 void answer_written_job(const Services& services, const ExchangePtr& exchange) {
   const auto answer = [&services, exchange] {
@@ -156,6 +167,12 @@ void add_execution_routes(Router& router, const Services& services) {
       [&services](const ExchangePtr& exchange) {
         services.runs.busy([&services, exchange](Busy busy) {
           const auto shared = std::make_shared<Busy>(std::move(busy));
+          if (!shared->only_node.empty()) {
+            return on_worker(services, exchange, [&services, shared](const ExchangePtr& e) {
+              add_recorded_attempts(services.store.reader(), shared.get());
+              answer_busy(e, std::move(*shared));
+            });
+          }
           respond_about_jobs(services, exchange, shared->executions.size(),
                              [exchange, shared] { answer_busy(exchange, std::move(*shared)); });
         });

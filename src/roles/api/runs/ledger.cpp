@@ -2,7 +2,9 @@
 //
 // Dkron differs: the original keeps no trace of an activation that did not run.
 #include <algorithm>
+#include <chrono>
 
+#include "core/scheduler/plan.h"
 #include "core/state/changes.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/views.h"
@@ -48,6 +50,7 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
       return "another run was in progress, and the job's concurrency policy did not allow this one "
              "to start or be queued";
     case LedgerRow::DISABLED: return "the job was disabled";
+    case LedgerRow::HELD: return "the job was on hold";
     case LedgerRow::NOT_STARTED_YET: return "the job's starts_at had not been reached";
     case LedgerRow::EXPIRED: return "the job's expires_at had passed";
     case LedgerRow::NO_TARGET: return "no node matched the job's tags";
@@ -192,7 +195,8 @@ std::string explain_waiting(const WaitingRun& run) {
          format_rfc3339(run.since.floor_seconds()) + ".";
 }
 
-std::string explain(const LedgerEntry& entry, Instant at, const store::SchedulerState& scheduler) {
+std::string explain(const LedgerEntry& entry, const model::Job& job, Instant at,
+                    const store::SchedulerState& scheduler) {
   const LedgerRow& row = entry.row;
   if (entry.awaits_first_slot())
     return "Run " + std::to_string(row.group()) + " " + explain_waiting(*entry.waiting);
@@ -209,6 +213,10 @@ std::string explain(const LedgerEntry& entry, Instant at, const store::Scheduler
   if (row.reason() == LedgerRow::QUEUED) {
     return "It is waiting for " + name_blocker(row) + " to finish" +
            (scheduler.has_pause() ? ", and for the paused scheduler to be resumed." : ".");
+  }
+  if (row.reason() == LedgerRow::BLOCKED) {
+    return "It was blocked by job " + row.blocked_by_job() +
+           ", which failed or did not run. See `dkron pipeline show " + job.name + "`.";
   }
   return "It did not run because " + std::string(reason_sentence(row.reason())) + ".";
 }
@@ -250,6 +258,34 @@ Result<std::string> no_target_cause(const store::Reader& reader, const model::Jo
   return std::string();
 }
 
+// Among the past times of the ledger and of the current schedule; zero if there is none.
+Result<Instant> find_nearest_time(const store::Reader& reader, const model::Job& job, Instant at,
+                                  Instant now) {
+  const auto schedule = model::parse_or_estimate_schedule(job, TimeZone::local());
+  at = std::min(std::max(at, Instant::from_unix(0)), now);
+  Instant nearest;
+  const auto consider = [&](Instant time) {
+    if (time.is_zero() || time > now) return;
+    if (nearest.is_zero() || std::chrono::abs(time - at) < std::chrono::abs(nearest - at))
+      nearest = time;
+  };
+  const auto consider_range = [&](Instant first, Instant last) {
+    consider(first);
+    if (!schedule || first.is_zero() || at < first || at > last) return;
+    const Instant before = scheduler::newest_due(*schedule, first, at);
+    consider(before);
+    consider(scheduler::following(*schedule, before));
+  };
+  DK_ASSIGN(const auto entries, list_ledger_entries(reader, job, now));
+  for (const LedgerEntry& entry : entries) {
+    consider(model::get_time(entry.row.last()));
+    consider_range(model::get_time(entry.row.first()), model::get_time(entry.row.last()));
+  }
+  if (schedule && schedule->kind() == cron::Schedule::Kind::Fields)
+    consider_range(schedule->next_after(at - hours(24 * 366)), now);
+  return nearest;
+}
+
 void hide_blocker(const auth::Principal& caller, LedgerRow* row) {
   if (!row->blocked_by_job().empty() &&
       !auth::may(caller, auth::Capability::Read, row->blocked_by_job()))
@@ -267,7 +303,7 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
     hide_blocker(caller, &entry->row);
     DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
     DK_ASSIGN(const auto cause, no_target_cause(reader, job, entry->row, at));
-    text = explain(*entry, at, scheduler) + cause + explain_past_wait(entry->row) +
+    text = explain(*entry, job, at, scheduler) + cause + explain_past_wait(entry->row) +
            recovery_caveat(*entry, at, recoveries);
     if (entry->waiting && !entry->awaits_first_slot())
       *text += " Its next attempt " + explain_waiting(*entry->waiting);
@@ -293,6 +329,10 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
   model::append_json_member(&body, "reason", entry ? state::reason_name(entry->row.reason()) : "");
   if (entry && is_uncertain(*entry)) body += ",\"may_have_run\":true";
   model::append_json_member(&body, "text", *text);
+  if (!entry && !job.is_child() && !is_activation(at, job)) {
+    DK_ASSIGN(const Instant nearest, find_nearest_time(reader, job, at, now));
+    if (!nearest.is_zero()) model::append_json_member(&body, "nearest", format_rfc3339(nearest));
+  }
   if (entry) {
     body += ",\"row\":";
     append_row(&body, *entry);

@@ -3,12 +3,15 @@
 // Dkron differs: the original can do neither.
 #include <utility>
 
+#include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/unicode.h"
 #include "lib/base/run_on_worker.h"
+#include "lib/base/text/numbers.h"
 #include "roles/api/event_stream.h"
 #include "roles/api/runs/routes.h"
+#include "storage/store/keys.h"
 
 namespace dkron::api {
 namespace {
@@ -196,7 +199,26 @@ void follow(const Services& services, const ExchangePtr& exchange, model::Job jo
   follower->look();
 }
 
+// `id` is that of a run or of its pipeline run. A run that waits for a slot has no execution yet.
+void cancel_whole_run(const Services& services, const ExchangePtr& exchange, std::int64_t id) {
+  on_worker(services, exchange, [&services, id](const ExchangePtr& e) {
+    std::int64_t group = id;
+    if (state::JobRef job; services.index.find(e->parameter(0), &job)) {
+      const auto scanned = state::scan_prefix<store::OpenGroup>(
+          services.store.reader(), store::keys::groups_of(job.uid),
+          [&](std::string_view, const store::OpenGroup& run) {
+            if (run.root().group() == id) group = run.group();
+            return group == id;
+          });
+      if (!scanned) return e->error(scanned.error());
+    }
+    services.loop.post([&services, e, group] { cancel_runs(services, e, group, ""); });
+  });
+}
+
 void cancel_execution(const Services& services, const ExchangePtr& exchange) {
+  if (const auto id = whole_number<std::int64_t>(exchange->parameter(1)).value_or(0); id > 0)
+    return cancel_whole_run(services, exchange, id);
   find_run(services, exchange,
            [&services](const ExchangePtr& e, const model::Job&, const model::Execution& run) {
              if (!run.finished_at.is_zero() && run.retry_at.is_zero()) {

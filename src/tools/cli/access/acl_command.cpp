@@ -11,6 +11,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/rpc_call.h"
 #include "tools/cli/table.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -128,7 +129,7 @@ Result<int> show_acl_list(const Flags& flags, Result<std::vector<Item>> (*fetch)
 
 Result<Instant> read_expiry_flags(const Flags& flags) {
   if (flags.has("expires")) {
-    const auto time = parse_rfc3339(flags.get("expires", {}));
+    const auto time = read_time_argument(flags.get("expires", {}));
     if (!time || time->is_zero())
       return usage_error("--expires must be a time such as 2030-01-02T03:04:05Z");
     return time;

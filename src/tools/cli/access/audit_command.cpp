@@ -7,6 +7,7 @@
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/table.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -51,8 +52,11 @@ std::string audit_table(const json::array& records) {
 Result<int> run_audit(const Flags& flags) {
   std::string path = "/v1/audit";
   for (const Option& filter : kAuditFilters) {
-    const std::string value = flags.get(filter.name, audit_options());
+    std::string value = flags.get(filter.name, audit_options());
     if (value.empty()) continue;
+    if (filter.name == "since" || filter.name == "until") {
+      if (const auto time = read_time_argument(value)) value = format_rfc3339(*time);
+    }
     path += path.find('?') == std::string::npos ? '?' : '&';
     path.append(filter.name).append("=").append(net::encode_query(value));
   }

@@ -14,6 +14,7 @@
 #include "tools/cli/backup/snapshot_location.h"
 #include "tools/cli/backup/snapshot_support.h"
 #include "tools/cli/table.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -21,7 +22,7 @@ namespace {
 constexpr std::size_t kBackupLogLimit = 100'000;
 constexpr std::array kSnapshotBuildOptions{
     kTimeline, Option{"until", Type::String, "",
-                      "Last moment to include: an index, an RFC 3339 time, or an age such as 15m"}};
+                      "Last moment to include: an index, a time, a date, or an age such as 15m"}};
 constexpr std::array kSnapshotLogOptions{
     kFormat,
     Option{"limit", Type::Int, "1000", "Show only this many of the latest changes"},
@@ -36,7 +37,7 @@ Result<archive::Moment> read_backup_moment(const Flags& flags, const std::string
   if (!flags.has(name)) return otherwise;
   const std::string text = flags.get(name, kSnapshotLogOptions);
   if (const auto index = whole_number(text)) return archive::Moment{.index = index};
-  if (const auto time = parse_rfc3339(text)) return archive::Moment{.time = *time};
+  if (const auto time = read_time_argument(text)) return archive::Moment{.time = *time};
   if (const auto age = parse_duration(text); age && *age > Duration(0))
     return archive::Moment{.time = system_clock().wall() - *age};
   return usage_error(

@@ -52,14 +52,6 @@ void print_bulk_selection(const json::object& preview) {
   std::fflush(stdout);
 }
 
-Result<void> confirm_bulk(const std::string& what) {
-  if (::isatty(STDIN_FILENO) == 0) return invalid("nothing was changed; add --yes to " + what);
-  std::cerr << "Type yes to " << what << ": ";
-  std::string answer;
-  if (std::getline(std::cin, answer) && answer == "yes") return {};
-  return invalid("nothing was changed");
-}
-
 // `condition` applies to the first request.
 Result<int> send_bulk_requests(const ApiClient& client, const std::string& action,
                                const std::string& path, std::string cursor, std::string condition) {
@@ -118,6 +110,14 @@ Result<int> change_jobs_by_filter(const Flags& flags, const std::string& action)
 }
 
 }  // namespace
+
+Result<void> confirm_bulk(const std::string& what) {
+  if (::isatty(STDIN_FILENO) == 0) return invalid("nothing was changed; add --yes to " + what);
+  std::cerr << "Type yes to " << what << ": ";
+  std::string answer;
+  if (std::getline(std::cin, answer) && answer == "yes") return {};
+  return invalid("nothing was changed");
+}
 
 Command with_job_filters(Command command) {
   const auto options =

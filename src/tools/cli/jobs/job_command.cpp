@@ -56,7 +56,8 @@ Command job_command() {
   cancel.summary = "Cancel runs";
   cancel.description =
       "Cancels one execution of a job, or all of its runs if EXECUTION is omitted. Without\n"
-      "NAME, cancels the runs that --all, --node or --where selects.";
+      "NAME, cancels the runs that --all, --node or --where selects.\n"
+      "EXECUTION may also be the ID of a run or a pipeline run.";
   cancel.arguments = "[NAME [EXECUTION]]";
   cancel.options = cancel_options();
   cancel.run = cancel_runs;
@@ -74,14 +75,15 @@ Command job_command() {
       {"replay",
        "Replay an earlier execution",
        "Starts a run with the inputs and the scheduled time of an earlier execution. The run\n"
-       "uses the job's current definition.",
+       "uses the job's current definition. EXECUTION may also be the ID of a run.",
        "NAME EXECUTION",
        replay_options(),
        replay_run,
        {}},
       with_job_filters({"run", "Run a job now", "", "[NAME]", run_options(), run_job, {}}),
   };
-  for (const auto& more : {job_list_commands(), job_status_commands(), job_ledger_commands()})
+  for (const auto& more :
+       {job_list_commands(), job_status_commands(), job_ledger_commands(), job_hold_commands()})
     group.commands.insert(group.commands.end(), more.begin(), more.end());
   add_job_file_commands(&group);
   return group;

@@ -27,7 +27,8 @@ constexpr std::array kJobListOptions{
            "Show only jobs whose name or display name contains this text"},
     Option{"status", Type::String, "",
            "Show only jobs that are running, disabled or enabled, or whose last result is\n"
-           "success, failed, partially_failed or untriggered"},
+           "success, failed, partially_failed or untriggered. Use attention for all jobs that are\n"
+           "failing, auto_disabled, blocked, overdue or missed, or one of these words, or held."},
     Option{"limit", Type::Int, "", "Maximum number of jobs to show. By default, all are shown."}};
 constexpr std::array kExecutionsOptions{
     kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
@@ -39,7 +40,7 @@ Result<JobNames> find_running_jobs(const Flags& flags) {
   DK_ASSIGN(const auto response, client_of(flags).get_list("/v1/busy"));
   DK_ASSIGN(const auto executions, array_from(response.body));
   if (const std::string why(net::find_header(response.headers, "X-Dkron-Partial")); !why.empty())
-    print_notes("warning: ", {"some running jobs may not be shown as running: " + why});
+    print_notes("warning: ", {"the status \"running\" may be out of date: " + why});
   JobNames names;
   for (const json::value& execution : executions) {
     if (execution.is_object()) names.insert(text_of(execution.get_object(), "job_name"));
@@ -64,31 +65,46 @@ std::string job_table(const json::array& jobs, const JobNames& running,
                       const JobNames& waiting = {}) {
   const Instant now = system_clock().wall();
   std::vector<std::vector<std::string>> rows;
+  bool has_attention = false;
   for (const json::value& value : jobs) {
     const json::object* job = value.if_object();
     if (job == nullptr) continue;
     const std::string name = text_of(*job, "name");
-    const std::string status = running.contains(name)      ? "running"
-                               : waiting.contains(name)    ? "waiting"
-                               : is_true(*job, "disabled") ? "disabled"
-                                                           : text_of(*job, "status");
+    const std::string status = running.contains(name)        ? "running"
+                               : waiting.contains(name)      ? "waiting"
+                               : is_true(*job, "disabled")   ? "disabled"
+                               : job->contains("held_since") ? "held"
+                                                             : text_of(*job, "status");
     const Instant last = std::max(instant_of(*job, "last_success"), instant_of(*job, "last_error"));
+    std::string attention = job_attention(*job);
+    if (job->contains("held_since"))
+      attention += (attention.empty() ? "held by " : ", held by ") + text_of(*job, "held_by") +
+                   ": " + text_of(*job, "held_reason");
+    has_attention |= !attention.empty();
     rows.push_back({name, job_trigger(*job), status.empty() ? "-" : status, time_of(*job, "next"),
                     text_of(*job, "success_count"), text_of(*job, "error_count"),
-                    relative_time(last, now)});
+                    relative_time(last, now), attention.empty() ? "-" : attention});
   }
-  return format_table({"NAME", "SCHEDULE", "STATUS", "NEXT", "OK", "FAILED", "LAST"}, rows);
+  std::vector<std::string> head{"NAME", "SCHEDULE", "STATUS", "NEXT", "OK", "FAILED", "LAST"};
+  if (has_attention) head.emplace_back("ATTENTION");
+  for (std::vector<std::string>& row : rows) row.resize(head.size());
+  return format_table(head, rows);
 }
 
 Result<std::string> status_query(const std::string& status) {
   constexpr auto kResults =
       std::to_array<std::string_view>({"success", "failed", "partially_failed", "untriggered"});
   if (std::ranges::count(kResults, status) > 0) return "&status=" + status;
+  constexpr auto kReasons = std::to_array<std::string_view>(
+      {"failing", "auto_disabled", "blocked", "overdue", "missed", "held"});
+  if (std::ranges::count(kReasons, status) > 0) return "&attention=" + status;
+  if (status == "attention") return "&attention=any";
   if (status == "disabled") return "&disabled=true";
   if (status == "enabled") return "&disabled=false";
   return usage_error("invalid value " + go::quote(status) +
                      " for --status: use running, disabled, enabled, success, failed, "
-                     "partially_failed or untriggered");
+                     "partially_failed, untriggered, attention, failing, auto_disabled, blocked, "
+                     "overdue, missed or held");
 }
 
 // The server cannot filter by the running state.
@@ -112,19 +128,20 @@ Result<int> list_jobs(const Flags& flags) {
   DK_ASSIGN(const std::string filters, where_query(flags));
   std::string path = "/v1/jobs?_start=0" + filters;
   if (flags.has("pool")) path += "&pool=" + net::encode_query(flags.get("pool", kJobListOptions));
-  if (!filters.empty() || flags.has("pool")) {
+  const std::string status = flags.get("status", kJobListOptions);
+  if (flags.has("status") && status != "running") {
+    DK_ASSIGN(const auto query, status_query(status));
+    path += query;
+  }
+  if (!filters.empty() || flags.has("pool") || path.find("&attention=") != path.npos) {
     DK_ASSIGN(const auto probe, client_of(flags).get_list(path + "&_end=1"));
     const std::string warning(net::find_header(probe.headers, "X-Dkron-Warning"));
     if (!warning.empty()) print_notes("warning: ", {warning});
   }
   if (flags.has("filter"))
     path += "&q=" + net::encode_segment(flags.get("filter", kJobListOptions));
-  if (flags.get("status", kJobListOptions) == "running") return list_running_jobs(flags, path);
+  if (status == "running") return list_running_jobs(flags, path);
   if (flags.has("limit")) path += "&_end=" + flags.get("limit", kJobListOptions);
-  if (flags.has("status")) {
-    DK_ASSIGN(const auto query, status_query(flags.get("status", kJobListOptions)));
-    path += query;
-  }
   return print_list(flags, kJobListOptions, path, [&flags](const json::array& jobs) {
     const auto running = find_running_jobs(flags);
     if (!running)

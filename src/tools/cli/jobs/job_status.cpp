@@ -67,6 +67,8 @@ std::string job_status_text(const json::object& status, Instant now) {
   add_status_line(&text, "Job:", text_of(job, "name"));
   add_status_line(
       &text, "State:", text_of(status, "state") + (reason.empty() ? "" : " because " + reason));
+  add_status_line(&text, "Held:", hold_summary(job));
+  add_status_line(&text, "Attention:", job_attention(job));
   add_status_line(&text, "Schedule:", job_trigger(job) + (zone.empty() ? "" : " (" + zone + ")"));
   add_status_line(&text, "Pool:", text_of(job, "pool"));
   add_status_line(&text, "Priority:", text_of(job, "priority"));
@@ -74,7 +76,10 @@ std::string job_status_text(const json::object& status, Instant now) {
   if (const std::string tags = pairs_or_dash(job, "prefer_tags"); tags != "-")
     add_status_line(&text, "Prefers:", tags);
   add_status_line(&text, "Delete after:", text_of(job, "delete_after"));
-  add_status_line(&text, "Next run:", status_time(job, "next", now));
+  const bool skips_next =
+      job.contains("held_since") &&
+      (!job.contains("held_until") || instant_of(job, "next") < instant_of(job, "held_until"));
+  add_status_line(&text, skips_next ? "Next skip:" : "Next run:", status_time(job, "next", now));
   for (const json::value& execution : status.at("running").as_array())
     add_status_line(&text, "Now:", describe_attempt(execution.as_object(), now));
   add_waiting_lines(&text, status, now);
@@ -130,6 +135,7 @@ Result<int> show_job_status(const Flags& flags) {
   const char* state = !running.empty()                     ? "running"
                       : !waiting.empty()                   ? "waiting"
                       : is_true(job, "disabled")           ? "disabled"
+                      : job.contains("held_since")         ? "held"
                       : is_waiting_for_node(client, *name) ? "waiting"
                                                            : "idle";
   const json::object status{{"state", state},

@@ -4,7 +4,8 @@
 #include <utility>
 
 #include "lib/base/clock.h"
-#include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "lib/net/loop.h"
 #include "tools/cli/jobs/job_store.h"
@@ -68,6 +69,19 @@ std::string job_trigger(const json::object& job) {
   return parent.empty() ? model::schedule_text(schedule_fields_of(job)) : "after " + parent;
 }
 
+std::string job_attention(const json::object& job) {
+  std::vector<std::string> reasons;
+  const bool is_enabled = !is_true(job, "disabled");
+  if (job.contains("disabled_reason")) reasons.emplace_back("auto-disabled");
+  if (is_enabled && text_of(job, "status").ends_with("failed")) reasons.emplace_back("failing");
+  if (is_enabled && job.contains("blocked_by"))
+    reasons.push_back("blocked by " + text_of(job, "blocked_by"));
+  if (is_true(job, "success_overdue")) reasons.emplace_back("overdue");
+  if (is_enabled && instant_of(job, "last_missed") > instant_of(job, "last_success"))
+    reasons.emplace_back("missed");
+  return joined(reasons);
+}
+
 Result<json::object> object_from(const Result<std::string>& body) {
   auto value = body.and_then(parse);
   if (!value) return fail(value.error());
@@ -86,26 +100,23 @@ Result<json::array> array_from(const Result<std::string>& body) {
 Result<TimeSpan> read_job_time(const ApiClient& client, const std::string& job,
                                const std::string& text) {
   TimeZone zone = TimeZone::local();
-  const auto date = parse_rfc3339(text + "T00:00:00Z");
-  if (date) {
+  DK_ASSIGN(const Instant local, read_time_argument(text));
+  const Instant now = system_clock().wall();
+  const bool needs_zone = parse_time_argument(text, now, now, TimeZone::utc()) !=
+                          parse_time_argument(text, now, now, TimeZone::fixed(hours(1)));
+  if (needs_zone) {
     const auto stored = object_from(client.call("GET", job_path(job)));
     if (!stored) return fail(stored.error());
     model::Job own = schedule_fields_of(*stored);
     if (!own.has_schedule()) own.schedule = "@manually";
-    const auto schedule = model::parse_schedule(own, JobStore(client, *date).guess_server_zone());
+    const auto schedule = model::parse_schedule(own, JobStore(client, local).guess_server_zone());
     if (!schedule) return fail(schedule.error());
     zone = schedule->zone();
   }
-  const Instant now = system_clock().wall().floor_seconds();
-  const auto first = parse_time_argument(text, now, now, zone);
-  if (!first) {
-    return usage_error("invalid time " + go::quote(text) +
-                       ": write 2026-03-01T02:00:00Z, 2026-03-01, now or, after a flag, -24h");
-  }
-  if (!date) return TimeSpan{*first, *first};
-  const auto end =
-      parse_time_argument(format_rfc3339(*date + hours(24)).substr(0, 10), now, now, zone);
-  return TimeSpan{*first, end ? *end - seconds(1) : *first};
+  DK_ASSIGN(const Instant first, read_time_argument(text, zone));
+  if (!needs_zone || text.find(':') != text.npos) return TimeSpan{first, first};
+  const auto end = parse_time_argument("tomorrow", first + hours(12), now, zone);
+  return TimeSpan{first, end ? *end - seconds(1) : first};
 }
 
 bool is_server_away(const Result<net::FetchResult>& response) {

@@ -16,6 +16,8 @@ inline constexpr Option kWhere{
 Result<std::string> where_query(const Flags& flags);  // "&owner=ops", or empty.
 // Lets `enable`, `disable`, `run` or `delete` take a filter instead of names; job_bulk.cpp.
 Command with_job_filters(Command command);
+// Asks "Type yes to WHAT" on a terminal, and fails without one.
+Result<void> confirm_bulk(const std::string& what);
 
 std::string job_path(const std::string& name);
 Result<std::string> single_name(const Flags& flags);  // The one positional argument.
@@ -25,6 +27,10 @@ std::string execution_result(const json::object& execution);
 std::string execution_duration(const json::object& execution, Instant now);
 // Its schedule, or its parents.
 std::string job_trigger(const json::object& job);
+// "failing, overdue", by the rules of the filter `attention`. Empty if it needs none.
+std::string job_attention(const json::object& job);
+// "by alice since TIME: REASON", or empty; job_hold.cpp.
+std::string hold_summary(const json::object& job);
 
 // "running: 3 of 10 finished ..."; job_backfill.cpp.
 std::string backfill_summary(const json::object& backfill);
@@ -47,6 +53,7 @@ void let_pass(Duration time);
 std::vector<Command> job_list_commands();
 std::vector<Command> job_status_commands();
 std::vector<Command> job_ledger_commands();
+std::vector<Command> job_hold_commands();
 Command job_backfill_command();
 Command job_logs_command();
 // Prints the output of the execution at `path` as it arrives, and ends the last line.

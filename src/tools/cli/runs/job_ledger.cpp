@@ -82,9 +82,19 @@ Result<Instant> time_to_explain(const Flags& flags, const ApiClient& client) {
 
 std::string disabled_note(const ApiClient& client, const std::string& name) {
   const auto job = object_from(client.call("GET", job_path(name)));
+  if (job && job->contains("held_since")) return "\nThe job is now held " + hold_summary(*job);
   if (!job || !is_true(*job, "disabled")) return "";
   const std::string reason = text_of(*job, "disabled_reason");
   return "\nThe job is now disabled" + (reason.empty() ? "" : " because " + reason) + ".";
+}
+
+std::string explanation_text(const json::object& explanation) {
+  std::string text = time_of(explanation, "at") + ": " + text_of(explanation, "text");
+  const json::value* row = explanation.if_contains("row");
+  const std::string result =
+      row != nullptr && row->is_object() ? text_of(row->get_object(), "result") : "";
+  if (!result.empty() && result != "waiting") text += " Result: " + result + ".";
+  return text;
 }
 
 Result<int> explain_time(const Flags& flags) {
@@ -92,14 +102,16 @@ Result<int> explain_time(const Flags& flags) {
   DK_ASSIGN(const auto as_json, wants_json(flags, kJobExplainOptions));
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto at, time_to_explain(flags, client));
-  const auto body = client.call("GET", job_path(flags.positional.front()) +
-                                           "/explain?at=" + net::encode_query(format_rfc3339(at)));
+  const std::string path = job_path(flags.positional.front()) + "/explain?at=";
+  const auto body = client.call("GET", path + net::encode_query(format_rfc3339(at)));
   DK_ASSIGN(const auto explanation, object_from(body));
-  std::string text = time_of(explanation, "at") + ": " + text_of(explanation, "text");
-  const json::value* row = explanation.if_contains("row");
-  const std::string result =
-      row != nullptr && row->is_object() ? text_of(row->get_object(), "result") : "";
-  if (!result.empty() && result != "waiting") text += " Result: " + result + ".";
+  std::string text = explanation_text(explanation);
+  if (!as_json && explanation.contains("nearest")) {
+    DK_ASSIGN(
+        const auto nearest,
+        object_from(client.call("GET", path + net::encode_query(text_of(explanation, "nearest")))));
+    text += "\nThe nearest scheduled time was " + explanation_text(nearest);
+  }
   print_line(as_json ? formatted(flags, *body)
                      : text + disabled_note(client, flags.positional.front()));
   return 0;
@@ -158,8 +170,9 @@ std::vector<Command> job_ledger_commands() {
        {}},
       {"explain",
        "Explain why a job did or did not run",
-       "Explains why a job did or did not run at TIME, which is an RFC 3339 time or a date.\n"
-       "For a date it takes that day's last scheduled time, and by default the latest one.",
+       "Explains why a job did or did not run at TIME, such as -2h, yesterday or a date.\n"
+       "For a day it takes that day's last scheduled time, and by default the latest one.\n"
+       "If TIME is not a scheduled time, it also explains the nearest one.",
        "NAME [TIME]",
        kJobExplainOptions,
        explain_time,

@@ -148,15 +148,17 @@ Result<void> print_output_until_end(const ApiClient& client, const std::string& 
 }
 
 Command job_logs_command() {
-  return {.name = "logs",
-          .summary = "Show the output of an execution",
-          .description =
-              "Shows the output of an execution. If EXECUTION is omitted, shows the latest one.",
-          .arguments = "NAME [EXECUTION]",
-          .options = kLogsOptions,
-          .run = show_logs,
-          .commands = {},
-          .short_flags = {{"-f", "--follow"}, {"-n", "--tail"}}};
+  return {
+      .name = "logs",
+      .summary = "Show the output of an execution",
+      .description =
+          "Shows the output of an execution. If EXECUTION is omitted, shows the latest one.\n"
+          "With the ID of a run or a pipeline run, it shows the job's last attempt in that run.",
+      .arguments = "NAME [EXECUTION]",
+      .options = kLogsOptions,
+      .run = show_logs,
+      .commands = {},
+      .short_flags = {{"-f", "--follow"}, {"-n", "--tail"}}};
 }
 
 }  // namespace dkron::cli

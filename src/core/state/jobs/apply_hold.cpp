@@ -1,0 +1,43 @@
+// Holding and releasing a job. admit() and reason_to_skip() act on the hold.
+#include <cstddef>
+#include <string>
+
+#include "core/state/jobs/hold.h"
+#include "core/state/pools/rules.h"
+#include "lib/base/text/go_text.h"
+#include "lib/base/text/saved_text.h"
+
+namespace dkron::state {
+
+Result<void> prepare_hold_job(const PrepareContext& context, store::HoldJobCommand* command) {
+  constexpr std::size_t kReasonLimitBytes = 500;
+  constexpr Duration kLongestHold = hours(24 * 3'653);
+  model::set_time(command->mutable_now(), context.now);
+  if (!command->has_hold()) return {};
+  store::JobState::Hold& hold = *command->mutable_hold();
+  const std::string& reason = hold.reason();
+  if (go::trim_space(reason).empty() || reason.size() > kReasonLimitBytes ||
+      escape_control_characters(reason) != reason)
+    return invalid("a hold needs a reason: one line of at most 500 bytes");
+  const Instant until = model::get_time(hold.until());
+  if (hold.has_until() && (until <= context.now || until > context.now + kLongestHold))
+    return invalid("until must be in the future, and at most 10 years ahead");
+  hold.set_by(context.by.empty() ? "unknown" : context.by);
+  *hold.mutable_since() = command->now();
+  return {};
+}
+
+Result<Outcome> apply_hold_job(Txn& txn, const store::HoldJobCommand& command) {
+  DK_ASSIGN(auto found, txn.find_job(command.name()));
+  if (!found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
+  auto& [definition, state] = *found;
+  if (command.is_expiry() && is_on_hold(state, model::get_time(command.now())))
+    return refuse(ErrorCode::Conflict, "the hold has been extended");
+  state.clear_hold();
+  if (command.has_hold()) *state.mutable_hold() = command.hold();
+  txn.put_state(definition, &state);
+  DK_TRY(update_waiting(txn, definition, definition, state));
+  return accept(state.hold());
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,211 @@
+// GET /v1/missed: what each job has missed. The counts come from the planning of a backfill, so
+// that they are what a catch-up would run.
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/state/backfill/backfill_plan.h"
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/typed_rows.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "lib/base/try.h"
+#include "roles/api/jobs/job_query.h"
+#include "roles/api/routes.h"
+#include "roles/api/runs/ledger_entries.h"
+#include "storage/store/keys.h"
+
+namespace dkron::api {
+namespace {
+
+using store::LedgerRow;
+
+constexpr std::size_t kMissedPageJobs = 1'000;
+constexpr Duration kMissedPageTime = seconds(1);
+
+struct MissedTimes {
+  std::uint64_t count = 0;
+  std::uint64_t may_have_run = 0;
+  std::uint64_t pending = 0;
+  Instant first;
+  Instant last;
+  Instant last_missed;
+  std::set<std::string> reasons;
+  std::string obstacle;
+
+  // Oldest first.
+  void add(Instant from, Instant to, std::uint64_t number, LedgerRow::Reason reason) {
+    if (first.is_zero()) first = from;
+    last = to;
+    if (!state::may_have_run(reason)) last_missed = to;
+    (state::may_have_run(reason) ? may_have_run : count) += number;
+    reasons.emplace(state::reason_name(reason));
+  }
+};
+
+// Whether the job's own settings asked for the skip.
+bool is_intended_skip(LedgerRow::Reason reason) {
+  return reason == LedgerRow::CONCURRENCY || reason == LedgerRow::QUEUED ||
+         reason == LedgerRow::NOT_STARTED_YET || reason == LedgerRow::EXPIRED;
+}
+
+struct MissedSearch {
+  const store::Reader& reader;
+  const auth::Principal& caller;
+  Instant since;
+  Instant until;
+  Instant now;
+  bool is_paused = false;
+
+  // The rows without a run that overlap the range, oldest first.
+  Result<std::vector<LedgerRow>> read_rows(std::uint64_t uid) const {
+    std::vector<LedgerRow> rows;
+    DK_TRY(state::scan_prefix<LedgerRow>(
+        reader, store::keys::ledger_of(uid), [&](std::string_view, LedgerRow&& row) {
+          if (model::get_time(row.last()) < since) return false;
+          if (row.group() == 0 && model::get_time(row.first()) <= until)
+            rows.push_back(std::move(row));
+          return true;
+        }));
+    std::ranges::reverse(rows);
+    return rows;
+  }
+
+  MissedTimes count_times(const model::Job& job, const std::vector<LedgerRow>& rows) const {
+    MissedTimes recorded;
+    for (const LedgerRow& row : rows) {
+      if (is_intended_skip(row.reason())) continue;
+      recorded.add(std::max(since, model::get_time(row.first())),
+                   std::min(until, model::get_time(row.last())), row.count(), row.reason());
+    }
+    if (recorded.first.is_zero()) return recorded;
+    store::BackfillRequest request;
+    model::set_time(request.mutable_from(), recorded.first);
+    model::set_time(request.mutable_to(), recorded.last);
+    request.set_parallel(1);
+    request.set_missed_only(true);
+    request.set_include_may_have_run(true);
+    const auto plan = state::plan_backfill(reader, job, request, TimeZone::local(), now);
+    if (!plan) {
+      recorded.obstacle = plan.error().message;
+      return recorded;
+    }
+    MissedTimes planned;
+    auto row = rows.begin();
+    for (const Instant time : plan->times) {
+      if (time > until) break;  // The plan's range moves with the jitter.
+      while (row != rows.end() && model::get_time(row->last()) < time) ++row;
+      const bool has_row = row != rows.end() && model::get_time(row->first()) <= time;
+      planned.add(time, time, 1, has_row ? row->reason() : LedgerRow::DISABLED);
+    }
+    return planned;
+  }
+
+  Result<void> add_pending(const model::Job& job, MissedTimes* times) const {
+    if (!is_paused || job.next.is_zero() || job.next > until) return {};
+    DK_ASSIGN(const auto entries, list_ledger_entries(reader, job, until));
+    for (const LedgerEntry& entry : entries) {
+      if (!entry.is_pending) continue;
+      times->pending += entry.row.count();
+      times->reasons.emplace(state::reason_name(entry.row.reason()));
+      if (times->count + times->may_have_run > 0) continue;
+      times->first = model::get_time(entry.row.first());
+      times->last = std::max(times->last, model::get_time(entry.row.last()));
+    }
+    return {};
+  }
+
+  Result<std::string> find_obstacle(const model::Job& job) const {
+    if (!auth::may(caller, auth::Capability::Run, job.name)) return "you may not run this job";
+    if (!job.held_since.is_zero()) return "the job is on hold";
+    if (job.disabled) return "the job is disabled";
+    DK_ASSIGN(const auto backfill, state::find_backfill(reader, job.uid));
+    return backfill && backfill->status() == store::Backfill::RUNNING ? "a backfill is in progress"
+                                                                      : "";
+  }
+
+  Result<void> append_job(const state::JobRef& ref, boost::json::array* jobs) const {
+    DK_ASSIGN(const auto rows, read_rows(ref.uid));
+    if (rows.empty() && !is_paused) return {};
+    DK_ASSIGN(const auto job, state::find_job(reader, ref.uid));
+    if (!job || job->is_child()) return {};
+    MissedTimes times = count_times(*job, rows);
+    DK_TRY(add_pending(*job, &times));
+    if (times.first.is_zero()) return {};
+    DK_ASSIGN(const auto obstacle, find_obstacle(*job));
+    boost::json::object entry{{"job", job->name},
+                              {"count", times.count},
+                              {"may_have_run", times.may_have_run},
+                              {"pending", times.pending},
+                              {"first", format_rfc3339(times.first)},
+                              {"last", format_rfc3339(times.last)},
+                              {"last_missed", nullptr},
+                              {"reasons", boost::json::value_from(times.reasons)},
+                              {"has_dependents", !job->dependent_jobs.empty()},
+                              {"obstacle", obstacle.empty() ? times.obstacle : obstacle}};
+    if (times.count > 0) entry["last_missed"] = format_rfc3339(times.last_missed);
+    jobs->push_back(std::move(entry));
+    return {};
+  }
+};
+
+Result<Instant> read_missed_bound(const Exchange& exchange, const std::string& name,
+                                  Instant otherwise) {
+  if (exchange.query(name).empty()) return otherwise;
+  if (const auto time = parse_rfc3339(exchange.query(name))) return *time;
+  return invalid(name + " must be a time such as 2026-01-02T03:04:05Z");
+}
+
+Result<std::string> missed_page_json(const Services& services, const Exchange& exchange) {
+  const auto reader = services.store.snapshot();
+  const auto faults =
+      find_filter_faults(exchange, *reader, {"since", "until", "cursor", "pretty", "consistent"});
+  if (!faults.empty()) return invalid(faults.front());
+  const Instant now = services.clock.wall();
+  DK_ASSIGN(Instant until, read_missed_bound(exchange, "until", now));
+  until = std::max(std::min(until, now), Instant::from_unix(0));
+  DK_ASSIGN(const Instant since, read_missed_bound(exchange, "since", until - hours(24)));
+  if (since > until) return invalid("since must be in the past, and before until");
+  DK_ASSIGN(const auto pause, state::read_scheduler_pause(*reader));
+  DK_ASSIGN(const auto page,
+            find_jobs(exchange, services.index, *reader, now, auth::Capability::Read));
+  const MissedSearch search{*reader,          exchange.grant().principal(), since, until, now,
+                            pause.has_value()};
+
+  boost::json::array jobs;
+  const Duration deadline = services.clock.steady() + kMissedPageTime;
+  auto next = std::ranges::lower_bound(page.jobs, std::string(exchange.query("cursor")), {},
+                                       &state::JobRef::name);
+  while (next != page.jobs.end()) {
+    DK_TRY(search.append_job(*next, &jobs));
+    ++next;
+    if (jobs.size() == kMissedPageJobs || services.clock.steady() > deadline) break;
+  }
+  boost::json::object body{{"since", format_rfc3339(since)},
+                           {"until", format_rfc3339(until)},
+                           {"paused", search.is_paused},
+                           {"jobs", std::move(jobs)},
+                           {"next_cursor", nullptr}};
+  if (next != page.jobs.end()) body["next_cursor"] = next->name;
+  return boost::json::serialize(body);
+}
+
+void get_missed(const Services& services, const ExchangePtr& exchange) {
+  auto body = missed_page_json(services, *exchange);
+  if (!body) return exchange->error(body.error());
+  exchange->json(200, std::move(*body));
+}
+
+}  // namespace
+
+void add_missed_route(Router& router, const Services& services) {
+  router.add(net::Method::Get, "/v1/missed", auth::on_some_jobs(auth::Capability::Read),
+             worker_handler(services, get_missed));
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,71 @@
+// `dkron job hold` and `release`.
+#include <array>
+#include <boost/json.hpp>
+
+#include "lib/base/try.h"
+#include "tools/cli/jobs/job_support.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kHoldOptions{
+    kApiAddr, Option{"reason", Type::String, "", "Why the job is held, in at most 500 bytes"},
+    Option{"until", Type::String, "",
+           "When the hold ends by itself, such as +2h, tomorrow or a date"}};
+
+Result<int> hold_jobs(const Flags& flags) {
+  if (flags.positional.empty()) return usage_error("expected at least one job name");
+  if (!flags.has("reason")) return usage_error("--reason is required");
+  const ApiClient client = client_of(flags);
+  for (const std::string& name : flags.positional) {
+    json::object request{{"reason", flags.get("reason", kHoldOptions)}};
+    if (flags.has("until")) {
+      DK_ASSIGN(const auto until, read_job_time(client, name, flags.get("until", kHoldOptions)));
+      request["until"] = format_rfc3339(until.first);
+    }
+    DK_TRY(client.call("PUT", job_path(name) + "/hold", json::serialize(request)));
+    print_line("job " + name + " is on hold until " +
+               (flags.has("until") ? time_of(request, "until") : "it is released"));
+  }
+  return 0;
+}
+
+Result<int> release_jobs(const Flags& flags) {
+  if (flags.positional.empty()) return usage_error("expected at least one job name");
+  const ApiClient client = client_of(flags);
+  for (const std::string& name : flags.positional) {
+    DK_ASSIGN(const auto job, object_from(client.call("DELETE", job_path(name) + "/hold")));
+    print_line("job " + name + " released" + (is_true(job, "disabled") ? ", but disabled" : ""));
+  }
+  return 0;
+}
+
+}  // namespace
+
+std::string hold_summary(const json::object& job) {
+  if (!job.contains("held_since")) return "";
+  return "by " + text_of(job, "held_by") + " since " + time_of(job, "held_since") +
+         (job.contains("held_until") ? " until " + time_of(job, "held_until") : "") + ": " +
+         text_of(job, "held_reason");
+}
+
+std::vector<Command> job_hold_commands() {
+  return {
+      {"hold",
+       "Stop jobs without changing their definitions",
+       "Puts jobs on hold: their scheduled and dependent runs are skipped, and manual runs are\n"
+       "refused. Runs in progress continue. `dkron job apply` does not end a hold.",
+       "NAME...",
+       kHoldOptions,
+       hold_jobs,
+       {}},
+      {"release",
+       "End the hold of jobs",
+       "Ends the hold of jobs. `dkron catch-up` can run the times that were skipped.",
+       "NAME...",
+       kPlainOptions,
+       release_jobs,
+       {}}};
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,184 @@
+// `dkron catch-up`: lists what all jobs have missed, and starts a backfill of each chosen job.
+#include <array>
+#include <boost/json.hpp>
+#include <cstdint>
+#include <cstdio>
+#include <utility>
+
+#include "lib/base/text/lists.h"
+#include "lib/base/text/numbers.h"
+#include "lib/base/try.h"
+#include "tools/cli/commands.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/cli/table.h"
+#include "tools/cli/time_text.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::array kCatchUpOptions{
+    kApiAddr,
+    kFormat,
+    kWhere,
+    Option{"all", Type::Bool, "", "Catch up all jobs"},
+    Option{"since", Type::String, "",
+           "Start of the range, such as yesterday or -3d. By default, 24 hours before its end."},
+    Option{"until", Type::String, "", "End of the range. By default, now."},
+    Option{"latest", Type::Bool, "", "Run only the latest missed time of each job"},
+    Option{"include-dependents", Type::Bool, "", "Also run the jobs that depend on each job"},
+    Option{"include-may-have-run", Type::Bool, "",
+           "Also run the times whose record was lost, which may then run twice"},
+    Option{"dry-run", Type::Bool, "", "Show the preview, and run nothing"},
+    Option{"yes", Type::Bool, "", "Do not ask for confirmation"}};
+
+std::uint64_t missed_number(const json::object& job, std::string_view field) {
+  return whole_number(text_of(job, field)).value_or(0);
+}
+
+std::uint64_t times_to_catch_up(const Flags& flags, const json::object& job) {
+  if (!text_of(job, "obstacle").empty()) return 0;
+  std::uint64_t times = missed_number(job, "count");
+  if (flags.is_on("include-may-have-run")) times += missed_number(job, "may_have_run");
+  return flags.is_on("latest") && times > 0 ? 1 : times;
+}
+
+// All pages as one. Each job gets the field `to_run`.
+Result<json::object> fetch_missed(const Flags& flags, const ApiClient& client) {
+  DK_ASSIGN(std::string query, where_query(flags));
+  for (const std::string& name : flags.positional) {
+    if (name.empty()) return usage_error("a job name must not be empty");
+    DK_TRY(client.call("GET", job_path(name)));
+    query += "&id=" + net::encode_query(name);
+  }
+  for (const std::string bound : {"since", "until"}) {
+    if (!flags.has(bound)) continue;
+    DK_ASSIGN(const Instant time, read_time_argument(flags.get(bound, kCatchUpOptions)));
+    query += "&" + bound + "=" + format_rfc3339(time);
+  }
+  json::array jobs;
+  for (std::string cursor;;) {
+    DK_ASSIGN(auto page, object_from(client.call("GET", "/v1/missed?consistent=true&cursor=" +
+                                                            net::encode_query(cursor) + query)));
+    for (json::value job : array_in(page, "jobs")) {
+      if (!job.is_object()) continue;
+      job.get_object()["to_run"] = times_to_catch_up(flags, job.get_object());
+      jobs.push_back(std::move(job));
+    }
+    if (!page["next_cursor"].is_string()) {
+      page["jobs"] = std::move(jobs);
+      return page;
+    }
+    cursor = text_of(page, "next_cursor");
+  }
+}
+
+std::string catch_up_preview(const Flags& flags, const json::object& missed) {
+  std::vector<std::vector<std::string>> rows;
+  bool has_uncertain = false, has_dependents = false;
+  for (const json::value& value : array_in(missed, "jobs")) {
+    const json::object& job = value.get_object();
+    std::vector<std::string> reasons;
+    for (const json::value& reason : array_in(job, "reasons")) {
+      if (reason.is_string()) reasons.emplace_back(reason.get_string());
+    }
+    const std::string obstacle = text_of(job, "obstacle");
+    rows.push_back({text_of(job, "job"), text_of(job, "count"), text_of(job, "may_have_run"),
+                    text_of(job, "pending"), text_of(job, "to_run"), time_of(job, "first"),
+                    time_of(job, "last"),
+                    joined(reasons) + (obstacle.empty() ? "" : " (left out: " + obstacle + ")")});
+    has_uncertain |= missed_number(job, "may_have_run") > 0;
+    has_dependents |= is_true(job, "has_dependents");
+  }
+  const std::string range = "from " + time_of(missed, "since") + " to " + time_of(missed, "until");
+  if (rows.empty()) return "Nothing to catch up " + range + ".";
+  std::string text =
+      "Missed " + range + ":\n" +
+      format_table({"JOB", "MISSED", "UNKNOWN", "PENDING", "TO-RUN", "FIRST", "LAST", "REASON"},
+                   rows);
+  if (has_uncertain && !flags.is_on("include-may-have-run"))
+    text += "UNKNOWN times may have run. To run them anyway, add --include-may-have-run.\n";
+  if (has_dependents && !flags.is_on("include-dependents"))
+    text += "Dependent jobs run only with --include-dependents.\n";
+  if (is_true(missed, "paused"))
+    text +=
+        "The scheduler is paused, so nothing starts. To choose among the PENDING times, run\n"
+        "`dkron scheduler resume --missed=skip`, and then this command again.\n";
+  return text;
+}
+
+Result<json::object> start_catch_up(const Flags& flags, const ApiClient& client,
+                                    const json::object& job) {
+  const bool includes_uncertain = flags.is_on("include-may-have-run");
+  const std::string last = text_of(job, includes_uncertain ? "last" : "last_missed");
+  const json::object request{{"from", flags.is_on("latest") ? last : text_of(job, "first")},
+                             {"to", last},
+                             {"missed_only", true},
+                             {"include_may_have_run", includes_uncertain},
+                             {"include_dependents", flags.is_on("include-dependents")}};
+  return object_from(
+      client.call("POST", job_path(text_of(job, "job")) + "/backfill", json::serialize(request)));
+}
+
+// Adds `backfill` or `error` to each job that it tries, and returns the exit status.
+int start_catch_ups(const Flags& flags, const ApiClient& client, bool is_quiet, json::array* jobs) {
+  int status = 0;
+  for (json::value& value : *jobs) {
+    json::object& job = value.get_object();
+    if (missed_number(job, "to_run") == 0) continue;
+    const std::string label = "job " + text_of(job, "job") + ": ";
+    if (const auto backfill = start_catch_up(flags, client, job)) {
+      job["backfill"] = *backfill;
+      if (!is_quiet) print_line(label + "backfill " + backfill_summary(*backfill));
+    } else {
+      job["error"] = backfill.error().message;
+      print_notes("error: ", {label + backfill.error().message});
+      status = 1;
+    }
+  }
+  return status;
+}
+
+Result<int> catch_up_jobs(const Flags& flags) {
+  const bool has_choice = !flags.positional.empty() || flags.has("where") || flags.is_on("all");
+  if (flags.is_on("all") && !flags.positional.empty())
+    return usage_error("--all cannot be used with a job name");
+  if (flags.is_on("yes") && !has_choice)
+    return usage_error("--yes needs job names, --where or --all");
+  DK_ASSIGN(const bool as_json, wants_json(flags, kCatchUpOptions));
+  const ApiClient client = client_of(flags);
+  DK_ASSIGN(auto missed, fetch_missed(flags, client));
+  json::array& jobs = missed["jobs"].get_array();
+  std::uint64_t times = 0;
+  for (const json::value& job : jobs) times += missed_number(job.get_object(), "to_run");
+  if (!as_json) print_line(catch_up_preview(flags, missed));
+  if (!as_json && !has_choice && times > 0)
+    print_line("To catch up, add job names, --where or --all.");
+  std::fflush(stdout);
+  int status = 0;
+  if (has_choice && times > 0 && !flags.is_on("dry-run")) {
+    if (!flags.is_on("yes")) DK_TRY(confirm_bulk("run " + count_text(times, "missed time")));
+    status = start_catch_ups(flags, client, as_json, &jobs);
+  }
+  if (as_json) print_line(formatted(flags, json::serialize(missed)));
+  return status;
+}
+
+}  // namespace
+
+Command catch_up_command() {
+  return {.name = "catch-up",
+          .summary = "Show and run the times that jobs have missed",
+          .description =
+              "Lists the scheduled times that jobs have missed, for example in an outage, a pause\n"
+              "or a hold. With job names, --where or --all, it then asks for confirmation and\n"
+              "starts a backfill of each job. `dkron job backfill NAME` shows its progress.",
+          .arguments = "[NAME...]",
+          .options = kCatchUpOptions,
+          .run = catch_up_jobs,
+          .commands = {},
+          .is_ours = true,
+          .rules = {{"all", FlagRule::Kind::Excludes, "where"}}};
+}
+
+}  // namespace dkron::cli
