@@ -46,6 +46,7 @@ struct Launch {
   model::RunOrigin origin{};
   // After this time, the leader may have recorded the attempt as lost. Zero: no deadline.
   Instant start_by{};
+  model::PipelineContextPtr pipeline{};
 };
 
 // The Unavailable error for a dispatch that arrives after Launch::start_by. The node's clock may

@@ -93,6 +93,7 @@ struct Notifications {
   Webhook webhook;      // When a run is over.
   Webhook pre_webhook;  // When it begins.
   std::string cronitor_endpoint;
+  std::string webhook_notify_on = "always";  // Or "success", "failure", "change".
 };
 
 // How shell jobs run; see executor::ShellOptions.

@@ -3,12 +3,13 @@
 #include <algorithm>
 
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 
 namespace dkron::model {
 namespace {
 
-constexpr News kWords[] = {News::Success, News::Failure, News::Recovery,
-                           News::Missed,  News::Late,    News::TooLong};
+constexpr News kWords[] = {News::Success, News::Failure, News::Recovery, News::Missed,
+                           News::Late,    News::TooLong, News::TooShort};
 
 bool names(const Job& job, News news) {
   return std::find(job.notify_on.begin(), job.notify_on.end(), to_string(news)) !=
@@ -33,9 +34,11 @@ std::string_view to_string(News news) {
     case News::Missed: return "missed";
     case News::Late: return "late";
     case News::TooLong: return "too_long";
+    case News::TooShort: return "too_short";
     case News::Disabled: return "disabled";
     case News::NoSuccess: return "no_success";
     case News::NoLeader: return "no_leader";
+    case News::Test: return "test";
   }
   return "";
 }
@@ -60,13 +63,16 @@ Result<void> validate_news(const Job& job) {
       return invalid("notify_on: remove " + go::quote(word) + "; this event is always sent");
     }
     if (!is_known) {
-      return invalid(
-          "notify_on: " + go::quote(word) +
-          " is not valid; use success, failure, recovery, missed, late, too_long or none");
+      return invalid("notify_on: " + go::quote(word) +
+                     " is not valid; use success, failure, recovery, missed, late, too_long, "
+                     "too_short or none");
     }
   }
   if (auto valid = validate_limit(job, News::Late, "late_after", job.late_after); !valid)
     return valid;
+  if (job.notify_after_failures > Job::kFailuresLimit)
+    return invalid("notify_after_failures must be between 0 and 1000000");
+  DK_TRY(validate_limit(job, News::TooShort, "too_short_under", job.too_short_under));
   return validate_limit(job, News::TooLong, "too_long_after", job.too_long_after);
 }
 

@@ -21,9 +21,11 @@ enum class News {
   Missed,     // An instant was due, and nothing ran for it.
   Late,       // Launched later than late_after behind its due time.
   TooLong,    // Runs for longer than too_long_after.
+  TooShort,   // Succeeded in less than too_short_under.
   Disabled,   // The job reached its failure limit.
   NoSuccess,  // The job has not succeeded within expect_success_within.
   NoLeader,   // Of the cluster, not of a job: nothing is launched.
+  Test,       // A sample that a user requested.
 };
 std::string_view to_string(News news);  // "too_long"
 
@@ -31,7 +33,7 @@ std::string_view to_string(News news);  // "too_long"
 // ("failure", "none").
 bool wants(const Job& job, News news);
 
-// Words that are known ("none" among them), and with "late" and "too_long" their limits.
+// Words that are known ("none" among them), and with their limits.
 Result<void> validate_news(const Job& job);
 
 }  // namespace dkron::model

@@ -35,6 +35,7 @@ store::JobDefinition to_definition(const Job& job) {
   d.set_schedule_revision(job.schedule_revision);
   if (job.tags) set_map(d.mutable_tags(), *job.tags);
   if (job.prefer_tags) set_map(d.mutable_prefer_tags(), *job.prefer_tags);
+  if (job.outputs) set_map(d.mutable_outputs(), *job.outputs);
   if (job.metadata) set_map(d.mutable_metadata(), *job.metadata);
   for (const auto& [name, config] : job.processors)
     set_map(&(*d.mutable_processors())[name], config);
@@ -67,6 +68,7 @@ void read_definition(const store::JobDefinition& d, Job* job) {
   job->schedule_revision = d.schedule_revision();
   if (d.has_tags()) job->tags = get_map(d.tags());
   if (d.has_prefer_tags()) job->prefer_tags = get_map(d.prefer_tags());
+  if (d.has_outputs()) job->outputs = get_map(d.outputs());
   if (d.has_metadata()) job->metadata = get_map(d.metadata());
   for (const auto& [name, config] : d.processors()) job->processors[name] = get_map(config);
   if (d.has_executor_config()) job->executor_config = get_map(d.executor_config());
@@ -91,6 +93,10 @@ void read_state(const store::JobState& s, Job* job) {
   job->consecutive_failures = s.consecutive_failures();
   job->disabled_reason = s.disabled_reason();
   job->blocked_by = s.blocked_by();
+  job->held_by = s.hold().by();
+  job->held_reason = s.hold().reason();
+  job->held_since = get_time(s.hold().since());
+  job->held_until = get_time(s.hold().until());
   job->is_success_overdue = s.is_success_overdue();
 }
 

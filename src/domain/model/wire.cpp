@@ -62,6 +62,11 @@ void add_ours(const Job& job, Wire* message) {
   message->set_consecutive_failures(job.consecutive_failures);
   message->set_disabled_reason(job.disabled_reason);
   message->set_success_overdue(job.is_success_overdue);
+  message->set_blocked_by(job.blocked_by);
+  message->set_held_by(job.held_by);
+  message->set_held_reason(job.held_reason);
+  if (!job.held_since.is_zero()) set_wire_time(message->mutable_held_since(), job.held_since);
+  if (!job.held_until.is_zero()) set_wire_time(message->mutable_held_until(), job.held_until);
 }
 
 void read_ours(const Wire& message, Job* job) {
@@ -75,6 +80,11 @@ void read_ours(const Wire& message, Job* job) {
   job->consecutive_failures = message.consecutive_failures();
   job->disabled_reason = message.disabled_reason();
   job->is_success_overdue = message.success_overdue();
+  job->blocked_by = message.blocked_by();
+  job->held_by = message.held_by();
+  job->held_reason = message.held_reason();
+  job->held_since = get_wire_time(message.held_since());
+  job->held_until = get_wire_time(message.held_until());
 }
 
 }  // namespace
@@ -95,6 +105,7 @@ void to_wire(const Job& job, Wire* message) {
   message->set_error_count(job.error_count);
   set_wire_map(message, message->mutable_tags(), "tags", job.tags);
   set_wire_map(message, message->mutable_prefer_tags(), "prefer_tags", job.prefer_tags);
+  set_wire_map(message, message->mutable_outputs(), "outputs", job.outputs);
   for (const std::string& child : job.dependent_jobs) message->add_dependent_jobs(child);
   set_wire_map(message, message->mutable_executor_config(), "executor_config", job.executor_config);
   message->set_status(job.status);
@@ -116,6 +127,7 @@ Job from_wire(const Wire& message) {
   job.error_count = message.error_count();
   job.tags = get_wire_map(message, message.tags(), "tags");
   job.prefer_tags = get_wire_map(message, message.prefer_tags(), "prefer_tags");
+  job.outputs = get_wire_map(message, message.outputs(), "outputs");
   job.dependent_jobs.assign(message.dependent_jobs().begin(), message.dependent_jobs().end());
   job.executor_config = get_wire_map(message, message.executor_config(), "executor_config");
   job.status = message.status();
@@ -148,6 +160,7 @@ void to_wire(const Execution& e, types::v1::Execution* message) {
   message->set_canceled_by(e.canceled_by);
   set_ending(e, message);
   message->set_retry_after_ns(e.retry_after.count());
+  if (!e.values.empty()) set_wire_map(message->mutable_values(), e.values);
 }
 
 Execution from_wire(const types::v1::Execution& message) {
@@ -167,6 +180,7 @@ Execution from_wire(const types::v1::Execution& message) {
   e.canceled_by = message.canceled_by();
   read_ending(message, &e);
   e.retry_after = Duration(message.retry_after_ns());
+  e.values = get_wire_map(message.values());
   return e;
 }
 

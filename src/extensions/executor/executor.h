@@ -63,6 +63,7 @@ struct RunContext {
   // Which of the run's nodes this is, from 1. A retry on another node keeps the number. It is 0 in
   // adopt(), and if the leader is too old to send it.
   std::uint32_t target_number = 0;
+  model::PipelineContextPtr pipeline{};  // Null outside of pipelines.
 };
 
 struct RunResult {

@@ -60,6 +60,8 @@ const char* subject_word(model::News news) {
     case model::News::Missed: return "Missed ";
     case model::News::Late: return "Late ";
     case model::News::TooLong: return "Too long ";
+    case model::News::TooShort: return "Too short ";
+    case model::News::Test: return "Test ";
     case model::News::Disabled: return "Disabled ";
     case model::News::NoSuccess: return "No success ";
     case model::News::NoLeader: return "";
@@ -108,12 +110,12 @@ SendResult call(net::FetchOptions request, const char* what, const std::atomic<b
   const std::string body = without_secrets(answer->body, request.url);
   log::debug(std::string("notifier: ") + what + " call response",
              {{"status", answer->status}, {"body", body}});
-  if (answer->status < 400) return {};
+  std::string response = "status " + std::to_string(answer->status) + ": " + body;
+  if (answer->status < 400) return response;
   const bool may_pass = answer->status >= 500 || answer->status == kTooManyRequests;
-  SendError error{
-      {may_pass ? ErrorCode::Unavailable : ErrorCode::Io,
-       net::url_origin(request.url) + ": status " + std::to_string(answer->status) + ": " + body},
-      net::requested_pause(*answer, system_clock().wall())};
+  SendError error{{may_pass ? ErrorCode::Unavailable : ErrorCode::Io,
+                   net::url_origin(request.url) + ": " + response},
+                  net::requested_pause(*answer, system_clock().wall())};
   return tl::unexpected(std::move(error));
 }
 
@@ -233,6 +235,7 @@ void add_mail(const config::Notifications& settings, const Report& report,
   out->push_back({"email", std::move(destination), size_bytes,
                   [mail = std::move(mail), addressees](const std::atomic<bool>& canceled) {
                     return send_mail(mail, addressees.get(), canceled)
+                        .map([] { return std::string("accepted"); })
                         .map_error([](const Error& error) { return SendError{error}; });
                   }});
 }
@@ -294,6 +297,8 @@ std::vector<Notification> tell(const config::Notifications& settings, Report rep
     case News::Late:
     case News::Disabled:
     case News::NoSuccess:
+    case News::Test:
+    case News::TooShort:
     case News::TooLong: break;
     case News::NoLeader: add_webhook(settings.webhook, report, "Webhook", &all); return all;
   }

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -28,13 +29,16 @@ struct Report {
   model::Execution execution;           // With its output.
   std::vector<model::Execution> group;  // All attempts of the run, outputs left out.
   std::string reporting_node;
+  std::uint32_t earlier_failures = 0;  // The job's consecutive_failures before this run.
+  bool follows_failure = false;        // The job's previous run failed.
 };
 
 struct SendError : Error {
   // Set if the receiver is throttling its clients: the least time that it asks them to wait.
   std::optional<Duration> retry_after{};
 };
-using SendResult = tl::expected<void, SendError>;
+// On success, the response: "status 200: BODY" for an HTTP request.
+using SendResult = tl::expected<std::string, SendError>;
 
 struct Notification {
   std::string what;         // "email", "webhook" ...: for the log.
@@ -51,6 +55,10 @@ std::vector<std::string> find_faults(const config::Notifications& settings);
 // To those who are set and want to hear of such news of this job. A run begins on a node with each
 // attempt, and ends there with the last one.
 std::vector<Notification> tell(const config::Notifications& settings, Report report);
+
+// A sample for each destination of the report's job, whichever events it requests. A job without a
+// uid stands for the server, and adds the destinations that track every run.
+std::vector<Notification> make_samples(const config::Notifications& settings, const Report& report);
 
 // What templates see.
 Value template_data(const Report& report);

@@ -39,6 +39,7 @@ struct Command {
   Path spare_path;                       // That it may be made of, see use_spare(); "" = none
   bool discard_stderr = false;           // stderr goes to /dev/null instead
   std::vector<std::string> mask_patterns{};  // Never written to the output file, see Masker
+  bool has_values_file = false;              // See ValuesFile
 };
 
 struct ExitStatus {

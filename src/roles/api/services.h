@@ -23,6 +23,10 @@ namespace dkron::cluster {
 class RegionMonitor;
 }
 
+namespace dkron::leader {
+class SampleSender;
+}
+
 namespace dkron::plugin {
 class Host;
 }
@@ -64,6 +68,7 @@ struct Services {
   const plugin::Host* plugins = nullptr;     // Null then too.
   trust::Authority* authority = nullptr;     // Also null without managed credentials.
   cluster::RegionMonitor* regions = nullptr;  // Null on a server that does not run Raft.
+  leader::SampleSender* samples = nullptr;    // Null there too.
 };
 
 }  // namespace dkron::api

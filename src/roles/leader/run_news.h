@@ -47,6 +47,7 @@ class RunNews {
   ~RunNews();
 
   void set(config::Notifications settings);
+  std::shared_ptr<const config::Notifications> settings() const { return settings_; }
   void on_begin(std::uint64_t uid, const model::Execution& execution);
   // Nobody leads: this server tells in the leader's place.
   void on_no_leader(std::string why);

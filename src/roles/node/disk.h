@@ -46,6 +46,7 @@ class Disk {
   struct Collected {
     CollectedOutput output;
     bool is_closed = true;  // Nobody writes to it any more.
+    Result<model::Values> values{};
   };
   // Nothing when somebody still writes to it and the caller `may_wait`. Blocks; any thread.
   virtual std::optional<Collected> collect(const RunKey& key, executor::RunResult result,
@@ -56,6 +57,7 @@ class Disk {
     bool is_closed = false;
     bool is_taken_up = false;           // A file with its exit may be there, too.
     std::optional<std::string> note{};  // The last line of an output that is to be kept.
+    bool may_have_values = false;
   };
   // Both soon, not at once.
   virtual void remove(const RunKey& key, Remains remains) = 0;

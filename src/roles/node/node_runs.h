@@ -69,6 +69,8 @@ struct RunOrder {
   // have recorded the run as lost. It then does not start. Zero: no deadline.
   Instant start_by{};
   bool is_confined = false;  // Its file settings may not name the node's credentials.
+  model::PipelineContextPtr pipeline{};
+  std::map<std::string, std::string> outputs{};  // The job field.
 };
 
 // A run under way that is a process.
@@ -90,6 +92,7 @@ struct EndedRun {
   bool timed_out = false;
   model::RunOrigin origin{};
   bool was_canceled = false;
+  std::shared_ptr<const model::Values> values{};  // See kRememberedValues.
 };
 
 // Starts the reason for a stop after which no retry may follow.
@@ -115,6 +118,8 @@ class NodeRuns {
  public:
   // Ended runs that are remembered, so that a late order of one of them is not executed again.
   static constexpr std::size_t kRememberedRuns = 32'768;
+  // Ended runs whose values are remembered too, for a cluster that loses their results.
+  static constexpr std::size_t kRememberedValues = 1'024;
   // Results in memory that wait for their commit; the others stay on disk.
   static constexpr std::size_t kResultsInMemory = 256;
   // Runs handed to one executor whose work has not begun. The others wait here, so that the start
@@ -236,6 +241,8 @@ class NodeRuns {
     bool is_cut = false;       // The record has the end of its output only.
     std::string canceled_by;   // Ended here, since no leader did.
     bool was_canceled = false;  // See kCanceledByPrefix.
+    std::vector<std::string> secrets;  // To mask in the values of `outputs`.
+    std::shared_ptr<const model::Values> values;
   };
 
   NodeRuns(Environment environment, Callbacks callbacks);
@@ -308,6 +315,7 @@ class NodeRuns {
   Instant last_started_at_;
   std::unordered_map<RunKey, EndedRun, RunKeyHash> ended_;
   std::deque<RunKey> ended_order_;
+  std::deque<RunKey> ended_with_values_;
   bool resumed_ = false;
 };
 

@@ -83,6 +83,8 @@ std::string definition_json(model::Job job) {
   job.consecutive_failures = 0;
   job.disabled_reason.clear();
   job.is_success_overdue = false;
+  job.blocked_by = job.held_by = job.held_reason = "";
+  job.held_since = job.held_until = Instant();
   job.dependent_jobs.clear();
   std::string text;
   model::append_job(&text, job);

@@ -96,7 +96,7 @@ DK_JOB_SETTING("max_run_time", max_run_time, Interval, 1, kNotSensitive,
 DK_JOB_SETTING("notify_on", notify_on, List, 1, kNotSensitive,
     "Events that send a notification. The default is `success` and `failure`.",
     .schema = R"("type": ["array", "null"], "items": {"type": "string", "enum": ["success", )"
-              R"("failure", "recovery", "missed", "late", "too_long", "none"]})")
+              R"("failure", "recovery", "missed", "late", "too_long", "too_short", "none"]})")
 DK_JOB_SETTING("late_after", late_after, Interval, 1, kNotSensitive,
     "Send the `late` event when a run is launched more than this long after its scheduled time.")
 DK_JOB_SETTING("too_long_after", too_long_after, Interval, 1, kNotSensitive,
@@ -158,13 +158,30 @@ DK_JOB_SETTING("schedules", schedules, List, 9, kNotSensitive,
     .schema = R"("type": ["array", "null"], "items": {"type": "string"}, "maxItems": 16)")
 DK_JOB_SETTING("delete_after", delete_after, Interval, 9, kNotSensitive,
     "Delete the job this long after its last outcome, if it has no further scheduled time.")
+DK_JOB_SETTING("outputs", outputs, Map, 9, kNotSensitive | kReadByNodes,
+    "Values for the job's children. Maps each name to a JSON pointer into the run's output.")
+DK_JOB_SETTING("notify_after_failures", notify_after_failures, Number, 9, kNotSensitive,
+    "Send the `failure` event only once this many consecutive runs have failed.",
+    .schema = R"("type": "integer", "minimum": 0, "maximum": 1000000)")
+DK_JOB_SETTING("too_short_under", too_short_under, Interval, 9, kNotSensitive,
+    "Send the `too_short` event when an execution succeeds in less than this time.")
 DK_JOB_STATUS("consecutive_failures", consecutive_failures, Number, 7, kNotSensitive,
-    "Failed runs since the last success. Counted only for a job with a failure limit, and omitted"
-    " if 0.")
+    "Failed runs since the last success. Counted only for a job with a failure limit or "
+    "`notify_after_failures`, and omitted if 0.")
 DK_JOB_STATUS("disabled_reason", disabled_reason, Text, 7, kNotSensitive,
     "Present if the failure limit has disabled the job.")
 DK_JOB_STATUS("success_overdue", is_success_overdue, Boolean, 7, kNotSensitive,
     "Present if the job has not succeeded within `expect_success_within`.")
+DK_JOB_STATUS("blocked_by", blocked_by, Text, 9, kNotSensitive,
+    "The job that kept this one from running in its latest pipeline run. Omitted if there is none.")
+DK_JOB_STATUS("held_by", held_by, Text, 9, 0,
+    "Who put the job on hold.")
+DK_JOB_STATUS("held_reason", held_reason, Text, 9, 0,
+    "Why the job is on hold.")
+DK_JOB_STATUS("held_since", held_since, Time, 9, kNotSensitive,
+    "Start of the hold. Omitted if the job is not on hold.")
+DK_JOB_STATUS("held_until", held_until, Time, 9, kNotSensitive,
+    "End of the hold. Omitted if it lasts until the job is released.")
 // Unlike the other computed fields, it is stored in the definition.
 DK_JOB_STATUS("is_confined", is_confined, Boolean, 9, kNotSensitive | kReadByNodes,
     "Present if a confined token saved the job with file settings. These cannot name the "
