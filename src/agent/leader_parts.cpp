@@ -82,6 +82,9 @@ LeaderParts::LeaderParts(const Services& services)
       notifications(services.core.loop(), services.replica.store(), services.replica.index(),
                     services.core.metrics(), services.core.config().node_name,
                     services.core.config().notifications),
+      samples(
+          services.core.loop().poster(), [this] { return notifications.settings(); },
+          processor_entries, services.core.config().node_name),
       leader(leader_services(services, *this)),
       hand_over({services.core.loop(), system_clock(), services.core.peers(),
                  [this] { return leader.launcher().next_due(); },

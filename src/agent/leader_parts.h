@@ -19,6 +19,7 @@
 #include "roles/leader/leader.h"
 #include "roles/leader/processing.h"
 #include "roles/leader/run_news.h"
+#include "roles/leader/sample_sender.h"
 #include "roles/leader/snapshot_schedule.h"
 #include "roles/server/replica.h"
 
@@ -42,6 +43,7 @@ struct LeaderParts {
   const std::shared_ptr<processor::Entries> processor_entries;
   leader::Processing processing;
   leader::RunNews notifications;
+  leader::SampleSender samples;
   leader::Leader leader;
   cluster::HandOver hand_over;
   cluster::VersionKeeper version_keeper;

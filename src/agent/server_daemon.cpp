@@ -237,7 +237,8 @@ class ServerDaemon final : public Daemon {
                                &core_.security().secrets().vault(),
                                &core_.plugins(),
                                managed_ ? &managed_->authority() : nullptr,
-                               &health_->regions()},
+                               &health_->regions(),
+                               &parts_->samples},
                  core_.security().api_access());
     const auto followed = core_.security().follow(*replica_, writes_->for_clients(), *backend_);
     auto http = followed.and_then([this] { return listen_for_api(core_, *api_); });

@@ -121,7 +121,8 @@ void Promises::on_change(const state::JobChanged& change) {
   const bool has_failed =
       job->consecutive_failures > std::exchange(history.failures, job->consecutive_failures);
   const std::uint32_t limit = job->stop_on_failure ? 1 : job->disable_after_failures;
-  if (has_failed && job->revision != index_ && history.failures >= limit && !job->disabled)
+  if (has_failed && limit != 0 && job->revision != index_ && history.failures >= limit &&
+      !job->disabled)
     broken(job->uid, job->last_error, "a job stays enabled at its failure limit");
 }
 

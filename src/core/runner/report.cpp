@@ -6,6 +6,7 @@
 #include "core/state/jobs/transaction.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
+#include "domain/model/values.h"
 
 namespace dkron::runner {
 
@@ -42,7 +43,11 @@ raft::Command done_command(std::uint64_t uid, model::Execution execution, Instan
   command.set_attempt(execution.attempt);
   if (!execution.started_at.is_zero()) set_time(command.mutable_started_at(), execution.started_at);
   set_time(command.mutable_finished_at(), execution.finished_at);
-  command.set_success(execution.success);
+  // The node has checked them, but the size of the state must not depend on that.
+  const bool has_valid_values = model::validate_values(execution.values).has_value();
+  if (has_valid_values)
+    command.mutable_values()->insert(execution.values.begin(), execution.values.end());
+  command.set_success(execution.success && has_valid_values);
   command.set_lost(execution.lost);
   command.set_canceled_by(state::caller_text(execution.canceled_by));
   model::set_ending(execution, &command);

@@ -251,6 +251,8 @@ constexpr std::array kOptions = {
            "URL of the webhook to call for job events, such as a finished run"},
     Option{"webhook-headers", Type::Strings, "",
            "Header for webhook requests, as Name:value. Can be repeated."},
+    Option{"webhook-notify-on", Type::String, "always",
+           "Results that call the webhook: always, success, failure or change"},
     Option{"webhook-payload", Type::String, "", "Template for the body of webhook requests"},
     Option{"webhook-secret", Type::String, "",
            "Secret used to sign webhook requests (Standard Webhooks and X-Hub-Signature-256)"},

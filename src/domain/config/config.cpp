@@ -254,6 +254,11 @@ Result<void> read_notifications(const Settings& settings, Notifications* out) {
   out->mail_payload = text("mail-payload");
   out->mail_subject_prefix = text("mail-subject-prefix");
   out->cronitor_endpoint = text("cronitor-endpoint");
+  if (const std::string when = text("webhook-notify-on"); !when.empty()) {
+    if (when != "always" && when != "success" && when != "failure" && when != "change")
+      return undecodable("webhook-notify-on", "use always, success, failure or change");
+    out->webhook_notify_on = when;
+  }
   if (auto read = read_webhook(settings, "", &out->webhook); !read) return read;
   if (out->webhook.endpoint.empty()) out->webhook.endpoint = text("webhook-url");
   return read_webhook(settings, "pre-", &out->pre_webhook);

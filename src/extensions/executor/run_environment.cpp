@@ -67,6 +67,12 @@ std::vector<std::string> make_environment(const std::vector<std::string>& inheri
   if (!context.scheduled_at.is_zero()) {
     entries.push_back("DKRON_SCHEDULED_AT=" + format_rfc3339(context.scheduled_at));
   }
+  if (const auto& pipeline = context.pipeline) {
+    if (!pipeline->scheduled_at.is_zero())
+      entries.push_back("DKRON_PIPELINE_SCHEDULED_AT=" + format_rfc3339(pipeline->scheduled_at));
+    for (const auto& [name, value] : pipeline->values)
+      entries.emplace_back("DKRON_VALUE_").append(name).append("=").append(value);
+  }
   return merge_environment(std::move(entries));
 }
 

@@ -152,12 +152,15 @@ std::string sign(const std::string& secret, const std::string& body) {
   return text;
 }
 
+bool has_own_webhook(const model::Job& job) {
+  return job.metadata && job.metadata->contains(model::kWebhookKey) &&
+         !job.metadata->at(model::kWebhookKey).empty();
+}
+
 // A job's own webhook gets neither the servers' headers nor their payload, which may hold a key.
 config::Webhook webhook_for(const model::Job& job, const config::Webhook& usual) {
-  if (!job.metadata) return usual;
-  const auto own = job.metadata->find(model::kWebhookKey);
-  if (own == job.metadata->end() || own->second.empty()) return usual;
-  return {own->second,
+  if (!has_own_webhook(job)) return usual;
+  return {job.metadata->at(model::kWebhookKey),
           "{\"job\":{{json .JobName}},\"news\":{{json .News}},\"success\":{{.IsSuccess}},"
           "\"execution\":{{json .ExecutionID}},\"node\":{{json .NodeName}},"
           "\"output\":{{json .Output}}}",
@@ -240,6 +243,37 @@ void add_mail(const config::Notifications& settings, const Report& report,
                   }});
 }
 
+// Whether that many consecutive failures are too few for notify_after_failures. Failures that the
+// job does not count are always reported.
+bool is_below_threshold(const Report& report, std::uint32_t failures) {
+  const model::Execution& e = report.execution;
+  const bool is_counted = !e.finished_at.is_zero() && !e.is_backfill && !report.job.disabled;
+  return is_counted && std::max(failures, 1U) < report.job.notify_after_failures;
+}
+
+// webhook-notify-on filters only the results of runs, and only for the servers' webhook.
+bool passes_webhook_filter(std::string_view filter, const Report& report) {
+  const model::Execution& e = report.execution;
+  if (filter == "always" || e.finished_at.is_zero() || has_own_webhook(report.job)) return true;
+  if (filter != "change") return e.success == (filter == "success");
+  const bool was_failing =
+      report.follows_failure && !is_below_threshold(report, report.earlier_failures);
+  return e.success == was_failing;
+}
+
+void add_too_short(const config::Notifications& settings, const Report& success,
+                   std::vector<Notification>* out) {
+  const Duration length = success.execution.finished_at - success.execution.started_at;
+  if (!wants(success.job, model::News::TooShort) || length >= success.job.too_short_under) return;
+  Report report = success;
+  report.news = model::News::TooShort;
+  report.execution.output.insert(
+      0, "The run succeeded after only " + format_duration(length) + "; at least " +
+             format_duration(report.job.too_short_under) + " was expected.\n");
+  add_mail(settings, report, out);
+  add_webhook(webhook_for(report.job, settings.webhook), report, "Webhook", out);
+}
+
 }  // namespace
 
 Value template_data(const Report& report) {
@@ -280,7 +314,8 @@ std::vector<Notification> tell(const config::Notifications& settings, Report rep
   using model::News;
   std::vector<Notification> all;
   // To those who did not ask for recoveries it is a success like any other.
-  if (report.news == News::Recovery && !wants(report.job, News::Recovery))
+  if (report.news == News::Recovery &&
+      (!wants(report.job, News::Recovery) || is_below_threshold(report, report.earlier_failures)))
     report.news = News::Success;
   const std::string& cronitor = settings.cronitor_endpoint;
   switch (report.news) {
@@ -291,8 +326,12 @@ std::vector<Notification> tell(const config::Notifications& settings, Report rep
     case News::Success:
     case News::Recovery:
       add_cronitor(cronitor, report, "complete", "Job complete by Dkron", &all);
+      add_too_short(settings, report, &all);
       break;
-    case News::Failure: add_cronitor(cronitor, report, "fail", "Job fail by Dkron", &all); break;
+    case News::Failure:
+      add_cronitor(cronitor, report, "fail", "Job fail by Dkron", &all);
+      if (is_below_threshold(report, report.earlier_failures + 1)) return all;
+      break;
     case News::Missed:
     case News::Late:
     case News::Disabled:
@@ -304,7 +343,19 @@ std::vector<Notification> tell(const config::Notifications& settings, Report rep
   }
   if (!wants(report.job, report.news)) return all;
   add_mail(settings, report, &all);
+  if (!passes_webhook_filter(settings.webhook_notify_on, report)) return all;
   add_webhook(webhook_for(report.job, settings.webhook), report, "Webhook", &all);
+  return all;
+}
+
+std::vector<Notification> make_samples(const config::Notifications& settings,
+                                       const Report& report) {
+  std::vector<Notification> all;
+  add_mail(settings, report, &all);
+  add_webhook(webhook_for(report.job, settings.webhook), report, "webhook", &all);
+  if (report.job.uid != 0) return all;
+  add_webhook(settings.pre_webhook, report, "pre-webhook", &all);
+  add_cronitor(settings.cronitor_endpoint, report, "complete", "Test by Dkron", &all);
   return all;
 }
 

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstring>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 
@@ -49,6 +50,7 @@ struct OwnedChild {
   UniqueFd pidfd;
   Path output_path;
   std::optional<reaper::Exit> exit;
+  std::unique_ptr<ValuesFile> values;
 };
 
 Command to_command(reaper::Start* start) {
@@ -62,6 +64,7 @@ Command to_command(reaper::Start* start) {
   command.output_path = start->output_path();
   command.spare_path = start->spare_path();
   command.discard_stderr = start->discard_stderr();
+  command.has_values_file = start->has_values_file();
   command.mask_patterns.assign(start->mask_patterns().begin(), start->mask_patterns().end());
   return command;
 }
@@ -180,8 +183,9 @@ void ReaperProcess::on_started(Starters::Outcome outcome) {
     news.mutable_started()->set_pid(id.pid);
     news.mutable_started()->set_start_time_ticks(id.start_time_ticks);
     OwnedChild& child = children_[outcome.token];
-    child = {outcome.connection, id, started->take_pidfd(), std::move(outcome.output_path),
-             std::nullopt};
+    child = {outcome.connection,    id,
+             started->take_pidfd(), std::move(outcome.output_path),
+             std::nullopt,          std::move(outcome.values)};
     watch(child.pidfd.get(), outcome.token);
     if (connection.is_over) leave_id(child);
   } else {
@@ -241,6 +245,7 @@ void ReaperProcess::on_exit(std::uint64_t token) {
   if (::waitid(P_PIDFD, pidfd, &info, flags) != 0 || info.si_pid == 0) return;
   ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, child.pidfd.get(), nullptr);
   child.exit = to_message({to_exit_status(info), system_clock().wall()});
+  if (const auto values = std::exchange(child.values, nullptr)) values->save();
   if (!is_heard(child)) {
     unwritten_.insert(token);
     return;

@@ -44,6 +44,7 @@ void fill(Command command, reaper::Start* start) {
   start->set_output_path(command.output_path.string());
   start->set_spare_path(command.spare_path.string());
   start->set_discard_stderr(command.discard_stderr);
+  start->set_has_values_file(command.has_values_file);
   for (std::string& pattern : command.mask_patterns) start->add_mask_patterns(std::move(pattern));
 }
 

@@ -19,10 +19,12 @@ tl::unexpected<Error> aborted() {
 
 // The file of its output is made at the last moment: that it is there says that the run may have
 // begun.
-Result<Started> start(Command command, Launcher& launcher, OutputCopier& outputs) {
+Result<Started> start(Command command, Launcher& launcher, OutputCopier& outputs,
+                      std::unique_ptr<ValuesFile>* values) {
   auto prepared = prepare(std::move(command));
   if (!prepared) return fail(prepared.error());
   if (launcher.is_aborted()) return aborted();
+  if (prepared->command.has_values_file) *values = std::make_unique<ValuesFile>(&*prepared);
   auto output = outputs.open(prepared->command.output_path, prepared->command.spare_path,
                              prepared->command.mask_patterns);
   if (!output)
@@ -121,10 +123,12 @@ void Starters::serve(std::unique_lock<std::mutex>& lock) {
 // A process that nobody wants any more ends with `started`, outside of the lock.
 void Starters::carry_out(Order order, Launcher& launcher) {
   Path output_path = order.command.output_path;
-  auto started = start(std::move(order.command), launcher, outputs_);
+  std::unique_ptr<ValuesFile> values;
+  auto started = start(std::move(order.command), launcher, outputs_, &values);
   const std::lock_guard lock(mutex_);
   if (busy_.erase(order.token) == 0) return;
-  add_outcome({order.connection, order.token, std::move(output_path), std::move(started)});
+  add_outcome({order.connection, order.token, std::move(output_path), std::move(started),
+               std::move(values)});
 }
 
 }  // namespace dkron::process

@@ -10,11 +10,13 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <vector>
 
 #include "lib/process/launch.h"
 #include "lib/process/output_copier.h"
+#include "lib/process/values_file.h"
 
 namespace dkron::process {
 
@@ -33,6 +35,7 @@ class Starters {
     std::uint64_t token = 0;
     Path output_path;
     Result<Started> started;
+    std::unique_ptr<ValuesFile> values{};
   };
 
   // `open_files`: see Launcher.

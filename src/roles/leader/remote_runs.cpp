@@ -145,7 +145,8 @@ void RemoteRuns::order(Attempt& attempt) {
     return;
   }
   // The job was edited or the node was rolled back after the node had been chosen.
-  const state::Requirement needed = services_.requirement(*attempt.opened.job, *peer);
+  state::Requirement needed = services_.requirement(*attempt.opened.job, *peer);
+  needed.raise_to(requirement_of_values(attempt.opened));
   if (peer->max_version < needed.version) {
     const std::string why = needed.feature + " needs a newer dkron on this node; upgrade it";
     return attempt.may_run ? give_up(attempt, why) : fail_unbegun(attempt, why);

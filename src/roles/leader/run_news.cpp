@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "core/state/views.h"
@@ -27,9 +28,17 @@ Result<bool> complete(const store::Reader& reader, std::uint64_t uid, notify::Re
   if (report->execution.finished_at.is_zero()) return true;
   DK_TRY(state::read_output(reader, uid, &report->execution));
   DK_ASSIGN(auto all, state::list_executions(reader, report->job, UINT32_MAX));
+  const model::Execution* previous = nullptr;
   for (model::Execution& e : all) {
+    const bool is_earlier =
+        e.group < report->execution.group && !e.finished_at.is_zero() && !e.is_backfill;
+    if (is_earlier && (previous == nullptr || std::tie(e.group, e.finished_at) >
+                                                  std::tie(previous->group, previous->finished_at)))
+      previous = &e;
     if (e.group == report->execution.group) report->group.push_back(std::move(e));
   }
+  report->follows_failure =
+      previous != nullptr ? !previous->success : report->news == News::Recovery;
   return true;
 }
 
@@ -210,6 +219,7 @@ void RunNews::on_change(const state::AttemptFinished& change) {
                     : change.is_recovery      ? News::Recovery
                                               : News::Success;
   notify::Report report;
+  report.earlier_failures = change.earlier_failures;
   if (change.last_of != nullptr) {
     report.job = *change.last_of;
     report.group = {change.execution};

@@ -1,6 +1,8 @@
 // Builds the dispatch of an attempt to another node.
 #pragma once
 
+#include <algorithm>
+
 #include "coordination/rpc/calls.h"
 
 namespace dkron::leader {
@@ -16,6 +18,18 @@ inline model::Execution unstarted_execution(const state::AttemptOpened& attempt)
   return execution;
 }
 
+// An older node would drop values. Pipelines that use none keep running on it.
+inline state::Requirement requirement_of_values(const state::AttemptOpened& attempt) {
+  if (attempt.pipeline == nullptr) return {};
+  const auto& config = attempt.job->executor_config;
+  const bool writes = attempt.pipeline->has_children && config &&
+                      std::ranges::any_of(*config, [](const auto& setting) {
+                        return setting.second.find("DKRON_OUTPUT") != setting.second.npos;
+                      });
+  if (!writes && attempt.pipeline->values.empty()) return {};
+  return {9, "passing values between jobs"};
+}
+
 // `last` is the node's last report.
 inline rpc::RunRequest make_run_request(const state::AttemptOpened& attempt,
                                         const model::Execution& last,
@@ -28,7 +42,8 @@ inline rpc::RunRequest make_run_request(const state::AttemptOpened& attempt,
                                       .journal = attempt.journal,
                                       .recovery_epoch = cluster.recovery_epoch,
                                       .inputs = attempt.inputs,
-                                      .origin = attempt.origin}};
+                                      .origin = attempt.origin,
+                                      .pipeline = attempt.pipeline}};
   if (last.started_at.is_zero()) request.execution.started_at = attempt.started_at;
   return request;
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lib/base/checksum.h"
+#include "lib/process/values_file.h"
 #include "roles/node/spool_keeper.h"
 
 namespace dkron::node {
@@ -57,9 +58,16 @@ class Directory final : public Disk {
     return Collected{collect_output(path, result), is_closed};
   }
 
+  Result<std::string> read_values(const RunKey& key) const override {
+    return process::read_saved_values(spool_path(key));
+  }
+
   void remove(const RunKey& key, Remains remains) override {
     Path file = spool_path(key);
     if (remains.is_taken_up) keeper_.remove({process::exit_path(file)});
+    if (remains.may_have_values) {
+      for (Path& values : process::values_paths(file)) keeper_.remove({std::move(values)});
+    }
     keeper_.remove(
         {std::move(file), std::move(remains.spare), remains.is_closed, std::move(remains.note)});
   }
@@ -68,6 +76,7 @@ class Directory final : public Disk {
     for (const RunKey& key : keys) {
       known.insert(spool_path(key));
       known.insert(process::exit_path(spool_path(key)));
+      for (Path& values : process::values_paths(spool_path(key))) known.insert(std::move(values));
     }
     std::error_code error;
     for (const auto& file : std::filesystem::directory_iterator(path_ / kSpoolDirectory, error)) {

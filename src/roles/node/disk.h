@@ -51,6 +51,8 @@ class Disk {
   // Nothing when somebody still writes to it and the caller `may_wait`. Blocks; any thread.
   virtual std::optional<Collected> collect(const RunKey& key, executor::RunResult result,
                                            bool may_wait) const = 0;
+  // What the run wrote to $DKRON_OUTPUT, masked. Blocks; any thread.
+  virtual Result<std::string> read_values(const RunKey& /*key*/) const { return std::string(); }
 
   struct Remains {
     Path spare{};  // What take_spare() gave for it; empty: nothing.

@@ -8,6 +8,7 @@
 #include "lib/base/log.h"
 #include "lib/base/run_on_worker.h"
 #include "lib/process/masker.h"
+#include "roles/node/collection.h"
 #include "roles/node/records.h"
 
 namespace dkron::node {
@@ -224,6 +225,7 @@ executor::RunContext NodeRuns::context_of(const Run& run) const {
   context.secrets = run.order.secrets.value_or(executor::SecretValues());
   for (const auto& [setting, value] : context.secrets.config) context.config[setting] = value;
   context.inputs = run.order.inputs;
+  context.pipeline = run.order.pipeline;
   context.spool_path = spool_path(run.order.key);
   context.spare_path = run.spare;
   return context;
@@ -276,6 +278,7 @@ void NodeRuns::settle(const RunKey& key, Run& run, executor::RunResult result) {
   ++unrecorded_;
   run.finished_at = std::max(result.finished_at.value_or(env_.clock.wall()), run.started_at);
   run.ended_at = env_.clock.steady();
+  if (!run.order.outputs.empty() && run.order.secrets) run.secrets = run.order.secrets->all();
   // Errors quote settings, and are journalled and logged.
   if (const auto secrets = std::exchange(run.order.secrets, executor::SecretValues());
       secrets && !(result.error.empty() && result.trailer.empty())) {
@@ -320,15 +323,15 @@ bool NodeRuns::post_collection(const RunKey& key, const Run& run) {
       collected ? (*self)->on_collected(key, std::move(*collected)) : (*self)->await_output(key);
     };
   };
-  if (run.result.output) {
+  if (run.result.output && run.order.outputs.empty()) {
     env_.loop.post(make_completion(Disk::Collected{collect_output({}, run.result)}));
     return true;
   }
   const bool may_wait = env_.clock.steady() - run.ended_at < kOutputGrace;
-  return env_.workers.try_post([make_completion, key, may_wait, disk = env_.disk,
-                                result = run.result, post = env_.loop.poster()]() mutable {
-    post(make_completion(disk->collect(key, std::move(result), may_wait)));
-  });
+  Collection collection{key, run.result, run.order.has_children(), run.order.outputs, run.secrets};
+  return env_.workers.try_post(
+      [make_completion, may_wait, disk = env_.disk, collection = std::move(collection),
+       post = env_.loop.poster()] { post(make_completion(collection.read(*disk, may_wait))); });
 }
 
 void NodeRuns::await_output(const RunKey& key) {
@@ -354,6 +357,12 @@ void NodeRuns::on_collected(const RunKey& key, Disk::Collected collected) {
   Run& run = found->second;
   run.is_closed = collected.is_closed;
   run.is_cut = collected.output.truncated;
+  if (!collected.values) {
+    run.result.success = false;
+    run.result.error = collected.values.error().message;
+  } else if (!collected.values->empty()) {
+    run.values = std::make_shared<const model::Values>(std::move(*collected.values));
+  }
   model::Execution execution = describe(key, run);
   execution.output = std::move(collected.output.text);
   execution.output_bytes = collected.output.total_bytes;
@@ -369,6 +378,7 @@ void NodeRuns::acknowledge(const RunKey& key) {
   const bool has_file = !run.result.output;
   Disk::Remains remains{std::move(run.spare), run.is_closed, run.is_taken_up};
   if (run.is_cut) remains.note = note_of(run.result);
+  remains.may_have_values = run.order.has_children();
   EndedRun ended{checksum64(run.order.job_name),
                  run.order.scheduled_at,
                  run.started_at,
@@ -378,7 +388,8 @@ void NodeRuns::acknowledge(const RunKey& key) {
                  run.result.lost,
                  run.result.timed_out,
                  run.order.origin,
-                 run.was_canceled || !run.canceled_by.empty()};
+                 run.was_canceled || !run.canceled_by.empty(),
+                 run.values};
   runs_.erase(found);
   --unrecorded_;
   journal_->append(ended_record(key, ended), false, nullptr);
@@ -417,6 +428,7 @@ void NodeRuns::tell_end(const RunKey& key, const std::string& job_name) {
   execution.lost = run.lost;
   execution.exit_code = run.exit_code;
   execution.timed_out = run.timed_out;
+  if (run.values) execution.values = *run.values;
   execution.output = kOutputGoneText;
   if (run.was_canceled) execution.canceled_by = "a request that was lost in an outage";
   if (run.finished_at.is_zero()) {
@@ -427,6 +439,12 @@ void NodeRuns::tell_end(const RunKey& key, const std::string& job_name) {
 }
 
 void NodeRuns::remember_end(const RunKey& key, EndedRun run) {
+  if (run.values) ended_with_values_.push_back(key);
+  if (ended_with_values_.size() > kRememberedValues) {
+    if (const auto old = ended_.find(ended_with_values_.front()); old != ended_.end())
+      old->second.values.reset();
+    ended_with_values_.pop_front();
+  }
   if (!ended_.emplace(key, std::move(run)).second) return;
   ended_order_.push_back(key);
   if (ended_order_.size() <= kRememberedRuns) return;
@@ -584,6 +602,7 @@ model::Execution NodeRuns::describe(const RunKey& key, const Run& run) const {
   execution.exit_code = run.result.exit_code;
   execution.timed_out = run.result.timed_out;
   execution.retry_after = run.result.retry_after;
+  if (run.values) execution.values = *run.values;
   execution.lost = run.result.lost;
   execution.canceled_by = run.canceled_by;
   execution.node_name = env_.node_name;

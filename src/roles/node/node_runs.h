@@ -71,6 +71,8 @@ struct RunOrder {
   bool is_confined = false;  // Its file settings may not name the node's credentials.
   model::PipelineContextPtr pipeline{};
   std::map<std::string, std::string> outputs{};  // The job field.
+
+  bool has_children() const { return pipeline != nullptr && pipeline->has_children; }
 };
 
 // A run under way that is a process.

@@ -93,6 +93,8 @@ void OwnRuns::order(const state::AttemptOpened& attempt, const model::RunSecrets
   order.journal = attempt.journal;
   order.started_at = attempt.started_at;
   order.inputs = attempt.inputs;
+  order.pipeline = attempt.pipeline;
+  if (attempt.job->outputs) order.outputs = *attempt.job->outputs;
   order.max_run_time = attempt.job->max_run_time;
   order.is_confined = attempt.job->is_confined;
   order.secrets = executor::resolve_secrets(attempt.job->secrets, secrets);
@@ -238,6 +240,8 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
   order.journal = launch.journal;
   order.started_at = request.execution.started_at;
   order.inputs = launch.inputs;
+  order.pipeline = launch.pipeline;
+  if (request.job.outputs) order.outputs = *request.job.outputs;
   return order;
 }
 

@@ -1,6 +1,7 @@
 #include "roles/node/records.h"
 
 #include <algorithm>
+#include <memory>
 
 #include "lib/base/random.h"
 #include "roles/node/journal_format.h"
@@ -62,6 +63,8 @@ journal::Record starting_record(const RunOrder& order, const executor::Config& c
   starting->set_executor(order.executor);
   starting->mutable_config()->insert(config.begin(), config.end());
   starting->set_max_run_time_ns(order.max_run_time.count());
+  starting->mutable_outputs()->insert(order.outputs.begin(), order.outputs.end());
+  starting->set_has_children(order.has_children());
   // Only a leader of ours, which gives a fence, orders a run again that it knows nothing of.
   if (order.fence != 0) starting->set_boot(boot);
   return record;
@@ -115,6 +118,7 @@ journal::Record ended_record(const RunKey& key, const EndedRun& run) {
   ended->set_lost(run.lost);
   if (run.exit_code) ended->set_exit_code(*run.exit_code);
   ended->set_timed_out(run.timed_out);
+  if (run.values) ended->mutable_values()->insert(run.values->begin(), run.values->end());
   return record;
 }
 
@@ -130,6 +134,8 @@ EndedRun to_ended(const journal::Ended& record) {
   run.lost = record.lost();
   if (record.has_exit_code()) run.exit_code = record.exit_code();
   run.timed_out = record.timed_out();
+  if (const auto& values = record.values(); !values.empty())
+    run.values = std::make_shared<const model::Values>(values.begin(), values.end());
   return run;
 }
 

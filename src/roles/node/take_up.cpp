@@ -51,6 +51,9 @@ void NodeRuns::take_up(const journal::Record& record) {
       run.order.executor = record.starting().executor();
       run.order.config = {record.starting().config().begin(), record.starting().config().end()};
       run.order.max_run_time = Duration(record.starting().max_run_time_ns());
+      run.order.outputs = {record.starting().outputs().begin(), record.starting().outputs().end()};
+      if (record.starting().has_children())
+        run.order.pipeline = std::make_shared<model::PipelineContext>(model::PipelineContext{true});
       run.file_tells_start = record.starting().boot() == boot_ && boot_ != 0;
       run.started_at = Instant::from_unix_nanos(record.starting().started_at_ns());
       last_started_at_ = std::max(last_started_at_, run.started_at);

@@ -1,5 +1,6 @@
 #include "coordination/rpc/dispatch/dispatch_messages.h"
 
+#include <memory>
 #include <string>
 
 #include "coordination/rpc/status.h"
@@ -28,6 +29,12 @@ void set_run_request(const RunRequest& request, ::types::v1::AgentRunRequest* me
     launch->set_secrets_error(secrets.error);
     if (!request.launch->scheduled_at.is_zero())
       model::set_wire_time(launch->mutable_scheduled_at(), request.launch->scheduled_at);
+    if (const auto& pipeline = request.launch->pipeline) {
+      auto* sent = launch->mutable_pipeline();
+      sent->set_has_children(pipeline->has_children);
+      model::set_wire_time(sent->mutable_scheduled_at(), pipeline->scheduled_at);
+      sent->mutable_values()->insert(pipeline->values.begin(), pipeline->values.end());
+    }
   }
 }
 
@@ -51,6 +58,13 @@ Result<RunRequest> read_run_request(const ::types::v1::AgentRunRequest& message)
     request.launch->origin = model::get_origin(launch);
     if (launch.start_by_ns() != 0)
       request.launch->start_by = Instant::from_unix_nanos(launch.start_by_ns());
+    if (launch.has_pipeline()) {
+      const auto& sent = launch.pipeline();
+      request.launch->pipeline = std::make_shared<const model::PipelineContext>(
+          model::PipelineContext{sent.has_children(),
+                                 model::get_wire_time(sent.scheduled_at()),
+                                 {sent.values().begin(), sent.values().end()}});
+    }
   }
   return request;
 }

@@ -19,6 +19,10 @@ std::uint32_t failure_limit_of(const store::JobDefinition& definition) {
   return definition.stop_on_failure() ? 1 : definition.disable_after_failures();
 }
 
+bool counts_failures(const store::JobDefinition& definition) {
+  return failure_limit_of(definition) != 0 || definition.notify_after_failures() != 0;
+}
+
 // A run that a user canceled says nothing about the job. One that exceeded max_run_time does.
 bool is_canceled_by_user(const store::OpenGroup& group) {
   return std::ranges::any_of(group.targets(), [](const store::Target& target) {
@@ -43,9 +47,9 @@ void count_run(Txn& txn, const store::JobDefinition& definition, const store::Op
                bool has_succeeded, store::JobState* state) {
   if (has_succeeded) return count_success(definition, state);
   const std::uint32_t limit = failure_limit_of(definition);
-  if (limit == 0 || definition.disabled() || is_canceled_by_user(group)) return;
+  if (!counts_failures(definition) || definition.disabled() || is_canceled_by_user(group)) return;
   state->set_consecutive_failures(state->consecutive_failures() + 1);
-  if (state->consecutive_failures() < limit) return;
+  if (limit == 0 || state->consecutive_failures() < limit) return;
   txn.failing_jobs().push_back(definition.uid());
   // For a command without a time, the run's launch is the latest that is known.
   if (txn.result_time().is_zero()) txn.result_time() = Instant::from_unix_nanos(group.group());
@@ -59,7 +63,7 @@ void count_success(const store::JobDefinition& definition, store::JobState* stat
 void adopt_failure_options(const store::JobDefinition& before, const store::JobDefinition& after,
                            Instant now, store::JobState* state) {
   if (!after.disabled()) state->clear_disabled_reason();
-  if (failure_limit_of(after) == 0 || (before.disabled() && !after.disabled()))
+  if (!counts_failures(after) || (before.disabled() && !after.disabled()))
     state->clear_consecutive_failures();
   if (before.expect_success_within_ns() == after.expect_success_within_ns()) return;
   expect_success(after, state->has_last_success() ? model::get_time(state->last_success()) : now,

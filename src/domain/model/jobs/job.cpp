@@ -7,7 +7,9 @@
 #include "domain/model/news.h"
 #include "domain/model/secrets.h"
 #include "domain/model/unicode.h"
+#include "domain/model/values.h"
 #include "lib/base/checksum.h"
+#include "lib/base/try.h"
 
 namespace dkron::model {
 namespace {
@@ -206,6 +208,7 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
   if (job.max_run_time < Duration(0)) return invalid("max_run_time must not be negative");
   if (auto placement = validate_placement(job); !placement) return placement;
   if (auto news = validate_news(job); !news) return news;
+  if (job.outputs) DK_TRY(validate_outputs(*job.outputs));
   if (auto calendars = validate_calendars(job, kind); !calendars) return calendars;
   if (job.jitter < Duration(0) || job.jitter > Job::kJitterLimit)
     return invalid("jitter must be between 0s and 24h");

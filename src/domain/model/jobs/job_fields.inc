@@ -173,15 +173,15 @@ DK_JOB_STATUS("disabled_reason", disabled_reason, Text, 7, kNotSensitive,
 DK_JOB_STATUS("success_overdue", is_success_overdue, Boolean, 7, kNotSensitive,
     "Present if the job has not succeeded within `expect_success_within`.")
 DK_JOB_STATUS("blocked_by", blocked_by, Text, 9, kNotSensitive,
-    "The job that kept this one from running in its latest pipeline run. Omitted if there is none.")
+    "Present if a job above this one kept it from running in its latest pipeline run.")
 DK_JOB_STATUS("held_by", held_by, Text, 9, 0,
     "Who put the job on hold.")
 DK_JOB_STATUS("held_reason", held_reason, Text, 9, 0,
     "Why the job is on hold.")
 DK_JOB_STATUS("held_since", held_since, Time, 9, kNotSensitive,
-    "Start of the hold. Omitted if the job is not on hold.")
+    "Present while the job is on hold.")
 DK_JOB_STATUS("held_until", held_until, Time, 9, kNotSensitive,
-    "End of the hold. Omitted if it lasts until the job is released.")
+    "Present if the hold ends by itself.")
 // Unlike the other computed fields, it is stored in the definition.
 DK_JOB_STATUS("is_confined", is_confined, Boolean, 9, kNotSensitive | kReadByNodes,
     "Present if a confined token saved the job with file settings. These cannot name the "

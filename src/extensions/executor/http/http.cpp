@@ -90,6 +90,17 @@ net::Headers make_run_headers(const RunContext& context, const std::string& id) 
                        {"Dkron-Fence", std::to_string(context.fence)}};
   if (!context.scheduled_at.is_zero())
     headers.emplace_back("Dkron-Scheduled-At", format_rfc3339(context.scheduled_at));
+  if (context.pipeline == nullptr) return headers;
+  if (const Instant time = context.pipeline->scheduled_at; !time.is_zero())
+    headers.emplace_back("Dkron-Pipeline-Scheduled-At", format_rfc3339(time));
+  // One header, because proxies change the case of names and drop those with underscores.
+  std::string values;
+  for (const auto& [name, value] : context.pipeline->values)
+    values.append(values.empty() ? "" : "&")
+        .append(name)
+        .append("=")
+        .append(net::encode_query(value));
+  if (!values.empty()) headers.emplace_back("Dkron-Values", std::move(values));
   return headers;
 }
 

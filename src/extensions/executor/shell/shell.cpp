@@ -344,6 +344,13 @@ class ShellExecutor final : public Executor {
     command.argv = std::move(plan->argv);
     command.environment = make_environment(
         plan->user.empty() ? inherited_ : without_user_variables(inherited_), plan->env, context);
+    // A job that sets the variable itself keeps its value.
+    if (std::ranges::none_of(command.environment, [](const std::string& entry) {
+          return entry.starts_with("DKRON_OUTPUT=");
+        })) {
+      command.has_values_file = context.pipeline != nullptr && context.pipeline->has_children;
+      if (!command.has_values_file) command.environment.emplace_back("DKRON_OUTPUT=/dev/null");
+    }
     command.working_directory = std::move(plan->working_directory);
     command.user = std::move(plan->user);
     command.input = std::move(plan->input);
