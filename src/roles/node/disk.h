@@ -46,16 +46,20 @@ class Disk {
   struct Collected {
     CollectedOutput output;
     bool is_closed = true;  // Nobody writes to it any more.
+    Result<model::Values> values{};
   };
   // Nothing when somebody still writes to it and the caller `may_wait`. Blocks; any thread.
   virtual std::optional<Collected> collect(const RunKey& key, executor::RunResult result,
                                            bool may_wait) const = 0;
+  // What the run wrote to $DKRON_OUTPUT, masked. Blocks; any thread.
+  virtual Result<std::string> read_values(const RunKey& /*key*/) const { return std::string(); }
 
   struct Remains {
     Path spare{};  // What take_spare() gave for it; empty: nothing.
     bool is_closed = false;
     bool is_taken_up = false;           // A file with its exit may be there, too.
     std::optional<std::string> note{};  // The last line of an output that is to be kept.
+    bool may_have_values = false;
   };
   // Both soon, not at once.
   virtual void remove(const RunKey& key, Remains remains) = 0;
