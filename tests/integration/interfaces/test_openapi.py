@@ -57,6 +57,7 @@ class OpenApi(unittest.TestCase):
 
     def test_responses_match_their_schemas(self):
         s = self.server
+        eventually(lambda: s.get("/v1/cluster/version")["cluster_version"] >= 9, "cluster version 9")
         s.set_job("first", schedule="@daily")
         s.set_job("second")
         s.set_job("child", parents=["first", "second"], parents_needed="any")
@@ -66,7 +67,6 @@ class OpenApi(unittest.TestCase):
         self.assertEqual(execution["inputs"], inputs)
         self.assertEqual(len(call_described(s, "GET", "/v1/jobs/first/graph")["jobs"]), 2)
         call_described(s, "PUT", "/v1/calendars/holidays", {"dates": ["2030-01-01"]})
-        eventually(lambda: s.get("/v1/cluster/version")["cluster_version"] >= 7, "cluster version 7")
         week = {"from": "2024-03-01T00:00:00Z", "to": "2024-03-07T00:00:00Z"}
         for is_dry_run in (True, False):
             call_described(s, "POST", "/v1/jobs/first/backfill", {**week, "dry_run": is_dry_run})
@@ -76,9 +76,14 @@ class OpenApi(unittest.TestCase):
                      "/v1/jobs/first/history", "/v1/jobs/first/ledger", "/v1/jobs/first/backfill",
                      "/v1/jobs/first/next", f"/v1/jobs/first/runs/{execution['group_id']}",
                      "/v1/jobs/first/explain?at=2030-01-01T00:00:00Z", "/v1/nodes/load",
+                     "/v1/runs", "/v1/missed", "/v1/jobs/first/pipeline-runs", "/v1/jobs/first/pipeline-runs/latest",
                      f"/v1/jobs/first/executions/{execution['id']}"):
             with self.subTest(path):
                 call_described(s, "GET", path)
+        s.set_job("second", "false")
+        s.run("second")
+        for is_dry_run in (True, False):
+            call_described(s, "POST", "/v1/jobs/second/pipeline-runs/latest/resume", {"dry_run": is_dry_run})
         call_described(s, "POST", "/v1/snapshot/verify", s.call("GET", "/v1/snapshot").body)
         call_described(s, "DELETE", "/v1/calendars/holidays")
 

@@ -14,7 +14,7 @@
 namespace dkron::api {
 namespace {
 
-constexpr std::array<std::string_view, 9> kFilters = {
+constexpr std::array<std::string_view, 10> kFilters = {
     "id",     "owner",    "executor", "parent_job", "pool",
     "status", "disabled", "q",        "attention",  "node"};
 
