@@ -33,6 +33,7 @@ Command login_command();
 Command logout_command();
 Command members_command();
 Command node_command();
+Command notify_command();
 Command plugins_command();
 Command pipeline_command();
 Command runs_command();

@@ -33,6 +33,7 @@ int main(int argc, char** argv) {
                    dkron::cli::logout_command(),
                    dkron::cli::members_command(),
                    dkron::cli::node_command(),
+                   dkron::cli::notify_command(),
                    dkron::cli::pipeline_command(),
                    dkron::cli::plugins_command(),
                    dkron::cli::pool_command(),

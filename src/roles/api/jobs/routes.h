@@ -11,6 +11,7 @@ void add_single_job_routes(Router& router, const Services& services);
 void add_history_routes(Router& router, const Services& services);
 void add_hold_routes(Router& router, const Services& services);
 void add_executor_routes(Router& router, const Services& services);
+void add_notification_routes(Router& router, const Services& services);
 void add_plugin_routes(Router& router, const Services& services);
 void add_preview_routes(Router& router, const Services& services);
 void add_migration_routes(Router& router, const Services& services);
@@ -24,6 +25,7 @@ inline void add_job_routes(Router& router, const Services& services) {
   add_history_routes(router, services);
   add_hold_routes(router, services);
   add_executor_routes(router, services);
+  add_notification_routes(router, services);
   add_plugin_routes(router, services);
   add_preview_routes(router, services);
   add_migration_routes(router, services);
