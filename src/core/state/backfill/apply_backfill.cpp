@@ -180,6 +180,7 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
   store::Backfill& backfill = *found;
   DK_ASSIGN(const auto pause, read_scheduler_pause(txn.batch()));
   if (pause) return refuse(ErrorCode::Unavailable, "the scheduler is paused");
+  if (state.has_hold()) return refuse(ErrorCode::Unavailable, "the job is on hold");
   DK_ASSIGN(const auto is_free, has_no_rival(txn, definition, state));
   if (!is_free || running_of(backfill) >= backfill.request().parallel())
     return refuse(ErrorCode::Unavailable, "another run must finish first");

@@ -132,7 +132,7 @@ bool was_disabled_at(Instant time, const model::Job& job, const std::vector<JobV
 
 // A time without a record, or from before a restore, may have run, so it does not count as missed.
 Result<void> keep_missed_times(const store::Reader& reader, const model::Job& job,
-                               BackfillPlan* plan) {
+                               bool includes_uncertain, BackfillPlan* plan) {
   const std::uint64_t uid = job.uid;
   DK_ASSIGN(const auto versions, list_versions(reader, job.name));
   DK_ASSIGN(const auto ledger, list_ledger(reader, uid, 0, UINT64_MAX));
@@ -152,7 +152,8 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
         (earlier != backfilled.end() && earlier->second.result() != "cancelled"))
       continue;
     const bool has_row = row != ledger.rows.rend() && time >= get_time(row->first());
-    if (has_row ? may_have_run(row->reason()) : !was_disabled_at(time, job, versions)) {
+    if (has_row ? may_have_run(row->reason()) && !includes_uncertain
+                : !was_disabled_at(time, job, versions)) {
       ++unrecorded;
     } else if (!has_row || lacks_run(*row)) {
       missed.push_back(time);
@@ -185,7 +186,7 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
   BackfillPlan plan{std::move(times), {}};
   leave_out_undecided(job, now, &plan);
   if (request.missed_only()) {
-    DK_TRY(keep_missed_times(reader, job, &plan));
+    DK_TRY(keep_missed_times(reader, job, request.include_may_have_run(), &plan));
   }
   warn_about_period(job, &plan);
   if (!job.dependent_jobs.empty())

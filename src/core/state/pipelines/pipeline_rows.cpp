@@ -4,6 +4,7 @@
 #include <array>
 #include <map>
 
+#include "core/state/jobs/hold.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 
@@ -123,7 +124,7 @@ Result<ResumePlan> plan_resume(const store::Reader& reader, const store::Pipelin
     if (verdict.outcome != RunSummary::RUNNING) continue;
     DK_ASSIGN(const auto state,
               read_message<store::JobState>(reader, store::keys::state(job->uid())));
-    if (job->disabled() || is_held(state, now)) {
+    if (job->disabled() || is_on_hold(state, now)) {
       plan.stopped.push_back(step.job());
     } else {
       ready[step.job()] =

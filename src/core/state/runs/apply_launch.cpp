@@ -10,6 +10,7 @@
 #include "core/state/backfill/rules.h"
 #include "core/state/cluster/rules.h"
 #include "core/state/cluster/scheduler_pause.h"
+#include "core/state/jobs/hold.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
@@ -241,6 +242,8 @@ Result<Outcome> apply_manual_run(Txn& txn, const store::ManualRunCommand& comman
   DK_ASSIGN(auto found, txn.find_job(command.name()));
   if (!found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
   auto& [definition, state] = *found;
+  if (!command.is_recalled() && is_on_hold(state, Instant::from_unix_nanos(command.group())))
+    return refuse_on_hold(state);
   if (command.targets_size() == 0) return refuse_without_target(txn, command.name());
   std::vector<RunTarget> targets = targets_of(command);
   if (!command.is_recalled()) DK_TRY_RULE(check_not_drained(txn, targets, others_of(command)));

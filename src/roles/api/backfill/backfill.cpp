@@ -68,8 +68,8 @@ Result<BackfillBody> read_backfill_body(const net::Request& request) {
       return invalid("unknown parameter " + go::quote(parameter.name) + "; use the JSON body");
   }
   DK_ASSIGN(const auto fields,
-            read_json_fields(request.body, {"from", "to", "missed_only", "parallel", "dry_run",
-                                            "include_dependents"}));
+            read_json_fields(request.body, {"from", "to", "missed_only", "include_may_have_run",
+                                            "parallel", "dry_run", "include_dependents"}));
   BackfillBody body;
   DK_TRY(read_backfill_time(fields, "from", body.request.mutable_from(), &body.from_day));
   DK_TRY(read_backfill_time(fields, "to", body.request.mutable_to(), &body.to_day));
@@ -78,6 +78,8 @@ Result<BackfillBody> read_backfill_body(const net::Request& request) {
   DK_ASSIGN(const auto has_dependents, read_backfill_flag(fields, "include_dependents"));
   body.request.set_include_dependents(has_dependents);
   body.request.set_missed_only(missed_only);
+  DK_ASSIGN(const bool includes_uncertain, read_backfill_flag(fields, "include_may_have_run"));
+  body.request.set_include_may_have_run(includes_uncertain);
   body.request.set_parallel(read_backfill_parallel(fields));
   body.is_dry_run = is_dry_run;
   return body;
@@ -204,6 +206,7 @@ std::string describe_range(const store::BackfillRequest& request) {
   return "from " + format_rfc3339(model::get_time(request.from())) + " to " +
          format_rfc3339(model::get_time(request.to())) +
          (request.missed_only() ? ", missed only" : "") +
+         (request.include_may_have_run() ? ", with times that may have run" : "") +
          (request.include_dependents() ? ", with dependent jobs" : "");
 }
 

@@ -287,7 +287,7 @@ std::vector<std::string> find_filter_faults(const Exchange& exchange, const stor
     if (faults.size() == 8) break;
     if (!is_job_filter(p.name) && std::ranges::count(others, p.name) == 0) {
       faults.push_back("unknown filter " + shown(p.name));
-    } else if (p.name != "id" && !seen.insert(p.name).second) {
+    } else if (p.name != "id" && p.name != "job" && !seen.insert(p.name).second) {
       faults.push_back(shown(p.name) + " can be given only once");
     } else if (p.value.empty()) {
       continue;

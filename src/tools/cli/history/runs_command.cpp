@@ -3,7 +3,6 @@
 #include <boost/json.hpp>
 
 #include "lib/base/clock.h"
-#include "lib/base/text/go_text.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/commands.h"
@@ -20,7 +19,8 @@ constexpr std::array kRunsOptions{
     kFormat,
     kWhere,
     Option{"since", Type::String, "", "Start of the range: a time, a date, yesterday or -2h"},
-    Option{"until", Type::String, "", "End of the range, in the same forms. A day is included."},
+    Option{"until", Type::String, "",
+           "End of the range, in the same forms. A day means its start."},
     Option{"outcome", Type::String, "",
            "Outcomes, separated by commas: waiting, running, success, failed,\n"
            "partially_failed, cancelled, skipped, blocked, missed or unknown"},
@@ -39,10 +39,10 @@ Result<std::string> runs_query(const Flags& flags) {
   for (const char* name : {"outcome", "owner", "pool", "node", "run"}) {
     if (flags.has(name)) add(name, flags.get(name, kRunsOptions));
   }
-  for (const std::string name : {"since", "until"}) {
+  for (const char* name : {"since", "until"}) {
     if (!flags.has(name)) continue;
-    DK_ASSIGN(const auto span, SPAN(flags.get(name, kRunsOptions)));
-    add(name, format_rfc3339(name == "since" ? span.first : span.last));
+    DK_ASSIGN(const Instant time, read_time_argument(flags.get(name, kRunsOptions)));
+    add(name, format_rfc3339(time));
   }
   return query;
 }
