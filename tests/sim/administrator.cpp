@@ -1,8 +1,10 @@
 #include "administrator.h"
 
 #include "backfill.pb.h"
+#include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/pools/pools.h"
 #include "core/state/subject.h"
+#include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "random_job.h"
 #include "report.h"
@@ -44,6 +46,8 @@ void Administrator::act() {
   if (env_.witness.cluster_version() < state::kMaxClusterVersion) return;
   create_pools();
   Random& random = env_.random;
+  if (random.below(3) == 0) resume_pipeline();
+  if (env_.scenario.pauses && random.below(6) == 0) hold_job();
   const std::uint64_t kind = random.below(20);
   if (kind < 7) {
     if (env_.scenario.backfills) change_backfill();
@@ -84,8 +88,30 @@ void Administrator::change_backfill() {
   model::set_time(request.mutable_from(), to - seconds(random.below(30)));
   model::set_time(request.mutable_to(), to);
   request.set_missed_only(random.below(3) == 0);
+  request.set_include_dependents(random.below(3) == 0);
   request.set_parallel(1 + static_cast<std::uint32_t>(random.below(3)));
   submit(make_write(state::Kind::StartBackfill, start));
+}
+
+void Administrator::resume_pipeline() {
+  const store::Reader& reader = env_.witness.reader();
+  const auto runs = must(state::list_messages<store::PipelineRun>(reader, "y/p/"));
+  if (runs.empty()) return;
+  const store::PipelineRun& run = runs[env_.random.below(runs.size())];
+  const state::ResumePlan plan = must(state::plan_resume(reader, run, env_.clock.wall()));
+  store::ResumePipelineCommand resume;
+  *resume.mutable_root() = run.root();
+  resume.mutable_jobs()->Assign(plan.jobs.begin(), plan.jobs.end());
+  submit(make_write(state::Kind::ResumePipeline, resume));
+}
+
+void Administrator::hold_job() {
+  store::HoldJobCommand command;
+  command.set_name(job_name(env_.random.below(env_.scenario.jobs)));
+  command.mutable_hold()->set_reason("maintenance");
+  model::set_time(command.mutable_hold()->mutable_until(),
+                  env_.clock.wall() + seconds(1 + env_.random.below(20)));
+  submit(make_write(state::Kind::HoldJob, command));
 }
 
 void Administrator::set_paused(bool paused) {

@@ -37,6 +37,8 @@ class Administrator {
  private:
   void submit(state::Write write);
   void change_backfill();
+  void resume_pipeline();
+  void hold_job();
   void set_paused(bool paused);
   void set_drained(const std::string& node, bool drained);
   void save_snapshot();

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "backfill.pb.h"
+#include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/assert.h"
@@ -77,6 +78,7 @@ raft::Command RandomCommands::next() {
     return command;
   }
   if (version_ >= 9 && one_in(10)) return report_command();
+  if (version_ >= 9 && one_in(25)) return resume_or_hold();
   if (version_ >= 9 && one_in(30)) return node_command();
   if (version_ >= 9 && one_in(40))
     return from_text(one_in(3) ? Kind::DeletePool : Kind::SetPool, "name: {}", name("p", 3));
@@ -241,16 +243,30 @@ raft::Command RandomCommands::report_command() {
   return from_text(Kind::RecallRun, "uid: {} group: {} cause: {} {}", uid, group, below(6), text);
 }
 
+raft::Command RandomCommands::resume_or_hold() {
+  if (one_in(4)) {
+    const std::string hold = one_in(3) ? "hold <reason: 'x' since " + time() + ">" : "";
+    return from_text(Kind::HoldJob, "name: {} now {} {}", name("j", kRandomJobs), time(), hold);
+  }
+  const auto run = any<store::PipelineRun>("y/p/");
+  const ResumePlan plan = plan_resume(state_, run, Instant::from_unix(now_s_)).value();
+  store::ResumePipelineCommand resume;
+  *resume.mutable_root() = run.root();
+  resume.mutable_jobs()->Assign(plan.jobs.begin(), plan.jobs.end());
+  resume.mutable_now()->set_seconds(now_s_);
+  return make_command(Kind::ResumePipeline, resume);
+}
+
 raft::Command RandomCommands::backfill_command() {
   const auto job = any<store::JobDefinition>("j/");
   const auto backfill = any<store::Backfill>(store::keys::backfill(job.uid()));
   const bool has_ended = backfill.status() != store::Backfill::RUNNING &&
                          backfill.launched() == backfill.succeeded() + backfill.failed();
   if (backfill.id() == 0 || has_ended) {
-    return from_text(
-        Kind::StartBackfill,
-        "name: '{}' uid: {} previous_id: {} now {} request <parallel: 2> times <steps_ns: [1, 1]>",
-        job.name(), job.uid(), backfill.id(), time());
+    return from_text(Kind::StartBackfill,
+                     "name: '{}' uid: {} previous_id: {} now {} request <parallel: 2 "
+                     "include_dependents: {}> times <steps_ns: [1, 1]>",
+                     job.name(), job.uid(), backfill.id(), time(), version_ >= 9 && one_in(2));
   }
   if (one_in(8))
     return from_text(Kind::CancelBackfill, "name: '{}' by: 'user' now {}", job.name(), time());

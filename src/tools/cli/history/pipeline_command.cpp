@@ -138,9 +138,14 @@ Result<int> show_pipeline(const Flags& flags) {
 Result<int> resume_pipeline(const Flags& flags) {
   DK_ASSIGN(const auto path, pipeline_run_path(flags));
   const bool is_dry_run = flags.is_on("dry-run");
-  DK_ASSIGN(const auto run,
-            object_from(client_of(flags).call(
-                "POST", path + "/resume", json::serialize(json::object{{"dry_run", is_dry_run}}))));
+  DK_ASSIGN(const auto response,
+            client_of(flags).ask("POST", path + "/resume",
+                                 json::serialize(json::object{{"dry_run", is_dry_run}})));
+  if (!ApiClient::is_success(response)) return fail(ErrorCode::Io, ApiClient::error_text(response));
+  if (const std::string warning(net::find_header(response.headers, "X-Dkron-Warning"));
+      !warning.empty())
+    print_notes("warning: ", {warning});
+  DK_ASSIGN(const auto run, object_from(response.body));
   print_line("pipeline run " + text_of(run, "id") +
              (is_dry_run ? " would resume from " : " resumed from ") +
              joined(job_names_in(run, "steps")));
