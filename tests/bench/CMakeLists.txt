@@ -1,5 +1,5 @@
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
-set(libraries dkron_base dkron_gossip dkron_net dkron_rpc Boost::json PkgConfig::RDKAFKA dkron_warnings)
+set(libraries dkron_base dkron_gossip dkron_net dkron_rpc dkron_state Boost::json PkgConfig::RDKAFKA dkron_warnings)
 
 add_executable(dkron_bench EXCLUDE_FROM_ALL ${sources})
 target_link_libraries(dkron_bench PRIVATE ${libraries})

@@ -62,6 +62,7 @@ class Examples(PageTest):
 
     def test_jobs(self):
         self.follow("docs/pools.md", self.one_server()[0])
+        self.follow("docs/runs.md", self.one_server()[0])
         self.follow("docs/jobs.md", self.one_server()[0])
 
     def test_jobs_as_code(self):
