@@ -1,6 +1,9 @@
 // The apply rules of the run index.
 #pragma once
 
+#include <cstdint>
+#include <string>
+
 #include "core/state/history/run_index.h"
 #include "core/state/txn.h"
 

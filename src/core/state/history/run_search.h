@@ -2,6 +2,7 @@
 // executions and ledgers of the jobs. Reads the disk: worker threads only.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <set>

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/txn.h"

@@ -2,6 +2,7 @@
 // Reads the disk: worker threads and the Raft thread only.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <string>

@@ -5,6 +5,7 @@
 #include <boost/json/object.hpp>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/state/pipelines/pipeline_rows.h"

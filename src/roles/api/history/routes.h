@@ -3,6 +3,9 @@
 
 #include <boost/json/value.hpp>
 
+#include <cstdint>
+#include <string_view>
+
 #include "history.pb.h"
 #include "roles/api/handlers.h"
 
