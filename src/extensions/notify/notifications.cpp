@@ -110,7 +110,8 @@ SendResult call(net::FetchOptions request, const char* what, const std::atomic<b
   const std::string body = without_secrets(answer->body, request.url);
   log::debug(std::string("notifier: ") + what + " call response",
              {{"status", answer->status}, {"body", body}});
-  std::string response = "status " + std::to_string(answer->status) + ": " + body;
+  std::string response = "status " + std::to_string(answer->status);
+  if (!body.empty()) response += ": " + body;
   if (answer->status < 400) return response;
   const bool may_pass = answer->status >= 500 || answer->status == kTooManyRequests;
   SendError error{{may_pass ? ErrorCode::Unavailable : ErrorCode::Io,

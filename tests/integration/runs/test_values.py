@@ -1,0 +1,144 @@
+"""Values that jobs pass to their children (docs/values.md)."""
+
+import json
+import os
+import shlex
+import unittest
+import urllib.parse
+
+import cases
+from cluster import ClusterTest
+from harness import ServerTest, eventually, run_dkron
+from receivers import open_web
+
+PREFIX = "DKRON_VALUE_"
+
+
+def shell(command, **settings):
+    return {"command": command, "shell": "true", **settings}
+
+
+def set_pair(server, name, config, **fields):
+    """A job, and a child that prints its environment."""
+    server.set_job(name, executor_config=config, **fields)
+    server.set_job(name + "-child", "env -0", schedule="", parent_job=name, on_parent="always", wait_for_node="1m")
+
+
+def received(server, name):
+    entries = server.wait_finished(name + "-child")[0]["output"].split("\0")
+    return dict(entry.removeprefix(PREFIX).split("=", 1) for entry in entries if entry.startswith(PREFIX))
+
+
+class OneServer(ServerTest):
+    def check(self, server, name, expected):
+        """`expected` is the values, or a part of the error."""
+        server.run(name)
+        run, is_valid = server.finished(name)[0], isinstance(expected, dict)
+        self.assertEqual(run["success"], is_valid, run["output"])
+        self.assertEqual(received(server, name), expected if is_valid else {})
+        if not is_valid:
+            self.assertIn(expected, run["output"])
+
+    def test_the_file(self):
+        server = self.server().start()
+        source = server.directory / "values.txt"
+        for number, (text, expected) in enumerate((
+                (b"", {}),
+                (b"a=1\n\na= $(id) <<'=\nb=", {"a": " $(id) <<'=", "b": ""}),
+                (b"\xef\xbb\xbfa<<E=\r\n\r\nb=\xc3\xa4\r\nE=\r\n", {"a": "\nb=ä"}),
+                (b"a=" + b"x" * 4095, {"a": "x" * 4095}),
+                (b"a=" + b"x" * 4096, "4097 bytes; the limit is 4096"),
+                (b"".join(b"v%d=\n" % i for i in range(33)), "33 values; the limit is 32"),
+                (b"a=1\n" * 20000, "larger than 64 KiB"),
+                (b"a=1\nmore\n", "line 2: expected name=value"),
+                (b"a-b=1", "line 1: a name must"),
+                (b"a<<E\n1\n", "line 1: the block must end"),
+                (b"a=1\rb=2\r", "LF or CRLF"),
+                (b"a=\xe4", "UTF-8"),
+                (b"a=\0", "NUL"))):
+            source.write_bytes(text)
+            set_pair(server, f"job{number}", shell(f'cat {source} >> "$DKRON_OUTPUT"', cwd="/"))
+            self.check(server, f"job{number}", expected)
+        for name, command in (("link", f"ln -s {source}"), ("pipe", "mkfifo")):
+            set_pair(server, name, shell(f'test -f "$DKRON_OUTPUT" && rm "$DKRON_OUTPUT" && {command} "$DKRON_OUTPUT"'))
+            self.check(server, name, "regular file")
+        server.set_job("alone", executor_config=shell('echo anything >> "$DKRON_OUTPUT"'))
+        server.run("alone")
+        self.assertTrue(server.finished("alone")[0]["success"])
+        eventually(lambda: not os.listdir(server.directory / "data/runs/spool"), "the removal of all files")
+
+    def test_outputs(self):
+        server = self.server().start()
+        for number, (output, pointers, expected) in enumerate((
+                ('{\n"a/~": [null, 1.50, {"b": "x\\n"}]}', {"n": "/a~1~0/0", "f": "/a~1~0/1", "s": "/a~1~0/2/b"},
+                 {"n": "", "f": "1.50", "s": "x\n"}),
+                ("2 files\n[1, 2]\n", {"all": ""}, {"all": "[1, 2]"}),
+                ('{"a": 1}', {"id": "/a/b"}, 'id: the output has nothing at "/a/b"'),
+                ('"\\u0000"', {"id": ""}, "NUL"),
+                ("", {"id": "/a"}, "nor its last line is JSON"))):
+            set_pair(server, f"job{number}", shell("printf %s " + shlex.quote(output)), outputs=pointers)
+            self.check(server, f"job{number}", expected)
+        for pointers in ({"a": "$.id"}, {"a": "/~"}, {"a b": "/a"}, {f"v{i}": "" for i in range(33)}):
+            with self.assertRaisesRegex(AssertionError, "400.*outputs"):
+                server.set_job("bad", outputs=pointers)
+
+    def test_http_jobs(self):
+        server, web = self.server().start(), open_web(self)
+        text = "a&b=ä +\r\nX: 1"
+        server.set_job("data", metadata={"text": text})
+        request = {"method": "GET", "expectCode": "200"}
+        server.set_job("fetch", executor="http", outputs={"my_text": "/metadata/text"}, schedule="@every 1s",
+                       executor_config={**request, "url": server.address + "/v1/jobs/data"})
+        server.set_job("send", executor="http", schedule="", parent_job="fetch",
+                       executor_config={**request, "url": f"http://127.0.0.1:{web.port}/"})
+        # The first run may have started before the child existed.
+        headers = eventually(lambda: "Dkron-Values" in (sent := web.get()[1]) and sent, "a request with values")
+        self.assertEqual(urllib.parse.parse_qsl(headers["Dkron-Values"]), [("my_text", text)])
+        self.assertIn(headers["Dkron-Pipeline-Scheduled-At"], [row["scheduled_at"] for row in server.ledger("fetch")])
+
+    def test_only_the_last_attempt_counts(self):
+        server = self.server().start()
+        set_pair(server, "job", shell('echo "try$DKRON_ATTEMPT=1" >> "$DKRON_OUTPUT"; false'), retries=1,
+                 retry={"delay": "10ms"})
+        server.run("job")
+        self.assertEqual(received(server, "job"), {"try2": "1"})
+
+    @unittest.skipUnless(os.geteuid() == 0, "su needs root")
+    def test_another_user(self):
+        server = self.server().start()
+        set_pair(server, "job", shell('echo "file=$DKRON_OUTPUT" >> "$DKRON_OUTPUT"', su="nobody", cwd="/"))
+        server.run("job")
+        self.assertFalse(os.path.exists(received(server, "job")["file"]))
+
+
+class Restarts(ClusterTest):
+    def test_values_are_masked_and_survive_a_crash_of_the_node_and_the_leader(self):
+        cluster = self.cluster(servers=1, agents=1)
+        server, agent = cluster["server1"], cluster["agent1"]
+        key, gate = cluster.directory / "secrets.key", cluster.directory / "gate"
+        key.touch(0o600)
+        key.write_text(run_dkron("keygen").stdout)
+        os.mkfifo(gate)
+        server.arguments += [f"--secrets-key-file={key}", "--executors-allow=none"]
+        cluster.start()
+        eventually(lambda: len(server.members()) == 2, "the agent is a member")
+        eventually(lambda: server.call("PUT", "/v1/secrets/key", "q7Zk2mXw9Lp4").status == 200, "the secret")
+        fields = {"secrets": {"env": {"KEY": "key"}}, "outputs": {"json": "/0"}}
+        set_pair(server, "escaped", shell(r"""printf %s '["\u00717Zk2mXw9Lp4"]'"""), **fields)
+        server.run("escaped")
+        self.assertEqual(received(server, "escaped"), {"json": "***"})
+
+        command = f'echo "file=<$KEY>" >> "$DKRON_OUTPUT"; read go < {gate}; echo ' + json.dumps('["$KEY"]')
+        set_pair(server, "job", shell(command), **fields)
+        server.run("job", wait=False)
+        with gate.open("w"):
+            server.kill()
+            agent.kill()
+            agent.start().wait_log("Reattaching to a run")
+        server.start()
+        cluster.wait_leader()
+        self.assertEqual(received(server, "job"), {"file": "<***>", "json": "***"})
+
+
+if __name__ == "__main__":
+    cases.main()
