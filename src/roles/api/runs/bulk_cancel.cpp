@@ -14,8 +14,9 @@
 namespace dkron::api {
 namespace {
 
-constexpr std::array<std::string_view, 9> kFilters = {
-    "id", "owner", "executor", "parent_job", "pool", "status", "disabled", "q", "node"};
+constexpr std::array<std::string_view, 10> kFilters = {
+    "id",     "owner",    "executor", "parent_job", "pool",
+    "status", "disabled", "q",        "attention",  "node"};
 
 // A slip of the pen must not end everything.
 Result<void> check_filters(const Exchange& exchange) {
