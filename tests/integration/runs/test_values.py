@@ -34,7 +34,7 @@ class OneServer(ServerTest):
         """`expected` is the values, or a part of the error."""
         server.run(name)
         run, is_valid = server.finished(name)[0], isinstance(expected, dict)
-        self.assertEqual(run["success"], is_valid, run["output"])
+        self.assertEqual(run["success"], is_valid, run)
         self.assertEqual(received(server, name), expected if is_valid else {})
         if not is_valid:
             self.assertIn(expected, run["output"])
