@@ -113,7 +113,7 @@ test('jobs with the same key keep each other away, and the due times tell it', a
   await page.getByRole('button', { name: 'Review and save' }).click();
   await page.getByRole('button', { name: 'Save', exact: true }).click();
   await page.getByText('clean was saved.').waitFor();
-  await page.getByRole('link', { name: 'Runs', exact: true }).click();
+  await page.getByRole('main').getByRole('link', { name: 'Runs', exact: true }).click();
   await page.getByText('A run of load was in progress').first().waitFor();
   await screenshot(page, 'kept-away');
   expect(await violations(page)).toEqual([]);

@@ -370,7 +370,7 @@ test('a dialog gives the focus back, and what cannot be undone is not chosen at 
   expect(await focused()).toBe('Back');
   await page.keyboard.press('Enter');
   await page.getByRole('dialog').waitFor({ state: 'detached' });
-  await page.getByRole('link', { name: 'Runs', exact: true }).focus();
+  await page.getByRole('main').getByRole('link', { name: 'Runs', exact: true }).focus();
   await page.keyboard.press('Control+k');
   await page.getByRole('dialog').waitFor();
   await page.keyboard.press('Escape');
@@ -500,7 +500,7 @@ test('everything can be done by keyboard', async () => {
   await finish(seen);
 });
 
-test('what was due while no server ran stands under "Missed" and on the overview', async () => {
+test('what was due while no server ran stands under "Missed" and can be caught up', async () => {
   await server.set('hasty', 'true', { schedule: '* * * * * *', missed_runs: { policy: 'skip' } });
   await expect
     .poll(async () => (await server.call('GET', '/v1/jobs/hasty')).success_count)
@@ -510,9 +510,18 @@ test('what was due while no server ran stands under "Missed" and on the overview
   await server.start();
   const seen = await open('/');
   const { page } = seen;
-  const row = page.locator('.troubles li', { hasText: 'hasty' });
-  await row.getByText('was due').waitFor();
-  await row.getByRole('link', { name: 'hasty' }).click();
+  await page.getByRole('button', { name: 'Catch up …' }).click();
+  await page.getByLabel('Select all').uncheck();
+  await page.getByRole('checkbox', { name: /^hasty/ }).check();
+  await page.getByLabel('Only the latest').check();
+  await checkLook(page, 'catch-up');
+  await page.getByRole('button', { name: 'Start 1 run' }).click();
+  await page.getByText('1 job is catching up.').waitFor();
+  expect(await server.call('GET', '/v1/jobs/hasty/backfill')).toMatchObject({ total: 1 });
+  await page.getByRole('link', { name: 'Runs', exact: true }).click();
+  await page.getByLabel('Outcome').selectOption('Missed');
+  await page.getByRole('table').getByRole('link', { name: 'hasty' }).first().click();
+  await page.getByRole('heading', { name: 'hasty' }).waitFor();
   await page.getByText('Missed, with no catch-up run').first().waitFor();
   await page.getByRole('link', { name: 'Jobs', exact: true }).first().click();
   await page.getByRole('button', { name: /^Missed/ }).click();

@@ -57,6 +57,8 @@ const PAGES: [string, string, string][] = [
   ['long-names', `/jobs/${LONG}/show`, 'The last run failed'],
   ['run', '/jobs/send-invoices/show/executions?run=latest', 'authentication failed'],
   ['runs', '/jobs/overlapping/show/ledger', 'Another run was in progress'],
+  ['all-runs', '/runs', 'By node'],
+  ['pipeline', '/jobs/reindex/show/pipeline', 'Open run'],
   ['dependencies', '/jobs/reindex/show/dependencies', 'warm-cache'],
   ['history', '/jobs/send-invoices/show/history', 'Oldest stored version'],
   ['job-running', '/jobs/overlapping/show', 'No output yet.'],

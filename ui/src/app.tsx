@@ -4,6 +4,7 @@ import { Link, NavLink, Navigate, Route, Routes, useLocation } from 'react-route
 import { useConnection } from './api/live';
 import { useBusy } from './api/queries';
 import { session } from './api/session';
+import { useInView, useViewText } from './api/view';
 import { Account } from './parts/account';
 import { Allowed } from './parts/allowed';
 import { Banners } from './parts/banners';
@@ -15,15 +16,17 @@ import { ResumeDialog } from './parts/resume-dialog';
 import { RunDialogs } from './parts/run-dialog';
 import { usePage, useScrollMemory } from './lib/scroll';
 import { BusyPage } from './pages/busy';
-import { ClusterPage } from './pages/cluster';
 import { JobPage } from './pages/job';
 import { JobsPage, lastJobsAddress } from './pages/jobs';
 import { Overview } from './pages/overview';
 import { useSecurityTabs } from './pages/security/tabs';
+import { ViewMenu } from './parts/view-menu';
 
 const CalendarsPage = later(() => import('./pages/calendars'));
+const ClusterPage = later(() => import('./pages/cluster'));
 const EditPage = later(async () => ({ default: (await import('./pages/edit')).EditPage }));
 const PoolsPage = later(() => import('./pages/pools'));
+const RunsPage = later(() => import('./pages/runs'));
 const SecurityPage = later(() => import('./pages/security'));
 const SettingsPage = later(() => import('./pages/settings'));
 const SignInPage = later(() => import('./pages/sign-in'));
@@ -72,7 +75,7 @@ const Brand = () => (
 
 function Header({ openPalette }: { openPalette: () => void }) {
   const connection = useConnection();
-  const running = useBusy().data?.total;
+  const running = useInView(useBusy().data?.rows)?.length;
   const hasSecurity = useSecurityTabs().length > 0;
   useLocation(); // The address of the jobs list changes with the page.
   return (
@@ -81,6 +84,7 @@ function Header({ openPalette }: { openPalette: () => void }) {
       <nav aria-label="Pages">
         <Place to="/" end icon="overview" text="Overview" />
         <Place to={lastJobsAddress()} icon="jobs" text="Jobs" />
+        <Place to="/runs" icon="runs" text="Runs" />
         <Place to="/busy" icon="busy" text="Running" count={running} />
         <Allowed to="GET /v1/members">
           <Place to="/cluster" icon="cluster" text="Cluster" />
@@ -88,6 +92,7 @@ function Header({ openPalette }: { openPalette: () => void }) {
         {hasSecurity && <Place to="/security" icon="lock" text="Security" />}
         <Place to="/settings" icon="settings" text="Settings" />
       </nav>
+      <ViewMenu />
       <button type="button" className="finder" onClick={openPalette} aria-keyshortcuts="Control+K Meta+K">
         <Icon name="search" size={16} />
         <span>Search</span>
@@ -135,6 +140,7 @@ const Pages = () => (
     <Route path="/jobs/:name" element={<JobPage tab="settings" />} />
     <Route path="/jobs/:name/show" element={<JobPage tab="" />} />
     <Route path="/jobs/:name/show/:tab" element={<JobPage />} />
+    <Route path="/runs" element={<RunsPage />} />
     <Route path="/busy" element={<BusyPage />} />
     <Route path="/cluster" element={<ClusterPage />} />
     <Route path="/calendars" element={<CalendarsPage />} />
@@ -157,6 +163,7 @@ function publishHeight(top: HTMLDivElement) {
 function SignedIn() {
   const [hasPalette, setPalette] = useState(false);
   const page = usePage();
+  const view = useViewText(); // A selection of jobs must not outlive its view.
   const main = useRef<HTMLElement>(null);
   const isFirst = useRef(true);
 
@@ -194,7 +201,7 @@ function SignedIn() {
       </div>
       <main ref={main} tabIndex={-1}>
         <Guard place={page}>
-          <Pages />
+          <Pages key={view} />
         </Guard>
       </main>
       {hasPalette && <Palette onClose={() => setPalette(false)} />}

@@ -12,6 +12,7 @@ import './styles/tokens.css';
 import './styles/base.css';
 import './styles/parts.css';
 import './styles/pages.css';
+import './styles/runs.css';
 
 const client = new QueryClient({
   defaultOptions: {

@@ -78,7 +78,7 @@ export function staleKeys(kind: string, event: { name?: string; job_name?: strin
     case 'run_waiting':
       return [['slots'], ['recent-runs'], ['ledger', name]];
     case 'run_started':
-      return [['slots'], ['busy'], ['recent-runs'], ['executions', name], ['ledger', name]];
+      return [['slots'], ['busy'], ['pipelines'], ['recent-runs'], ['executions', name], ['ledger', name]];
     case 'run_finished':
       return [
         ['busy'],
@@ -88,10 +88,11 @@ export function staleKeys(kind: string, event: { name?: string; job_name?: strin
         ['executions', name],
         ['ledger', name],
         ['stats'],
+        ['pipelines'],
         ['slots'],
       ];
     case 'run_skipped':
-      return [['jobs'], ['job', name], ['ledger', name]];
+      return [['jobs'], ['job', name], ['ledger', name], ['pipelines']];
     case 'run_too_long':
       return []; // The run goes on.
     case 'pause':

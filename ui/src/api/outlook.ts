@@ -1,6 +1,7 @@
 // Questions about all jobs that the API has no single answer for: what is late, what comes next, and
 // how much is to come. They cost few requests however many jobs there are.
 import { useQuery } from '@tanstack/react-query';
+import { type Filter, searchOf } from '../lib/filter';
 import type { Job } from './types';
 import { getPage } from './client';
 import { isTime } from '../lib/time';
@@ -9,12 +10,16 @@ import { estimateLoad, MINUTE } from '../lib/load';
 const COUNT = 12;
 
 /** Jobs in the order of their next run; those that are overdue come first. */
-const readDue = async (signal: AbortSignal): Promise<Job[]> =>
+const readDue = async (view: Filter, signal: AbortSignal): Promise<Job[]> =>
   (
-    await getPage<Job>(`v1/jobs?disabled=false&_sort=due&_order=ASC&_start=0&_end=${COUNT}`, signal)
-  ).rows.filter((job) => isTime(job.next));
+    await getPage<Job>(
+      `v1/jobs?${searchOf({ ...view, disabled: 'false' }, 'due')}&_start=0&_end=${COUNT}`,
+      signal,
+    )
+  ).rows.filter((job) => isTime(job.next) && !job.held_since);
 
-export const useDue = () => useQuery({ queryKey: ['jobs', 'due'], queryFn: ({ signal }) => readDue(signal) });
+export const useDue = (view: Filter) =>
+  useQuery({ queryKey: ['jobs', 'due', view], queryFn: ({ signal }) => readDue(view, signal) });
 
 const SAMPLE = 1_000;
 const PAGES = 20;
@@ -26,9 +31,9 @@ export interface Outlook {
   total: number;
 }
 
-async function readOutlook(minutes: number, signal: AbortSignal): Promise<Outlook> {
+async function readOutlook(view: Filter, minutes: number, signal: AbortSignal): Promise<Outlook> {
   const read = (start: number, end: number) =>
-    getPage<Job>(`v1/jobs?_sort=name&_start=${start}&_end=${end}`, signal);
+    getPage<Job>(`v1/jobs?${searchOf(view)}&_start=${start}&_end=${end}`, signal);
   const { total } = await read(0, 0);
   let jobs: Job[] = [];
   if (total <= SAMPLE) jobs = (await read(0, SAMPLE)).rows;
@@ -42,16 +47,21 @@ async function readOutlook(minutes: number, signal: AbortSignal): Promise<Outloo
   const from = Math.floor(Date.now() / MINUTE) * MINUTE;
   return {
     from,
-    load: estimateLoad(jobs, total / Math.max(1, jobs.length), from, minutes),
+    load: estimateLoad(
+      jobs.filter((job) => !job.held_since),
+      total / Math.max(1, jobs.length),
+      from,
+      minutes,
+    ),
     sampled: jobs.length,
     total,
   };
 }
 
-export const useOutlook = (minutes: number) =>
+export const useOutlook = (view: Filter, minutes: number) =>
   useQuery({
-    queryKey: ['outlook', minutes],
-    queryFn: ({ signal }) => readOutlook(minutes, signal),
+    queryKey: ['outlook', view, minutes],
+    queryFn: ({ signal }) => readOutlook(view, minutes, signal),
     refetchInterval: MINUTE,
     staleTime: MINUTE / 2,
   });

@@ -2,6 +2,7 @@
 // server can tell.
 import { recall, forget, remember } from '../lib/storage';
 import { makeStore } from '../lib/store';
+import { type WriteRule } from '../lib/usable';
 import { ApiError, get, onDenied, post } from './client';
 import { setToken } from './token';
 
@@ -18,6 +19,7 @@ export interface Self {
   policies: string[];
   expire_time: string | null;
   routes: string[]; // "GET /v1/jobs/:job"
+  write_rules?: WriteRule[];
 }
 
 interface Session {
@@ -55,9 +57,12 @@ export async function loadSession(wasRefused = false) {
 }
 
 export function startSession() {
-  const hash = recall(RETURN_KEY);
+  const place = recall(RETURN_KEY);
   forget(RETURN_KEY);
-  if (hash && !window.location.hash) window.history.replaceState(null, '', hash);
+  if (place && !window.location.hash) {
+    window.history.replaceState(null, '', place);
+    window.dispatchEvent(new PopStateEvent('popstate')); // Applies the view.
+  }
 
   onDenied((status) => {
     if (session.get().status !== 'in') return;
@@ -83,7 +88,7 @@ export async function signIn(credentials: { token: string } | { username: string
 }
 
 export function startSingleSignOn(url: string) {
-  remember(RETURN_KEY, window.location.hash);
+  remember(RETURN_KEY, window.location.search + window.location.hash);
   setToken('');
   window.location.assign(url);
 }

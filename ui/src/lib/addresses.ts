@@ -9,5 +9,9 @@ export const runAddress = (job: string, id: string) => `${runsAddress(job)}?run=
 export const groupAddress = (job: string, group: string) =>
   `${runsAddress(job)}?group=${encodeURIComponent(group)}`;
 
+/** Without an `id`, the latest pipeline run. */
+export const pipelineAddress = (job: string, id = '', step = '') =>
+  `/jobs/${encodeURIComponent(job)}/show/pipeline?${new URLSearchParams({ ...(id && { id }), ...(step && { step }) })}`;
+
 /** One run is a page of its own, although it has the path of the list. */
 export const namesRun = (search: string) => /[?&](run|group)=/.test(search);

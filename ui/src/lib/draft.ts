@@ -23,6 +23,11 @@ const COMPUTED = [
   'consecutive_failures',
   'disabled_reason',
   'success_overdue',
+  'blocked_by',
+  'held_by',
+  'held_reason',
+  'held_since',
+  'held_until',
   'etag',
 ];
 
@@ -93,6 +98,7 @@ export const NEWS: [string, string][] = [
   ['missed', 'Missed run'],
   ['late', 'Late start'],
   ['too_long', 'Long run'],
+  ['too_short', 'Short run'],
 ];
 
 /** Without `notify_on` it is each end, or what the metadata say, as in the original. */
@@ -111,6 +117,8 @@ export function withNews(draft: Draft, words: string[]): Partial<Draft> {
     notify_on: isUsual ? undefined : words.length > 0 ? (words as Job['notify_on']) : ['none'],
     late_after: words.includes('late') ? draft.late_after || '5m' : undefined,
     too_long_after: words.includes('too_long') ? draft.too_long_after || '1h' : undefined,
+    too_short_under: words.includes('too_short') ? draft.too_short_under || '1s' : undefined,
+    notify_after_failures: words.includes('failure') ? draft.notify_after_failures : undefined,
   };
 }
 

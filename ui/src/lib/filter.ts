@@ -71,7 +71,9 @@ export function searchOf(filter: Filter, sort = 'name', order = 'ASC'): string {
 
 /** Whether the server answers from its index; other fields make it read every job. */
 export const isCheap = (filter: Filter) =>
-  Object.keys(filter).every((name) => ['q', 'status', 'disabled', 'missed_within', 'id'].includes(name));
+  Object.keys(filter).every((name) =>
+    ['q', 'status', 'disabled', 'attention', 'missed_within', 'id'].includes(name),
+  );
 
 export const isSameFilter = (a: Filter, b: Filter) =>
   JSON.stringify(Object.entries(a).sort()) === JSON.stringify(Object.entries(b).sort());

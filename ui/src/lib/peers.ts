@@ -7,6 +7,10 @@ import { formatDuration } from './time';
 const QUIET_MS = 2_000; // The leader hears of each server several times a second.
 const BEHIND = 100; // Of a log that grows all the time; less is on its way.
 
+/** A server that was shut down without leaving the cluster is still a voter. */
+export const statusOf = ({ statusText, Tags }: Member) =>
+  statusText === 'left' && Tags.server === 'true' && !('dkron:leaving' in Tags) ? 'stopped' : statusText;
+
 export function describePeer(peers: Peers | undefined, name: string): string {
   const server = peers?.servers.find((each) => each.node === name);
   if (!server) return '';
@@ -34,7 +38,7 @@ export function describeLoss(
   const isActive = (one: Member) => !activeRegion || one.Tags.region === activeRegion;
   const isServer = (one: Member) => one.Tags.server === 'true' && isActive(one);
   const failed = members.filter((one) => one.statusText === 'failed');
-  const servers = members.filter((one) => isServer(one) && one.statusText !== 'left');
+  const servers = members.filter((one) => isServer(one) && statusOf(one) !== 'left');
   const lost = failed.filter(isServer).length;
   const gone = (lost > 0 ? failed.filter(isServer) : failed).map((one) => one.Name);
   if (gone.length === 0) return null;
@@ -44,7 +48,7 @@ export function describeLoss(
     title: `${names} ${gone.length > 1 ? 'are' : 'is'} unreachable`,
     text:
       lost > 0
-        ? `${servers.length - lost} of ${servers.length} servers reachable. Quorum requires ${needed}.`
+        ? `${servers.filter((one) => one.statusText === 'alive').length} of ${servers.length} servers reachable. Quorum requires ${needed}.`
         : failed.some(isActive)
           ? 'Attempts on an unreachable node are recorded as lost unless it reconnects in time.'
           : 'The active region is not affected.',

@@ -18,6 +18,8 @@ const REASONS: Record<string, Reason> = {
     text: 'The run starts when the earlier one has finished.',
   },
   disabled: { title: 'The job was disabled', text: 'Enable the job to resume scheduled runs.' },
+  held: { title: 'The job was on hold', text: 'Scheduled times are skipped during a hold.' },
+  blocked: { title: 'Blocked by an earlier step', text: 'A job above it in the pipeline did not succeed.' },
   'not started yet': {
     title: 'Before the start date',
     text: 'This time was before the job’s “Starts at” time.',
@@ -113,6 +115,8 @@ export function explainRow(row: LedgerRow): Reason {
           ? 'The run was launched when the scheduler was resumed.'
           : 'The run was launched more than five seconds after its scheduled time.',
     };
+  if (row.reason === 'blocked' && row.blocked_by_job)
+    return { ...REASONS.blocked!, title: `Blocked by ${row.blocked_by_job}` };
   if (row.blocked_by_job)
     return {
       title: `A run of ${row.blocked_by_job} was in progress`,

@@ -25,6 +25,7 @@ function stateOf(row: LedgerRow, run?: Run): State {
   if (isLaunch(row)) return 'unknown';
   if (row.may_have_run || row.outcome === 'unknown') return 'uncertain';
   if (row.outcome === 'pending' || row.outcome === 'waiting' || row.reason === 'queued') return 'waiting';
+  if (row.reason === 'blocked') return 'blocked';
   return row.outcome === 'missed' || isMissed(row.reason) ? 'missed' : 'skipped';
 }
 
@@ -67,7 +68,8 @@ export const isProblem = ({ state, row }: Entry) =>
   row?.outcome === 'late' || !['success', 'running', 'unknown'].includes(state);
 
 /** Whether the entry's times had no run, so that a backfill of missed times would run them. */
-export const hadNoRun = ({ row, state }: Entry) => !!row && !isLaunch(row) && state !== 'waiting';
+export const hadNoRun = ({ row, state }: Entry) =>
+  !!row && !isLaunch(row) && state !== 'waiting' && state !== 'blocked';
 
 /** "node1", or "3 nodes, 5 attempts". */
 export function describePlaces({ executions }: Run): string {

@@ -1,5 +1,5 @@
 // The states that people tell apart, and how a job or a run comes to its state.
-import type { Execution, Job, LedgerRow, RunResult } from '../api/types';
+import type { Execution, Job, LedgerRow } from '../api/types';
 import { isTime } from './time';
 
 export type State =
@@ -16,6 +16,11 @@ export type State =
   | 'skipped'
   | 'waiting'
   | 'unknown'
+  | 'blocked'
+  | 'unneeded'
+  | 'overdue'
+  | 'held'
+  | 'stopped'
   | 'new'
   | 'disabled';
 
@@ -33,11 +38,19 @@ export const STATE_NAMES: Record<State, string> = {
   skipped: 'Skipped',
   waiting: 'Waiting',
   unknown: 'Launched',
+  blocked: 'Blocked',
+  unneeded: 'Not needed',
+  overdue: 'Overdue',
+  held: 'On hold',
+  stopped: 'Auto-disabled',
   new: 'Never run',
   disabled: 'Disabled',
 };
 
-export const resultState = (result: RunResult): State => (result === 'partially_failed' ? 'partial' : result);
+const RESULT_STATES = { partially_failed: 'partial', unknown: 'uncertain', not_needed: 'unneeded' } as const;
+
+export const resultState = (result: State | keyof typeof RESULT_STATES): State =>
+  RESULT_STATES[result as keyof typeof RESULT_STATES] ?? result;
 
 export const isRunning = (execution: Execution) => !isTime(execution.finished_at);
 
@@ -53,6 +66,11 @@ export function executionState(execution: Execution): State {
 export const endedBadly = (job: Job) =>
   isTime(job.last_error) &&
   (!isTime(job.last_success) || new Date(job.last_error) > new Date(job.last_success));
+
+/** It missed a scheduled time, and has not succeeded since. */
+const hasMissed = (job: Job) =>
+  isTime(job.last_missed) &&
+  (!isTime(job.last_success) || new Date(job.last_missed) > new Date(job.last_success));
 
 const LATE_MS = 5_000; // A launch takes milliseconds; a clock may differ by seconds.
 
@@ -72,7 +90,8 @@ export function jobState(job: Job, facts: Facts): State {
   if (facts.isRunning) return 'running';
   if (facts.isWaiting) return 'waiting';
   if (facts.last?.retry_at) return 'retrying';
-  if (job.disabled) return 'disabled';
+  if (job.disabled) return job.disabled_reason ? 'stopped' : 'disabled';
+  if (job.held_since) return 'held';
   if (isLate(job, facts.now)) return 'late';
   if (facts.outcome?.may_have_run) return 'uncertain';
   if (facts.outcome?.outcome === 'missed') return 'missed';
@@ -81,6 +100,9 @@ export function jobState(job: Job, facts: Facts): State {
     return last === 'lost' || last === 'cancelled' ? last : 'failed';
   }
   if (job.status === 'partially_failed') return 'partial';
+  if (job.blocked_by) return 'blocked';
+  if (job.success_overdue) return 'overdue';
+  if (hasMissed(job)) return 'missed';
   return job.status === 'success' ? 'success' : 'new';
 }
 

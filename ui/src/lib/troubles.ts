@@ -1,10 +1,19 @@
 // Chooses the jobs that the overview lists under "Needs attention".
 import type { Job } from '../api/types';
+import { type State } from './status';
+
+/** Values of the filter `attention`, and the state that stands for each. */
+export const ATTENTION: [string, State][] = [
+  ['auto_disabled', 'stopped'],
+  ['failing', 'failed'],
+  ['blocked', 'blocked'],
+  ['overdue', 'overdue'],
+  ['missed', 'missed'],
+  ['held', 'held'],
+];
 
 const LATE_LIMIT = 5;
 const LIMIT = 9;
-
-export const isFailing = (job: Job) => job.status === 'failed' || job.status === 'partially_failed';
 
 /** Lists each job once. During an outage every failing job with a schedule is also late. */
 export function listTroubles(late: Job[], failing: Job[]): Job[] {

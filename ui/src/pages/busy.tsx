@@ -1,10 +1,11 @@
 // What runs where, and since when.
 import { runAddress } from '../lib/addresses';
-import { formatCount } from '../lib/count';
+import { countOf, formatCount } from '../lib/count';
 import { Link } from 'react-router-dom';
 import { useWaiting } from '../api/pools';
 import { useBusy, useIsGone } from '../api/queries';
 import type { Execution } from '../api/types';
+import { useInView, useViewText } from '../api/view';
 import { useActions, useCanCancel, useCancelled } from '../parts/actions';
 import { Allowed } from '../parts/allowed';
 import { Icon, StateIcon } from '../parts/icon';
@@ -19,6 +20,7 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
   const canCancel = useCanCancel();
   const cancelled = useCancelled();
   const isGone = useIsGone(node);
+  const showsAll = !useViewText();
   return (
     <section className="card">
       <header>
@@ -26,7 +28,7 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
           {node || 'No node yet'} <span className="soft">{formatCount(runs.length)}</span>
         </h2>
         {isGone && <span className="failures">unreachable</span>}
-        {node && runs.length > 1 && canCancel && (
+        {node && runs.length > 1 && showsAll && canCancel && (
           <WriteButton
             needs="POST /v1/busy/cancel"
             className="small danger-text"
@@ -97,9 +99,10 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
 
 export function BusyPage() {
   const { data, error } = useBusy();
+  const rows = useInView(data?.rows);
   const waiting = useWaiting({}).data?.total;
   const nodes = new Map<string, Execution[]>();
-  for (const run of data?.rows.slice(0, SHOWN) ?? []) {
+  for (const run of rows?.slice(0, SHOWN) ?? []) {
     const node = run.node_name ?? '';
     nodes.set(node, [...(nodes.get(node) ?? []), run]);
   }
@@ -108,8 +111,8 @@ export function BusyPage() {
       <header className="page-head">
         <h1>Running now</h1>
         <span className="soft">
-          {data && (data.total === 1 ? '1 execution' : `${formatCount(data.total)} executions`)}
-          {data && data.total > SHOWN && `, showing the oldest ${SHOWN}`}
+          {rows && countOf(rows.length, 'execution', 'executions')}
+          {rows && rows.length > SHOWN && `, showing the oldest ${SHOWN}`}
         </span>
         <span className="spring" />
         <Allowed to="GET /v1/waiting">
@@ -123,10 +126,10 @@ export function BusyPage() {
       )}
       {data?.missing && (
         <div className="notice warning" role="status">
-          Executions on other nodes may be missing: {data.missing}
+          This list may be incomplete or out of date: {data.missing}
         </div>
       )}
-      {data?.total === 0 && (
+      {rows?.length === 0 && !data?.missing && !error && (
         <div className="empty">
           <strong>No jobs are running.</strong>
           <span className="soft">Executions appear here while they run.</span>

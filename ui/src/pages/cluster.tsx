@@ -15,11 +15,13 @@ import {
 } from '../api/queries';
 import { formatCount } from '../lib/count';
 import { isFenced, noLeaderTitle } from '../lib/leaderless';
+import { statusOf } from '../lib/peers';
 import { formatDuration } from '../lib/time';
 import { useActions } from '../parts/actions';
 import { Download } from '../parts/download';
 import { Icon, StateIcon } from '../parts/icon';
 import { later } from '../parts/later';
+import { NotificationTest } from '../parts/notification-test';
 import { Moment, When } from '../parts/time';
 import { WriteButton } from '../parts/write-button';
 import { Fenced } from './cluster/fenced';
@@ -219,12 +221,13 @@ function Recoveries() {
   );
 }
 
-export function ClusterPage() {
+export default function ClusterPage() {
   const [isRecovering, setRecovering] = useState(false);
   const ready = useReadiness().data;
   const health = useHealth().data;
   const members = useMembers().data ?? [];
-  const servers = members.filter((member) => member.Tags.server === 'true');
+  const servers = members.filter((member) => member.Tags.server === 'true' && statusOf(member) !== 'left');
+  const stopped = servers.filter((member) => statusOf(member) === 'stopped').length;
   const alive = servers.filter((member) => member.statusText === 'alive').length;
   return (
     <div className="page">
@@ -235,7 +238,7 @@ export function ClusterPage() {
             (ready.leader ? (
               <>
                 {ready.leader} is the leader, {alive} of {servers.length}{' '}
-                {servers.length === 1 ? 'server' : 'servers'} alive
+                {servers.length === 1 ? 'server' : 'servers'} alive{stopped > 0 && `, ${stopped} stopped`}
               </>
             ) : (
               `${noLeaderTitle(ready)}. See below for what to do.`
@@ -269,6 +272,14 @@ export function ClusterPage() {
           </Allowed>
           <Allowed to="GET /v1/agent/keyring">
             <Keyring />
+          </Allowed>
+          <Allowed to="POST /v1/notifications/test">
+            <section className="card">
+              <header>
+                <h2>Notifications</h2>
+              </header>
+              <NotificationTest />
+            </section>
           </Allowed>
         </div>
         <Recoveries />

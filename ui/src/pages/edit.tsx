@@ -4,6 +4,7 @@ import { Link, useNavigate, useSearchParams } from 'react-router-dom';
 import { useQueryClient } from '@tanstack/react-query';
 import { change, isOvertaken, jobPath } from '../api/client';
 import { useJob } from '../api/queries';
+import { session } from '../api/session';
 import type { Job } from '../api/types';
 import {
   type Draft,
@@ -17,6 +18,8 @@ import {
   toText,
   writtenPart,
 } from '../lib/draft';
+import { onOneNode } from '../lib/targets';
+import { requiredTags } from '../lib/usable';
 import { messageOf } from '../parts/actions';
 import { Diff } from '../parts/diff';
 import { ask, Dialog, tell } from '../parts/overlay';
@@ -31,6 +34,20 @@ interface FormProps {
   etag?: string; // Of the version that `base` is; it is changed only while it is still that one.
   isNew: boolean;
   onSaved: (job: Job) => void;
+}
+
+function ManagedWarning({ draft }: { draft: Draft }) {
+  const set = draft.metadata?.dkron_set;
+  if (!set) return null;
+  return (
+    <p className="notice warning">
+      <span>
+        <strong>This job is managed from files</strong>, in the set <code>{set}</code>. The next{' '}
+        <code>dkron job apply</code> overwrites changes that you make here. To stop the job for a while, hold
+        it.
+      </span>
+    </p>
+  );
 }
 
 function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
@@ -112,6 +129,7 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
 
   return (
     <form className="job-form" onSubmit={submit} noValidate>
+      <ManagedWarning draft={base} />
       {isRestored && (
         <div className="notice" role="status">
           <span>Your unsaved changes were restored.</span>
@@ -168,7 +186,8 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
       </div>
       {isReviewing && (
         <Dialog title="Review changes" wide onClose={() => setReviewing(false)}>
-          <div className="dialog-body">
+          <div className="dialog-body stack">
+            <ManagedWarning draft={base} />
             <Diff before={baseText} after={text} />
           </div>
           <footer>
@@ -227,9 +246,13 @@ export function EditPage() {
   const isExample = parameters.has('example');
   const slot = from ? `*${from}` : isExample ? '**' : '*';
   const fresh = isExample ? EXAMPLE_JOB : EMPTY_JOB;
+  // A clone that stayed in the set would be deleted by the next `job apply --prune`.
+  const metadata = Object.fromEntries(
+    Object.entries(model.data?.metadata ?? {}).filter(([name]) => name !== 'dkron_set'),
+  );
   const base = model.data
-    ? { ...EMPTY_JOB, tags: null, ...writtenPart(model.data), name: `${from}-copy` }
-    : fresh;
+    ? { ...EMPTY_JOB, tags: null, ...writtenPart(model.data), name: `${from}-copy`, metadata }
+    : { ...fresh, tags: onOneNode(requiredTags(session.get().self?.write_rules)) };
   return (
     <div className="page job">
       <header className="job-head">

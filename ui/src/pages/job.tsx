@@ -1,5 +1,5 @@
 // One job: its head with what can be done, and a tab for each question one has about it.
-import { Fragment, useEffect, useRef } from 'react';
+import { Fragment, useEffect, useRef, useState } from 'react';
 import { Link, Navigate, NavLink, useLocation, useNavigate, useParams } from 'react-router-dom';
 import { isMissing } from '../api/client';
 import { useMayOnJob } from '../api/permissions';
@@ -17,6 +17,7 @@ import { Menu, type MenuItem } from '../parts/overlay';
 import { jobAddress } from '../parts/palette';
 import { askRun, hasInputs, useStart } from '../parts/run-dialog';
 import { WriteButton } from '../parts/write-button';
+import { HoldNotice } from './job/now';
 import { useJobState } from './jobs/row';
 import { JobOverview } from './job/overview';
 import { RunPage } from './job/run-page';
@@ -24,6 +25,8 @@ import { RunList } from './job/run-list';
 
 const Dependencies = later(async () => ({ default: (await import('./job/dependencies')).Dependencies }));
 const History = later(async () => ({ default: (await import('./job/history')).History }));
+const HoldDialog = later(() => import('./job/hold-dialog'));
+const Pipeline = later(() => import('./job/pipeline'));
 const JobForm = later(async () => ({ default: (await import('./edit')).JobForm }));
 
 /** Tabs of earlier releases that are now part of Runs. */
@@ -32,6 +35,7 @@ const MERGED_TABS = ['timeline', 'ledger'];
 const TABS: [string, string, Capability?][] = [
   ['', 'Overview'],
   ['executions', 'Runs'],
+  ['pipeline', 'Pipeline'],
   ['dependencies', 'Dependencies'],
   ['settings', 'Settings', 'write'],
   ['history', 'History'],
@@ -42,6 +46,7 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   const start = useStart();
   const may = useMayOnJob(job.name);
   const navigate = useNavigate();
+  const [isHolding, setHolding] = useState(false);
   const remove = async () => {
     if (await actions.remove(job.name)) navigate('/jobs');
   };
@@ -75,6 +80,7 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
               ]
             : []),
         ]),
+    ...(job.held_since ? [] : [item('toggle', 'lock', 'Hold …', () => setHolding(true))]),
     item('write', 'copy', 'Clone', () => navigate(`/jobs/create?from=${encodeURIComponent(job.name)}`)),
     ...(hasRuns
       ? [item('cancel', 'stop', 'Cancel all runs', () => void actions.cancelAll(job.name), true)]
@@ -84,7 +90,12 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   ];
   return (
     <div className="job-actions">
-      <WriteButton needs={['trigger', job.name]} className="primary" onClick={() => start(job)}>
+      <WriteButton
+        needs={['trigger', job.name]}
+        className="primary"
+        disabled={!!job.held_since}
+        onClick={() => start(job)}
+      >
         <Icon name="play" size={16} />
         {hasInputs(job) ? 'Run …' : 'Run now'}
       </WriteButton>
@@ -97,6 +108,7 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
       <Menu label="More actions" className="square" items={items}>
         <Icon name="more" />
       </Menu>
+      {isHolding && <HoldDialog job={job} onClose={() => setHolding(false)} />}
     </div>
   );
 }
@@ -147,6 +159,8 @@ function JobHead({ job }: { job: Job }) {
 /** A schedule that means certain hours of the day, and so a time zone. */
 const hasHours = (schedule: string) => /^\S+ +\S+ +\d/.test(schedule);
 
+const isInPipeline = (job: Job) => parentsOf(job).length > 0 || !!job.dependent_jobs?.length;
+
 export function JobPage({ tab: given }: { tab?: string }) {
   const { name = '', tab = given ?? '' } = useParams();
   const { data: job, error } = useJob(name);
@@ -177,15 +191,19 @@ export function JobPage({ tab: given }: { tab?: string }) {
   return (
     <div className="page job">
       <JobHead job={job} />
+      <HoldNotice job={job} />
       <nav className="tabs" ref={tabs} aria-label="Job sections">
-        {TABS.filter(([, , need]) => !need || may(need)).map(([path, text]) => (
-          <NavLink key={path} to={jobAddress(name, path)} end className={tab === path ? 'active' : ''}>
-            {text}
-          </NavLink>
-        ))}
+        {TABS.filter(([path, , need]) => (path === 'pipeline' ? isInPipeline(job) : !need || may(need))).map(
+          ([path, text]) => (
+            <NavLink key={path} to={jobAddress(name, path)} end className={tab === path ? 'active' : ''}>
+              {text}
+            </NavLink>
+          ),
+        )}
       </nav>
       {tab === '' && <JobOverview job={job} />}
       {tab === 'executions' && (isOneRun ? <RunPage job={job} /> : <RunList key={name} job={job} />)}
+      {tab === 'pipeline' && <Pipeline key={name} job={name} />}
       {tab === 'dependencies' && <Dependencies job={job} />}
       {tab === 'history' && <History job={job} />}
       {tab === 'settings' && <JobForm key={name} stored={job} />}

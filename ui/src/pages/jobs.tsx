@@ -4,6 +4,7 @@ import { useNavigate, useSearchParams } from 'react-router-dom';
 import { useQuery } from '@tanstack/react-query';
 import { useMayCall } from '../api/permissions';
 import { jobsPage } from '../api/queries';
+import { useView } from '../api/view';
 import { type Filter, filterAddress, readFilter, searchOf } from '../lib/filter';
 import { recall, remember } from '../lib/storage';
 import { messageOf } from '../parts/actions';
@@ -29,7 +30,8 @@ export function JobsPage() {
   const filter = readFilter(parameters.get('filter'));
   const sort = parameters.get('sort') ?? 'name';
   const order = parameters.get('order') ?? 'ASC';
-  const search = searchOf(filter, sort, order);
+  const inView = { ...useView(), ...filter };
+  const search = searchOf(inView, sort, order);
   const [selection, setSelection] = useState<Selection>(Selection.none);
 
   const go = (update: (filter: Filter) => Filter, nextSort = sort, nextOrder = order) => {
@@ -110,7 +112,7 @@ export function JobsPage() {
         selection={selection}
         setSelection={setSelection}
         total={total}
-        search={new URLSearchParams(filter).toString()}
+        search={new URLSearchParams(inView).toString()}
       />
     </div>
   );

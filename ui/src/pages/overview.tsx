@@ -1,11 +1,13 @@
 // How things are, at a glance: one sentence, then what needs somebody, then what goes on.
+import { useQueries } from '@tanstack/react-query';
 import { Link } from 'react-router-dom';
 import { useHealth } from '../api/cluster';
 import { useConnection } from '../api/live';
 import { useDue } from '../api/outlook';
-import { useActiveRegion, useJobCount, useJobs, useMembers, useReadiness } from '../api/queries';
+import { jobsPage, useActiveRegion, useMembers, useReadiness } from '../api/queries';
+import { useView, useViewText } from '../api/view';
 import { formatCount } from '../lib/count';
-import { type Filter, filterAddress, MISSED, searchOf } from '../lib/filter';
+import { type Filter, filterAddress, searchOf } from '../lib/filter';
 import { noLeaderTitle } from '../lib/leaderless';
 import { describeLoss } from '../lib/peers';
 import { isLate, type State, STATE_NAMES } from '../lib/status';
@@ -14,7 +16,7 @@ import { FirstJob } from '../parts/first-job';
 import { StateIcon } from '../parts/icon';
 import { jobAddress } from '../parts/palette';
 import { useNow, When } from '../parts/time';
-import { Attention } from './overview/attention';
+import { Attention, useAttention } from './overview/attention';
 import { Nodes } from './overview/nodes';
 import { Coming, History, JustNow, Running } from './overview/runs';
 
@@ -31,7 +33,7 @@ const SHARES: { state: State; filter: Filter }[] = [
 /** All jobs as one line, divided by how they are. */
 function Shares({ counts }: { counts: (number | undefined)[] }) {
   return (
-    <section className="shares" aria-label="Jobs by state">
+    <section className="shares" aria-label="Jobs by last result">
       <div className="shares-line" aria-hidden="true">
         {SHARES.map(
           ({ state }, i) =>
@@ -54,7 +56,7 @@ function Shares({ counts }: { counts: (number | undefined)[] }) {
 }
 
 function useHeadline(
-  failing: number,
+  { failing, total: troubled, error }: ReturnType<typeof useAttention>,
   late: number,
   total: number | undefined,
   loss: ReturnType<typeof describeLoss>,
@@ -62,6 +64,7 @@ function useHeadline(
 ): { state: State; text: string } {
   const connection = useConnection();
   const ready = useReadiness().data;
+  const isNarrowed = !!useViewText();
   const issue = useHealth().data?.findings?.find((finding) => finding.severity !== 'warning');
   if (connection === 'lost') return { state: 'lost', text: 'The server is unreachable' };
   if (ready && !ready.leader) return { state: 'failed', text: noLeaderTitle(ready) };
@@ -72,30 +75,29 @@ function useHeadline(
       state: 'late',
       text: late >= 12 ? 'Many jobs are late' : `${jobs(late)} ${late === 1 ? 'is' : 'are'} late`,
     };
+  if (troubled === undefined)
+    return { state: 'new', text: error ? 'The jobs could not be loaded' : 'Loading …' };
+  if (troubled > failing)
+    return { state: 'failed', text: `${jobs(troubled)} ${troubled === 1 ? 'needs' : 'need'} attention` };
   if (failing > 0)
     return { state: 'failed', text: `${jobs(failing)} ${failing === 1 ? 'is' : 'are'} failing` };
   if (issue) return { state: 'partial', text: issue.title };
+  if (total === 0 && isNarrowed) return { state: 'unknown', text: 'No jobs match this view' };
   if (total === 0) return { state: 'new', text: 'No jobs yet' };
   return {
     state: total === undefined ? 'new' : 'success',
-    text: total === undefined ? 'Loading …' : 'No jobs are failing or late',
+    text: total === undefined ? 'Loading …' : 'No jobs need attention',
   };
 }
 
 export function Overview() {
   const now = useNow();
-  const counts = [
-    useJobCount(searchOf(SHARES[0]!.filter)),
-    useJobCount(searchOf(SHARES[1]!.filter)),
-    useJobCount(searchOf(SHARES[2]!.filter)),
-    useJobCount(searchOf(SHARES[3]!.filter)),
-    useJobCount(searchOf(SHARES[4]!.filter)),
-  ];
-  const newest = '_sort=last_error&_order=DESC&disabled=false';
-  const failed = useJobs(`status=failed&${newest}`, 0, 8).data?.rows;
-  const partial = useJobs(`status=partially_failed&${newest}`, 0, 3).data?.rows;
-  const missed = useJobs(searchOf({ ...MISSED, disabled: 'false' }, 'last_missed', 'DESC'), 0, 3).data;
-  const dueSoon = useDue().data;
+  const view = useView();
+  const counts = useQueries({
+    queries: SHARES.map(({ filter }) => jobsPage(searchOf({ ...view, ...filter }), 0, 0)),
+  }).map(({ data }) => data?.total);
+  const attention = useAttention();
+  const dueSoon = useDue(view).data;
   // Without an answer nobody knows what has become of them; without a leader nothing comes.
   const isLost = useConnection() === 'lost';
   const isLed = useReadiness().data?.leader !== '';
@@ -103,9 +105,8 @@ export function Overview() {
   const due = (!isLost && !isPaused && dueSoon) || [];
   const late = due.filter((job) => isLate(job, now));
   const total = counts.includes(undefined) ? undefined : counts.reduce((sum, value) => sum! + value!, 0);
-  const failing = (counts[1] ?? 0) + (counts[2] ?? 0);
   const loss = describeLoss(useMembers().data ?? [], useActiveRegion());
-  const headline = useHeadline(failing, late.length, total, loss, isPaused);
+  const headline = useHeadline(attention, late.length, total, loss, isPaused);
   const next = due.find((job) => !isLate(job, now));
   return (
     <div className="page overview">
@@ -138,15 +139,8 @@ export function Overview() {
       )}
       <div className="columns">
         <div className="stack">
-          <Attention
-            loss={loss}
-            failing={failed && partial && [...failed, ...partial]}
-            late={dueSoon && late}
-            missed={missed}
-            total={failing}
-            now={now}
-          />
-          {total !== 0 && (
+          <Attention loss={loss} attention={attention} late={dueSoon && late} now={now} />
+          {total !== 0 && Object.keys(view).length === 0 && (
             <Allowed to="GET /v1/stats">
               <History />
             </Allowed>

@@ -76,6 +76,12 @@ export function useActions() {
         `${name} is ${disabled ? 'disabled' : 'enabled'}.`,
         `${name} was not changed:`,
       ),
+    release: (name: string) =>
+      attempt(
+        () => change('DELETE', jobPath(name, '/hold')),
+        `${name} was released.`,
+        `${name} was not released:`,
+      ),
     remove: (name: string) =>
       confirmed(
         `Delete ${name}?`,

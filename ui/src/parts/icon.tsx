@@ -4,6 +4,7 @@ import { type State, STATE_NAMES } from '../lib/status';
 const PATHS = {
   overview: 'M3 12h4l3-8 4 16 3-8h4',
   jobs: 'M8 6h13M8 12h13M8 18h13M3.5 6h.01M3.5 12h.01M3.5 18h.01',
+  runs: 'M3 6h9M9 12h12M5 18h9',
   busy: 'M12 3a9 9 0 1 0 9 9M12 7v5l3 2',
   cluster:
     'M12 8a2.5 2.5 0 1 0 0-5 2.5 2.5 0 0 0 0 5ZM5 21a2.5 2.5 0 1 0 0-5 2.5 2.5 0 0 0 0 5ZM19 21a2.5 2.5 0 1 0 0-5 2.5 2.5 0 0 0 0 5ZM12 8v4M6.5 16.5 12 12l5.5 4.5',
@@ -59,6 +60,11 @@ const SHAPES: Record<State, string> = {
   skipped: 'M5 5l3 3-3 3M11 5v6',
   waiting: 'M8 4.5V8l2.3 1.5',
   unknown: 'M5.3 8h5.4',
+  blocked: 'M5.2 10.8l5.6-5.6',
+  unneeded: 'M5.3 8h5.4',
+  overdue: 'M8 4.5V8l2.3 1.5',
+  held: 'M6.3 5.5v5M9.7 5.5v5',
+  stopped: 'M5.8 5.8h4.4v4.4H5.8Z',
   new: '',
   disabled: 'M6.3 5.5v5M9.7 5.5v5',
 };

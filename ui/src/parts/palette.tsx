@@ -56,6 +56,7 @@ function useCommands(): Entry[] {
     go('overview', 'Overview', '/'),
     go('jobs', 'Jobs', '/jobs'),
     go('alert', 'Failing jobs', '/jobs?filter=%7B%22status%22%3A%22failed%22%7D'),
+    go('runs', 'Runs of all jobs', '/runs'),
     go('busy', 'Running now', '/busy'),
     mayCall('GET /v1/members') && go('cluster', 'Cluster', '/cluster'),
     go('settings', 'Settings', '/settings'),

@@ -4,8 +4,9 @@ import { useMembers, useNodeLoads, usePeers, useReadiness, useStatus } from '../
 import type { NodeLoad, Peers } from '../../api/types';
 import { formatCount } from '../../lib/count';
 import { listNodes, type Node } from '../../lib/nodes';
-import { describePeer } from '../../lib/peers';
+import { describePeer, statusOf } from '../../lib/peers';
 import type { State } from '../../lib/status';
+import { selectableTags } from '../../lib/usable';
 import { StateIcon } from '../../parts/icon';
 import { Usage } from '../../parts/usage';
 import { NodeActions, TransferButton } from './node-actions';
@@ -23,20 +24,15 @@ const COLUMNS = [
   'Tags',
   'Actions',
 ];
-const STATES: Record<string, State> = { alive: 'success', left: 'disabled', unknown: 'lost' };
+const STATES: Record<string, State> = {
+  alive: 'success',
+  leaving: 'disabled',
+  left: 'disabled',
+  stopped: 'disabled',
+  unknown: 'lost',
+};
 
-const HIDDEN_TAGS = new Set([
-  'server',
-  'region',
-  'dc',
-  'version',
-  'port',
-  'rpc_addr',
-  'role',
-  'expect',
-  'bootstrap',
-  'dkron_cv',
-]);
+const HIDDEN_TAGS = ['server', 'region', 'dc', 'version', 'role'];
 
 function roleOf({ name, member, peer }: Node, leader?: string, peers?: Peers): string {
   if (name === leader) return 'Leader';
@@ -58,12 +54,8 @@ interface RowProps {
 function NodeRow({ node, leader, own, peers, load }: RowProps) {
   const { name, member } = node;
   const { rpc_addr, region, dc, version } = member?.Tags ?? {};
-  // Each of dkron's own tags is listed with the prefix, and without it unless the user has that tag.
-  const tags = Object.entries(member?.Tags ?? {}).filter(
-    ([tag, value]) =>
-      !HIDDEN_TAGS.has(tag) && !tag.startsWith('dkron:') && member?.Tags[`dkron:${tag}`] !== value,
-  );
-  const status = member?.statusText ?? 'unknown';
+  const tags = member ? selectableTags(member).filter((tag) => !HIDDEN_TAGS.includes(tag)) : [];
+  const status = member ? statusOf(member) : 'unknown';
   return (
     <tr>
       <td>
@@ -91,9 +83,9 @@ function NodeRow({ node, leader, own, peers, load }: RowProps) {
       </td>
       <td>{version}</td>
       <td className="tags">
-        {tags.map(([tag, value]) => (
+        {tags.map((tag) => (
           <code key={tag}>
-            {tag}: {value}
+            {tag}: {member?.Tags[tag]}
           </code>
         ))}
       </td>

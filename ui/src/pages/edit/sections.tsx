@@ -1,7 +1,7 @@
 // The form of a job.
 import { useState } from 'react';
 import { type Draft, EMPTY_JOB, type Put } from '../../lib/draft';
-import { ShortForm, TextField } from '../../parts/fields';
+import { More, PairsField, ShortForm, TextField } from '../../parts/fields';
 import { Icon } from '../../parts/icon';
 import { ExecutorFields } from './executor-fields';
 import { How } from './how';
@@ -50,6 +50,14 @@ export function Sections({ draft, isNew, onChange }: Props) {
           )}
           <ExecutorFields draft={draft} put={put} />
           <SecretFields draft={draft} put={put} />
+          <More text="Values for dependent jobs" isSet={!!draft.outputs}>
+            <PairsField
+              label="Outputs"
+              value={draft.outputs}
+              onChange={(outputs) => put({ outputs: outputs ?? undefined })}
+              hint="Each is a JSON pointer into the run’s output, such as /batch/id. Children get DKRON_VALUE_<name>."
+            />
+          </More>
         </section>
         <When draft={draft} put={put} />
         <Where draft={draft} put={put} />
@@ -61,7 +69,7 @@ export function Sections({ draft, isNew, onChange }: Props) {
         ) : (
           <>
             <How draft={draft} put={put} />
-            <Who draft={draft} put={put} />
+            <Who draft={draft} isNew={isNew} put={put} />
             <Processors draft={draft} put={put} />
           </>
         )}

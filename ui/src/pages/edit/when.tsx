@@ -14,7 +14,7 @@ import { NextRuns } from '../../parts/next-runs';
 import { FurtherSchedules } from './further-schedules';
 
 const EXAMPLES: [string, string][] = [
-  ['0 30 2 * * *', 'Every night'],
+  ['0 30 4 * * *', 'Every night'], // Daylight saving changes clocks before 04:00.
   ['0 0 * * * *', 'Every hour'],
   ['0 0 9 * * 1-5', 'On weekdays'],
   ['@every 5m', 'Every 5 min'],

@@ -1,16 +1,27 @@
 // The nodes that a job runs on.
 import { useState } from 'react';
-import { useActiveRegion, useMembers } from '../../api/queries';
+import { useActiveRegion, useExecutors, useMembers } from '../../api/queries';
+import { session } from '../../api/session';
 import type { StringMap } from '../../api/types';
 import { type Draft, PLACEMENTS, type Put } from '../../lib/draft';
 import { matchingNodes, narrowingTags, nodeCount, onAllNodes, onOneNode } from '../../lib/targets';
+import { allowsTags, canRun, rulesFor, selectableTags, type WriteRule } from '../../lib/usable';
 import { Choice, DurationField, More, PairsField, Select } from '../../parts/fields';
 
 function describeNodes({ nodes, count }: ReturnType<typeof matchingNodes>): string {
-  if (nodes.length === 0) return 'No node currently matches these tags, so the job cannot run.';
+  if (nodes.length === 0) return 'No available node has these tags and this executor, so the job cannot run.';
   const shown = nodes.slice(0, 6).join(', ') + (nodes.length > 6 ? ' …' : '');
   if (count < nodes.length) return `Runs on ${count} of these ${nodes.length} nodes: ${shown}.`;
   return `Runs on ${nodes.length === 1 ? '' : `each of ${nodes.length} nodes: `}${shown}.`;
+}
+
+function describeRules(rules: WriteRule[]): string {
+  const choices = rules.map((rule) =>
+    Object.entries(rule.tags)
+      .map(([name, patterns]) => `${name}=${patterns.join('|')}`)
+      .join(' and '),
+  );
+  return `Your permissions require these node tags: ${choices.join(', or ')}.`;
 }
 
 export function Where({ draft, put }: { draft: Draft; put: Put }) {
@@ -18,8 +29,20 @@ export function Where({ draft, put }: { draft: Draft; put: Put }) {
   const region = useActiveRegion();
   const [round, setRound] = useState(0); // A choice rewrites the tags, so their rows start again.
   const tags = draft.tags ?? {};
-  const matching = matchingNodes(members, tags, region);
-  const tagNames = [...new Set(members.flatMap((member) => Object.keys(member.Tags)))].sort();
+  const executor = draft.executor ?? '';
+  const isPlugin =
+    !!useExecutors().data?.every(({ name }) => name !== executor) ||
+    members.some(({ Tags }) => Tags['dkron:plugins']?.split(',').includes(executor));
+  const rules = rulesFor(draft.name, session.use().self?.write_rules);
+  const usable = members.filter(
+    (member) => canRun(member, executor, isPlugin) && allowsTags(rules, member.Tags),
+  );
+  const matching = matchingNodes(usable, tags, region);
+  const available = new Set(matchingNodes(usable, {}, region).nodes);
+  const tagNames = [
+    ...new Set(usable.filter(({ Name }) => available.has(Name)).flatMap(selectableTags)),
+  ].sort();
+  const isAllowed = allowsTags(rules, tags);
   const hasPlacement = !!(draft.placement || draft.prefer_tags);
   const count = nodeCount(tags);
   const choice = count === 1 ? 'one' : count === Infinity ? 'all' : 'some';
@@ -45,12 +68,15 @@ export function Where({ draft, put }: { draft: Draft; put: Put }) {
         <h2>Where</h2>
       </header>
       <Choice label="Run on" value={choice} options={options} onChange={choose} />
-      <p className={`wide ${matching.nodes.length === 0 ? 'error-text' : 'soft'}`} role="status">
-        {members.length > 0 && describeNodes(matching)}
+      <p
+        className={`wide ${!isAllowed || matching.nodes.length === 0 ? 'error-text' : 'soft'}`}
+        role="status"
+      >
+        {!isAllowed ? describeRules(rules) : members.length > 0 && describeNodes(matching)}
       </p>
       <More
         text="Node tags and waiting"
-        isSet={Object.keys(narrowingTags(tags)).length > 0 || !!draft.wait_for_node}
+        isSet={!isAllowed || Object.keys(narrowingTags(tags)).length > 0 || !!draft.wait_for_node}
       >
         <PairsField
           key={round}

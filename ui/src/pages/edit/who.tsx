@@ -1,8 +1,9 @@
 // Whose job it is, and what they are told of it.
 import { type Draft, NEWS, newsOf, type Put, withNews } from '../../lib/draft';
 import { DurationField, PairsField, Several, TextField } from '../../parts/fields';
+import { NotificationTest } from '../../parts/notification-test';
 
-export function Who({ draft, put }: { draft: Draft; put: Put }) {
+export function Who({ draft, put, isNew }: { draft: Draft; isNew: boolean; put: Put }) {
   const news = newsOf(draft);
   return (
     <section className="card form">
@@ -23,6 +24,24 @@ export function Who({ draft, put }: { draft: Draft; put: Put }) {
         onChange={(words) => put(withNews(draft, words))}
         hint="Sent by email and webhook, if the servers are configured for them."
       />
+      {news.includes('failure') && (
+        <TextField
+          label="Notify after failures"
+          type="number"
+          placeholder="1"
+          value={String(draft.notify_after_failures || '')}
+          onChange={(text) => put({ notify_after_failures: Number(text) || undefined })}
+          hint="Notifies only when this many consecutive runs have failed."
+        />
+      )}
+      {news.includes('too_short') && (
+        <DurationField
+          label="Too short under"
+          value={draft.too_short_under}
+          onChange={(too_short_under) => put({ too_short_under })}
+          hint="For example, 30s. Notifies when a run succeeds faster than this."
+        />
+      )}
       {news.includes('late') && (
         <DurationField
           label="Late after"
@@ -57,6 +76,7 @@ export function Who({ draft, put }: { draft: Draft; put: Put }) {
         onChange={(metadata) => put({ metadata })}
         hint="Searchable labels."
       />
+      {!isNew && <NotificationTest job={draft.name} />}
     </section>
   );
 }

@@ -61,11 +61,20 @@ export default function BackfillDialog({ job, row, onClose }: Props) {
   const [from, fromField] = useTime(zone, row?.scheduled_at ?? new Date(end - DAY_MS).toISOString());
   const [to, toField] = useTime(zone, row?.until ?? new Date(end).toISOString());
   const [missedOnly, setMissedOnly] = useState(!row?.may_have_run);
+  const [withDependents, setWithDependents] = useState(false);
   const [parallel, setParallel] = useState('1');
   const [isStarting, setStarting] = useState(false);
   const isParallelValid = /^[1-9]\d*$/.test(parallel) && Number(parallel) <= MAX_PARALLEL;
   const request =
-    from && to && isParallelValid ? { from, to, missed_only: missedOnly, parallel: Number(parallel) } : null;
+    from && to && isParallelValid
+      ? {
+          from,
+          to,
+          missed_only: missedOnly,
+          parallel: Number(parallel),
+          include_dependents: withDependents || undefined,
+        }
+      : null;
   const { plan, error } = usePlan(job.name, request);
   const start = async (event: React.FormEvent) => {
     event.preventDefault();
@@ -107,6 +116,14 @@ export default function BackfillDialog({ job, row, onClose }: Props) {
             error={isParallelValid ? '' : `Enter a number from 1 to ${MAX_PARALLEL}.`}
             hint="The job’s concurrency policy still applies."
           />
+          {!!job.dependent_jobs?.length && (
+            <Switch
+              label="Include dependent jobs"
+              value={withDependents}
+              onChange={setWithDependents}
+              hint="Also runs the jobs below this one, for each time."
+            />
+          )}
           <div className="wide" role="status">
             {request && (
               <p className={`notice${error ? ' error' : ''}`}>

@@ -3,15 +3,17 @@ import { Link } from 'react-router-dom';
 import { useWaiting } from '../../api/pools';
 import { useBusy } from '../../api/queries';
 import type { Job } from '../../api/types';
-import { runAddress } from '../../lib/addresses';
+import { pipelineAddress, runAddress } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';
 import { awaited } from '../../lib/reasons';
 import { shortDuration } from '../../lib/time';
+import { useActions } from '../../parts/actions';
 import { Allowed } from '../../parts/allowed';
 import { StateIcon } from '../../parts/icon';
 import { Output } from '../../parts/output';
 import { jobAddress } from '../../parts/palette';
-import { Took, useNow, When } from '../../parts/time';
+import { Moment, Took, useNow, When } from '../../parts/time';
+import { WriteButton } from '../../parts/write-button';
 import { CancelButton } from './run-details';
 
 const BRIEF_MS = 1_000; // A shorter run would only make the page jump.
@@ -79,6 +81,14 @@ export function Alerts({ job }: { job: Job }) {
           </span>
         </p>
       )}
+      {job.blocked_by && (
+        <p className="notice warning">
+          <span>
+            <strong>Blocked by {job.blocked_by}.</strong> The pipeline stopped before it reached this job.
+          </span>
+          <Link to={pipelineAddress(job.name)}>Open the pipeline</Link>
+        </p>
+      )}
       {job.success_overdue && (
         <p className="notice warning">
           <span>
@@ -88,5 +98,28 @@ export function Alerts({ job }: { job: Job }) {
         </p>
       )}
     </>
+  );
+}
+
+export function HoldNotice({ job }: { job: Job }) {
+  const { release } = useActions();
+  if (!job.held_since) return null;
+  return (
+    <p className="notice warning">
+      <span>
+        <strong>Held{job.held_by && ` by ${job.held_by}`}</strong> since{' '}
+        <Moment at={job.held_since} zone={job.timezone} />
+        {job.held_until && (
+          <>
+            {' '}
+            until <Moment at={job.held_until} zone={job.timezone} />
+          </>
+        )}
+        : {job.held_reason}
+      </span>
+      <WriteButton needs={['toggle', job.name]} className="small" onClick={() => void release(job.name)}>
+        Release
+      </WriteButton>
+    </p>
   );
 }

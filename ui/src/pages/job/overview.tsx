@@ -145,6 +145,7 @@ function What({ job }: { job: Job }) {
         <Pairs title="Executor settings" pairs={rest} />
         <Pairs title="Secrets" pairs={{ ...job.secrets?.env, ...job.secrets?.config }} />
         <Pairs title="Inputs" pairs={inputWords(job)} />
+        <Pairs title="Outputs" pairs={job.outputs ?? null} />
         <Pairs title="Node tags" pairs={job.tags} />
         <Pairs title="Preferred tags" pairs={job.prefer_tags ?? null} />
         <Pairs title="Metadata" pairs={job.metadata} />
@@ -253,8 +254,8 @@ export function JobOverview({ job }: { job: Job }) {
           <header>
             <h2>Next runs</h2>
           </header>
-          {job.disabled ? (
-            <p className="calm">The job is disabled.</p>
+          {job.disabled || job.held_since ? (
+            <p className="calm">The job is {job.disabled ? 'disabled' : 'on hold'}.</p>
           ) : schedulesOf(job).length > 0 ? (
             <NextRuns job={job} />
           ) : (

@@ -1,6 +1,7 @@
 // What narrows the jobs list down: states with their counts, words, and filters that were saved.
 import { useEffect, useRef, useState } from 'react';
 import { useJobCount } from '../../api/queries';
+import { useView } from '../../api/view';
 import { formatCount } from '../../lib/count';
 import {
   type Filter,
@@ -13,6 +14,7 @@ import {
 } from '../../lib/filter';
 import { setPreferences, usePreferences } from '../../lib/preferences';
 import { STATE_NAMES, type State } from '../../lib/status';
+import { ATTENTION } from '../../lib/troubles';
 import { Icon, StateIcon } from '../../parts/icon';
 
 const TYPING_MS = 150;
@@ -20,18 +22,23 @@ const FEW = 10_000; // So many jobs are read for each count without being felt.
 
 const FACETS: { state: State | null; filter: Filter }[] = [
   { state: null, filter: {} },
+  { state: null, filter: { attention: 'any' } },
   { state: 'failed', filter: { status: 'failed' } },
   { state: 'partial', filter: { status: 'partially_failed' } },
   { state: 'missed', filter: MISSED },
   { state: 'success', filter: { status: 'success' } },
   { state: 'new', filter: { status: 'untriggered' } },
   { state: 'disabled', filter: { disabled: 'true' } },
+  ...ATTENTION.filter(([, state]) => state !== 'failed' && state !== 'missed').map(([attention, state]) => ({
+    state,
+    filter: { attention },
+  })),
 ];
 
 /** Gets the filter that holds at that moment: what is drawn may lag behind. */
 export type Choose = (update: (filter: Filter) => Filter) => void;
 
-const FACET_KEYS = ['status', 'disabled', 'missed_within'];
+const FACET_KEYS = ['status', 'disabled', 'missed_within', 'attention'];
 const part = (filter: Filter, isFacet: boolean): Filter =>
   Object.fromEntries(Object.entries(filter).filter(([name]) => FACET_KEYS.includes(name) === isFacet));
 const withoutFacet = (filter: Filter) => part(filter, false);
@@ -49,13 +56,15 @@ function Facet({
   counts: boolean;
   choose: Choose;
 }) {
-  const wanted = { ...withoutFacet(filter), ...own };
+  const wanted = { ...useView(), ...withoutFacet(filter), ...own };
   const count = useJobCount(searchOf(wanted), counts);
   const { disabled, ...others } = part(filter, true);
   const { disabled: ownDisabled, ...ownOthers } = own;
   const isChosen =
-    isSameFilter(others, ownOthers) &&
-    (disabled === ownDisabled || (Object.keys(ownOthers).length > 0 && disabled === 'false'));
+    ATTENTION.some(([kind, its]) => kind === filter.attention && its === state) ||
+    (isSameFilter(others, ownOthers) &&
+      (disabled === ownDisabled || (Object.keys(ownOthers).length > 0 && disabled === 'false')));
+  if (own.attention && state && !isChosen && !count) return null;
   return (
     <button
       type="button"
@@ -64,13 +73,13 @@ function Facet({
       onClick={() => choose((now) => ({ ...withoutFacet(now), ...own }))}
     >
       {state && <StateIcon state={state} label={false} />}
-      {state ? STATE_NAMES[state] : 'All'}
+      {state ? STATE_NAMES[state] : own.attention ? 'Needs attention' : 'All'}
       <small>{counts && count !== undefined && formatCount(count)}</small>
     </button>
   );
 }
 
-function SavedFilters({ filter, choose }: { filter: Filter; choose: Choose }) {
+export function SavedFilters({ filter, choose }: { filter: Filter; choose: Choose }) {
   const { filters } = usePreferences();
   const [name, setName] = useState<string | null>(null);
   const isPlain = Object.keys(filter).length === 0;
@@ -180,12 +189,12 @@ export function SearchField({ filter, choose }: { filter: Filter; choose: Choose
 
 export function FilterChips({ filter, choose }: { filter: Filter; choose: Choose }) {
   const all = useJobCount(searchOf({}));
-  const counts = isCheap(filter) || (all !== undefined && all <= FEW);
+  const counts = isCheap({ ...useView(), ...filter }) || (all !== undefined && all <= FEW);
   return (
     <div className="chips" role="group" aria-label="Filters">
       {FACETS.map((facet) => (
         <Facet
-          key={facet.state ?? 'all'}
+          key={searchOf(facet.filter)}
           state={facet.state}
           own={facet.filter}
           filter={filter}

@@ -98,7 +98,13 @@ export const JobRow = memo(function JobRow({
         <StateIcon state={state} label={false} />
         <div className="two">
           <span>{STATE_NAMES[state]}</span>
-          {job.disabled_reason || job.success_overdue ? (
+          {state === 'held' ? (
+            <small>{job.held_reason}</small>
+          ) : job.blocked_by && !job.disabled ? (
+            <small>
+              {state !== 'blocked' && 'blocked '}by {job.blocked_by}
+            </small>
+          ) : job.disabled_reason || job.success_overdue ? (
             <small className="failures" title={job.disabled_reason}>
               {job.disabled_reason ? 'after failures' : 'success overdue'}
             </small>
@@ -112,7 +118,7 @@ export const JobRow = memo(function JobRow({
         </div>
       </div>
       <div role="cell">
-        {job.disabled || !isTime(job.next) ? (
+        {job.held_since || job.disabled || !isTime(job.next) ? (
           <span className="soft">–</span>
         ) : (
           <Drop
@@ -142,6 +148,7 @@ export const JobRow = memo(function JobRow({
           needs={['trigger', job.name]}
           className="quiet square"
           title="Run now"
+          disabled={!!job.held_since}
           aria-label={`Run ${job.name} now`}
           onClick={() => start(job)}
         >

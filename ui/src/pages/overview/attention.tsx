@@ -1,20 +1,50 @@
 // The jobs that somebody should look at, with the last words of their runs.
+import { useQueries, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { Link } from 'react-router-dom';
-import { useExecutions } from '../../api/queries';
+import { jobsPage, useExecutions, useJobCount } from '../../api/queries';
 import type { Execution, Job } from '../../api/types';
-import { runAddress } from '../../lib/addresses';
+import { useView } from '../../api/view';
+import { pipelineAddress, runAddress } from '../../lib/addresses';
 import { stripAnsi } from '../../lib/ansi';
 import { formatCount } from '../../lib/count';
 import type { describeLoss } from '../../lib/peers';
-import { filterAddress, MISSED } from '../../lib/filter';
-import { isRunning, jobState } from '../../lib/status';
-import { isFailing, listTroubles } from '../../lib/troubles';
+import { filterAddress, MISSED, searchOf } from '../../lib/filter';
+import { isRunning, jobState, type State, STATE_NAMES } from '../../lib/status';
+import { shortDuration } from '../../lib/time';
+import { ATTENTION, listTroubles } from '../../lib/troubles';
 import { Icon, StateIcon } from '../../parts/icon';
+import { later } from '../../parts/later';
 import { jobAddress } from '../../parts/palette';
 import { useStart } from '../../parts/run-dialog';
 import { When } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
+
+const CatchUpDialog = later(() => import('../runs/catch-up'));
+
+const ROWS_PER_KIND = 8;
+
+/** The jobs of the view that need attention. Each kind gets its turn, so that a common one hides no other. */
+export function useAttention() {
+  const view = useView();
+  const query = (attention: string, count: number) =>
+    jobsPage(searchOf({ ...view, attention }, 'last_error', 'DESC'), 0, count);
+  const any = useQuery(query('any', 0));
+  const kinds = useQueries({
+    queries: ATTENTION.map(([kind]) => query(kind, kind === 'held' ? 0 : ROWS_PER_KIND)),
+  }).map(({ data }) => data);
+  const counts = Object.fromEntries(ATTENTION.map(([kind], i) => [kind, kinds[i]?.total ?? 0]));
+  return {
+    counts,
+    failing: counts.failing!,
+    error: any.error,
+    total: kinds.includes(undefined) ? undefined : any.data?.total,
+    jobs: [
+      ...kinds.flatMap((kind) => kind?.rows.slice(0, 2) ?? []),
+      ...kinds.flatMap((kind) => kind?.rows.slice(2) ?? []),
+    ],
+  };
+}
 
 /** The last line that a run wrote says most often why it failed. */
 function LastWords({ run }: { run?: Execution }) {
@@ -23,57 +53,51 @@ function LastWords({ run }: { run?: Execution }) {
   return line ? <code className="last-words">{line}</code> : null;
 }
 
-function Missed({ job }: { job: Job }) {
-  return (
-    <li>
-      <StateIcon state="missed" />
-      <div>
-        <Link to={jobAddress(job.name, 'executions')} className="name">
-          {job.displayname || job.name}
-        </Link>
-      </div>
-      <span className="soft">
-        was due <When at={job.last_missed} />
-      </span>
-    </li>
-  );
-}
-
 function Trouble({ job, now }: { job: Job; now: number }) {
   const start = useStart();
   const last = useExecutions(job.name, 2, 400).data?.rows.find((run) => !isRunning(run));
-  // A failing job shows its failure even if it is also late.
-  const state = jobState(isFailing(job) ? { ...job, next: '' } : job, { now, last });
+  // A job shows its own problem even if it is also late or on hold.
+  const own = jobState({ ...job, next: '', held_since: undefined }, { now, last });
+  const state = own === 'success' || own === 'new' ? jobState(job, { now }) : own;
+  const causes: Partial<Record<State, [string, string, string | null | undefined]>> = {
+    late: ['Late', 'due', job.next],
+    missed: ['Missed a run', 'was due', job.last_missed],
+    blocked: [`Blocked by ${job.blocked_by}`, 'last success', job.last_success],
+    overdue: [
+      `No success within ${shortDuration(job.expect_success_within ?? '')}`,
+      'last success',
+      job.last_success,
+    ],
+  };
+  const [cause, event, time] = causes[state] ?? ['', '', job.last_error];
+  const runs = !cause && last ? runAddress(job.name, last.id) : jobAddress(job.name, 'executions');
   return (
     <li>
       <StateIcon state={state} />
       <div>
-        <Link
-          to={state !== 'late' && last ? runAddress(job.name, last.id) : jobAddress(job.name, 'executions')}
-          className="name"
-        >
+        <Link to={state === 'blocked' ? pipelineAddress(job.name) : runs} className="name">
           {job.displayname || job.name}
         </Link>
-        {state !== 'late' && <LastWords run={last} />}
+        {job.disabled_reason && (
+          <small className="failures">Disabled automatically: {job.disabled_reason}</small>
+        )}
+        {job.held_since && <small className="soft">On hold: {job.held_reason}</small>}
+        {cause ? <small className="soft">{cause}</small> : <LastWords run={last} />}
       </div>
       <span className="soft">
-        {state === 'late' ? (
-          <>
-            due <When at={job.next} />
-          </>
-        ) : (
-          <When at={job.last_error} />
-        )}
+        {event} <When at={time} empty="never" />
       </span>
-      <WriteButton
-        needs={['trigger', job.name]}
-        className="small"
-        aria-label={`Run ${job.name} again`}
-        onClick={() => start(job)}
-      >
-        <Icon name="play" size={14} />
-        Run
-      </WriteButton>
+      {state !== 'blocked' && !job.held_since && (
+        <WriteButton
+          needs={['trigger', job.name]}
+          className="small"
+          aria-label={`Run ${job.name} again`}
+          onClick={() => start(job)}
+        >
+          <Icon name="play" size={14} />
+          Run
+        </WriteButton>
+      )}
     </li>
   );
 }
@@ -100,35 +124,51 @@ function useHeld(latest: Job[]) {
 
 export function Attention({
   loss,
-  failing,
+  attention: { jobs, counts, total },
   late,
-  missed,
-  total,
   now,
 }: {
   loss: ReturnType<typeof describeLoss>;
-  failing?: Job[]; // Undefined until it is known.
-  late?: Job[];
-  missed?: { rows: Job[]; total: number };
-  total: number;
+  attention: ReturnType<typeof useAttention>;
+  late?: Job[]; // Undefined until it is known.
   now: number;
 }) {
-  const { shown, hold } = useHeld(listTroubles(late ?? [], failing ?? []));
-  const isCalm = shown.length === 0 && !loss && !missed?.total;
+  const { shown, hold } = useHeld(listTroubles(late ?? [], jobs));
+  const isCalm = shown.length === 0 && !loss;
+  const view = useView();
+  const [isCatchingUp, setCatchingUp] = useState(false);
+  const hasMissed = !!useJobCount(searchOf({ ...view, ...MISSED, disabled: 'false' }));
   return (
     <section className="card">
       <header>
-        <h2>Needs attention</h2>
-        {total > shown.length && (
-          <Link to={filterAddress({ status: 'failed', disabled: 'false' })}>All {formatCount(total)}</Link>
+        <h2 className="spring">Needs attention</h2>
+        {!!total && <Link to={filterAddress({ attention: 'any' })}>All {formatCount(total)}</Link>}
+        {hasMissed && (
+          <WriteButton
+            needs="POST /v1/jobs/:job/backfill"
+            className="small"
+            onClick={() => setCatchingUp(true)}
+          >
+            Catch up …
+          </WriteButton>
         )}
       </header>
-      {isCalm && !(late && failing && missed) ? (
+      {isCatchingUp && <CatchUpDialog filter={view} onClose={() => setCatchingUp(false)} />}
+      <div className="chips kinds">
+        {ATTENTION.filter(([kind]) => counts[kind]).map(([attention, state]) => (
+          <Link key={attention} to={filterAddress({ attention })} className="button chip">
+            <StateIcon state={state} label={false} />
+            {STATE_NAMES[state]} <small>{formatCount(counts[attention]!)}</small>
+          </Link>
+        ))}
+      </div>
+      {isCalm && (!late || total === undefined) ? (
         <p className="soft">Loading …</p>
       ) : isCalm ? (
         <p className="calm">
           <StateIcon state="success" label={false} />
-          No jobs are failing or late, and none missed a run in the last 24 hours.
+          No jobs are failing, blocked, overdue or late.
+          {hasMissed && ' Some missed a run in the last 24 hours.'}
         </p>
       ) : (
         <ul className="troubles" onPointerEnter={() => hold(true)} onPointerLeave={() => hold(false)}>
@@ -136,18 +176,6 @@ export function Attention({
           {shown.map((job) => (
             <Trouble key={job.name} job={job} now={now} />
           ))}
-          {missed?.rows
-            .filter((job) => !shown.some((other) => other.name === job.name))
-            .map((job) => (
-              <Missed key={job.name} job={job} />
-            ))}
-          {missed && missed.total > missed.rows.length && (
-            <li className="more">
-              <Link to={filterAddress({ ...MISSED, disabled: 'false' })}>
-                All {formatCount(missed.total)} that missed a run
-              </Link>
-            </li>
-          )}
         </ul>
       )}
     </section>

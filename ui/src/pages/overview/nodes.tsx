@@ -2,18 +2,21 @@
 import { Fact } from '../../parts/fact';
 import { Link } from 'react-router-dom';
 import { useJobCount, useMembers, useMetrics, useReadiness } from '../../api/queries';
+import { useView } from '../../api/view';
 import { formatCount } from '../../lib/count';
 import { MISSED, searchOf } from '../../lib/filter';
+import { statusOf } from '../../lib/peers';
 import { formatDuration } from '../../lib/time';
 
 export function Nodes() {
   const members = useMembers().data ?? [];
   const leader = useReadiness().data?.leader;
-  const servers = members.filter((member) => member.Tags.server === 'true');
+  const present = members.filter((member) => statusOf(member) !== 'left');
+  const servers = present.filter((member) => member.Tags.server === 'true');
   const alive = (list: typeof members) => list.filter((member) => member.statusText === 'alive').length;
   const metrics = useMetrics().data;
   const lag = metrics?.quantile('dkron_schedule_lag_seconds', 0.99);
-  const missed = useJobCount(searchOf({ ...MISSED, disabled: 'false' }));
+  const missed = useJobCount(searchOf({ ...useView(), ...MISSED, disabled: 'false' }));
   return (
     <section className="card">
       <header>
@@ -21,22 +24,20 @@ export function Nodes() {
         <Link to="/cluster">Details</Link>
       </header>
       <ul className="nodes">
-        {[...servers, ...members.filter((member) => member.Tags.server !== 'true')]
-          .slice(0, 48)
-          .map((member) => (
-            <li key={member.id} className={member.statusText} title={`${member.Name}: ${member.statusText}`}>
-              <i aria-hidden="true" />
-              {member.Name}
-              {member.Name === leader && <small>leader</small>}
-              {member.statusText !== 'alive' && <small>{member.statusText}</small>}
-            </li>
-          ))}
+        {[...servers, ...members.filter((member) => !servers.includes(member))].slice(0, 48).map((member) => (
+          <li key={member.id} className={member.statusText} title={`${member.Name}: ${statusOf(member)}`}>
+            <i aria-hidden="true" />
+            {member.Name}
+            {member.Name === leader && <small>leader</small>}
+            {member.statusText !== 'alive' && <small>{statusOf(member)}</small>}
+          </li>
+        ))}
       </ul>
       <dl className="figures">
         <Fact name="Servers">{servers.length > 0 ? `${alive(servers)} of ${servers.length}` : '…'}</Fact>
-        {members.length > servers.length && (
+        {present.length > servers.length && (
           <Fact name="Agents">
-            {formatCount(alive(members) - alive(servers))} of {formatCount(members.length - servers.length)}
+            {formatCount(alive(members) - alive(servers))} of {formatCount(present.length - servers.length)}
           </Fact>
         )}
         {lag !== undefined && (

@@ -3,8 +3,9 @@ import { useState } from 'react';
 import { Link } from 'react-router-dom';
 import { type Happening, useHappenings } from '../../api/live';
 import { useOutlook } from '../../api/outlook';
-import { useBusy, useStats } from '../../api/queries';
+import { useBusy, useReadiness, useStats } from '../../api/queries';
 import type { Job } from '../../api/types';
+import { useInView, useView } from '../../api/view';
 import { runAddress } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';
 import { MINUTE } from '../../lib/load';
@@ -20,16 +21,21 @@ import { Took, When } from '../../parts/time';
 const runCount = (value: number) => `${formatCount(value)} ${value === 1 ? 'run' : 'runs'}`;
 
 export function Running() {
-  const busy = useBusy().data;
-  const rows = busy?.rows.slice(0, 5) ?? [];
+  const { data, error } = useBusy();
+  const all = useInView(data?.rows);
+  const rows = all?.slice(0, 5) ?? [];
+  const isUnsure = useReadiness().data?.leader === '' || !!error || !!data?.missing;
   return (
     <section className="card">
       <header>
         <h2>Running now</h2>
-        {!!busy?.total && <Link to="/busy">All {formatCount(busy.total)}</Link>}
+        {!!all?.length && <Link to="/busy">All {formatCount(all.length)}</Link>}
       </header>
+      {isUnsure && (
+        <p className="note">The leader is unreachable, so this list may be incomplete or out of date.</p>
+      )}
       {rows.length === 0 ? (
-        <p className="calm">No jobs are running.</p>
+        !isUnsure && <p className="calm">{all ? 'No jobs are running.' : 'Loading …'}</p>
       ) : (
         <ul className="brief">
           {rows.map((run) => (
@@ -49,7 +55,7 @@ export function Running() {
 
 export function Coming({ due, isLed, isPaused }: { due: Job[]; isLed: boolean; isPaused: boolean }) {
   const zone = useZone();
-  const outlook = useOutlook(60).data;
+  const outlook = useOutlook(useView(), 60).data;
   const next = due.slice(0, 5);
   const clock = (time: number) => formatClock(new Date(time), zone).slice(0, 5);
   const load = outlook?.load ?? [];
@@ -138,13 +144,14 @@ export function History() {
 
 function stateOf({ kind, status, success, reason = '' }: Happening): State {
   if (kind === 'run_too_long') return 'late';
+  if (reason === 'blocked') return reason;
   if (kind === 'run_skipped') return isMissed(reason) ? 'missed' : 'skipped';
   return status === 'cancelled' || status === 'lost' ? status : success ? 'success' : 'failed';
 }
 
 /** What ended, was skipped or lasts too long while this page is open; servers without events do not tell. */
 export function JustNow() {
-  const happenings = useHappenings();
+  const happenings = useInView(useHappenings()) ?? [];
   if (happenings.length === 0) return null;
   return (
     <section className="card">

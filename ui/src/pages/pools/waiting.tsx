@@ -1,6 +1,7 @@
 // The attempts that wait for a slot, by priority and then by age.
 import { Link, useSearchParams } from 'react-router-dom';
 import { useWaiting } from '../../api/pools';
+import { useInView } from '../../api/view';
 import { formatCount } from '../../lib/count';
 import { awaited } from '../../lib/reasons';
 import { jobAddress } from '../../parts/palette';
@@ -19,6 +20,7 @@ export function WaitingRuns({ pools }: { pools: string[] }) {
   const pool = parameters.get('pool') ?? '';
   const { data, error } = useWaiting({ pool });
   const { rows = [], total = 0 } = data ?? {};
+  const shown = useInView(rows) ?? [];
   return (
     <section className="card">
       <header>
@@ -53,7 +55,7 @@ export function WaitingRuns({ pools }: { pools: string[] }) {
               </tr>
             </thead>
             <tbody>
-              {rows.map((row, i) => (
+              {shown.map((row, i) => (
                 <tr key={i}>
                   <td title={row.job_name}>
                     <Link to={jobAddress(row.job_name)}>{row.job_name}</Link>
@@ -73,6 +75,7 @@ export function WaitingRuns({ pools }: { pools: string[] }) {
           </table>
         </div>
       )}
+      {rows.length > shown.length && <p className="calm">{rows.length - shown.length} outside this view</p>}
       {total > rows.length && <p className="calm">and {formatCount(total - rows.length)} more</p>}
     </section>
   );

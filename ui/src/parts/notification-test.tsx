@@ -1,0 +1,45 @@
+// Sends a sample notification to the destinations of a job or of the server, and shows each response.
+import { useMutation } from '@tanstack/react-query';
+import { jobPath, post } from '../api/client';
+import { StateBadge } from './icon';
+import { WriteButton } from './write-button';
+
+interface Delivery {
+  destination: string;
+  target: string;
+  ok: boolean;
+  response: string;
+}
+
+export function NotificationTest({ job }: { job?: string }) {
+  const { mutate, data, error, isPending } = useMutation({
+    mutationFn: () => post<Delivery[]>(`${job ? jobPath(job) : 'v1'}/notifications/test`),
+  });
+  return (
+    <div className="wide deliveries">
+      <p className="soft">
+        A test sends a sample to each destination of {job ? 'the saved job' : 'the server'}.
+      </p>
+      <div className="row">
+        <WriteButton needs={job ? ['write', job] : undefined} disabled={isPending} onClick={() => mutate()}>
+          {isPending ? 'Sending …' : 'Send a test notification'}
+        </WriteButton>
+      </div>
+      <div role="status">
+        {error && <p className="note error">{error.message}</p>}
+        {data?.length === 0 && <p className="note">No destination is configured.</p>}
+        <ul className="entries">
+          {data?.map(({ destination, target, ok, response }, i) => (
+            <li key={i}>
+              <span>
+                <strong>{destination}</strong> {target}
+                <small className="mono verbatim">{response}</small>
+              </span>
+              <StateBadge state={ok ? 'success' : 'failed'} />
+            </li>
+          ))}
+        </ul>
+      </div>
+    </div>
+  );
+}
