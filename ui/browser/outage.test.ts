@@ -44,6 +44,7 @@ test('without a leader the page names who is missing and the way back', async ()
   await page
     .getByRole('heading', { level: 1, name: 'No leader: this server reaches no other node' })
     .waitFor();
+  await page.getByText('this list may be incomplete').waitFor();
   await screenshot(page, 'no-leader-overview');
 
   // The missing server returns while the operator reads the plan.

@@ -88,7 +88,7 @@ test('a user with only job rules sees only what they may do, and is never denied
   const stored = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage, document.cookie]));
   expect(stored).not.toContain(secret);
   const places = page.getByRole('navigation', { name: 'Pages' }).getByRole('link');
-  expect(await places.allTextContents()).toEqual(['Overview', 'Jobs', 'Running', 'Settings']);
+  expect(await places.allTextContents()).toEqual(['Overview', 'Jobs', 'Runs', 'Running', 'Settings']);
   await places.getByText('Jobs').click();
   await button(page, 'Run billing-run now').waitFor();
   expect(await page.getByRole('button', { name: /New job|More actions|Run billing-read/ }).count()).toBe(0);
@@ -101,6 +101,8 @@ test('a user with only job rules sees only what they may do, and is never denied
   await tabs.getByText('Runs').click();
   await page.getByText('This job has not run yet.').waitFor();
   expect(await page.locator('.job-actions button, [role=alert]').count()).toBe(0);
+  await places.getByText('Runs').click();
+  await page.getByRole('table').getByText('billing-read').waitFor();
   expect(await server.call('GET', '/v1/audit?result=denied&caller=team')).toEqual([]);
 
   await places.getByText('Jobs').click();
@@ -182,5 +184,17 @@ test('the audit log is filtered, and shows older records on request', async () =
   await expect.poll(() => page.locator('tbody tr', { hasText: 'payroll/toggle' }).count()).toBe(100);
   await button(page, 'Show older records').click();
   await expect.poll(() => page.locator('tbody tr', { hasText: 'payroll/toggle' }).count()).toBe(105);
+  await finish(seen);
+});
+
+test('a new job starts with the node tags that the policy requires', async () => {
+  const job = { 'web-*': { capabilities: ['read', 'write'], tags: { team: 'web' } } };
+  await server.call('PUT', '/v1/acl/policies/web', { job });
+  const { secret } = await server.call('POST', '/v1/acl/tokens', { name: 'web', policies: ['web'] });
+  const seen = await signIn('/jobs/create', secret);
+  const value = seen.page.getByLabel('Node tags: value 1');
+  expect(await value.inputValue()).toBe('web');
+  await value.fill('billing');
+  await seen.page.getByText('Your permissions require these node tags: team=web.').waitFor();
   await finish(seen);
 });

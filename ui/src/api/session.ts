@@ -2,7 +2,7 @@
 // server can tell.
 import { recall, forget, remember } from '../lib/storage';
 import { makeStore } from '../lib/store';
-import { type WriteRule } from '../lib/usable';
+import type { WriteRule } from '../lib/usable';
 import { ApiError, get, onDenied, post } from './client';
 import { setToken } from './token';
 

@@ -1,6 +1,6 @@
 // Chooses the jobs that the overview lists under "Needs attention".
 import type { Job } from '../api/types';
-import { type State } from './status';
+import type { State } from './status';
 
 /** Values of the filter `attention`, and the state that stands for each. */
 export const ATTENTION: [string, State][] = [

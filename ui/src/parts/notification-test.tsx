@@ -1,19 +1,14 @@
 // Sends a sample notification to the destinations of a job or of the server, and shows each response.
 import { useMutation } from '@tanstack/react-query';
 import { jobPath, post } from '../api/client';
+import type { Schemas } from '../api/types';
 import { StateBadge } from './icon';
 import { WriteButton } from './write-button';
 
-interface Delivery {
-  destination: string;
-  target: string;
-  ok: boolean;
-  response: string;
-}
-
 export function NotificationTest({ job }: { job?: string }) {
   const { mutate, data, error, isPending } = useMutation({
-    mutationFn: () => post<Delivery[]>(`${job ? jobPath(job) : 'v1'}/notifications/test`),
+    mutationFn: () =>
+      post<Schemas['NotificationResult'][]>(`${job ? jobPath(job) : 'v1'}/notifications/test`),
   });
   return (
     <div className="wide deliveries">
