@@ -79,7 +79,7 @@ class Check {
 
   // Rows of one job follow each other, so its state is looked up once a kind.
   Result<void> look_at_owner(std::string_view key) {
-    const std::uint64_t uid = keys::read_u64(key.substr(2));
+    const std::uint64_t uid = keys::read_u64(key.substr(find_row_kind(key)->prefix.size()));
     if (uid == known_owner_) return {};
     DK_ASSIGN(const auto state, reader_.get(keys::state(uid)));
     if (state) {

@@ -74,10 +74,10 @@ Requirement requirement_of(const Write& write) {
     if (policy && !policy->word_of_version_9.empty())
       return {9, "a policy with \"" + policy->word_of_version_9 + "\""};
   }
-  if (store::StartBackfillCommand start; write.kind == Kind::StartBackfill &&
-                                         start.ParseFromString(write.payload) &&
-                                         start.request().include_dependents())
-    return {9, "a backfill that includes dependent jobs"};
+  if (store::StartBackfillCommand start;
+      write.kind == Kind::StartBackfill && start.ParseFromString(write.payload) &&
+      (start.request().include_dependents() || start.request().include_may_have_run()))
+    return {9, "a backfill that includes dependent jobs, or times that may have run"};
   return requirement_of(write.kind);
 }
 

@@ -136,7 +136,7 @@ void RunRecall::take(const state::RunTarget& node, const std::vector<model::Know
       Instant& until = decided_.jobs[job.uid];
       until = std::max(until, run.scheduled_at);
     }
-    store::RecallRunCommand& command = found_[{job.uid, run.key.group}];
+    store::RecallRunCommand& command = found_[{run.key.group, job.uid}];
     command.set_uid(job.uid);
     command.set_group(run.key.group);
     if (!run.scheduled_at.is_zero())

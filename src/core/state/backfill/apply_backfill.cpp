@@ -165,6 +165,7 @@ Result<Outcome> apply_cancel_backfill(Txn& txn, const store::CancelBackfillComma
     DK_TRY(cancel_targets(txn, cancel, definition.name(), &group));
     DK_TRY(keep_or_complete(txn, definition, group, &state));
   }
+  *cancel.mutable_now() = command.now();
   DK_TRY(cancel_backfill_steps(txn, cancel));
   return accept_backfill(*backfill);
 }

@@ -189,8 +189,9 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
     DK_TRY(keep_missed_times(reader, job, request.include_may_have_run(), &plan));
   }
   warn_about_period(job, &plan);
-  if (!job.dependent_jobs.empty())
-    plan.warnings.emplace_back("a backfill does not trigger the jobs that depend on this one");
+  if (!job.dependent_jobs.empty() && !request.include_dependents())
+    plan.warnings.emplace_back(
+        "a backfill does not trigger the jobs that depend on this one, unless it includes them");
   if (request.parallel() > 1 && job.concurrency != "allow") {
     plan.warnings.push_back("the job's concurrency is " + job.concurrency +
                             ", so the backfill runs one time after another");

@@ -4,6 +4,7 @@
 #include "core/state/history/run_index.h"
 #include "core/state/pipelines/pipeline_editor.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -41,8 +42,11 @@ Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineComma
   reset.insert(reset.end(), plan.jobs.begin(), plan.jobs.end());
   for (const std::string& name : reset) txn.batch().erase(step_key(run.root(), name));
   for (const std::string& name : plan.jobs) {
-    DK_ASSIGN(const auto job, txn.read<store::JobDefinition>(store::keys::definition(name)));
-    DK_TRY(pipeline->add_run(job));
+    DK_ASSIGN(auto job, txn.find_job(name));
+    if (!job) continue;
+    // A run that was recalled for an earlier, lost resume must not stand for this one.
+    DK_TRY(take_recalled_trigger(txn, run.root(), now, &job->state));
+    DK_TRY(pipeline->add_run(job->definition));
   }
   for (const std::string& name : reset) DK_TRY(pipeline->update_below(name));
   DK_TRY(pipeline->save());

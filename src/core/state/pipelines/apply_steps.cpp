@@ -46,6 +46,7 @@ Result<void> create_pipeline_run(Txn& txn, const store::OpenGroup& root, store::
   }
   *run.mutable_root() = root_of(root);
   run.set_job(state->name());
+  run.set_lacks_inputs(root.lacks_inputs());
   if (root.has_scheduled_at()) *run.mutable_scheduled_at() = root.scheduled_at();
   if (root.has_inputs()) *run.mutable_inputs() = root.inputs();
   state->set_pipeline_runs(state->pipeline_runs() + 1);
@@ -55,29 +56,20 @@ Result<void> create_pipeline_run(Txn& txn, const store::OpenGroup& root, store::
   return {};
 }
 
-// Several nodes of one run may each produce the most that is allowed. The first names are kept.
 template <class Map>
 void merge_values(const Map& added, Map* values) {
-  model::Values all(added.begin(), added.end());
-  all.insert(values->begin(), values->end());
-  values->clear();
-  std::size_t bytes = 0;
-  for (const auto& [name, value] : all) {
-    bytes += name.size() + value.size();
-    if (bytes <= model::kValuesLimitBytes && values->size() < model::kValuesLimit)
-      (*values)[name] = value;
-  }
+  for (const auto& [name, value] : added) (*values)[name] = value;
 }
 
-// After a resume, the steps decide. A job that has succeeded or is running is not started again.
+// After a resume, the steps decide. So they do in a backfill, which would displace the gatherings
+// of regular runs. A job that has a run is not started again.
 Result<bool> is_triggered(Txn& txn, PipelineEditor* pipeline, const store::JobDefinition& child,
                           const std::string& parent, const store::Root& root) {
-  if (pipeline == nullptr || pipeline->run().resumes() == 0)
+  if (pipeline == nullptr || (pipeline->run().resumes() == 0 && !pipeline->run().is_backfill()))
     return gather(txn, child, parent, root);
   DK_ASSIGN(const auto step, pipeline->read(child.name()));
   DK_ASSIGN(const auto verdict, judge_step(txn.batch(), pipeline->run(), child));
-  return verdict.outcome == RunSummary::RUNNING && step.open_runs() == 0 &&
-         step.outcome() != RunSummary::SUCCESS;
+  return verdict.outcome == RunSummary::RUNNING && step.open_runs() == 0 && step.group() == 0;
 }
 
 Result<void> trigger_children(Txn& txn, PipelineEditor* pipeline, const store::JobState& state,
@@ -132,11 +124,27 @@ Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store:
   if (whole.has_scheduled_at() && (is_root || whole.is_backfill()))
     *run->mutable_scheduled_at() = whole.scheduled_at();
   if (is_root && whole.has_inputs()) *run->mutable_inputs() = whole.inputs();
-  for (const std::string& name : model::parents_of(definition)) {
-    DK_ASSIGN(const auto parent, pipeline->read(name));
-    for (const auto& [key, value] : parent.values()) (*context.mutable_received())[key] = value;
-  }
+  DK_TRY(receive_values(txn, definition, run));
   return pipeline->save();
+}
+
+Result<void> receive_values(Txn& txn, const store::JobDefinition& definition,
+                            store::OpenGroup* run) {
+  if (!run->has_step()) return {};
+  for (const std::string& name : model::parents_of(definition)) {
+    DK_ASSIGN(const auto parent, txn.read<store::PipelineStep>(step_key(root_of(*run), name)));
+    merge_values(parent.values(), run->mutable_step()->mutable_received());
+  }
+  return {};
+}
+
+bool has_too_many_values(const store::DoneCommand& result, const store::OpenGroup& run) {
+  if (!run.has_step() || result.values().empty()) return false;
+  auto all = run.step().produced();
+  merge_values(result.values(), &all);
+  std::size_t bytes = 0;
+  for (const auto& [name, value] : all) bytes += name.size() + value.size();
+  return all.size() > model::kValuesLimit || bytes > model::kValuesLimitBytes;
 }
 
 void keep_values(const store::DoneCommand& result, store::OpenGroup* run) {
@@ -149,7 +157,10 @@ Result<void> end_step(Txn& txn, const store::JobState& state, const store::OpenG
   if (!pipeline || !run.has_step())
     return speaks_for_job(run) ? trigger_children(txn, nullptr, state, run) : Result<void>();
   DK_ASSIGN(auto step, pipeline->read(state.name()));
-  step.set_outcome(outcome_of(run));
+  // Of several runs of one step, a failure counts. A replaced run triggers no children.
+  const bool has_failed =
+      step.outcome() == RunSummary::FAILED || step.outcome() == RunSummary::PARTIALLY_FAILED;
+  if (!has_failed) step.set_outcome(run.is_replaced() ? RunSummary::CANCELED : outcome_of(run));
   step.clear_reason();
   if (step.open_runs() <= 1) step.set_group(run.group());
   step.set_is_replaced(run.is_replaced());

@@ -122,15 +122,31 @@ Result<void> PipelineEditor::show_on_job(const StepVerdict& verdict, bool was_bl
   return {};
 }
 
+Result<void> PipelineEditor::finish() {
+  // A job that was added below a finished step has not been judged, and others may wait for it.
+  DK_ASSIGN(auto steps, list_steps(txn_.batch(), run_.root()));
+  for (const store::PipelineStep& step : steps) DK_TRY(update_below(step.job()));
+  if (!run_.is_backfill()) return {};
+  DK_ASSIGN(steps, list_steps(txn_.batch(), run_.root()));
+  const bool has_succeeded = std::ranges::none_of(steps, is_unsuccessful);
+  // A backfill of missed times repeats a canceled one.
+  const bool is_incomplete = std::ranges::any_of(steps, [](const store::PipelineStep& step) {
+    return step.outcome() == RunSummary::SKIPPED || step.outcome() == RunSummary::CANCELED;
+  });
+  store::BackfilledRun result;
+  result.set_group(run_.root().group());
+  result.set_result(has_succeeded ? "success" : is_incomplete ? "cancelled" : "failed");
+  txn_.put(store::keys::backfilled(run_.root().uid(), model::get_time(run_.scheduled_at())),
+           result);
+  if (run_.backfill_id() == 0) return {};
+  run_.clear_backfill_id();
+  store::Time now;
+  model::set_time(&now, now_);
+  return count_backfilled_time(txn_, run_.root().uid(), has_succeeded, now);
+}
+
 Result<void> PipelineEditor::save() {
-  if (run_.open_runs() == 0 && run_.backfill_id() != 0) {
-    DK_ASSIGN(const auto steps, list_steps(txn_.batch(), run_.root()));
-    store::Time now;
-    model::set_time(&now, now_);
-    DK_TRY(count_backfilled_time(txn_, run_.root().uid(),
-                                 std::ranges::none_of(steps, is_unsuccessful), now));
-    run_.clear_backfill_id();
-  }
+  if (run_.open_runs() == 0) DK_TRY(finish());
   txn_.put(pipeline_key(run_.root()), run_);
   return {};
 }

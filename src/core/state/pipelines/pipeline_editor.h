@@ -34,6 +34,7 @@ class PipelineEditor {
   Result<void> save();
 
  private:
+  Result<void> finish();
   // Returns whether the step has changed.
   Result<bool> update_step(FoundJob* job);
   Result<void> show_on_job(const StepVerdict& verdict, bool was_blocked, FoundJob* job);

@@ -90,6 +90,19 @@ Result<StepVerdict> judge_by_parent(const store::Reader& reader, const store::Pi
                      outcome == RunSummary::BLOCKED ? parent->blocked_by() : name};
 }
 
+Result<std::string> find_resume_obstacle(const store::Reader& reader, const store::PipelineRun& run,
+                                         const store::PipelineStep& step,
+                                         const store::JobDefinition& job, Instant now) {
+  DK_ASSIGN(const auto state, read_message<store::JobState>(reader, store::keys::state(job.uid())));
+  DK_ASSIGN(const auto reopened, reader.get(store::keys::group(job.uid(), step.group())));
+  if (job.disabled()) return "it is disabled";
+  if (is_on_hold(state, now)) return "it is on hold";
+  if (reopened) return "its lost run is still in progress";
+  if (state.open_groups() > 0 && (job.concurrency() == "forbid" || job.concurrency() == "replace"))
+    return "another of its runs is in progress";
+  return step.job() == run.job() && run.lacks_inputs() ? "its inputs were lost in an outage" : "";
+}
+
 }  // namespace
 
 Result<StepVerdict> judge_step(const store::Reader& reader, const store::PipelineRun& run,
@@ -122,10 +135,9 @@ Result<ResumePlan> plan_resume(const store::Reader& reader, const store::Pipelin
     DK_ASSIGN(const auto verdict,
               step.job() == run.job() ? StepVerdict{} : judge_step(reader, run, *job));
     if (verdict.outcome != RunSummary::RUNNING) continue;
-    DK_ASSIGN(const auto state,
-              read_message<store::JobState>(reader, store::keys::state(job->uid())));
-    if (job->disabled() || is_on_hold(state, now)) {
-      plan.stopped.push_back(step.job());
+    DK_ASSIGN(const auto obstacle, find_resume_obstacle(reader, run, step, *job, now));
+    if (!obstacle.empty()) {
+      plan.stopped[step.job()] = obstacle;
     } else {
       ready[step.job()] =
           step.job() == run.job() ? std::vector<std::string>() : model::parents_of(*job);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -47,7 +48,7 @@ Result<StepVerdict> judge_step(const store::Reader& reader, const store::Pipelin
 struct ResumePlan {
   std::vector<std::string> jobs;       // That start again.
   std::vector<std::string> following;  // Unsuccessful steps that wait for those.
-  std::vector<std::string> stopped;    // That would start, but are disabled or on hold.
+  std::map<std::string, std::string> stopped;  // That cannot start now, with the reason.
 };
 Result<ResumePlan> plan_resume(const store::Reader& reader, const store::PipelineRun& run,
                                Instant now);

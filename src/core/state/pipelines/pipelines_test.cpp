@@ -146,6 +146,35 @@ TEST_F(Pipelines, a_late_success_is_kept_with_its_values) {
             (model::Values{{"rows", "7"}}));
 }
 
+TEST_F(Pipelines, a_parent_that_is_added_during_the_run_does_not_hide_the_join) {
+  end("root", true);
+  add("new", {"root"});
+  add("join", {"left", "new"});
+  end("left", true);
+  end("right", true);
+  EXPECT_EQ(outcome("last"), "BLOCKED new");
+  EXPECT_EQ(resume("new"), ErrorCode::Ok);
+}
+
+TEST_F(Pipelines, a_second_run_of_a_step_does_not_hide_the_failure_of_the_first) {
+  add("either", {"left", "right"}, "", "any");
+  for (const char* name : {"root", "left"}) end(name, true);
+  end("either", false);
+  for (const char* name : {"right", "either"}) end(name, true);
+  EXPECT_EQ(outcome("either"), "FAILED");
+}
+
+TEST_F(Pipelines, the_limit_of_values_applies_to_all_nodes_together) {
+  root.set_group(++clock);
+  bench.launch("root", clock, {"n1", "n2"});
+  for (const char* node : {"n1", "n2"}) {
+    store::DoneCommand done = bench.done_of("root", clock, true, node);
+    (*done.mutable_values())[node] = std::string(3'000, 'x');
+    bench.apply(Kind::Done, done);
+  }
+  EXPECT_EQ(outcome("root"), "PARTIALLY_FAILED");
+}
+
 TEST_F(Pipelines, only_finished_runs_are_trimmed) {
   const store::Root unfinished = root;
   for (int count = 0; count < 150; ++count) {

@@ -12,6 +12,10 @@ namespace dkron::state {
 // children. The caller writes the state and the run.
 Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
                         store::OpenGroup* run);
+Result<void> receive_values(Txn& txn, const store::JobDefinition& definition,
+                            store::OpenGroup* run);
+// Together with those from the run's other nodes.
+bool has_too_many_values(const store::DoneCommand& result, const store::OpenGroup& run);
 void keep_values(const store::DoneCommand& result, store::OpenGroup* run);
 // Records the end of the run, and triggers the children that follow it.
 Result<void> end_step(Txn& txn, const store::JobState& state, const store::OpenGroup& run);

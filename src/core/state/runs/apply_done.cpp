@@ -359,6 +359,14 @@ Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command) {
 
   if (target->has_lost_at())
     return finish_reopened(txn, command, definition, group, target, &state);
+  if (has_too_many_values(command, *group)) {
+    store::DoneCommand failed = command;
+    failed.set_success(false);
+    failed.clear_values();
+    failed.mutable_output()->append(
+        "\ndkron: the values of all nodes of this run exceed 32 values or 4 KiB\n");
+    return finish_attempt(txn, failed, definition, group, target, &state);
+  }
   return finish_attempt(txn, command, definition, group, target, &state);
 }
 

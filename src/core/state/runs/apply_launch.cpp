@@ -397,6 +397,8 @@ Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command) {
     }
     DK_ASSIGN(const std::uint64_t fence, next_fence(txn, &state));
     target.set_fence(fence);
+    // A run can be recalled before the results of its parents have arrived.
+    if (group->is_recalled()) DK_TRY(receive_values(txn, definition, &*group));
     target.clear_pool();
     DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
     if (waits) {

@@ -115,8 +115,9 @@ TEST_F(NodeReports, a_reopened_run_holds_its_slot_and_is_counted_once) {
   EXPECT_EQ(std::tuple(state.status(), state.success_count(), state.error_count()),
             std::tuple("success", 1, 0));
   EXPECT_FALSE(launches_child_of(10));
-  ASSERT_EQ(bench_.ledger("child").size(), 1U);
+  ASSERT_EQ(bench_.ledger("child").size(), 2U);
   EXPECT_EQ(bench_.ledger("child")[0].reason(), store::LedgerRow::PARENT_LOST);
+  EXPECT_EQ(bench_.ledger("child")[1].reason(), store::LedgerRow::BLOCKED);
 }
 
 TEST_F(NodeReports, children_follow_if_the_node_returns_before_the_run_has_ended_elsewhere) {

@@ -91,9 +91,8 @@ Result<void> resume_or_preview(const Services& services, const ExchangePtr& exch
   const std::string id = std::to_string(run.root().group());
   std::vector<std::string> obstacles;
   obstacles.reserve(plan.stopped.size());
-  for (const std::string& job : plan.stopped)
-    obstacles.push_back("job " + view.name_of(job) +
-                        " cannot start again while it is disabled or on hold");
+  for (const auto& [job, reason] : plan.stopped)
+    obstacles.push_back("job " + view.name_of(job) + " cannot start again, because " + reason);
   if (plan.jobs.empty())
     return fail(ErrorCode::Conflict,
                 obstacles.empty() ? "pipeline run " + id + " has no failed step to resume from"
