@@ -109,6 +109,8 @@ class Teams(AccessTest):
         self.assertEqual(team.call("PUT", "/v1/jobs/other/hold", {"reason": "mine"}).status, 403)
         self.assertIn("token team", team.ok("PUT", "/v1/jobs/team-a/hold", {"reason": "ticket 7"})["held_by"])
         eventually(lambda: "ticket 7" in admin.call("GET", "/v1/audit?target=team-a").text, "the audit record")
+        self.assertNotIn("blocked_by", team.call("GET", "/v1/jobs/team-a/history").text)
+        self.assertEqual(admin.at(follower).ok("GET", "/v1/jobs?attention=blocked")[0]["blocked_by"], "other")
         self.assertEqual([one["blocked_by"] for one in team.ok("GET", "/v1/jobs?attention=any")], ["(hidden)"])
 
 

@@ -18,6 +18,7 @@ Result<store::HoldJobCommand> read_hold_command(Exchange& exchange) {
   DK_ASSIGN(const auto fields, read_json_fields(exchange.request().body, {"reason", "until"}));
   DK_ASSIGN(const auto reason, string_field(fields, "reason"));
   DK_ASSIGN(const auto until, string_field(fields, "until"));
+  if (find_invalid_utf8(reason + until)) return invalid("the body must be valid UTF-8");
   command.mutable_hold()->set_reason(reason);
   exchange.audit().detail = (until.empty() ? "" : "until " + until + ": ") + reason;
   if (until.empty()) return command;

@@ -9,6 +9,10 @@ namespace {
 // What an entry costs besides its text: list node, map node, control block.
 constexpr std::size_t kEntryOverheadBytes = 160;
 
+bool names_other_jobs(const model::Job& job) {
+  return !job.dependent_jobs.empty() || !job.blocked_by.empty();
+}
+
 }  // namespace
 
 const JobCache::Entry* JobCache::find_locked(const state::JobRef& job) {
@@ -26,7 +30,7 @@ void JobCache::put_locked(const model::Job& job, Rendered json) {
     entries_.erase(found->second);
     by_uid_.erase(found);
   }
-  entries_.push_front(Entry{job.uid, job.version, std::move(json), !job.dependent_jobs.empty()});
+  entries_.push_front(Entry{job.uid, job.version, std::move(json), names_other_jobs(job)});
   by_uid_[job.uid] = entries_.begin();
   size_bytes_ += cost;
   while (size_bytes_ > kLimitBytes && entries_.size() > 1) {
@@ -45,7 +49,7 @@ Result<std::vector<JobCache::Rendered>> JobCache::get(const store::Reader& reade
     std::lock_guard lock(mutex_);
     for (std::size_t i = 0; i < jobs.size(); ++i) {
       const Entry* entry = find_locked(jobs[i]);
-      if (entry != nullptr && !(redact && entry->has_dependents)) rendered[i] = entry->json;
+      if (entry != nullptr && !(redact && entry->names_other_jobs)) rendered[i] = entry->json;
       if (!rendered[i]) missing.push_back(i);
     }
   }
@@ -53,7 +57,7 @@ Result<std::vector<JobCache::Rendered>> JobCache::get(const store::Reader& reade
     auto job = state::find_job(reader, jobs[i].name);
     if (!job) return fail(job.error());
     if (!*job) continue;
-    const auto visible = redact && !(*job)->dependent_jobs.empty() ? redact(**job) : std::nullopt;
+    const auto visible = redact && names_other_jobs(**job) ? redact(**job) : std::nullopt;
     auto json = std::make_shared<std::string>();
     json->reserve(1024);
     model::append_job(json.get(), visible ? *visible : **job);

@@ -28,7 +28,7 @@ class JobCache {
 
   // The JSON of each job, read and rendered when it is not there; jobs deleted meanwhile are left
   // out. Worker threads.
-  // `redact` is called for each job with dependents, and may return what to show in its place.
+  // `redact` is called for each job with dependents or a blocker, and may return a replacement.
   using Redact = std::function<std::optional<model::Job>(const model::Job&)>;
   Result<std::vector<Rendered>> get(const store::Reader& reader,
                                     const std::vector<state::JobRef>& jobs,
@@ -39,7 +39,7 @@ class JobCache {
     std::uint64_t uid = 0;
     std::uint64_t version = 0;
     Rendered json;
-    bool has_dependents = false;
+    bool names_other_jobs = false;
   };
   using Entries = std::list<Entry>;
 
