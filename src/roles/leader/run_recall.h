@@ -57,7 +57,7 @@ class RunRecall {
   void on_peer_change(const std::string& name);
 
  private:
-  using Run = std::pair<std::uint64_t, std::int64_t>;  // Uid of the job, group.
+  using Run = std::pair<std::int64_t, std::uint64_t>;  // Group and uid: a root precedes its steps.
 
   void ask_next();
   void ask(const cluster::Peer& peer);

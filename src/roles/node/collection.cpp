@@ -23,8 +23,13 @@ Result<model::Values> read_run_values(const Collection& run, const Disk& disk) {
                      (output.truncated ? "; only its last 256,000 bytes are read" : ""));
     // The output is masked already, but decoding JSON can reveal a secret.
     const std::vector<std::string> patterns = process::mask_patterns(run.secrets);
-    for (const auto& [name, value] : *selected)
+    for (const auto& [name, value] : *selected) {
+      if (run.has_lost_secrets && output.text.find(value) == std::string::npos)
+        return invalid(
+            "outputs: " + name +
+            " has JSON escapes, and cannot be checked for secrets because the node restarted");
       (*values)[name] = process::mask_text(patterns, value);
+    }
   }
   DK_TRY(model::validate_values(*values));
   return values;

@@ -16,6 +16,7 @@ struct Collection {
   bool has_children = false;
   model::StringMap outputs;
   std::vector<std::string> secrets;
+  bool has_lost_secrets = false;  // The node has restarted since the run received them.
 
   // As Disk::collect(). If a successful run has invalid values, the output starts with their error.
   // A failed run keeps its own error, and passes on what its file holds if that is valid.

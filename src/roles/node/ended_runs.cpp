@@ -1,18 +1,31 @@
-// What a node remembers of runs whose results are committed.
-#include <string>
-#include <utility>
+#include "roles/node/ended_runs.h"
 
-#include "roles/node/node_runs.h"
+#include <utility>
 
 namespace dkron::node {
 
-void NodeRuns::tell_end(const RunKey& key, const std::string& job_name) {
-  const auto found = ended_.find(key);
-  if (found == ended_.end()) return;
+void EndedRuns::add(const model::RunKey& key, EndedRun run) {
+  if (run.values) with_values_.push_back(key);
+  if (with_values_.size() > kWithValuesLimit) {
+    if (const auto old = runs_.find(with_values_.front()); old != runs_.end()) {
+      old->second.values.reset();
+      old->second.lost = std::exchange(old->second.success, false);
+      old->second.was_canceled |= old->second.lost;  // No retry may repeat a success.
+    }
+    with_values_.pop_front();
+  }
+  if (!runs_.emplace(key, std::move(run)).second) return;
+  order_.push_back(key);
+  if (order_.size() <= kLimit) return;
+  runs_.erase(order_.front());
+  order_.pop_front();
+}
+
+std::optional<model::Execution> EndedRuns::find_result(const model::RunKey& key) const {
+  const auto found = runs_.find(key);
+  if (found == runs_.end()) return std::nullopt;
   const EndedRun& run = found->second;
   model::Execution execution;
-  execution.job_name = job_name;
-  execution.node_name = env_.node_name;
   execution.group = key.group;
   execution.attempt = key.attempt;
   execution.scheduled_at = run.scheduled_at;
@@ -23,27 +36,8 @@ void NodeRuns::tell_end(const RunKey& key, const std::string& job_name) {
   execution.exit_code = run.exit_code;
   execution.timed_out = run.timed_out;
   if (run.values) execution.values = *run.values;
-  execution.output = kOutputGoneText;
   if (run.was_canceled) execution.canceled_by = "a request that was lost in an outage";
-  if (run.finished_at.is_zero()) {
-    execution.finished_at = env_.clock.wall();
-    execution.output = kBarredText;
-  }
-  callbacks_.on_finished(key, std::move(execution));
-}
-
-void NodeRuns::remember_end(const RunKey& key, EndedRun run) {
-  if (run.values) ended_with_values_.push_back(key);
-  if (ended_with_values_.size() > kRememberedValues) {
-    if (const auto old = ended_.find(ended_with_values_.front()); old != ended_.end())
-      old->second.values.reset();
-    ended_with_values_.pop_front();
-  }
-  if (!ended_.emplace(key, std::move(run)).second) return;
-  ended_order_.push_back(key);
-  if (ended_order_.size() <= kRememberedRuns) return;
-  ended_.erase(ended_order_.front());
-  ended_order_.pop_front();
+  return execution;
 }
 
 }  // namespace dkron::node

@@ -49,7 +49,7 @@ void NodeRuns::resume() {
 
 NodeRuns::Known NodeRuns::start(RunOrder order) {
   const RunKey key = order.key;
-  if (ended_.count(key) != 0) return Known::Ended;
+  if (ended_.all().count(key) != 0) return Known::Ended;
   auto [entry, added] = runs_.try_emplace(key);
   if (!added) {
     // Known: its result comes, or comes again.
@@ -279,6 +279,7 @@ void NodeRuns::settle(const RunKey& key, Run& run, executor::RunResult result) {
   run.finished_at = std::max(result.finished_at.value_or(env_.clock.wall()), run.started_at);
   run.ended_at = env_.clock.steady();
   if (!run.order.outputs.empty() && run.order.secrets) run.secrets = run.order.secrets->all();
+  run.order.has_secrets |= !run.secrets.empty();
   // Errors quote settings, and are journalled and logged.
   if (const auto secrets = std::exchange(run.order.secrets, executor::SecretValues());
       secrets && !(result.error.empty() && result.trailer.empty())) {
@@ -329,6 +330,7 @@ bool NodeRuns::post_collection(const RunKey& key, const Run& run) {
   }
   const bool may_wait = env_.clock.steady() - run.ended_at < kOutputGrace;
   Collection collection{key, run.result, run.order.has_children(), run.order.outputs, run.secrets};
+  collection.has_lost_secrets = run.order.has_secrets && run.secrets.empty();
   return env_.workers.try_post(
       [make_completion, may_wait, disk = env_.disk, collection = std::move(collection),
        post = env_.loop.poster()] { post(make_completion(collection.read(*disk, may_wait))); });
@@ -393,7 +395,7 @@ void NodeRuns::acknowledge(const RunKey& key) {
   runs_.erase(found);
   --unrecorded_;
   journal_->append(ended_record(key, ended), false, nullptr);
-  remember_end(key, std::move(ended));
+  ended_.add(key, std::move(ended));
   if (has_file) env_.disk->remove(key, std::move(remains));
   compact_journal();
   collect_next();
@@ -410,6 +412,19 @@ void NodeRuns::redeliver() {
     to_collect_.push_back(key);
   }
   collect_next();
+}
+
+void NodeRuns::tell_end(const RunKey& key, const std::string& job_name) {
+  auto execution = ended_.find_result(key);
+  if (!execution) return;
+  execution->job_name = job_name;
+  execution->node_name = env_.node_name;
+  execution->output = kOutputGoneText;
+  if (execution->finished_at.is_zero()) {
+    execution->finished_at = env_.clock.wall();
+    execution->output = kBarredText;
+  }
+  callbacks_.on_finished(key, std::move(*execution));
 }
 
 std::vector<RunKey> NodeRuns::sorted_keys() const {
@@ -432,8 +447,8 @@ void NodeRuns::compact_journal() {
         finished_record(key, run.started_at, run.finished_at, run.result, run.canceled_by));
   }
   std::vector<std::pair<RunKey, EndedRun>> ended;
-  ended.reserve(ended_order_.size());
-  for (const RunKey& key : ended_order_) ended.emplace_back(key, ended_.at(key));
+  ended.reserve(ended_.oldest_first().size());
+  for (const RunKey& key : ended_.oldest_first()) ended.emplace_back(key, ended_.all().at(key));
   journal_->rewrite([id = journal_id_, ended = std::move(ended), open = std::move(open)] {
     std::vector<journal::Record> records;
     records.reserve(1 + ended.size() + open.size());
@@ -461,9 +476,9 @@ void NodeRuns::announce_long_runs() {
 NodeRuns::Canceled NodeRuns::cancel(const RunKey& key, std::string_view reason) {
   const auto found = runs_.find(key);
   if (found == runs_.end()) {
-    if (ended_.count(key) != 0) return Canceled::IsOver;
+    if (ended_.all().count(key) != 0) return Canceled::IsOver;
     journal_->append(ended_record(key, {}), false, nullptr);
-    remember_end(key, {});
+    ended_.add(key, {});
     return Canceled::NeverBegins;
   }
   Run& run = found->second;
@@ -532,7 +547,7 @@ std::vector<model::KnownRun> NodeRuns::list_known(Instant since) const {
     known.push_back(
         {key, checksum64(run.order.job_name), run.order.scheduled_at, run.order.origin});
   // A group is numbered by the time of its launch.
-  for (const auto& [key, run] : ended_) {
+  for (const auto& [key, run] : ended_.all()) {
     if (!run.finished_at.is_zero() &&
         std::max(run.finished_at, Instant::from_unix_nanos(key.group)) > since)
       known.push_back({key, run.job, run.scheduled_at, run.origin, run.started_at});

@@ -44,6 +44,7 @@
 #include "lib/base/task_loop.h"
 #include "roles/node/credential_files.h"
 #include "roles/node/disk.h"
+#include "roles/node/ended_runs.h"
 #include "roles/node/freeze_watch.h"
 #include "roles/node/run_key_hash.h"
 
@@ -71,6 +72,7 @@ struct RunOrder {
   bool is_confined = false;  // Its file settings may not name the node's credentials.
   model::PipelineContextPtr pipeline{};
   std::map<std::string, std::string> outputs{};  // The job field.
+  bool has_secrets = false;                      // Unlike the secrets, this is journaled.
 
   bool has_children() const { return pipeline != nullptr && pipeline->has_children; }
 };
@@ -80,21 +82,6 @@ struct RunProcess {
   std::string job_name;
   pid_t group = 0;  // That it leads.
   Instant started_at;
-};
-
-// What is remembered of a run whose result is committed.
-struct EndedRun {
-  std::uint64_t job = 0;  // Checksum of its name.
-  Instant scheduled_at;
-  Instant started_at;
-  Instant finished_at;  // Zero: it never began.
-  std::optional<std::int32_t> exit_code{};
-  bool success = false;
-  bool lost = false;
-  bool timed_out = false;
-  model::RunOrigin origin{};
-  bool was_canceled = false;
-  std::shared_ptr<const model::Values> values{};  // See kRememberedValues.
 };
 
 // Starts the reason for a stop after which no retry may follow.
@@ -118,10 +105,6 @@ inline constexpr std::string_view kJournalReverted =
 
 class NodeRuns {
  public:
-  // Ended runs that are remembered, so that a late order of one of them is not executed again.
-  static constexpr std::size_t kRememberedRuns = 32'768;
-  // Ended runs whose values are remembered too, for a cluster that loses their results.
-  static constexpr std::size_t kRememberedValues = 1'024;
   // Results in memory that wait for their commit; the others stay on disk.
   static constexpr std::size_t kResultsInMemory = 256;
   // Runs handed to one executor whose work has not begun. The others wait here, so that the start
@@ -278,7 +261,6 @@ class NodeRuns {
   bool post_collection(const RunKey& key, const Run& run);
   void await_output(const RunKey& key);
   void on_collected(const RunKey& key, Disk::Collected collected);
-  void remember_end(const RunKey& key, EndedRun run);
   std::vector<RunKey> sorted_keys() const;
   void compact_journal();
   void announce_long_runs();
@@ -315,9 +297,7 @@ class NodeRuns {
   bool is_launching_ = false;
   std::deque<std::pair<Duration, RunKey>> to_announce_;
   Instant last_started_at_;
-  std::unordered_map<RunKey, EndedRun, RunKeyHash> ended_;
-  std::deque<RunKey> ended_order_;
-  std::deque<RunKey> ended_with_values_;
+  EndedRuns ended_;
   bool resumed_ = false;
 };
 

@@ -64,6 +64,7 @@ journal::Record starting_record(const RunOrder& order, const executor::Config& c
   starting->mutable_config()->insert(config.begin(), config.end());
   starting->set_max_run_time_ns(order.max_run_time.count());
   starting->mutable_outputs()->insert(order.outputs.begin(), order.outputs.end());
+  starting->set_has_secrets(order.has_secrets || (order.secrets && !order.secrets->all().empty()));
   starting->set_has_children(order.has_children());
   // Only a leader of ours, which gives a fence, orders a run again that it knows nothing of.
   if (order.fence != 0) starting->set_boot(boot);

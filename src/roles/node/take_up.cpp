@@ -13,7 +13,7 @@ std::vector<journal::Record> NodeRuns::keep_open(const std::vector<journal::Reco
     if (record.kind_case() == journal::Record::kEnded) ended.insert(key_of(record));
   }
   std::vector<journal::Record> kept;
-  std::size_t spare = ended.size() > kRememberedRuns ? ended.size() - kRememberedRuns : 0;
+  std::size_t spare = ended.size() > EndedRuns::kLimit ? ended.size() - EndedRuns::kLimit : 0;
   for (const journal::Record& record : records) {
     if (record.has_header()) continue;
     if (record.kind_case() == journal::Record::kEnded) {
@@ -52,6 +52,7 @@ void NodeRuns::take_up(const journal::Record& record) {
       run.order.config = {record.starting().config().begin(), record.starting().config().end()};
       run.order.max_run_time = Duration(record.starting().max_run_time_ns());
       run.order.outputs = {record.starting().outputs().begin(), record.starting().outputs().end()};
+      run.order.has_secrets = record.starting().has_secrets();
       if (record.starting().has_children())
         run.order.pipeline = std::make_shared<model::PipelineContext>(model::PipelineContext{true});
       run.file_tells_start = record.starting().boot() == boot_ && boot_ != 0;
@@ -88,7 +89,7 @@ void NodeRuns::take_up(const journal::Record& record) {
       run.canceled_by = record.finished().canceled_by();
       break;
     }
-    case journal::Record::kEnded: remember_end(key, to_ended(record.ended())); break;
+    case journal::Record::kEnded: ended_.add(key, to_ended(record.ended())); break;
     case journal::Record::kHeader:
     case journal::Record::KIND_NOT_SET: break;
   }

@@ -111,7 +111,7 @@ class Guarantee(ClusterTest):
         self.command(leader, "job", "cancel", "long")
         run, = leader.wait_finished("long")
         self.assertFalse(run["success"] or run.get("lost"))
-        row, = eventually(lambda: leader.ledger("child"), "the child's outcome")
+        row, _ = eventually(lambda: len(rows := leader.ledger("child")) == 2 and rows, "the child's outcome")
         self.assertEqual((row["outcome"], row["reason"]), ("skipped", "parent lost"))
         now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
         self.assertIn("recorded as lost", leader.get(f"/v1/jobs/child/explain?at={now}")["text"])
