@@ -54,7 +54,7 @@ const REASONS: Record<string, Reason> = {
     text: 'This time was skipped when the scheduler was resumed.',
   },
   'outside window': {
-    title: 'Too old to catch up',
+    title: 'Outside the missed-run window',
     text: 'The run could not be launched within the job’s missed-run window, for example during an outage.',
   },
   superseded: {

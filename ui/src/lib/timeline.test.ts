@@ -22,6 +22,12 @@ test('the gaps of several jobs form one outage, but a hold is none', () => {
   ).toEqual([{ from: 1, to: 6 }]);
 });
 
+test('a launch separates two outages', () => {
+  const reason = 'outside window';
+  const launch = run('b', 5, 5, { run_id: '5', kind: 'scheduled' });
+  expect(findOutages([run('a', 1, 4, { reason }), launch, run('a', 6, 9, { reason })])).toHaveLength(2);
+});
+
 test('ticks stay round across a daylight saving change', () => {
   const from = Date.parse('2027-03-27T20:10:00Z');
   const ticks = timeTicks({ from, to: from + 86_400_000 }, 4, 'Europe/Berlin');

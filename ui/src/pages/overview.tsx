@@ -4,9 +4,9 @@ import { Link } from 'react-router-dom';
 import { useHealth } from '../api/cluster';
 import { useConnection } from '../api/live';
 import { useDue } from '../api/outlook';
-import { jobsPage, useActiveRegion, useMembers, useReadiness } from '../api/queries';
+import { jobsPage, useActiveRegion, useJobCount, useMembers, useReadiness } from '../api/queries';
 import { useView, useViewText } from '../api/view';
-import { formatCount } from '../lib/count';
+import { countOf, formatCount } from '../lib/count';
 import { type Filter, filterAddress, searchOf } from '../lib/filter';
 import { noLeaderTitle } from '../lib/leaderless';
 import { describeLoss } from '../lib/peers';
@@ -32,12 +32,16 @@ const SHARES: { state: State; filter: Filter }[] = [
 
 /** All jobs as one line, divided by how they are. */
 function Shares({ counts }: { counts: (number | undefined)[] }) {
+  // A blocked, overdue or missed job is not green, although its last run succeeded.
+  const doubtful = useJobCount(searchOf({ ...useView(), ...SHARES[0]!.filter, attention: 'any' })) ?? 0;
+  const parts = SHARES.map(({ state }, i) => ({ state, count: (counts[i] ?? 0) - (i === 0 ? doubtful : 0) }));
+  parts.splice(1, 0, { state: 'late', count: doubtful });
   return (
     <section className="shares" aria-label="Jobs by last result">
       <div className="shares-line" aria-hidden="true">
-        {SHARES.map(
-          ({ state }, i) =>
-            !!counts[i] && <i key={state} className={`fill-${state}`} style={{ flexGrow: counts[i] }} />,
+        {parts.map(
+          ({ state, count }) =>
+            count > 0 && <i key={state} className={`fill-${state}`} style={{ flexGrow: count }} />,
         )}
       </div>
       <ul>
@@ -46,7 +50,10 @@ function Shares({ counts }: { counts: (number | undefined)[] }) {
             <Link to={filterAddress(filter)} className={counts[i] ? '' : 'none'}>
               <StateIcon state={state} label={false} />
               <strong>{counts[i] === undefined ? '–' : formatCount(counts[i])}</strong>
-              <span>{STATE_NAMES[state]}</span>
+              <span>
+                {STATE_NAMES[state]}
+                {i === 0 && doubtful > 0 && ` (${countOf(doubtful, 'needs', 'need')} attention)`}
+              </span>
             </Link>
           </li>
         ))}

@@ -6,7 +6,7 @@ const WIDTH = 208;
 const HEIGHT = 56;
 const GAP_X = 48;
 const GAP_Y = 16;
-const SMALLEST_ZOOM = 0.7; // Still readable.
+const SMALLEST_ZOOM = 0.75; // Still readable.
 
 function place(nodes: Node[]) {
   const levels = [...new Set(nodes.map((node) => node.level))].sort((a, b) => a - b);

@@ -173,7 +173,7 @@ function Grid({ job, runs, chosen }: { job: string; runs: PipelineRun[]; chosen?
         <table className="run-grid" aria-label="Recent pipeline runs">
           <thead>
             <tr>
-              <th scope="col">Up to {formatDuration(longest)}</th>
+              <th scope="col">Duration, up to {formatDuration(longest)}</th>
               {columns.map(({ id, status, time, took, className }) => (
                 <th key={id} scope="col" className={className}>
                   <Link to={pipelineAddress(job, id)} replace title={`${time}, ${formatDuration(took)}`}>

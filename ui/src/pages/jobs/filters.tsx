@@ -61,9 +61,8 @@ function Facet({
   const { disabled, ...others } = part(filter, true);
   const { disabled: ownDisabled, ...ownOthers } = own;
   const isChosen =
-    ATTENTION.some(([kind, its]) => kind === filter.attention && its === state) ||
-    (isSameFilter(others, ownOthers) &&
-      (disabled === ownDisabled || (Object.keys(ownOthers).length > 0 && disabled === 'false')));
+    isSameFilter(others, ownOthers) &&
+    (disabled === ownDisabled || (Object.keys(ownOthers).length > 0 && disabled === 'false'));
   if (own.attention && state && !isChosen && !count) return null;
   return (
     <button
@@ -190,13 +189,15 @@ export function SearchField({ filter, choose }: { filter: Filter; choose: Choose
 export function FilterChips({ filter, choose }: { filter: Filter; choose: Choose }) {
   const all = useJobCount(searchOf({}));
   const counts = isCheap({ ...useView(), ...filter }) || (all !== undefined && all <= FEW);
+  // The overview's links for Failed and Missed select slightly different jobs than these chips.
+  const linked = ATTENTION.find(([kind]) => kind === filter.attention)?.[1];
   return (
     <div className="chips" role="group" aria-label="Filters">
       {FACETS.map((facet) => (
         <Facet
           key={searchOf(facet.filter)}
           state={facet.state}
-          own={facet.filter}
+          own={facet.state === linked ? { attention: filter.attention! } : facet.filter}
           filter={filter}
           counts={counts}
           choose={choose}

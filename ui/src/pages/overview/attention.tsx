@@ -22,27 +22,28 @@ import { WriteButton } from '../../parts/write-button';
 
 const CatchUpDialog = later(() => import('../runs/catch-up'));
 
-const ROWS_PER_KIND = 8;
+const ROWS = 8;
 
-/** The jobs of the view that need attention. Each kind gets its turn, so that a common one hides no other. */
+/** The jobs of the view that need attention. Each kind gets a share of the rows, so that a common one hides no other. */
 export function useAttention() {
   const view = useView();
   const query = (attention: string, count: number) =>
     jobsPage(searchOf({ ...view, attention }, 'last_error', 'DESC'), 0, count);
   const any = useQuery(query('any', 0));
   const kinds = useQueries({
-    queries: ATTENTION.map(([kind]) => query(kind, kind === 'held' ? 0 : ROWS_PER_KIND)),
+    queries: ATTENTION.map(([kind]) => query(kind, kind === 'held' ? 0 : ROWS)),
   }).map(({ data }) => data);
   const counts = Object.fromEntries(ATTENTION.map(([kind], i) => [kind, kinds[i]?.total ?? 0]));
+  const share =
+    (any.data?.total ?? 0) <= ROWS
+      ? ROWS
+      : Math.round(ROWS / kinds.filter((kind) => kind?.rows.length).length);
   return {
     counts,
     failing: counts.failing!,
     error: any.error,
     total: kinds.includes(undefined) ? undefined : any.data?.total,
-    jobs: [
-      ...kinds.flatMap((kind) => kind?.rows.slice(0, 2) ?? []),
-      ...kinds.flatMap((kind) => kind?.rows.slice(2) ?? []),
-    ],
+    jobs: kinds.flatMap((kind) => kind?.rows.slice(0, share) ?? []),
   };
 }
 
