@@ -361,7 +361,6 @@ test('a server that is gone is told with what it means', () => {
   const member = (Name: string, statusText: string, server = 'true') =>
     ({ Name, statusText, Tags: { server } }) as unknown as Member;
   const all = [member('a', 'alive'), member('b', 'alive'), member('old', 'left'), member('x', 'alive', '')];
-  all[2]!.Tags['dkron:leaving'] = '1'; // Otherwise it is only stopped, and still votes.
   expect(describeLoss([...all, member('c', 'alive')])).toBeNull();
   expect(describeLoss([...all, member('c', 'failed')])).toEqual({
     title: 'c is unreachable',

@@ -7,9 +7,9 @@ import { formatDuration } from './time';
 const QUIET_MS = 2_000; // The leader hears of each server several times a second.
 const BEHIND = 100; // Of a log that grows all the time; less is on its way.
 
-/** A server that was shut down without leaving the cluster is still a voter. */
-export const statusOf = ({ statusText, Tags }: Member) =>
-  statusText === 'left' && Tags.server === 'true' && !('dkron:leaving' in Tags) ? 'stopped' : statusText;
+/** A server that was shut down without leaving the cluster is still a Raft peer. */
+export const statusOf = ({ statusText, Name }: Member, peers?: Peers) =>
+  statusText === 'left' && peers?.servers.some(({ node }) => node === Name) ? 'stopped' : statusText;
 
 export function describePeer(peers: Peers | undefined, name: string): string {
   const server = peers?.servers.find((each) => each.node === name);
@@ -34,11 +34,12 @@ export const standbyRegionOf = (federation?: Regions, server?: string) =>
 export function describeLoss(
   members: Member[],
   activeRegion?: string,
+  peers?: Peers,
 ): { title: string; text: string } | null {
   const isActive = (one: Member) => !activeRegion || one.Tags.region === activeRegion;
   const isServer = (one: Member) => one.Tags.server === 'true' && isActive(one);
   const failed = members.filter((one) => one.statusText === 'failed');
-  const servers = members.filter((one) => isServer(one) && statusOf(one) !== 'left');
+  const servers = members.filter((one) => isServer(one) && statusOf(one, peers) !== 'left');
   const lost = failed.filter(isServer).length;
   const gone = (lost > 0 ? failed.filter(isServer) : failed).map((one) => one.Name);
   if (gone.length === 0) return null;

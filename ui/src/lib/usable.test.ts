@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Member, StringMap } from '../api/types';
+import type { Member, Peers, StringMap } from '../api/types';
 import { statusOf } from './peers';
 import { allowsTags, canRun, requiredTags, rulesFor } from './usable';
 
@@ -23,6 +23,9 @@ test('a node must have and allow the executor, and not be drained', () => {
 });
 
 test('a stopped server differs from one that left the cluster', () => {
-  expect(statusOf(node({ server: 'true' }, { statusText: 'left' }))).toBe('stopped');
-  expect(statusOf(node({ server: 'true', 'dkron:leaving': '1' }, { statusText: 'left' }))).toBe('left');
+  const peers = { servers: [{ node: 'a' }] } as Peers;
+  expect(['a', 'b'].map((Name) => statusOf(node({}, { Name, statusText: 'left' }), peers))).toEqual([
+    'stopped',
+    'left',
+  ]);
 });

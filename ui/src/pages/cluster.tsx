@@ -9,6 +9,7 @@ import {
   useMembers,
   useMetrics,
   usePause,
+  usePeers,
   useReadiness,
   useRecoveries,
   useRecoveryReport,
@@ -226,8 +227,11 @@ export default function ClusterPage() {
   const ready = useReadiness().data;
   const health = useHealth().data;
   const members = useMembers().data ?? [];
-  const servers = members.filter((member) => member.Tags.server === 'true' && statusOf(member) !== 'left');
-  const stopped = servers.filter((member) => statusOf(member) === 'stopped').length;
+  const peers = usePeers().data;
+  const servers = members.filter(
+    (member) => member.Tags.server === 'true' && statusOf(member, peers) !== 'left',
+  );
+  const stopped = servers.filter((member) => statusOf(member, peers) === 'stopped').length;
   const alive = servers.filter((member) => member.statusText === 'alive').length;
   return (
     <div className="page">

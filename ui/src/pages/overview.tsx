@@ -4,7 +4,7 @@ import { Link } from 'react-router-dom';
 import { useHealth } from '../api/cluster';
 import { useConnection } from '../api/live';
 import { useDue } from '../api/outlook';
-import { jobsPage, useActiveRegion, useJobCount, useMembers, useReadiness } from '../api/queries';
+import { jobsPage, useActiveRegion, useJobCount, useMembers, usePeers, useReadiness } from '../api/queries';
 import { useView, useViewText } from '../api/view';
 import { countOf, formatCount } from '../lib/count';
 import { type Filter, filterAddress, searchOf } from '../lib/filter';
@@ -112,7 +112,7 @@ export function Overview() {
   const due = (!isLost && !isPaused && dueSoon) || [];
   const late = due.filter((job) => isLate(job, now));
   const total = counts.includes(undefined) ? undefined : counts.reduce((sum, value) => sum! + value!, 0);
-  const loss = describeLoss(useMembers().data ?? [], useActiveRegion());
+  const loss = describeLoss(useMembers().data ?? [], useActiveRegion(), usePeers().data);
   const headline = useHeadline(attention, late.length, total, loss, isPaused);
   const next = due.find((job) => !isLate(job, now));
   return (

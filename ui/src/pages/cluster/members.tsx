@@ -55,7 +55,7 @@ function NodeRow({ node, leader, own, peers, load }: RowProps) {
   const { name, member } = node;
   const { rpc_addr, region, dc, version } = member?.Tags ?? {};
   const tags = member ? selectableTags(member).filter((tag) => !HIDDEN_TAGS.includes(tag)) : [];
-  const status = member ? statusOf(member) : 'unknown';
+  const status = member ? statusOf(member, peers) : 'unknown';
   return (
     <tr>
       <td>

@@ -1,7 +1,7 @@
 // One line of the list of runs: a time, its result, the reason for it, and when its attempts ran.
 import { Link } from 'react-router-dom';
 import type { Job } from '../../api/types';
-import { groupAddress } from '../../lib/addresses';
+import { groupAddress, pipelineAddress } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';
 import { explainRow } from '../../lib/reasons';
 import { describePlaces, type Entry, hasNode } from '../../lib/run-list';
@@ -111,10 +111,15 @@ export function RunRow({ job, entry, scale, now, onBackfill }: Props) {
         <div className="run-reason">
           <small className="soft">
             {row?.result === null ? 'Its executions are no longer kept.' : row && explainRow(row).text}{' '}
-            {row?.blocked_by && blocker !== '(hidden)' && (
-              <Allowed to={['logs', blocker]}>
-                <Link to={groupAddress(blocker, row.blocked_by)}>Blocking run</Link>
-              </Allowed>
+            {row?.reason === 'blocked' ? (
+              <Link to={pipelineAddress(job.name, row.blocked_by ?? '')}>Pipeline run</Link>
+            ) : (
+              row?.blocked_by &&
+              blocker !== '(hidden)' && (
+                <Allowed to={['logs', blocker]}>
+                  <Link to={groupAddress(blocker, row.blocked_by)}>Blocking run</Link>
+                </Allowed>
+              )
             )}
           </small>
           {onBackfill && (

@@ -1,7 +1,7 @@
 // The cluster in a few figures.
 import { Fact } from '../../parts/fact';
 import { Link } from 'react-router-dom';
-import { useJobCount, useMembers, useMetrics, useReadiness } from '../../api/queries';
+import { useJobCount, useMembers, useMetrics, usePeers, useReadiness } from '../../api/queries';
 import { useView } from '../../api/view';
 import { formatCount } from '../../lib/count';
 import { MISSED, searchOf } from '../../lib/filter';
@@ -11,7 +11,8 @@ import { formatDuration } from '../../lib/time';
 export function Nodes() {
   const members = useMembers().data ?? [];
   const leader = useReadiness().data?.leader;
-  const present = members.filter((member) => statusOf(member) !== 'left');
+  const peers = usePeers().data;
+  const present = members.filter((member) => statusOf(member, peers) !== 'left');
   const servers = present.filter((member) => member.Tags.server === 'true');
   const alive = (list: typeof members) => list.filter((member) => member.statusText === 'alive').length;
   const metrics = useMetrics().data;
@@ -25,11 +26,15 @@ export function Nodes() {
       </header>
       <ul className="nodes">
         {[...servers, ...members.filter((member) => !servers.includes(member))].slice(0, 48).map((member) => (
-          <li key={member.id} className={member.statusText} title={`${member.Name}: ${statusOf(member)}`}>
+          <li
+            key={member.id}
+            className={member.statusText}
+            title={`${member.Name}: ${statusOf(member, peers)}`}
+          >
             <i aria-hidden="true" />
             {member.Name}
             {member.Name === leader && <small>leader</small>}
-            {member.statusText !== 'alive' && <small>{statusOf(member)}</small>}
+            {member.statusText !== 'alive' && <small>{statusOf(member, peers)}</small>}
           </li>
         ))}
       </ul>
