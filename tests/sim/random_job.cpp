@@ -160,7 +160,7 @@ constexpr Generator kGenerators[] = {
      [](Draw& d) { d.job.expect_success_within = seconds(d.count(120)); }},
     {"notify_on", 4,
      [](Draw& d) {
-       d.job.notify_on = {d.pick({"too_long", "too_long", "late", "missed", "too_short"})};
+       d.job.notify_on = {d.pick({"too_long", "too_long", "late", "missed"})};
      }},
     {"late_after", 1,
      [](Draw& d) {
@@ -170,9 +170,10 @@ constexpr Generator kGenerators[] = {
      [](Draw& d) {
        if (d.notifies("too_long")) d.job.too_long_after = d.up_to(seconds(5));
      }},
-    {"too_short_under", 1,
+    {"too_short_under", 12,
      [](Draw& d) {
-       if (d.notifies("too_short")) d.job.too_short_under = d.up_to(seconds(5));
+       d.job.notify_on.emplace_back("too_short");
+       d.job.too_short_under = d.up_to(seconds(5));
      }},
     {"notify_after_failures", 8, [](Draw& d) { d.job.notify_after_failures = d.count(4); }},
     // Simulated runs write no JSON, so any pointer would fail them.

@@ -83,7 +83,8 @@ Result<void> trigger_children(Txn& txn, PipelineEditor* pipeline, const store::J
     DK_ASSIGN(const bool starts,
               is_triggered(txn, pipeline, *child, state.name(), follow_up.root()));
     if (starts) follow_up.add_children(name);
-    if (starts && pipeline != nullptr) DK_TRY(pipeline->add_run(*child));
+    // Only a damaged state has a job that is its own child. Its trigger has no root.
+    if (starts && pipeline != nullptr && name != state.name()) DK_TRY(pipeline->add_run(*child));
   }
   if (follow_up.children().empty()) return {};
   follow_up.set_uid(run.uid());

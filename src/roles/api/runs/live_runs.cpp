@@ -202,17 +202,24 @@ void follow(const Services& services, const ExchangePtr& exchange, model::Job jo
 // `id` is that of a run or of its pipeline run. A run that waits for a slot has no execution yet.
 void cancel_whole_run(const Services& services, const ExchangePtr& exchange, std::int64_t id) {
   on_worker(services, exchange, [&services, id](const ExchangePtr& e) {
-    std::int64_t group = id;
+    std::int64_t group = 0;
     if (state::JobRef job; services.index.find(e->parameter(0), &job)) {
       const auto scanned = state::scan_prefix<store::OpenGroup>(
           services.store.reader(), store::keys::groups_of(job.uid),
           [&](std::string_view, const store::OpenGroup& run) {
-            if (run.root().group() == id) group = run.group();
-            return group == id;
+            if (run.group() == id || run.root().group() == id) group = run.group();
+            return group == 0;
           });
       if (!scanned) return e->error(scanned.error());
     }
-    services.loop.post([&services, e, group] { cancel_runs(services, e, group, ""); });
+    services.loop.post([&services, e, group] {
+      if (group != 0) return cancel_runs(services, e, group, "");
+      find_run(
+          services, e,
+          [&services](const ExchangePtr& found, const model::Job&, const model::Execution& run) {
+            cancel_runs(services, found, run.group, "");
+          });
+    });
   });
 }
 
