@@ -152,7 +152,7 @@ test('the output of a run is followed while it grows, and the run is cancelled',
 
 test('a schedule is shown with its next runs, or with what is wrong with it', async () => {
   proxy.answer(/\/v1\/schedule\/preview/, (incoming, outgoing) => {
-    const isGood = new URL(incoming.url!, proxy.base).searchParams.get('schedule') === '0 30 2 * * *';
+    const isGood = new URL(incoming.url!, proxy.base).searchParams.get('schedule') === '0 30 4 * * *';
     outgoing
       .writeHead(isGood ? 200 : 400, { 'Content-Type': 'application/json' })
       .end(
@@ -172,7 +172,7 @@ test('a schedule is shown with its next runs, or with what is wrong with it', as
   await page.getByText('expected exactly 6 fields').waitFor();
 
   // In the list, the next run opens those behind it.
-  await server.set('nightly', 'true', { schedule: '0 30 2 * * *' });
+  await server.set('nightly', 'true', { schedule: '0 30 4 * * *' });
   await page.getByRole('link', { name: 'Jobs', exact: true }).first().click();
   await page
     .getByRole('row', { name: /nightly/ })
