@@ -96,6 +96,7 @@ void Promises::on_change(const state::AttemptOpened& attempt) {
   if (std::ranges::count(drained_.list(), attempt.node, &store::DrainedNode::name) > 0)
     broken(job.uid, time, "a run starts on the drained node " + attempt.node);
   if (time.is_zero() || !opened_.emplace(job.uid, attempt.group).second) return;
+  if (attempt.origin.cause == model::RunOrigin::Cause::Parent) return;  // A user has resumed it.
   if (is_paused_) broken(job.uid, time, "a run starts during a pause");
   if (attempt.is_repetition) return;
   if (job.disabled || time < job.starts_at || (!job.expires_at.is_zero() && time > job.expires_at))

@@ -48,10 +48,12 @@ class Resume(ClusterTest):
         self.assertIn("blocked by right", dkron(old, "job", "explain", "report", run["scheduled_at"]))
         self.assertRegex(dkron(old, "pipeline", "show", "fetch", run["steps"][2]["run_id"]),
                          r"`- merge \(also after left\) +blocked by right")
+        execution = old.wait_finished("right")[0]["id"]
+        self.assertIn(run["id"], dkron(old, "pipeline", "show", "fetch", execution))
         for flags, jobs in ((["--outcome=failed,blocked"], ["merge", "report", "right"]), (["--owner=ann"], ["left"]),
                             (["--pool=etl", "--since=-1h"], ["right"]), (["--where=metadata[team]=bi"], ["report"]),
                             (["--node=agent1", "left", "merge"], ["left"]), (["--until=-1h"], []),
-                            (["--run", run["id"]], ["fetch"])):
+                            (["--run", run["id"]], ["fetch"]), (["--run", execution], ["right"])):
             listed = json.loads(dkron(old, "runs", "--format=json", *flags))
             self.assertEqual(sorted(one["job"] for one in listed), jobs, flags)
         for query in ("outcome=bad", "ownr=ann", "limit=0", "since=today", "cursor=x", "run=x"):
@@ -82,6 +84,28 @@ class OneServer(ServerTest):
         self.assertEqual((done["succeeded"], done["failed"], s.get("/v1/jobs/check")["status"]), (2, 1, ""))
         self.assertEqual([run["status"] for run in s.get("/v1/jobs/check/pipeline-runs")],
                          ["success", "failed", "success"])
+        self.assertIn(": failed.", dkron(s, "job", "explain", "check", "2026-01-02T00:00:00Z"))
+
+
+class Restore(ClusterTest):
+    def test_a_step_that_may_still_run_is_resumed_only_on_request(self):
+        cluster = self.cluster(servers=1).start()
+        s, gate, snapshot = cluster.wait_leader(), cluster.directory / "gate", str(cluster.directory / "snapshot")
+        wait_for_version(s)
+        s.set_job("slow", schedule="@manually",
+                  executor_config={"shell": "true", "command": f"until test -e {gate}; do sleep 0.1; done"})
+        s.set_job("next", parent_job="slow", executor_config={"command": "true"})
+        s.run("slow", wait=False)
+        self.assertEqual(pipeline(s, "next", "running")["steps"][1]["text"], "waiting for slow")
+        dkron(s, "snapshot", "save", snapshot)
+        dkron(s, "snapshot", "restore", "--yes", snapshot)
+        cluster.wait_leader()
+        self.assertEqual(pipeline(s, "next", "failed")["steps"][1]["text"], "blocked by slow")
+        self.assertEqual(s.call("POST", "/v1/jobs/slow/pipeline-runs/latest/resume").status, 409)
+        gate.touch()
+        eventually(lambda: pipeline(s, "next", "failed")["steps"][0]["outcome"] == "success", "the real result")
+        self.assertIn("resumed from next", dkron(s, "pipeline", "resume", "slow"))
+        pipeline(s, "next", "success")
 
 
 class Teams(ClusterTest):

@@ -212,6 +212,7 @@ Result<void> correct_step(Txn& txn, const store::Execution& lost, const store::D
   if (!step || step->group() != lost.group()) return {};
   step->set_outcome(outcome);
   step->clear_reason();
+  *step->mutable_finished_at() = result.finished_at();
   merge_values(result.values(), step->mutable_values());
   txn.put(key, *step);
   return {};

@@ -46,8 +46,8 @@ Result<StepVerdict> judge_step(const store::Reader& reader, const store::Pipelin
                                const store::JobDefinition& job);
 
 struct ResumePlan {
-  std::vector<std::string> jobs;       // That start again.
-  std::vector<std::string> following;  // Unsuccessful steps that wait for those.
+  std::vector<std::string> jobs;               // That start again.
+  std::vector<std::string> following;          // Unsuccessful steps that wait for those.
   std::map<std::string, std::string> stopped;  // That cannot start now, with the reason.
 };
 Result<ResumePlan> plan_resume(const store::Reader& reader, const store::PipelineRun& run,

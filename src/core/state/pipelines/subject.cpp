@@ -3,6 +3,7 @@
 
 #include "core/state/pipelines/rules.h"
 #include "core/state/subject_builder.h"
+#include "domain/model/rows.h"
 
 namespace dkron::state {
 namespace {
@@ -31,6 +32,7 @@ bool end_restored_step(RestoredRow* row) {
   auto step = parse_as<store::PipelineStep>(row->value);
   if (step.open_runs() == 0) return true;
   step.clear_open_runs();
+  model::set_time(step.mutable_finished_at(), Instant::from_unix_nanos(step.group()));
   step.set_outcome(store::RunSummary::SKIPPED);
   step.set_reason(store::LedgerRow::RESTORED);
   row->value = to_row_bytes(step);

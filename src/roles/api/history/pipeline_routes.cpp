@@ -33,7 +33,11 @@ Result<store::PipelineRun> find_requested_pipeline(const store::Reader& reader,
   }
   for (const store::PipelineRun& run : runs) {
     DK_ASSIGN(const auto steps, state::list_steps(reader, run.root()));
-    if (group > 0 && std::ranges::count(steps, group, &store::PipelineStep::group) > 0) return run;
+    for (const store::PipelineStep& step : steps) {
+      if (step.group() != 0 &&
+          (step.group() == group || has_execution(reader, step.uid(), step.group(), id)))
+        return run;
+    }
   }
   if (!job.is_child() && job.dependent_jobs.empty())
     return fail(ErrorCode::NotFound, "job " + job.name + " has neither parents nor dependent jobs");
@@ -69,22 +73,23 @@ void get_pipelines(const Services& services, const ExchangePtr& exchange) {
 }
 
 // A misplaced dry_run would start the runs, so parameters in the query are an error.
-Result<bool> is_dry_resume(const net::Request& request) {
+Result<bool> read_resume_flag(const net::Request& request, const std::string& name) {
   for (const net::QueryParameter& parameter : request.query) {
     if (parameter.name != "by" && parameter.name != "pretty")
       return invalid("unknown parameter " + go::quote(parameter.name) + "; use the JSON body");
   }
-  DK_ASSIGN(const auto fields, read_json_fields(request.body, {"dry_run"}));
-  if (fields.empty()) return false;
-  if (!fields.begin()->second.is(codec::ValueKind::Boolean))
-    return invalid("dry_run must be true or false");
-  return fields.begin()->second.raw() == "true";
+  DK_ASSIGN(const auto fields, read_json_fields(request.body, {"dry_run", "include_may_have_run"}));
+  if (!fields.contains(name)) return false;
+  if (!fields.at(name).is(codec::ValueKind::Boolean))
+    return invalid(name + " must be true or false");
+  return fields.at(name).raw() == "true";
 }
 
 Result<void> resume_or_preview(const Services& services, const ExchangePtr& exchange) {
   const auto reader = services.store.snapshot();
   const auth::Principal& caller = exchange->grant().principal();
-  DK_ASSIGN(const bool is_dry_run, is_dry_resume(exchange->request()));
+  DK_ASSIGN(const bool is_dry_run, read_resume_flag(exchange->request(), "dry_run"));
+  DK_ASSIGN(const bool may_repeat, read_resume_flag(exchange->request(), "include_may_have_run"));
   DK_ASSIGN(const auto run, find_requested_pipeline(*reader, *exchange));
   DK_ASSIGN(const auto view, PipelineView::read(*reader, caller, run));
   DK_ASSIGN(const auto plan, state::plan_resume(*reader, run, services.clock.wall()));
@@ -94,9 +99,12 @@ Result<void> resume_or_preview(const Services& services, const ExchangePtr& exch
   for (const auto& [job, reason] : plan.stopped)
     obstacles.push_back("job " + view.name_of(job) + " cannot start again, because " + reason);
   if (plan.jobs.empty())
-    return fail(ErrorCode::Conflict,
-                obstacles.empty() ? "pipeline run " + id + " has no failed step to resume from"
-                                  : obstacles.front());
+    return fail(
+        ErrorCode::Conflict,
+        obstacles.empty()
+            ? "pipeline run " + id +
+                  " has no failed step to resume from; `dkron pipeline list` shows earlier runs"
+            : obstacles.front());
 
   store::ResumePipelineCommand command;
   *command.mutable_root() = run.root();
@@ -105,6 +113,11 @@ Result<void> resume_or_preview(const Services& services, const ExchangePtr& exch
     if (!auth::may(caller, auth::Capability::Run, run.job()) &&
         !auth::may(caller, auth::Capability::Run, job))
       return auth::deny(caller, auth::Capability::Run, view.name_of(job));
+    if (!may_repeat && state::may_have_run(view.find(job)->reason()))
+      return fail(ErrorCode::Conflict,
+                  "job " + view.name_of(job) +
+                      " may have run, or may still be running. To start it anyway, use `dkron "
+                      "pipeline resume --include-may-have-run`");
     command.add_jobs(job);
     steps.emplace_back(view.name_of(job));
   }

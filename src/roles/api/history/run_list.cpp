@@ -5,6 +5,7 @@
 
 #include "core/state/access/job_access.h"
 #include "core/state/history/run_search.h"
+#include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
@@ -45,9 +46,15 @@ Result<state::RunQuery> read_run_query(const Exchange& exchange, Instant now) {
     return invalid("since must not be later than until, or in the future");
   query.before = {until, UINT64_MAX};
   if (const std::string_view text = exchange.query("run"); !text.empty()) {
-    query.launched_since = whole_number<std::int64_t>(text).value_or(0);
-    if (query.launched_since <= 0) return invalid("run must be a run ID, which is a number");
-    query.before.time = std::min(until, query.launched_since);
+    const std::size_t dash = text.find('-');
+    const std::int64_t time = whole_number<std::int64_t>(text.substr(0, dash)).value_or(0);
+    if (time <= 0 || time >= state::kLastIndexTime)
+      return invalid("run must be a run ID or an execution ID");
+    // An execution ID begins with its start time, by the clock of its node.
+    const std::int64_t skew = dash == text.npos ? 0 : 5 * state::kSecondNs;
+    if (dash == text.npos) query.launched_since = time;
+    query.ended_since = std::max(query.ended_since, time - skew);
+    query.before.time = std::min(until, time + skew);
   }
   if (const std::string_view text = exchange.query("cursor"); !text.empty()) {
     const std::size_t dash = text.find('-');
@@ -181,7 +188,10 @@ Result<std::string> run_list_json(const Services& services, const Exchange& exch
   const auto reader = services.store.snapshot();
   DK_ASSIGN(auto query, read_run_query(exchange, services.clock.wall()));
   DK_ASSIGN(const auto selection, read_run_selection(services, *reader, exchange));
-  query.filter = std::bind_front(&RunSelection::includes, &selection);
+  query.filter = [&, id = exchange.query("run")](const RunSummary& run) {
+    return selection.includes(run) &&
+           (id.find('-') == id.npos || has_execution(*reader, run.uid(), run.time(), id));
+  };
   query.jobs = std::bind_front(&RunSelection::few_jobs, &selection);
   DK_ASSIGN(const auto page, state::search_runs(*reader, query));
   DK_ASSIGN(auto interruptions, list_interruptions(*reader, query));
@@ -207,6 +217,19 @@ void get_run_list(const Services& services, const ExchangePtr& exchange) {
 std::string_view run_outcome_name(RunSummary::Outcome outcome) {
   const auto number = static_cast<std::size_t>(outcome);
   return number < kRunOutcomes.size() ? kRunOutcomes.at(number) : "not_needed";
+}
+
+bool has_execution(const store::Reader& reader, std::uint64_t uid, std::int64_t group,
+                   std::string_view id) {
+  if (id.find('-') == id.npos) return false;
+  const auto has_id = [id](const auto& attempt) {
+    return model::Execution::make_id(model::get_time(attempt.started_at()), attempt.node()) == id;
+  };
+  const auto open = state::read_message<store::OpenGroup>(reader, store::keys::group(uid, group));
+  const auto ended =
+      state::list_messages<store::Execution>(reader, store::keys::executions_from(uid, group));
+  return (open && std::ranges::any_of(open->targets(), has_id)) ||
+         (ended && std::ranges::any_of(*ended, has_id));
 }
 
 boost::json::value nanos_as_json(std::int64_t time) {

@@ -72,7 +72,7 @@ Result<bool> has_succeeded_too_late(const store::Reader& reader, const ParentRun
   });
 }
 
-// Empty if the job ran in the pipeline run of that time, or if none is stored.
+// Empty if no pipeline run of that time is stored.
 Result<std::string> explain_step(const store::Reader& reader, const auth::Principal& caller,
                                  const std::string& job, Instant at) {
   DK_ASSIGN(const auto runs, list_pipeline_runs(reader, job));
@@ -83,11 +83,14 @@ Result<std::string> explain_step(const store::Reader& reader, const auth::Princi
     if (run.is_backfill() ? start != at : start > at) continue;
     DK_ASSIGN(const auto view, PipelineView::read(reader, caller, run));
     const store::PipelineStep* step = view.find(job);
-    if (step == nullptr || step->group() != 0) break;
+    if (step == nullptr) break;
+    const std::string verb = step->group() != 0
+                                 ? "was launched as run " + std::to_string(step->group()) + ": "
+                             : step->outcome() == store::RunSummary::WAITING ? "is "
+                                                                             : "was ";
     return "In pipeline run " + std::to_string(run.root().group()) + " of " +
-           view.name_of(run.job()) + " (" + format_rfc3339(start) + "), it " +
-           (step->outcome() == store::RunSummary::WAITING ? "is " : "was ") + view.describe(*step) +
-           ".";
+           view.name_of(run.job()) + " (" + format_rfc3339(start) + "), it " + verb +
+           view.describe(*step) + ".";
   }
   return std::string();
 }

@@ -14,9 +14,8 @@ namespace dkron::api {
 inline constexpr std::string_view kParentLostText =
     "its parent's run had already been recorded as lost when the node reported its success";
 
-// Says why the job has not run in the pipeline run of that time. Otherwise it names each parent's
-// last run as of `at` with its result, and the job's run that followed, if any: "Runs after
-// db-backup, whose last run failed (run 17 at 2026-01-05T02:00:00Z)."
+// Gives the job's outcome in the pipeline run of that time. If none is stored, it names each
+// parent's last run as of `at` with its result, and the job's run that followed, if any.
 Result<std::string> explain_child(const store::Reader& reader, const auth::Principal& caller,
                                   const model::Job& job, Instant at);
 

@@ -19,8 +19,9 @@ constexpr std::array kPipelineListOptions{
     kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Maximum number of runs, up to 100"}};
 constexpr std::array kPipelineShowOptions{kApiAddr, kFormat};
 constexpr std::array kPipelineResumeOptions{
-    kApiAddr,
-    Option{"dry-run", Type::Bool, "", "List the steps that would start, and run nothing"}};
+    kApiAddr, Option{"dry-run", Type::Bool, "", "List the steps that would start, and run nothing"},
+    Option{"include-may-have-run", Type::Bool, "",
+           "Also start steps whose outcome a restore or recovery lost"}};
 
 Result<std::string> pipeline_run_path(const Flags& flags) {
   if (flags.positional.empty()) return usage_error("expected a job name and an optional run ID");
@@ -138,9 +139,12 @@ Result<int> show_pipeline(const Flags& flags) {
 Result<int> resume_pipeline(const Flags& flags) {
   DK_ASSIGN(const auto path, pipeline_run_path(flags));
   const bool is_dry_run = flags.is_on("dry-run");
-  DK_ASSIGN(const auto response,
-            client_of(flags).ask("POST", path + "/resume",
-                                 json::serialize(json::object{{"dry_run", is_dry_run}})));
+  DK_ASSIGN(
+      const auto response,
+      client_of(flags).ask("POST", path + "/resume",
+                           json::serialize(json::object{
+                               {"dry_run", is_dry_run},
+                               {"include_may_have_run", flags.is_on("include-may-have-run")}})));
   if (!ApiClient::is_success(response)) return fail(ErrorCode::Io, ApiClient::error_text(response));
   if (const std::string warning(net::find_header(response.headers, "X-Dkron-Warning"));
       !warning.empty())

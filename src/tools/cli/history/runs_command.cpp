@@ -52,6 +52,7 @@ std::string run_note(const json::object& run) {
   if (run.contains("blocked_by"))
     note = (note == "blocked" ? "by " : note + ": ") + text_of(run, "blocked_by");
   if (note.empty() && text_of(run, "kind") != "scheduled") note = text_of(run, "kind");
+  if (note == "backfill") note += " of " + time_of(run, "scheduled_at");
   if (text_of(run, "count") != "1")
     note += ", " + text_of(run, "count") + (is_true(run, "count_is_minimum") ? "+" : "") +
             " times until " + time_of(run, "until");
