@@ -353,14 +353,6 @@ std::vector<Notification> make_samples(const config::Notifications& settings,
                                        const Report& report) {
   std::vector<Notification> all;
   add_mail(settings, report, &all);
-  if (all.empty() && !report.job.owner_email.empty()) {
-    all.push_back(
-        {"email", "", 0, [](const std::atomic<bool>&) -> SendResult {
-           return tl::unexpected(SendError{
-               {ErrorCode::InvalidArgument,
-                "not sent: it needs mail-host and mail-port on the server, and a valid address"}});
-         }});
-  }
   add_webhook(webhook_for(report.job, settings.webhook), report, "webhook", &all);
   if (report.job.uid != 0) return all;
   add_webhook(settings.pre_webhook, report, "pre-webhook", &all);

@@ -49,11 +49,11 @@ std::vector<SampleResult> SampleSender::send(const config::Notifications& settin
   notify::Report report = sample_report(job, node_name_);
   std::string& recipients = report.job.owner_email;
   std::vector<SampleResult> results;
+  if (!recipients.empty() && (settings.mail_host.empty() || settings.mail_port == 0))
+    results.push_back({"email", recipients, false, "mail-host and mail-port must be set"});
   if (job.uid == 0) {
     for (std::string& fault : notify::find_faults(settings))
       results.push_back({"settings", node_name_, false, std::move(fault)});
-    if (!recipients.empty() && (settings.mail_host.empty() || settings.mail_port == 0))
-      results.push_back({"email", recipients, false, "mail-host and mail-port must be set"});
     if (recipients.empty()) recipients = settings.mail_from;
   }
   const auto add = [&results](std::string destination, std::string target, const auto& sent) {
