@@ -58,6 +58,7 @@ TABLE = [Line(*line) for line in [
     ("validate.nul", "*", "header Content-Type", "application/octet-stream", PLAIN, TEXT),
     ("*", "*", "*/group_id", ABSENT, '"*"', OURS),
     ("*", "*", "*/root_group_id", ABSENT, '"*"', OURS),
+    ("*", "*", "*/blocked_by", ABSENT, '"*"', OURS),
     ("sched.*", "*", "*/scheduled_at", ABSENT, '"*"', OURS),
     ("*", "*", "*/exit_code", ABSENT, "*", OURS),
     ("*", "*", "*/timed_out", ABSENT, "true", OURS),
