@@ -47,7 +47,7 @@ Result<void> fill_run_index(store::Store& disk, std::int64_t count) {
 }
 
 Result<void> measure_run_index(std::int64_t count) {
-  const TemporaryDirectory directory;
+  const testing_support::TemporaryDirectory directory;
   DK_ASSIGN(const auto disk, store::Store::open(directory.path()));
   const std::string name = "run index with " + std::to_string(count) + " runs: ";
   const std::clock_t started = std::clock();
