@@ -44,7 +44,7 @@ void bench_agents(const BenchOptions& options) {
   wait_seconds(5);
   report_agent("of a small cluster", real);
 
-  report("1,000 agents: until the leader sees all alive", fleet.join_agents(), "s", 0, 0);
+  report("1,000 agents: until the leader knows all", fleet.join_agents(), "s", 0, 0);
   measure_idle(fleet.leader());
   report_agent("among 1,000 others", real);
   for (const std::string name : {"first", "second"}) {

@@ -46,10 +46,8 @@ int Cluster::wait_leader(int dead) const {
 double Cluster::wait_members(int others, double timeout_s) {
   const std::string all = std::to_string(size() + static_cast<int>(agents_.size()) + others);
   const ServerProcess& server = leader();
-  return wait_until("the cluster has " + all + " live members", timeout_s, 0.1, [&] {
-    return fetch_field(server, "/v1", "members") == all &&
-           fetch_field(server, "/v1", "failed") == "0";
-  });
+  return wait_until("the cluster has " + all + " members", timeout_s, 0.1,
+                    [&] { return fetch_field(server, "/v1", "members") == all; });
 }
 
 // The addresses depend on the process ID, so that two benchmarks rarely use the same ones.

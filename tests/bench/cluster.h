@@ -26,7 +26,7 @@ class Cluster {
 
   // The index of the leader on which all servers except `dead` agree.
   int wait_leader(int dead = -1) const;
-  // Waits until the leader sees all nodes and `others` more members alive. Returns the seconds.
+  // Waits until the leader knows all nodes and `others` more members. Returns the seconds.
   double wait_members(int others, double timeout_s);
 
   ServerProcess& leader() { return *servers_[wait_leader()]; }

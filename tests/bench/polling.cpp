@@ -30,12 +30,22 @@ boost::json::array fetch_list(const ServerProcess& server, const std::string& pa
 double wait_until(const std::string& what, double timeout_s, double interval_s,
                   const std::function<bool()>& condition) {
   const double began = now_seconds();
+  if (!try_wait_until(timeout_s, interval_s, condition))
+    fatal("timed out after " + format_figure(timeout_s) + " s while waiting until " + what);
+  return now_seconds() - began;
+}
+
+bool try_wait_until(double timeout_s, double interval_s, const std::function<bool()>& condition) {
+  const double deadline = now_seconds() + timeout_s;
   while (!condition()) {
-    if (now_seconds() - began > timeout_s)
-      fatal("timed out after " + format_figure(timeout_s) + " s while waiting until " + what);
+    if (now_seconds() > deadline) return false;
     wait_seconds(interval_s);
   }
-  return now_seconds() - began;
+  return true;
+}
+
+void Progress::update(double new_count) {
+  if (std::exchange(count, new_count) != new_count) changed_at = now_seconds();
 }
 
 void wait_until_time(double unix_seconds) {

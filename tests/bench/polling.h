@@ -21,6 +21,18 @@ boost::json::array fetch_list(const ServerProcess& server, const std::string& pa
 double wait_until(const std::string& what, double timeout_s, double interval_s,
                   const std::function<bool()>& condition);
 
+// The same, but a timeout only returns false.
+bool try_wait_until(double timeout_s, double interval_s, const std::function<bool()>& condition);
+
+// A count that is polled, and the Unix time at which it last changed.
+struct Progress {
+  double count = 0;
+  double changed_at = now_seconds();
+
+  void update(double new_count);
+  double quiet_seconds() const { return now_seconds() - changed_at; }
+};
+
 void wait_until_time(double unix_seconds);
 
 // The first whole Unix second that is at least `lead_s` away.
