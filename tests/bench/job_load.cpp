@@ -26,10 +26,17 @@ struct Usage {
   double at = 0;
   double cpu_seconds = 0;
   double written_bytes = 0;
+  double main_thread_seconds = 0;
+  double raft_thread_seconds = 0;
 };
 
 Usage read_usage(const ServerProcess& server) {
-  return {read_run_totals(server), now_seconds(), server.cpu_seconds(), server.written_bytes()};
+  return {read_run_totals(server),
+          now_seconds(),
+          server.cpu_seconds(),
+          server.written_bytes(),
+          server.main_thread_cpu_seconds(),
+          server.raft_thread_cpu_seconds()};
 }
 
 // The output of one failed run.
@@ -127,7 +134,9 @@ RunCost measure_run_cost(const ServerProcess& server, std::int64_t start, double
     note(format_figure(failed) + " runs failed and are not counted: " + find_failure(server));
   if (runs <= 0) fatal("no run succeeded during the measurement");
   return {runs / (after.at - before.at), (after.cpu_seconds - before.cpu_seconds) / runs * 1e6,
-          (after.written_bytes - before.written_bytes) / runs};
+          (after.written_bytes - before.written_bytes) / runs,
+          (after.main_thread_seconds - before.main_thread_seconds) / runs * 1e6,
+          (after.raft_thread_seconds - before.raft_thread_seconds) / runs * 1e6};
 }
 
 }  // namespace dkron::bench

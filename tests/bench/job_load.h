@@ -43,9 +43,11 @@ RunTotals read_run_totals(const ServerProcess& server);
 
 // Only recorded, successful runs count.
 struct RunCost {
-  double rate = 0;           // Per second.
-  double cpu_us = 0;         // Per run, in all threads of the server.
-  double written_bytes = 0;  // Per run.
+  double rate = 0;            // Per second.
+  double cpu_us = 0;          // Per run, in all threads of the server.
+  double written_bytes = 0;   // Per run.
+  double main_thread_us = 0;  // Part of cpu_us.
+  double raft_thread_us = 0;  // Part of cpu_us.
 };
 
 // Measures the runs that begin at the Unix second `start`, after a warm-up. `duration_s` should be

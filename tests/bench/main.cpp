@@ -26,10 +26,15 @@ Catalog<BenchOptions> list_benches() {
 }
 
 Catalog<Comparison> list_measures() {
-  return {
-      {"http", compare_http},     {"remote", compare_remote},     {"fleet", compare_fleet},
-      {"filter", compare_filter}, {"follower", compare_follower}, {"failover", compare_failover},
-      {"lag", compare_lag}};
+  return {{"http", compare_http},
+          {"remote", compare_remote},
+          {"fleet", compare_fleet},
+          {"filter", compare_filter},
+          {"follower", compare_follower},
+          {"failover", compare_failover},
+          {"lag", compare_lag},
+          {"overload", compare_overload},
+          {"replicated", compare_replicated}};
 }
 
 template <class Argument>

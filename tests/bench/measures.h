@@ -8,6 +8,8 @@ namespace dkron::bench {
 void compare_http(const Comparison& comparison);
 void compare_remote(const Comparison& comparison);
 void compare_fleet(const Comparison& comparison);
+void compare_overload(const Comparison& comparison);
+void compare_replicated(const Comparison& comparison);
 void compare_lag(const Comparison& comparison);
 
 void compare_filter(const Comparison& comparison);

@@ -1,4 +1,5 @@
 // The measures of `compare` that concern runs: their rate, their cost and their start lag.
+#include <algorithm>
 #include <cstdio>
 #include <memory>
 #include <utility>
@@ -24,6 +25,39 @@ constexpr int kLagJobs = 1'000;
 constexpr int kSingleLagSeconds = 6;
 constexpr int kBurstLagSeconds = 3;
 constexpr double kIdleSeconds = 2;
+constexpr int kSmallLagJobs = 100;
+constexpr int kSmallLagSeconds = 5;
+constexpr double kOverloadMultiple = 5;
+constexpr int kOverloadSettlingSeconds = 3;  // With the usual warm-up, time for every job to run.
+constexpr double kOverloadedSeconds = 10;
+constexpr int kReplicatedAgents = 4;
+constexpr int kReplicatedJobs = 5'000;
+constexpr double kReplicatedSeconds = 6;
+
+std::vector<Saturation> find_saturations(const Comparison& comparison) {
+  std::vector<Saturation> loads;
+  loads.reserve(comparison.builds().size());
+  for (const Build& build : comparison.builds()) loads.emplace_back(build.binary);
+  return loads;
+}
+
+std::vector<double> take_overload_turn(const Build& build, Saturation& saturation) {
+  const double peak = saturation.measure().rate;
+  const Nginx nginx;
+  ServerProcess server(build.binary);
+  const std::int64_t start =
+      start_every_second(server, static_cast<int>(kOverloadMultiple * peak), nginx.job());
+  const double rate =
+      measure_run_cost(server, start + kOverloadSettlingSeconds, kOverloadedSeconds).rate;
+  server.kill();
+  return {peak, rate, rate / peak};
+}
+
+std::vector<double> take_replicated_turn(FleetCluster& fleet) {
+  const RunCost cost = fleet.measure_single_runs(kReplicatedSeconds, kReplicatedJobs);
+  return {cost.main_thread_us, cost.raft_thread_us,
+          1e6 / std::max(cost.main_thread_us, cost.raft_thread_us), cost.rate};
+}
 
 std::vector<double> take_remote_turn(const Build& build, int /*pair*/) {
   const Nginx nginx;
@@ -67,18 +101,18 @@ std::vector<double> take_lag_turn(const Build& build, int /*pair*/) {
   wait_seconds(kIdleSeconds);
   const double idle_mb = server.resident_mb();
   const std::vector<double> single = measure_start_lags(server, nginx, 1, kSingleLagSeconds);
+  const std::vector<double> small =
+      measure_start_lags(server, nginx, kSmallLagJobs, kSmallLagSeconds);
   const std::vector<double> burst = measure_start_lags(server, nginx, kLagJobs, kBurstLagSeconds);
   server.kill();
-  return {percentile_of(single, 0.5), percentile_of(single, 0.99), percentile_of(burst, 0.5),
-          percentile_of(burst, 0.99), idle_mb};
+  return {percentile_of(single, 0.5), percentile_of(single, 0.99), percentile_of(small, 0.5),
+          percentile_of(burst, 0.5),  percentile_of(burst, 0.99),  idle_mb};
 }
 
 }  // namespace
 
 void compare_http(const Comparison& comparison) {
-  std::vector<Saturation> loads;
-  loads.reserve(comparison.builds().size());
-  for (const Build& build : comparison.builds()) loads.emplace_back(build.binary);
+  std::vector<Saturation> loads = find_saturations(comparison);
   const std::vector<Figure> figures = {
       {"http: recorded runs per second", Bound::RatioAtLeast, kLowestRateRatio},
       {"http: server CPU per run (us)", Bound::RatioAtMost, kHighestCostRatio},
@@ -86,6 +120,16 @@ void compare_http(const Comparison& comparison) {
   comparison.measure(figures, [&loads](const Build& build, int) {
     const RunCost cost = loads[build.index].measure();
     return std::vector{cost.rate, cost.cpu_us, cost.written_bytes};
+  });
+}
+
+void compare_overload(const Comparison& comparison) {
+  std::vector<Saturation> loads = find_saturations(comparison);
+  const std::vector<Figure> figures = {{"overload: peak runs per second"},
+                                       {"overload: runs per second with five times as many due"},
+                                       {"overload: share of the peak rate", Bound::AtLeast, 0.8}};
+  comparison.measure(figures, [&loads](const Build& build, int) {
+    return take_overload_turn(build, loads[build.index]);
   });
 }
 
@@ -112,10 +156,27 @@ void compare_fleet(const Comparison& comparison) {
   });
 }
 
+void compare_replicated(const Comparison& comparison) {
+  std::vector<std::unique_ptr<FleetCluster>> fleets;
+  for (const Build& build : comparison.builds()) {
+    fleets.push_back(std::make_unique<FleetCluster>(build.binary, build.index, kReplicatedAgents));
+    fleets.back()->join_agents();
+  }
+  const std::vector<Figure> figures = {
+      {"replicated: leader's main thread, CPU per run (us)"},
+      {"replicated: leader's Raft thread, CPU per run (us)"},
+      {"replicated: derived limit, runs per second", Bound::RatioAtLeast, kLowestRateRatio},
+      {"replicated: recorded runs per second, of 5,000 due"}};
+  comparison.measure(figures, [&fleets](const Build& build, int) {
+    return take_replicated_turn(*fleets[build.index]);
+  });
+}
+
 void compare_lag(const Comparison& comparison) {
   comparison.measure(
       {{"lag: 1 run per second, p50 (ms)", Bound::RatioAtMost, kHighestCostRatio},
        {"lag: 1 run per second, p99 (ms)", Bound::RatioAtMost, kHighestCostRatio},
+       {"lag: 100 runs due together, p50 (ms)", Bound::RatioAtMost, 0.5},
        {"lag: 1,000 runs per second, p50 (ms)", Bound::RatioAtMost, kHighestCostRatio},
        {"lag: 1,000 runs per second, p99 (ms)", Bound::RatioAtMost, kHighestCostRatio},
        {"lag: idle resident memory (MB)", Bound::RatioAtMost, kHighestCostRatio}},

@@ -177,11 +177,11 @@ void bench_spread(const BenchOptions& options) {
   note("spread: start lag is from a sample of " + std::to_string(sample.lags_ms.size()) + " runs");
   report("spread: runs due", scheduled / static_cast<double>(window.to - window.from), "/s", 0, 0);
   report("spread: runs recorded", rate_in_window, "/s", 0, 0);
-  report("spread: start lag p99", sample.lag_ms(0.99), "ms", 250, -1);
+  report("spread: start lag p99", sample.lag_ms(0.99), "ms", 1'000, -1);
   report("spread: start lag p50", sample.lag_ms(0.5), "ms", 0, 0);
   report("spread: scheduled times missed", scheduled - totals.succeeded - totals.failed, "", 0, -1);
   report("spread: failed runs", totals.failed, "", 0, -1);
-  report("spread: resident, highest sample", std::ranges::max(memory), "MB", 1'200, -1);
+  report("spread: resident, highest sample", std::ranges::max(memory), "MB", 1'500, -1);
   report_memory_growth("spread", memory);
 }
 

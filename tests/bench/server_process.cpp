@@ -6,6 +6,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -22,6 +23,17 @@ constexpr int kStartLimitMs = 120'000;
 
 double steady_seconds() {
   return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
+}
+
+// `task` is the directory of a process or thread in /proc. Returns 0 if it has ended.
+double read_cpu_seconds(const std::filesystem::path& task) {
+  std::string text;
+  if (!std::getline(std::ifstream(task / "stat"), text)) return 0;
+  unsigned long user = 0, system = 0;
+  // Fields 14 and 15; the name in field 2 is in parentheses.
+  std::sscanf(text.c_str() + text.rfind(')') + 2,
+              "%*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %lu %lu", &user, &system);
+  return static_cast<double>(user + system) / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
 }  // namespace
@@ -136,13 +148,23 @@ double ServerProcess::anonymous_mb() const {
 }
 
 double ServerProcess::cpu_seconds() const {
-  std::ifstream file("/proc/" + std::to_string(pid_) + "/stat");
-  std::string text((std::istreambuf_iterator<char>(file)), {});
-  unsigned long user = 0, system = 0;
-  // Fields 14 and 15; the name in field 2 is in parentheses.
-  std::sscanf(text.c_str() + text.rfind(')') + 2,
-              "%*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %lu %lu", &user, &system);
-  return static_cast<double>(user + system) / static_cast<double>(::sysconf(_SC_CLK_TCK));
+  return read_cpu_seconds("/proc/" + std::to_string(pid_));
+}
+
+double ServerProcess::main_thread_cpu_seconds() const {
+  return read_cpu_seconds("/proc/" + std::to_string(pid_) + "/task/" + std::to_string(pid_));
+}
+
+// Threads that the Raft thread starts inherit its name, so this takes the busiest of that name.
+double ServerProcess::raft_thread_cpu_seconds() const {
+  double busiest = 0;
+  for (const auto& task :
+       std::filesystem::directory_iterator("/proc/" + std::to_string(pid_) + "/task")) {
+    std::string name;
+    std::getline(std::ifstream(task.path() / "comm"), name);
+    if (name == "raft") busiest = std::max(busiest, read_cpu_seconds(task.path()));
+  }
+  return busiest;
 }
 
 double ServerProcess::written_bytes() const {

@@ -38,6 +38,8 @@ class ServerProcess {
   double resident_mb() const;
   double anonymous_mb() const;  // The part of it that no file backs.
   double cpu_seconds() const;
+  double main_thread_cpu_seconds() const;
+  double raft_thread_cpu_seconds() const;
   double written_bytes() const;  // What it has caused to be written to disk.
   const std::filesystem::path& directory() const { return directory_; }
 
