@@ -6,10 +6,10 @@
 namespace dkron::bench {
 
 struct BenchOptions {
-  std::string server;    // The program to measure.
-  std::string baseline;  // Another build, for `growth` and `compare`.
-  bool is_long = false;  // Ten minutes for what is otherwise twenty seconds.
-  int pairs = 5;         // How many turns each build takes in `compare`.
+  std::string server;            // The program to measure.
+  std::string baseline;          // Another build, for `growth` and `compare`.
+  bool is_long = false;          // Ten minutes for what is otherwise twenty seconds.
+  int pairs = 5;                 // How many turns each build takes in `compare`.
   bool is_current_only = false;  // `compare` leaves out the baseline.
 };
 
@@ -30,6 +30,7 @@ void bench_gossip(const BenchOptions& options);
 void bench_simulate(const BenchOptions& options);
 void bench_failovers(const BenchOptions& options);
 void bench_spread(const BenchOptions& options);
+void bench_timers(const BenchOptions& options);
 void bench_run_index(const BenchOptions& options);
 void bench_costs(const BenchOptions& options);
 

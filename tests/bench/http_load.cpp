@@ -138,6 +138,7 @@ LoadResult run_load(const LoadOptions& options) {
       result.latencies_ms.push_back(
           std::chrono::duration<double, std::milli>(now - c.sent_at).count());
       ++result.answers;
+      if (options.on_response) options.on_response(c.reader.body());
       result.body_bytes += c.reader.body().size();
       if (c.reader.status() < 200 || c.reader.status() >= 300) {
         if (result.errors++ == 0) result.first_error = c.reader.body();

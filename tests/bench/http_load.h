@@ -19,6 +19,7 @@ struct LoadOptions {
   double seconds = 60;         // ... or after this time, whichever comes first.
   // The bytes of request number i.
   std::function<std::string(std::uint64_t i)> make_request;
+  std::function<void(const std::string& body)> on_response{};  // Optional.
 };
 
 struct LoadResult {

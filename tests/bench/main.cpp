@@ -22,7 +22,7 @@ Catalog<BenchOptions> list_benches() {
           {"agents", bench_agents},       {"access", bench_access}, {"brokers", bench_brokers},
           {"plugin", bench_plugin},       {"growth", bench_growth}, {"simulate", bench_simulate},
           {"failovers", bench_failovers}, {"spread", bench_spread}, {"costs", bench_costs},
-          {"index", bench_run_index}};
+          {"index", bench_run_index},     {"timers", bench_timers}};
 }
 
 Catalog<Comparison> list_measures() {
@@ -34,7 +34,9 @@ Catalog<Comparison> list_measures() {
           {"failover", compare_failover},
           {"lag", compare_lag},
           {"overload", compare_overload},
-          {"replicated", compare_replicated}};
+          {"replicated", compare_replicated},
+          {"burst", compare_burst},
+          {"killed", compare_killed}};
 }
 
 template <class Argument>

@@ -12,6 +12,9 @@ void compare_overload(const Comparison& comparison);
 void compare_replicated(const Comparison& comparison);
 void compare_lag(const Comparison& comparison);
 
+void compare_burst(const Comparison& comparison);
+void compare_killed(const Comparison& comparison);
+
 void compare_filter(const Comparison& comparison);
 void compare_follower(const Comparison& comparison);
 void compare_failover(const Comparison& comparison);

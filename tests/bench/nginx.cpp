@@ -34,8 +34,11 @@ http {
   proxy_temp_path temp;
   scgi_temp_path temp;
   uwsgi_temp_path temp;
+  log_format arrivals '$msec $arg_job';
   server {
+    access_log arrivals.log arrivals buffer=64k flush=100ms if=$arg_job;
 )";
+constexpr double kLogFlushWaitSeconds = 0.3;
 constexpr const char* kShortResponse = R"(return 200 "0123456789012345678901234567890123456789";)";
 constexpr const char* kFileResponse = "root .; try_files /response =404;";
 
@@ -85,6 +88,27 @@ Nginx::~Nginx() {
 boost::json::object Nginx::job() const {
   const std::string url = "http://127.0.0.1:" + std::to_string(port_) + "/";
   return {{"executor", "http"}, {"executor_config", {{"method", "GET"}, {"url", url}}}};
+}
+
+boost::json::object Nginx::counted_job(int number) const {
+  boost::json::object counted = job();
+  // The letter is needed because nginx treats "0" as false.
+  counted.at("executor_config").at("url").as_string().append("?job=n" + std::to_string(number));
+  return counted;
+}
+
+Nginx::Arrivals Nginx::read_arrivals(int jobs) const {
+  wait_seconds(kLogFlushWaitSeconds);
+  Arrivals arrivals{std::vector<int>(jobs)};
+  std::ifstream file(directory_ / "arrivals.log");
+  double at = 0;
+  char letter = 0;
+  std::size_t number = 0;
+  while (file >> at >> letter >> number) {
+    ++arrivals.counts.at(number);
+    arrivals.last_at = at;
+  }
+  return arrivals;
 }
 
 }  // namespace dkron::bench

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <vector>
 
 namespace dkron::bench {
 
@@ -22,6 +23,15 @@ class Nginx {
 
   // A job that sends it one GET request, without a name or a schedule.
   boost::json::object job() const;
+  // The same with a URL of its own, whose requests are logged.
+  boost::json::object counted_job(int number) const;
+
+  struct Arrivals {
+    std::vector<int> counts;  // By job number.
+    double last_at = 0;       // In Unix seconds.
+  };
+  // The requests of the counted jobs 0 to `jobs` - 1. Waits until the log is flushed.
+  Arrivals read_arrivals(int jobs) const;
 
  private:
   std::filesystem::path directory_;

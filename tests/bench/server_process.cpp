@@ -25,6 +25,16 @@ double steady_seconds() {
   return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();
 }
 
+double read_proc_field(pid_t pid, const char* file_name, const char* label) {
+  std::ifstream file("/proc/" + std::to_string(pid) + "/" + file_name);
+  std::string word;
+  double value = 0;
+  while (file >> word && word != label) {
+  }
+  file >> value;
+  return value;
+}
+
 // `task` is the directory of a process or thread in /proc. Returns 0 if it has ended.
 double read_cpu_seconds(const std::filesystem::path& task) {
   std::string text;
@@ -137,14 +147,12 @@ double ServerProcess::resident_mb() const {
   return resident * static_cast<double>(::sysconf(_SC_PAGESIZE)) / 1e6;
 }
 
+double ServerProcess::peak_resident_mb() const {
+  return read_proc_field(pid_, "status", "VmHWM:") * 1024 / 1e6;
+}
+
 double ServerProcess::anonymous_mb() const {
-  std::ifstream file("/proc/" + std::to_string(pid_) + "/smaps_rollup");
-  std::string word;
-  double kilobytes = 0;
-  while (file >> word && word != "Anonymous:") {
-  }
-  file >> kilobytes;
-  return kilobytes * 1024 / 1e6;
+  return read_proc_field(pid_, "smaps_rollup", "Anonymous:") * 1024 / 1e6;
 }
 
 double ServerProcess::cpu_seconds() const {
@@ -168,13 +176,7 @@ double ServerProcess::raft_thread_cpu_seconds() const {
 }
 
 double ServerProcess::written_bytes() const {
-  std::ifstream file("/proc/" + std::to_string(pid_) + "/io");
-  std::string word;
-  double bytes = 0;
-  while (file >> word && word != "write_bytes:") {
-  }
-  file >> bytes;
-  return bytes;
+  return read_proc_field(pid_, "io", "write_bytes:");
 }
 
 void wait_seconds(double seconds) {

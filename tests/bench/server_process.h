@@ -36,7 +36,8 @@ class ServerProcess {
   void kill();    // SIGKILL.
   void revive();  // Behind kill().
   double resident_mb() const;
-  double anonymous_mb() const;  // The part of it that no file backs.
+  double peak_resident_mb() const;  // Since the process started.
+  double anonymous_mb() const;      // The part of it that no file backs.
   double cpu_seconds() const;
   double main_thread_cpu_seconds() const;
   double raft_thread_cpu_seconds() const;
