@@ -22,7 +22,7 @@ Catalog<BenchOptions> list_benches() {
           {"agents", bench_agents},       {"access", bench_access}, {"brokers", bench_brokers},
           {"plugin", bench_plugin},       {"growth", bench_growth}, {"simulate", bench_simulate},
           {"failovers", bench_failovers}, {"spread", bench_spread}, {"costs", bench_costs},
-          {"index", bench_run_index},     {"timers", bench_timers}};
+          {"index", bench_run_index},     {"timers", bench_timers}, {"dormant", bench_dormant}};
 }
 
 Catalog<Comparison> list_measures() {

@@ -19,7 +19,7 @@
 namespace dkron::bench {
 namespace {
 
-constexpr int kStartLimitMs = 120'000;
+constexpr int kStartLimitMs = 600'000;
 
 double steady_seconds() {
   return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count();

@@ -33,8 +33,9 @@ class ServerProcess {
   std::uint16_t port() const { return port_; }
   // Ends it in an orderly way and starts it again on the same data; seconds until it leads.
   double restart();
+  void stop();    // SIGTERM.
   void kill();    // SIGKILL.
-  void revive();  // Behind kill().
+  void revive();  // After stop() or kill().
   double resident_mb() const;
   double peak_resident_mb() const;  // Since the process started.
   double anonymous_mb() const;      // The part of it that no file backs.
@@ -46,7 +47,6 @@ class ServerProcess {
 
  private:
   void start();
-  void stop();
 
   std::string binary_;
   std::vector<std::string> arguments_;
