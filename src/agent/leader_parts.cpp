@@ -56,6 +56,7 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .has_checked_epoch = [&guard = services.epoch_guard] { return guard.has_checked(); },
       .vault = &core.security().secrets().vault(),
       .check_workers = &core.request_workers(),
+      .launch_options = {.catch_up_rate = core.config().catch_up_rate},
   };
 }
 

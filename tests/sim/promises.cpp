@@ -206,6 +206,14 @@ void Promises::check_miss(const store::MissCommand& miss) const {
     broken(miss.uid(), last, "a time after the last resume is recorded as paused");
   if (miss.reason() == LedgerRow::RESTORED && last > restored_at_)
     broken(miss.uid(), last, "a time after the last restore is recorded as restored");
+  if (miss.reason() != LedgerRow::OUTSIDE_WINDOW) return;
+  const auto job = must(state::find_job(reader_, miss.uid()));
+  if (!job || job->missed_runs || job->schedule.starts_with("@after")) return;
+  if (time_.now() - jobs_.at(job->uid).edited_at < kEditDelay) return;
+  const store::SchedulerBacklog backlog = must(state::read_scheduler(reader_)).backlog();
+  const Duration gap = get_time(miss.now()) - Instant::from_unix_nanos(backlog.seen_at_ns());
+  if (gap >= Duration(0) && gap < seconds(30) && last.unix_nanos() > backlog.window_start_ns())
+    broken(miss.uid(), last, "a time that waited only for capacity or a failover is missed");
 }
 
 void Promises::check_backfill_run(const std::string& payload) {

@@ -145,7 +145,10 @@ leader::Leader::Services SimServer::leader_services() {
                 leader_->results().record_result(std::move(result), std::move(done));
               },
           .process_output = [](std::uint64_t, auto run, auto done) { done(std::move(run)); },
-          .check_processor = [](const auto&, const auto&) { return Result<void>(); }};
+          .check_processor = [](const auto&, const auto&) { return Result<void>(); },
+          // With few spare places, the simulator's few jobs also fill their lanes.
+          .launch_options = {.catch_up_rate = env_.life % 2 == 0 ? 200U : 0U,
+                             .jobs_per_lane = env_.spare / 4}};
 }
 
 void SimServer::on_changes(const state::Changes& changes) {

@@ -271,7 +271,8 @@ void Witness::check_policy(const Watched& w, const store::MissCommand& command) 
     if (!is_outside) fail_simulation("an instant inside the window counts as outside: " + say(w));
   } else if (w.job.missed().policy == model::MissedPolicy::All) {
     fail_simulation("policy all left out an instant inside its window: " + say(w));
-  } else if (w.job.missed().policy == model::MissedPolicy::Latest && is_outside) {
+  } else if (w.job.missed_runs && w.job.missed().policy == model::MissedPolicy::Latest &&
+             is_outside) {
     fail_simulation("an instant outside the window is not named so: " + say(w));
   }
 }

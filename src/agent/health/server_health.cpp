@@ -1,5 +1,6 @@
 #include "agent/health/server_health.h"
 
+#include <chrono>
 #include <set>
 #include <string>
 #include <utility>
@@ -35,6 +36,19 @@ cluster::Findings check_waits(const leader::Leader& leader) {
   }
   return {cluster::make_finding(
       "runs_waiting", "", "runs have waited for more than half of their limit " + joined(places))};
+}
+
+cluster::Findings check_delay(const runner::Launcher::Delay& delay) {
+  constexpr Duration kToleratedDelay = seconds(5);
+  if (delay.jobs == 0 || delay.length < kToleratedDelay) return {};
+  std::string awaited = "the leader to launch them";
+  if (!delay.full_node.empty()) awaited = "room on their nodes, mainly " + delay.full_node;
+  if (delay.paced_jobs > delay.jobs / 2) awaited = "their turn under catch-up-rate";
+  return {cluster::make_finding("scheduler_behind", "",
+                                "the scheduler has been behind for " +
+                                    format_duration(std::chrono::floor<seconds>(delay.length)) +
+                                    ": due jobs (" + std::to_string(delay.jobs) +
+                                    ") are waiting for " + awaited)};
 }
 
 }  // namespace
@@ -115,6 +129,7 @@ cluster::Findings ServerHealth::own_findings() const {
   if (backup_) add_findings(&found, backup_->findings(services_.replica.raft().status()));
   if (!services_.parts.leader.is_established()) return found;
   add_findings(&found, services_.credential_findings());
+  add_findings(&found, check_delay(services_.parts.leader.launcher().delay()));
   if (!services_.replica.is_scheduler_paused())  // No wait expires during a pause.
     add_findings(&found, check_waits(services_.parts.leader));
   const cluster::BackupFacts backups{

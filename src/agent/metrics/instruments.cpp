@@ -84,9 +84,9 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
       waiting_(metrics.gauge("dkron.runs_waiting",
                              "Number of attempts that are waiting to start, or for their "
                              "result to be committed.")),
-      held_back_(metrics.gauge(
-          "dkron.jobs_held_back",
-          "Number of due jobs that are held back because too many runs are waiting.")),
+      held_back_(
+          metrics.gauge("dkron.jobs_held_back",
+                        "Number of due jobs that are waiting for capacity or for catch-up-rate.")),
       cluster_version_(metrics.gauge("dkron.cluster_version", "The committed cluster version.")),
       has_leader_(has_leader_gauge(metrics)),
       failure_tolerance_(failure_tolerance_gauge(metrics)),

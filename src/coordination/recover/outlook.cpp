@@ -6,6 +6,7 @@
 #include "coordination/recover/json_members.h"
 #include "core/runner/node_waits.h"
 #include "core/scheduler/plan.h"
+#include "core/state/cluster/backlog.h"
 #include "core/state/cluster/regions.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
@@ -32,12 +33,14 @@ runner::DueJob read_due_job(Members* fields) {
 }
 
 // Zero if the job's only run is a queued one, which does not expire.
-Instant find_deadline(const model::Job& job, Instant now) {
+Instant find_deadline(const model::Job& job, const store::SchedulerBacklog& backlog, Instant now) {
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   if (!schedule || job.next.is_zero() || job.next > now) return {};
   const model::MissedRuns missed = runner::missed_runs_with_wait(job.missed(), job.wait_for_node);
+  const model::MissedRuns extended =
+      runner::missed_runs_with_wait(state::missed_runs_at(job, backlog, now), job.wait_for_node);
   const scheduler::Step launch =
-      scheduler::plan({*schedule, missed, job.next, now, job.expires_at}).back();
+      scheduler::plan({*schedule, extended, job.next, now, job.expires_at}).back();
   if (!launch.is_launch) return {};
   Duration window = std::max(missed.window, scheduler::kOnTime);
   if (schedule->kind() == cron::Schedule::Kind::After) window = schedule->grace();
@@ -51,13 +54,20 @@ Instant find_deadline(const model::Job& job, Instant now) {
     if (newer == time) break;
     time = newer;
   }
-  return (time + window).floor_seconds();
+  Instant deadline = time + window;
+  if (extended.window > missed.window && schedule->kind() != cron::Schedule::Kind::After) {
+    deadline = std::max(deadline, Instant::from_unix_nanos(backlog.seen_at_ns()) +
+                                      model::MissedRuns::kDefaultWindow);
+  }
+  return deadline.floor_seconds();
 }
 
 Result<void> read_deadlines(const store::Reader& state, Instant now, Outlook* outlook) {
+  DK_ASSIGN(const auto scheduler, state::read_scheduler(state));
   for (const runner::DueJob& due : outlook->due_jobs) {
     DK_ASSIGN(const auto job, state::find_job(state, due.name));
-    const Instant deadline = job && will_run(due) ? find_deadline(*job, now) : Instant();
+    const Instant deadline =
+        job && will_run(due) ? find_deadline(*job, scheduler.backlog(), now) : Instant();
     if (!deadline.is_zero()) outlook->deadlines[due.name] = deadline;
   }
   return {};

@@ -47,35 +47,31 @@ void Admission::hold(const std::string& node, std::uint64_t ticket, std::uint64_
 }
 
 // By ticket over all nodes, since what one job takes is missing for the others.
-std::vector<std::uint64_t> Admission::release(const std::unordered_set<std::uint64_t>& loading) {
+std::vector<std::uint64_t> Admission::release() {
   std::size_t of_all = places_of_all();
-  for (auto& [node, jobs] : released_) {
-    std::erase_if(jobs, [&loading](const Held& job) { return !loading.contains(job.uid); });
-    for (const Held& job : jobs) of_all += job.targets;
-  }
-  std::erase_if(released_, [](const auto& entry) { return entry.second.empty(); });
-
   struct Line {
     Queue* queue = nullptr;
-    std::vector<Held>* released = nullptr;
     std::size_t places = 0;
   };
   std::map<std::uint64_t, Line> lines;  // By the ticket of the first in it.
-  for (auto& [node, queue] : queues_)
-    lines[queue.begin()->first] = {&queue, &released_[node], places_of(node)};
+  for (auto& [node, queue] : queues_) lines[queue.begin()->first] = {&queue, places_of(node)};
   std::vector<std::uint64_t> uids;
   while (!lines.empty()) {
-    const auto [queue, released, places] = lines.extract(lines.begin()).mapped();
-    if (room(places + released->size(), of_all) == 0) continue;
+    const auto [queue, places] = lines.extract(lines.begin()).mapped();
+    if (room(places, of_all) == 0) continue;
     const Held first = queue->extract(queue->begin()).mapped();
     uids.push_back(first.uid);
-    released->push_back(first);
     of_all += first.targets;
-    if (!queue->empty()) lines[queue->begin()->first] = {queue, released, places};
+    if (!queue->empty()) lines[queue->begin()->first] = {queue, places + 1};
   }
   std::erase_if(queues_, [](const auto& entry) { return entry.second.empty(); });
   held_ -= uids.size();
   return uids;
+}
+
+std::string Admission::find_longest_line() const {
+  const auto length = [](const auto& entry) { return entry.second.size(); };
+  return queues_.empty() ? "" : std::ranges::max_element(queues_, {}, length)->first;
 }
 
 std::vector<std::uint64_t> Admission::release_all() {

@@ -79,22 +79,6 @@ TEST_F(AdmissionTest, a_job_is_released_with_a_place_for_each_of_its_targets) {
   EXPECT_THAT(admission_.release(), ElementsAre(1, 2, 3, 4));
 }
 
-TEST_F(AdmissionTest, a_released_job_keeps_all_its_places_while_it_is_loading) {
-  for (std::uint64_t job = 1; job <= 100; ++job)
-    admission_.hold("a", job, job, Admission::kPlaces / 4);
-  ASSERT_THAT(admission_.release(), ElementsAre(1, 2, 3, 4));
-  EXPECT_THAT(admission_.release({1, 2, 3, 4}), ElementsAre());
-  EXPECT_THAT(admission_.release({2, 3, 4}), ElementsAre(5));
-}
-
-TEST_F(AdmissionTest, the_loading_jobs_of_one_node_leave_room_for_another) {
-  for (std::uint64_t job = 1; job <= 2 * kHalf; ++job) admission_.hold("a", job, job, 1);
-  const std::vector<std::uint64_t> loading = admission_.release();
-  ASSERT_EQ(loading.size(), kHalf);
-  admission_.hold("b", 99'999, 99'999, 1);
-  EXPECT_THAT(admission_.release({loading.begin(), loading.end()}), ElementsAre(99'999));
-}
-
 TEST_F(AdmissionTest, the_name_of_its_node_gives_no_job_a_lead) {
   for (std::uint64_t job = 1; job <= 5; ++job)
     admission_.hold(job % 2 == 0 ? "a" : "b", job, job, Admission::kPlaces / 2);

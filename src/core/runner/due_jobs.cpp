@@ -6,6 +6,7 @@
 
 #include "core/runner/node_waits.h"
 #include "core/scheduler/plan.h"
+#include "core/state/cluster/backlog.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/machine.h"
 #include "core/state/views.h"
@@ -86,13 +87,14 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
   }
 
   std::vector<DueJob> jobs;
-  auto visited = state::visit_jobs(reader, [&](const model::Job& job) {
+  auto visited = state::visit_jobs(reader, [&](model::Job job) {
     const auto waiting = queued.find(job.name);
     const bool is_due = !job.next.is_zero() && job.next <= now;
     if (job.disabled || (!is_due && waiting == queued.end())) return true;
     // The launcher leaves out a job whose schedule it cannot parse, too.
     const auto schedule = model::parse_schedule(job, server_zone);
     if (!schedule) return true;
+    job.missed_runs = state::missed_runs_at(job, work->scheduler.backlog(), now);
     DueJob due = assess_job(job, *schedule, barred_until, now);
     if (waiting != queued.end()) {
       due.first_due = waiting->second;

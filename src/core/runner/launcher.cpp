@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/runner/due/step_commands.h"
 #include "core/runner/node_choice.h"
 #include "core/runner/node_waits.h"
 #include "core/runner/paused_steps.h"
+#include "core/state/cluster/backlog.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/commands.h"
 #include "core/state/machine.h"
@@ -14,53 +16,15 @@
 
 namespace dkron::runner {
 
-using model::set_time;
 using scheduler::Step;
 
 namespace {
 
 constexpr std::uint32_t kRecountLimit = 60;
-
-store::LedgerRow::Reason to_reason(scheduler::MissReason reason) {
-  switch (reason) {
-    case scheduler::MissReason::OutsideWindow: return store::LedgerRow::OUTSIDE_WINDOW;
-    case scheduler::MissReason::Superseded: return store::LedgerRow::SUPERSEDED;
-    case scheduler::MissReason::PolicySkip: return store::LedgerRow::POLICY_SKIP;
-    case scheduler::MissReason::Overload: return store::LedgerRow::OVERLOAD;
-    case scheduler::MissReason::Restored: return store::LedgerRow::RESTORED;
-    case scheduler::MissReason::Failover: return store::LedgerRow::FAILOVER;
-    case scheduler::MissReason::Paused: return store::LedgerRow::PAUSED;
-    case scheduler::MissReason::UnknownTimeZone: return store::LedgerRow::UNKNOWN_TIMEZONE;
-  }
-  return store::LedgerRow::NONE;
-}
-
-raft::Command miss_command(const state::JobSummary& job, const Step& step, Instant now) {
-  store::MissCommand command;
-  command.set_uid(job.uid);
-  command.set_schedule_revision(job.schedule_revision);
-  set_time(command.mutable_first(), step.first);
-  set_time(command.mutable_last(), step.last);
-  command.set_count(step.count);
-  command.set_count_is_minimum(step.count_is_minimum);
-  command.set_reason(to_reason(step.reason));
-  if (!step.next.is_zero()) set_time(command.mutable_next(), step.next);
-  set_time(command.mutable_now(), now);
-  return state::make_command(state::Kind::Miss, command);
-}
-
-store::LaunchCommand launch_command(const state::JobSummary& job, const Step& step, Instant now,
-                                    std::int64_t group) {
-  store::LaunchCommand command;
-  command.set_uid(job.uid);
-  command.set_schedule_revision(job.schedule_revision);
-  set_time(command.mutable_instant(), step.first);
-  if (!step.next.is_zero()) set_time(command.mutable_next(), step.next);
-  command.set_group(group);
-  command.set_late(step.late);
-  set_time(command.mutable_now(), now);
-  return command;
-}
+// A shorter backlog is just the jobs of one second, which are launched one after another.
+constexpr Duration kBriefBacklog = seconds(1);
+// If proposals get no outcome for this long, the cluster is not short of capacity but down.
+constexpr Duration kCommitTimeout = seconds(10);
 
 // Were they different, new activations would be asked for and not given.
 static_assert(scheduler::Scheduler::kClockBack == state::kClockBack);
@@ -77,34 +41,31 @@ Result<std::optional<raft::Command>> renew_activation(const model::Job& job, con
 
 }  // namespace
 
-Launcher::Launcher(Services services, GroupIds& groups, Duration recheck)
+Launcher::Launcher(Services services, GroupIds& groups, const LaunchOptions& options)
     : services_(std::move(services)),
       groups_(groups),
-      scheduler_(services_.loop, services_.clock,
-                 {[this](const std::vector<scheduler::Due>& due) { on_due(due); },
-                  [this] { renewal_.start(); }},
-                 recheck),
+      timetable_(
+          services_, [this](const auto& uids) { on_due(uids); }, [this] { renewal_.start(); },
+          options.recheck),
+      due_(options.jobs_per_lane),
+      backlog_(services_),
       admission_(services_.nodes),
-      replays_(services_.loop, services_.clock, [this](const auto& uids) { take_in_hand(uids); }),
-      turns_(services_.loop, in_hand_, [this](const auto& uids) { launch(uids); }),
+      replays_(services_.loop, services_.clock, options.catch_up_rate,
+               [this](const auto& uids) { on_due(uids); }),
       renewal_(
           services_, "reschedule jobs after a backward clock step",
           [zone = services_.server_zone](const store::Reader&, const model::Job& job, Instant now) {
             return renew_activation(job, zone, now);
           }),
+      turn_timer_(services_.loop.make_timer()),
       room_timer_(services_.loop.make_timer()),
       retry_timer_(services_.loop.make_timer()) {}
 
 std::size_t Launcher::start(const Decided& decided) {
   decided_.until = decided.until;
   add_decided(decided.jobs);
-  std::size_t overdue = 0;
-  services_.index.visit([this, &overdue, now = services_.clock.wall()](const auto& job) {
-    scheduler_.set(job.uid, job.next);
-    if (!job.next.is_zero() && job.next < now) ++overdue;
-  });
-  scheduler_.start();
-  return overdue;
+  backlog_.start(pauses_.backlog());
+  return timetable_.start();
 }
 
 void Launcher::await_reports(Duration timeout) {
@@ -118,14 +79,13 @@ void Launcher::add_decided(const std::map<std::uint64_t, Instant>& jobs) {
 void Launcher::stop() {
   ++term_;
   decided_ = {};
-  scheduler_.stop();
-  scheduler_.clear();
+  timetable_.stop();
   renewal_.stop();
   admission_.release_all();
   replays_.clear();
-  turns_.clear();
+  turn_timer_->cancel();
   catch_up_.clear();
-  in_hand_.clear();
+  due_.clear();
   held_.clear();
   loading_.clear();
   is_overloaded_ = false;
@@ -136,63 +96,92 @@ void Launcher::stop() {
 }
 
 void Launcher::on_change(const state::JobChanged& change) {
+  if (!timetable_.is_running()) return;
+  const state::JobSummary& job = change.summary;
+  if (change.definition_changed || job.next.is_zero()) cache_.erase(job.uid);
   if (change.definition_changed) {
-    cache_.erase(change.summary.uid);
-    loading_.erase(change.summary.uid);
+    loading_.erase(job.uid);
+    // A job that is only saved again keeps its place.
+    const auto lane = due_.find_lane(job.uid);
+    if (lane && (*lane != lane_of(job) || job.next.is_zero() || job.next > services_.clock.wall()))
+      due_.remove(job.uid);
   }
-  if (scheduler_.is_running() && in_hand_.count(change.summary.uid) == 0) {
-    scheduler_.set(change.summary.uid, change.summary.next);
-  }
+  if (!due_.contains(job.uid)) timetable_.set(job.uid, job.next);
 }
 
 void Launcher::on_change(const state::JobDeleted& change) {
   cache_.erase(change.uid);
   held_.erase(change.uid);
   catch_up_.forget(change.uid);
-  scheduler_.remove(change.uid);
+  timetable_.set(change.uid, Instant());
+  if (due_.find_lane(change.uid)) due_.remove(change.uid);
 }
 
 void Launcher::on_change(const state::SchedulerChanged& change) {
   if (change.state.revision() < pauses_.revision()) return;  // One entry can have several.
   pauses_ = change.state;
-  if (pauses_.has_pause() || !scheduler_.is_running()) return;
+  if (pauses_.has_pause() || !timetable_.is_running()) return;
   // The backlog of a pause is replayed at the same pace and in the same order as that of an outage.
-  services_.index.visit([this](const state::JobSummary& job) {
-    if (!in_hand_.contains(job.uid)) scheduler_.set(job.uid, job.next);
-  });
-  scheduler_.start();
+  timetable_.start();
 }
 
 void Launcher::arm(std::uint64_t uid) {
-  in_hand_.erase(uid);
+  due_.remove(uid);
   held_.erase(uid);
   state::JobSummary summary;
-  if (scheduler_.is_running() && services_.index.find(uid, &summary))
-    scheduler_.set(uid, summary.next);
+  if (services_.index.find(uid, &summary)) timetable_.set(uid, summary.next);
 }
 
 std::optional<Instant> Launcher::next_due() {
-  if (!scheduler_.is_running() || pauses_.has_pause()) return std::nullopt;
-  return in_hand_.empty() ? scheduler_.nearest() : services_.clock.wall();
+  if (!timetable_.is_running() || pauses_.has_pause()) return std::nullopt;
+  return due_.empty() ? timetable_.nearest() : services_.clock.wall();
 }
 
-void Launcher::on_due(const std::vector<scheduler::Due>& due) {
-  std::vector<std::uint64_t> uids;
-  for (const scheduler::Due& d : due) uids.push_back(d.uid);
-  take_in_hand(std::move(uids));
+Launcher::Delay Launcher::delay() const {
+  const Duration length = backlog_.length();
+  if (length < kBriefBacklog) return {admission_.held()};
+  return {admission_.held() + due_.waiting() + replays_.waiting(), length, replays_.waiting(),
+          admission_.find_longest_line()};
 }
 
-void Launcher::take_in_hand(std::vector<std::uint64_t> uids) {
-  std::erase_if(uids, [this](std::uint64_t uid) { return !in_hand_.insert(uid).second; });
-  for (const std::uint64_t uid : uids) turns_.forget(uid);
+// What an outage left behind must not delay what is due now. A pool keeps the order of its jobs.
+DueQueue::LaneId Launcher::lane_of(const state::JobSummary& job) const {
+  const bool is_catch_up = !job.has_pool && job.next < timetable_.awake_since();
+  return 2 * DueQueue::LaneId{job.lane} + (is_catch_up ? 1 : 0);
+}
+
+void Launcher::on_due(const std::vector<std::uint64_t>& uids) {
+  state::JobSummary job;
+  for (const std::uint64_t uid : uids) {
+    if (services_.index.find(uid, &job)) due_.push(uid, lane_of(job));
+  }
+  give_turns();
+}
+
+void Launcher::give_turns() {
+  const std::size_t in_flight = due_.taken() - std::min(due_.taken(), admission_.held());
+  const auto uids = due_.take(kJobsInFlight - std::min(in_flight, kJobsInFlight));
   launch(uids);
+  watch_backlog();
+  expect_turns(uids.empty() ? kRoomPause : Duration(0));
+}
+
+void Launcher::expect_turns(Duration pause) {
+  if (due_.waiting() > 0) turn_timer_->start(pause, [this] { give_turns(); });
+}
+
+void Launcher::watch_backlog() {
+  const bool is_stalled =
+      open_proposals_ > 0 && services_.clock.steady() - awaiting_outcome_since_ > kCommitTimeout;
+  const bool can_launch = !pauses_.has_pause() && uncommitted_.empty() && !is_stalled;
+  backlog_.observe(can_launch && due_.waiting() + admission_.held() + replays_.waiting() > 0);
 }
 
 // `until` is no instant of the job: the plan is made anew from the state. Zero: until the job
 // changes.
 void Launcher::put_off(std::uint64_t uid, Instant until) {
-  in_hand_.erase(uid);
-  scheduler_.set(uid, until);
+  due_.remove(uid);
+  timetable_.postpone(uid, until);
 }
 
 void Launcher::launch(const std::vector<std::uint64_t>& uids) {
@@ -203,14 +192,15 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
     for (std::size_t i = first; i < std::min(first + kBatchJobs, uids.size()); ++i) {
       state::JobSummary summary;
       if (!services_.index.find(uids[i], &summary)) {
-        in_hand_.erase(uids[i]);
-      } else if (summary.pool_hash != 0 && !turns_.take(uids[i], summary.pool_hash)) {
-        continue;
+        due_.remove(uids[i]);
       } else if (const auto planned = cache_.find(uids[i]); planned != cache_.end()) {
+        const std::size_t held = admission_.held();
         add_commands(summary, planned->second, &commands, &pending);
         planned->second.conflicts.reset();
+        const bool is_needed = admission_.held() > held || is_worth_caching(summary);
         // The time zone may be installed before the job is due again.
-        if (planned->second.is_estimate || loading_.contains(uids[i])) cache_.erase(planned);
+        if (!is_needed || planned->second.is_estimate || loading_.contains(uids[i]))
+          cache_.erase(planned);
       } else {
         unknown.push_back(uids[i]);
       }
@@ -218,6 +208,13 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
     if (!unknown.empty()) load(std::move(unknown));
     if (!commands.empty()) propose(std::move(commands), std::move(pending));
   }
+}
+
+// Jobs come due in cycles, so evicting the oldest would always evict the next one. A full cache
+// takes no more jobs instead, and most of it is reserved for frequent ones.
+bool Launcher::is_worth_caching(const state::JobSummary& job) const {
+  const bool is_frequent = job.next - job.last_instant <= minutes(1);
+  return cache_.size() <= (is_frequent ? kCachedJobs : kCachedJobs / 4);
 }
 
 void Launcher::hold_back(std::uint64_t uid, const std::string& node, std::size_t targets) {
@@ -230,14 +227,15 @@ void Launcher::hold_back(std::uint64_t uid, const std::string& node, std::size_t
 }
 
 void Launcher::look_for_room() {
-  if (admission_.held() == 0 && loading_.empty()) {
+  watch_backlog();
+  if (admission_.held() == 0 && due_.waiting() == 0 && loading_.empty()) {
     log::info("scheduler: Launches are no longer delayed");
     is_overloaded_ = false;
     return;
   }
   room_timer_->start(kRoomPause, [this] { look_for_room(); });
   const Duration now = services_.clock.steady();
-  if (now < next_review_) return launch(admission_.release(loading_));
+  if (now < next_review_) return launch(admission_.release());
   launch(admission_.release_all());
   const Duration by_count = kReviewPauseOfJob * static_cast<std::int64_t>(held_.size());
   const Duration by_cost = kReviewPauseOfCost * (services_.clock.steady() - now);
@@ -277,13 +275,13 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   if (limit && waits_for_conflicts(summary, planned, *limit, now)) return;
   Admission::Targets targets;
   if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags);
-  const bool has_pool = summary.pool_hash != 0;  // Then the pool sets the pace.
+  const bool has_pool = summary.has_pool;  // Then the pool sets the pace.
   if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid));
       node && !has_pool)
     return hold_back(summary.uid, *node, targets.size());
   // What became late under this leader's eyes is no replay: admission sets its pace.
-  const bool was_missed = last.is_launch && last.first < scheduler_.awake_since();
-  if (was_missed && targets.empty() && now - scheduler_.awake_since() < kNodesGrace)
+  const bool was_missed = last.is_launch && last.first < timetable_.awake_since();
+  if (was_missed && targets.empty() && now - timetable_.awake_since() < kNodesGrace)
     return put_off(summary.uid, now + kReviewPause);
   if (was_missed && services_.clock.steady() < reports_awaited_until_)
     return put_off(summary.uid, now + kRetryPause);
@@ -360,9 +358,12 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
   if (pauses_.has_pause()) return std::vector<Step>();
   if (planned.is_estimate) return missed_until(now, MissReason::UnknownTimeZone);
   const model::Job& job = *planned.job;
-  const scheduler::PlanInput input{planned.schedule, job.missed(),
-                                   summary.next,     now,
-                                   job.expires_at,   held_.count(summary.uid) != 0};
+  const Instant behind_at = Instant::from_unix_nanos(backlog_.record().seen_at_ns());
+  const bool has_waited = held_.contains(summary.uid) ||
+                          (timetable_.awake_since() <= summary.next && summary.next < behind_at);
+  const model::MissedRuns missed = state::missed_runs_at(job, backlog_.record(), now);
+  const scheduler::PlanInput input{planned.schedule, missed,    summary.next, now,
+                                   job.expires_at,   has_waited};
   auto steps = job.wait_for_node == Duration(0)
                    ? std::optional(scheduler::plan(input))
                    : plan_with_node_wait(input, job.wait_for_node,
@@ -373,11 +374,15 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
 
 void Launcher::propose(std::vector<raft::Command> commands, std::vector<Pending> pending) {
   ++proposals_;
+  if (open_proposals_++ == 0) awaiting_outcome_since_ = services_.clock.steady();
   services_.propose(
       std::move(commands),
-      [this, pending = std::move(pending)](const Result<std::vector<raft::Outcome>>& outcomes) {
+      [this, term = term_,
+       pending = std::move(pending)](const Result<std::vector<raft::Outcome>>& outcomes) {
         for (const Pending& p : pending) admission_.unreserve(p.targets);
-        on_outcome(pending, outcomes);
+        --open_proposals_;
+        awaiting_outcome_since_ = services_.clock.steady();
+        if (term == term_) on_outcome(pending, outcomes);
       },
       false);
 }
@@ -386,7 +391,6 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
                           const Result<std::vector<raft::Outcome>>& outcomes) {
   if (!outcomes) {
     // Launches are idempotent by their instant: the state decides what is still to do.
-    if (!scheduler_.is_running()) return;
     if (!std::exchange(failure_logged_, true)) {
       log::warning("scheduler: Failed to commit launches; retrying",
                    {{"error", outcomes.error()}, {"count", pending.size()}});
@@ -409,18 +413,19 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
       }
     }
     if (i + 1 == pending.size() || pending[i + 1].uid != p.uid) arm(p.uid);
-    if ((*outcomes)[i].code == ErrorCode::Canceled && p.is_launch && scheduler_.is_running())
+    if ((*outcomes)[i].code == ErrorCode::Canceled && p.is_launch)
       put_off(p.uid, services_.clock.wall() + kNodePollInterval);
   }
   retry_timer_->cancel();
   for (const std::uint64_t uid : std::exchange(uncommitted_, {})) arm(uid);
+  expect_turns(Duration(0));
 }
 
 // One job finds out for all whether the log takes entries again: a plan costs the more the longer
 // its job is overdue, and a disk may be full for hours.
 void Launcher::try_again() {
   const std::uint64_t before = proposals_;
-  while (!uncommitted_.empty() && proposals_ == before) {
+  while (!uncommitted_.empty() && proposals_ == before && loading_.empty()) {
     const std::uint64_t uid = uncommitted_.front();
     uncommitted_.pop_front();
     launch({uid});
@@ -450,7 +455,6 @@ void Launcher::load(std::vector<std::uint64_t> uids) {
 }
 
 void Launcher::on_loaded(const std::vector<std::uint64_t>& asked, Loaded loaded) {
-  if (cache_.size() + loaded.size() > kCachedJobs) cache_.clear();
   for (Planned& planned : loaded) {
     const std::uint64_t uid = planned.job->uid;
     if (loading_.count(uid) != 0) cache_.insert_or_assign(uid, std::move(planned));
@@ -463,17 +467,12 @@ void Launcher::on_loaded(const std::vector<std::uint64_t>& asked, Loaded loaded)
     } else if (cache_.count(uid) != 0) {
       again.push_back(uid);
     } else {
-      arm_stale(uid);
+      put_off(uid, services_.clock.wall() + seconds(1));
     }
   }
   if (!edited.empty()) load(std::move(edited));
   launch(again);
-}
-
-void Launcher::arm_stale(std::uint64_t uid) {
-  in_hand_.erase(uid);
-  state::JobSummary summary;
-  if (services_.index.find(uid, &summary)) scheduler_.set(uid, services_.clock.wall() + seconds(1));
+  expect_turns(Duration(0));
 }
 
 }  // namespace dkron::runner

@@ -1,9 +1,9 @@
 // Launcher: turns due instants into committed launches; the leader only.
 //
-// The scheduler says which jobs are due; the Launcher plans each (scheduler/plan.h) and proposes
-// all of a moment together. Nothing is dispatched here: a committed launch comes back as an
-// AttemptOpened Change. Admission comes before the proposal: a job whose nodes have no room is
-// held back (admission.h), and then follows its policy for missed runs. Main loop's thread.
+// The Timetable says which jobs are due, and they wait in the DueQueue. In its turn, a job is read,
+// planned (scheduler/plan.h) and proposed together with others, or held back until its nodes have
+// room (admission.h). Nothing is dispatched here: a committed launch comes back as an AttemptOpened
+// Change. Main loop's thread.
 #pragma once
 
 #include <chrono>
@@ -19,11 +19,13 @@
 
 #include "core/runner/admission.h"
 #include "core/runner/catch_up.h"
+#include "core/runner/due/backlog_watch.h"
+#include "core/runner/due/due_queue.h"
+#include "core/runner/due/timetable.h"
 #include "core/runner/job_walk.h"
 #include "core/runner/planned_jobs.h"
 #include "core/runner/replay_pace.h"
 #include "core/runner/services.h"
-#include "core/runner/slots/launch_turns.h"
 #include "core/scheduler/plan.h"
 #include "core/scheduler/scheduler.h"
 
@@ -34,6 +36,12 @@ namespace dkron::runner {
 struct Decided {
   Instant until;                            // Of every job.
   std::map<std::uint64_t, Instant> jobs{};  // Of single ones, by uid.
+};
+
+struct LaunchOptions {
+  std::uint32_t catch_up_rate = 0;  // Late runs per second after an outage or a pause; 0: no limit.
+  std::size_t jobs_per_lane = 1'024;  // That are being read, held back or proposed.
+  Duration recheck = scheduler::Scheduler::kRecheck;
 };
 
 class Launcher {
@@ -48,13 +56,15 @@ class Launcher {
   static constexpr int kReviewPauseOfCost = 20;
   // Of one proposal, which raft applies without a heartbeat in between.
   static constexpr std::size_t kBatchJobs = 256;
+  // That are being read or proposed, so that a burst leaves room in the workers' and Raft's queues.
+  static constexpr std::size_t kJobsInFlight = 2'048;
   static constexpr std::size_t kCachedJobs = 20'000;
   // Behind an outage nodes come back later than the leader. For so long an instant that was missed
   // waits for one that matches.
   static constexpr Duration kNodesGrace = seconds(30);
   static constexpr Duration kRetryPause = milliseconds(100);
 
-  Launcher(Services services, GroupIds& groups, Duration recheck = scheduler::Scheduler::kRecheck);
+  Launcher(Services services, GroupIds& groups, const LaunchOptions& options = {});
 
   // Takes office: every job of the index is scheduled. Instants that are decided are recorded as
   // restored and not launched. Gives how many jobs were due while nobody led.
@@ -69,10 +79,17 @@ class Launcher {
   void on_change(const state::JobDeleted& change);
   // Due jobs wait while the scheduler is paused. A state older than the known one is ignored.
   void on_change(const state::SchedulerChanged& change);
+  void on_change(const state::ClusterVersionRaised& change) { backlog_.on_change(change); }
 
-  // Due jobs that are held back because too many runs wait.
-  std::size_t held_back() const { return admission_.held(); }
-  std::size_t scheduled() const { return scheduler_.size(); }
+  // The due jobs that wait for capacity.
+  struct Delay {
+    std::size_t jobs = 0;
+    Duration length{0};          // For which there have been some.
+    std::size_t paced_jobs = 0;  // Those that wait for the catch-up rate.
+    std::string full_node{};     // The one that holds back the most, if any does.
+  };
+  Delay delay() const;
+  std::size_t held_back() const { return delay().jobs; }
   // The next due instant; now when what is due is being launched; nullopt when nothing will be due.
   std::optional<Instant> next_due();
 
@@ -87,14 +104,17 @@ class Launcher {
     Instant proposed_at{};
   };
 
-  void on_due(const std::vector<scheduler::Due>& due);
-  void take_in_hand(std::vector<std::uint64_t> uids);
+  DueQueue::LaneId lane_of(const state::JobSummary& job) const;
+  void on_due(const std::vector<std::uint64_t>& uids);
+  void give_turns();
+  void expect_turns(Duration pause);
+  void watch_backlog();
+  bool is_worth_caching(const state::JobSummary& job) const;
   void put_off(std::uint64_t uid, Instant until);
   void launch(const std::vector<std::uint64_t>& uids);
   void hold_back(std::uint64_t uid, const std::string& node, std::size_t targets);
   void look_for_room();
   void arm(std::uint64_t uid);
-  void arm_stale(std::uint64_t uid);
   void add_commands(const state::JobSummary& summary, const Planned& planned,
                     std::vector<raft::Command>* commands, std::vector<Pending>* pending);
   std::optional<std::vector<scheduler::Step>> steps_of(const state::JobSummary& summary,
@@ -112,13 +132,13 @@ class Launcher {
 
   Services services_;
   GroupIds& groups_;
-  scheduler::Scheduler scheduler_;
+  Timetable timetable_;
+  DueQueue due_;
+  BacklogWatch backlog_;
   Admission admission_;
   ReplayPace replays_;
   CatchUp catch_up_;
-  std::unordered_set<std::uint64_t> in_hand_;  // Due: held back, being loaded or proposed.
   std::unordered_set<std::uint64_t> loading_;  // Without those that were edited meanwhile.
-  LaunchTurns turns_;
   // Were held back since their last outcome; with their tickets.
   std::unordered_map<std::uint64_t, std::uint64_t> held_;
   std::uint64_t tickets_ = 0;
@@ -126,13 +146,16 @@ class Launcher {
   std::unordered_map<std::uint64_t, Planned> cache_;
   bool is_overloaded_ = false;  // And room_timer_ runs.
   Duration next_review_{0};
-  std::deque<std::uint64_t> uncommitted_;  // In hand, and their proposal failed; retry_timer_ runs.
+  std::deque<std::uint64_t> uncommitted_;  // Taken, and their proposal failed; retry_timer_ runs.
   std::uint64_t proposals_ = 0;
+  std::size_t open_proposals_ = 0;
+  Duration awaiting_outcome_since_{0};  // Steady time.
   bool failure_logged_ = false;
   Decided decided_;
   Duration reports_awaited_until_{0};  // Steady time.
   store::SchedulerState pauses_;
   JobWalk renewal_;  // After the wall clock went far back.
+  std::unique_ptr<Timer> turn_timer_;
   std::unique_ptr<Timer> room_timer_;
   std::unique_ptr<Timer> retry_timer_;
 };

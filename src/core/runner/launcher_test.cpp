@@ -255,7 +255,7 @@ class Backlogs : public testing::Test {
 
   Leader leader_;
   GroupIds groups_{leader_.clock};
-  Launcher launcher_{leader_.services(), groups_};
+  Launcher launcher_{leader_.services(), groups_, {.catch_up_rate = 200}};
   std::size_t launched_ = 0;
   bool is_disk_full_ = false;
   std::size_t refused_ = 0;
@@ -304,28 +304,6 @@ TEST_F(Backlogs, what_is_late_for_want_of_room_goes_as_fast_as_there_is_room) {
   leader_.nodes.backlogs.clear();
   pass(Launcher::kRoomPause);
   EXPECT_EQ(launched_, 500U);
-}
-
-TEST_F(Backlogs, released_jobs_keep_their_places_while_their_definitions_are_read) {
-  leader_.nodes.backlogs["n1"].waiting = Admission::kPlaces / 2;
-  start(100, "@every 1h", kStart + 1);
-  pass(seconds(1));
-  ASSERT_EQ(launcher_.held_back(), 100U);
-  // An edit removes a definition from the cache, as a large backlog does.
-  leader_.index.visit([this](const state::JobSummary& job) {
-    state::JobChanged edit;
-    edit.summary = job;
-    edit.definition_changed = true;
-    launcher_.on_change(edit);
-  });
-  leader_.nodes.backlogs["n1"].waiting -= 10;
-  for (int i = 0; i < 5; ++i) leader_.loop.pass(Launcher::kRoomPause);
-  EXPECT_EQ(launcher_.held_back(), 90U);
-  EXPECT_EQ(leader_.workers.tasks.size(), 1U);
-  settle();
-  EXPECT_EQ(launched_, 10U);
-  pass(Launcher::kRoomPause);
-  EXPECT_EQ(launched_, 20U);
 }
 
 TEST_F(Backlogs, more_jobs_every_second_than_may_be_replayed_catch_up) {

@@ -5,10 +5,14 @@
 
 namespace dkron::runner {
 
-ReplayPace::ReplayPace(TaskLoop& loop, const Clock& clock, OnTurn on_turn)
-    : clock_(clock), on_turn_(std::move(on_turn)), timer_(loop.make_timer()) {}
+ReplayPace::ReplayPace(TaskLoop& loop, const Clock& clock, std::uint32_t per_second, OnTurn on_turn)
+    : clock_(clock),
+      on_turn_(std::move(on_turn)),
+      per_second_(per_second),
+      timer_(loop.make_timer()) {}
 
 bool ReplayPace::take(std::uint64_t uid) {
+  if (per_second_ == 0) return true;
   if (line_.empty()) refill();  // Else new tokens are for those in line.
   if (tokens_ >= 1) {
     tokens_ -= 1;
@@ -28,7 +32,7 @@ void ReplayPace::clear() {
 void ReplayPace::refill() {
   const Duration now = clock_.steady();
   const std::chrono::duration<double> passed = now - std::exchange(filled_at_, now);
-  tokens_ = std::min(kPerSecond, tokens_ + passed.count() * kPerSecond);
+  tokens_ = std::min(per_second_, tokens_ + passed.count() * per_second_);
 }
 
 void ReplayPace::call_up() {

@@ -4,6 +4,7 @@
 // Main loop's thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -18,16 +19,17 @@ namespace dkron::runner {
 
 class ReplayPace {
  public:
-  static constexpr double kPerSecond = 200;  // Also the largest burst.
   static constexpr Duration kCallEvery = milliseconds(100);
 
   // Calls up jobs that were refused, in their order; they ask again if they still need to.
   using OnTurn = std::function<void(const std::vector<std::uint64_t>& uids)>;
-  ReplayPace(TaskLoop& loop, const Clock& clock, OnTurn on_turn);
+  // `per_second` is also the largest burst; 0: no limit.
+  ReplayPace(TaskLoop& loop, const Clock& clock, std::uint32_t per_second, OnTurn on_turn);
 
   // Whether the job may launch one instant now; else it stands in line.
   bool take(std::uint64_t uid);
   void clear();  // The line.
+  std::size_t waiting() const { return line_.size(); }
 
  private:
   void refill();
@@ -35,7 +37,8 @@ class ReplayPace {
 
   const Clock& clock_;
   const OnTurn on_turn_;
-  double tokens_ = kPerSecond;
+  const double per_second_;
+  double tokens_ = per_second_;
   Duration filled_at_{0};
   std::deque<std::uint64_t> line_;
   std::unordered_set<std::uint64_t> in_line_;

@@ -38,6 +38,11 @@ void Scheduler::set(std::uint64_t uid, Instant next) {
   if (running_ && first) arm();
 }
 
+void Scheduler::bring_forward(std::uint64_t uid, Instant next) {
+  if (const auto entry = next_.find(uid); entry == next_.end() || next < entry->second)
+    set(uid, next);
+}
+
 void Scheduler::remove(std::uint64_t uid) {
   next_.erase(uid);
 }
@@ -113,7 +118,7 @@ std::optional<Instant> Scheduler::nearest() {
 
 std::vector<Due> Scheduler::take_due(Instant now) {
   std::vector<Due> due;
-  for (auto next = nearest(); next && *next <= now; next = nearest()) {
+  for (auto next = nearest(); next && *next <= now && due.size() < kDuePerTick; next = nearest()) {
     const std::uint64_t uid = heap_.top().uid;
     heap_.pop();
     next_.erase(uid);

@@ -6,12 +6,12 @@
 // instant. Main loop's thread only.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <queue>
-#include <unordered_map>
 #include <vector>
 
 #include "lib/base/clock.h"
@@ -33,6 +33,8 @@ class Scheduler {
   static constexpr Duration kClockStep = seconds(1);
   // A wall clock that went back by more than this asks for new activations (on_clock_back).
   static constexpr Duration kClockBack = minutes(5);
+  // Further due jobs are reported in the next turn of the loop.
+  static constexpr std::size_t kDuePerTick = 8'192;
 
   struct Callbacks {
     std::function<void(std::vector<Due>)> on_due;  // In order of their instants.
@@ -51,6 +53,8 @@ class Scheduler {
 
   // Sets or moves a job; a zero `next` removes it.
   void set(std::uint64_t uid, Instant next);
+  // The same, but it never moves a job to a later time.
+  void bring_forward(std::uint64_t uid, Instant next);
   void remove(std::uint64_t uid);
   void clear();
   std::size_t size() const { return next_.size(); }
@@ -86,7 +90,7 @@ class Scheduler {
   Duration last_steady_{0};
   // Entries whose time differs from next_ are stale and skipped; compact() bounds their number.
   std::priority_queue<Entry, std::vector<Entry>, std::greater<>> heap_;
-  std::unordered_map<std::uint64_t, Instant> next_;
+  boost::unordered_flat_map<std::uint64_t, Instant> next_;
 };
 
 }  // namespace dkron::scheduler

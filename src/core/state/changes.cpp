@@ -22,6 +22,22 @@ Status parse_status(std::string_view text) {
   return Status::None;
 }
 
+namespace {
+
+// One-off jobs and jobs with their own missed-run policy are kept apart from the others, so that
+// a burst of timers does not cost those their runs.
+std::uint32_t lane_of(const store::JobDefinition& definition) {
+  const std::hash<std::string> hash;
+  if (!definition.pool().empty()) return static_cast<std::uint32_t>(hash(definition.pool()));
+  std::size_t lane = hash(definition.executor());
+  for (const auto& [key, value] : definition.tags().entries())
+    lane += (hash(key) | 1) * hash(value);
+  lane = 2 * lane + (definition.schedule().starts_with("@at ") ? 1 : 0);
+  return static_cast<std::uint32_t>(2 * lane + (definition.has_missed_runs() ? 1 : 0));
+}
+
+}  // namespace
+
 void summarize_definition(const store::JobDefinition& definition, JobSummary* summary) {
   summary->uid = definition.uid();
   summary->schedule_revision = definition.schedule_revision();
@@ -33,32 +49,35 @@ void summarize_definition(const store::JobDefinition& definition, JobSummary* su
   summary->has_parent = !model::parents_of(definition).empty();
   summary->has_processors = definition.processors_size() > 0;
   summary->has_webhook = definition.metadata().entries().contains(model::kWebhookKey);
-  const std::string& pool = definition.pool();
-  summary->pool_hash = static_cast<std::uint16_t>(
-      pool.empty() ? 0 : 1 + std::hash<std::string>()(pool) % UINT16_MAX);
+  summary->has_pool = !definition.pool().empty();
+  summary->lane = lane_of(definition);
+}
+
+void summarize_state(const store::JobState& state, JobSummary* summary) {
+  summary->version = state.version();
+  summary->next = model::get_time(state.next());
+  summary->last_instant = model::get_time(state.last_instant());
+  summary->last_success = model::get_time(state.last_success());
+  summary->last_error = model::get_time(state.last_error());
+  summary->last_missed = model::get_time(state.last_missed());
+  if (state.has_success_deadline())
+    summary->success_deadline_ns = model::get_time(state.success_deadline()).unix_nanos();
+  if (state.hold().has_until())
+    summary->hold_end_ns = model::get_time(state.hold().until()).unix_nanos();
+  summary->is_auto_disabled = !state.disabled_reason().empty();
+  summary->is_blocked = !state.blocked_by().empty();
+  summary->is_overdue = state.is_success_overdue();
+  summary->is_held = state.has_hold();
+  summary->success_count = state.success_count();
+  summary->error_count = state.error_count();
+  summary->status = parse_status(state.status());
+  summary->is_running = state.open_groups() > 0;
 }
 
 JobSummary summarize(const store::JobDefinition& definition, const store::JobState& state) {
   JobSummary summary;
   summarize_definition(definition, &summary);
-  summary.version = state.version();
-  summary.next = model::get_time(state.next());
-  summary.last_instant = model::get_time(state.last_instant());
-  summary.last_success = model::get_time(state.last_success());
-  summary.last_error = model::get_time(state.last_error());
-  summary.last_missed = model::get_time(state.last_missed());
-  if (state.has_success_deadline())
-    summary.success_deadline_ns = model::get_time(state.success_deadline()).unix_nanos();
-  if (state.hold().has_until())
-    summary.hold_end_ns = model::get_time(state.hold().until()).unix_nanos();
-  summary.is_auto_disabled = !state.disabled_reason().empty();
-  summary.is_blocked = !state.blocked_by().empty();
-  summary.is_overdue = state.is_success_overdue();
-  summary.is_held = state.has_hold();
-  summary.success_count = state.success_count();
-  summary.error_count = state.error_count();
-  summary.status = parse_status(state.status());
-  summary.is_running = state.open_groups() > 0;
+  summarize_state(state, &summary);
   return summary;
 }
 

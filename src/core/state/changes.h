@@ -27,14 +27,28 @@ enum class Status : std::uint8_t { None, Success, Failed, PartiallyFailed };
 std::string_view to_string(Status status);  // "" for None.
 Status parse_status(std::string_view text);
 
-// What lists, totals and the scheduler need to know about a job; at most 200 bytes.
-struct JobSummary {
-  std::uint64_t uid = 0;
-  std::uint64_t version = 0;  // Grows with every change of the job or its state.
-  std::uint64_t schedule_revision = 0;
-  std::string name;
+struct JobFlags {
+  Status status = Status::None;
+  bool disabled = false;
+  bool has_parent : 1 = false;
+  bool has_delete_after : 1 = false;
+  bool has_expiry : 1 = false;
+  bool has_pool : 1 = false;
+  bool is_auto_disabled : 1 = false;
+  bool is_blocked : 1 = false;
+  bool is_overdue : 1 = false;
+  bool is_held : 1 = false;
+  bool has_processors : 1 = false;
+  bool has_webhook : 1 = false;  // Of its own, see notify/notifications.h.
+  bool is_running : 1 = false;   // A run is under way, or waits for its retry.
+  // Jobs that compete for the same capacity have the same lane; see runner::DueQueue.
+  std::uint32_t lane = 0;
+  friend bool operator==(const JobFlags&, const JobFlags&) = default;
+};
+
+// The part of a summary that is empty for a plain job that has never been due.
+struct JobDetails {
   std::string displayname;
-  Instant next;
   Instant last_instant;  // Newest instant with an outcome.
   Instant last_success;
   Instant last_error;
@@ -43,19 +57,16 @@ struct JobSummary {
   std::int64_t hold_end_ns = 0;          // Since 1970; 0: it has no hold that ends by itself.
   std::int32_t success_count = 0;
   std::int32_t error_count = 0;
-  Status status = Status::None;
-  bool disabled = false;
-  bool has_parent : 1 = false;
-  bool has_delete_after : 1 = false;
-  bool has_expiry : 1 = false;
-  bool is_auto_disabled : 1 = false;
-  bool is_blocked : 1 = false;
-  bool is_overdue : 1 = false;
-  bool is_held : 1 = false;
-  bool has_processors = false;
-  bool has_webhook = false;  // Of its own, see notify/notifications.h.
-  bool is_running = false;   // A run is under way, or waits for its retry.
-  std::uint16_t pool_hash = 0;  // 0: it has no pool.
+  friend bool operator==(const JobDetails&, const JobDetails&) = default;
+};
+
+// What lists, totals and the scheduler need to know about a job; at most 200 bytes.
+struct JobSummary : JobFlags, JobDetails {
+  std::uint64_t uid = 0;
+  std::uint64_t version = 0;  // Grows with every change of the job or its state.
+  std::uint64_t schedule_revision = 0;
+  std::string name;
+  Instant next;
   friend bool operator==(const JobSummary&, const JobSummary&) = default;
 };
 
@@ -298,6 +309,7 @@ constexpr bool may_have_run(store::LedgerRow::Reason reason) {
 
 // Sets the fields that follow from the definition alone.
 void summarize_definition(const store::JobDefinition& definition, JobSummary* summary);
+void summarize_state(const store::JobState& state, JobSummary* summary);
 JobSummary summarize(const store::JobDefinition& definition, const store::JobState& state);
 
 }  // namespace dkron::state

@@ -78,6 +78,7 @@ enum class Kind : std::uint16_t {
   EndWait = 61,
   ResumePipeline = 62,
   HoldJob = 63,
+  RecordBacklog = 64,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -290,6 +290,7 @@ raft::Command RandomCommands::calendar_command() {
 
 raft::Command RandomCommands::cluster_command() {
   if (version_ >= 9 && one_in(3)) {
+    if (one_in(4)) return from_text(Kind::RecordBacklog, "seen_at_ns: {}000000000", now_s_);
     if (one_in(2)) return from_text(Kind::SwitchRegion, "to: {}", name("r", 3));
     return from_text(Kind::UpdateRegions,
                      "servers <name: 's0' region: 'r0'> servers <name: 's1' region: 'r1'> "

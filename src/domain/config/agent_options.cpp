@@ -46,6 +46,9 @@ constexpr std::array kOptions = {
            "cluster, unless retry-join finds an existing one within 5 seconds."},
     Option{"ca-key-file", Type::String, "",
            "Key of the CA in trusted-ca-file, which a server imports into credentials-dir"},
+    Option{"catch-up-rate", Type::Int, "",
+           "Most late runs that the leader launches per second after a failover, an outage\n"
+           "or a pause, up to 1000000. 0 means as many as the cluster can run."},
     Option{"cert-file", Type::String, "",
            "Certificate (PEM) that this node presents to other nodes and API clients.\n"
            "Set it together with key-file and trusted-ca-file to enable TLS."},

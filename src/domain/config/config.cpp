@@ -107,6 +107,9 @@ Result<void> read_numbers(const Settings& settings, Config* config) {
   const auto max_jobs = read_number(settings, "max-running-jobs", 0, 1'000'000);
   if (!max_jobs) return fail(max_jobs.error());
   config->max_running_jobs = static_cast<std::uint32_t>(*max_jobs);
+  const auto catch_up_rate = read_number(settings, "catch-up-rate", 0, 1'000'000);
+  if (!catch_up_rate) return fail(catch_up_rate.error());
+  config->catch_up_rate = static_cast<std::uint32_t>(*catch_up_rate);
   auto expect = read_number(settings, "bootstrap-expect", 0, 99);
   auto rpc_port = read_number(settings, "rpc-port", 0, 65535);
   auto advertise = read_number(settings, "advertise-rpc-port", -1, 65535);

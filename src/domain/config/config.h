@@ -158,6 +158,7 @@ struct Config {
   Duration lost_run_limit{0};             // Their node may be gone for so long.
   RunOffers run_offers;
   std::uint32_t max_running_jobs = 0;  // 0: no limit.
+  std::uint32_t catch_up_rate = 0;     // Per second; 0: no limit.
 
   Snapshots snapshots;
   KeptOutputs kept_outputs;

@@ -18,7 +18,7 @@ Leader::Leader(Services services)
                        services_.propose, services_.server_zone, services_.random,
                        services_.counters},
       groups_(services_.clock),
-      launcher_(runner_services_, groups_),
+      launcher_(runner_services_, groups_, services_.launch_options),
       runner_(runner_services_, groups_),
       backfiller_(runner_services_, groups_),
       success_watch_(runner_services_),

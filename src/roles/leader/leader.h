@@ -83,6 +83,7 @@ class Leader {
     std::function<bool()> has_checked_epoch = [] { return true; };
     const secrets::Vault* vault = nullptr;  // See RemoteRuns::Services.
     Workers* check_workers = nullptr;       // See LeaderControl::Services.
+    runner::LaunchOptions launch_options{};
   };
   explicit Leader(Services services);
   Leader(const Leader&) = delete;

@@ -3,6 +3,7 @@ import type { LedgerRow } from '../api/types';
 import { explainRow, isMissed } from './reasons';
 
 test.each([
+  ['waiting', 'overload', /^Waiting for its turn/],
   ['pending', 'paused', /^Waiting for the paused scheduler/],
   ['missed', 'paused', /^The scheduler was paused/],
   ['late', 'paused', /^Launched late.*when the scheduler was resumed/],

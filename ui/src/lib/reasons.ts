@@ -97,6 +97,8 @@ export function explainRow(row: LedgerRow): Reason {
     return { title: `Waited ${formatDuration(wait.seconds * 1000)} for ${awaited(wait)}`, text: '' };
   if (row.outcome === 'launched') return { title: 'Launched on time', text: '' };
   if (row.outcome === 'backfilled') return { title: 'Launched by a backfill', text: '' };
+  if (row.outcome === 'waiting' && row.reason === 'overload')
+    return { title: 'Waiting for its turn', text: 'More jobs are due than the cluster can launch at once.' };
   if (row.outcome === 'waiting')
     return {
       title: 'Waiting for a node',
@@ -109,7 +111,7 @@ export function explainRow(row: LedgerRow): Reason {
     };
   if (row.outcome === 'late')
     return {
-      title: 'Launched late',
+      title: row.late_seconds ? `Launched ${formatDuration(row.late_seconds * 1000)} late` : 'Launched late',
       text:
         row.reason === 'paused'
           ? 'The run was launched when the scheduler was resumed.'

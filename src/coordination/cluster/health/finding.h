@@ -67,6 +67,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "See `dkron secret list`, add the missing key to its secrets-key-file, and send it SIGHUP"},
     {"jobs_without_node", Severity::Degraded, "Jobs have no node to run on",
      "Start or undrain their nodes, correct their tags, or disable them"},
+    {"scheduler_behind", Severity::Degraded, "Due jobs are waiting to be launched",
+     "If their number does not fall, spread or reduce the load, or add capacity"},
     {"backup_failing", Severity::Degraded, "Automatic snapshots are failing",
      "See the leader's log"},
     {"continuous_backup_failing", Severity::Degraded, "The continuous backup is failing",

@@ -1,4 +1,5 @@
-// Pausing and resuming the scheduler; see scheduler_pause.h. Both commands are idempotent.
+// The scheduler's pause and backlog; see scheduler_pause.h and backlog.h. All commands are
+// idempotent.
 #include <utility>
 
 #include "core/state/cluster/rules.h"
@@ -68,6 +69,14 @@ Result<Outcome> apply_resume_scheduler(Txn& txn, const store::ResumeSchedulerCom
   put_scheduler(txn, std::move(state));
   answer.set_changed(true);
   return accept(answer);
+}
+
+// Only the next leader needs it, so no change is published.
+Result<Outcome> apply_record_backlog(Txn& txn, const store::SchedulerBacklog& backlog) {
+  DK_ASSIGN(auto state, read_scheduler(txn.batch()));
+  *state.mutable_backlog() = backlog;
+  txn.put(store::keys::kScheduler, state);
+  return Outcome{};
 }
 
 Result<void> record_takeover(Txn& txn, const store::Time& at) {

@@ -38,6 +38,7 @@ Result<void> recover_regions(Txn& txn, const store::Recovery& recovery);
 Result<bool> forget_lost_region(Txn& txn, const std::string& name);
 
 // apply_scheduler.cpp
+Result<Outcome> apply_record_backlog(Txn& txn, const store::SchedulerBacklog& backlog);
 Result<void> record_takeover(Txn& txn, const store::Time& at);
 Result<void> prepare_pause_scheduler(const PrepareContext& context,
                                      store::PauseSchedulerCommand* command);

@@ -53,6 +53,8 @@ Subject cluster_subject() {
             return c.skips_missed() ? "scheduler resumed, skipping missed runs"
                                     : "scheduler resumed";
           }),
+      command_row<apply_record_backlog>(Kind::RecordBacklog, "RecordBacklog", 9, Origin::Cluster,
+                                        [](auto&, auto&) { return "scheduler backlog recorded"; }),
       command_row<apply_set_node_drain, prepare_set_node_drain>(
           Kind::SetNodeDrain, "SetNodeDrain", 3, Origin::User,
           [](auto&, auto& c) {

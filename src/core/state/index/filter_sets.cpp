@@ -6,51 +6,41 @@
 namespace dkron::state {
 namespace {
 
-std::span<const std::uint32_t> set_ids_of(const IndexedJob& job) {
-  if (!job.set_ids) return {};
-  std::size_t count = 0;
-  while (job.set_ids[count] != 0) ++count;
-  return {job.set_ids.get(), count};
-}
-
 bool has_set_id(std::span<const std::uint32_t> ids, std::uint32_t id) {
   return std::ranges::find(ids, id) != ids.end();
 }
 
 }  // namespace
 
-bool FilterSets::Selection::contains(const JobSummary& job) const {
-  if ((status && job.status != *status) || (disabled && job.disabled != *disabled)) return false;
-  return std::ranges::all_of(set_ids, [&job](std::uint32_t id) {
-    return has_set_id(set_ids_of(static_cast<const IndexedJob&>(job)), id);
-  });
+bool FilterSets::Selection::contains(const IndexedJob& job) const {
+  if (status && job.flags().status != *status) return false;
+  if (disabled && job.flags().disabled != *disabled) return false;
+  return std::ranges::all_of(set_ids,
+                             [&job](std::uint32_t id) { return has_set_id(job.set_ids(), id); });
+}
+
+void FilterSets::add(IndexedJob* job, const Terms& terms) {
+  status_set(job->flags().status).insert(job);
+  disabled_set(job->flags().disabled).insert(job);
+  set_terms(job, terms);
 }
 
 void FilterSets::update(IndexedJob* job, const JobSummary& summary, const Terms* terms) {
-  const Status old_status = job->status;
-  const bool was_disabled = job->disabled;
-  static_cast<JobSummary&>(*job) = summary;
   const auto move = [job](NameOrder& from, NameOrder& to) {
     if (&from == &to) return;
-    from.erase(job->name);
+    from.erase(job->name());
     to.insert(job);
   };
-  if (job->set_ids) {
-    move(status_set(old_status), status_set(job->status));
-    move(disabled_set(was_disabled), disabled_set(job->disabled));
-  } else if (terms != nullptr) {
-    status_set(job->status).insert(job);
-    disabled_set(job->disabled).insert(job);
-  }
+  move(status_set(job->flags().status), status_set(summary.status));
+  move(disabled_set(job->flags().disabled), disabled_set(summary.disabled));
+  job->write(summary);
   if (terms != nullptr) set_terms(job, *terms);
 }
 
 void FilterSets::remove(IndexedJob* job) {
-  if (!job->set_ids) return;
-  status_set(job->status).erase(job->name);
-  disabled_set(job->disabled).erase(job->name);
-  for (const std::uint32_t id : set_ids_of(*job)) leave_set(id, *job);
-  job->set_ids.reset();
+  status_set(job->flags().status).erase(job->name());
+  disabled_set(job->flags().disabled).erase(job->name());
+  set_terms(job, {});
 }
 
 FilterSets::Selection FilterSets::select(const JobConditions& conditions,
@@ -74,20 +64,20 @@ FilterSets::Selection FilterSets::select(const JobConditions& conditions,
 }
 
 void FilterSets::set_terms(IndexedJob* job, const Terms& terms) {
-  const std::span<const std::uint32_t> old_ids = set_ids_of(*job);
-  auto ids = std::make_unique<std::uint32_t[]>(terms.size() + 1);
+  const std::span<const std::uint32_t> old_ids = job->set_ids();
+  std::array<std::uint32_t, kMaxTermsPerJob> ids{};
   std::size_t count = 0;
   for (const Term& term : terms) {
     std::uint32_t id = find_set(term);
     if (id == 0) id = make_set(term);
-    if (has_set_id({ids.get(), count}, id)) continue;
-    ids[count++] = id;
+    if (has_set_id({ids.data(), count}, id)) continue;
+    ids.at(count++) = id;
     if (!has_set_id(old_ids, id)) sets_[id - 1]->jobs.insert(job);
   }
   for (const std::uint32_t id : old_ids) {
-    if (!has_set_id({ids.get(), count}, id)) leave_set(id, *job);
+    if (!has_set_id({ids.data(), count}, id)) leave_set(id, *job);
   }
-  job->set_ids = std::move(ids);
+  job->assign_set_ids({ids.data(), count});
 }
 
 std::uint32_t FilterSets::find_set(const Term& term) const {
@@ -118,7 +108,7 @@ std::uint32_t FilterSets::make_set(const Term& term) {
 
 void FilterSets::leave_set(std::uint32_t id, const IndexedJob& job) {
   TermSet& set = *sets_[id - 1];
-  set.jobs.erase(job.name);
+  set.jobs.erase(job.name());
   if (set.jobs.size() > 0) return;
   if (set.text != nullptr) {
     --exact_sets_[set.bucket / kBucketsPerGroup];

@@ -33,17 +33,12 @@ struct JobConditions {
   std::size_t size() const { return terms.size() + (status ? 1 : 0) + (disabled ? 1 : 0); }
 };
 
-struct IndexedJob : JobSummary {
-  // The ids of its term sets, followed by 0. Null until its terms are known; it is then in no set.
-  std::unique_ptr<std::uint32_t[]> set_ids;
-};
-
 class FilterSets {
  public:
   // The number of terms in one group that can have a set of their own.
   static constexpr std::uint32_t kExactSetsPerGroup = 2048;
 
-  // The sets for some conditions. Valid until the next update() or remove().
+  // The sets for some conditions. Valid until the next change.
   struct Selection {
     const NameOrder* smallest = nullptr;  // Null: no job matches.
     bool is_exact = true;                 // False: a bucket stands in for a term.
@@ -52,9 +47,10 @@ class FilterSets {
     std::optional<bool> disabled;
 
     // `job` is a member of `smallest`.
-    bool contains(const JobSummary& job) const;
+    bool contains(const IndexedJob& job) const;
   };
 
+  void add(IndexedJob* job, const Terms& terms);
   // Stores the summary in the job and moves the job between sets. Null `terms` are unchanged.
   void update(IndexedJob* job, const JobSummary& summary, const Terms* terms);
   void remove(IndexedJob* job);

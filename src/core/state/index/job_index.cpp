@@ -118,38 +118,40 @@ JobRef make_ref(const JobSummary& job) {
 void JobIndex::apply(const JobChanged& change) {
   std::lock_guard lock(mutex_);
   const JobSummary& summary = change.summary;
-  if (const auto known = jobs_.find(summary.uid); known != jobs_.end()) {
+  if (IndexedJob* known = jobs_.find(summary.uid)) {
     // The name of a uid never changes, so the order stays right.
-    if (known->second->version <= summary.version)
-      sets_.update(known->second.get(), summary, change.terms.get());
+    if (known->version() <= summary.version) sets_.update(known, summary, change.terms.get());
     return;
   }
   // Uids grow: of two jobs with one name the smaller is the one that was deleted.
-  if (const JobSummary* namesake = names_.find(summary.name)) {
-    if (namesake->uid > summary.uid) return;
-    erase(jobs_.find(namesake->uid));
+  if (const IndexedJob* namesake = names_.find(summary.name)) {
+    if (namesake->uid() > summary.uid) return;
+    erase(namesake->uid());
   }
-  IndexedJob* job = jobs_.emplace(summary.uid, std::make_unique<IndexedJob>()).first->second.get();
-  sets_.update(job, summary, change.terms.get());
+  static const Terms kNoTerms;
+  IndexedJob* job = jobs_.insert(summary);
+  sets_.add(job, change.terms ? *change.terms : kNoTerms);
   names_.insert(job);
 }
 
 void JobIndex::apply(const JobDeleted& change) {
   std::lock_guard lock(mutex_);
-  if (const auto found = jobs_.find(change.uid); found != jobs_.end()) erase(found);
+  erase(change.uid);
 }
 
-void JobIndex::erase(Jobs::iterator job) {
-  sets_.remove(job->second.get());
-  names_.erase(job->second->name);
-  jobs_.erase(job);
+void JobIndex::erase(std::uint64_t uid) {
+  IndexedJob* job = jobs_.find(uid);
+  if (job == nullptr) return;
+  sets_.remove(job);
+  names_.erase(job->name());
+  jobs_.erase(uid);
 }
 
-void JobIndex::clear() {
+void JobIndex::assign(JobTable jobs, NameOrder names, FilterSets sets) {
   std::lock_guard lock(mutex_);
-  names_ = NameOrder();
-  sets_ = FilterSets();
-  jobs_.clear();
+  names_ = std::move(names);
+  sets_ = std::move(sets);
+  jobs_ = std::move(jobs);
 }
 
 std::size_t JobIndex::size() const {
@@ -159,17 +161,17 @@ std::size_t JobIndex::size() const {
 
 bool JobIndex::find(const std::string& name, JobRef* ref) const {
   std::lock_guard lock(mutex_);
-  const JobSummary* job = names_.find(name);
+  const IndexedJob* job = names_.find(name);
   if (job == nullptr) return false;
-  *ref = make_ref(*job);
+  *ref = JobRef{job->uid(), job->version(), name};
   return true;
 }
 
 bool JobIndex::find(std::uint64_t uid, JobSummary* summary) const {
   std::lock_guard lock(mutex_);
-  const auto found = jobs_.find(uid);
-  if (found == jobs_.end()) return false;
-  *summary = *found->second;
+  const IndexedJob* job = jobs_.find(uid);
+  if (job == nullptr) return false;
+  job->read(summary);
   return true;
 }
 
@@ -191,23 +193,30 @@ void JobIndex::scan(const IndexQuery& query, Scan scan, const Visit& visit) cons
       const std::size_t first = set->rank_of(scan.from);
       const auto count =
           std::min<std::uint64_t>({set->rank_of(range.to) - first, kSliceJobs, scan.limit});
-      const JobSummary* last = nullptr;
-      set->visit(first, first + count, [&](const JobSummary& job) {
+      const IndexedJob* last = nullptr;
+      JobSummary summary;
+      set->visit(first, first + count, [&](const IndexedJob& job) {
         last = &job;
-        if (selection.contains(job)) visit(job);
+        if (!selection.contains(job)) return;
+        job.read(&summary);
+        visit(summary);
       });
       if (last == nullptr) break;
-      scan.from = last->name + '\0';
+      scan.from = std::string(last->name()) + '\0';
       scan.limit -= count;
     }
   }
 }
 
 void JobIndex::visit_uids(const std::vector<std::uint64_t>& uids, const Visit& visit) const {
+  JobSummary summary;
   for (std::size_t i = 0; i < uids.size();) {
     std::lock_guard lock(mutex_);
     for (const std::size_t stop = std::min(uids.size(), i + kSliceJobs); i < stop; ++i) {
-      if (const auto job = jobs_.find(uids[i]); job != jobs_.end()) visit(*job->second);
+      const IndexedJob* job = jobs_.find(uids[i]);
+      if (job == nullptr) continue;
+      job->read(&summary);
+      visit(summary);
     }
   }
 }
@@ -257,7 +266,7 @@ IndexPage JobIndex::list_in_name_order(const IndexQuery& query) const {
     auto range = ranks.begin();
     for (; skip >= range->second - range->first; ++range) skip -= range->second - range->first;
     const std::size_t first = range->first + skip;
-    set.visit(first, first + 1, [&](const JobSummary& job) { page_scan.from = job.name; });
+    set.visit(first, first + 1, [&](const IndexedJob& job) { page_scan.from = job.name(); });
   }
   scan(query, page_scan, [&](const JobSummary& job) { page.jobs.push_back(make_ref(job)); });
   if (query.descending) std::ranges::reverse(page.jobs);

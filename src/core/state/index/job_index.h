@@ -4,16 +4,14 @@
 // every kSliceJobs, so that neither side waits for longer than a slice (well below a millisecond);
 // a scan that jobs come into or leave may show or miss those, never anything else. Changes that the
 // loaded content holds already may be applied once more, as after a start: the newest state wins.
-// A job costs a summary of at most 200 bytes and its memberships in the FilterSets.
+// A job costs its entry in the JobTable and its memberships in the FilterSets.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -78,7 +76,9 @@ class JobIndex {
  public:
   void apply(const JobChanged& change);
   void apply(const JobDeleted& change);
-  void clear();
+  // `names` and `sets` have exactly the jobs of the table.
+  void assign(JobTable jobs, NameOrder names, FilterSets sets);
+  void clear() { assign({}, {}, {}); }
 
   std::size_t size() const;
   bool find(const std::string& name, JobRef* ref) const;
@@ -95,7 +95,6 @@ class JobIndex {
   static constexpr std::size_t kSliceJobs = 4096;
 
   using Visit = std::function<void(const JobSummary&)>;
-  using Jobs = std::unordered_map<std::uint64_t, std::unique_ptr<IndexedJob>>;
 
   // Which selections a scan accepts: those without a bucket, or those with one.
   enum class Certainty { Exact, Candidate };
@@ -106,7 +105,7 @@ class JobIndex {
     std::uint64_t limit = UINT64_MAX;  // The number of jobs to examine.
   };
 
-  void erase(Jobs::iterator job);
+  void erase(std::uint64_t uid);
   // Visits the jobs in the query's ranges that meet the scan's conditions, in name order.
   void scan(const IndexQuery& query, Scan scan, const Visit& visit) const;
   // Visits those of the jobs that still exist.
@@ -116,13 +115,13 @@ class JobIndex {
   IndexPage list_in_name_order(const IndexQuery& query) const;
 
   mutable std::mutex mutex_;
-  Jobs jobs_;
+  JobTable jobs_;
   NameOrder names_;
   FilterSets sets_;
 };
 
-// Replaces the index's content by what the store holds: two sequential scans, 2-3 s for a million
-// jobs. Blocking.
+// Replaces the index's content by what the store holds. Blocking; a large store is read on two
+// threads.
 Result<void> load_index(const store::Reader& reader, JobIndex* index);
 
 }  // namespace dkron::state

@@ -181,7 +181,7 @@ TEST(JobIndex, finds_by_name_and_by_uid_and_forgets_the_deleted) {
 
 TEST(NameOrder, keeps_ranks_over_many_inserts_and_erasures) {
   SeededRandom random(test_seed());
-  std::map<std::string, std::unique_ptr<JobSummary>> reference;
+  std::map<std::string, IndexedJob::Ptr> reference;
   NameOrder order;
   for (int step = 0; step < 12'000; ++step) {
     const std::string name = std::to_string(random.below(6'000));
@@ -189,22 +189,22 @@ TEST(NameOrder, keeps_ranks_over_many_inserts_and_erasures) {
       order.erase(name);
       reference.erase(found);
     } else {
-      auto& job = reference[name] = std::make_unique<JobSummary>(summary(1, name));
+      auto& job = reference[name] = IndexedJob::make(summary(1, name));
       order.insert(job.get());
     }
   }
   ASSERT_EQ(order.size(), reference.size());
   std::vector<std::string> names, wanted;
-  order.visit(0, SIZE_MAX, [&](const JobSummary& job) { names.push_back(job.name); });
+  order.visit(0, SIZE_MAX, [&](const IndexedJob& job) { names.emplace_back(job.name()); });
   for (const auto& [name, job] : reference) wanted.push_back(name);
   EXPECT_EQ(names, wanted);
   const std::size_t from = wanted.size() / 3;
   names.clear();
-  order.visit(from, from + 1'500, [&](const JobSummary& job) { names.push_back(job.name); });
+  order.visit(from, from + 1'500, [&](const IndexedJob& job) { names.emplace_back(job.name()); });
   const std::size_t to = std::min(wanted.size(), from + 1'500);
   EXPECT_EQ(names, std::vector<std::string>(wanted.begin() + static_cast<std::ptrdiff_t>(from),
                                             wanted.begin() + static_cast<std::ptrdiff_t>(to)));
-  EXPECT_EQ(order.find(wanted.front())->name, wanted.front());
+  EXPECT_EQ(order.find(wanted.front())->name(), wanted.front());
   EXPECT_EQ(order.find("nobody"), nullptr);
 }
 
@@ -253,6 +253,37 @@ TEST(LoadIndex, gives_what_the_changes_would_have_given) {
     EXPECT_EQ(x.disabled, y.disabled);
     EXPECT_EQ(x.has_parent, y.has_parent);
   }
+}
+
+TEST(LoadIndex, a_large_store_gives_the_summaries_of_its_rows) {
+  Bench bench;
+  SeededRandom random(test_seed());
+  std::vector<JobSummary> expected;
+  for (std::uint64_t uid = 1; uid <= 6'000; ++uid) {
+    auto job = job_named(std::string(random.below(30), 'x') + std::to_string(uid));
+    job.set_uid(uid);
+    job.set_schedule_revision(random.below(1'000));
+    if (random.below(9) == 0) job.set_schedule("@at 2030-01-01T00:00:00Z");
+    if (random.below(9) == 0) job.set_displayname(job.name());
+    if (random.below(9) == 0) job.set_pool("pool");
+    if (random.below(9) == 0) (*job.mutable_tags()->mutable_entries())["role"] = "web:1";
+    store::JobState state;
+    state.set_uid(uid);
+    state.set_name(job.name());
+    model::set_time(state.mutable_next(), at(1'000) + nanoseconds(random.below(2)));
+    bench.store.batch().put(store::keys::state(uid), state.SerializeAsString());
+    if (uid % 1'000 == 0) continue;  // As if it was deleted between the scans.
+    bench.store.batch().put(store::keys::definition(job.name()), job.SerializeAsString());
+    expected.push_back(summarize(job, state));
+  }
+  ASSERT_TRUE(bench.store.commit());
+  JobIndex index;
+  ASSERT_TRUE(load_index(bench.store.reader(), &index));
+  EXPECT_EQ(index.size(), expected.size());
+  std::vector<JobSummary> loaded;
+  index.visit([&](const JobSummary& job) { loaded.push_back(job); });
+  std::ranges::sort(expected, {}, &JobSummary::name);
+  EXPECT_TRUE(loaded == expected);
 }
 
 TEST(LoadIndex, a_damaged_row_is_an_error) {

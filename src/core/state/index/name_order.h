@@ -6,19 +6,19 @@
 #pragma once
 
 #include <cstddef>
-#include <string>
+#include <string_view>
 #include <vector>
 
-#include "core/state/changes.h"
+#include "core/state/index/job_table.h"
 
 namespace dkron::state {
 
 class NameOrder {
  public:
-  void insert(const JobSummary* job);   // Its name is not in yet.
-  void erase(const std::string& name);  // It is in.
-  const JobSummary* find(const std::string& name) const;
-  std::size_t rank_of(const std::string& name) const;  // The number of smaller names.
+  void insert(const IndexedJob* job);  // Its name is not in yet.
+  void erase(std::string_view name);   // It is in.
+  const IndexedJob* find(std::string_view name) const;
+  std::size_t rank_of(std::string_view name) const;  // The number of smaller names.
   std::size_t size() const { return size_; }
 
   // Calls back for ranks [from, to) in order; `to` may exceed size().
@@ -38,18 +38,18 @@ class NameOrder {
 
  private:
   static constexpr std::size_t kBlockLimit = 1024;
-  using Block = std::vector<const JobSummary*>;
+  using Block = std::vector<const IndexedJob*>;
 
   // Summaries lie anywhere in memory: a scan asks for those to come while it looks at one.
   static constexpr std::size_t kAhead = 8;
-  static void prefetch(const JobSummary* job) {
+  static void prefetch(const IndexedJob* job) {
     constexpr std::size_t kLineBytes = 64;
     const char* const memory = reinterpret_cast<const char*>(job);
-    for (std::size_t at = 0; at < sizeof(JobSummary); at += kLineBytes)
+    for (std::size_t at = 0; at <= sizeof(IndexedJob); at += kLineBytes)
       __builtin_prefetch(memory + at);
   }
 
-  std::size_t block_of(const std::string& name) const;
+  std::size_t block_of(std::string_view name) const;
 
   std::vector<Block> blocks_;
   std::size_t size_ = 0;

@@ -230,8 +230,12 @@ Result<Outcome> apply_miss(Txn& txn, const store::MissCommand& command) {
   *row.mutable_recorded_at() = command.now();
   row.set_count(command.count());
   row.set_count_is_minimum(command.count_is_minimum());
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  const bool may_extend =
+      version < 9 || row.reason() != LedgerRow::OVERLOAD ||
+      (state.has_last_missed() && get_time(state.last_missed()) == get_time(state.last_instant()));
   move_on(&state, command.last(), command.next(), command.has_next());
-  DK_TRY(add_ledger_row(txn, &state, row));
+  DK_TRY(add_ledger_row(txn, &state, row, may_extend));
   txn.publish(InstantsSkipped{state.uid(), definition.name(), row.reason(), row.count(),
                               get_time(row.first()), get_time(row.last())});
   txn.put_state(definition, &state);

@@ -88,13 +88,14 @@ Result<void> trim_ledger(Txn& txn, store::JobState* state, Instant now) {
 
 // `row` is newer than all rows of the job, and no due instant lies between them, because each
 // instant gets its outcome in order; so a newest row of the same kind simply grows.
-Result<void> add_ledger_row(Txn& txn, store::JobState* state, const LedgerRow& row) {
+Result<void> add_ledger_row(Txn& txn, store::JobState* state, const LedgerRow& row,
+                            bool may_extend) {
   const Instant last = get_time(row.last());
   if (is_missed(row.reason())) set_time(state->mutable_last_missed(), last);
   index_times(txn, state->uid(), state->name(), row);
   LedgerRow merged = row;
   std::string replaced;
-  if (row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED) {
+  if (may_extend && (row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED)) {
     const std::string rows = keys::ledger_of(state->uid());
     DK_TRY(scan_prefix<LedgerRow>(
         txn.batch(), rows, [&](std::string_view key, const LedgerRow& newest) {

@@ -137,7 +137,9 @@ Result<Outcome> open_group(Txn& txn, const store::JobDefinition& definition, sto
                            bool waits, std::shared_ptr<const model::Job> job = nullptr);
 
 // apply_ledger.cpp
-Result<void> add_ledger_row(Txn& txn, store::JobState* state, const store::LedgerRow& row);
+// `may_extend`: false saves a seek if the newest row is known to be of another kind.
+Result<void> add_ledger_row(Txn& txn, store::JobState* state, const store::LedgerRow& row,
+                            bool may_extend = true);
 Result<void> record_overdue(Txn& txn, const store::Overdue& overdue, Instant now,
                             const store::JobDefinition& definition, store::JobState* state);
 Result<void> settle_queued(Txn& txn, std::uint64_t uid, const store::Time& instant,

@@ -32,7 +32,7 @@ bool is_uncertain(const LedgerEntry& entry) {
 std::string_view outcome_name(const LedgerEntry& entry) {
   if (entry.is_backfill) return "backfilled";
   if (entry.awaits_first_slot()) return "waiting";
-  if (entry.is_pending) return entry.row.reason() == LedgerRow::NO_TARGET ? "waiting" : "pending";
+  if (entry.is_pending) return entry.row.reason() == LedgerRow::PAUSED ? "pending" : "waiting";
   // With the reason "restored", programs written for earlier releases expect "missed".
   if (is_uncertain(entry) && entry.row.reason() == LedgerRow::FAILOVER) return "unknown";
   switch (entry.row.outcome()) {
@@ -60,8 +60,7 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
              "every server";
     case LedgerRow::PARENT_LOST: return kParentLostText;
     case LedgerRow::OUTSIDE_WINDOW:
-      return "the cluster could not launch jobs at that time, and the job's missed-run window had "
-             "passed when scheduling resumed";
+      return "the cluster could not launch it before the job's missed-run window had passed";
     case LedgerRow::SUPERSEDED:
       return "it could not be launched before the next scheduled time (there was no leader, or the "
              "leader could not commit), and the job's missed-run policy is latest";
@@ -97,6 +96,13 @@ void append_wait(std::string* out, const LedgerEntry& entry) {
   *out += '}';
 }
 
+// A group is the time of its launch, after which the run may have waited for a slot.
+Duration lateness_of(const LedgerRow& row) {
+  const Duration delay = Instant::from_unix_nanos(row.group()) - model::get_time(row.first()) +
+                         Duration(row.wait().length_ns());
+  return std::chrono::floor<milliseconds>(std::max(delay, Duration(0)));
+}
+
 void append_row(std::string* out, const LedgerEntry& entry) {
   const LedgerRow& row = entry.row;
   *out += "{\"scheduled_at\":\"" + format_rfc3339(model::get_time(row.first())) + '"';
@@ -106,6 +112,8 @@ void append_row(std::string* out, const LedgerEntry& entry) {
   model::append_json_member(out, "outcome", outcome_name(entry));
   model::append_json_member(out, "reason", state::reason_name(row.reason()));
   if (is_uncertain(entry)) *out += ",\"may_have_run\":true";
+  if (outcome_name(entry) == "late")
+    *out += ",\"late_seconds\":" + std::to_string(to_seconds(lateness_of(row)));
   append_group(out, "group", row.group());
   append_group(out, "blocked_by", row.blocked_by());
   if (!row.blocked_by_job().empty())
@@ -144,7 +152,8 @@ std::string name_blocker(const LedgerRow& row) {
 std::string explain_launched(const LedgerRow& row) {
   const std::string text = "It was launched as run " + std::to_string(row.group());
   if (row.reason() == LedgerRow::QUEUED) return text + " after " + name_blocker(row) + " finished.";
-  return text + (row.outcome() == LedgerRow::LATE ? ", late." : ".");
+  if (row.outcome() != LedgerRow::LATE) return text + ".";
+  return text + ", " + format_duration(lateness_of(row)) + " late.";
 }
 
 std::string explain_unrecorded(Instant at, const model::Job& job, Instant now) {
@@ -201,6 +210,8 @@ std::string explain(const LedgerEntry& entry, const model::Job& job, Instant at,
   if (entry.awaits_first_slot())
     return "Run " + std::to_string(row.group()) + " " + explain_waiting(*entry.waiting);
   if (row.reason() == LedgerRow::PAUSED) return explain_paused(entry, at, scheduler);
+  if (entry.is_pending && row.reason() == LedgerRow::OVERLOAD)
+    return "It is waiting for its turn, because the scheduler is behind. See `dkron status`.";
   if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
   if (entry.has_run()) return explain_launched(row);
   if (is_uncertain(entry)) {

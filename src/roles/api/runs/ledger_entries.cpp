@@ -10,6 +10,7 @@
 #include "core/scheduler/plan.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/changes.h"
+#include "core/state/cluster/backlog.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -70,7 +71,7 @@ class LedgerCorrector {
   static Result<LedgerCorrector> read(const store::Reader& reader, const model::Job& job,
                                       Instant now) {
     DK_ASSIGN(const auto runs, state::list_runs(reader, job.uid));
-    DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
+    DK_ASSIGN(const auto launching, state::read_scheduler(reader));
     LedgerCorrector corrector;
     // A run for a time in the future was launched by a wrong clock, and that time is still to come.
     for (const state::RunRecord& run : runs) {
@@ -81,10 +82,12 @@ class LedgerCorrector {
     if (auto schedule = model::parse_schedule(job, TimeZone::local()))
       corrector.schedule_.emplace(std::move(*schedule));
     corrector.decided_until_ = job.last_instant;
-    if (pause) {
+    if (launching.has_pause()) {
       corrector.pending_ = corrector.find_pending(job, now, LedgerRow::PAUSED);
     } else if (job.wait_for_node > Duration(0) && now - job.next > kLaunchDelay) {
       corrector.pending_ = corrector.find_pending(job, now, LedgerRow::NO_TARGET);
+    } else if (state::is_current(launching.backlog(), now) && now - job.next > kLaunchDelay) {
+      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::OVERLOAD);
     }
     return corrector;
   }

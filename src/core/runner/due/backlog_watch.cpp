@@ -1,0 +1,43 @@
+#include "core/runner/due/backlog_watch.h"
+
+#include <algorithm>
+
+#include "core/state/cluster/backlog.h"
+#include "core/state/commands.h"
+#include "core/state/views.h"
+
+namespace dkron::runner {
+
+void BacklogWatch::start(const store::SchedulerBacklog& stored) {
+  if (const auto cluster = state::read_cluster(services_.store.reader()))
+    version_ = state::cluster_version_of(*cluster);
+  record_ = stored;
+  is_behind_ = true;  // As long as the record is current, and until the first observation.
+  next_record_at_ = Duration(0);
+}
+
+void BacklogWatch::observe(bool is_behind) {
+  const bool was_behind = std::exchange(is_behind_, is_behind);
+  if (!is_behind) return;
+  const Instant now = services_.clock.wall();
+  const Duration steady = services_.clock.steady();
+  if (!was_behind || !state::is_current(record_, now)) {
+    record_.set_since_ns(now.unix_nanos());
+    next_record_at_ = steady + kRecordInterval;
+  }
+  record_.set_window_start_ns(state::default_window_start(record_, now).unix_nanos());
+  record_.set_seen_at_ns(now.unix_nanos());
+  if (steady < next_record_at_ || version_ < 9) return;
+  next_record_at_ = steady + kRecordInterval;
+  // If it fails, the next record replaces it.
+  services_.propose(
+      {state::make_command(state::Kind::RecordBacklog, record_)}, [](const auto&) {}, false);
+}
+
+Duration BacklogWatch::length() const {
+  const Instant now = services_.clock.wall();
+  if (!is_behind_ || !state::is_current(record_, now)) return Duration(0);
+  return std::max(now - Instant::from_unix_nanos(record_.since_ns()), Duration(0));
+}
+
+}  // namespace dkron::runner
