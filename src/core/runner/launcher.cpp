@@ -25,6 +25,8 @@ constexpr std::uint32_t kRecountLimit = 60;
 constexpr Duration kBriefBacklog = seconds(1);
 // If proposals get no outcome for this long, the cluster is not short of capacity but down.
 constexpr Duration kCommitTimeout = seconds(10);
+// The times of a job on hold do not wait: they must be skipped before the hold ends.
+constexpr DueQueue::LaneId kHeldLane = UINT64_MAX;
 
 // Were they different, new activations would be asked for and not given.
 static_assert(scheduler::Scheduler::kClockBack == state::kClockBack);
@@ -99,13 +101,11 @@ void Launcher::on_change(const state::JobChanged& change) {
   if (!timetable_.is_running()) return;
   const state::JobSummary& job = change.summary;
   if (change.definition_changed || job.next.is_zero()) cache_.erase(job.uid);
-  if (change.definition_changed) {
-    loading_.erase(job.uid);
-    // A job that is only saved again keeps its place.
-    const auto lane = due_.find_lane(job.uid);
-    if (lane && (*lane != lane_of(job) || job.next.is_zero() || job.next > services_.clock.wall()))
-      due_.remove(job.uid);
-  }
+  if (change.definition_changed) loading_.erase(job.uid);
+  // A job that is only saved again keeps its place.
+  const auto lane = due_.find_lane(job.uid);
+  if (lane && (*lane != lane_of(job) || job.next.is_zero() || job.next > services_.clock.wall()))
+    due_.remove(job.uid);
   if (!due_.contains(job.uid)) timetable_.set(job.uid, job.next);
 }
 
@@ -146,6 +146,7 @@ Launcher::Delay Launcher::delay() const {
 
 // What an outage left behind must not delay what is due now. A pool keeps the order of its jobs.
 DueQueue::LaneId Launcher::lane_of(const state::JobSummary& job) const {
+  if (job.is_held) return kHeldLane;
   const bool is_catch_up = !job.has_pool && job.next < timetable_.awake_since();
   return 2 * DueQueue::LaneId{job.lane} + (is_catch_up ? 1 : 0);
 }
@@ -193,6 +194,7 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
       state::JobSummary summary;
       if (!services_.index.find(uids[i], &summary)) {
         due_.remove(uids[i]);
+        cache_.erase(uids[i]);
       } else if (const auto planned = cache_.find(uids[i]); planned != cache_.end()) {
         const std::size_t held = admission_.held();
         add_commands(summary, planned->second, &commands, &pending);
@@ -213,7 +215,8 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
 // Jobs come due in cycles, so evicting the oldest would always evict the next one. A full cache
 // takes no more jobs instead, and most of it is reserved for frequent ones.
 bool Launcher::is_worth_caching(const state::JobSummary& job) const {
-  const bool is_frequent = job.next - job.last_instant <= minutes(1);
+  const bool is_postponed = !due_.contains(job.uid);
+  const bool is_frequent = is_postponed || job.next - job.last_instant <= minutes(1);
   return cache_.size() <= (is_frequent ? kCachedJobs : kCachedJobs / 4);
 }
 
@@ -275,9 +278,10 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   if (limit && waits_for_conflicts(summary, planned, *limit, now)) return;
   Admission::Targets targets;
   if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags);
-  const bool has_pool = summary.has_pool;  // Then the pool sets the pace.
-  if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid));
-      node && !has_pool)
+  const bool is_skipped = summary.is_held && (summary.hold_end_ns == 0 ||
+                                              last.first.unix_nanos() < summary.hold_end_ns);
+  const bool is_paced = !summary.has_pool && !is_skipped;  // A pool sets its own pace.
+  if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)); node && is_paced)
     return hold_back(summary.uid, *node, targets.size());
   // What became late under this leader's eyes is no replay: admission sets its pace.
   const bool was_missed = last.is_launch && last.first < timetable_.awake_since();
@@ -285,7 +289,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     return put_off(summary.uid, now + kReviewPause);
   if (was_missed && services_.clock.steady() < reports_awaited_until_)
     return put_off(summary.uid, now + kRetryPause);
-  if (was_missed && last.late && !has_pool && !replays_.take(summary.uid))
+  if (was_missed && last.late && is_paced && !replays_.take(summary.uid))
     return put_off(summary.uid, last.next > now ? last.next : Instant());
   for (const Step& step : steps) {
     Pending entry{summary.uid, step.is_launch, step.late};
@@ -358,9 +362,8 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
   if (pauses_.has_pause()) return std::vector<Step>();
   if (planned.is_estimate) return missed_until(now, MissReason::UnknownTimeZone);
   const model::Job& job = *planned.job;
-  const Instant behind_at = Instant::from_unix_nanos(backlog_.record().seen_at_ns());
-  const bool has_waited = held_.contains(summary.uid) ||
-                          (timetable_.awake_since() <= summary.next && summary.next < behind_at);
+  const bool has_waited =
+      held_.contains(summary.uid) || backlog_.has_delayed(summary.next, timetable_.awake_since());
   const model::MissedRuns missed = state::missed_runs_at(job, backlog_.record(), now);
   const scheduler::PlanInput input{planned.schedule, missed,    summary.next, now,
                                    job.expires_at,   has_waited};

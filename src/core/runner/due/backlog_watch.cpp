@@ -34,6 +34,12 @@ void BacklogWatch::observe(bool is_behind) {
       {state::make_command(state::Kind::RecordBacklog, record_)}, [](const auto&) {}, false);
 }
 
+bool BacklogWatch::has_delayed(Instant time, Instant leading_since) const {
+  const Instant since = Instant::from_unix_nanos(record_.since_ns()).floor_seconds();
+  return std::min(since, leading_since) <= time &&
+         time < Instant::from_unix_nanos(record_.seen_at_ns());
+}
+
 Duration BacklogWatch::length() const {
   const Instant now = services_.clock.wall();
   if (!is_behind_ || !state::is_current(record_, now)) return Duration(0);

@@ -25,6 +25,8 @@ class BacklogWatch {
   const store::SchedulerBacklog& record() const { return record_; }
   // How long jobs have been waiting without a break. Zero if none are.
   Duration length() const;
+  // Whether a time that is still due has waited in a backlog, rather than for a leader.
+  bool has_delayed(Instant time, Instant leading_since) const;
 
  private:
   Services services_;

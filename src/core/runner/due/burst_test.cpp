@@ -113,6 +113,26 @@ TEST_F(Burst, ItOutlastsAShortPause) {
   EXPECT_THAT(dispatched(), ElementsAre(1));
 }
 
+TEST_F(Burst, ItOutlastsASmallBackwardClockStep) {
+  wait_100_seconds(timer("a"));
+  pass_until(200);
+  leader_.clock.wall_now = at(kStart + 110);
+  finish_burst();
+  EXPECT_THAT(dispatched(), ElementsAre(1));
+}
+
+TEST_F(Burst, ATimeWithinAHoldIsSkippedWithoutWaiting) {
+  save_timers(LaunchOptions().jobs_per_lane);
+  save(timer("a"));
+  store::HoldJobCommand hold;
+  hold.set_name("a");
+  model::set_time(hold.mutable_hold()->mutable_since(), at(kStart));
+  bench_.apply(state::Kind::HoldJob, hold);
+  become_leader();
+  pass_until(2);
+  EXPECT_THAT(rows(), ElementsAre("1+1 held"));
+}
+
 TEST_F(Burst, ARestoreDoesNotRunWhatMayHaveRun) {
   wait_100_seconds(timer("a"));
   lose_leader_until(101, {at(kStart + 101)});

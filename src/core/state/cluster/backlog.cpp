@@ -1,15 +1,16 @@
 #include "core/state/cluster/backlog.h"
 
 #include <algorithm>
-#include <chrono>
+
+#include "core/state/machine.h"
 
 namespace dkron::state {
 namespace {
 
-// A record from the future was made by a clock that was ahead.
+// A record far in the future was made by a wrong clock.
 bool was_seen_within(const store::SchedulerBacklog& backlog, Duration span, Instant now) {
   const Instant seen_at = Instant::from_unix_nanos(backlog.seen_at_ns());
-  return backlog.seen_at_ns() != 0 && now - span <= seen_at && seen_at <= now + span;
+  return backlog.seen_at_ns() != 0 && now - span <= seen_at && seen_at <= now + kClockBack;
 }
 
 }  // namespace

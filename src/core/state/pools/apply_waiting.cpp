@@ -135,8 +135,9 @@ struct EndingWait {
 
   void record_delay(LedgerRow& row) const {
     const bool is_late = now - model::get_time(row.first()) > kLateStart;
+    const bool became_late = is_late && row.outcome() != LedgerRow::LATE;
     if (is_late) row.set_outcome(LedgerRow::LATE);
-    if (command.reason() == LedgerRow::NONE) return row.clear_wait();
+    if (command.reason() == LedgerRow::NONE && !became_late) return row.clear_wait();
     close_ledger_wait(command.reason(), now, &row);
     if (is_late) row.set_reason(command.reason());
   }

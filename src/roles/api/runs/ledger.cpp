@@ -96,10 +96,13 @@ void append_wait(std::string* out, const LedgerEntry& entry) {
   *out += '}';
 }
 
-// A group is the time of its launch, after which the run may have waited for a slot.
+// Of a queued or recalled run, only the group has the time of the launch.
 Duration lateness_of(const LedgerRow& row) {
-  const Duration delay = Instant::from_unix_nanos(row.group()) - model::get_time(row.first()) +
-                         Duration(row.wait().length_ns());
+  const Instant launched_at = row.has_recorded_at() && row.blocked_by() == 0
+                                  ? model::get_time(row.recorded_at())
+                                  : Instant::from_unix_nanos(row.group());
+  const Duration delay =
+      launched_at + Duration(row.wait().length_ns()) - model::get_time(row.first());
   return std::chrono::floor<milliseconds>(std::max(delay, Duration(0)));
 }
 
@@ -211,7 +214,7 @@ std::string explain(const LedgerEntry& entry, const model::Job& job, Instant at,
     return "Run " + std::to_string(row.group()) + " " + explain_waiting(*entry.waiting);
   if (row.reason() == LedgerRow::PAUSED) return explain_paused(entry, at, scheduler);
   if (entry.is_pending && row.reason() == LedgerRow::OVERLOAD)
-    return "It is waiting for its turn, because the scheduler is behind. See `dkron status`.";
+    return "It has not been launched yet, and the scheduler is behind. See `dkron status`.";
   if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
   if (entry.has_run()) return explain_launched(row);
   if (is_uncertain(entry)) {

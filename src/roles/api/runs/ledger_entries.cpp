@@ -82,12 +82,14 @@ class LedgerCorrector {
     if (auto schedule = model::parse_schedule(job, TimeZone::local()))
       corrector.schedule_.emplace(std::move(*schedule));
     corrector.decided_until_ = job.last_instant;
+    const Duration delay = now - job.next;
+    const bool is_behind = state::is_current(launching.backlog(), now) && job.open_groups == 0;
     if (launching.has_pause()) {
       corrector.pending_ = corrector.find_pending(job, now, LedgerRow::PAUSED);
-    } else if (job.wait_for_node > Duration(0) && now - job.next > kLaunchDelay) {
-      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::NO_TARGET);
-    } else if (state::is_current(launching.backlog(), now) && now - job.next > kLaunchDelay) {
+    } else if (is_behind && delay > job.wait_for_node + kLaunchDelay) {
       corrector.pending_ = corrector.find_pending(job, now, LedgerRow::OVERLOAD);
+    } else if (job.wait_for_node > Duration(0) && delay > kLaunchDelay) {
+      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::NO_TARGET);
     }
     return corrector;
   }

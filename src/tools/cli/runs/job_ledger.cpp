@@ -23,6 +23,11 @@ constexpr std::array kJobHistoryOptions{kApiAddr, kFormat};
 std::string ledger_reason(const json::object& row) {
   const json::value* field = row.if_contains("wait");
   const json::object* wait = field != nullptr ? field->if_object() : nullptr;
+  const json::value* late = row.if_contains("late_seconds");
+  if (wait == nullptr && late != nullptr && late->is_double()) {
+    const std::string delay = format_duration(seconds(std::llround(late->get_double()))) + " late";
+    return text_of(row, "reason").empty() ? delay : text_of(row, "reason") + " (" + delay + ")";
+  }
   if (wait == nullptr) return text_or_dash(row, "reason");
   std::string reason = text_or_dash(text_of(row, "reason").empty() ? *wait : row, "reason");
   const json::value* length = wait->if_contains("seconds");
