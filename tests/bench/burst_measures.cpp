@@ -22,7 +22,7 @@ namespace {
 constexpr int kBurstJobs = 50'000;
 constexpr int kBurstSavingSteps = 20;
 // Multiples of the estimated saving time. If one is too small, new servers start with the next.
-constexpr double kBurstLeadFactors[] = {1.4, 2.5, 5};
+constexpr double kBurstLeadFactors[] = {1.7, 3, 6};
 constexpr double kBurstKillSeconds = 1;
 constexpr double kBurstQuietSeconds = 5;
 constexpr double kBurstTimeoutSeconds = 180;

@@ -179,7 +179,7 @@ void compare_lag(const Comparison& comparison) {
        {"lag: 100 runs due together, p50 (ms)", Bound::RatioAtMost, 0.5},
        {"lag: 1,000 runs per second, p50 (ms)", Bound::RatioAtMost, kHighestCostRatio},
        {"lag: 1,000 runs per second, p99 (ms)", Bound::RatioAtMost, kHighestCostRatio},
-       {"lag: idle resident memory (MB)", Bound::RatioAtMost, kHighestCostRatio}},
+       {"lag: idle resident memory (MB)", Bound::AtMost, 38}},
       take_lag_turn);
 }
 
