@@ -60,6 +60,7 @@ void summarize_state(const store::JobState& state, JobSummary* summary) {
   summary->last_success = model::get_time(state.last_success());
   summary->last_error = model::get_time(state.last_error());
   summary->last_missed = model::get_time(state.last_missed());
+  summary->success_deadline_ns = summary->hold_end_ns = 0;
   if (state.has_success_deadline())
     summary->success_deadline_ns = model::get_time(state.success_deadline()).unix_nanos();
   if (state.hold().has_until())

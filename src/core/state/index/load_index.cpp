@@ -14,22 +14,24 @@ Result<void> load_index(const store::Reader& reader, JobIndex* index) {
   JobTable jobs;
   const auto read_outlines = [&reader] { return DefinitionOutlines::read(reader); };
   std::future<Result<DefinitionOutlines>> reading;
-  DK_TRY(scan_prefix<store::JobState>(reader, "s/",
-                                      [&](std::string_view, const store::JobState& state) {
-                                        JobSummary summary;
-                                        summary.uid = state.uid();
-                                        summary.name = state.name();
-                                        summarize_state(state, &summary);
-                                        jobs.insert(summary);
-                                        if (jobs.size() == kJobsForSecondThread)
-                                          reading = std::async(std::launch::async, read_outlines);
-                                        return true;
-                                      }));
+  store::JobState state;
+  JobSummary summary;
+  bool is_readable = true;
+  DK_TRY(reader.scan("s/", store::keys::end_of("s/"), [&](std::string_view, std::string_view row) {
+    is_readable = parse_into(row, &state);
+    summary.uid = state.uid();
+    summary.name = state.name();
+    summarize_state(state, &summary);
+    jobs.insert(summary);
+    if (jobs.size() == kJobsForSecondThread)
+      reading = std::async(std::launch::async, read_outlines);
+    return is_readable;
+  }));
+  if (!is_readable) return fail(ErrorCode::Corrupt, "store: unreadable row");
   DK_ASSIGN(auto outlines, reading.valid() ? reading.get() : read_outlines());
 
   NameOrder names;
   FilterSets sets;
-  JobSummary summary;
   DK_TRY(outlines.consume([&](const store::JobDefinition& definition, const Terms& terms) {
     IndexedJob* job = jobs.find(definition.uid());
     if (job == nullptr) return;
