@@ -82,7 +82,13 @@ void simplify_http_settings(Config* config) {
 Descriptor http_descriptor(net::Loop& loop) {
   return {
       .name = "http",
-      .make = [&loop] { return make_http_executor(loop, net::make_fetcher()); },
+      .make =
+          [&loop] {
+            // The queue is longer than the leader lets scheduled runs wait for one node.
+            constexpr std::size_t kQueueLimit = 8'192;
+            return make_http_executor(loop,
+                                      net::make_fetcher(net::Fetcher::kOpenLimit, kQueueLimit));
+          },
       .settings = http_settings(),
       .capabilities = {.returns_output = true},
       .secret_examples = {{"body", "{}"},

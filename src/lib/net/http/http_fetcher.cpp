@@ -73,8 +73,10 @@ struct Transfer {
 
 class MultiFetcher final : public Fetcher {
  public:
-  explicit MultiFetcher(std::size_t open_limit)
-      : open_limit_(std::min(open_limit, file_limit() / 2)), wake_(::eventfd(0, EFD_CLOEXEC)) {
+  MultiFetcher(std::size_t open_limit, std::size_t queue_limit)
+      : open_limit_(std::min(open_limit, file_limit() / 2)),
+        queue_limit_(queue_limit),
+        wake_(::eventfd(0, EFD_CLOEXEC)) {
     DK_ASSERT(wake_.is_open());
     sockets_.watch(wake_.get(), EPOLLIN);
     thread_ = std::thread([this] { run(); });
@@ -108,6 +110,8 @@ class MultiFetcher final : public Fetcher {
 
   void run();
   bool take_orders();
+  void admit(Order order);
+  bool can_begin_queued() const { return !queued_.empty() && open_.size() < open_limit_; }
   void begin(Order order);
   void cancel_open(std::uint64_t id);
   // Performs what the exchange wants next, or hands out its result.
@@ -121,6 +125,7 @@ class MultiFetcher final : public Fetcher {
   static int on_timer(CURLM*, long timeout_ms, void* self) noexcept;
 
   std::size_t open_limit_;
+  std::size_t queue_limit_;
   SocketWatch sockets_;
   UniqueFd wake_;
   std::mutex mutex_;
@@ -132,6 +137,7 @@ class MultiFetcher final : public Fetcher {
   CURLM* multi_ = nullptr;
   bool has_trust_file_ = false;
   std::deque<Order> taken_;  // From orders_, and not yet processed.
+  std::deque<Order> queued_;  // Until fewer exchanges are open.
   ConnectionPool pool_;
   std::unordered_map<std::uint64_t, std::unique_ptr<Transfer>> open_;
   Duration timer_at_ = Duration::max();  // When curl wants to be called.
@@ -156,6 +162,7 @@ void MultiFetcher::run() {
   for (const auto& [id, transfer] : open_) curl_multi_remove_handle(multi_, transfer->easy);
   open_.clear();
   taken_.clear();
+  queued_.clear();
   pool_.shrink_to(0);
   curl_multi_cleanup(multi_);
 }
@@ -168,11 +175,15 @@ bool MultiFetcher::take_orders() {
     std::ranges::move(orders_, std::back_inserter(taken_));
     orders_.clear();
   }
+  for (std::size_t count = 0; count < kBeginsPerPoll && can_begin_queued(); ++count) {
+    begin(std::move(queued_.front()));
+    queued_.pop_front();
+  }
   for (std::size_t count = 0; count < kBeginsPerPoll && !taken_.empty(); ++count) {
     Order order = std::move(taken_.front());
     taken_.pop_front();
     if (order.done) {
-      begin(std::move(order));
+      admit(std::move(order));
     } else {
       cancel_open(order.id);
     }
@@ -180,13 +191,15 @@ bool MultiFetcher::take_orders() {
   return true;
 }
 
+void MultiFetcher::admit(Order order) {
+  if (queued_.empty() && open_.size() < open_limit_) return begin(std::move(order));
+  if (queued_.size() < queue_limit_) return queued_.push_back(std::move(order));
+  order.done(
+      fail(ErrorCode::Overloaded, "http: this node has reached its limit of concurrent requests (" +
+                                      std::to_string(open_limit_) + ")"));
+}
+
 void MultiFetcher::begin(Order order) {
-  if (open_.size() >= open_limit_) {
-    order.done(fail(ErrorCode::Overloaded,
-                    "http: this node has reached its limit of concurrent requests (" +
-                        std::to_string(open_limit_) + ")"));
-    return;
-  }
   if (order.options.on_begin) order.options.on_begin();
   const std::uint64_t id = order.id;
   auto connection = pool_.take(order.options, system_clock().steady());
@@ -199,6 +212,10 @@ void MultiFetcher::begin(Order order) {
 }
 
 void MultiFetcher::cancel_open(std::uint64_t id) {
+  if (const auto queued = std::ranges::find(queued_, id, &Order::id); queued != queued_.end()) {
+    queued->done(fail(ErrorCode::Canceled, "http: canceled before the request was sent"));
+    queued_.erase(queued);
+  }
   const auto found = open_.find(id);
   if (found == open_.end()) return;
   Transfer* transfer = found->second.get();
@@ -259,7 +276,7 @@ void MultiFetcher::wait() {
 }
 
 int MultiFetcher::wait_ms() const {
-  if (!taken_.empty()) return 0;
+  if (!taken_.empty() || can_begin_queued()) return 0;
   const Duration until = std::min(timer_at_, pool_.next_expiry());
   if (until == Duration::max()) return -1;
   const Duration left = until - system_clock().steady();
@@ -303,8 +320,8 @@ int MultiFetcher::on_timer(CURLM*, long timeout_ms, void* self) noexcept {
 
 }  // namespace
 
-std::unique_ptr<Fetcher> make_fetcher(std::size_t open_limit) {
-  return std::make_unique<MultiFetcher>(open_limit);
+std::unique_ptr<Fetcher> make_fetcher(std::size_t open_limit, std::size_t queue_limit) {
+  return std::make_unique<MultiFetcher>(open_limit, queue_limit);
 }
 
 }  // namespace dkron::net

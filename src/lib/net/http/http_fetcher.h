@@ -17,8 +17,7 @@ namespace dkron::net {
 
 class Fetcher {
  public:
-  // Exchanges under way, but never more than half of the files that this process may open. A
-  // further one fails at once with Overloaded.
+  // Exchanges under way, but never more than half of the files that this process may open.
   static constexpr std::size_t kOpenLimit = 8'192;
   // On the fetcher's thread, which it must not block.
   using Done = std::function<void(Result<FetchResult>)>;
@@ -32,6 +31,8 @@ class Fetcher {
   virtual void stop() = 0;
 };
 
-std::unique_ptr<Fetcher> make_fetcher(std::size_t open_limit = Fetcher::kOpenLimit);
+// Beyond `open_limit`, up to `queue_limit` exchanges wait. Further ones fail with Overloaded.
+std::unique_ptr<Fetcher> make_fetcher(std::size_t open_limit = Fetcher::kOpenLimit,
+                                      std::size_t queue_limit = 0);
 
 }  // namespace dkron::net

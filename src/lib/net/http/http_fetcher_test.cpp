@@ -137,6 +137,17 @@ TEST_F(HttpFetcherTest, refuses_what_exceeds_its_limit) {
   EXPECT_EQ(wait(4), "200 /now");
 }
 
+TEST_F(HttpFetcherTest, queued_exchanges_wait_and_can_be_canceled) {
+  fetcher_ = make_fetcher(1, 2);
+  fetch(1, "/hold");
+  for (std::uint64_t id = 2; id <= 4; ++id) fetch(id, "/now");
+  EXPECT_EQ(wait(4), "http: this node has reached its limit of concurrent requests (1)");
+  fetcher_->cancel(2);
+  EXPECT_EQ(wait(2), "http: canceled before the request was sent");
+  fetcher_->cancel(1);
+  EXPECT_EQ(wait(3), "200 /now");
+}
+
 TEST_F(HttpFetcherTest, stops_with_exchanges_under_way) {
   fetch(1, "/hold");
   wait_for_held(1);
