@@ -46,7 +46,7 @@ Result<void> scan_rows(rocksdb::DB* db, const rocksdb::Snapshot* snapshot, std::
                        std::string_view to, const Reader::Visitor& visit) {
   const Bounded bounded(to, snapshot);
   const std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(bounded.options));
-  for (it->Seek(rocksdb::Slice(from)); it->Valid() && view(it->key()) < to; it->Next()) {
+  for (it->Seek(rocksdb::Slice(from)); it->Valid(); it->Next()) {
     if (!visit(view(it->key()), view(it->value()))) return {};
   }
   if (!it->status().ok()) return failure(it->status());

@@ -39,13 +39,14 @@ bool DefinitionOutlines::add(std::string_view row) {
         if (!input.ReadVarint64(&job.schedule_revision)) return false;
         break;
       case Definition::kScheduleFieldNumber: {
-        buffer_.append(start, position());
+        buffer_ += std::string_view(start, position());
         int size = 0;
         if (!input.ReadVarintSizeAsInt(&size) || !input.Skip(size)) return false;
         const char* text = position() - size;
         const char* end = std::find_if(text, text + std::min(size, kScheduleKindBytes),
                                        [](unsigned char byte) { return byte >= 0x80; });
-        buffer_.append(1, static_cast<char>(end - text)).append(text, end);
+        buffer_ += static_cast<char>(end - text);
+        buffer_ += std::string_view(text, end);
         break;
       }
       case Definition::kRevisionFieldNumber:
@@ -56,7 +57,7 @@ bool DefinitionOutlines::add(std::string_view row) {
         break;
       default:
         if (!Wire::SkipField(&input, tag)) return false;
-        buffer_.append(start, position());
+        buffer_ += std::string_view(start, position());
     }
   }
   if (shapes_.empty() || shapes_.back().bytes != buffer_) shapes_.push_back({buffer_});

@@ -29,7 +29,12 @@ void IndexedJob::Free::operator()(IndexedJob* job) const {
 
 void IndexedJob::read(JobSummary* summary) const {
   static_cast<JobFlags&>(*summary) = flags_;
-  static_cast<JobDetails&>(*summary) = extra_ ? extra_->details : kNoDetails;
+  JobDetails& details = *summary;
+  if (extra_) {
+    details = extra_->details;
+  } else {
+    details = {};
+  }
   summary->uid = uid_;
   summary->version = version_;
   summary->schedule_revision = schedule_revision_;
