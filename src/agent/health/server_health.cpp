@@ -43,12 +43,14 @@ cluster::Findings check_delay(const runner::Launcher::Delay& delay) {
   if (delay.jobs == 0 || delay.length < kToleratedDelay) return {};
   std::string awaited = "the leader to launch them";
   if (!delay.full_node.empty()) awaited = "room on their nodes, mainly " + delay.full_node;
-  if (delay.paced_jobs > delay.jobs / 2) awaited = "their turn under catch-up-rate";
+  const bool is_paced = delay.paced_jobs > delay.jobs / 2;
+  if (is_paced) awaited = "their turn under catch-up-rate";
   return {cluster::make_finding("scheduler_behind", "",
                                 "the scheduler has been behind for " +
                                     format_duration(std::chrono::floor<seconds>(delay.length)) +
                                     ": due jobs (" + std::to_string(delay.jobs) +
-                                    ") are waiting for " + awaited)};
+                                    ") are waiting for " + awaited,
+                                is_paced ? "Wait, or raise catch-up-rate on every server" : "")};
 }
 
 }  // namespace

@@ -372,7 +372,7 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
                    : plan_with_node_wait(input, job.wait_for_node,
                                          !services_.nodes.select(job, job.tags).empty());
   if (!steps) return std::nullopt;
-  return attribute_to_pauses(std::move(*steps), planned.schedule, pauses_);
+  return attribute_to_pauses(std::move(*steps), job, planned.schedule, pauses_, now);
 }
 
 void Launcher::propose(std::vector<raft::Command> commands, std::vector<Pending> pending) {

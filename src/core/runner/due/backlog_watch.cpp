@@ -12,11 +12,14 @@ void BacklogWatch::start(const store::SchedulerBacklog& stored) {
   if (const auto cluster = state::read_cluster(services_.store.reader()))
     version_ = state::cluster_version_of(*cluster);
   record_ = stored;
-  is_behind_ = true;  // As long as the record is current, and until the first observation.
+  is_behind_ = true;  // If the record is current.
+  started_at_ = services_.clock.steady();
   next_record_at_ = Duration(0);
 }
 
 void BacklogWatch::observe(bool is_behind) {
+  // A new leader must first read the due jobs to learn that they still have to wait.
+  if (!is_behind && services_.clock.steady() - started_at_ < milliseconds(500)) return;
   const bool was_behind = std::exchange(is_behind_, is_behind);
   if (!is_behind) return;
   const Instant now = services_.clock.wall();

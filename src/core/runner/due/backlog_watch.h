@@ -33,6 +33,7 @@ class BacklogWatch {
   state::ClusterVersion version_ = state::kFirstClusterVersion;
   store::SchedulerBacklog record_;
   bool is_behind_ = false;
+  Duration started_at_{0};      // Steady time.
   Duration next_record_at_{0};  // Steady time.
 };
 

@@ -43,13 +43,9 @@ class Burst : public testing_support::LeaderFixture {
     become_leader(decided);
   }
   void pause_until(std::int64_t second) {
-    store::PauseSchedulerCommand pause;
-    model::set_time(pause.mutable_now(), leader_.clock.wall());
-    bench_.apply(state::Kind::PauseScheduler, pause);
+    bench_.pause(leader_.clock.wall().unix_seconds() - kStart);
     pass_until(second);
-    store::ResumeSchedulerCommand resume;
-    model::set_time(resume.mutable_now(), leader_.clock.wall());
-    bench_.apply(state::Kind::ResumeScheduler, resume);
+    bench_.resume(second);
   }
   void finish_burst() {
     leader_.nodes.backlogs.clear();
@@ -77,6 +73,13 @@ TEST_F(Burst, ItOutlastsFailovers) {
   lose_leader_until(190);
   finish_burst();
   EXPECT_THAT(dispatched(), ElementsAre(1));
+}
+
+TEST_F(Burst, ANewLeaderReportsTheWholeDelay) {
+  wait_100_seconds(timer("a"));
+  lose_leader_until(102);
+  pass_until(103);
+  EXPECT_GT(launcher_.delay().length, seconds(100));
 }
 
 TEST_F(Burst, AnOutageClosesTheDefaultWindow) {
@@ -146,6 +149,17 @@ TEST_F(Burst, AJobsOwnWindowAlwaysApplies) {
   job.mutable_missed_runs()->set_window_ns(Duration(seconds(60)).count());
   wait_100_seconds(job);
   finish_burst();
+  EXPECT_THAT(rows(), ElementsAre("1+1 outside window"));
+}
+
+TEST_F(Burst, ATimeThatExpiresAfterTheResumeIsNotBlamedOnThePause) {
+  store::JobDefinition job = timer("a");
+  job.mutable_missed_runs()->set_policy(store::MissedRuns::LATEST);
+  job.mutable_missed_runs()->set_window_ns(Duration(seconds(30)).count());
+  save(job);
+  become_leader();
+  pause_until(10);
+  pass_until(40);
   EXPECT_THAT(rows(), ElementsAre("1+1 outside window"));
 }
 

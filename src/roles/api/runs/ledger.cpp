@@ -214,7 +214,8 @@ std::string explain(const LedgerEntry& entry, const model::Job& job, Instant at,
     return "Run " + std::to_string(row.group()) + " " + explain_waiting(*entry.waiting);
   if (row.reason() == LedgerRow::PAUSED) return explain_paused(entry, at, scheduler);
   if (entry.is_pending && row.reason() == LedgerRow::OVERLOAD)
-    return "It has not been launched yet, and the scheduler is behind. See `dkron status`.";
+    return "It has not been launched yet, and the scheduler is behind: due jobs are waiting for "
+           "capacity or for catch-up-rate.";
   if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
   if (entry.has_run()) return explain_launched(row);
   if (is_uncertain(entry)) {
