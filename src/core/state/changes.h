@@ -40,7 +40,7 @@ struct JobFlags {
   bool is_held : 1 = false;
   bool has_processors : 1 = false;
   bool has_webhook : 1 = false;  // Of its own, see notify/notifications.h.
-  bool is_running : 1 = false;   // A run is under way, or waits for its retry.
+  bool is_running : 1 = false;   // A run is in progress, or waits for its retry.
   // Jobs that compete for the same capacity have the same lane; see runner::DueQueue.
   std::uint32_t lane = 0;
   friend bool operator==(const JobFlags&, const JobFlags&) = default;

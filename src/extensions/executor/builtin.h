@@ -37,7 +37,7 @@ Descriptor shell_descriptor(net::Loop& loop, process::Spawner& spawner,
                             const ShellOptions& options = {});
 
 // Threads that prepare requests and write down answers. The requests themselves take none, and as
-// many of them are under way at once as net::Fetcher::kOpenLimit says; further runs wait.
+// many of them are in progress at once as net::Fetcher::kOpenLimit says; further runs wait.
 inline constexpr std::size_t kHttpFileThreads = 4;
 
 // `fetcher` is that of net::make_fetcher(), but in tests. Destroying the executor stops it and so

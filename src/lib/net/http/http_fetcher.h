@@ -17,7 +17,7 @@ namespace dkron::net {
 
 class Fetcher {
  public:
-  // Exchanges under way, but never more than half of the files that this process may open.
+  // Exchanges in progress, but never more than half of the files that this process may open.
   static constexpr std::size_t kOpenLimit = 8'192;
   // On the fetcher's thread, which it must not block.
   using Done = std::function<void(Result<FetchResult>)>;
