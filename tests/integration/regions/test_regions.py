@@ -172,6 +172,7 @@ class Takeover(SitesTest):
         west = cluster["west-1"]
         job = Witnessed(cluster, "queued", "[ $DKRON_NODE_NAME = west-agent ] || sleep 20", schedule="* * * * * *",
                         concurrency="queue")
+        eventually(lambda: "queued" in job_names(west), "west has the job")
         queued, = eventually(lambda: [row for row in west.ledger("queued") if row["reason"] == "queued"], "one waits")
         self.lose(cluster, "east", west)
         cli(west, "scheduler", "resume")
