@@ -21,6 +21,8 @@ using scheduler::Step;
 namespace {
 
 constexpr std::uint32_t kRecountLimit = 60;
+constexpr std::size_t kCachedJobs = 60'000;
+constexpr std::size_t kCachedInfrequentJobs = 5'000;
 // A shorter backlog is just the jobs of one second, which are launched one after another.
 constexpr Duration kBriefBacklog = seconds(1);
 // If proposals get no outcome for this long, the cluster is not short of capacity but down.
@@ -199,7 +201,8 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
         const std::size_t held = admission_.held();
         add_commands(summary, planned->second, &commands, &pending);
         planned->second.conflicts.reset();
-        const bool is_needed = admission_.held() > held || is_worth_caching(summary);
+        const bool is_needed =
+            admission_.held() > held || is_worth_caching(summary, planned->second);
         // The time zone may be installed before the job is due again.
         if (!is_needed || planned->second.is_estimate || loading_.contains(uids[i]))
           cache_.erase(planned);
@@ -214,10 +217,12 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
 
 // Jobs come due in cycles, so evicting the oldest would always evict the next one. A full cache
 // takes no more jobs instead, and most of it is reserved for frequent ones.
-bool Launcher::is_worth_caching(const state::JobSummary& job) const {
+bool Launcher::is_worth_caching(const state::JobSummary& job, const Planned& planned) const {
+  if (cache_.size() > kCachedJobs) return false;
   const bool is_postponed = !due_.contains(job.uid);
-  const bool is_frequent = is_postponed || job.next - job.last_instant <= minutes(1);
-  return cache_.size() <= (is_frequent ? kCachedJobs : kCachedJobs / 4);
+  if (is_postponed || cache_.size() <= kCachedInfrequentJobs) return true;
+  const Instant following = scheduler::following(planned.schedule, job.next);
+  return !following.is_zero() && following - job.next <= minutes(1);
 }
 
 void Launcher::hold_back(std::uint64_t uid, const std::string& node, std::size_t targets) {

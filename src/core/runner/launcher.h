@@ -6,6 +6,8 @@
 // Change. Main loop's thread.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -13,8 +15,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
-#include <unordered_set>
 #include <vector>
 
 #include "core/runner/admission.h"
@@ -58,7 +58,6 @@ class Launcher {
   static constexpr std::size_t kBatchJobs = 256;
   // That are being read or proposed, so that a burst leaves room in the workers' and Raft's queues.
   static constexpr std::size_t kJobsInFlight = 2'048;
-  static constexpr std::size_t kCachedJobs = 20'000;
   // Behind an outage nodes come back later than the leader. For so long an instant that was missed
   // waits for one that matches.
   static constexpr Duration kNodesGrace = seconds(30);
@@ -109,7 +108,7 @@ class Launcher {
   void give_turns();
   void expect_turns(Duration pause);
   void watch_backlog();
-  bool is_worth_caching(const state::JobSummary& job) const;
+  bool is_worth_caching(const state::JobSummary& job, const Planned& planned) const;
   void put_off(std::uint64_t uid, Instant until);
   void launch(const std::vector<std::uint64_t>& uids);
   void hold_back(std::uint64_t uid, const std::string& node, std::size_t targets);
@@ -138,12 +137,12 @@ class Launcher {
   Admission admission_;
   ReplayPace replays_;
   CatchUp catch_up_;
-  std::unordered_set<std::uint64_t> loading_;  // Without those that were edited meanwhile.
+  boost::unordered_flat_set<std::uint64_t> loading_;  // Without those that were edited meanwhile.
   // Were held back since their last outcome; with their tickets.
-  std::unordered_map<std::uint64_t, std::uint64_t> held_;
+  boost::unordered_flat_map<std::uint64_t, std::uint64_t> held_;
   std::uint64_t tickets_ = 0;
   std::uint64_t term_ = 0;  // Counts stop(). A read from before it may have missed an edit.
-  std::unordered_map<std::uint64_t, Planned> cache_;
+  boost::unordered_flat_map<std::uint64_t, Planned> cache_;
   bool is_overloaded_ = false;  // And room_timer_ runs.
   Duration next_review_{0};
   std::deque<std::uint64_t> uncommitted_;  // Taken, and their proposal failed; retry_timer_ runs.

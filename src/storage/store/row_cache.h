@@ -6,13 +6,11 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 
-#include "lib/base/eviction_cursor.h"
+#include "lib/base/bounded_cache.h"
 #include "storage/store/overlay.h"
 #include "storage/store/store.h"
 
@@ -20,11 +18,11 @@ namespace dkron::store {
 
 class RowCache final : public Reader {
  public:
-  static constexpr std::size_t kDefaultCapacityBytes = std::size_t{16} << 20;
+  static constexpr std::size_t kDefaultCapacityBytes = std::size_t{48} << 20;
   static constexpr std::size_t kRowLimitBytes = 4096;
 
   explicit RowCache(const Reader& base, std::size_t capacity_bytes = kDefaultCapacityBytes)
-      : base_(base), capacity_bytes_(capacity_bytes) {}
+      : base_(base), rows_(capacity_bytes) {}
 
   Result<std::optional<std::string>> get(std::string_view key) const override;
   Result<void> scan(std::string_view from, std::string_view to,
@@ -34,26 +32,13 @@ class RowCache final : public Reader {
 
   // Call it with every batch that was written to the base.
   void apply(const Overlay::Changes& changes);
-  std::size_t size_bytes() const { return size_bytes_; }
+  std::size_t size_bytes() const { return rows_.size_bytes(); }
 
  private:
-  struct Hash {
-    using is_transparent = void;
-    std::size_t operator()(std::string_view key) const {
-      return std::hash<std::string_view>()(key);
-    }
-  };
-  using Rows = std::unordered_map<std::string, Overlay::Change, Hash, std::equal_to<>>;
-
-  void insert(std::string_view key, const Overlay::Change& value) const;
-  void evict() const;
-  void erase(Rows::iterator row) const;
+  void put(std::string_view key, const Overlay::Change& value) const;
 
   const Reader& base_;
-  const std::size_t capacity_bytes_;
-  mutable Rows rows_;
-  mutable std::size_t size_bytes_ = 0;
-  mutable EvictionCursor victims_;
+  mutable BoundedCache<std::string, Overlay::Change, std::string_view> rows_;
 };
 
 }  // namespace dkron::store

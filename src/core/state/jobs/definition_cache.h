@@ -9,10 +9,9 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <unordered_map>
 
 #include "domain/model/jobs/job.h"
-#include "lib/base/eviction_cursor.h"
+#include "lib/base/bounded_cache.h"
 #include "store.pb.h"
 
 namespace dkron::state {
@@ -28,18 +27,13 @@ class DefinitionCache {
   };
 
   explicit DefinitionCache(std::size_t capacity_bytes = kDefaultCapacityBytes)
-      : capacity_bytes_(capacity_bytes) {}
+      : entries_(capacity_bytes) {}
 
   // Null if `bytes` is not a definition.
   std::shared_ptr<const Entry> parse(std::uint64_t uid, std::string bytes);
 
  private:
-  void erase(std::uint64_t uid);
-
-  const std::size_t capacity_bytes_;
-  std::unordered_map<std::uint64_t, std::shared_ptr<const Entry>> entries_;  // By uid.
-  std::size_t size_bytes_ = 0;
-  EvictionCursor victims_;
+  BoundedCache<std::uint64_t, std::shared_ptr<const Entry>> entries_;  // By uid.
 };
 
 }  // namespace dkron::state
