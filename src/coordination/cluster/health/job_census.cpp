@@ -1,6 +1,7 @@
 #include "coordination/cluster/health/job_census.h"
 
-#include "core/state/views.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
 #include "lib/base/try.h"
 
 namespace dkron::cluster {
@@ -11,12 +12,16 @@ void count_from(const CensusSource& source, const std::shared_ptr<Census>& censu
   const auto read = [source, census, from]() -> Result<std::string> {
     std::string next;
     std::size_t jobs = 0;
-    const auto visit = [&](const model::Job& job) {
-      if (++jobs > kJobsPerRead) next = job.name;
-      if (next.empty()) count_job(job, source.now, census.get());
-      return next.empty();
+    Result<void> counted;
+    const store::Reader& reader = source.store.reader();
+    const auto visit = [&](std::string_view, const store::JobDefinition& definition) {
+      if (++jobs > kJobsPerRead) next = definition.name();
+      if (next.empty()) counted = count_job(reader, definition, source.now, census.get());
+      return next.empty() && counted.has_value();
     };
-    DK_TRY(state::visit_jobs(source.store.reader(), visit, from));
+    DK_TRY(state::scan_rows<store::JobDefinition>(reader, store::keys::definition(from),
+                                                  store::keys::end_of("j/"), visit));
+    if (!counted) return fail(counted.error());
     return next;
   };
   const auto on_page = [source, census, done](const Result<std::string>& next) {
@@ -42,16 +47,21 @@ model::Job job_of(const Placement& placement) {
   return job;
 }
 
-void count_job(const model::Job& job, Instant now, Census* census) {
-  const bool has_ended = (!job.expires_at.is_zero() && job.expires_at < now) ||
-                         ((job.schedule.starts_with("@at ") || model::has_only_fixed_times(job)) &&
-                          job.next.is_zero());
-  if (job.disabled || has_ended) return;
+Result<void> count_job(const store::Reader& reader, const store::JobDefinition& definition,
+                       Instant now, Census* census) {
+  const model::Job job = model::to_job(definition, store::JobState());
+  if (job.disabled || (!job.expires_at.is_zero() && job.expires_at < now)) return {};
+  if (job.schedule.starts_with("@at ") || model::has_only_fixed_times(job)) {
+    DK_ASSIGN(const auto stored,
+              state::read_message<store::JobState>(reader, store::keys::state(definition.uid())));
+    if (model::get_time(stored.next()).is_zero()) return {};
+  }
   const Placement placement{job.tags.value_or(model::StringMap()), job.executor,
                             state::requirement_to_run(job).version};
-  if (census->size() == kMaxPlacements && !census->contains(placement)) return;
+  if (census->size() == kMaxPlacements && !census->contains(placement)) return {};
   JobSample& jobs = (*census)[placement];
   if (++jobs.count <= kExamplesPerPlacement) jobs.examples.push_back(job.name);
+  return {};
 }
 
 void take_census(const CensusSource& source, const OnCensus& done) {

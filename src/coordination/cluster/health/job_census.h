@@ -11,6 +11,7 @@
 #include "domain/model/jobs/job.h"
 #include "lib/base/run_on_worker.h"
 #include "storage/store/store.h"
+#include "store.pb.h"
 
 namespace dkron::cluster {
 
@@ -32,7 +33,8 @@ inline constexpr std::size_t kExamplesPerPlacement = 100;
 
 // A job with only the placement's tags and executor.
 model::Job job_of(const Placement& placement);
-void count_job(const model::Job& job, Instant now, Census* census);
+Result<void> count_job(const store::Reader& reader, const store::JobDefinition& definition,
+                       Instant now, Census* census);
 
 struct CensusSource {
   TaskLoop& loop;

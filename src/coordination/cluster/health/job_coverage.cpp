@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/state/views.h"
+#include "core/state/typed_rows.h"
 #include "lib/base/run_on_worker.h"
 #include "lib/base/try.h"
 
@@ -14,6 +14,9 @@ namespace {
 constexpr Duration kRecountInterval = minutes(1);
 // Scans take at most a tenth of one worker's time.
 constexpr int kRestPerScan = 9;
+// More saved jobs than this are left to a scan. With a low limit, the jobs that are saved during
+// one scan would call for the next.
+constexpr std::size_t kSavedJobsLimit = 100'000;
 
 }  // namespace
 
@@ -24,7 +27,7 @@ JobCoverage::JobCoverage(Services services)
 
 void JobCoverage::on_job_saved(const std::string& name) {
   are_counts_stale_ = true;
-  if (saved_.size() < kJobsPerRead) {
+  if (saved_.size() < kSavedJobsLimit) {
     saved_.push_back(name);
   } else {
     needs_scan_ = true;
@@ -71,12 +74,16 @@ void JobCoverage::check_placements() {
 }
 
 void JobCoverage::read_saved_jobs() {
-  const auto read = [&store = services_.store, names = std::exchange(saved_, {}),
+  std::vector<std::string> page;
+  for (; !saved_.empty() && page.size() < kJobsPerRead; saved_.pop_front())
+    page.push_back(std::move(saved_.front()));
+  const auto read = [&reader = services_.store.reader(), names = std::move(page),
                      now = services_.clock.wall()]() -> Result<Census> {
     Census census;
     for (const std::string& name : names) {
-      DK_ASSIGN(const auto job, state::find_job(store.reader(), name));
-      if (job) count_job(*job, now, &census);
+      DK_ASSIGN(const auto job,
+                state::find_message<store::JobDefinition>(reader, store::keys::definition(name)));
+      if (job) DK_TRY(count_job(reader, *job, now, &census));
     }
     return census;
   };
@@ -85,6 +92,7 @@ void JobCoverage::read_saved_jobs() {
         is_reading_ = false;
         for (const auto& entry : census.value_or(Census())) verdicts_.try_emplace(entry.first);
         if (!census || verdicts_.size() > kMaxPlacements) needs_scan_ = true;
+        if (!needs_scan_ && saved_.size() >= kJobsPerRead) read_saved_jobs();
       });
   if (!is_reading_) needs_scan_ = true;
 }

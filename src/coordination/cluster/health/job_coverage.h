@@ -8,12 +8,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "coordination/cluster/health/finding.h"
 #include "coordination/cluster/health/job_census.h"
@@ -63,7 +63,7 @@ class JobCoverage {
   std::unique_ptr<Timer> timer_;
   Census census_;
   std::map<Placement, Verdict> verdicts_;
-  std::vector<std::string> saved_;
+  std::deque<std::string> saved_;
   bool needs_scan_ = true;
   bool are_counts_stale_ = false;
   bool is_reading_ = false;
