@@ -24,6 +24,17 @@ Result<bool> read_into(const store::Reader& reader, std::string_view key,
 Result<bool> has_rows(const store::Reader& reader, std::string_view from, std::string_view to);
 Result<std::uint64_t> count_rows(const store::Reader& reader, std::string_view prefix);
 
+// Calls `parse(bytes)` for every row. It returns false for a damaged one, which is an error.
+template <class Parse>
+Result<void> parse_rows(const store::Reader& reader, const std::string& prefix, Parse parse) {
+  bool is_readable = true;
+  DK_TRY(reader.scan(
+      prefix, store::keys::end_of(prefix),
+      [&](std::string_view, std::string_view row) { return is_readable = parse(row); }));
+  if (!is_readable) return fail(ErrorCode::Corrupt, "store: unreadable row");
+  return {};
+}
+
 template <class Message>
 Result<std::optional<Message>> find_message(const store::Reader& reader, std::string_view key) {
   Message message;

@@ -11,11 +11,7 @@ namespace dkron::state {
 
 Result<DefinitionOutlines> DefinitionOutlines::read(const store::Reader& reader) {
   DefinitionOutlines outlines;
-  bool is_readable = true;
-  DK_TRY(reader.scan("j/", store::keys::end_of("j/"), [&](std::string_view, std::string_view row) {
-    return is_readable = outlines.add(row);
-  }));
-  if (!is_readable) return fail(ErrorCode::Corrupt, "store: unreadable row");
+  DK_TRY(parse_rows(reader, "j/", [&outlines](std::string_view row) { return outlines.add(row); }));
   return outlines;
 }
 

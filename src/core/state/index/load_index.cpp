@@ -16,18 +16,16 @@ Result<void> load_index(const store::Reader& reader, JobIndex* index) {
   std::future<Result<DefinitionOutlines>> reading;
   store::JobState state;
   JobSummary summary;
-  bool is_readable = true;
-  DK_TRY(reader.scan("s/", store::keys::end_of("s/"), [&](std::string_view, std::string_view row) {
-    is_readable = parse_into(row, &state);
+  DK_TRY(parse_rows(reader, "s/", [&](std::string_view row) {
+    if (!parse_into(row, &state)) return false;
     summary.uid = state.uid();
     summary.name = state.name();
     summarize_state(state, &summary);
     jobs.insert(summary);
     if (jobs.size() == kJobsForSecondThread)
       reading = std::async(std::launch::async, read_outlines);
-    return is_readable;
+    return true;
   }));
-  if (!is_readable) return fail(ErrorCode::Corrupt, "store: unreadable row");
   DK_ASSIGN(auto outlines, reading.valid() ? reading.get() : read_outlines());
 
   NameOrder names;
