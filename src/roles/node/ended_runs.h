@@ -2,11 +2,11 @@
 // nothing, and a cluster that has lost a result can get it again.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <deque>
 #include <memory>
 #include <optional>
-#include <unordered_map>
 
 #include "domain/model/execution.h"
 #include "domain/model/run_origin.h"
@@ -36,13 +36,15 @@ class EndedRuns {
   static constexpr std::size_t kWithValuesLimit = 1'024;
 
   void add(const model::RunKey& key, EndedRun run);
-  const std::unordered_map<model::RunKey, EndedRun, RunKeyHash>& all() const { return runs_; }
+  const boost::unordered_flat_map<model::RunKey, EndedRun, RunKeyHash>& all() const {
+    return runs_;
+  }
   const std::deque<model::RunKey>& oldest_first() const { return order_; }
   // Without the job, the node and the output.
   std::optional<model::Execution> find_result(const model::RunKey& key) const;
 
  private:
-  std::unordered_map<model::RunKey, EndedRun, RunKeyHash> runs_;
+  boost::unordered_flat_map<model::RunKey, EndedRun, RunKeyHash> runs_;
   std::deque<model::RunKey> order_;
   std::deque<model::RunKey> with_values_;
 };

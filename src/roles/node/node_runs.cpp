@@ -301,10 +301,11 @@ void NodeRuns::settle(const RunKey& key, Run& run, executor::RunResult result) {
 // that number.
 void NodeRuns::collect_next() {
   if (!resumed_) return;
-  while (!to_collect_.empty() && collecting_ < kResultsInMemory) {
+  while (!to_collect_.empty() && collecting_ < kShortResultsInMemory) {
     const RunKey key = to_collect_.front();
     const auto found = runs_.find(key);
     const bool is_due = found != runs_.end() && !found->second.delivered;
+    if (is_due && !found->second.result.output && collecting_ >= kResultsInMemory) return;
     if (is_due && !post_collection(key, found->second)) {
       collect_timer_->start(kCollectRetry, [this] { collect_next(); });
       return;

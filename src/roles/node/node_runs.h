@@ -22,6 +22,7 @@
 // nobody has the spool file open for writing any more, at most kOutputGrace.
 #pragma once
 
+#include <boost/unordered/unordered_map.hpp>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -32,7 +33,6 @@
 #include <string>
 #include <string_view>
 #include <tuple>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -107,6 +107,9 @@ class NodeRuns {
  public:
   // Results in memory that wait for their commit; the others stay on disk.
   static constexpr std::size_t kResultsInMemory = 256;
+  // The same for results whose executor returned the output, which is short. With fewer, a burst is
+  // launched faster than its results are recorded.
+  static constexpr std::size_t kShortResultsInMemory = 768;
   // Runs handed to one executor whose work has not begun. The others wait here, so that the start
   // that is recorded (and stands in the run's id and environment) is that of the process, not of a
   // queue in front of it. One that takes longer than kAnnounceAfter counts no more: it may hang.
@@ -279,7 +282,7 @@ class NodeRuns {
   std::unique_ptr<Timer> announce_timer_;
   std::unique_ptr<Timer> collect_timer_;
   FreezeWatch freezes_{env_.loop, env_.clock, [this] { return waiting_ > 0; }};
-  std::unordered_map<RunKey, Run, RunKeyHash> runs_;
+  boost::unordered_map<RunKey, Run, RunKeyHash> runs_;
   // Forgotten at this start because they provably never began. The leader may think otherwise: a
   // slow start is announced too.
   std::set<RunKey> never_began_;

@@ -8,6 +8,7 @@
 // thread.
 #pragma once
 
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -15,7 +16,6 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -34,7 +34,7 @@ class OwnRuns {
   static constexpr Duration kAgainLimit = seconds(10);
   // Results on their way at a time. A disk that takes long for an entry of the log takes more of
   // them with it; calls to another node are not as cheap.
-  static constexpr std::size_t kDeliveriesOfServer = node::NodeRuns::kResultsInMemory;
+  static constexpr std::size_t kDeliveriesOfServer = node::NodeRuns::kShortResultsInMemory;
   static constexpr std::size_t kDeliveriesOfAgent = 64;
 
   struct Options {
@@ -97,12 +97,13 @@ class OwnRuns {
   };
   std::deque<Delivery> to_deliver_;
   // Runs whose start was logged, and whose end was not yet.
-  std::unordered_set<node::RunKey, RunKeyHash> told_;
+  boost::unordered_flat_set<node::RunKey, RunKeyHash> told_;
   // Of the leader that orders runs. Those from before it are not obeyed while it is there.
   std::uint64_t recovery_epoch_ = 0;
   // Of runs that a leader ordered though they were over: its job's name.
   std::map<node::RunKey, std::string> untaken_ends_;
-  std::unordered_set<node::RunKey, RunKeyHash> on_the_way_;  // In to_deliver_, or being delivered.
+  boost::unordered_flat_set<node::RunKey, RunKeyHash>
+      on_the_way_;  // In to_deliver_, or being delivered.
   std::size_t delivering_ = 0;
   std::unique_ptr<Timer> again_timer_;
   Duration again_pause_ = kAgain;

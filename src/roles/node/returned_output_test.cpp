@@ -99,6 +99,20 @@ TEST_F(ReturnedOutputTest, a_crash_does_not_lose_the_runs_that_wait_for_the_exec
   EXPECT_LE(boot()->runs->unsettled(), kInLane);
 }
 
+TEST_F(ReturnedOutputTest, a_limited_number_of_results_wait_for_their_commit) {
+  constexpr std::size_t kLimit = NodeRuns::kShortResultsInMemory;
+  const auto node = boot();
+  node->acknowledges = false;
+  for (std::uint64_t uid = 1; uid <= kLimit + 1; ++uid) {
+    start(*node, uid);
+    started_.back().finished({.error = {}, .trailer = {}, .output = "body"});
+  }
+  node->settle();
+  EXPECT_EQ(node->finished.size(), kLimit);
+  node->runs->acknowledge(kFirst);
+  node->wait_for_results(kLimit + 1);
+}
+
 TEST_F(ReturnedOutputTest, compaction_keeps_the_record_of_the_start) {
   {
     const auto node = boot();

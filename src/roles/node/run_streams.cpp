@@ -48,7 +48,7 @@ void RunStreams::arm() {
 void RunStreams::read_tails() {
   std::vector<Tail> tails;
   for (const auto& [key, told] : streams_) {
-    if (!told.stream->is_open()) continue;
+    if (!told.stream->is_open() || !services_.find_running(key)) continue;
     tails.push_back({key, services_.spool_path(key), told.bytes, 0, {}});
   }
   const bool is_taken =
