@@ -17,9 +17,6 @@ std::string state_name(Role role) {
   return "dkron.raft.state." + std::string(to_string(role));
 }
 
-constexpr char kSkipped[] = "dkron.instants_without_run_total";
-constexpr char kSkippedHelp[] = "Scheduled times recorded in the ledger without a run, by reason.";
-
 }  // namespace
 
 telemetry::Gauge has_leader_gauge(telemetry::Metrics& metrics) {
@@ -47,6 +44,9 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
       scheduler_starts_(metrics.counter("dkron.scheduler.start")),
       jobs_added_(metrics.counters("dkron.scheduler.job_add", "", "job")),
       jobs_removed_(metrics.counters("dkron.scheduler.job_delete", "", "job")),
+      skipped_(metrics.counters("dkron.instants_without_run_total",
+                                "Scheduled times recorded in the ledger without a run, by reason.",
+                                "reason")),
       lost_(metrics.counter("dkron.executions_lost_total",
                             "Executions recorded as lost because their result is unknown.")),
       journal_stalls_(metrics.counter("dkron.run_journal_stalls_total",
@@ -102,7 +102,7 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
   for (int reason = store::LedgerRow::CONCURRENCY; reason <= store::LedgerRow::Reason_MAX;
        ++reason) {
     const auto name = state::reason_name(static_cast<store::LedgerRow::Reason>(reason));
-    metrics.counter(kSkipped, kSkippedHelp, {{"reason", std::string(name)}});
+    skipped_.add(std::string(name), 0);
   }
 }
 
@@ -123,9 +123,7 @@ void Instruments::on_change(const state::AttemptFinished& change) {
 }
 
 void Instruments::on_change(const state::InstantsSkipped& change) {
-  metrics_
-      .counter(kSkipped, kSkippedHelp, {{"reason", std::string(state::reason_name(change.reason))}})
-      .add(change.count);
+  skipped_.add(std::string(state::reason_name(change.reason)), change.count);
 }
 
 // A job that changed is taken out of the reference's scheduler and put in again.

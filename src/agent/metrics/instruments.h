@@ -62,6 +62,7 @@ class Instruments {
   telemetry::Counter scheduler_starts_;
   telemetry::CounterFamily jobs_added_;
   telemetry::CounterFamily jobs_removed_;
+  telemetry::CounterFamily skipped_;
   telemetry::Counter lost_;
   telemetry::Counter journal_stalls_;
   telemetry::Gauge journal_stalled_;

@@ -7,9 +7,9 @@
 #include <prometheus/text_serializer.h>
 
 #include <algorithm>
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <limits>
 #include <mutex>
-#include <unordered_map>
 #include <utility>
 
 #include "lib/base/clock.h"
@@ -50,7 +50,7 @@ struct CounterFamily::Counts {
   std::string help;
   std::string label;
   std::mutex mutex;
-  std::unordered_map<std::string, double> values;  // By value of the label.
+  boost::unordered_flat_map<std::string, double> values;  // By value of the label.
 };
 
 void CounterFamily::add(const std::string& value, double amount) const {

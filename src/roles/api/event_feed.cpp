@@ -102,12 +102,13 @@ void EventFeed::tell(std::uint64_t index, const state::AttemptFinished& change) 
 }
 
 void EventFeed::tell(std::uint64_t index, const state::InstantsSkipped& change) {
-  tell(index, "run_skipped", change.job_name,
-       EventData()
-           .text("job_name", change.job_name)
-           .text("reason", state::reason_name(change.reason))
-           .raw("count", std::to_string(change.count))
-           .take());
+  add(index, "run_skipped", change.job_name, [change] {
+    return EventData()
+        .text("job_name", change.job_name)
+        .text("reason", state::reason_name(change.reason))
+        .raw("count", std::to_string(change.count))
+        .take();
+  });
 }
 
 void EventFeed::tell(std::uint64_t index, const state::RunTooLong& change) {

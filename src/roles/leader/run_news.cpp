@@ -168,7 +168,7 @@ void RunNews::on_change(const state::RunTooLong& change) {
 }
 
 void RunNews::on_change(const state::InstantsSkipped& change) {
-  if (change.first.is_zero() || !is_missed(change.reason)) return;
+  if (change.first.is_zero() || !is_missed(change.reason) || !has_recipient(change.uid)) return;
   model::Execution run;
   run.job_name = change.job_name;
   run.scheduled_at = change.first;
@@ -214,7 +214,7 @@ void RunNews::on_change(const state::SuccessOverdue& change) {
 void RunNews::on_change(const state::AttemptFinished& change) {
   const model::Execution& run = change.execution;
   const bool is_lost_again = change.was_told && run.lost && run.canceled_by.empty();
-  if (change.has_retry || is_lost_again) return;
+  if (change.has_retry || is_lost_again || !has_recipient(change.uid)) return;
   const News news = !change.execution.success ? News::Failure
                     : change.is_recovery      ? News::Recovery
                                               : News::Success;
@@ -227,11 +227,16 @@ void RunNews::on_change(const state::AttemptFinished& change) {
   tell(change.uid, news, change.execution, std::move(report));
 }
 
+bool RunNews::has_recipient(std::uint64_t uid) const {
+  state::JobSummary job;
+  return !is_silent_ || (index_.find(uid, &job) && job.has_webhook);
+}
+
 void RunNews::tell(std::uint64_t uid, News news, model::Execution execution,
                    notify::Report report) {
+  if (!has_recipient(uid)) return;
   state::JobSummary job;
   index_.find(uid, &job);
-  if (is_silent_ && !job.has_webhook) return;
   // The job can be deleted before the lane gets to it.
   const std::shared_ptr<const store::Reader> snapshot =
       job.has_delete_after ? store_.snapshot() : nullptr;

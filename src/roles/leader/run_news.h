@@ -66,6 +66,7 @@ class RunNews {
   // `report`: what the store does not have of it.
   void tell(std::uint64_t uid, model::News news, model::Execution execution,
             notify::Report report = {});
+  bool has_recipient(std::uint64_t uid) const;
   // On any thread.
   void send_all(std::vector<notify::Notification> all, const std::string& job_name);
   void send(const ErrandPtr& errand);

@@ -1,5 +1,7 @@
 #include "storage/store/keys.h"
 
+#include <endian.h>
+
 namespace dkron::store::keys {
 namespace {
 
@@ -36,7 +38,8 @@ std::string with_attempt(std::string_view prefix, std::uint64_t uid, std::int64_
 }  // namespace
 
 void append_u64(std::string* key, std::uint64_t value) {
-  for (int shift = 56; shift >= 0; shift -= 8) key->push_back(static_cast<char>(value >> shift));
+  const std::uint64_t big_endian = htobe64(value);
+  key->append(reinterpret_cast<const char*>(&big_endian), sizeof big_endian);
 }
 
 std::uint64_t read_u64(std::string_view bytes) {

@@ -40,11 +40,11 @@ void Overlay::put(std::string_view key, std::string_view value) {
 void Overlay::roll_back_to_save_point() {
   if (save_points_.empty()) return;
   for (; undo_.size() > save_points_.back(); undo_.pop_back()) {
-    auto& [key, before] = undo_.back();
+    auto& [row, before] = undo_.back();
     if (before) {
-      changes_[key] = std::move(*before);
+      row->second = std::move(*before);
     } else {
-      changes_.erase(key);
+      changes_.erase(row);
     }
   }
   save_points_.pop_back();
@@ -62,10 +62,10 @@ void Overlay::change(std::string_view key, Change value) {
   const bool must_undo = !save_points_.empty();
   if (is_known) {
     Change before = std::exchange(it->second, std::move(value));
-    if (must_undo) undo_.emplace_back(key, std::move(before));
+    if (must_undo) undo_.emplace_back(it, std::move(before));
   } else {
-    changes_.emplace_hint(it, key, std::move(value));
-    if (must_undo) undo_.emplace_back(key, std::nullopt);
+    const auto added = changes_.emplace_hint(it, key, std::move(value));
+    if (must_undo) undo_.emplace_back(added, std::nullopt);
   }
 }
 

@@ -39,7 +39,7 @@ class Overlay final : public Batch {
 
   const Reader& base_;
   Changes changes_;
-  std::vector<std::pair<std::string, std::optional<Change>>> undo_;
+  std::vector<std::pair<Changes::iterator, std::optional<Change>>> undo_;
   std::vector<std::size_t> save_points_;
 };
 
