@@ -59,6 +59,18 @@ TEST_F(JobCoverageTest, follows_the_nodes_and_does_not_scan_while_all_jobs_have_
   EXPECT_EQ(cause_after(seconds(1)), "");
 }
 
+TEST_F(JobCoverageTest, reads_many_saved_jobs_in_pages_instead_of_scanning) {
+  peers_.apply(web_);
+  save("job", "web");
+  EXPECT_EQ(cause_after(seconds(15)), "");
+  reads_ = 0;
+  for (std::size_t i = 0; i < 3 * kJobsPerRead; ++i) coverage_.on_job_saved("job");
+  save("last", "typo");
+  EXPECT_EQ(cause_after(JobCoverage::kTick), "");
+  EXPECT_EQ(reads_, 3);
+  EXPECT_EQ(cause_after(seconds(5)), "no live node can run 1 enabled job");
+}
+
 TEST_F(JobCoverageTest, follows_edits_even_after_the_workers_were_busy) {
   EXPECT_EQ(cause_after(seconds(15)), "");
   workers_.is_busy = true;
