@@ -61,6 +61,19 @@ TEST(LargeStore, the_cache_holds_the_rows_of_as_many_jobs_as_it_is_sized_for) {
   EXPECT_LT(store->memory_bytes(), 20'000'000U);
 }
 
+TEST(LargeStore, the_write_buffer_grows_with_the_jobs) {
+  const testing_support::TemporaryDirectory directory;
+  const auto store = Store::open(directory.path()).value();
+  store->size_cache_for(1'000'000);
+  for (std::uint64_t uid = 0; uid < 250; ++uid) {
+    store->batch().put(keys::state(uid), std::string(100'000, 's'));
+    ASSERT_TRUE(store->commit());
+    if (uid > 0) continue;
+    ASSERT_TRUE(store->flush());  // The size applies from the next buffer on.
+  }
+  EXPECT_GT(store->memory_bytes(), 24'000'000U);
+}
+
 TEST(LargeStore, compactions_split_files_between_kinds_of_rows_in_every_generation) {
   const auto partitioner = make_kind_partitioner()->CreatePartitioner({});
   const auto splits = [&partitioner](const std::string& before, const std::string& after) {

@@ -4,8 +4,12 @@
 
 #include <memory>
 
+#include "storage/store/generations.h"
+
 namespace dkron::store {
 namespace {
+
+constexpr std::size_t kReadaheadBytes = std::size_t{256} << 10;
 
 std::string_view view(const rocksdb::Slice& bytes) {
   return {bytes.data(), bytes.size()};
@@ -44,7 +48,9 @@ Result<std::optional<std::string>> get_row(rocksdb::DB* db, const rocksdb::Snaps
 
 Result<void> scan_rows(rocksdb::DB* db, const rocksdb::Snapshot* snapshot, std::string_view from,
                        std::string_view to, const Reader::Visitor& visit) {
-  const Bounded bounded(to, snapshot);
+  Bounded bounded(to, snapshot);
+  // A scan of all rows of a kind would otherwise make a system call for each block.
+  if (without_generation(from).size() <= 2) bounded.options.readahead_size = kReadaheadBytes;
   const std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(bounded.options));
   for (it->Seek(rocksdb::Slice(from)); it->Valid(); it->Next()) {
     if (!visit(view(it->key()), view(it->value()))) return {};

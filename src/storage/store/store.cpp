@@ -41,6 +41,8 @@ constexpr std::size_t kBaseLevelBytes = 4 * kWriteBufferBytes;
 constexpr std::size_t kBlockCacheStepBytes = std::size_t{16} << 20;
 constexpr std::size_t kJobsPerBlockCacheStep = 50'000;
 constexpr std::size_t kBlockCacheLimitBytes = std::size_t{512} << 20;
+// A compaction rewrites the states of all jobs, so with many jobs it must be less frequent.
+constexpr std::size_t kWriteBufferStepsLimit = 4;
 constexpr Duration kSpaceRecheck = milliseconds(200);
 // Readers are done within milliseconds, snapshots within seconds.
 constexpr Duration kCloseDeadline = seconds(30);
@@ -277,6 +279,7 @@ class RocksStore final : public Store {
         rocksdb::DB::Open(database_options(block_cache_), database_path().string(), &db);
     if (!status.ok()) return failure(status);
     slot_->fill(db);
+    buffer_steps_ = 1;
     batch_ = std::make_unique<DatabaseBatch>(db);
     return {};
   }
@@ -288,6 +291,7 @@ class RocksStore final : public Store {
   Batch& batch() override { return batch_->changes; }
 
   Result<void> commit() override {
+    grow_write_buffer();
     rocksdb::WriteBatch batch = batch_->to_write_batch();
     auto status = write(&batch);
     if (status.IsNoSpace()) status = write_when_there_is_space(&batch, status);
@@ -409,8 +413,9 @@ class RocksStore final : public Store {
   }
 
   void size_cache_for(std::size_t jobs) override {
-    const std::size_t bytes =
-        std::min(kBlockCacheStepBytes * (1 + jobs / kJobsPerBlockCacheStep), kBlockCacheLimitBytes);
+    const std::size_t steps = 1 + jobs / kJobsPerBlockCacheStep;
+    wanted_buffer_steps_ = std::min(steps, kWriteBufferStepsLimit);
+    const std::size_t bytes = std::min(kBlockCacheStepBytes * steps, kBlockCacheLimitBytes);
     if (std::exchange(block_cache_bytes_, bytes) != bytes) block_cache_->SetCapacity(bytes);
   }
 
@@ -428,6 +433,18 @@ class RocksStore final : public Store {
   }
 
  private:
+  // It never shrinks, because each change writes and syncs a file.
+  void grow_write_buffer() {
+    const std::size_t steps = wanted_buffer_steps_;
+    if (steps <= buffer_steps_) return;
+    buffer_steps_ = steps;
+    const auto status = slot_->db()->SetOptions(
+        {{"write_buffer_size", std::to_string(steps * kWriteBufferBytes)},
+         {"max_bytes_for_level_base", std::to_string(steps * kBaseLevelBytes)}});
+    if (!status.ok())
+      log::warning("store: Could not enlarge the write buffer", {{"error", status.ToString()}});
+  }
+
   rocksdb::Status write(rocksdb::WriteBatch* batch) {
     rocksdb::WriteOptions options;
     options.disableWAL = true;
@@ -504,6 +521,8 @@ class RocksStore final : public Store {
   }
 
   Path directory_;
+  std::atomic<std::size_t> wanted_buffer_steps_{1};
+  std::size_t buffer_steps_ = 1;  // Raft thread only.
   std::size_t block_cache_bytes_ = kBlockCacheStepBytes;
   const std::shared_ptr<rocksdb::Cache> block_cache_ = rocksdb::NewLRUCache(block_cache_bytes_);
   std::shared_ptr<Slot> slot_;

@@ -115,7 +115,8 @@ class Store {
   // Files that never change once they are written, so that a hard link is as good as a copy.
   static bool is_immutable(std::string_view file_name) { return file_name.ends_with(".sst"); }
 
-  // Sizes the read cache for this many jobs. It is cheap, and any one thread may call it.
+  // Sizes the read cache and the write buffers for this many jobs. It is cheap, and any one thread
+  // may call it.
   virtual void size_cache_for(std::size_t /*jobs*/) {}
   virtual std::uint64_t memory_bytes() const = 0;
 };

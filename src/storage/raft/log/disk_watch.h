@@ -20,7 +20,7 @@ std::optional<std::uint64_t> free_bytes_in(const Path& directory);
 
 class DiskWatch {
  public:
-  // One segment of the log and one write buffer of the store.
+  // One segment of the log and one write buffer of a small store.
   static constexpr std::uint64_t kMinFreeBytes = std::uint64_t{16} * 1024 * 1024;
   // Higher, so that the verdict does not change with every temporary file.
   static constexpr std::uint64_t kRecoveredFreeBytes = std::uint64_t{20} * 1024 * 1024;
