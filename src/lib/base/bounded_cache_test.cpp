@@ -26,12 +26,12 @@ int count_hits_of_last_cycle(NumberCache& cache, int from, int to, int cycles) {
 TEST(BoundedCache, keeps_a_new_entry_for_its_second_use) {
   NumberCache cache(1'000);
   int misses = 0;
-  for (int step = 400; step < 20'400; ++step) {
+  for (int step = 0; step < 20'000; ++step) {
     use_key(cache, step % 5'000);
-    misses += use_key(cache, (step - 400) % 5'000) ? 0 : 1;
+    if (step >= 400 && !use_key(cache, (step - 400) % 5'000)) ++misses;
     ASSERT_LE(cache.size_bytes(), 1'000U);
   }
-  EXPECT_LT(misses, 2'000);
+  EXPECT_LT(misses, 400);
 }
 
 TEST(BoundedCache, keeps_part_of_a_long_cycle_and_follows_a_new_workload) {

@@ -80,8 +80,11 @@ TEST(DefinitionCache, follows_the_stored_bytes_and_evicts) {
   const auto edited = cache.parse(1, job.SerializeAsString());
   EXPECT_EQ(edited->job.executor, "http");
   EXPECT_EQ(first->job.executor, "");
-  for (std::uint64_t uid = 2; uid < 500; ++uid) cache.parse(uid, job.SerializeAsString());
-  EXPECT_EQ(edited.use_count(), 1);
+  std::vector<std::weak_ptr<const DefinitionCache::Entry>> entries;
+  for (std::uint64_t uid = 2; uid < 500; ++uid)
+    entries.push_back(cache.parse(uid, job.SerializeAsString()));
+  std::erase_if(entries, [](const auto& entry) { return entry.expired(); });
+  EXPECT_LE(entries.size() * sizeof(DefinitionCache::Entry), 20'000U);
   EXPECT_EQ(cache.parse(1, "\xff"), nullptr);
 }
 
