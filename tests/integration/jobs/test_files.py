@@ -16,11 +16,10 @@ ALIASES = "- &n0 x\n" + "".join(f"- &n{i + 1} [*n{i}, *n{i}, *n{i}]\n" for i in 
 
 
 def peak_growth_bytes(server, action):
-    process = pathlib.Path(f"/proc/{server.process.pid}")
-    (process / "clear_refs").write_text("5")  # Resets the peak.
-    before = server.resident_mb() * 2**20
+    pathlib.Path(f"/proc/{server.process.pid}/clear_refs").write_text("5")  # Resets the peak.
+    before = server.resident_mb()
     result = action()
-    return int(re.search(r"VmHWM:\s*(\d+)", (process / "status").read_text())[1]) * 1024 - before, result
+    return (server.resident_mb("VmHWM") - server.resident_mb("RssFile") - before) * 2**20, result
 
 
 def check_config(*arguments, **options):

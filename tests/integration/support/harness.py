@@ -226,9 +226,10 @@ class Server:
         if self.owns_directory:
             remove_with_jobs(self.directory)
 
-    def resident_mb(self):
+    def resident_mb(self, field="RssAnon"):
+        """By default without the pages of the program file, which become resident when their code first runs."""
         status = pathlib.Path(f"/proc/{self.process.pid}/status").read_text()
-        return int(re.search(r"VmRSS:\s*(\d+)", status)[1]) / 1024
+        return int(re.search(rf"{field}:\s*(\d+)", status)[1]) / 1024
 
     # -- requests
 

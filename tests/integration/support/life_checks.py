@@ -156,6 +156,14 @@ class Checks:
             self.test.assertGreater(len(wanted), 0, name)
             self.test.assertEqual(self.roots(name), collections.Counter(wanted), f"{name}: its runs and those before it")
 
+    def lifetimes(self, name):
+        """The group, start and end of each process. A signal that arrives before the shell has set its traps leaves no
+        end mark, so the recorded end is used, unless the attempt was lost."""
+        for attempt in self.books[name].attempts:
+            mark = self.marks[name].get((attempt["group_id"], attempt["attempt"]))
+            if mark and (mark.end or not attempt.get("lost")):
+                yield attempt["group_id"], mark.begin, mark.end or parse_time(attempt["finished_at"]).timestamp()
+
     def check_limits(self):
         """Runs are ended when their time is over, also when who watched it has died meanwhile."""
         for run in self.books["limited"].runs.values():
@@ -164,8 +172,8 @@ class Checks:
         for run in self.books["stubborn"].runs.values():
             self.check_attempts(run, [137])
         # The time of a run counts from its launch, which is its number; that of an attempt from its process on.
-        limited = [m.end - int(group) / 1e9 - LIMIT_S for (group, _), m in self.marks["limited"].items()]
-        stubborn = [m.end - m.begin - TIMEOUT_S - GRACE_S for m in self.marks["stubborn"].values()]
+        limited = [end - int(group) / 1e9 - LIMIT_S for group, _, end in self.lifetimes("limited")]
+        stubborn = [end - begin - TIMEOUT_S - GRACE_S for _, begin, end in self.lifetimes("stubborn")]
         for name, over in (("limited", sorted(limited)), ("stubborn", sorted(stubborn))):
             half = over[len(over) // 2]
             print(f"{name}: ended {over[0]:.2f} to {over[-1]:.2f} s behind the limit, half of them {half:.2f} s")
