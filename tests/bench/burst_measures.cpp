@@ -182,13 +182,17 @@ void compare_burst(const Comparison& comparison) {
 }
 
 void compare_killed(const Comparison& comparison) {
-  const std::vector<Figure> figures = {{"killed: until the last request arrived (s)"},
-                                       {"killed: times missed", Bound::AtMost, 0},
-                                       {"killed: run twice", Bound::AtMost, 0},
-                                       {"killed: launched, but no request arrived"}};
+  const std::vector<Figure> figures = {
+      {"killed: until the last request arrived (s)"},
+      {"killed: as a multiple of the undisturbed time", Bound::AtMost, 1.3},
+      {"killed: times missed", Bound::AtMost, 0},
+      {"killed: run twice", Bound::AtMost, 0},
+      {"killed: launched, but no request arrived"}};
   comparison.measure(figures, [](const Build& build, int) {
+    const double undisturbed_s = run_cluster_burst(build, /*kills_leader=*/false).last_request_s;
     const BurstFigures burst = run_cluster_burst(build, /*kills_leader=*/true);
-    return std::vector{burst.last_request_s, burst.missed, burst.repeated, burst.stranded};
+    return std::vector{burst.last_request_s, burst.last_request_s / undisturbed_s, burst.missed,
+                       burst.repeated, burst.stranded};
   });
 }
 

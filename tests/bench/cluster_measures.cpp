@@ -44,7 +44,7 @@ std::vector<double> take_follower_turn(Cluster& cluster, int pair) {
 void compare_follower(const Comparison& comparison) {
   const auto clusters = start_clusters(comparison);
   const std::vector<Figure> figures = {
-      {"follower: jobs created per second through the leader"},
+      {"follower: jobs created per second through the leader", Bound::RatioAtLeast, 1.3},
       {"follower: jobs created per second through a follower"},
       {"follower: share of the leader's rate", Bound::AtLeast, 0.8}};
   comparison.measure(figures, [&clusters](const Build& build, int pair) {
