@@ -7,11 +7,11 @@
 // raft thread only.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <deque>
 #include <optional>
 #include <string>
-#include <unordered_map>
 
 #include "storage/store/store.h"
 #include "store.pb.h"
@@ -41,7 +41,7 @@ class RecentRequests {
 
   std::deque<Row> rows_;                                        // Oldest first.
   std::deque<std::uint64_t> ids_;                               // Of all rows, in their order.
-  std::unordered_map<std::uint64_t, std::uint64_t> sequences_;  // By id.
+  boost::unordered_flat_map<std::uint64_t, std::uint64_t> sequences_;  // By id.
   std::uint64_t next_sequence_ = 1;
   store::RememberedOutcomes unwritten_;
 };

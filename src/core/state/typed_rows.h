@@ -24,6 +24,10 @@ Result<bool> read_into(const store::Reader& reader, std::string_view key,
 Result<bool> has_rows(const store::Reader& reader, std::string_view from, std::string_view to);
 Result<std::uint64_t> count_rows(const store::Reader& reader, std::string_view prefix);
 
+inline tl::unexpected<Error> unreadable_row() {
+  return fail(ErrorCode::Corrupt, "store: unreadable row");
+}
+
 // Calls `parse(bytes)` for every row. It returns false for a damaged one, which is an error.
 template <class Parse>
 Result<void> parse_rows(const store::Reader& reader, const std::string& prefix, Parse parse) {
@@ -31,7 +35,7 @@ Result<void> parse_rows(const store::Reader& reader, const std::string& prefix, 
   DK_TRY(reader.scan(
       prefix, store::keys::end_of(prefix),
       [&](std::string_view, std::string_view row) { return is_readable = parse(row); }));
-  if (!is_readable) return fail(ErrorCode::Corrupt, "store: unreadable row");
+  if (!is_readable) return unreadable_row();
   return {};
 }
 
@@ -61,7 +65,7 @@ Result<void> scan_rows(const store::Reader& reader, const std::string& from, con
     is_readable = message.ParseFromArray(value.data(), static_cast<int>(value.size()));
     return is_readable && visit(key, std::move(message));
   });
-  if (scanned && !is_readable) return fail(ErrorCode::Corrupt, "store: unreadable row");
+  if (scanned && !is_readable) return unreadable_row();
   return scanned;
 }
 

@@ -102,8 +102,8 @@ class OwnRuns {
   std::uint64_t recovery_epoch_ = 0;
   // Of runs that a leader ordered though they were over: its job's name.
   std::map<node::RunKey, std::string> untaken_ends_;
-  boost::unordered_flat_set<node::RunKey, RunKeyHash>
-      on_the_way_;  // In to_deliver_, or being delivered.
+  // In to_deliver_, or being delivered.
+  boost::unordered_flat_set<node::RunKey, RunKeyHash> on_the_way_;
   std::size_t delivering_ = 0;
   std::unique_ptr<Timer> again_timer_;
   Duration again_pause_ = kAgain;

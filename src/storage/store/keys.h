@@ -49,6 +49,8 @@
 
 namespace dkron::store::keys {
 
+inline constexpr std::size_t kKindBytes = 2;  // The prefix that names the kind of a row.
+
 // Two numbers: the index, and the history up to there (raft::StateMachine).
 inline constexpr std::string_view kApplied = "m/applied";
 inline constexpr std::string_view kCluster = "m/cluster";

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "storage/store/generations.h"
+#include "storage/store/keys.h"
 
 namespace dkron::store {
 namespace {
@@ -50,7 +51,8 @@ Result<void> scan_rows(rocksdb::DB* db, const rocksdb::Snapshot* snapshot, std::
                        std::string_view to, const Reader::Visitor& visit) {
   Bounded bounded(to, snapshot);
   // A scan of all rows of a kind would otherwise make a system call for each block.
-  if (without_generation(from).size() <= 2) bounded.options.readahead_size = kReadaheadBytes;
+  if (without_generation(from).size() <= keys::kKindBytes)
+    bounded.options.readahead_size = kReadaheadBytes;
   const std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(bounded.options));
   for (it->Seek(rocksdb::Slice(from)); it->Valid(); it->Next()) {
     if (!visit(view(it->key()), view(it->value()))) return {};

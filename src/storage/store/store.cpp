@@ -21,6 +21,7 @@
 #include "lib/base/log.h"
 #include "lib/base/time.h"
 #include "storage/store/generations.h"
+#include "storage/store/keys.h"
 #include "storage/store/kind_partitioner.h"
 #include "storage/store/offline.h"
 #include "storage/store/overlay.h"
@@ -33,7 +34,6 @@ namespace {
 constexpr std::size_t kWriteBufferBytes = std::size_t{8} * 1024 * 1024;
 constexpr int kWriteBuffers = 2;
 constexpr double kMemtableBloomRatio = 0.02;
-constexpr std::size_t kKindBytes = 2;  // Of a key, see keys.h.
 // As much as a compaction takes from level 0, so that it rewrites little of the next level.
 constexpr std::size_t kBaseLevelBytes = 4 * kWriteBufferBytes;
 // The block cache grows with the jobs, so that it holds their definitions and states. A larger one
@@ -250,7 +250,7 @@ rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
   // The kinds of a restored state (generations.h) share their prefix, and gain little.
   options.allow_concurrent_memtable_write = false;
   options.memtable_insert_with_hint_prefix_extractor.reset(
-      rocksdb::NewCappedPrefixTransform(kKindBytes));
+      rocksdb::NewCappedPrefixTransform(keys::kKindBytes));
   options.level_compaction_dynamic_level_bytes = true;
   options.max_bytes_for_level_base = kBaseLevelBytes;
   options.sst_partitioner_factory = make_kind_partitioner();

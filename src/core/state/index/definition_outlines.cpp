@@ -65,8 +65,7 @@ bool DefinitionOutlines::add(std::string_view row) {
 Result<void> DefinitionOutlines::consume(const Visit& visit) {
   store::JobDefinition definition;
   for (; !shapes_.empty(); shapes_.pop_front()) {
-    if (!parse_into(shapes_.front().bytes, &definition))
-      return fail(ErrorCode::Corrupt, "store: unreadable row");
+    if (!parse_into(shapes_.front().bytes, &definition)) return unreadable_row();
     const auto terms = terms_of(definition);
     for (std::uint64_t i = 0; i < shapes_.front().jobs; ++i, jobs_.pop_front()) {
       definition.set_uid(jobs_.front().uid);

@@ -25,7 +25,8 @@ void NameOrder::insert(const IndexedJob* job) {
   ++size_;
   // Names that arrive in order need no search and fill their blocks completely.
   if (blocks_.empty() || before(blocks_.back().back(), job->name())) {
-    if (blocks_.empty() || blocks_.back().size() == kBlockLimit) blocks_.emplace_back();
+    if (blocks_.empty()) blocks_.emplace_back();
+    if (blocks_.back().size() == kBlockLimit) blocks_.emplace_back().reserve(kBlockLimit);
     blocks_.back().push_back(job);
     return;
   }

@@ -56,9 +56,9 @@ Result<void> check_may_create(const Exchange& exchange, const state::JobIndex& i
   return auth::authorize(exchange.grant().shared_principal(), create).map([](const auto&) {});
 }
 
-void answer_created(const Services& services, const ExchangePtr& exchange, model::Job stored,
+void answer_created(const Services& services, const ExchangePtr& exchange, const model::Job& stored,
                     std::vector<std::string> warnings) {
-  const auto job = std::make_shared<const model::Job>(std::move(stored));
+  const auto job = std::make_shared<const model::Job>(stored);
   compute(
       services, !executor::is_quick_to_check(services.executors, *job),
       [&services, job] { return services.jobs.review(*job); },
