@@ -520,7 +520,9 @@ test('what was due while no server ran stands under "Missed" and can be caught u
   expect(await server.call('GET', '/v1/jobs/hasty/backfill')).toMatchObject({ total: 1 });
   await page.getByRole('link', { name: 'Runs', exact: true }).click();
   await page.getByLabel('Outcome').selectOption('Missed');
-  await page.getByRole('table').getByRole('link', { name: 'hasty' }).first().click();
+  // The unfiltered rows stay until the filtered ones arrive.
+  const missed = page.getByRole('row').filter({ hasText: 'Missed, with no catch-up run' });
+  await missed.getByRole('link', { name: 'hasty' }).first().click();
   await page.getByRole('heading', { name: 'hasty' }).waitFor();
   await page.getByText('Missed, with no catch-up run').first().waitFor();
   await page.getByRole('link', { name: 'Jobs', exact: true }).first().click();

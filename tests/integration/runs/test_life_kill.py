@@ -12,7 +12,7 @@ import time
 
 import cases
 from cluster import ClusterTest, start_together
-from harness import SEED, eventually
+from harness import SEED, eventually, parse_time
 from life_checks import Checks
 from life_clients import promised_runs, start_clients
 from life_effects import (check_canceled, check_events, check_followed, check_given, check_lines, check_news,
@@ -44,6 +44,8 @@ class KilledLife(ClusterTest):
         # The faults may have hit every run that these jobs depend on, and the checks need at least one of each.
         for child in ("merge", "repair"):
             cluster.wait_leader().wait_finished(child)
+        eventually(lambda: any(parse_time(row["until"]) >= life.window[1]
+                               for row in cluster.wait_leader().ledger("window")), "the last time of the job `window`")
         for client in (clients.giver, clients.canceler, clients.closer, clients.follower):
             client.end()
         clients.closer.set(False)

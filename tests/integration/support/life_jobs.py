@@ -36,7 +36,10 @@ RETRIES = {"flaky": (2, [75, "lost"]), "moves": (1, [75, "lost"]), "stubborn": (
 
 def was_withdrawn(attempt):
     """Whether the leader canceled the attempt because its node had not started it within `lost-run-timeout`."""
-    return any(why in attempt["output"] for why in ("the node did not start the run within", "the start deadline"))
+    output = attempt["output"]
+    if output.endswith(f"/{attempt['id']}.log"):  # The files processor has replaced it with a path.
+        output = pathlib.Path(output).read_text()
+    return any(why in output for why in ("the node did not start the run within", "the start deadline"))
 
 
 def is_tried_again(attempt):
