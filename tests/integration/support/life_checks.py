@@ -111,11 +111,10 @@ class Checks:
             others = [r for r in books.rows if r["outcome"] not in LAUNCHED]
             reasons = {"alone": {"concurrency"}, "queued": {"concurrency"}, "window": {"not started yet", "expired"}}
             # What was due, and had not begun, when the job was disabled.
-            since = self.ended_at - AWAY_S
-            if name in ("alone", "queued"):  # They catch up one run at a time, so they can be further behind.
-                since = min(since, max(parse_time(r["until"]).timestamp() for r in books.launched))
             at_the_end = [r for r in others if r["reason"] in ("disabled", "edited") and
-                          parse_time(r["until"]).timestamp() > since]
+                          parse_time(r["until"]).timestamp() > self.ended_at - AWAY_S]
+            # The one time that was queued then can be older: the job may be catching up, and a later time can overtake it.
+            at_the_end += [r for r in others if r["reason"] == "disabled" and r["blocked_by"] and r not in at_the_end][:1]
             unexpected = [r for r in others if r["reason"] not in reasons.get(name, ()) and r not in at_the_end]
             self.test.assertEqual(unexpected, [], f"{name}: instants that were left out")
             groups = [r["group"] for r in books.launched]

@@ -7,9 +7,11 @@ is seen. Policy `all`: every due instant must be launched, however late.
 import datetime
 import os
 import threading
+import time
 
 from harness import eventually, http, mark_once, parse_time
 
+ON_TIME_S = 5
 RETENTION = 2000  # Executions that are kept of a job: of more launches than its ledger has.
 
 
@@ -61,6 +63,7 @@ class Ticking:
 
     def __init__(self, test, cluster, count):
         self.test = test
+        self.ended_at = None
         self.names = [f"tick{i}" for i in range(count)]
         self.files = cluster.directory / "files"
         self.files.mkdir()
@@ -90,6 +93,7 @@ class Ticking:
         the agents have told of them.
         """
         test = self.test
+        self.ended_at = time.time()
         for name in self.names:
             leader.call("POST", f"/v1/jobs/{name}/toggle")
         eventually(lambda: not self._open_launches(leader), "all that was launched ends", 90)
@@ -111,6 +115,9 @@ class Ticking:
     def _check_ledger(self, leader, name, may_lose, is_recovered):
         test = self.test
         rows = leader.ledger(name)
+        # A time that was due at the moment the job was disabled is recorded as edited.
+        rows = [r for r in rows if r["reason"] != "edited" or
+                parse_time(r["scheduled_at"]).timestamp() < self.ended_at - ON_TIME_S]
         launched = [r for r in rows if r["outcome"] in ("launched", "late")]
         allowed = ["disabled"] + ["no target"] * may_lose + ["restored"] * is_recovered
         others = [r for r in rows if r["outcome"] not in ("launched", "late") and r["reason"] not in allowed]
