@@ -62,9 +62,10 @@ class LogReplica {
       }).value();
 };
 
+// The logs of earlier releases cover the earlier cluster versions.
 void record_log(const Path& file) {
   LogReplica replica;
-  testing_support::RandomCommands commands(replica.reader(), 1, kFirstClusterVersion,
+  testing_support::RandomCommands commands(replica.reader(), 1, kMaxClusterVersion - 1,
                                            kMaxClusterVersion);
   std::string log;
   for (int count = 0; count < 3'000; ++count) {
@@ -105,6 +106,10 @@ void replay_log(const std::string& release, std::size_t command_kinds) {
 
 TEST(RecordedLog, every_kind_of_command_gives_the_rows_of_release_1_0_0) {
   replay_log("1.0.0", 45);
+}
+
+TEST(RecordedLog, every_kind_of_command_gives_the_rows_of_release_1_1_0) {
+  replay_log("1.1.0", 61);
 }
 
 }  // namespace

@@ -110,6 +110,8 @@ raft::Command RandomCommands::save_job() {
   if (version_ >= 9 && one_in(4)) job += " pool: " + name("p", 2);
   if (version_ >= 9 && one_in(8)) job += " placement: 'sticky'";
   if (one_in(12)) job += " expires_at " + time(60);
+  if (one_in(16)) job += " starts_at " + time(30);
+  if (one_in(4)) job += fmt::format(" missed_runs <policy: {} window_ns: 30000000000>", below(3));
   const bool has_calendar = one_in(8);
   if (has_calendar) job += " not_on: 'days'";
   const bool is_child = one_in(3);
@@ -163,7 +165,9 @@ raft::Command RandomCommands::job_command() {
 }
 
 raft::Command RandomCommands::launch_command() {
-  const std::string run = new_run() + " now " + time();
+  std::string run = new_run() + " now " + time();
+  if (one_in(4)) run += " other_journals: 1 others: " + name("n", 3);
+  if (version_ >= 9 && one_in(8)) run += " has_limited_node: true";
   if (const auto due = any<store::FollowUp>("f/"); !due.children().empty() && one_in(2)) {
     return from_text(Kind::DependentRun, "name: '{}' parent_uid: {} parent_group: {} {}",
                      due.children(0), due.uid(), due.group(), run);
@@ -180,6 +184,8 @@ raft::Command RandomCommands::launch_command() {
                      "{0} first <seconds: {1}> last {2} now {2} count: 3 reason: OVERLOAD", step,
                      state.next().seconds(), time());
   }
+  if (one_in(4)) run += " waits_for_conflicts: true";
+  if (one_in(4)) run += " is_drained: true";
   return from_text(Kind::Launch, "{} instant <seconds: {}> late: {} {}", step,
                    state.next().seconds(), one_in(4), run);
 }
@@ -215,8 +221,8 @@ raft::Command RandomCommands::attempt_command() {
   }
   const bool is_open = target.phase() == store::Target::OPEN;
   if (!is_open || one_in(30)) {
-    return from_text(Kind::Retry, "{} attempt: {} is_move: {} others: {} other_journals: 1", run,
-                     target.attempt() + (is_open ? 0 : 1), is_open, name("n", 3));
+    return from_text(Kind::Retry, "{} attempt: {} is_move: {} others: {} other_journals: 1 now {}",
+                     run, target.attempt() + (is_open ? 0 : 1), is_open, name("n", 3), time());
   }
   if (one_in(6))
     return from_text(Kind::Started, "{} attempt: {} started_at {}", run, target.attempt(), time());
@@ -244,8 +250,9 @@ raft::Command RandomCommands::report_command() {
 }
 
 raft::Command RandomCommands::resume_or_hold() {
-  if (one_in(4)) {
-    const std::string hold = one_in(3) ? "hold <reason: 'x' since " + time() + ">" : "";
+  if (one_in(2)) {
+    const std::string end = one_in(2) ? " until " + time(40) : "";
+    const std::string hold = one_in(3) ? "hold <reason: 'x' since " + time() + end + ">" : "";
     return from_text(Kind::HoldJob, "name: {} now {} {}", name("j", kRandomJobs), time(), hold);
   }
   const auto run = any<store::PipelineRun>("y/p/");
@@ -301,13 +308,16 @@ raft::Command RandomCommands::cluster_command() {
     case 0:
       planned_ = {save_job(), from_text(Kind::SetPause, "paused: false")};
       return from_text(Kind::SetPause, "paused: true");
-    case 1: return from_text(Kind::PauseScheduler, "now {} by: 'user'", time());
+    case 1:
+      return from_text(Kind::PauseScheduler, "now {} by: 'user' holds_all: {}", time(), one_in(2));
     case 2:
     case 3: return from_text(Kind::SetNodeDrain, "node <name: 'n0'> drained: {}", one_in(3));
     case 4:
       return from_text(Kind::SetFencedServer, "server <name: {}> forget: {}", name("s", 2),
                        one_in(2));
-    case 5: return from_text(Kind::RecordRecovery, "recovery <epoch: {} at {}>", now_s_, time());
+    case 5:
+      return from_text(Kind::RecordRecovery, "recovery <epoch: {} at {} node: {}>", now_s_, time(),
+                       name("s", 3));
     case 6:
       version_ = std::min(version_ + 1, last_version_);
       return from_text(Kind::SetClusterVersion, "version: {}", version_);
