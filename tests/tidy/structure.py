@@ -17,6 +17,9 @@ GROUPS = {
     "lib": "cloud process net cron codec telemetry base",
 }
 ORDER = " ".join(GROUPS.values()).split()
+# The sub-folders of core/state, in the same way.
+SUBJECTS = ("jobs backup pools pipelines backfill history runs start cluster calendars nodes secrets access "
+            "index definitions").split()
 MAX_FILES_PER_FOLDER = 42
 MAX_FILES_PER_CLASS = 4
 
@@ -40,12 +43,32 @@ def check_includes(path, text):
             yield f"src/{path}: {library} must not include {included}"
 
 
+def subject_of(path):
+    """The sub-folder of core/state that a file is in, or None."""
+    return path.parts[2] if path.parts[:2] == ("core", "state") and len(path.parts) > 3 else None
+
+
+def check_subject(path, text):
+    """Tests may combine all subjects. The start policy reads rows, and must not reach any rule."""
+    subject = subject_of(path)
+    if subject is None or TEST_CODE.search(path.name):
+        return
+    if subject not in SUBJECTS:
+        yield f"src/{path}: the subject is not listed in tests/tidy/structure.py"
+        return
+    for included in map(pathlib.Path, INCLUDE.findall(text)):
+        is_above = subject_of(included) in SUBJECTS[:SUBJECTS.index(subject)]
+        if is_above or (subject == "start" and included.name == "rules.h"):
+            yield f"src/{path}: {subject} must not include {included}"
+
+
 def find_problems(source):
     folders = collections.Counter()
     classes = collections.defaultdict(set)
     for file in sorted([*source.rglob("*.h"), *source.rglob("*.cpp")]):
         path, text = file.relative_to(source), file.read_text()
         yield from check_includes(path, text)
+        yield from check_subject(path, text)
         if TEST_CODE.search(path.name):
             continue
         folders[path.parent] += 1

@@ -174,6 +174,7 @@ struct StopOrder {
   std::string why;
   // That the run was launched for; 0: any. A node with another one cannot know that it never began.
   std::uint64_t journal = 0;
+  bool only_if_unstarted = false;  // A run whose work may have started is left alone.
 };
 
 // What every node answers.

@@ -8,6 +8,7 @@
 
 #include "core/scheduler/plan.h"
 #include "core/state/runs/run_history.h"
+#include "core/state/start/policy.h"
 #include "core/state/views.h"
 #include "lib/base/try.h"
 
@@ -59,13 +60,15 @@ Duration default_gap(const model::Job& job, const TimeZone& server_zone) {
 
 Result<std::string> find_backfill_obstacle(const store::Reader& reader, const model::Job& job,
                                            const TimeZone& server_zone, Instant now) {
-  DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
-  if (pause) return "the scheduler to be resumed";
-  if (!job.held_since.is_zero()) return "the job to be released from its hold";
-  if (job.concurrency.empty() || job.concurrency == "allow") return "";
+  DK_ASSIGN(const auto rows, state::find_job_rows(reader, job.uid));
+  if (!rows) return "";
+  const state::StartRequest request{state::RunKind::Backfill, now, now};
+  DK_ASSIGN(const auto facts,
+            state::read_start_facts(reader, rows->definition, rows->state, request));
+  const state::Verdict verdict = state::may_start(facts, request);
+  if (!verdict.starts()) return std::string(verdict.awaited);
+  if (facts.job.concurrency == state::Concurrency::Allow) return "";
   DK_ASSIGN(const auto blocked, read_blocked_jobs(reader, job));
-  if (std::ranges::any_of(blocked, [](const model::Job& one) { return one.open_groups > 0; }))
-    return "a run in progress to finish";
   DK_ASSIGN(const auto length, estimate_run_length(reader, job));
   for (const model::Job& one : blocked) {
     if (one.next.is_zero()) continue;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "core/runner/node_waits.h"
@@ -9,9 +10,12 @@
 #include "core/state/cluster/backlog.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/machine.h"
+#include "core/state/runs/open_run.h"
+#include "core/state/start/policy.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 
 namespace dkron::runner {
 namespace {
@@ -28,25 +32,48 @@ scheduler::Step due_range(const cron::Schedule& schedule, Instant first, Instant
                                  scheduler::MissReason::Paused);
 }
 
-std::uint32_t count_launches(const model::Job& job, const cron::Schedule& schedule, Instant first,
-                             Instant now) {
+// The runs of a job that have been admitted for a scheduled time, and have yet to start.
+using Admitted = std::vector<state::StartRequest>;
+
+std::map<std::uint64_t, Admitted> list_admitted(const state::OpenWork& work, Instant now) {
+  std::map<std::uint64_t, Admitted> jobs;
+  for (const store::FollowUp& turn : work.follow_ups) {
+    if (turn.has_queued_instant())
+      jobs[turn.uid()].push_back(
+          {state::RunKind::Queued, model::get_time(turn.queued_instant()), now});
+  }
+  for (const store::OpenGroup& run : work.groups) {
+    const auto waiting =
+        std::ranges::find(run.targets(), store::Target::WAITING, &store::Target::phase);
+    if (state::is_scheduled(run) && state::is_unstarted(run) && waiting != run.targets().end() &&
+        waiting->canceled_by().empty())
+      jobs[run.uid()].push_back(state::slot_request(run, *waiting, now));
+  }
+  return jobs;
+}
+
+// Counts the times that the missed-run policy launches, and that may then start.
+std::uint32_t count_launches(const model::Job& job, const cron::Schedule& schedule,
+                             const state::StartFacts& facts, Instant first, Instant now) {
   if (first.is_zero() || first > now) return 0;
   const model::MissedRuns missed = missed_runs_with_wait(job.missed(), job.wait_for_node);
   const scheduler::Step last =
       scheduler::plan({schedule, missed, first, now, job.expires_at}).back();
   if (!last.is_launch) return 0;
   // With policy `all` the plan names only the oldest launch, and the later ones follow it.
-  Instant until = missed.policy == model::MissedPolicy::All ? now : last.first;
-  if (!job.expires_at.is_zero()) until = std::min(until, job.expires_at);
-  const Instant from = last.first < job.starts_at
-                           ? first_after(schedule, last.first, job.starts_at - nanoseconds(1))
-                           : last.first;
-  return from.is_zero() || from > until ? 0 : due_range(schedule, from, until).count;
+  const Instant until = missed.policy == model::MissedPolicy::All ? now : last.first;
+  std::uint32_t runs = 0;
+  Instant time = last.first;
+  for (std::uint32_t count = 0; count < scheduler::kCountLimit && !time.is_zero() && time <= until;
+       ++count, time = scheduler::following(schedule, time)) {
+    if (state::may_start(facts, {state::RunKind::Scheduled, time, now}).starts()) ++runs;
+  }
+  return runs;
 }
 
 // `barred_until`: scheduled times up to here get an outcome, but never a run.
-DueJob assess_job(const model::Job& job, const cron::Schedule& schedule, Instant barred_until,
-                  Instant now) {
+DueJob assess_job(const model::Job& job, const cron::Schedule& schedule,
+                  const state::StartFacts& facts, Instant barred_until, Instant now) {
   DueJob due{.name = job.name, .first_due = first_after(schedule, job.next, job.last_instant)};
   due.is_one_off =
       schedule.kind() == cron::Schedule::Kind::At || schedule.kind() == cron::Schedule::Kind::After;
@@ -54,8 +81,16 @@ DueJob assess_job(const model::Job& job, const cron::Schedule& schedule, Instant
   const scheduler::Step range = due_range(schedule, due.first_due, now);
   due.due_count = range.count;
   due.count_is_minimum = range.count_is_minimum;
-  due.runs = count_launches(job, schedule, first_after(schedule, due.first_due, barred_until), now);
+  const Instant first = first_after(schedule, due.first_due, barred_until);
+  due.runs = count_launches(job, schedule, facts, first, now);
   return due;
+}
+
+void add_admitted(const Admitted& runs, const state::StartFacts& facts, DueJob* due) {
+  for (const state::StartRequest& run : runs) {
+    due->first_due = due->due_count++ == 0 ? run.time : std::min(due->first_due, run.time);
+    if (state::may_start(facts, run).starts()) ++due->runs;
+  }
 }
 
 std::string due_line(const DueJob& job) {
@@ -73,38 +108,33 @@ std::string due_line(const DueJob& job) {
 
 Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant now,
                                           const TimeZone& server_zone) {
-  const auto work = state::list_open_work(reader);
-  if (!work) return fail(work.error());
-  const Instant skipped_until = std::max(state::skip_limit(work->scheduler, now),
-                                         state::takeover_limit(work->scheduler, now));
-  const bool is_restore_valid = work->decided_until <= now + state::kClockBack;
+  DK_ASSIGN(auto work, state::list_open_work(reader));
+  work.scheduler.clear_pause();
+  state::StartFacts facts{work.cluster_version, state::facts_of(work.scheduler, now)};
+  const bool is_restore_valid = work.decided_until <= now + state::kClockBack;
   const Instant barred_until =
-      std::max(skipped_until, is_restore_valid ? work->decided_until : Instant());
-  std::map<std::string, Instant> queued;
-  for (const store::FollowUp& follow_up : work->follow_ups) {
-    if (follow_up.has_queued_instant())
-      queued.emplace(follow_up.job_name(), model::get_time(follow_up.queued_instant()));
-  }
+      std::max({facts.scheduler.skipped_until, facts.scheduler.takeover_until,
+                is_restore_valid ? work.decided_until : Instant()});
+  const auto admitted = list_admitted(work, now);
 
   std::vector<DueJob> jobs;
-  auto visited = state::visit_jobs(reader, [&](model::Job job) {
-    const auto waiting = queued.find(job.name);
+  Result<std::optional<state::FoundJob>> rows;
+  DK_TRY(state::visit_jobs(reader, [&](model::Job job) {
+    const auto waiting = admitted.find(job.uid);
     const bool is_due = !job.next.is_zero() && job.next <= now;
-    if (job.disabled || (!is_due && waiting == queued.end())) return true;
+    if (job.disabled || (!is_due && waiting == admitted.end())) return true;
     // The launcher leaves out a job whose schedule it cannot parse, too.
     const auto schedule = model::parse_schedule(job, server_zone);
-    if (!schedule) return true;
-    job.missed_runs = state::missed_runs_at(job, work->scheduler.backlog(), now);
-    DueJob due = assess_job(job, *schedule, barred_until, now);
-    if (waiting != queued.end()) {
-      due.first_due = waiting->second;
-      ++due.due_count;
-      if (waiting->second > skipped_until) ++due.runs;
-    }
+    rows = state::find_job_rows(reader, job.uid);
+    if (!schedule || !rows || !*rows) return rows.has_value();
+    facts.job = state::facts_of((*rows)->definition, (*rows)->state);
+    job.missed_runs = state::missed_runs_at(job, work.scheduler.backlog(), now);
+    DueJob due = assess_job(job, *schedule, facts, barred_until, now);
+    if (waiting != admitted.end()) add_admitted(waiting->second, facts, &due);
     if (due.due_count > 0) jobs.push_back(std::move(due));
     return true;
-  });
-  if (!visited) return fail(visited.error());
+  }));
+  DK_TRY(rows);
   return jobs;
 }
 

@@ -20,13 +20,13 @@ struct DueJob {
   Instant first_due;              // The oldest scheduled time that is waiting.
   std::uint32_t due_count = 0;    // Counting stops at scheduler::kCountLimit.
   bool count_is_minimum = false;  // The limit was reached.
-  std::uint32_t runs = 0;         // That the missed-run policy launches; 0: it skips them all.
+  std::uint32_t runs = 0;         // That start; 0: all are skipped or missed.
   bool is_one_off = false;        // Its schedule is @at or @after.
 };
 
-// The enabled jobs with a scheduled time at or before `now` that has no outcome yet, or whose
-// queued run is ready to start; sorted by name. `runs` does not predict the job's concurrency
-// policy or whether a node matches.
+// The enabled jobs with a scheduled time at or before `now` that has no outcome yet, or whose run
+// has its turn in the queue or waits for a slot; sorted by name. `runs` does not predict which runs
+// will be in progress, or whether a node matches.
 Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant now,
                                           const TimeZone& server_zone);
 

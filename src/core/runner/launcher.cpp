@@ -1,6 +1,7 @@
 #include "core/runner/launcher.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "core/runner/due/step_commands.h"
@@ -11,7 +12,9 @@
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/commands.h"
 #include "core/state/machine.h"
+#include "core/state/start/policy.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 #include "lib/base/log.h"
 
 namespace dkron::runner {
@@ -123,6 +126,9 @@ void Launcher::on_change(const state::SchedulerChanged& change) {
   if (change.state.revision() < pauses_.revision()) return;  // One entry can have several.
   pauses_ = change.state;
   if (pauses_.has_pause() || !timetable_.is_running()) return;
+  // Jobs that are read together are launched together, and so in the order of their times.
+  boost::unordered::erase_if(
+      cache_, [](const auto& entry) { return !entry.second.job->concurrency_key.empty(); });
   // The backlog of a pause is replayed at the same pace and in the same order as that of an outage.
   timetable_.start();
 }
@@ -192,6 +198,7 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
     std::vector<raft::Command> commands;
     std::vector<Pending> pending;
     std::vector<std::uint64_t> unknown;
+    bool has_keyed_job = false;
     for (std::size_t i = first; i < std::min(first + kBatchJobs, uids.size()); ++i) {
       state::JobSummary summary;
       if (!services_.index.find(uids[i], &summary)) {
@@ -200,7 +207,8 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
       } else if (const auto planned = cache_.find(uids[i]); planned != cache_.end()) {
         const std::size_t held = admission_.held();
         add_commands(summary, planned->second, &commands, &pending);
-        planned->second.conflicts.reset();
+        planned->second.facts.reset();
+        has_keyed_job = has_keyed_job || !planned->second.job->concurrency_key.empty();
         const bool is_needed =
             admission_.held() > held || is_worth_caching(summary, planned->second);
         // The time zone may be installed before the job is due again.
@@ -211,8 +219,23 @@ void Launcher::launch(const std::vector<std::uint64_t>& uids) {
       }
     }
     if (!unknown.empty()) load(std::move(unknown));
+    if (has_keyed_job) sort_by_time(&commands, &pending);
     if (!commands.empty()) propose(std::move(commands), std::move(pending));
   }
+}
+
+// Of jobs that share a concurrency key, the first launch takes it. The commands of each job stay
+// together, and the last of them has the time.
+void Launcher::sort_by_time(std::vector<raft::Command>* commands, std::vector<Pending>* pending) {
+  DK_ASSERT(commands->size() == pending->size());
+  boost::unordered_flat_map<std::uint64_t, Instant> times;
+  for (const Pending& entry : *pending) times[entry.uid] = entry.time;
+  std::vector<std::pair<raft::Command, Pending>> sorted;
+  for (std::size_t i = 0; i < pending->size(); ++i)
+    sorted.emplace_back(std::move((*commands)[i]), std::move((*pending)[i]));
+  std::ranges::stable_sort(sorted, {}, [&times](const auto& one) { return times[one.second.uid]; });
+  for (std::size_t i = 0; i < sorted.size(); ++i)
+    std::tie((*commands)[i], (*pending)[i]) = std::move(sorted[i]);
 }
 
 // Jobs come due in cycles, so evicting the oldest would always evict the next one. A full cache
@@ -280,7 +303,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   if (last.is_launch && state::find_pause(pauses_, last.first) != nullptr)
     catch_up_.add_backlog(*planned.job, last.first);
   const auto limit = last.is_launch ? catch_up_.wait_limit(*planned.job, last, now) : std::nullopt;
-  if (limit && waits_for_conflicts(summary, planned, *limit, now)) return;
+  if (limit && waits_for_conflicts(summary, planned, last.first, *limit, now)) return;
   Admission::Targets targets;
   if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags);
   const bool is_skipped = summary.is_held && (summary.hold_end_ns == 0 ||
@@ -317,13 +340,13 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
 
 // If it returns true, it has arranged for the job to be planned again.
 bool Launcher::waits_for_conflicts(const state::JobSummary& summary, const Planned& planned,
-                                   Instant limit, Instant now) {
+                                   Instant time, Instant limit, Instant now) {
   const model::Job& job = *planned.job;
   if (summary.is_running) {
     put_off(job.uid, limit);  // The end of the run changes the job.
-  } else if (!planned.conflicts) {
+  } else if (planned.facts == nullptr) {
     load({job.uid});
-  } else if (is_blocked(job, *planned.conflicts)) {
+  } else if (is_blocked(job, *planned.facts, time)) {
     put_off(job.uid, now + kNodePollInterval);
   } else {
     return false;
@@ -331,13 +354,15 @@ bool Launcher::waits_for_conflicts(const state::JobSummary& summary, const Plann
   return true;
 }
 
-bool Launcher::is_blocked(const model::Job& job, const Conflicts& conflicts) const {
-  if (conflicts.is_everywhere) return true;
-  if (conflicts.nodes.empty()) return false;
-  const auto matching = other_nodes(services_.nodes, services_.random, job);
-  return !matching.empty() && std::ranges::all_of(matching, [&](const state::RunTarget& target) {
-    return conflicts.nodes.contains(target.node);
-  });
+bool Launcher::is_blocked(const model::Job& job, const state::StartFacts& facts,
+                          Instant time) const {
+  state::StartRequest request{state::RunKind::Scheduled, time, services_.clock.wall()};
+  request.is_catching_up = true;
+  if (!facts.rivals.taken.nodes.empty()) {
+    auto matching = other_nodes(services_.nodes, services_.random, job);
+    request.node_holder = state::avoid_taken_nodes(facts.rivals.taken, {}, &matching);
+  }
+  return state::may_start(facts, request).action == state::Verdict::Action::Wait;
 }
 
 Instant Launcher::decided_until(std::uint64_t uid) const {

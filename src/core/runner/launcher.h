@@ -111,6 +111,7 @@ class Launcher {
   bool is_worth_caching(const state::JobSummary& job, const Planned& planned) const;
   void put_off(std::uint64_t uid, Instant until);
   void launch(const std::vector<std::uint64_t>& uids);
+  static void sort_by_time(std::vector<raft::Command>* commands, std::vector<Pending>* pending);
   void hold_back(std::uint64_t uid, const std::string& node, std::size_t targets);
   void look_for_room();
   void arm(std::uint64_t uid);
@@ -119,9 +120,9 @@ class Launcher {
   std::optional<std::vector<scheduler::Step>> steps_of(const state::JobSummary& summary,
                                                        const Planned& planned, Instant now) const;
   Instant decided_until(std::uint64_t uid) const;
-  bool waits_for_conflicts(const state::JobSummary& summary, const Planned& planned, Instant limit,
-                           Instant now);
-  bool is_blocked(const model::Job& job, const Conflicts& conflicts) const;
+  bool waits_for_conflicts(const state::JobSummary& summary, const Planned& planned, Instant time,
+                           Instant limit, Instant now);
+  bool is_blocked(const model::Job& job, const state::StartFacts& facts, Instant time) const;
   void propose(std::vector<raft::Command> commands, std::vector<Pending> pending);
   void on_outcome(const std::vector<Pending>& pending,
                   const Result<std::vector<raft::Outcome>>& outcomes);

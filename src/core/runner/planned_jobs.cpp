@@ -10,6 +10,7 @@
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 
 namespace dkron::runner {
 namespace {
@@ -21,6 +22,22 @@ constexpr Duration kLargestClockChange = hours(3);
 bool may_estimate(const store::Reader& reader) {
   const auto cluster = state::read_cluster(reader);
   return cluster && state::cluster_version_of(*cluster) >= 4;
+}
+
+// Only those about its rivals: the launch is proposed whatever else is in its way, and the rule
+// records that. It may as well respect the queue in a cluster whose rules do not yet.
+std::shared_ptr<const state::StartFacts> read_rival_facts(const store::Reader& reader,
+                                                          const state::JobSummary& summary) {
+  const auto read = [&]() -> Result<state::StartFacts> {
+    DK_ASSIGN(const auto job, state::find_job_rows(reader, summary.uid));
+    if (!job) return state::StartFacts();
+    DK_ASSIGN(auto rivals, state::read_rivals(reader, job->definition, job->state));
+    return state::StartFacts{.job = {.concurrency = state::concurrency_of(job->definition),
+                                     .has_queued_run = job->state.is_queued()},
+                             .rivals = std::move(rivals)};
+  };
+  // If the read fails, the rule still decides.
+  return std::make_shared<const state::StartFacts>(read().value_or(state::StartFacts()));
 }
 
 }  // namespace
@@ -45,7 +62,7 @@ std::vector<Planned> load_planned(const store::Reader& reader,
     loaded.push_back(
         {std::make_shared<const model::Job>(std::move(**job)), std::move(*schedule), is_estimate});
     if (Planned& planned = loaded.back(); CatchUp::applies_to(*planned.job))
-      planned.conflicts = read_conflicts(reader, *planned.job).value_or(Conflicts{true});
+      planned.facts = read_rival_facts(reader, summary);
   }
   return loaded;
 }

@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/runner/conflicts.h"
 #include "core/state/changes.h"
+#include "core/state/start/facts.h"
 #include "domain/model/jobs/job.h"
 #include "storage/raft/node.h"
 #include "storage/store/store.h"
@@ -20,7 +20,7 @@ struct Planned {
   // This host lacks the job's time zone, so its times can only be recorded as missed.
   bool is_estimate = false;
   // Only for a job that CatchUp applies to, and only until the launcher has planned it once.
-  std::optional<Conflicts> conflicts{};
+  std::shared_ptr<const state::StartFacts> facts{};
 };
 
 // For worker threads. It reads no job state, and so sets only `next` of those fields. Leaves out

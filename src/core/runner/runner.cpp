@@ -6,11 +6,11 @@
 #include "core/runner/node_choice.h"
 #include "core/runner/report.h"
 #include "core/state/commands.h"
-#include "core/state/pools/waiting.h"
+#include "core/state/runs/open_run.h"
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
 #include "domain/model/twin_messages.h"
-#include "lib/base/log.h"
+#include "lib/base/try.h"
 
 namespace dkron::runner {
 
@@ -47,13 +47,12 @@ Runner::Runner(Services services, GroupIds& groups)
       groups_(groups),
       allowed_times_(services_, &model::Job::max_run_time, cancel),
       expected_times_(services_, &model::Job::too_long_after, tell_too_long),
-      retry_timer_(services_.loop.make_timer()),
-      follow_up_timer_(services_.loop.make_timer()) {}
+      retry_timer_(services_.loop.make_timer()) {}
 
 void Runner::start() {
   running_ = true;
-  slots_ = std::make_unique<SlotQueue>(
-      services_, [this] { return services_.clock.steady() < reports_awaited_until_; });
+  slots_ = std::make_unique<SlotQueue>(services_, [this] { return awaits_reports(); });
+  triggers_ = std::make_unique<Triggers>(services_, groups_, [this] { return awaits_reports(); });
 }
 
 std::map<std::string, state::PoolUsage> Runner::pool_usage() const {
@@ -81,15 +80,21 @@ void Runner::take_over(state::OpenWork work, OnTakenOver done) {
 
 namespace {
 
-using Jobs = std::vector<std::shared_ptr<const model::Job>>;
+using Jobs = std::vector<std::pair<std::shared_ptr<const model::Job>, state::JobFacts>>;
 
-// One for each group; null where the job is gone.
+// One for each group; null where the job is gone. The groups of a job are adjacent, and share it.
 Result<Jobs> read_jobs(const store::Reader& reader, const std::vector<std::uint64_t>& uids) {
   Jobs jobs;
-  for (const std::uint64_t uid : uids) {
-    auto job = state::find_job(reader, uid);
-    if (!job) return fail(job.error());
-    jobs.push_back(*job ? std::make_shared<const model::Job>(std::move(**job)) : nullptr);
+  for (std::size_t i = 0; i < uids.size(); ++i) {
+    if (i > 0 && uids[i] == uids[i - 1]) {
+      jobs.push_back(jobs.back());
+      continue;
+    }
+    DK_ASSIGN(const auto rows, state::find_job_rows(reader, uids[i]));
+    jobs.emplace_back();
+    if (!rows) continue;
+    jobs.back() = {std::make_shared<const model::Job>(model::to_job(rows->definition, rows->state)),
+                   state::facts_of(rows->definition, rows->state)};
   }
   return jobs;
 }
@@ -100,9 +105,8 @@ void Runner::take_over_page(const std::shared_ptr<TakeOver>& take_over) {
   const auto& groups = take_over->work.groups;
   const std::size_t first = take_over->next;
   if (take_over->term != term_ || first == groups.size()) {
-    if (take_over->term == term_)
-      for (const store::FollowUp& f : take_over->work.follow_ups) start_children(f);
-    if (take_over->term == term_ && running_) slots_->open();
+    if (take_over->term == term_ && running_)
+      triggers_->start(take_over->work.follow_ups, slots_->open());
     take_over->done({});
     return;
   }
@@ -118,7 +122,8 @@ void Runner::take_over_page(const std::shared_ptr<TakeOver>& take_over) {
             return;
           }
           for (std::size_t i = 0; take_over->term == term_ && i < jobs->size(); ++i) {
-            if ((*jobs)[i] != nullptr) reopen(take_over->work.groups[first + i], (*jobs)[i]);
+            const auto& [job, facts] = (*jobs)[i];
+            if (job != nullptr) reopen(take_over->work.groups[first + i], job, facts);
           }
           take_over_page(take_over);
         });
@@ -126,9 +131,10 @@ void Runner::take_over_page(const std::shared_ptr<TakeOver>& take_over) {
   if (!accepted) take_over->done(fail(ErrorCode::Overloaded, "all worker threads are busy"));
 }
 
-void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job) {
+void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job,
+                    const state::JobFacts& facts) {
   if (!running_) return;
-  for (const state::AttemptWaiting& attempt : state::waiting_attempts(job, group))
+  for (const state::AttemptWaiting& attempt : state::waiting_attempts(job, facts, group))
     slots_->load(attempt);
   for (int index = 0; index < group.targets_size(); ++index) {
     const store::Target& target = group.targets(index);
@@ -153,13 +159,10 @@ void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const m
 
 void Runner::stop() {
   running_ = false;
+  triggers_.reset();
   slots_.reset();
   ++term_;
   retry_timer_->cancel();
-  follow_up_timer_->cancel();
-  delayed_follow_ups_.clear();
-  paused_turns_.clear();
-  without_node_since_.clear();
   retries_.clear();
   allowed_times_.clear();
   expected_times_.clear();
@@ -238,12 +241,14 @@ void Runner::on_change(const state::RetryScheduled& change) {
   arm_retries();
 }
 
-bool Runner::is_held() const {
-  return pauses_.pause().holds_all() || services_.clock.steady() < reports_awaited_until_;
+bool Runner::are_retries_paused() const {
+  const Instant now = services_.clock.wall();
+  const state::StartFacts facts{.scheduler = state::facts_of(pauses_, now)};
+  return !state::may_start(facts, {state::RunKind::Retry, now, now}).starts();
 }
 
 void Runner::arm_retries() {
-  if (retries_.empty() || pauses_.pause().holds_all()) return;
+  if (retries_.empty() || are_retries_paused()) return;
   const Duration delay = retries_.begin()->first - services_.clock.steady();
   retry_timer_->start(std::max(delay, Duration(0)), [this] { propose_due_retries(); });
 }
@@ -295,7 +300,7 @@ store::RetryCommand Runner::retry_command(const Retry& retry,
 void Runner::move(const state::AttemptOpened& attempt, Task stays) {
   const std::vector<state::RunTarget> others =
       other_nodes(services_.nodes, services_.random, *attempt.job);
-  if (!running_ || is_held() || others.empty()) return stays();
+  if (!running_ || awaits_reports() || are_retries_paused() || others.empty()) return stays();
   auto command =
       retry_command({attempt.job->uid, attempt.group, attempt.node, attempt.attempt}, others);
   command.set_is_move(true);
@@ -309,7 +314,7 @@ void Runner::move(const state::AttemptOpened& attempt, Task stays) {
 }
 
 void Runner::propose_retry(const Retry& retry, const std::vector<state::RunTarget>& others) {
-  if (!running_ || is_held()) return propose_retry_later(retry);
+  if (!running_ || awaits_reports() || are_retries_paused()) return propose_retry_later(retry);
   const store::RetryCommand command = retry_command(retry, others);
   services_.propose(
       {state::make_command(state::Kind::Retry, command)},
@@ -327,107 +332,21 @@ void Runner::propose_retry_later(const Retry& retry) {
   arm_retries();
 }
 
+// The run that is triggered may outrank those that wait for the slot of the run that has ended.
 void Runner::on_change(const state::FollowUpOpened& change) {
-  if (running_) start_children(change.follow_up);
+  if (running_) triggers_->start({change.follow_up}, slots_->keep_freed_slot());
+}
+
+void Runner::on_change(const state::JobChanged& change) {
+  if (running_) triggers_->on_change(change);
 }
 
 void Runner::on_change(const state::SchedulerChanged& change) {
   update_slots(change);
   if (change.state.revision() < pauses_.revision()) return;  // One entry can have several.
   pauses_ = change.state;
-  if (pauses_.has_pause()) return;
   arm_retries();
-  for (const store::FollowUp& turn : std::exchange(paused_turns_, {})) start_children(turn);
-}
-
-void Runner::start_children(const store::FollowUp& follow_up) {
-  const bool accepted = services_.workers.try_post([this, follow_up,
-                                                    reader = &services_.store.reader(),
-                                                    post = services_.loop.poster()] {
-    std::map<std::string, std::optional<model::Job>> children;
-    for (const std::string& name : follow_up.children()) {
-      auto job = state::find_job(*reader, name);
-      if (job) {
-        children.emplace(name, std::move(*job));
-      } else {
-        log::error("runner: Cannot read dependent job", {{"job", name}, {"error", job.error()}});
-      }
-    }
-    post([this, follow_up, children = std::move(children)] {
-      for (const std::string& name : follow_up.children()) {
-        if (children.contains(name)) {
-          propose_child(follow_up, name, children.at(name));
-        } else {
-          start_child_later(follow_up, name);
-        }
-      }
-    });
-  });
-  if (accepted) return;
-  log::warning("runner: Cannot start dependent jobs now: all worker threads are busy",
-               {{"job", follow_up.job_name()}});
-  start_children_later(follow_up);
-}
-
-void Runner::start_children_later(const store::FollowUp& follow_up) {
-  delayed_follow_ups_.push_back(follow_up);
-  if (delayed_follow_ups_.size() > 1) return;
-  follow_up_timer_->start(kAgain, [this] {
-    for (const store::FollowUp& delayed : std::exchange(delayed_follow_ups_, {})) {
-      start_children(delayed);
-    }
-  });
-}
-
-void Runner::start_child_later(store::FollowUp follow_up, const std::string& name) {
-  if (!running_) return;
-  follow_up.clear_children();
-  follow_up.add_children(name);
-  start_children_later(follow_up);
-}
-
-bool Runner::waits_for_node(const store::FollowUp& follow_up, const model::Job& child) {
-  if (child.wait_for_node == Duration(0) && !without_node_since_.contains(child.uid)) return false;
-  NodeWaits& waits = without_node_since_[child.uid];
-  const std::pair key{follow_up.uid(), follow_up.group()};
-  const Duration now = services_.clock.steady();
-  const Duration since = waits.try_emplace(key, now).first->second;
-  if (waits.size() <= kNodeWaitsLimit && now - since < child.wait_for_node && !child.disabled &&
-      child.held_since.is_zero() && services_.nodes.select(child, child.tags).empty())
-    return true;
-  waits.erase(key);
-  if (waits.empty()) without_node_since_.erase(child.uid);
-  return false;
-}
-
-// A child that is gone gets no nodes, and is struck off the list like one that may not run.
-void Runner::propose_child(const store::FollowUp& follow_up, const std::string& name,
-                           const std::optional<model::Job>& child) {
-  if (!running_) return;
-  const bool is_scheduled = follow_up.has_queued_instant() && name == follow_up.job_name();
-  if (pauses_.has_pause() && (is_scheduled || pauses_.pause().holds_all())) {
-    store::FollowUp& turn = paused_turns_.emplace_back(follow_up);
-    turn.clear_children();
-    turn.add_children(name);
-    return;
-  }
-  if (is_held() || (child && waits_for_node(follow_up, *child)))
-    return start_child_later(follow_up, name);
-  store::DependentRunCommand command;
-  command.set_name(name);
-  command.set_parent_uid(follow_up.uid());
-  command.set_parent_group(follow_up.group());
-  command.set_group(groups_.next());
-  if (child) add_nodes(services_.nodes, services_.random, *child, &command);
-  set_time(command.mutable_now(), services_.clock.wall());
-  services_.propose(
-      {state::make_command(state::Kind::DependentRun, command)},
-      [this, follow_up, name](const Result<std::vector<raft::Outcome>>& outcomes) {
-        // Unavailable: a pause or a drain was committed first.
-        if (!outcomes || outcomes->front().code == ErrorCode::Unavailable)
-          start_child_later(follow_up, name);
-      },
-      false);
+  if (running_) triggers_->on_change(change);
 }
 
 }  // namespace dkron::runner

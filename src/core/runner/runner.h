@@ -10,7 +10,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +17,7 @@
 #include "core/runner/services.h"
 #include "core/runner/slots/slot_queue.h"
 #include "core/runner/time_limits.h"
+#include "core/runner/triggers.h"
 #include "core/state/views.h"
 
 namespace dkron::runner {
@@ -26,8 +26,6 @@ class Runner {
  public:
   static constexpr Duration kAgain = seconds(1);  // Pause after a proposal that did not go through.
   static constexpr std::size_t kPageRuns = 512;   // Taken over at a time.
-  // Runs of one dependent job that wait for a node. Further ones fail at once.
-  static constexpr std::size_t kNodeWaitsLimit = 100;
 
   Runner(Services services, GroupIds& groups);
 
@@ -58,6 +56,8 @@ class Runner {
   void on_change(const state::AttemptWaiting& change);
   void on_change(const state::WaitEnded& change);
   void on_change(const state::PoolChanged& change) { update_slots(change); }
+  void on_change(const state::ClusterVersionRaised& change) { update_slots(change); }
+  void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted& change) { update_slots(change); }
 
   std::map<std::string, state::PoolUsage> pool_usage() const;
@@ -70,7 +70,8 @@ class Runner {
     std::uint32_t attempt = 0;
     bool elsewhere = false;
   };
-  bool is_held() const;
+  bool awaits_reports() const { return services_.clock.steady() < reports_awaited_until_; }
+  bool are_retries_paused() const;
   template <class Kind>
   void update_slots(const Kind& change) {
     if (slots_ != nullptr) slots_->on_change(change);
@@ -85,35 +86,24 @@ class Runner {
   void propose_retry(const Retry& retry);
   void propose_retry(const Retry& retry, const std::vector<state::RunTarget>& others);
   void propose_retry_later(const Retry& retry);
-  void start_children(const store::FollowUp& follow_up);
-  void start_children_later(const store::FollowUp& follow_up);
-  void propose_child(const store::FollowUp& follow_up, const std::string& name,
-                     const std::optional<model::Job>& child);
-  void start_child_later(store::FollowUp follow_up, const std::string& name);
-  bool waits_for_node(const store::FollowUp& follow_up, const model::Job& child);
   struct TakeOver;
   void take_over_page(const std::shared_ptr<TakeOver>& take_over);
-  void reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job);
+  void reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job,
+              const state::JobFacts& facts);
 
   Services services_;
   GroupIds& groups_;
   bool running_ = false;
-  std::unique_ptr<SlotQueue> slots_;  // Null unless it is running.
+  std::unique_ptr<SlotQueue> slots_;  // These two are null unless it is running.
+  std::unique_ptr<Triggers> triggers_;
   std::uint64_t term_ = 0;     // Grows with each stop().
   TimeLimits allowed_times_;   // Behind which runs are ended,
   TimeLimits expected_times_;  // and told.
   std::multimap<Duration, Retry>
       retries_;  // By monotonic time: steps of the wall clock delay none.
   std::unique_ptr<Timer> retry_timer_;
-  std::vector<store::FollowUp> delayed_follow_ups_;  // Tried again when the timer ends.
-  std::unique_ptr<Timer> follow_up_timer_;
-  // Since when a child or a queued run has had no node, by steady time. The keys are the child's
-  // uid, and the follow-up's uid and group.
-  using NodeWaits = std::map<std::pair<std::uint64_t, std::int64_t>, Duration>;
-  std::map<std::uint64_t, NodeWaits> without_node_since_;
   store::SchedulerState pauses_;
-  std::vector<store::FollowUp> paused_turns_;  // They start when the scheduler is resumed.
-  Duration reports_awaited_until_{0};          // Steady time.
+  Duration reports_awaited_until_{0};  // Steady time.
 };
 
 }  // namespace dkron::runner

@@ -156,6 +156,8 @@ std::string_view reason_name(store::LedgerRow::Reason reason) {
     case store::LedgerRow::NODE_FULL: return "node full";
     case store::LedgerRow::BLOCKED: return "blocked";
     case store::LedgerRow::HELD: return "held";
+    case store::LedgerRow::POOL_PAUSED: return "pool paused";
+    case store::LedgerRow::LOST: return "lost";
     default: return "";
   }
 }

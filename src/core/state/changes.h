@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/state/definitions/job_facts.h"
 #include "core/state/index/job_terms.h"
 #include "domain/model/execution.h"
 #include "domain/model/jobs/job.h"
@@ -117,8 +118,9 @@ AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::Ope
 struct AttemptWaiting {
   std::shared_ptr<const model::Job> job;
   std::shared_ptr<const store::OpenGroup> run;  // Without its inputs.
-  int index = 0;  // Among the run's targets.
-  std::vector<std::string> taken_nodes{};  // By runs that its concurrency policy excludes.
+  int index = 0;                                // Among the run's targets.
+  std::vector<std::string> taken_nodes{};       // By runs that its concurrency policy excludes.
+  JobFacts facts{};
 };
 
 // The attempt no longer waits. If it has a slot, an AttemptOpened follows.
@@ -305,6 +307,11 @@ std::string_view reason_name(store::LedgerRow::Reason reason);
 // Whether the time has no known outcome, because the state that would have it was lost or replaced.
 constexpr bool may_have_run(store::LedgerRow::Reason reason) {
   return reason == store::LedgerRow::RESTORED || reason == store::LedgerRow::FAILOVER;
+}
+
+// Whether the time passed its job's own deadline.
+constexpr bool is_past_deadline(store::LedgerRow::Reason reason) {
+  return reason == store::LedgerRow::OUTSIDE_WINDOW || reason == store::LedgerRow::POLICY_SKIP;
 }
 
 // Sets the fields that follow from the definition alone.

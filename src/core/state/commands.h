@@ -79,6 +79,8 @@ enum class Kind : std::uint16_t {
   ResumePipeline = 62,
   HoldJob = 63,
   RecordBacklog = 64,
+  PausePool = 65,
+  ForgetLostAttempts = 66,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

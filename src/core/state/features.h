@@ -30,9 +30,18 @@ using ClusterVersion = std::uint64_t;
 
 inline constexpr ClusterVersion kFirstClusterVersion = 1;
 // The highest version that this build supports.
-inline constexpr ClusterVersion kMaxClusterVersion = 9;
+inline constexpr ClusterVersion kMaxClusterVersion = 10;
 // A node that supports this version serves the dispatch stream (rpc/dispatcher.h).
 inline constexpr ClusterVersion kDispatchStreamVersion = 8;
+// Runs wait for slots, and the pause of a recovery also stops retries and dependent jobs.
+inline constexpr ClusterVersion kSlotsVersion = 9;
+// Holds, deadlines and the order of queued runs apply wherever a run waits (start/policy.cpp).
+inline constexpr ClusterVersion kStartRulesVersion = 10;
+inline constexpr ClusterVersion kPoolPauseVersion = 10;
+inline constexpr ClusterVersion kBatchedCancelVersion = 10;
+inline constexpr ClusterVersion kHoldReleaseVersion = 10;
+inline constexpr ClusterVersion kRunOutcomeVersion = 10;
+inline constexpr ClusterVersion kUnstartedRunsVersion = 10;
 
 // The version that a request needs, and the feature of it that needs that version.
 struct Requirement {

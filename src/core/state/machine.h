@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "core/state/changes.h"
+#include "core/state/definitions/definition_cache.h"
 #include "core/state/features.h"
-#include "core/state/jobs/definition_cache.h"
 #include "core/state/recent_requests.h"
 #include "storage/raft/node.h"
 #include "storage/store/store.h"

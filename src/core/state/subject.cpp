@@ -7,10 +7,10 @@
 namespace dkron::state {
 
 std::span<const Subject> subjects() {
-  static const std::vector kSubjects{access_subject(),    backfill_subject(), backup_subject(),
-                                     calendars_subject(), cluster_subject(),  jobs_subject(),
-                                     pools_subject(),     runs_subject(),     secrets_subject(),
-                                     nodes_subject(),     history_subject(),  pipelines_subject()};
+  static const std::vector kSubjects{access_subject(),    secrets_subject(),  nodes_subject(),
+                                     calendars_subject(), cluster_subject(),  runs_subject(),
+                                     history_subject(),   backfill_subject(), pipelines_subject(),
+                                     pools_subject(),     backup_subject(),   jobs_subject()};
   return kSubjects;
 }
 

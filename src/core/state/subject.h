@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/state/command_table.h"
+#include "lib/base/try.h"
 
 namespace dkron::state {
 
@@ -59,9 +60,42 @@ struct RowKind {
   bool (*adapt)(RestoredRow* row) = nullptr;
 };
 
+// A run that is over. One that found no node has no targets.
+struct EndedRun {
+  const store::JobDefinition& definition;
+  const store::JobState& state;
+  const store::OpenGroup& run;
+  Instant end;
+  store::LedgerRow::Reason reason = store::LedgerRow::NONE;  // Why it found no node.
+  bool had_queued_run = false;                               // Of the job, until this end.
+};
+
+// How a subject follows what happens in the subjects below it, which do not know it.
+struct Hooks {
+  // The caller then stores the job's state and the run.
+  Result<void> (*run_opening)(Txn& txn, const store::JobDefinition& definition,
+                              store::JobState* state, store::OpenGroup* run) = nullptr;
+  Result<void> (*run_retrying)(Txn& txn, const store::JobDefinition& definition,
+                               store::OpenGroup* run) = nullptr;
+  // For records of any run that ends, before the job's state is stored.
+  Result<void> (*run_closed)(Txn& txn, const EndedRun& ended) = nullptr;
+  // For what follows from it. Not called for a run that is skipped, or ended by a restore.
+  Result<void> (*run_ended)(Txn& txn, const EndedRun& ended) = nullptr;
+  // The real result of a lost attempt has arrived after its run ended, and is stored as `row`.
+  Result<void> (*result_corrected)(Txn& txn, const store::JobState& state,
+                                   const store::DoneCommand& result,
+                                   const store::Execution& row) = nullptr;
+  // Scheduled times or triggers of a job have got this outcome.
+  Result<void> (*times_recorded)(Txn& txn, std::uint64_t uid, const std::string& job,
+                                 const store::LedgerRow& row) = nullptr;
+  Result<void> (*backfill_canceled)(Txn& txn, const store::CancelRunsCommand& cancel) = nullptr;
+  Result<void> (*cluster_recovered)(Txn& txn, const store::Recovery& recovery) = nullptr;
+};
+
 struct Subject {
   std::vector<CommandInfo> commands;
   std::vector<RowKind> rows;
+  Hooks hooks;
   // The subject's invariants: those of each job, and then the others.
   Result<void> (*check_job)(InvariantCheck& check, const FoundJob& job) = nullptr;
   Result<void> (*check)(InvariantCheck& check) = nullptr;
@@ -71,7 +105,18 @@ struct Subject {
   Result<std::vector<Write>> (*revocations)(const store::Reader& fenced) = nullptr;
 };
 
+// From the bottom up: a subject includes only those before it (tests/tidy/structure.py).
 std::span<const Subject> subjects();
+
+// Calls the hook of each subject that has it, in their order.
+template <class Hook, class... Arguments>
+Result<void> call_hooks(Hook Hooks::*hook, Arguments&&... arguments) {
+  for (const Subject& subject : subjects()) {
+    if (subject.hooks.*hook != nullptr) DK_TRY((subject.hooks.*hook)(arguments...));
+  }
+  return {};
+}
+
 // The kinds of all subjects, sorted by prefix.
 std::span<const RowKind* const> row_kinds();
 // Null if the key belongs to no subject.

@@ -25,23 +25,6 @@ Result<ClusterVersion> Txn::cluster_version() const {
   return cluster().map(cluster_version_of);
 }
 
-Result<std::optional<FoundJob>> Txn::find_job(const std::string& name) const {
-  DK_ASSIGN(auto definition, find<store::JobDefinition>(store::keys::definition(name)));
-  if (!definition) return std::nullopt;
-  DK_ASSIGN(auto state, find<store::JobState>(store::keys::state(definition->uid())));
-  if (!state) return fail(ErrorCode::Corrupt, "store: job " + name + " has no state row");
-  return FoundJob{std::move(*definition), std::move(*state)};
-}
-
-Result<std::optional<FoundJob>> Txn::find_job(std::uint64_t uid) const {
-  DK_ASSIGN(auto state, find<store::JobState>(store::keys::state(uid)));
-  if (!state) return std::nullopt;
-  DK_ASSIGN(auto definition, find<store::JobDefinition>(store::keys::definition(state->name())));
-  if (!definition)
-    return fail(ErrorCode::Corrupt, "store: job " + state->name() + " has no definition");
-  return FoundJob{std::move(*definition), std::move(*state)};
-}
-
 Result<std::optional<RunnableJob>> Txn::find_runnable_job(std::uint64_t uid) {
   DK_ASSIGN(auto&& state, find<store::JobState>(store::keys::state(uid)));
   if (!state) return std::nullopt;

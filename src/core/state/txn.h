@@ -17,8 +17,9 @@
 
 #include "core/state/changes.h"
 #include "core/state/command_table.h"
-#include "core/state/jobs/definition_cache.h"
-#include "core/state/runs/open_groups.h"
+#include "core/state/definitions/definition_cache.h"
+#include "core/state/definitions/job_rows.h"
+#include "core/state/open_groups.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/assert.h"
 #include "lib/base/try.h"
@@ -41,10 +42,6 @@ inline Outcome accept(const google::protobuf::MessageLite& response) {
   return Outcome{ErrorCode::Ok, {}, to_row_bytes(response)};
 }
 
-struct FoundJob {
-  store::JobDefinition definition;
-  store::JobState state;
-};
 // A job with a shared, cached definition, for commands that do not change the definition.
 struct RunnableJob {
   std::shared_ptr<const DefinitionCache::Entry> parsed;
@@ -85,8 +82,12 @@ class Txn {
   // A rule whose behavior changes between releases branches on this, never on the build.
   Result<ClusterVersion> cluster_version() const;
 
-  Result<std::optional<FoundJob>> find_job(const std::string& name) const;
-  Result<std::optional<FoundJob>> find_job(std::uint64_t uid) const;
+  Result<std::optional<FoundJob>> find_job(const std::string& name) const {
+    return find_job_rows(batch_, name);
+  }
+  Result<std::optional<FoundJob>> find_job(std::uint64_t uid) const {
+    return find_job_rows(batch_, uid);
+  }
   Result<std::optional<RunnableJob>> find_runnable_job(std::uint64_t uid);
   // Also publishes the job's new summary.
   void put_state(const store::JobDefinition& definition, store::JobState* state,

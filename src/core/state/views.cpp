@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "core/state/calendars/calendars.h"
+#include "core/state/features.h"
 #include "core/state/pools/pools.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
@@ -358,6 +359,7 @@ Result<OpenWork> list_open_work(const store::Reader& reader) {
   work.decided_until = get_time(restore.decided_until());
   DK_ASSIGN(work.scheduler, read_scheduler(reader));
   DK_ASSIGN(work.pools, list_pools(reader));
+  DK_ASSIGN(work.cluster_version, read_cluster(reader).map(cluster_version_of));
   return work;
 }
 
@@ -412,13 +414,13 @@ Result<std::vector<store::FencedServer>> read_fenced_servers(const store::Reader
 
 Result<std::uint32_t> count_active_runs(const store::Reader& reader, std::string_view node) {
   std::uint32_t count = 0;
-  DK_TRY(scan_prefix<store::OpenGroup>(
-      reader, "g/", [&](std::string_view, const store::OpenGroup& group) {
-        for (const store::Target& target : group.targets()) {
-          if (is_active_on(target, node)) ++count;
-        }
-        return true;
-      }));
+  DK_TRY(scan_prefix<store::OpenGroup>(reader, "g/",
+                                       [&](std::string_view, const store::OpenGroup& group) {
+                                         for (const store::Target& target : group.targets()) {
+                                           if (is_active_on(target, node)) ++count;
+                                         }
+                                         return true;
+                                       }));
   return count;
 }
 

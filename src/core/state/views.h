@@ -98,6 +98,7 @@ struct OpenWork {
   Instant decided_until;
   store::SchedulerState scheduler;
   std::vector<store::Pool> pools{};
+  std::uint64_t cluster_version = 0;
 };
 Result<OpenWork> list_open_work(const store::Reader& reader);
 

@@ -60,8 +60,9 @@ struct Execution {
   std::int64_t root_group = 0;
   Instant retry_at;  // The next attempt begins then; zero: none waits.
   bool is_backfill = false;
-  Duration retry_after{0};  // The least pause before a retry, if its receiver asked for one.
-  Values values{};          // For the job's children. Only in a node's result.
+  Duration retry_after{0};     // The least pause before a retry, if its receiver asked for one.
+  Values values{};             // For the job's children. Only in a node's result.
+  bool never_started = false;  // Its work is known not to have started, whatever `started_at` says.
 
   std::string id() const { return make_id(started_at, node_name); }
   static std::string make_id(Instant started_at, const std::string& node_name) {

@@ -16,7 +16,7 @@
 
 #include "core/runner/launcher.h"
 #include "core/runner/runner.h"
-#include "core/state/jobs/definition_cache.h"
+#include "core/state/definitions/definition_cache.h"
 #include "storage/store/memory_store.h"
 #include "tools/simulate/event.h"
 #include "tools/simulate/job_groups.h"

@@ -8,8 +8,8 @@
 
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/invariants.h"
-#include "core/state/pools/waiting.h"
 #include "core/state/runs/node_reports.h"
+#include "core/state/runs/open_run.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "recovery/lone_leader.h"
@@ -201,7 +201,8 @@ class LoadedRecoveries {
     for (const store::OpenGroup& run : work.groups) {
       for (const store::Target& target : run.targets()) {
         const bool is_paused = target.phase() == store::Target::WAITING &&
-                               state::is_paused(work.scheduler, run, target);
+                               work.scheduler.has_pause() && state::is_scheduled(run) &&
+                               !target.has_admitted_at();
         if (!is_paused && target.phase() != store::Target::FINAL)
           fail_simulation("a run never ends");
       }

@@ -36,17 +36,18 @@ store::LedgerRow::Reason Placer::obstacle_on(const std::string& node, const Wait
 
 std::pair<std::size_t, std::uint64_t> Placer::placement_rank(const std::string& node,
                                                              const Waiter& waiter) const {
-  if (waiter.placement == "least_busy") return {slots_.on_node(node), services_.random.next()};
+  if (waiter.job->placement == "least_busy") return {slots_.on_node(node), services_.random.next()};
   // The provisional node was drawn at random. Drawing again would disfavor nodes with a limit.
-  if (waiter.placement != "sticky") return {node != waiter.target->node(), services_.random.next()};
+  if (waiter.job->placement != "sticky")
+    return {node != waiter.target->node(), services_.random.next()};
   // A hash, so that runs of the job that wait together agree on a new node.
-  return {std::ranges::count(waiter.sticky_nodes, node) == 0,
+  return {std::ranges::count(waiter.job->sticky_nodes, node) == 0,
           std::hash<std::string>()(std::to_string(waiter.run->uid()) + node)};
 }
 
 Placer::Choice Placer::choose(const Waiter& waiter) {
   NodeNeeds preference = waiter.line->first.needs;
-  if (waiter.prefer_tags) preference.tags = waiter.prefer_tags;
+  if (waiter.job->prefer_tags) preference.tags = waiter.job->prefer_tags;
   const Names& preferred = matching(*waiter.line->second.job, preference);
   Choice choice{store::LedgerRow::NO_TARGET};
   std::tuple<bool, bool, std::pair<std::size_t, std::uint64_t>> best;

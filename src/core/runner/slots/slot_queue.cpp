@@ -3,8 +3,9 @@
 #include <algorithm>
 
 #include "core/state/commands.h"
-#include "core/state/pools/waiting.h"
+#include "core/state/runs/open_run.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 
 namespace dkron::runner {
 namespace {
@@ -40,6 +41,7 @@ std::string describe_obstacle(store::LedgerRow::Reason reason, const std::string
 
 void SlotQueue::load(const state::OpenWork& work) {
   scheduler_ = work.scheduler;
+  cluster_version_ = std::max(cluster_version_, work.cluster_version);
   // The previous leader may just have started a run.
   for (const store::Pool& pool : work.pools) pools_[pool.name()] = {pool, services_.clock.steady()};
   for (const store::DeletedRun& run : work.deleted_runs.list())
@@ -52,14 +54,28 @@ void SlotQueue::load(const state::OpenWork& work) {
   }
 }
 
-void SlotQueue::open() {
+Task SlotQueue::open() {
   is_open_ = true;
   opened_at_ = services_.clock.steady();
   for (const Task& change : std::exchange(deferred_, {})) change();
-  wake_after(Duration(0));
+  return [this] {
+    awaits_triggers_ = false;
+    wake_after(Duration(0));
+  };
+}
+
+Task SlotQueue::keep_freed_slot() {
+  if (!freed_ || waiting_.all().empty()) return [] {};
+  const SlotKey key{0, ++kept_slots_, freed_->node};  // No job has the uid 0.
+  slots_.take(key, SlotTable::kReserved, freed_->pool);
+  return [this, key] {
+    slots_.release(key, SlotTable::kReserved);
+    wake_after(Duration(0));
+  };
 }
 
 void SlotQueue::apply(const state::AttemptWaiting& change) {
+  DK_ASSERT(change.run->targets(change.index).phase() == store::Target::WAITING);
   Waiter& waiter = waiting_.add(change);
   const std::string& pool = waiter.target->pool();
   if (waiting_.pools().at(pool).by_age.size() <= kPoolWaitingLimit &&
@@ -79,7 +95,8 @@ void SlotQueue::apply(const state::AttemptOpened& change) {
 
 void SlotQueue::apply(const state::AttemptFinished& change) {
   const model::Execution& ended = change.execution;
-  slots_.release({change.uid, ended.group, ended.node_name}, ended.attempt);
+  auto pool = slots_.release({change.uid, ended.group, ended.node_name}, ended.attempt);
+  if (pool) freed_ = {std::move(*pool), ended.node_name};
 }
 
 void SlotQueue::apply(const state::AttemptMoved& change) {
@@ -100,18 +117,25 @@ void SlotQueue::apply(const state::JobDeleted& change) {
 void SlotQueue::apply(const state::DeletedRunChanged& change) {
   const store::DeletedRun& run = change.run;
   const SlotKey key{run.uid(), run.group(), run.node()};
-  change.is_open ? slots_.take(key, run.attempt(), run.pool()) : slots_.release(key, run.attempt());
+  if (change.is_open) return slots_.take(key, run.attempt(), run.pool());
+  slots_.release(key, run.attempt());
 }
 
 void SlotQueue::apply(const state::PoolChanged& change) {
-  pools_[change.pool.name()].limits = change.pool;
+  const store::Pool before = std::exchange(pools_[change.pool.name()].limits, change.pool);
   if (change.is_deleted) pools_.erase(change.pool.name());
+  if (before.has_pause() != (change.pool.has_pause() && !change.is_deleted)) review_all();
 }
 
 void SlotQueue::apply(const state::SchedulerChanged& change) {
   if (change.state.revision() < scheduler_.revision()) return;
   scheduler_ = change.state;
-  for (auto next = waiting_.all().begin(); next != waiting_.all().end();) review((next++)->second);
+  review_all();
+}
+
+void SlotQueue::apply(const state::ClusterVersionRaised& change) {
+  cluster_version_ = std::max(cluster_version_, change.version);
+  review_all();
 }
 
 std::map<std::string, state::PoolUsage> SlotQueue::usage() const {
@@ -120,7 +144,11 @@ std::map<std::string, state::PoolUsage> SlotQueue::usage() const {
     usage[name] = {.running = slots_.in_pool(name), .max_wait = state::max_wait_of(pool.limits)};
   for (const auto& [name, pool] : waiting_.pools()) {
     usage[name].waiting = pool.by_age.size();
-    usage[name].oldest_wait = std::max((*pool.by_age.begin())->since, last_resume(scheduler_));
+    // A run that waits for the end of a hold says nothing about its pool.
+    const auto oldest = std::ranges::find(pool.by_age, false, &Waiter::awaits_release);
+    usage[name].oldest_wait = oldest == pool.by_age.end()
+                                  ? services_.clock.wall()
+                                  : std::max((*oldest)->since, waits_since(name));
   }
   return usage;
 }
@@ -128,19 +156,33 @@ std::map<std::string, state::PoolUsage> SlotQueue::usage() const {
 // ---- Deciding
 
 void SlotQueue::review(Waiter& waiter) {
-  const Reason skipped =
-      state::reason_to_skip(scheduler_, *waiter.run, *waiter.target, waiter.is_disabled,
-                            services_.clock.wall(), waiter.is_held);
-  if (skipped != store::LedgerRow::NONE || !waiter.target->canceled_by().empty())
+  const Instant now = services_.clock.wall();
+  const auto pool = pools_.find(waiter.target->pool());
+  const state::StartFacts facts{
+      .version = cluster_version_,
+      .scheduler = state::facts_of(scheduler_, now),
+      .job = waiter.job->facts,
+      .is_pool_paused = pool != pools_.end() && pool->second.limits.has_pause()};
+  const state::StartRequest request = state::slot_request(*waiter.run, *waiter.target, now);
+  const state::Verdict verdict = state::may_start(facts, request);
+  if (verdict.action == state::Verdict::Action::Skip || !waiter.target->canceled_by().empty())
     return drop(waiter);
+  waiting_.set_deadline(waiter, state::find_deadline(facts, request));
+  waiter.awaits_release = verdict.reason == store::LedgerRow::HELD;
   WaitLine& line = waiter.line->second;
-  if (state::is_paused(scheduler_, *waiter.run, *waiter.target)) {
-    line.ready.erase(&waiter);
-    line.obstacle = store::LedgerRow::PAUSED;
-    line.blocked_at = services_.clock.wall();
-  } else {
+  if (verdict.starts()) {
     line.ready.insert(&waiter);
+    return;
   }
+  DK_ASSERT(verdict.action == state::Verdict::Action::Wait);
+  line.ready.erase(&waiter);
+  if (waiter.awaits_release) return;  // Other jobs share the line.
+  line.obstacle = verdict.reason;
+  line.blocked_at = now;
+}
+
+void SlotQueue::review_all() {
+  for (auto next = waiting_.all().begin(); next != waiting_.all().end();) review((next++)->second);
 }
 
 store::EndWaitCommand SlotQueue::end_wait(const Waiter& waiter, Reason reason) {
@@ -167,20 +209,31 @@ SlotQueue::Reason SlotQueue::last_obstacle(const Waiter& waiter) {
   return full_at > line.blocked_at ? store::LedgerRow::POOL_FULL : line.obstacle;
 }
 
-// A pause is no reason to fail, so the limit counts from its end. What a new leader takes over gets
-// some time to start.
+// The end of the latest pause of the scheduler or of the pool.
+Instant SlotQueue::waits_since(const std::string& pool) const {
+  const auto found = pools_.find(pool);
+  return std::max(
+      last_resume(scheduler_),
+      found == pools_.end() ? Instant() : model::get_time(found->second.limits.resumed_at()));
+}
+
+// A pause or a hold is no reason to fail, so the limit counts from its end. What a new leader takes
+// over gets some time to start.
 void SlotQueue::drop_expired() {
   if (scheduler_.has_pause()) return;
   const Instant now = services_.clock.wall();
-  const Instant resumed_at = last_resume(scheduler_);
   const Duration leading = services_.clock.steady() - opened_at_;
   std::vector<const Waiter*> expired;
   for (const auto& [name, pool] : waiting_.pools()) {
+    if (pools_[name].limits.has_pause()) continue;
+    const Instant resumed_at = waits_since(name);
     const Instant cutoff = now - state::max_wait_of(pools_[name].limits);
     for (const Waiter* waiter : pool.by_age) {
       if (std::max(waiter->since, resumed_at) > cutoff || expired.size() == kSlotBatch) break;
       if (waiter->since < now - leading && leading < std::min(kNodeGrace, now - cutoff)) break;
-      expired.push_back(waiter);
+      const bool was_held = waiter->run->kind() == store::OpenGroup::BACKFILL &&
+                            waiter->job->facts.released_at > cutoff;
+      if (!waiter->awaits_release && !was_held) expired.push_back(waiter);
     }
   }
   for (const Waiter* waiter : expired) {
@@ -204,8 +257,10 @@ void SlotQueue::wake_after(Duration delay) {
 
 void SlotQueue::decide() {
   wakes_at_.reset();
-  if (is_held_()) return wake_after(kSlotPoll);
+  if (awaits_triggers_ || awaits_reports_()) return wake_after(kSlotPoll);
   const Duration began = services_.clock.steady();
+  for (const Instant now = services_.clock.wall(); Waiter* waiter = waiting_.find_overdue(now);)
+    drop(*waiter);
   start_in_turns();
   drop_expired();
   // Deciding takes at most a third of the main loop's time.
@@ -259,6 +314,7 @@ bool SlotQueue::has_room(const std::string& name) {
 bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
   const std::string& name = waiter.target->pool();
   WaitLine& line = waiter.line->second;
+  DK_ASSERT(is_open_ && !line.ready.empty() && *line.ready.begin() == &waiter);
   const Duration now = services_.clock.steady();
   const auto [obstacle, node] = placer.choose(waiter);
   if (obstacle != store::LedgerRow::NONE) {
@@ -268,7 +324,7 @@ bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
   if (obstacle == store::LedgerRow::NO_TARGET) {
     const Duration since = line.without_node_since.emplace(line.without_node_since.value_or(now));
     if (std::min(now - since, services_.clock.wall() - waiter.since) <
-        std::max(kNodeGrace, waiter.wait_for_node))
+        std::max(kNodeGrace, waiter.job->wait_for_node))
       return false;
     drop(waiter, obstacle,
          "its node became unavailable while it waited, and no other could take it");
@@ -292,6 +348,7 @@ bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
 
 // A failed proposal may still be committed, so it is repeated rather than decided again.
 void SlotQueue::propose() {
+  DK_ASSERT(!batch_.empty());
   std::vector<raft::Command> commands;
   const Instant now = services_.clock.wall();
   for (store::EndWaitCommand& command : batch_) {

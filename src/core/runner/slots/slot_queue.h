@@ -26,15 +26,21 @@ class SlotQueue {
   static constexpr std::size_t kWaitingLimit = 500'000;
   static constexpr Duration kNodeGrace = seconds(30);  // Unless wait_for_node is longer.
 
-  // `is_held`: whether nothing may start yet.
-  SlotQueue(const Services& services, std::function<bool()> is_held)
-      : services_(services), is_held_(std::move(is_held)), timer_(services.loop.make_timer()) {}
+  // `awaits_reports`: whether a node may still report that it has started a waiting attempt.
+  SlotQueue(const Services& services, std::function<bool()> awaits_reports)
+      : services_(services),
+        awaits_reports_(std::move(awaits_reports)),
+        timer_(services.loop.make_timer()) {}
 
   // A new leader loads its state, and then opens the queue. Changes may be newer than that state,
   // so they take effect only then.
   void load(const state::OpenWork& work);
   void load(const state::AttemptWaiting& attempt) { apply(attempt); }
-  void open();
+  // Nothing starts until the result is called, so that triggered runs can take their places first.
+  [[nodiscard]] Task open();
+  // For the same reason, this keeps the slot of the attempt that ended last until the result is
+  // called. Neither result may be called after the queue is destroyed.
+  [[nodiscard]] Task keep_freed_slot();
 
   template <class Kind>
   void on_change(const Kind& change) {
@@ -54,6 +60,10 @@ class SlotQueue {
     std::uint64_t last_turn = 0;
     Instant full_at{};  // When it last kept an attempt from starting.
   };
+  struct FreedSlot {
+    std::string pool;
+    std::string node;
+  };
 
   void apply(const state::AttemptWaiting& change);
   void apply(const state::WaitEnded& change);
@@ -65,13 +75,16 @@ class SlotQueue {
   void apply(const state::DeletedRunChanged& change);
   void apply(const state::PoolChanged& change);
   void apply(const state::SchedulerChanged& change);
+  void apply(const state::ClusterVersionRaised& change);
 
   void review(Waiter& waiter);
+  void review_all();
   // Both remove the waiter.
   store::EndWaitCommand end_wait(const Waiter& waiter, Reason reason);
   void drop(const Waiter& waiter, Reason reason = store::LedgerRow::NONE,
             const std::string& why = {});
   Reason last_obstacle(const Waiter& waiter);
+  Instant waits_since(const std::string& pool) const;
   void drop_expired();
   void wake_after(Duration delay);
   void decide();
@@ -81,12 +94,16 @@ class SlotQueue {
   void propose();
 
   const Services& services_;
-  const std::function<bool()> is_held_;
+  const std::function<bool()> awaits_reports_;
   SlotTable slots_;
   WaitList waiting_;
   std::map<std::string, Pool> pools_;
   store::SchedulerState scheduler_;
+  state::ClusterVersion cluster_version_ = state::kFirstClusterVersion;
+  std::optional<FreedSlot> freed_;
+  std::int64_t kept_slots_ = 0;  // Numbers their keys.
   bool is_open_ = false;
+  bool awaits_triggers_ = true;
   Duration opened_at_{0};
   std::vector<Task> deferred_;
   std::deque<store::EndWaitCommand> drops_;

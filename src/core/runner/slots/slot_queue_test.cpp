@@ -3,7 +3,7 @@
 
 #include "core/runner/leader_fixture.h"
 #include "core/runner/node_choice.h"
-#include "core/state/pools/waiting.h"
+#include "core/state/runs/open_run.h"
 
 namespace dkron::runner {
 namespace {
@@ -243,9 +243,13 @@ TEST_F(SlotQueueTest, after_a_takeover_no_waiting_run_starts) {
   model::set_time(scheduler.mutable_takeover_at(), now);
   const auto waiting = published<state::AttemptWaiting>();
   ASSERT_EQ(waiting.size(), 3U);
-  for (const state::AttemptWaiting& attempt : waiting)
-    EXPECT_EQ(state::reason_to_skip(scheduler, *attempt.run, attempt.run->targets(0), false, now),
-              store::LedgerRow::FAILOVER);
+  for (const state::AttemptWaiting& attempt : waiting) {
+    const state::Verdict verdict =
+        state::may_start({.scheduler = state::facts_of(scheduler, now)},
+                         state::slot_request(*attempt.run, attempt.run->targets(0), now));
+    EXPECT_EQ(verdict.action, state::Verdict::Action::Skip);
+    EXPECT_EQ(verdict.reason, store::LedgerRow::FAILOVER);
+  }
 }
 
 TEST_F(SlotQueueTest, the_failure_limit_skips_the_waiting_runs) {

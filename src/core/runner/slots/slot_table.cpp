@@ -10,9 +10,12 @@ void SlotTable::take(const SlotKey& key, std::uint32_t attempt, const std::strin
   ++nodes_[std::get<2>(key)];
 }
 
-void SlotTable::release(const SlotKey& key, std::uint32_t attempt) {
+std::optional<std::string> SlotTable::release(const SlotKey& key, std::uint32_t attempt) {
   const auto slot = slots_.find(key);
-  if (slot != slots_.end() && slot->second.attempt == attempt) erase(slot);
+  if (slot == slots_.end() || slot->second.attempt != attempt) return std::nullopt;
+  std::string pool = slot->second.pool;
+  erase(slot);
+  return pool;
 }
 
 void SlotTable::release_job(std::uint64_t uid) {

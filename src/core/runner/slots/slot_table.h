@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <unordered_map>
@@ -19,8 +20,8 @@ class SlotTable {
   static constexpr std::uint32_t kReserved = 0;
 
   void take(const SlotKey& key, std::uint32_t attempt, const std::string& pool);
-  // Does nothing if another attempt holds the slot.
-  void release(const SlotKey& key, std::uint32_t attempt);
+  // Returns the slot's pool. Does nothing if another attempt holds the slot.
+  std::optional<std::string> release(const SlotKey& key, std::uint32_t attempt);
   void release_job(std::uint64_t uid);
 
   bool is_taken(const SlotKey& key) const { return slots_.contains(key); }

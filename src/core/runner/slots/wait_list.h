@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/runner/slots/slot_table.h"
@@ -25,10 +26,22 @@ struct NodeNeeds {
   auto operator<=>(const NodeNeeds&) const = default;
 };
 
+// What the waiting attempts of one job share, so that each costs the same whatever the job's size.
+struct WaitingJob {
+  std::size_t attempts = 0;
+  std::uint64_t revision = 0;  // Of the definition that the next three come from.
+  Duration wait_for_node{0};
+  std::string placement;
+  std::optional<model::StringMap> prefer_tags;
+  std::vector<std::string> sticky_nodes;
+  state::JobFacts facts;
+};
+
 struct Waiter;
 struct OldestFirst {
   bool operator()(const Waiter* a, const Waiter* b) const;
 };
+// Regular runs first, then by priority, then oldest first.
 struct ByPriority {
   bool operator()(const Waiter* a, const Waiter* b) const;
 };
@@ -49,20 +62,17 @@ struct WaitLine {
 };
 using WaitLines = std::map<WaitLine::Key, WaitLine>;
 
-// It does not keep its job, which can be large.
 struct Waiter {
   std::shared_ptr<const store::OpenGroup> run;
   const store::Target* target = nullptr;  // Within `run`.
   Instant since;
   WaitLines::iterator line;
+  const WaitingJob* job = nullptr;
   std::uint64_t job_revision = 0;
   std::uint32_t priority = 0;
-  bool is_disabled = false;
-  bool is_held = false;
-  Duration wait_for_node{0};
-  std::string placement;
-  std::optional<model::StringMap> prefer_tags;
-  std::vector<std::string> sticky_nodes;
+  bool yields = false;                // See state::yields_to_regular_runs().
+  bool awaits_release = false;        // Of its job's hold.
+  std::optional<Instant> deadline{};  // After which it is skipped.
   std::vector<std::string> taken_nodes;
 
   SlotKey key() const { return {run->uid(), run->group(), target->node()}; }
@@ -80,14 +90,21 @@ class WaitList {
   // Also removes its line and its pool if they become empty.
   void remove(const SlotKey& key);
   void remove_job(std::uint64_t uid);
+  void set_deadline(Waiter& waiter, std::optional<Instant> deadline);
+  // An attempt whose deadline is before `now`; null if there is none.
+  Waiter* find_overdue(Instant now);
 
   std::map<SlotKey, Waiter>& all() { return waiters_; }
   std::map<std::string, Pool>& pools() { return pools_; }
   const std::map<std::string, Pool>& pools() const { return pools_; }
 
  private:
+  const WaitingJob* share_job(const state::AttemptWaiting& attempt);
+
   std::map<SlotKey, Waiter> waiters_;
   std::map<std::string, Pool> pools_;
+  std::map<std::uint64_t, WaitingJob> jobs_;  // By uid.
+  std::set<std::pair<Instant, SlotKey>> deadlines_;
 };
 
 }  // namespace dkron::runner

@@ -10,10 +10,9 @@
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/rules.h"
-#include "core/state/cluster/rules.h"
-#include "core/state/pipelines/rules.h"
-#include "core/state/pools/rules.h"
+#include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/start_run.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
@@ -42,20 +41,6 @@ std::string why_nothing_to_run(const store::StartBackfillCommand& command,
   return text;
 }
 
-// False while a run that the job's concurrency excludes is in progress, queued or about to start.
-Result<bool> has_no_rival(Txn& txn, const store::JobDefinition& definition,
-                          const store::JobState& state) {
-  if (definition.concurrency().empty() || definition.concurrency() == "allow") return true;
-  DK_ASSIGN(const auto deleted, find_deleted_rivals(txn.batch(), definition));
-  if (deleted.list_size() > 0) return false;
-  DK_ASSIGN(const auto rivals, rivals_of(txn, definition, state));
-  for (const FoundJob& rival : rivals) {
-    DK_ASSIGN(const auto turns, read_turns(txn.batch(), rival.state.uid()));
-    if (!turns.empty() || rival.state.is_queued() || rival.state.open_groups() > 0) return false;
-  }
-  return true;
-}
-
 // Keeps the rows of the most recent runs.
 Result<void> trim_backfilled(Txn& txn, std::uint64_t uid, std::size_t keep) {
   DK_ASSIGN(const auto runs, list_backfilled_runs(txn.batch(), uid));
@@ -73,21 +58,6 @@ void put_backfill(Txn& txn, const store::Backfill& backfill) {
   txn.put(store::keys::backfill(backfill.uid()), backfill);
   if (!has_pending(backfill)) txn.batch().erase(store::keys::backfill_times(backfill.uid()));
   txn.publish(BackfillChanged{backfill.uid(), has_pending(backfill)});
-}
-
-Result<void> cancel_backfill_steps(Txn& txn, store::CancelRunsCommand cancel) {
-  DK_ASSIGN(const auto runs,
-            list_messages<store::PipelineRun>(txn.batch(), pipelines_of(cancel.uid())));
-  for (const store::PipelineRun& run : runs) {
-    if (run.backfill_id() == 0) continue;
-    DK_ASSIGN(const auto steps, list_steps(txn.batch(), run.root()));
-    for (const store::PipelineStep& step : steps) {
-      cancel.set_uid(step.uid());
-      cancel.set_group(step.group());
-      if (step.open_runs() > 0 && step.group() != 0) DK_TRY(apply_cancel_runs(txn, cancel));
-    }
-  }
-  return {};
 }
 
 }  // namespace
@@ -166,7 +136,7 @@ Result<Outcome> apply_cancel_backfill(Txn& txn, const store::CancelBackfillComma
     DK_TRY(keep_or_complete(txn, definition, group, &state));
   }
   *cancel.mutable_now() = command.now();
-  DK_TRY(cancel_backfill_steps(txn, cancel));
+  DK_TRY(call_hooks(&Hooks::backfill_canceled, txn, cancel));
   return accept_backfill(*backfill);
 }
 
@@ -179,23 +149,13 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
       found->launched() != command.position())
     return refuse(ErrorCode::Conflict, "this is not the next time of the backfill");
   store::Backfill& backfill = *found;
-  DK_ASSIGN(const auto pause, read_scheduler_pause(txn.batch()));
-  if (pause) return refuse(ErrorCode::Unavailable, "the scheduler is paused");
-  if (state.has_hold()) return refuse(ErrorCode::Unavailable, "the job is on hold");
-  DK_ASSIGN(const auto is_free, has_no_rival(txn, definition, state));
-  if (!is_free || running_of(backfill) >= backfill.request().parallel())
-    return refuse(ErrorCode::Unavailable, "another run must finish first");
-  std::vector<RunTarget> targets = targets_of(command);
-  if (targets.empty()) return refuse_without_target(txn, definition.name());
-  DK_TRY_RULE(check_not_drained(txn, targets, {}));
-
-  store::OpenGroup group;
-  group.set_group(command.group());
-  group.set_kind(store::OpenGroup::BACKFILL);
-  *group.mutable_scheduled_at() = command.scheduled_at();
-  DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
-  DK_TRY_RULE(
-      open_group(txn, definition, &state, std::move(group), std::move(targets), false, waits));
+  const Instant now = Instant::from_unix_nanos(command.group());
+  NewRun launch = new_run(command, {RunKind::Backfill, now, now}, store::OpenGroup::BACKFILL);
+  launch.request.is_at_parallel_limit = running_of(backfill) >= backfill.request().parallel();
+  *launch.row.mutable_scheduled_at() = command.scheduled_at();
+  DK_TRY_RULE(decide_start(txn, definition, &state, &launch));
+  DK_ASSERT(launch.verdict.starts());  // A backfill skips no time.
+  DK_TRY_RULE(start_run(txn, definition, &state, &launch));
   store::BackfilledRun run;
   run.set_group(command.group());
   txn.put(store::keys::backfilled(command.uid(), model::get_time(command.scheduled_at())), run);
@@ -205,40 +165,11 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
   return Outcome{};
 }
 
-Result<Outcome> run_backfill_step(Txn& txn, const store::DependentRunCommand& command,
-                                  const store::PipelineRun& pipeline, FoundJob* job) {
-  auto& [definition, state] = *job;
-  const Instant now = model::get_time(command.now());
-  const auto skip = [&](store::LedgerRow::Reason reason) {
-    return skip_step(txn, pipeline.root(), command.name(), reason, now).map([] {
-      return Outcome{};
-    });
-  };
-  DK_ASSIGN(const auto backfill, find_backfill(txn.batch(), pipeline.root().uid()));
-  if (pipeline.backfill_id() != 0 && backfill && backfill->status() == store::Backfill::CANCELED)
-    return skip(store::LedgerRow::NONE);
-  DK_ASSIGN(const auto pause, read_scheduler_pause(txn.batch()));
-  if (pause) return refuse(ErrorCode::Unavailable, "the scheduler is paused");
-  DK_ASSIGN(const auto is_free, has_no_rival(txn, definition, state));
-  if (!is_free) return refuse(ErrorCode::Unavailable, "another run must finish first");
-  std::vector<RunTarget> targets = targets_of(command);
-  DK_TRY_RULE(check_not_drained(txn, targets, {}));
-  DK_ASSIGN(const auto admission, admit(txn, definition, state, now, {}, &targets));
-  if (admission.reason != store::LedgerRow::NONE) return skip(admission.reason);
-  store::OpenGroup group;
-  group.set_group(command.group());
-  group.set_kind(store::OpenGroup::BACKFILL);
-  *group.mutable_root() = pipeline.root();
-  DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
-  DK_TRY_RULE(
-      open_group(txn, definition, &state, std::move(group), std::move(targets), false, waits));
-  txn.put_state(definition, &state);
-  return Outcome{};
-}
-
-Result<void> end_backfill_run(Txn& txn, const store::OpenGroup& group, std::string_view status,
-                              const store::JobState& state) {
-  DK_ASSERT(group.kind() == store::OpenGroup::BACKFILL);
+Result<void> end_backfill_run(Txn& txn, const EndedRun& ended) {
+  const store::OpenGroup& group = ended.run;
+  const store::JobState& state = ended.state;
+  if (group.kind() != store::OpenGroup::BACKFILL || group.is_reopened()) return {};
+  const std::string_view status = status_of(group);
   const bool has_succeeded = status == "success";
   const bool is_canceled = std::ranges::any_of(
       group.targets(), [](const store::Target& target) { return !target.canceled_by().empty(); });
@@ -272,7 +203,10 @@ Result<void> count_backfilled_time(Txn& txn, std::uint64_t uid, bool has_succeed
 }
 
 // The real result of a lost attempt has arrived after its run was recorded as failed.
-Result<void> correct_backfill_run(Txn& txn, std::uint64_t uid, const store::Execution& execution) {
+Result<void> correct_backfill_run(Txn& txn, const store::JobState& state, const store::DoneCommand&,
+                                  const store::Execution& execution) {
+  if (!execution.is_backfill()) return {};
+  const std::uint64_t uid = state.uid();
   const std::string key = store::keys::backfilled(uid, model::get_time(execution.scheduled_at()));
   DK_ASSIGN(auto run, txn.find<store::BackfilledRun>(key));
   if (!run || run->group() != execution.group() || run->result() == "success") return {};
@@ -295,27 +229,6 @@ Result<void> abandon_backfills(Txn& txn, const store::Time& now, const std::stri
   for (store::Backfill& backfill : running) {
     mark_canceled(now, by, &backfill);
     put_backfill(txn, backfill);
-  }
-  return {};
-}
-
-// Erases the oldest executions of backfills beyond half of `keep`, until at most `keep` executions
-// are left. This keeps a long backfill from displacing all regular runs.
-Result<void> erase_backfill_executions(Txn& txn, std::uint32_t keep, store::JobState* state) {
-  std::vector<std::string> backfilled;
-  const std::string rows = store::keys::executions_of(state->uid());
-  DK_TRY(txn.batch().scan(
-      rows, store::keys::end_of(rows), [&backfilled](std::string_view key, std::string_view value) {
-        store::Execution row;
-        if (row.ParseFromArray(value.data(), static_cast<int>(value.size())) && row.is_backfill())
-          backfilled.emplace_back(key);
-        return true;
-      }));
-  const std::size_t share = (keep + 1) / 2;
-  for (std::size_t i = 0; i + share < backfilled.size() && state->execution_count() > keep; ++i) {
-    txn.batch().erase(backfilled[i]);
-    txn.batch().erase(backfilled[i].replace(0, 1, "o"));
-    state->set_execution_count(state->execution_count() - 1);
   }
   return {};
 }

@@ -8,7 +8,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/past_days.h"
 #include "core/state/changes.h"
-#include "core/state/jobs/job_versions.h"
+#include "core/state/definitions/job_versions.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"

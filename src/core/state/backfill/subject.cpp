@@ -1,7 +1,6 @@
 // The descriptor of backfills.
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/rules.h"
-#include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/subject_builder.h"
 
 namespace dkron::state {
@@ -22,16 +21,28 @@ bool fail_restored_pipelines(RestoredRow* row) {
   return true;
 }
 
-Result<void> check_backfill(InvariantCheck& check, const FoundJob& job) {
-  const std::uint64_t uid = job.state.uid();
-  DK_ASSIGN(const auto backfill, find_backfill(check.reader, uid));
-  if (!backfill) return {};
-  check.expect(backfill->launched() <= backfill->total(), "its backfill launched too many runs");
+// The subject of pipelines checks a backfill that includes dependent jobs.
+Result<void> check_plain_backfill(InvariantCheck& check, const FoundJob& job) {
+  DK_ASSIGN(const auto backfill, find_backfill(check.reader, job.state.uid()));
+  if (!backfill || backfill->request().include_dependents()) return {};
+  return check_backfill(check, *backfill, 0);
+}
+
+Result<void> abandon_after_recovery(Txn& txn, const store::Recovery& recovery) {
+  return abandon_backfills(txn, recovery.at(), "an outage recovery");
+}
+
+}  // namespace
+
+Result<void> check_backfill(InvariantCheck& check, const store::Backfill& backfill,
+                            std::uint64_t pipeline_runs) {
+  const std::uint64_t uid = backfill.uid();
+  check.expect(backfill.launched() <= backfill.total(), "its backfill launched too many runs");
   DK_ASSIGN(const auto times,
             read_message<store::BackfillTimes>(check.reader, store::keys::backfill_times(uid)));
   check.expect_count(static_cast<std::uint64_t>(times.steps_ns_size()),
-                     has_pending(*backfill) ? backfill->total() : 0, "backfill times");
-  std::uint64_t running = 0;
+                     has_pending(backfill) ? backfill.total() : 0, "backfill times");
+  std::uint64_t running = pipeline_runs;
   DK_TRY(scan_prefix<store::OpenGroup>(
       check.reader, store::keys::groups_of(uid), [&](std::string_view, const auto& group) {
         if (group.kind() == store::OpenGroup::BACKFILL && !group.is_reopened() &&
@@ -39,21 +50,12 @@ Result<void> check_backfill(InvariantCheck& check, const FoundJob& job) {
           ++running;
         return true;
       }));
-  if (backfill->request().include_dependents()) {
-    DK_TRY(scan_prefix<store::PipelineRun>(check.reader, pipelines_of(uid),
-                                           [&](auto, const auto& run) {
-                                             if (run.backfill_id() != 0) ++running;
-                                             return true;
-                                           }));
-  }
-  check.expect_count(running, running_of(*backfill), "backfill runs in progress");
+  check.expect_count(running, running_of(backfill), "backfill runs in progress");
   check.expect(
-      backfill->status() != store::Backfill::RUNNING || running > 0 || has_pending(*backfill),
+      backfill.status() != store::Backfill::RUNNING || running > 0 || has_pending(backfill),
       "its backfill is running but has nothing left to do");
   return {};
 }
-
-}  // namespace
 
 Subject backfill_subject() {
   Subject subject;
@@ -82,7 +84,10 @@ Subject backfill_subject() {
        .is_readable = is_row_of<store::BackfillTimes, kUidKeyBytes>,
        .owner = Owner::JobOnce},
   };
-  subject.check_job = check_backfill;
+  subject.hooks = {.run_closed = end_backfill_run,
+                   .result_corrected = correct_backfill_run,
+                   .cluster_recovered = abandon_after_recovery};
+  subject.check_job = check_plain_backfill;
   return subject;
 }
 

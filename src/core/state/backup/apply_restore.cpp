@@ -13,7 +13,7 @@
 #include "core/state/machine.h"
 #include "core/state/pipelines/pipeline_editor.h"
 #include "core/state/pools/rules.h"
-#include "core/state/pools/waiting.h"
+#include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
@@ -93,13 +93,12 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
     target.set_phase(store::Target::FINAL);
   }
   state->set_open_groups(1);
-  DK_ASSIGN(auto rivals, rivals_of(txn, *definition, *state));
+  DK_ASSIGN(auto rivals, rivals_of(txn.batch(), *definition, *state));
   for (FoundJob& rival : rivals) {
     store::JobState* waiting = rival.state.uid() == group.uid() ? &*state : &rival.state;
     if (!waiting->is_queued()) continue;
     if (waiting->has_queued_instant())
-      DK_TRY(settle_queued(txn, waiting->uid(), waiting->queued_instant(),
-                           store::LedgerRow::RESTORED, 0));
+      DK_TRY(settle_queued(txn, waiting->queued_instant(), store::LedgerRow::RESTORED, 0, waiting));
     stop_waiting(waiting);
     txn.put_state(rival.definition, waiting);
   }

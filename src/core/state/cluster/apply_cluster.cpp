@@ -1,7 +1,7 @@
 // The cluster's own record: its ID, its version (features.h), read-only mode and past recoveries.
-#include "core/state/backfill/rules.h"
 #include "core/state/cluster/rules.h"
 #include "core/state/machine.h"
+#include "core/state/subject.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
@@ -22,7 +22,7 @@ Result<Outcome> apply_record_recovery(Txn& txn, const store::RecordRecoveryComma
   auto& list = *recoveries.mutable_list();
   if (list.size() > kRememberedRecoveries) list.erase(list.begin());
   txn.put(store::keys::kRecoveries, recoveries);
-  DK_TRY(abandon_backfills(txn, command.recovery().at(), "an outage recovery"));
+  DK_TRY(call_hooks(&Hooks::cluster_recovered, txn, command.recovery()));
   DK_TRY(recover_regions(txn, command.recovery()));
   return Outcome{};
 }

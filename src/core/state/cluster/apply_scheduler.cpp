@@ -86,18 +86,4 @@ Result<void> record_takeover(Txn& txn, const store::Time& at) {
   return {};
 }
 
-Result<Outcome> check_not_held(Txn& txn) {
-  DK_ASSIGN(const auto state, read_scheduler(txn.batch()));
-  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  if (version < 9 || !state.pause().holds_all()) return Outcome{};
-  return refuse(ErrorCode::Unavailable, "the scheduler is paused");
-}
-
-Result<Gate> gate_of(Txn& txn, const store::Time& instant, const store::Time& now) {
-  DK_ASSIGN(const auto state, read_scheduler(txn.batch()));
-  if (state.has_pause()) return Gate::Paused;
-  const Instant limit = skip_limit(state, model::get_time(now));
-  return !limit.is_zero() && model::get_time(instant) <= limit ? Gate::Skipped : Gate::Open;
-}
-
 }  // namespace dkron::state

@@ -8,8 +8,6 @@
 
 namespace dkron::state {
 
-enum class Gate { Open, Paused, Skipped };
-
 // apply_cluster.cpp
 Result<Outcome> apply_init_cluster(Txn& txn, const store::InitClusterCommand& command);
 Result<Outcome> apply_record_recovery(Txn& txn, const store::RecordRecoveryCommand& command);
@@ -46,9 +44,5 @@ Result<void> prepare_resume_scheduler(const PrepareContext& context,
                                       store::ResumeSchedulerCommand* command);
 Result<Outcome> apply_pause_scheduler(Txn& txn, const store::PauseSchedulerCommand& command);
 Result<Outcome> apply_resume_scheduler(Txn& txn, const store::ResumeSchedulerCommand& command);
-// Refuses a retry, a dependent run or a queued run during the pause of a recovery or a restore.
-Result<Outcome> check_not_held(Txn& txn);
-// Whether a run may start for this scheduled time.
-Result<Gate> gate_of(Txn& txn, const store::Time& instant, const store::Time& now);
 
 }  // namespace dkron::state

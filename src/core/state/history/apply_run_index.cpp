@@ -5,6 +5,8 @@
 
 #include "core/state/history/rules.h"
 #include "core/state/machine.h"
+#include "core/state/runs/open_run.h"
+#include "core/state/runs/rules.h"
 
 namespace dkron::state {
 namespace {
@@ -86,8 +88,20 @@ void index_run(Txn& txn, store::RunSummary summary) {
   txn.indexed_runs().push_back(std::move(run));
 }
 
-void index_times(Txn& txn, std::uint64_t uid, const std::string& job, const store::LedgerRow& row) {
+Result<void> index_times(Txn& txn, std::uint64_t uid, const std::string& job,
+                         const store::LedgerRow& row) {
   if (is_listed_without_run(row)) index_run(txn, summarize_times(uid, job, row));
+  return {};
+}
+
+Result<void> index_closed_run(Txn& txn, const EndedRun& ended) {
+  const store::OpenGroup& run = ended.run;
+  // skip_waiting_run() has indexed a run that never got a slot.
+  if (run.is_reopened() || (run.is_replaced() && is_automatic(run) && is_unstarted(run))) return {};
+  store::RunSummary summary = summarize_run(ended.definition.name(), run, ended.end);
+  summary.set_reason(ended.reason);
+  index_run(txn, std::move(summary));
+  return {};
 }
 
 Result<void> write_run_index(Txn& txn) {
@@ -127,18 +141,20 @@ Result<void> write_run_index(Txn& txn) {
 }
 
 // The summary stays in its series, and keeps its size.
-Result<void> correct_indexed_run(Txn& txn, std::uint64_t uid, std::int64_t group,
-                                 store::RunSummary::Outcome outcome) {
+Result<void> correct_indexed_run(Txn& txn, const store::JobState& state, const store::DoneCommand&,
+                                 const store::Execution& result) {
+  DK_ASSIGN(const auto outcome, find_corrected_outcome(txn, state.uid(), result));
+  if (!outcome) return {};
   DK_TRY(write_run_index(txn));
-  const std::int64_t time = index_time(Instant::from_unix_nanos(group));
+  const std::int64_t time = index_time(Instant::from_unix_nanos(result.group()));
   std::map<std::string, store::RunSummaries> corrected;
   for (const int series : {kProblemRuns, kLongRuns}) {
     DK_TRY(scan_rows<store::RunSummaries>(
         txn.batch(), key_before_second(series, time / kSecondNs + 1),
         run_index_key(series, time - 1), [&](std::string_view key, store::RunSummaries row) {
           for (store::RunSummary& run : *row.mutable_list()) {
-            if (run.uid() != uid || run.time() != time || run.count() != 0) continue;
-            run.set_outcome(outcome);
+            if (run.uid() != state.uid() || run.time() != time || run.count() != 0) continue;
+            run.set_outcome(*outcome);
             corrected.emplace(key, row);
           }
           return corrected.empty();

@@ -5,18 +5,21 @@
 #include <string>
 
 #include "core/state/history/run_index.h"
+#include "core/state/subject.h"
 #include "core/state/txn.h"
 
 namespace dkron::state {
 
 // These collect summaries in the Txn.
 void index_run(Txn& txn, store::RunSummary summary);
-void index_times(Txn& txn, std::uint64_t uid, const std::string& job, const store::LedgerRow& row);
+Result<void> index_closed_run(Txn& txn, const EndedRun& ended);
+Result<void> index_times(Txn& txn, std::uint64_t uid, const std::string& job,
+                         const store::LedgerRow& row);
 // Stores the collected summaries, and trims the index. No refusal may follow in the same command.
 Result<void> write_run_index(Txn& txn);
 // The real result of a lost attempt has changed the outcome of a finished run.
-Result<void> correct_indexed_run(Txn& txn, std::uint64_t uid, std::int64_t group,
-                                 store::RunSummary::Outcome outcome);
+Result<void> correct_indexed_run(Txn& txn, const store::JobState& state,
+                                 const store::DoneCommand& command, const store::Execution& result);
 // Executions from before `now` have been stored without a summary.
 Result<void> mark_run_index_incomplete(Txn& txn, Instant now);
 

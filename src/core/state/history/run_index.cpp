@@ -2,8 +2,7 @@
 
 #include <array>
 
-#include "core/state/pipelines/pipeline_rows.h"
-#include "core/state/pools/waiting.h"
+#include "core/state/runs/open_run.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
@@ -28,25 +27,6 @@ bool is_routine(RunSummary::Outcome outcome) {
 RunSeries series_of(const RunSummary& summary) {
   if (Duration(summary.length_ns()) >= minutes(1)) return kLongRuns;
   return is_routine(summary.outcome()) ? kRoutineRuns : kProblemRuns;
-}
-
-RunSummary::Outcome outcome_of(const store::OpenGroup& run) {
-  bool is_waiting = false;
-  bool has_success = false;
-  bool has_failure = run.targets().empty();
-  bool is_canceled = false;
-  for (const store::Target& target : run.targets()) {
-    if (target.phase() == store::Target::OPEN || target.phase() == store::Target::RETRY_PENDING)
-      return RunSummary::RUNNING;
-    is_waiting |= target.phase() == store::Target::WAITING;
-    has_success |= target.success();
-    has_failure |= !target.success() && !is_retired(target);
-    is_canceled |= !target.canceled_by().empty();
-  }
-  if (is_waiting) return RunSummary::WAITING;
-  if (!has_failure) return RunSummary::SUCCESS;
-  if (is_canceled) return RunSummary::CANCELED;
-  return has_success ? RunSummary::PARTIALLY_FAILED : RunSummary::FAILED;
 }
 
 RunSummary summarize_run(const std::string& job, const store::OpenGroup& run, Instant end) {

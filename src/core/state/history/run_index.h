@@ -30,7 +30,6 @@ std::int64_t run_index_time(std::string_view key);
 bool is_routine(store::RunSummary::Outcome outcome);
 RunSeries series_of(const store::RunSummary& summary);
 
-store::RunSummary::Outcome outcome_of(const store::OpenGroup& run);
 store::RunSummary summarize_run(const std::string& job, const store::OpenGroup& run, Instant end);
 store::RunSummary summarize_times(std::uint64_t uid, const std::string& job,
                                   const store::LedgerRow& row);

@@ -1,5 +1,5 @@
 // The descriptor of the run index.
-#include "core/state/history/run_index.h"
+#include "core/state/history/rules.h"
 #include "core/state/subject_builder.h"
 
 namespace dkron::state {
@@ -51,6 +51,9 @@ Subject history_subject() {
   Subject subject;
   subject.rows = {{.prefix = kRunIndexKey, .is_readable = is_run_index_state},
                   {.prefix = "y/r/", .is_readable = is_run_index_row}};
+  subject.hooks = {.run_closed = index_closed_run,
+                   .result_corrected = correct_indexed_run,
+                   .times_recorded = index_times};
   subject.check = check_run_index;
   return subject;
 }

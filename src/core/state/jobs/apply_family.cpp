@@ -1,4 +1,4 @@
-// Jobs that run behind others: who is whose parent, and which runs a child waits for.
+// Jobs that run behind others: who is whose parent.
 #include <algorithm>
 #include <deque>
 #include <iterator>
@@ -8,6 +8,7 @@
 
 #include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
+#include "core/state/pipelines/pipeline_rows.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
@@ -19,10 +20,6 @@ namespace {
 
 // Of one job. More are taken for a cycle.
 constexpr std::size_t kAncestorsLimit = 1'000;
-
-bool needs_all(const store::JobDefinition& definition) {
-  return definition.parents_size() > 0 && definition.parents_needed() != "any";
-}
 
 // A missing parent is not an error: it may have been deleted by an older version.
 Result<void> edit_dependents(Txn& txn, const std::string& parent, const std::string& child,
@@ -119,36 +116,6 @@ Result<void> add_deferred_dependents(Txn& txn) {
     txn.put_state(found->definition, &found->state);
   }
   return {};
-}
-
-// A run of `parent` that goes back to `root` has ended as `child` wants it: whether that is the
-// last thing it waits for.
-Result<bool> gather(Txn& txn, const store::JobDefinition& child, const std::string& parent,
-                    const store::Root& root) {
-  if (!needs_all(child)) return true;
-  const std::string key = keys::gathering(child.uid(), root.uid(), root.group());
-  DK_ASSIGN(auto stored, txn.find<store::Gathering>(key));
-  store::Gathering gathering = stored.value_or(store::Gathering());
-  std::set<std::string> there(gathering.parents().begin(), gathering.parents().end());
-  there.insert(parent);
-  const bool is_whole = std::all_of(child.parents().begin(), child.parents().end(),
-                                    [&there](const auto& name) { return there.count(name) != 0; });
-  if (is_whole) {
-    txn.batch().erase(key);
-    return true;
-  }
-  gathering.mutable_parents()->Assign(there.begin(), there.end());
-  txn.put(key, gathering);
-  if (stored) return false;
-  // Those that will never be whole, since a parent failed, make room for new ones.
-  std::vector<std::string> all;
-  const std::string rows = keys::gatherings_of(child.uid());
-  DK_TRY(txn.batch().scan(rows, keys::end_of(rows), [&all](std::string_view found, auto) {
-    all.emplace_back(found);
-    return true;
-  }));
-  if (all.size() > kGatherings) txn.batch().erase(all.front());
-  return false;
 }
 
 }  // namespace dkron::state

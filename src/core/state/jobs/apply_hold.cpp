@@ -1,9 +1,11 @@
-// Holding and releasing a job. admit() and reason_to_skip() act on the hold.
+// Holding and releasing a job. A hold stops a job without changing its definition;
+// may_start() acts on it, and the leader releases one whose end has passed.
 #include <cstddef>
 #include <string>
 
-#include "core/state/jobs/hold.h"
-#include "core/state/pools/rules.h"
+#include "core/state/jobs/rules.h"
+#include "core/state/runs/slot_waits.h"
+#include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
 
@@ -31,7 +33,7 @@ Result<Outcome> apply_hold_job(Txn& txn, const store::HoldJobCommand& command) {
   DK_ASSIGN(auto found, txn.find_job(command.name()));
   if (!found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
   auto& [definition, state] = *found;
-  if (command.is_expiry() && is_on_hold(state, model::get_time(command.now())))
+  if (command.is_expiry() && facts_of(definition, state).is_on_hold(model::get_time(command.now())))
     return refuse(ErrorCode::Conflict, "the hold has been extended");
   state.clear_hold();
   if (command.has_hold()) *state.mutable_hold() = command.hold();

@@ -4,10 +4,14 @@
 #include <string>
 #include <vector>
 
+#include "core/state/subject.h"
 #include "core/state/txn.h"
 #include "migration.pb.h"
 
 namespace dkron::state {
+
+// apply_ephemeral.cpp
+Result<void> erase_ephemeral_job(Txn& txn, const EndedRun& ended);
 
 // apply_family.cpp
 Result<Outcome> check_parents(Txn& txn, const store::JobDefinition& definition);
@@ -15,8 +19,10 @@ Result<void> move_to_parents(Txn& txn, const std::string& child,
                              const std::vector<std::string>& before,
                              const std::vector<std::string>& after);
 Result<void> add_deferred_dependents(Txn& txn);
-Result<bool> gather(Txn& txn, const store::JobDefinition& child, const std::string& parent,
-                    const store::Root& root);
+
+// apply_hold.cpp
+Result<void> prepare_hold_job(const PrepareContext& context, store::HoldJobCommand* command);
+Result<Outcome> apply_hold_job(Txn& txn, const store::HoldJobCommand& command);
 
 // apply_import.cpp
 Result<void> prepare_import_history(const PrepareContext& context,

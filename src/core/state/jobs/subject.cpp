@@ -1,8 +1,7 @@
 // The descriptor of job definitions.
 #include <algorithm>
 
-#include "core/state/jobs/hold.h"
-#include "core/state/jobs/job_versions.h"
+#include "core/state/definitions/job_versions.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject_builder.h"
@@ -136,6 +135,7 @@ Subject jobs_subject() {
        .noun = "waiting multi-parent run",
        .json_name = "runs that wait for further parents"},
   };
+  subject.hooks.run_ended = erase_ephemeral_job;
   subject.check_job = check_definition;
   subject.check = check_dependencies;
   return subject;

@@ -4,7 +4,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/history/run_index.h"
-#include "core/state/jobs/rules.h"
+#include "core/state/machine.h"
 #include "core/state/pipelines/pipeline_editor.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/runs/rules.h"
@@ -59,6 +59,45 @@ Result<void> create_pipeline_run(Txn& txn, const store::OpenGroup& root, store::
 template <class Map>
 void merge_values(const Map& added, Map* values) {
   for (const auto& [name, value] : added) (*values)[name] = value;
+}
+
+Result<void> receive_values(Txn& txn, const store::JobDefinition& definition,
+                            store::OpenGroup* run) {
+  if (!run->has_step()) return {};
+  for (const std::string& name : model::parents_of(definition)) {
+    DK_ASSIGN(const auto parent, txn.read<store::PipelineStep>(step_key(root_of(*run), name)));
+    merge_values(parent.values(), run->mutable_step()->mutable_received());
+  }
+  return {};
+}
+
+// Records that a run of `parent` has ended as `child` needs it. Returns whether it was the last.
+Result<bool> gather(Txn& txn, const store::JobDefinition& child, const std::string& parent,
+                    const store::Root& root) {
+  if (!needs_all(child)) return true;
+  const std::string key = store::keys::gathering(child.uid(), root.uid(), root.group());
+  DK_ASSIGN(auto stored, txn.find<store::Gathering>(key));
+  store::Gathering gathering = stored.value_or(store::Gathering());
+  std::set<std::string> there(gathering.parents().begin(), gathering.parents().end());
+  there.insert(parent);
+  const bool is_whole = std::all_of(child.parents().begin(), child.parents().end(),
+                                    [&there](const auto& name) { return there.count(name) != 0; });
+  if (is_whole) {
+    txn.batch().erase(key);
+    return true;
+  }
+  gathering.mutable_parents()->Assign(there.begin(), there.end());
+  txn.put(key, gathering);
+  if (stored) return false;
+  // Those that will never be complete, because a parent failed, make room for new ones.
+  std::vector<std::string> all;
+  const std::string rows = store::keys::gatherings_of(child.uid());
+  DK_TRY(txn.batch().scan(rows, store::keys::end_of(rows), [&all](std::string_view found, auto) {
+    all.emplace_back(found);
+    return true;
+  }));
+  if (all.size() > kGatherings) txn.batch().erase(all.front());
+  return false;
 }
 
 // After a resume, the steps decide. So they do in a backfill, which would displace the gatherings
@@ -129,30 +168,14 @@ Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store:
   return pipeline->save();
 }
 
-Result<void> receive_values(Txn& txn, const store::JobDefinition& definition,
-                            store::OpenGroup* run) {
-  if (!run->has_step()) return {};
-  for (const std::string& name : model::parents_of(definition)) {
-    DK_ASSIGN(const auto parent, txn.read<store::PipelineStep>(step_key(root_of(*run), name)));
-    merge_values(parent.values(), run->mutable_step()->mutable_received());
-  }
-  return {};
+// A run can be recalled before the results of its parents have arrived.
+Result<void> retry_step(Txn& txn, const store::JobDefinition& definition, store::OpenGroup* run) {
+  return run->is_recalled() ? receive_values(txn, definition, run) : Result<void>();
 }
 
-bool has_too_many_values(const store::DoneCommand& result, const store::OpenGroup& run) {
-  if (!run.has_step() || result.values().empty()) return false;
-  auto all = run.step().produced();
-  merge_values(result.values(), &all);
-  std::size_t bytes = 0;
-  for (const auto& [name, value] : all) bytes += name.size() + value.size();
-  return all.size() > model::kValuesLimit || bytes > model::kValuesLimitBytes;
-}
-
-void keep_values(const store::DoneCommand& result, store::OpenGroup* run) {
-  if (run->has_step()) merge_values(result.values(), run->mutable_step()->mutable_produced());
-}
-
-Result<void> end_step(Txn& txn, const store::JobState& state, const store::OpenGroup& run) {
+Result<void> end_step(Txn& txn, const EndedRun& ended) {
+  const store::JobState& state = ended.state;
+  const store::OpenGroup& run = ended.run;
   if (run.is_reopened() || (!run.has_step() && state.dependent_jobs().empty())) return {};
   DK_ASSIGN(auto pipeline, PipelineEditor::open(txn, root_of(run), end_time(txn, state)));
   if (!pipeline || !run.has_step())
@@ -202,19 +225,19 @@ Result<void> cancel_steps(Txn& txn, const store::JobState& state) {
                                  : Result<void>();
 }
 
-Result<void> correct_step(Txn& txn, const store::Execution& lost, const store::DoneCommand& result,
-                          RunSummary::Outcome outcome) {
-  store::Root root;
-  root.set_uid(lost.root_uid());
-  root.set_group(lost.root_group() != 0 ? lost.root_group() : lost.group());
-  const std::string key = step_key(root, lost.job_name());
-  DK_ASSIGN(auto step, txn.find<store::PipelineStep>(key));
-  if (!step || step->group() != lost.group()) return {};
-  step->set_outcome(outcome);
-  step->clear_reason();
-  *step->mutable_finished_at() = result.finished_at();
-  merge_values(result.values(), step->mutable_values());
-  txn.put(key, *step);
+Result<void> cancel_backfill_steps(Txn& txn, const store::CancelRunsCommand& command) {
+  store::CancelRunsCommand cancel = command;
+  DK_ASSIGN(const auto runs,
+            list_messages<store::PipelineRun>(txn.batch(), pipelines_of(cancel.uid())));
+  for (const store::PipelineRun& run : runs) {
+    if (run.backfill_id() == 0) continue;
+    DK_ASSIGN(const auto steps, list_steps(txn.batch(), run.root()));
+    for (const store::PipelineStep& step : steps) {
+      cancel.set_uid(step.uid());
+      cancel.set_group(step.group());
+      if (step.open_runs() > 0 && step.group() != 0) DK_TRY(apply_cancel_runs(txn, cancel));
+    }
+  }
   return {};
 }
 

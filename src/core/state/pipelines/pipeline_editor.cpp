@@ -110,8 +110,8 @@ Result<void> PipelineEditor::show_on_job(const StepVerdict& verdict, bool was_bl
   if (is_blocked && !was_blocked && !state.has_next()) {
     store::Time now;
     model::set_time(&now, now_);
-    DK_TRY(add_skipped_child(txn_, now_, now, {store::LedgerRow::BLOCKED, {verdict.cause, id}},
-                             &state));
+    DK_TRY(
+        add_skipped_child(txn_, now_, now, store::LedgerRow::BLOCKED, {verdict.cause, id}, &state));
   }
   // A run of only a part of the pipeline does not make up for an earlier one.
   if (id >= state.blocked_run() && (is_blocked || was_blocked)) {

@@ -3,22 +3,16 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <utility>
 
-#include "core/state/jobs/hold.h"
+#include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
 
 using store::RunSummary;
-
-store::Root root_of(const store::OpenGroup& run) {
-  if (run.has_root()) return run.root();
-  store::Root root;
-  root.set_uid(run.uid());
-  root.set_group(run.group());
-  return root;
-}
 
 std::string pipelines_of(std::uint64_t uid) {
   std::string key = "y/p/";
@@ -60,6 +54,10 @@ Result<std::set<std::string>> with_ancestors(const store::Reader& reader,
   return found;
 }
 
+bool needs_all(const store::JobDefinition& definition) {
+  return definition.parents_size() > 0 && definition.parents_needed() != "any";
+}
+
 bool follows(const store::JobDefinition& child, bool has_succeeded) {
   return child.on_parent() == "always" || (child.on_parent() == "failure") != has_succeeded;
 }
@@ -90,17 +88,40 @@ Result<StepVerdict> judge_by_parent(const store::Reader& reader, const store::Pi
                      outcome == RunSummary::BLOCKED ? parent->blocked_by() : name};
 }
 
-Result<std::string> find_resume_obstacle(const store::Reader& reader, const store::PipelineRun& run,
-                                         const store::PipelineStep& step,
-                                         const store::JobDefinition& job, Instant now) {
-  DK_ASSIGN(const auto state, read_message<store::JobState>(reader, store::keys::state(job.uid())));
-  DK_ASSIGN(const auto reopened, reader.get(store::keys::group(job.uid(), step.group())));
-  if (job.disabled()) return "it is disabled";
-  if (is_on_hold(state, now)) return "it is on hold";
+// Why the step cannot start again now; empty if it can.
+Result<std::string> why_not_resumable(const store::Reader& reader, const store::PipelineRun& run,
+                                      const store::PipelineStep& step, const FoundJob& job,
+                                      Instant now) {
+  DK_ASSIGN(const auto reopened, reader.get(store::keys::group(job.state.uid(), step.group())));
   if (reopened) return "its lost run is still in progress";
-  if (state.open_groups() > 0 && (job.concurrency() == "forbid" || job.concurrency() == "replace"))
-    return "another of its runs is in progress";
-  return step.job() == run.job() && run.lacks_inputs() ? "its inputs were lost in an outage" : "";
+  if (step.job() == run.job() && run.lacks_inputs()) return "its inputs were lost in an outage";
+  const StartRequest request{RunKind::Resumed, now, now};
+  DK_ASSIGN(const auto facts, read_start_facts(reader, job.definition, job.state, request));
+  return std::string(may_start(facts, request).cause);
+}
+
+// A resume triggers its steps together, so one that forbids overlaps would be skipped if another
+// had its concurrency key. Those that can queue go last.
+Result<void> stop_rival_steps(const store::Reader& reader, ResumePlan* plan) {
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  if (cluster_version_of(cluster) < kStartRulesVersion) return {};
+  std::set<std::string> taken_keys;
+  std::vector<std::string> queueing;
+  for (const std::string& name : std::exchange(plan->jobs, {})) {
+    DK_ASSIGN(const auto job,
+              read_message<store::JobDefinition>(reader, store::keys::definition(name)));
+    if (job.concurrency_key().empty()) {
+      plan->jobs.push_back(name);
+    } else if (concurrency_of(job) != Concurrency::Forbid) {
+      queueing.push_back(name);
+    } else if (taken_keys.insert(job.concurrency_key()).second) {
+      plan->jobs.push_back(name);
+    } else {
+      plan->stopped[name] = "another step with its concurrency key starts first";
+    }
+  }
+  plan->jobs.insert(plan->jobs.end(), queueing.begin(), queueing.end());
+  return {};
 }
 
 }  // namespace
@@ -129,18 +150,17 @@ Result<ResumePlan> plan_resume(const store::Reader& reader, const store::Pipelin
   std::map<std::string, std::vector<std::string>> ready;  // With their parents.
   for (const store::PipelineStep& step : steps) {
     if (!is_unsuccessful(step)) continue;
-    DK_ASSIGN(const auto job,
-              find_message<store::JobDefinition>(reader, store::keys::definition(step.job())));
+    DK_ASSIGN(const auto job, find_job_rows(reader, step.job()));
     if (!job) continue;
     DK_ASSIGN(const auto verdict,
-              step.job() == run.job() ? StepVerdict{} : judge_step(reader, run, *job));
+              step.job() == run.job() ? StepVerdict{} : judge_step(reader, run, job->definition));
     if (verdict.outcome != RunSummary::RUNNING) continue;
-    DK_ASSIGN(const auto obstacle, find_resume_obstacle(reader, run, step, *job, now));
+    DK_ASSIGN(const auto obstacle, why_not_resumable(reader, run, step, *job, now));
     if (!obstacle.empty()) {
       plan.stopped[step.job()] = obstacle;
     } else {
       ready[step.job()] =
-          step.job() == run.job() ? std::vector<std::string>() : model::parents_of(*job);
+          step.job() == run.job() ? std::vector<std::string>() : model::parents_of(job->definition);
     }
   }
   for (const auto& [name, parents] : ready) {
@@ -148,6 +168,7 @@ Result<ResumePlan> plan_resume(const store::Reader& reader, const store::Pipelin
         parents, [&ready](const auto& parent) { return ready.contains(parent); });
     (waits ? plan.following : plan.jobs).push_back(name);
   }
+  DK_TRY(stop_rival_steps(reader, &plan));
   return plan;
 }
 

@@ -9,14 +9,12 @@
 #include <string>
 #include <vector>
 
+#include "core/state/runs/open_run.h"
 #include "history.pb.h"
 #include "lib/base/time.h"
 #include "storage/store/store.h"
 
 namespace dkron::state {
-
-// The first run in the chain of parents, which may be this one.
-store::Root root_of(const store::OpenGroup& run);
 
 std::string pipelines_of(std::uint64_t uid);
 std::string pipeline_key(const store::Root& root);
@@ -31,6 +29,8 @@ Result<std::vector<store::PipelineStep>> list_steps(const store::Reader& reader,
 Result<std::set<std::string>> with_ancestors(const store::Reader& reader,
                                              std::vector<std::string> jobs);
 
+// Whether the job waits for several parents, rather than following each.
+bool needs_all(const store::JobDefinition& definition);
 // Whether the child runs after a parent's run that ended in this way.
 bool follows(const store::JobDefinition& child, bool has_succeeded);
 // Whether the step has ended, and has neither succeeded nor turned out to be unnecessary.

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/subject.h"
 #include "core/state/txn.h"
 
 namespace dkron::state {
@@ -12,21 +13,20 @@ namespace dkron::state {
 // children. The caller writes the state and the run.
 Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
                         store::OpenGroup* run);
-Result<void> receive_values(Txn& txn, const store::JobDefinition& definition,
-                            store::OpenGroup* run);
-// Together with those from the run's other nodes.
-bool has_too_many_values(const store::DoneCommand& result, const store::OpenGroup& run);
-void keep_values(const store::DoneCommand& result, store::OpenGroup* run);
+Result<void> retry_step(Txn& txn, const store::JobDefinition& definition, store::OpenGroup* run);
 // Records the end of the run, and triggers the children that follow it.
-Result<void> end_step(Txn& txn, const store::JobState& state, const store::OpenGroup& run);
+Result<void> end_step(Txn& txn, const EndedRun& ended);
 // The job was triggered, but does not run. Without a reason, it counts as canceled.
 Result<void> skip_step(Txn& txn, const store::Root& root, const std::string& job,
                        store::LedgerRow::Reason reason, Instant now);
 // For a job that is about to be deleted.
 Result<void> cancel_steps(Txn& txn, const store::JobState& state);
+Result<void> cancel_backfill_steps(Txn& txn, const store::CancelRunsCommand& command);
 // The real result of a lost attempt has arrived after its run ended. No children follow.
-Result<void> correct_step(Txn& txn, const store::Execution& lost, const store::DoneCommand& result,
-                          store::RunSummary::Outcome outcome);
+Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
+                              const store::DoneCommand& result, const store::Execution& row);
+
+Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& command);
 
 Result<void> prepare_resume_pipeline(const PrepareContext& context,
                                      store::ResumePipelineCommand* command);

@@ -1,6 +1,8 @@
 // The descriptor of pipeline runs.
 #include <map>
 
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/backfill/rules.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/subject_builder.h"
 #include "domain/model/rows.h"
@@ -72,15 +74,31 @@ Result<void> check_pipelines(InvariantCheck& check) {
   });
 }
 
+Result<void> check_backfilled_pipelines(InvariantCheck& check, const FoundJob& job) {
+  DK_ASSIGN(const auto backfill, find_backfill(check.reader, job.state.uid()));
+  if (!backfill || !backfill->request().include_dependents()) return {};
+  std::uint64_t unfinished = 0;
+  DK_TRY(scan_prefix<store::PipelineRun>(check.reader, pipelines_of(job.state.uid()),
+                                         [&unfinished](auto, const auto& run) {
+                                           if (run.backfill_id() != 0) ++unfinished;
+                                           return true;
+                                         }));
+  return check_backfill(check, *backfill, unfinished);
+}
+
 }  // namespace
 
 Subject pipelines_subject() {
   Subject subject;
-  subject.commands = {command_row<apply_resume_pipeline, prepare_resume_pipeline>(
-      Kind::ResumePipeline, "ResumePipeline", 9, Origin::User, [](auto& teller, auto& c) {
-        return "pipeline run " + std::to_string(c.root().group()) + " of " +
-               teller.job(c.root().uid()) + " resumed";
-      })};
+  subject.commands = {
+      command_row<apply_dependent_run>(
+          Kind::DependentRun, "DependentRun", 1, Origin::Cluster,
+          [](auto& teller, auto& c) { return teller.job(c.name()) + " run after its parent"; }),
+      command_row<apply_resume_pipeline, prepare_resume_pipeline>(
+          Kind::ResumePipeline, "ResumePipeline", 9, Origin::User, [](auto& teller, auto& c) {
+            return "pipeline run " + std::to_string(c.root().group()) + " of " +
+                   teller.job(c.root().uid()) + " resumed";
+          })};
   subject.rows = {
       {.prefix = "y/p/",
        .is_readable = is_pipeline_row,
@@ -91,6 +109,12 @@ Subject pipelines_subject() {
        .owner = Owner::Job,
        .adapt = end_restored_step},
   };
+  subject.hooks = {.run_opening = begin_step,
+                   .run_retrying = retry_step,
+                   .run_ended = end_step,
+                   .result_corrected = correct_pipeline,
+                   .backfill_canceled = cancel_backfill_steps};
+  subject.check_job = check_backfilled_pipelines;
   subject.check = check_pipelines;
   return subject;
 }

@@ -4,11 +4,12 @@
 
 #include "core/state/cluster/rules.h"
 #include "core/state/history/rules.h"
-#include "core/state/jobs/hold.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pools/pools.h"
 #include "core/state/pools/rules.h"
-#include "core/state/pools/waiting.h"
+#include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/slot_waits.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
@@ -20,18 +21,6 @@ namespace {
 using store::LedgerRow;
 
 constexpr Duration kLateStart = seconds(5);  // As scheduler::kOnTime.
-
-// Does nothing if the run has no row, or if that was trimmed.
-template <class Edit>
-Result<void> edit_ledger_row(Txn& txn, const store::OpenGroup& run, Edit edit) {
-  if (!is_scheduled(run)) return {};
-  const std::string key = store::keys::ledger(run.uid(), model::get_time(run.scheduled_at()));
-  DK_ASSIGN(auto row, txn.find<LedgerRow>(key));
-  if (!row || row->group() != run.group()) return {};
-  edit(*row);
-  txn.put(key, *row);
-  return {};
-}
 
 void close_ledger_wait(LedgerRow::Reason reason, Instant now, LedgerRow* row) {
   const Duration length = now - Instant::from_unix_nanos(row->group());
@@ -46,15 +35,11 @@ Result<void> record_never_started(Txn& txn, const store::OpenGroup& run, LedgerR
   txn.publish(InstantsSkipped{run.uid(), state.name(), reason, 1, time, time});
   return edit_ledger_row(txn, run, [&](LedgerRow& row) {
     close_ledger_wait(reason, now, &row);
-    row.set_outcome(may_have_run(reason) ? LedgerRow::MISSED : LedgerRow::SKIPPED);
+    const bool is_missed = may_have_run(reason) || is_past_deadline(reason);
+    row.set_outcome(is_missed ? LedgerRow::MISSED : LedgerRow::SKIPPED);
     row.set_reason(reason);
     row.clear_group();
   });
-}
-
-Result<Taken> find_taken_nodes(Txn& txn, const store::JobDefinition& definition,
-                               const store::JobState& state) {
-  return definition.concurrency_scope() == "node" ? find_taken(txn, definition, state) : Taken();
 }
 
 // One EndWait command, and the rows that it is about.
@@ -79,6 +64,7 @@ struct EndingWait {
                   "the run may have started in the lost region, so it was not started here");
     if (reason == LedgerRow::SUPERSEDED && is_scheduled(run))
       *state.mutable_last_missed() = run.scheduled_at();
+    if (is_past_deadline(reason)) remember_missed(run.scheduled_at(), &state);
     DK_TRY(skip_waiting_run(txn, reason, now, &run, &state));
     DK_TRY(close_group(txn, definition, run, &state));
     return Outcome{};
@@ -172,45 +158,6 @@ struct EndingWait {
 
 }  // namespace
 
-Result<bool> needs_slot(Txn& txn, const store::JobDefinition& definition, bool has_limited_node) {
-  const bool is_placed = !definition.prefer_tags().entries().empty() ||
-                         (!definition.placement().empty() && definition.placement() != "random");
-  if (!has_limited_node && !is_placed && definition.pool().empty()) return false;
-  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  return version >= 9;
-}
-
-void begin_wait(const store::JobDefinition& definition, Instant now, store::Target* target) {
-  target->set_phase(store::Target::WAITING);
-  target->set_pool(definition.pool());
-  model::set_time(target->mutable_waiting_since(), now);
-}
-
-Result<void> publish_waiting(Txn& txn, const store::JobDefinition& definition,
-                             const store::JobState& state, const store::OpenGroup& run,
-                             const std::string& node) {
-  DK_ASSIGN(const auto taken, node.empty() ? Taken() : find_taken_nodes(txn, definition, state));
-  const auto job = std::make_shared<const model::Job>(model::to_job(definition, state));
-  for (AttemptWaiting& attempt : waiting_attempts(job, run)) {
-    if (!node.empty() && run.targets(attempt.index).node() != node) continue;
-    for (const auto& [name, holder] : taken.nodes) attempt.taken_nodes.push_back(name);
-    txn.publish(std::move(attempt));
-  }
-  return {};
-}
-
-Result<void> show_wait_in_ledger(Txn& txn, const store::OpenGroup& run) {
-  return edit_ledger_row(txn, run, [&run](LedgerRow& row) {
-    const auto waiting =
-        std::ranges::find(run.targets(), store::Target::WAITING, &store::Target::phase);
-    if (is_unstarted(run) && waiting != run.targets().end()) {
-      row.mutable_wait()->set_pool(waiting->pool());
-    } else if (!row.wait().is_over()) {
-      row.clear_wait();
-    }
-  });
-}
-
 Result<void> skip_waiting_run(Txn& txn, LedgerRow::Reason reason, Instant now,
                               store::OpenGroup* run, store::JobState* state) {
   for (store::Target& target : *run->mutable_targets()) {
@@ -221,15 +168,15 @@ Result<void> skip_waiting_run(Txn& txn, LedgerRow::Reason reason, Instant now,
   if (run->kind() == store::OpenGroup::DEPENDENT && !state->has_next()) {
     store::Time recorded_at;
     model::set_time(&recorded_at, now);
-    DK_TRY(add_skipped_child(txn, Instant::from_unix_nanos(run->group()), recorded_at, {reason, {}},
+    DK_TRY(add_skipped_child(txn, Instant::from_unix_nanos(run->group()), recorded_at, reason, {},
                              state));
   } else {
     LedgerRow row;
-    row.set_outcome(LedgerRow::SKIPPED);
+    row.set_outcome(is_past_deadline(reason) ? LedgerRow::MISSED : LedgerRow::SKIPPED);
     row.set_reason(reason);
     model::set_time(row.mutable_first(),
                     is_scheduled(*run) ? model::get_time(run->scheduled_at()) : now);
-    index_times(txn, run->uid(), state->name(), row);
+    DK_TRY(index_times(txn, run->uid(), state->name(), row));
   }
   if (run->has_step()) DK_TRY(skip_step(txn, root_of(*run), state->name(), reason, now));
   return record_never_started(txn, *run, reason, now, *state);
@@ -237,9 +184,8 @@ Result<void> skip_waiting_run(Txn& txn, LedgerRow::Reason reason, Instant now,
 
 Result<Outcome> apply_end_wait(Txn& txn, const store::EndWaitCommand& command) {
   DK_ASSIGN(auto job, txn.find_runnable_job(command.uid()));
-  // find_taken() reads the batch. A refusal would undo this flush, so the rule refuses nothing.
-  if (job && job->parsed->definition.concurrency_scope() == "node")
-    txn.open_groups().set_deferring(false);
+  // read_taken() reads the batch. A refusal would undo this flush, so the rule refuses nothing.
+  if (job && counts_by_node(job->parsed->definition)) txn.open_groups().set_deferring(false);
   DK_ASSIGN(auto* const open, txn.open_groups().edit(command.uid(), command.group()));
   if (!job || open == nullptr) return Outcome{};
   store::OpenGroup& run = *open;
@@ -250,11 +196,9 @@ Result<Outcome> apply_end_wait(Txn& txn, const store::EndWaitCommand& command) {
   const store::JobDefinition& definition = job->parsed->definition;
   EndingWait wait{txn,        command, definition,
                   job->state, run,     static_cast<int>(target - run.targets().begin())};
-  DK_ASSIGN(const auto scheduler, read_scheduler(txn.batch()));
-  const auto skipped =
-      reason_to_skip(scheduler, run, *target, definition.disabled(), wait.now,
-                     is_on_hold(job->state, model::get_time(target->waiting_since())));
-  if (skipped != LedgerRow::NONE) return wait.skip(skipped);
+  DK_ASSIGN(const Verdict verdict,
+            may_take_slot(txn.batch(), definition, job->state, run, *target, wait.now));
+  if (verdict.action == Verdict::Action::Skip) return wait.skip(verdict.reason);
   if (!target->canceled_by().empty())
     return wait.drop(LedgerRow::NONE,
                      "canceled by " + target->canceled_by() + " while it was waiting for a slot");
@@ -262,7 +206,7 @@ Result<Outcome> apply_end_wait(Txn& txn, const store::EndWaitCommand& command) {
   if (wait.is_surplus(job->parsed->job)) return wait.retire();
   if (!command.failure().empty()) return wait.drop(command.reason(), command.failure());
   DK_ASSIGN(const bool is_usable, wait.is_usable(command.chosen_node()));
-  if (!is_usable || is_paused(scheduler, run, *target)) return wait.keep_waiting();
+  if (!is_usable || !verdict.starts()) return wait.keep_waiting();
   return wait.start({job->parsed, &job->parsed->job});
 }
 

@@ -1,5 +1,6 @@
 #include "core/state/pools/pools.h"
 
+#include "core/state/runs/open_run.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
@@ -37,6 +38,18 @@ Result<SlotUsage> read_slot_usage(const store::Reader& reader) {
             list_messages<store::DeletedRuns>(reader, store::keys::kDeletedRunsByUid));
   for (const store::DeletedRuns& runs : deleted) std::ranges::for_each(runs.list(), add_running);
   return usage;
+}
+
+Result<Verdict> may_take_slot(const store::Reader& reader, const store::JobDefinition& definition,
+                              const store::JobState& state, const store::OpenGroup& run,
+                              const store::Target& target, Instant now) {
+  const StartRequest request = slot_request(run, target, now);
+  DK_ASSIGN(auto facts, read_start_facts(reader, definition, state, request));
+  if (!target.pool().empty()) {
+    DK_ASSIGN(const auto pool, find_pool(reader, target.pool()));
+    facts.is_pool_paused = pool && pool->has_pause();
+  }
+  return may_start(facts, request);
 }
 
 Result<void> visit_waiting(

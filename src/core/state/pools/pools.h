@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/clock.h"
 #include "store.pb.h"
@@ -46,6 +47,11 @@ struct SlotUsage {
 };
 // Scans all runs in progress.
 Result<SlotUsage> read_slot_usage(const store::Reader& reader);
+
+// Asks may_start() about an attempt that waits for a slot.
+Result<Verdict> may_take_slot(const store::Reader& reader, const store::JobDefinition& definition,
+                              const store::JobState& state, const store::OpenGroup& run,
+                              const store::Target& target, Instant now);
 
 // Visits the waiting attempts of one job, or of all jobs if `uid` is 0, ordered by uid and group.
 Result<void> visit_waiting(

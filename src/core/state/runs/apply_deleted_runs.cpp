@@ -23,15 +23,8 @@ std::string deleted_runs_of(std::uint64_t uid) {
   return key;
 }
 
-// The rows that list the runs which a job with this name and concurrency key must respect.
-std::vector<std::string> rows_of_rivals(const std::string& name, const std::string& key) {
-  std::vector<std::string> rows{std::string(keys::kDeletedRunsByName) + name};
-  if (!key.empty()) rows.push_back(std::string(keys::kDeletedRunsByKey) + key);
-  return rows;
-}
-
 std::vector<std::string> rows_listing(const store::DeletedRun& run) {
-  std::vector<std::string> rows = rows_of_rivals(run.job_name(), run.concurrency_key());
+  std::vector<std::string> rows = deleted_rival_rows(run.job_name(), run.concurrency_key());
   rows.push_back(deleted_runs_of(run.uid()));
   return rows;
 }
@@ -42,11 +35,11 @@ Result<void> give_turns_after(Txn& txn, const store::DeletedRun& run) {
   const bool shares_key = successor && !run.concurrency_key().empty() &&
                           successor->definition.concurrency_key() == run.concurrency_key();
   if (successor && !shares_key) {
-    DK_ASSIGN(auto rivals, rivals_of(txn, successor->definition, successor->state));
+    DK_ASSIGN(auto rivals, rivals_of(txn.batch(), successor->definition, successor->state));
     DK_TRY(give_turns(txn, std::move(rivals), nullptr));
   }
   if (run.concurrency_key().empty()) return {};
-  DK_ASSIGN(auto keyed, keyed_jobs(txn, run.concurrency_key()));
+  DK_ASSIGN(auto keyed, keyed_jobs(txn.batch(), run.concurrency_key()));
   return give_turns(txn, std::move(keyed), nullptr);
 }
 
@@ -93,16 +86,6 @@ Result<store::DeletedRuns> list_deleted_runs(Txn& txn, const FoundJob& job) {
     txn.put(key, listed);
   }
   return runs;
-}
-
-Result<store::DeletedRuns> find_deleted_rivals(const store::Reader& reader,
-                                               const store::JobDefinition& definition) {
-  store::DeletedRuns rivals;
-  for (const std::string& key : rows_of_rivals(definition.name(), definition.concurrency_key())) {
-    DK_ASSIGN(const auto row, find_message<store::DeletedRuns>(reader, key));
-    if (row) rivals.MergeFrom(*row);
-  }
-  return rivals;
 }
 
 Result<void> replace_deleted_runs(Txn& txn, const store::JobDefinition& definition) {

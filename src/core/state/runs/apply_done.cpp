@@ -4,13 +4,10 @@
 // corrects the status afterwards.
 #include <algorithm>
 
-#include "core/state/backfill/rules.h"
-#include "core/state/history/rules.h"
-#include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
-#include "core/state/pipelines/rules.h"
-#include "core/state/pools/waiting.h"
+#include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
+#include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
 #include "lib/base/assert.h"
@@ -23,14 +20,6 @@ using model::get_time;
 using model::set_time;
 
 namespace {
-
-std::string_view status_of(const store::OpenGroup& group) {
-  const auto successes = std::count_if(group.targets().begin(), group.targets().end(),
-                                       [](const store::Target& t) { return t.success(); });
-  if (successes + std::ranges::count_if(group.targets(), is_retired) == group.targets_size())
-    return "success";
-  return successes == 0 ? "failed" : "partially_failed";
-}
 
 // A first success behind a failure. `status` of the run that ends now.
 bool is_recovery(const store::JobState& state, std::string_view status) {
@@ -102,28 +91,6 @@ Result<void> count_result(Txn& txn, const store::DoneCommand& command, store::Jo
                    get_time(command.now()));
 }
 
-// The run was recorded as failed because an attempt was lost, and has now turned out to be a
-// success.
-Result<void> record_forgone_children(Txn& txn, const store::DoneCommand& command,
-                                     const store::JobState& parent) {
-  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  DK_ASSIGN(const auto status, recorded_status(txn, command.uid(), command.group()));
-  if (version < 9 || status != "success") return {};
-  const Admission skipped{store::LedgerRow::PARENT_LOST, {parent.name(), command.group()}};
-  const Instant now = get_time(command.now());
-  for (const std::string& name : parent.dependent_jobs()) {
-    if (name == parent.name()) continue;  // The caller would overwrite its state.
-    DK_ASSIGN(auto child, txn.find_job(name));
-    if (!child || child->definition.disabled() || child->state.has_next() ||
-        follows(child->definition, false))
-      continue;
-    DK_TRY(add_skipped_child(txn, now, command.now(), skipped, &child->state));
-    txn.put_state(child->definition, &child->state);
-    txn.publish(InstantsSkipped{child->state.uid(), name, skipped.reason, 1, now, now});
-  }
-  return {};
-}
-
 // A result for an attempt that is not open: a repetition (nothing to do), or the real result of one
 // that was given up as lost. That one replaces the record, corrects the counters and is told like
 // any other end. A success also counts for the run: while that is open, in place of the retry that
@@ -155,17 +122,8 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
   DK_TRY(count_day(txn, get_time(row->finished_at()), 0, -1, get_time(command.now())));
   DK_TRY(count_result(txn, command, state));
   const bool complete = group == nullptr || is_complete(*group);
-  if (group == nullptr && replacement.is_backfill())
-    DK_TRY(correct_backfill_run(txn, command.uid(), replacement));
-  if (group == nullptr && !replacement.is_backfill() && !replacement.has_retry())
-    DK_TRY(record_forgone_children(txn, command, *state));
-  if (group == nullptr && command.success() && !replacement.has_retry()) {
-    DK_ASSIGN(const auto status, recorded_status(txn, command.uid(), command.group()));
-    const auto outcome =
-        status == "success" ? store::RunSummary::SUCCESS : store::RunSummary::PARTIALLY_FAILED;
-    DK_TRY(correct_indexed_run(txn, command.uid(), command.group(), outcome));
-    DK_TRY(correct_step(txn, replacement, command, outcome));
-  }
+  if (group == nullptr)
+    DK_TRY(call_hooks(&Hooks::result_corrected, txn, *state, command, replacement));
   bool recovers = false;
   const std::uint32_t earlier_failures = state->consecutive_failures();
   if (group == nullptr && state->status_group() == command.group()) {
@@ -206,35 +164,36 @@ Result<Outcome> finish_reopened(Txn& txn, const store::DoneCommand& command,
   return late_result(txn, command, definition, nullptr, state);
 }
 
-// Whoever is told of the run finds neither the job nor its output any more.
-Result<void> tell_last(Txn& txn, const store::JobDefinition& definition,
-                       const store::JobState& state, std::int64_t group) {
-  for (Change& change : txn.changes()) {
-    auto* finished = std::get_if<AttemptFinished>(&change);
-    if (finished == nullptr || finished->uid != definition.uid() ||
-        finished->execution.group != group)
-      continue;
-    model::Execution& run = finished->execution;
-    DK_ASSIGN(auto output, txn.batch().get(keys::output(definition.uid(), run.group, run.node_name,
-                                                        run.attempt)));
-    run.output = std::move(output).value_or("");
-    finished->last_of = std::make_shared<const model::Job>(model::to_job(definition, state));
-  }
-  return {};
-}
-
 Result<void> complete_group(Txn& txn, const store::JobDefinition& definition,
                             const store::OpenGroup& group, store::JobState* state) {
-  const std::string_view status = status_of(group);
-  const bool runs_again = state->is_queued();
-  if (speaks_for_job(group)) count_run(txn, definition, group, status == "success", state);
+  const bool had_queued_run = state->is_queued();
+  if (speaks_for_job(group))
+    count_run(txn, definition, group, status_of(group) == "success", state);
   DK_TRY(close_group(txn, definition, group, state));
-  DK_TRY(end_step(txn, *state, group));
-  if (status != "success" || state->dependent_jobs_size() > 0 || runs_again) return {};
-  // Another run of the job may still be under way; then the last one to succeed deletes it.
-  if (!definition.ephemeral() || state->open_groups() > 0 || group.is_outdated()) return {};
-  DK_TRY(tell_last(txn, definition, *state, group.group()));
-  return erase_job(txn, definition);
+  EndedRun ended{definition, *state, group, end_time(txn, *state)};
+  ended.had_queued_run = had_queued_run;
+  return call_hooks(&Hooks::run_ended, txn, ended);
+}
+
+// Erases the oldest executions of backfills beyond half of `keep`, until at most `keep` executions
+// are left. This keeps a long backfill from displacing all regular runs.
+Result<void> erase_backfill_executions(Txn& txn, std::uint32_t keep, store::JobState* state) {
+  std::vector<std::string> backfilled;
+  const std::string rows = store::keys::executions_of(state->uid());
+  DK_TRY(txn.batch().scan(
+      rows, store::keys::end_of(rows), [&backfilled](std::string_view key, std::string_view value) {
+        store::Execution row;
+        if (row.ParseFromArray(value.data(), static_cast<int>(value.size())) && row.is_backfill())
+          backfilled.emplace_back(key);
+        return true;
+      }));
+  const std::size_t share = (keep + 1) / 2;
+  for (std::size_t i = 0; i + share < backfilled.size() && state->execution_count() > keep; ++i) {
+    txn.batch().erase(backfilled[i]);
+    txn.batch().erase(backfilled[i].replace(0, 1, "o"));
+    state->set_execution_count(state->execution_count() - 1);
+  }
+  return {};
 }
 
 // From the group `from` on, until `keep` are left. Gives the group at which it stopped.
@@ -313,6 +272,14 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
     if (is_it && !target.canceled_by().empty()) row.set_canceled_by(target.canceled_by());
   }
   return row;
+}
+
+std::string_view status_of(const store::OpenGroup& group) {
+  const auto successes = std::count_if(group.targets().begin(), group.targets().end(),
+                                       [](const store::Target& t) { return t.success(); });
+  if (successes + std::ranges::count_if(group.targets(), is_retired) == group.targets_size())
+    return "success";
+  return successes == 0 ? "failed" : "partially_failed";
 }
 
 bool speaks_for_job(const store::OpenGroup& group) {
@@ -464,7 +431,7 @@ Result<void> record_without_node(Txn& txn, store::OpenGroup group, const store::
   done.set_output_bytes(done.output().size());
   group.set_uid(definition.uid());
   if (version < 9) group.clear_root();
-  DK_TRY(begin_step(txn, definition, state, &group));
+  DK_TRY(call_hooks(&Hooks::run_opening, txn, definition, state, &group));
   const store::Execution row = execution_row(done, definition.name(), &group);
   DK_TRY(store_result(txn, done, row, state));
   state->set_status("failed");
@@ -474,10 +441,9 @@ Result<void> record_without_node(Txn& txn, store::OpenGroup group, const store::
                               .run_complete = true,
                               .earlier_failures = state->consecutive_failures()});
   count_run(txn, definition, group, false, state);
-  store::RunSummary summary = summarize_run(definition.name(), group, get_time(now));
-  summary.set_reason(reason);
-  index_run(txn, std::move(summary));
-  DK_TRY(end_step(txn, *state, group));
+  const EndedRun ended{definition, *state, group, get_time(now), reason};
+  DK_TRY(call_hooks(&Hooks::run_closed, txn, ended));
+  DK_TRY(call_hooks(&Hooks::run_ended, txn, ended));
   return trim_executions(txn, done, definition, state, false);
 }
 
@@ -494,21 +460,25 @@ Result<std::string> recorded_status(Txn& txn, std::uint64_t uid, std::int64_t gr
   return std::string(status_of(run));
 }
 
+Result<std::optional<store::RunSummary::Outcome>> find_corrected_outcome(
+    Txn& txn, std::uint64_t uid, const store::Execution& result) {
+  if (!result.success() || result.has_retry()) return std::nullopt;
+  DK_ASSIGN(const auto status, recorded_status(txn, uid, result.group()));
+  return status == "success" ? store::RunSummary::SUCCESS : store::RunSummary::PARTIALLY_FAILED;
+}
+
 Result<void> close_group(Txn& txn, const store::JobDefinition& definition,
                          const store::OpenGroup& group, store::JobState* state) {
   DK_ASSERT(is_complete(group));
   txn.open_groups().erase(group);
   DK_ASSERT(state->open_groups() > 0);
   state->set_open_groups(state->open_groups() - 1);
-  // skip_waiting_run() has indexed a run that never got a slot.
-  if (!group.is_reopened() && !(group.is_replaced() && is_automatic(group) && is_unstarted(group)))
-    index_run(txn, summarize_run(definition.name(), group, end_time(txn, *state)));
   if (speaks_for_job(group)) {
     state->set_status(std::string(status_of(group)));
     state->set_status_group(group.group());
   }
-  if (group.kind() == store::OpenGroup::BACKFILL && !group.is_reopened())
-    DK_TRY(end_backfill_run(txn, group, status_of(group), *state));
+  DK_TRY(call_hooks(&Hooks::run_closed, txn,
+                    EndedRun{definition, *state, group, end_time(txn, *state)}));
   DK_TRY(give_turns(txn, definition, state));
   txn.put_state(definition, state);
   return {};

@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
-#include "core/state/jobs/job_versions.h"
-#include "core/state/pools/rules.h"
+#include "core/state/definitions/job_versions.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/slot_waits.h"
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
 #include "storage/store/keys.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/state/jobs/definition_cache.h"
+#include "core/state/definitions/definition_cache.h"
 #include "core/state/test_support.h"
 #include "core/state/txn.h"
 #include "lib/base/test_seed.h"

@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "core/state/features.h"
-#include "core/state/history/rules.h"
 #include "core/state/machine.h"
 #include "core/state/runs/rules.h"
+#include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
@@ -92,7 +92,7 @@ Result<void> add_ledger_row(Txn& txn, store::JobState* state, const LedgerRow& r
                             bool may_extend) {
   const Instant last = get_time(row.last());
   if (is_missed(row.reason())) set_time(state->mutable_last_missed(), last);
-  index_times(txn, state->uid(), state->name(), row);
+  DK_TRY(call_hooks(&Hooks::times_recorded, txn, state->uid(), state->name(), row));
   LedgerRow merged = row;
   std::string replaced;
   if (may_extend && (row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED)) {
@@ -154,11 +154,16 @@ Result<void> record_overdue(Txn& txn, const store::Overdue& overdue, Instant now
   return add_ledger_row(txn, state, row);
 }
 
+void remember_missed(const store::Time& instant, store::JobState* state) {
+  if (get_time(instant) > get_time(state->last_missed())) *state->mutable_last_missed() = instant;
+}
+
 // What became of an instant whose run waited for the end of another (concurrency `queue`). `group`
 // 0: it did not run, because of `reason`.
-Result<void> settle_queued(Txn& txn, std::uint64_t uid, const store::Time& instant,
-                           LedgerRow::Reason reason, std::int64_t group) {
-  const std::string key = keys::ledger(uid, get_time(instant));
+Result<void> settle_queued(Txn& txn, const store::Time& instant, LedgerRow::Reason reason,
+                           std::int64_t group, store::JobState* state) {
+  if (is_past_deadline(reason)) remember_missed(instant, state);
+  const std::string key = keys::ledger(state->uid(), get_time(instant));
   DK_ASSIGN(auto row, txn.find<LedgerRow>(key));
   // Trimmed, or void since the clock went back.
   if (!row || row->reason() != LedgerRow::QUEUED) return {};
@@ -167,8 +172,8 @@ Result<void> settle_queued(Txn& txn, std::uint64_t uid, const store::Time& insta
     row->set_group(group);
   } else {
     row->set_reason(reason);
-    DK_ASSIGN(const auto name, txn.batch().get(keys::name_of(uid)));
-    index_times(txn, uid, name.value_or(""), *row);
+    if (is_past_deadline(reason)) row->set_outcome(LedgerRow::MISSED);
+    DK_TRY(call_hooks(&Hooks::times_recorded, txn, state->uid(), state->name(), *row));
   }
   txn.put(key, *row);
   return {};

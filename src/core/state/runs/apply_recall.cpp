@@ -2,16 +2,16 @@
 //
 // A recalled run is opened at the latest attempt that a node reports for each target, so no retry
 // is repeated. The node responds to its dispatch with the result, from which children follow as
-// usual. The job also remembers the run's cause, a scheduled time or a parent's run, and the rules
-// in apply_launch.cpp launch nothing more for that cause.
+// usual. The job also remembers the run's cause, a scheduled time or a parent's run, and
+// may_start() launches nothing more for that cause.
 #include <algorithm>
 #include <set>
 
 #include "core/state/machine.h"
-#include "core/state/pipelines/rules.h"
-#include "core/state/pools/rules.h"
 #include "core/state/runs/node_reports.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/slot_waits.h"
+#include "core/state/subject.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
@@ -242,7 +242,7 @@ Result<Outcome> apply_recall_run(Txn& txn, const store::RecallRunCommand& comman
     return refuse(ErrorCode::Conflict, "the run has already finished");
   if (!group) {
     group = open_recalled_run(txn, command, &*job);
-    DK_TRY(begin_step(txn, job->definition, &job->state, &*group));
+    DK_TRY(call_hooks(&Hooks::run_opening, txn, job->definition, &job->state, &*group));
   }
   for (int index = 0; !group->is_recalled() && index < group->targets_size(); ++index)
     group->mutable_targets(index)->set_number(static_cast<std::uint32_t>(index + 1));

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <set>
 
-#include "core/state/pools/waiting.h"
+#include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"

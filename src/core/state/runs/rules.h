@@ -2,49 +2,20 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/state/start/rivals.h"
 #include "core/state/txn.h"
+#include "history.pb.h"
 
 namespace dkron::state {
 
-// A run that keeps others from starting.
-struct Holder {
-  std::string job_name;  // Empty if it is a run of the same job.
-  std::int64_t group = 0;
-  bool is_backfill = false;
-};
-// Where a job's concurrency policy allows no further run.
-struct Taken {
-  std::optional<Holder> everywhere;
-  std::map<std::string, Holder> nodes;
-};
-struct Admission {
-  store::LedgerRow::Reason reason = store::LedgerRow::NONE;  // NONE: the run starts.
-  Holder holder;                                             // Set for CONCURRENCY and QUEUED.
-};
-
 // apply_admission.cpp
-Result<std::vector<FoundJob>> keyed_jobs(Txn& txn, const std::string& key);
-Result<std::vector<FoundJob>> rivals_of(Txn& txn, const store::JobDefinition& definition,
-                                        const store::JobState& state);
-Result<Taken> find_taken(Txn& txn, const store::JobDefinition& definition,
-                         const store::JobState& state);
-Result<std::optional<Holder>> find_holder(Txn& txn, const store::JobDefinition& definition,
-                                          const store::JobState& state,
-                                          const std::vector<RunTarget>& others,
-                                          std::vector<RunTarget>* targets);
-Result<Admission> admit(Txn& txn, const store::JobDefinition& definition,
-                        const store::JobState& state, Instant instant,
-                        const std::vector<RunTarget>& others, std::vector<RunTarget>* targets);
-Result<void> wait_for_turn(Txn& txn, const std::optional<store::Time>& instant,
-                           const std::optional<store::Root>& root, store::JobState* state);
-// The queued runs of a job whose turn has come.
-Result<std::vector<store::FollowUp>> read_turns(const store::Reader& reader, std::uint64_t uid);
+// `ticket` is its place, from kStartRulesVersion on; see ticket_of().
+Result<void> wait_for_turn(Txn& txn, const store::OpenGroup& run, std::uint64_t ticket,
+                           store::JobState* state);
 void stop_waiting(store::JobState* state);
 Result<void> give_turns(Txn& txn, const store::JobDefinition& definition, store::JobState* state);
 Result<void> give_turns(Txn& txn, std::vector<FoundJob> rivals, store::JobState* held);
@@ -63,8 +34,6 @@ Result<std::vector<store::OpenGroup>> groups_to_outlive(Txn& txn, const store::J
 Result<void> mark_runs_outdated(Txn& txn, const store::JobState& state);
 // Stores and returns the open attempts of a job that is about to be erased.
 Result<store::DeletedRuns> list_deleted_runs(Txn& txn, const FoundJob& job);
-Result<store::DeletedRuns> find_deleted_rivals(const store::Reader& reader,
-                                               const store::JobDefinition& definition);
 Result<void> replace_deleted_runs(Txn& txn, const store::JobDefinition& definition);
 // False when the attempt is not listed.
 Result<bool> end_deleted_run(Txn& txn, const store::DoneCommand& command);
@@ -76,6 +45,8 @@ store::DoneCommand lost_result(const store::OpenGroup& group, const store::Targe
 // The record of a finished attempt. `group` is null if its run has finished.
 store::Execution execution_row(const store::DoneCommand& command, const std::string& job_name,
                                const store::OpenGroup* group);
+// Of a run that is complete, as the job's `status` shows it.
+std::string_view status_of(const store::OpenGroup& group);
 // Whether no attempt is open and no retry is pending.
 bool is_complete(const store::OpenGroup& group);
 // A replaced run and a backfill run say nothing about how the job is doing now, so they set no
@@ -100,6 +71,9 @@ Result<void> record_without_node(Txn& txn, store::OpenGroup group, const store::
                                  store::LedgerRow::Reason reason, const std::string& why,
                                  store::JobState* state);
 Result<std::string> recorded_status(Txn& txn, std::uint64_t uid, std::int64_t group);
+// Of a run that had ended when the real result of a lost attempt came. Nullopt if it is unchanged.
+Result<std::optional<store::RunSummary::Outcome>> find_corrected_outcome(
+    Txn& txn, std::uint64_t uid, const store::Execution& result);
 // Ends the run without starting its children.
 Result<void> close_group(Txn& txn, const store::JobDefinition& definition,
                          const store::OpenGroup& group, store::JobState* state);
@@ -124,17 +98,14 @@ Result<void> skip_used_attempts(Txn& txn, const store::OpenGroup& group, store::
 void add_defaults(const store::JobDefinition& definition, store::OpenGroup* group);
 // Records why a dependent job did not run at `time`.
 Result<void> add_skipped_child(Txn& txn, Instant time, const store::Time& now,
-                               const Admission& admission, store::JobState* state);
+                               store::LedgerRow::Reason reason, const Holder& holder,
+                               store::JobState* state);
 Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command);
 Result<Outcome> apply_miss(Txn& txn, const store::MissCommand& command);
 Result<Outcome> apply_manual_run(Txn& txn, const store::ManualRunCommand& command);
-Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& command);
 Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command);
 Result<Outcome> apply_started(Txn& txn, const store::StartedCommand& command);
 Result<Outcome> apply_too_long(Txn& txn, const store::TooLongCommand& command);
-Result<Outcome> open_group(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
-                           store::OpenGroup group, std::vector<RunTarget> targets, bool may_replace,
-                           bool waits, std::shared_ptr<const model::Job> job = nullptr);
 
 // apply_ledger.cpp
 // `may_extend`: false saves a seek if the newest row is known to be of another kind.
@@ -142,8 +113,10 @@ Result<void> add_ledger_row(Txn& txn, store::JobState* state, const store::Ledge
                             bool may_extend = true);
 Result<void> record_overdue(Txn& txn, const store::Overdue& overdue, Instant now,
                             const store::JobDefinition& definition, store::JobState* state);
-Result<void> settle_queued(Txn& txn, std::uint64_t uid, const store::Time& instant,
-                           store::LedgerRow::Reason reason, std::int64_t group);
+Result<void> settle_queued(Txn& txn, const store::Time& instant, store::LedgerRow::Reason reason,
+                           std::int64_t group, store::JobState* state);
+// For a time that had to wait, so a later one may have been missed before it.
+void remember_missed(const store::Time& instant, store::JobState* state);
 Result<void> void_future(Txn& txn, store::JobState* state, Instant now);
 Result<Outcome> apply_trim_ledger(Txn& txn, const store::TrimLedgerCommand& command);
 

@@ -54,9 +54,6 @@ Subject runs_subject() {
       command_row<apply_manual_run>(
           Kind::ManualRun, "ManualRun", 1, Origin::User,
           [](auto& teller, auto& c) { return teller.job(c.name()) + " run manually"; }),
-      command_row<apply_dependent_run>(
-          Kind::DependentRun, "DependentRun", 1, Origin::Cluster,
-          [](auto& teller, auto& c) { return teller.job(c.name()) + " run after its parent"; }),
       command_row<apply_retry>(
           Kind::Retry, "Retry", 1, Origin::Cluster,
           [](auto& teller, auto& c) {

@@ -1,7 +1,7 @@
 // The versions of a job: what was changed, when and by whom.
 //
 // Dkron differs: the original knows the last one only.
-#include "core/state/jobs/job_versions.h"
+#include "core/state/definitions/job_versions.h"
 #include "domain/model/jobs/job_json.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/paging.h"

@@ -23,7 +23,7 @@ Result<std::string> explain_unscheduled_wait(const store::Reader& reader, const 
     DK_ASSIGN(const auto causes, WaitCauses::read(reader));
     return " The " + std::string(run_kind_name(run.kind)) + " run " + std::to_string(group) +
            " has been waiting for " +
-           awaited_text(causes.reason(run.pool, run.is_paused), run.pool) + " since " +
+           awaited_text(causes.reason(run.pool, run.obstacle), run.pool) + " since " +
            format_rfc3339(run.since.floor_seconds()) + ".";
   }
   return std::string();

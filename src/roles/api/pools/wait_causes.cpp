@@ -1,10 +1,10 @@
 #include "roles/api/pools/wait_causes.h"
 
 #include <algorithm>
+#include <optional>
 
-#include "core/state/pools/waiting.h"
-#include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 
 namespace dkron::api {
 
@@ -21,18 +21,43 @@ Result<WaitCauses> WaitCauses::read(const store::Reader& reader) {
   return causes;
 }
 
-store::LedgerRow::Reason WaitCauses::reason(const std::string& pool, bool is_paused) const {
-  if (is_paused) return store::LedgerRow::PAUSED;
+store::LedgerRow::Reason WaitCauses::reason(const std::string& pool,
+                                            store::LedgerRow::Reason obstacle) const {
+  if (obstacle != store::LedgerRow::NONE) return obstacle;
   return limiting_pools_.contains(pool) ? store::LedgerRow::POOL_FULL : store::LedgerRow::NODE_FULL;
+}
+
+Result<void> visit_waiting_attempts(
+    const store::Reader& reader, std::uint64_t uid,
+    const std::function<void(const store::OpenGroup&, const store::Target&,
+                             store::LedgerRow::Reason obstacle)>& visit) {
+  std::optional<state::FoundJob> job;  // Its attempts are adjacent.
+  Result<void> result;
+  const auto ask = [&](const store::OpenGroup& run, const store::Target& target) -> Result<void> {
+    if (!job || job->state.uid() != run.uid()) {
+      DK_ASSIGN(job, state::find_job_rows(reader, run.uid()));
+    }
+    if (!job) return {};
+    // Only whether it waits is of interest, and that does not depend on the present time.
+    DK_ASSIGN(const auto verdict,
+              state::may_take_slot(reader, job->definition, job->state, run, target,
+                                   model::get_time(target.waiting_since())));
+    const bool waits = verdict.action == state::Verdict::Action::Wait;
+    visit(run, target, waits ? verdict.reason : store::LedgerRow::NONE);
+    return {};
+  };
+  DK_TRY(state::visit_waiting(reader, uid, [&](const auto& run, const auto& target) {
+    if (result) result = ask(run, target);
+  }));
+  return result;
 }
 
 std::string awaited_text(store::LedgerRow::Reason reason, const std::string& pool) {
   switch (reason) {
-    case store::LedgerRow::PAUSED: return "the paused scheduler to be resumed";
     case store::LedgerRow::POOL_FULL: return pool.empty() ? "a slot" : "a slot in pool " + pool;
     case store::LedgerRow::NODE_FULL: return "a matching node with a free slot";
     case store::LedgerRow::NO_TARGET: return "a matching node";
-    default: return "a slot";
+    default: return std::string(state::awaited_for(reason).value_or("a slot"));
   }
 }
 
@@ -46,16 +71,16 @@ std::string_view run_kind_name(store::OpenGroup::Kind kind) {
 }
 
 Result<WaitingRuns> find_waiting_runs(const store::Reader& reader, std::uint64_t uid) {
-  DK_ASSIGN(const auto scheduler, state::read_scheduler(reader));
   WaitingRuns runs;
-  const auto add = [&](const store::OpenGroup& run, const store::Target& target) {
+  const auto add = [&](const store::OpenGroup& run, const store::Target& target,
+                       store::LedgerRow::Reason obstacle) {
     if (runs.contains(run.group()) ||
         std::ranges::count(run.targets(), store::Target::OPEN, &store::Target::phase) > 0)
       return;
     runs[run.group()] = {run.kind(), target.pool(), model::get_time(target.waiting_since()),
-                         state::is_paused(scheduler, run, target)};
+                         obstacle};
   };
-  DK_TRY(state::visit_waiting(reader, uid, add));
+  DK_TRY(visit_waiting_attempts(reader, uid, add));
   return runs;
 }
 
@@ -63,7 +88,7 @@ Result<WaitingRuns> find_waiting_runs_with_reasons(const store::Reader& reader, 
   DK_ASSIGN(auto runs, find_waiting_runs(reader, uid));
   if (runs.empty()) return runs;
   DK_ASSIGN(const auto causes, WaitCauses::read(reader));
-  for (auto& [group, run] : runs) run.reason = causes.reason(run.pool, run.is_paused);
+  for (auto& [group, run] : runs) run.reason = causes.reason(run.pool, run.obstacle);
   return runs;
 }
 

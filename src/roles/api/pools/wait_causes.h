@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -17,12 +18,18 @@ class WaitCauses {
   // Scans all runs in progress, so call it only if something waits.
   static Result<WaitCauses> read(const store::Reader& reader);
 
-  // PAUSED, POOL_FULL or NODE_FULL.
-  store::LedgerRow::Reason reason(const std::string& pool, bool is_paused) const;
+  // The obstacle, if there is one; else POOL_FULL or NODE_FULL.
+  store::LedgerRow::Reason reason(const std::string& pool, store::LedgerRow::Reason obstacle) const;
 
  private:
   std::set<std::string> limiting_pools_;
 };
+
+// Like state::visit_waiting(), and says what else than a slot each attempt waits for, or NONE.
+Result<void> visit_waiting_attempts(
+    const store::Reader& reader, std::uint64_t uid,
+    const std::function<void(const store::OpenGroup&, const store::Target&,
+                             store::LedgerRow::Reason obstacle)>& visit);
 
 // Completes "It is waiting for ..." and "It waited 5s for ...".
 std::string awaited_text(store::LedgerRow::Reason reason, const std::string& pool);
@@ -34,7 +41,7 @@ struct WaitingRun {
   store::OpenGroup::Kind kind{};
   std::string pool;
   Instant since;
-  bool is_paused = false;
+  store::LedgerRow::Reason obstacle{};
   store::LedgerRow::Reason reason{};
 };
 using WaitingRuns = std::map<std::int64_t, WaitingRun>;  // By group.

@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "core/state/changes.h"
-#include "core/state/pools/waiting.h"
+#include "core/state/runs/open_run.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "roles/api/paging.h"
@@ -25,7 +25,8 @@ struct WaitingAttempt {
   std::string pool;
   Instant since;
   Instant scheduled_at;
-  bool is_paused = false;
+  store::LedgerRow::Reason obstacle{};
+  bool yields = false;
   std::string job{};  // Empty if the caller may not read it.
   std::uint32_t priority = 0;
 };
@@ -60,20 +61,20 @@ Result<std::vector<WaitingAttempt>> list_waiting(const store::Reader& reader,
     uid = job->uid;
   }
   const std::string_view pool = exchange.query("pool");
-  DK_ASSIGN(const auto scheduler, state::read_scheduler(reader));
-  const auto add = [&](const store::OpenGroup& run, const store::Target& target) {
+  const auto add = [&](const store::OpenGroup& run, const store::Target& target,
+                       store::LedgerRow::Reason obstacle) {
     if (!pool.empty() && target.pool() != pool) return;
     attempts.push_back({run.uid(), run.group(), target.attempt(), run.kind(), target.pool(),
                         model::get_time(target.waiting_since()),
                         run.has_scheduled_at() ? model::get_time(run.scheduled_at()) : Instant(),
-                        state::is_paused(scheduler, run, target)});
+                        obstacle, state::yields_to_regular_runs(run)});
   };
-  DK_TRY(state::visit_waiting(reader, uid, add));
+  DK_TRY(visit_waiting_attempts(reader, uid, add));
   DK_TRY(add_readable_jobs(reader, exchange.grant(), &attempts));
   std::erase_if(attempts, [](const WaitingAttempt& one) { return one.job.empty(); });
   std::ranges::sort(attempts, [](const WaitingAttempt& a, const WaitingAttempt& b) {
-    return std::tie(b.priority, a.since, a.uid, a.group, a.attempt) <
-           std::tie(a.priority, b.since, b.uid, b.group, b.attempt);
+    return std::tie(a.yields, b.priority, a.since, a.uid, a.group, a.attempt) <
+           std::tie(b.yields, a.priority, b.since, b.uid, b.group, b.attempt);
   });
   return attempts;
 }
@@ -96,7 +97,7 @@ void get_waiting(const Services& services, const ExchangePtr& exchange) {
                             {"kind", run_kind_name(one.kind)},
                             {"pool", one.pool},
                             {"priority", one.priority},
-                            {"reason", state::reason_name(causes->reason(one.pool, one.is_paused))},
+                            {"reason", state::reason_name(causes->reason(one.pool, one.obstacle))},
                             {"waiting_since", format_rfc3339(one.since)}};
     if (!one.scheduled_at.is_zero()) row["scheduled_at"] = format_rfc3339(one.scheduled_at);
     body.push_back(std::move(row));

@@ -1,4 +1,4 @@
-#include "core/state/jobs/job_versions.h"
+#include "core/state/definitions/job_versions.h"
 
 #include <google/protobuf/util/message_differencer.h>
 

@@ -1,4 +1,4 @@
-#include "core/state/runs/open_groups.h"
+#include "core/state/open_groups.h"
 
 #include "core/state/typed_rows.h"
 #include "lib/base/assert.h"

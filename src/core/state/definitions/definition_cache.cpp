@@ -1,4 +1,4 @@
-#include "core/state/jobs/definition_cache.h"
+#include "core/state/definitions/definition_cache.h"
 
 #include <utility>
 

@@ -1,9 +1,9 @@
 // What an edit of a job does to its waiting runs, which will start with the new definition.
 #include <algorithm>
 
-#include "core/state/pools/rules.h"
-#include "core/state/pools/waiting.h"
+#include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/slot_waits.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
 #include "storage/store/keys.h"
@@ -50,7 +50,8 @@ Result<void> update_waiting(Txn& txn, const store::JobDefinition& previous,
   if (std::ranges::none_of(runs, has_waiting_target)) return {};
   const model::Job before = model::to_job(previous, state);
   const auto job = std::make_shared<const model::Job>(model::to_job(definition, state));
-  DK_ASSIGN(const auto rivals, rivals_of(txn, definition, state));
+  const JobFacts facts = facts_of(definition, state);
+  DK_ASSIGN(const auto rivals, rivals_of(txn.batch(), definition, state));
   bool is_taken = !std::ranges::all_of(runs, is_unstarted) ||
                   std::ranges::any_of(rivals, [&](const FoundJob& rival) {
                     return rival.state.uid() != state.uid() && rival.state.open_groups() > 0;
@@ -73,7 +74,8 @@ Result<void> update_waiting(Txn& txn, const store::JobDefinition& previous,
       txn.open_groups().put(run);
       DK_TRY(show_wait_in_ledger(txn, run));
     }
-    for (AttemptWaiting& attempt : waiting_attempts(job, run)) txn.publish(std::move(attempt));
+    for (AttemptWaiting& attempt : waiting_attempts(job, facts, run))
+      txn.publish(std::move(attempt));
   }
   return {};
 }

@@ -1,0 +1,198 @@
+#include "core/runner/triggers.h"
+
+#include <set>
+
+#include "core/runner/node_choice.h"
+#include "core/state/commands.h"
+#include "core/state/pipelines/trigger.h"
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
+#include "lib/base/log.h"
+#include "lib/base/try.h"
+
+namespace dkron::runner {
+namespace {
+
+using Action = state::Verdict::Action;
+
+// Equal for jobs whose runs exclude each other. A name cannot contain a space.
+std::string lock_of(const model::Job& job) {
+  if (job.concurrency.empty() || job.concurrency == "allow") return "";
+  return job.concurrency_key.empty() ? job.name : "key " + job.concurrency_key;
+}
+
+}  // namespace
+
+// Triggers that are read and proposed together.
+struct Triggers::Round {
+  Task done;
+  std::uint64_t scheduler_changes = 0;
+  std::size_t unanswered = 1;
+  std::set<std::string> backfilled_locks{};
+
+  void answer() {
+    DK_ASSERT(unanswered > 0);
+    if (--unanswered == 0) done();
+  }
+};
+
+Triggers::Triggers(const Services& services, GroupIds& groups, std::function<bool()> awaits_reports)
+    : services_(services),
+      groups_(groups),
+      awaits_reports_(std::move(awaits_reports)),
+      timer_(services.loop.make_timer()) {}
+
+void Triggers::start(const std::vector<store::FollowUp>& follow_ups, Task done) {
+  std::vector<Pending> triggers;
+  for (const store::FollowUp& follow_up : follow_ups) {
+    store::FollowUp childless = follow_up;
+    childless.clear_children();
+    for (const std::string& name : follow_up.children())
+      triggers.emplace_back(Pending{childless}).follow_up.add_children(name);
+  }
+  start_round(std::move(triggers), std::move(done));
+}
+
+void Triggers::on_change(const state::SchedulerChanged& change) {
+  ++scheduler_changes_;
+  if (!change.state.has_pause()) wake([](const Deferred&) { return true; });
+}
+
+void Triggers::on_change(const state::JobChanged& change) {
+  if (!change.summary.is_running) wake_rivals(change.summary.name);
+}
+
+Result<void> Triggers::read(const store::Reader& reader, Instant now, Pending* trigger) {
+  const std::string& name = trigger->follow_up.children(0);
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
+  if (job) {
+    DK_ASSIGN(const auto asked, state::read_trigger(reader, trigger->follow_up, name, now));
+    DK_ASSIGN(const auto facts,
+              state::read_start_facts(reader, job->definition, job->state, asked.request));
+    trigger->job = model::to_job(job->definition, job->state);
+    trigger->kind = asked.request.kind;
+    trigger->verdict = state::may_start(facts, asked.request);
+  }
+  trigger->is_read = true;
+  return {};
+}
+
+void Triggers::start_round(std::vector<Pending> triggers, Task done) {
+  if (triggers.empty()) return done();
+  const auto round = std::make_shared<Round>(Round{std::move(done), scheduler_changes_});
+  const auto shared = std::make_shared<std::vector<Pending>>(std::move(triggers));
+  const auto launch_all = [this, round, shared, alive = std::weak_ptr(alive_)] {
+    if (alive.expired()) return;
+    for (const Pending& trigger : *shared) launch(round, trigger);
+    round->answer();
+  };
+  const bool is_accepted =
+      services_.workers.try_post([shared, launch_all, reader = &services_.store.reader(),
+                                  now = services_.clock.wall(), post = services_.loop.poster()] {
+        for (Pending& trigger : *shared) {
+          if (const auto result = read(*reader, now, &trigger); !result)
+            log::error("runner: Cannot read dependent job",
+                       {{"job", trigger.follow_up.children(0)}, {"error", result.error()}});
+        }
+        post(launch_all);
+      });
+  if (is_accepted) return;
+  log::warning("runner: Cannot start dependent jobs now: all worker threads are busy",
+               {{"job", shared->front().follow_up.job_name()}});
+  launch_all();
+}
+
+void Triggers::launch(const std::shared_ptr<Round>& round, const Pending& trigger) {
+  if (!trigger.is_read || awaits_reports_()) return defer({trigger.follow_up});
+  // The rule removes the trigger of a deleted job.
+  if (!trigger.job) return propose(round, trigger);
+  const std::string lock = lock_of(*trigger.job);
+  const bool is_backfill = trigger.kind == state::RunKind::BackfillStep;
+  if (trigger.verdict.action == Action::Wait) {
+    if (trigger.verdict.reason != store::LedgerRow::PAUSED)
+      return defer({trigger.follow_up, false, lock});
+    // A backfill can be canceled during the pause, and the pause can have ended since the read.
+    return defer(
+        {trigger.follow_up, !is_backfill && round->scheduler_changes == scheduler_changes_});
+  }
+  if (waits_for_node(trigger)) return defer({trigger.follow_up});
+  // The first step takes the lock, so the rule would refuse the others.
+  if (is_backfill && trigger.verdict.starts() && !lock.empty() &&
+      !round->backfilled_locks.insert(lock).second)
+    return defer({trigger.follow_up, false, lock});
+  propose(round, trigger);
+}
+
+bool Triggers::waits_for_node(const Pending& trigger) {
+  const model::Job& job = *trigger.job;
+  if (job.wait_for_node == Duration(0) && !without_node_since_.contains(job.uid)) return false;
+  NodeWaits& waits = without_node_since_[job.uid];
+  const std::pair key{trigger.follow_up.uid(), trigger.follow_up.group()};
+  const Duration now = services_.clock.steady();
+  const Duration since = waits.try_emplace(key, now).first->second;
+  // A rival may have finished by the time there is a node.
+  const bool may_run = trigger.verdict.action != Action::Skip ||
+                       trigger.verdict.reason == store::LedgerRow::CONCURRENCY;
+  if (may_run && waits.size() <= kNodeWaitsLimit && now - since < job.wait_for_node &&
+      services_.nodes.select(job, job.tags).empty())
+    return true;
+  waits.erase(key);
+  if (waits.empty()) without_node_since_.erase(job.uid);
+  return false;
+}
+
+void Triggers::propose(const std::shared_ptr<Round>& round, const Pending& trigger) {
+  store::DependentRunCommand command;
+  command.set_name(trigger.follow_up.children(0));
+  command.set_parent_uid(trigger.follow_up.uid());
+  command.set_parent_group(trigger.follow_up.group());
+  command.set_group(groups_.next());
+  if (trigger.job) add_nodes(services_.nodes, services_.random, *trigger.job, &command);
+  model::set_time(command.mutable_now(), services_.clock.wall());
+  ++round->unanswered;
+  const auto on_outcome = [this, round, follow_up = trigger.follow_up,
+                           lock = trigger.job ? lock_of(*trigger.job) : "",
+                           alive = std::weak_ptr(alive_)](const auto& outcomes) {
+    if (alive.expired()) return;
+    // Unavailable: an obstacle or a drain was committed first.
+    if (!outcomes || outcomes->front().code == ErrorCode::Unavailable) {
+      defer({follow_up, false, lock});
+    } else {
+      wake_rivals(lock);
+    }
+    round->answer();
+  };
+  services_.propose({state::make_command(state::Kind::DependentRun, command)}, on_outcome, false);
+}
+
+void Triggers::defer(Deferred trigger) {
+  DK_ASSERT(trigger.follow_up.children_size() == 1);
+  if (!trigger.lock.empty()) ++locks_[trigger.lock];
+  const bool is_polled = !trigger.awaits_resume;
+  deferred_.push_back(std::move(trigger));
+  if (!is_polled || std::exchange(is_polling_, true)) return;
+  timer_->start(kPollInterval, [this] {
+    is_polling_ = false;
+    wake([](const Deferred& deferred) { return !deferred.awaits_resume; });
+  });
+}
+
+void Triggers::wake(const std::function<bool(const Deferred&)>& matches) {
+  std::vector<Pending> woken;
+  for (auto next = deferred_.begin(); next != deferred_.end();) {
+    if (!matches(*next)) {
+      ++next;
+      continue;
+    }
+    if (!next->lock.empty() && --locks_.at(next->lock) == 0) locks_.erase(next->lock);
+    woken.push_back({std::move(next->follow_up)});
+    next = deferred_.erase(next);
+  }
+  start_round(std::move(woken), [] {});
+}
+
+void Triggers::wake_rivals(const std::string& lock) {
+  if (locks_.contains(lock)) wake([&lock](const Deferred& one) { return one.lock == lock; });
+}
+
+}  // namespace dkron::runner

@@ -1,0 +1,82 @@
+// Triggers: launches dependent jobs, resumed steps and queued runs whose turn has come.
+//
+// It asks may_start() before it proposes a run, and defers a trigger that has to wait until the
+// matching change arrives. The triggers are rows of the state, so a new leader finds them again.
+// Part of Runner, and only for one period of leadership. Main loop's thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/runner/services.h"
+#include "core/state/start/policy.h"
+
+namespace dkron::runner {
+
+class Triggers {
+ public:
+  // For an obstacle whose end no change announces, such as a missing node.
+  static constexpr Duration kPollInterval = seconds(1);
+  // Runs of one dependent job that wait for a node. Further ones fail at once.
+  static constexpr std::size_t kNodeWaitsLimit = 100;
+
+  // `awaits_reports`: whether a node may still report that it has run a trigger.
+  Triggers(const Services& services, GroupIds& groups, std::function<bool()> awaits_reports);
+
+  // Calls `done` when each of their jobs has been launched, skipped or deferred, unless this object
+  // is destroyed first.
+  void start(const std::vector<store::FollowUp>& follow_ups, Task done);
+
+  void on_change(const state::SchedulerChanged& change);
+  void on_change(const state::JobChanged& change);
+
+ private:
+  // A follow-up with one child.
+  struct Pending {
+    store::FollowUp follow_up;
+    // Known once it has been read.
+    std::optional<model::Job> job{};  // Nullopt if it was deleted.
+    state::RunKind kind = state::RunKind::Dependent;
+    state::Verdict verdict{};
+    bool is_read = false;
+  };
+  struct Deferred {
+    store::FollowUp follow_up;
+    bool awaits_resume = false;  // Nothing else can start it, so it is not polled.
+    std::string lock{};          // What it shares with the rivals that it waits for, if any.
+  };
+  struct Round;
+
+  static Result<void> read(const store::Reader& reader, Instant now, Pending* trigger);
+  void start_round(std::vector<Pending> triggers, Task done);
+  void launch(const std::shared_ptr<Round>& round, const Pending& trigger);
+  bool waits_for_node(const Pending& trigger);
+  void propose(const std::shared_ptr<Round>& round, const Pending& trigger);
+  void defer(Deferred trigger);
+  void wake(const std::function<bool(const Deferred&)>& matches);
+  void wake_rivals(const std::string& lock);
+
+  const Services& services_;
+  GroupIds& groups_;
+  const std::function<bool()> awaits_reports_;
+  std::list<Deferred> deferred_;              // Oldest first.
+  std::map<std::string, std::size_t> locks_;  // How many of them wait for each.
+  std::uint64_t scheduler_changes_ = 0;
+  bool is_polling_ = false;
+  std::unique_ptr<Timer> timer_;
+  // Since when a trigger has had no node, by steady time. The keys are the uid of its job, and the
+  // uid and group of its follow-up.
+  using NodeWaits = std::map<std::pair<std::uint64_t, std::int64_t>, Duration>;
+  std::map<std::uint64_t, NodeWaits> without_node_since_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+};
+
+}  // namespace dkron::runner

@@ -1,0 +1,39 @@
+// What a job's own rows say about when it may run. It is small, however large the job is.
+//
+// Pure functions, thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "lib/base/time.h"
+#include "store.pb.h"
+
+namespace dkron::state {
+
+enum class Concurrency : std::uint8_t { Allow, Forbid, Queue, Replace };
+
+struct JobFacts {
+  bool is_disabled = false;
+  std::optional<Instant> starts_at{};
+  std::optional<Instant> expires_at{};
+  // How late a scheduled run may start. Set only by the job's own missed_runs or @after.
+  std::optional<Duration> max_delay{};
+  bool skips_missed = false;  // The delay is that of the policy `skip`.
+  bool has_hold = false;      // Also after its end, until the leader has released it.
+  std::optional<Instant> held_until{};
+  Instant released_at{};
+  std::optional<Instant> recalled_until{};
+  Concurrency concurrency = Concurrency::Allow;
+  bool has_pool = false;
+  bool has_queued_run = false;
+  std::uint32_t open_runs = 0;
+
+  bool is_on_hold(Instant time) const { return has_hold && (!held_until || time < *held_until); }
+};
+
+JobFacts facts_of(const store::JobDefinition& definition, const store::JobState& state);
+Concurrency concurrency_of(const store::JobDefinition& definition);
+bool counts_by_node(const store::JobDefinition& definition);
+
+}  // namespace dkron::state

@@ -1,0 +1,45 @@
+// Deleting an `ephemeral` job when its run has succeeded.
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "core/state/jobs/rules.h"
+#include "core/state/runs/open_run.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+// Those who are notified of the run will find neither the job nor its output in the store.
+Result<void> attach_job_to_results(Txn& txn, const EndedRun& ended) {
+  const std::uint64_t uid = ended.definition.uid();
+  for (Change& change : txn.changes()) {
+    auto* finished = std::get_if<AttemptFinished>(&change);
+    if (finished == nullptr || finished->uid != uid ||
+        finished->execution.group != ended.run.group())
+      continue;
+    model::Execution& run = finished->execution;
+    DK_ASSIGN(auto output,
+              txn.batch().get(store::keys::output(uid, run.group, run.node_name, run.attempt)));
+    run.output = std::move(output).value_or("");
+    finished->last_of =
+        std::make_shared<const model::Job>(model::to_job(ended.definition, ended.state));
+  }
+  return {};
+}
+
+}  // namespace
+
+// If another run of the job is in progress or queued, the last one to succeed deletes it.
+Result<void> erase_ephemeral_job(Txn& txn, const EndedRun& ended) {
+  if (!ended.definition.ephemeral() || ended.run.is_outdated() ||
+      outcome_of(ended.run) != store::RunSummary::SUCCESS)
+    return {};
+  if (ended.state.dependent_jobs_size() > 0 || ended.state.open_groups() > 0 ||
+      ended.had_queued_run)
+    return {};
+  DK_TRY(attach_job_to_results(txn, ended));
+  return erase_job(txn, ended.definition);
+}
+
+}  // namespace dkron::state

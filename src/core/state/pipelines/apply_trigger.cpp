@@ -1,0 +1,109 @@
+// Starting a triggered job (trigger.h). The same command removes it from its follow-up row, so a
+// leader that does not know the outcome may propose it again.
+#include <algorithm>
+
+#include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/trigger.h"
+#include "core/state/runs/rules.h"
+#include "core/state/runs/start_run.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using store::LedgerRow;
+
+// Nullopt if the job is no longer listed.
+Result<std::optional<Trigger>> take_trigger(Txn& txn, const store::DependentRunCommand& command) {
+  const std::string key = store::keys::follow_up(command.parent_uid(), command.parent_group());
+  DK_ASSIGN(auto follow_up, txn.read<store::FollowUp>(key));
+  auto& names = *follow_up.mutable_children();
+  const auto name = std::ranges::find(names, command.name());
+  if (name == names.end()) return std::nullopt;
+  names.erase(name);
+  names.empty() ? txn.batch().erase(key) : txn.put(key, follow_up);
+  return read_trigger(txn.batch(), follow_up, command.name(), model::get_time(command.now()));
+}
+
+NewRun triggered_run(const store::DependentRunCommand& command, const Trigger& trigger) {
+  NewRun run = new_run(command, trigger.request, store::OpenGroup::DEPENDENT);
+  if (trigger.root) *run.row.mutable_root() = *trigger.root;
+  if (trigger.request.kind == RunKind::BackfillStep) {
+    run.row.set_kind(store::OpenGroup::BACKFILL);
+    return run;
+  }
+  if (trigger.request.kind == RunKind::Queued) {
+    run.row.set_kind(store::OpenGroup::LATE);
+    model::set_time(run.row.mutable_scheduled_at(), trigger.request.time);
+  }
+  run.others = others_of(command);
+  run.are_nodes_drained = command.is_drained();
+  run.why_no_target = command.why_no_target();
+  return run;
+}
+
+Result<void> skip_trigger(Txn& txn, const Trigger& trigger, const std::string& job,
+                          LedgerRow::Reason reason) {
+  return trigger.root ? skip_step(txn, *trigger.root, job, reason, trigger.request.now)
+                      : Result<void>();
+}
+
+// Records a run that does not start now. A run that may have run elsewhere, or that only returns to
+// the queue, is not reported as skipped.
+Result<void> record_unstarted(Txn& txn, const store::DependentRunCommand& command,
+                              const Trigger& trigger, const Verdict& verdict, FoundJob* job) {
+  auto& [definition, state] = *job;
+  const StartRequest& request = trigger.request;
+  const LedgerRow::Reason reason = verdict.reason;
+  const bool is_queued = verdict.action == Verdict::Action::Queue;
+  const bool had_turn = request.turn_ticket != 0;
+  const bool is_reported = !may_have_run(reason) && !(had_turn && is_queued);
+  if (!is_queued && !lacks_node(reason)) DK_TRY(skip_trigger(txn, trigger, state.name(), reason));
+  // The ledger of a job that has got a schedule since must stay in the order of its times.
+  if (is_reported && !had_turn && !is_queued && !state.has_next())
+    DK_TRY(add_skipped_child(txn, Instant::from_unix_nanos(command.group()), command.now(), reason,
+                             verdict.holder, &state));
+  if (had_turn && !is_queued) DK_TRY(give_turns(txn, definition, &state));
+  txn.put_state(definition, &state);
+  const Instant due = request.kind == RunKind::Queued ? request.time : Instant();
+  if (is_reported) txn.publish(InstantsSkipped{state.uid(), state.name(), reason, 1, due, due});
+  return {};
+}
+
+}  // namespace
+
+Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& command) {
+  DK_ASSIGN(auto trigger, take_trigger(txn, command));
+  if (!trigger) return refuse(ErrorCode::Conflict, "the dependent job has already been started");
+  DK_ASSIGN(auto job, txn.find_job(command.name()));
+  if (!job) {
+    DK_TRY(skip_trigger(txn, *trigger, command.name(), LedgerRow::NONE));
+    return accept_launch(LedgerRow::DISABLED, 0);
+  }
+  auto& [definition, state] = *job;
+  StartRequest& request = trigger->request;
+  if (trigger->root) {
+    DK_ASSIGN(request.is_recalled, take_recalled_trigger(txn, *trigger->root, request.now, &state));
+  }
+  NewRun run = triggered_run(command, *trigger);
+  DK_TRY_RULE(decide_start(txn, definition, &state, &run));
+  const Verdict& verdict = run.verdict;
+  // The step of a backfill leaves no trace in the job's ledger.
+  const bool is_backfill_step = request.kind == RunKind::BackfillStep && !request.is_recalled;
+  if (is_backfill_step && !verdict.starts()) {
+    DK_TRY(skip_trigger(txn, *trigger, command.name(), verdict.reason));
+    return Outcome{};
+  }
+  const std::int64_t group = verdict.starts() ? command.group() : 0;
+  if (request.kind == RunKind::Queued)
+    DK_TRY(settle_queued(txn, run.row.scheduled_at(), verdict.reason, group, &state));
+  DK_TRY_RULE(start_run(txn, definition, &state, &run));
+  if (verdict.starts()) {
+    txn.put_state(definition, &state);
+  } else {
+    DK_TRY(record_unstarted(txn, command, *trigger, verdict, &*job));
+  }
+  return is_backfill_step ? Outcome{} : accept_launch(verdict.reason, group);
+}
+
+}  // namespace dkron::state

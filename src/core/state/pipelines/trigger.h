@@ -1,0 +1,20 @@
+// Trigger: one job that a follow-up row asks to start, as a child, as a resumed step, or because
+// its turn in the queue has come. Reads the disk: worker threads and the Raft thread only.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "core/state/start/facts.h"
+
+namespace dkron::state {
+
+struct Trigger {
+  StartRequest request;
+  std::optional<store::Root> root{};  // Absent: the run has no pipeline run above it.
+};
+
+Result<Trigger> read_trigger(const store::Reader& reader, const store::FollowUp& follow_up,
+                             const std::string& job, Instant now);
+
+}  // namespace dkron::state

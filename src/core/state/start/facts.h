@@ -1,0 +1,75 @@
+// The question "may this run start?", and the facts that decide it. policy.h has the answer.
+//
+// read_start_facts() reads the disk: worker threads and the Raft thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "core/state/definitions/job_facts.h"
+#include "core/state/features.h"
+#include "core/state/start/rivals.h"
+
+namespace dkron::state {
+
+// Of one job that needs slots, because an edit or a cancellation visits them all.
+inline constexpr std::uint32_t kWaitingJobRunsLimit = 5'000;
+
+enum class RunKind : std::uint8_t {
+  Scheduled,
+  Queued,     // A scheduled time that has waited behind another run.
+  Dependent,  // Triggered by a parent or by a resume. It may have been queued too.
+  Resumed,    // A step for which a user asks. If it is accepted, it is triggered as Dependent.
+  Manual,
+  Retry,
+  Backfill,
+  BackfillStep,
+};
+
+// Why a run that has not started is no longer wanted.
+enum class Withdrawal : std::uint8_t { None, Replaced, Edited, BackfillCanceled };
+
+struct StartRequest {
+  RunKind kind = RunKind::Scheduled;
+  Instant time{};  // The scheduled time, or else when the run was requested.
+  Instant now{};
+  std::optional<Instant> waiting_since{};  // Set if it was launched, and waits for a slot.
+  bool has_started = false;                // On another of its nodes.
+  Withdrawal withdrawal = Withdrawal::None;
+  bool is_recalled = false;  // The servers that a recovery lost had launched it.
+  bool ignores_rivals = false;
+  bool is_catching_up = false;          // It would rather wait for a rival than be skipped.
+  bool is_at_parallel_limit = false;    // Of its backfill.
+  std::uint64_t turn_ticket = 0;        // Set if it was queued, and its turn has come.
+  std::optional<Holder> node_holder{};  // See avoid_taken_nodes(). A preview may not know it.
+};
+
+struct SchedulerFacts {
+  bool is_paused = false;
+  std::optional<Instant> recovery_pause_since{};
+  Instant skipped_until{};   // See skip_limit().
+  Instant takeover_until{};  // See takeover_limit().
+};
+SchedulerFacts facts_of(const store::SchedulerState& scheduler, Instant now);
+
+struct StartFacts {
+  ClusterVersion version = kMaxClusterVersion;
+  SchedulerFacts scheduler{};
+  JobFacts job{};
+  Rivals rivals{};              // A run that waits for a slot has none: it already counts.
+  bool is_pool_paused = false;  // Set by whoever asks for a run that waits for a slot.
+};
+
+// `state` may be newer than the job's row. Rivals are read only if they matter to the request.
+Result<StartFacts> read_start_facts(const store::Reader& reader,
+                                    const store::JobDefinition& definition,
+                                    const store::JobState& state, const StartRequest& request);
+
+// The place of the run in the queue: that of its time, after any run that has the same.
+std::uint64_t ticket_of(const Rivals& rivals, const StartRequest& request);
+// The run that has to finish first: one in progress, or else one that is ahead in the queue.
+std::optional<Holder> find_holder(const StartFacts& facts, const StartRequest& request);
+// Whether an earlier run has its turn, and its launch decides what is left for this one.
+bool awaits_earlier_turn(const StartFacts& facts, const StartRequest& request);
+
+}  // namespace dkron::state
