@@ -35,6 +35,7 @@ GroupSimulation::GroupSimulation(const Surroundings& surroundings, const JobGrou
   for (const Outage& outage : surroundings.outages) boundaries_.push_back(outage.from);
   for (const ClusterJob& one : cluster_.jobs()) {
     if (!one.job.starts_at.is_zero()) boundaries_.push_back(one.job.starts_at);
+    if (!one.job.held_until.is_zero()) boundaries_.push_back(one.job.held_until);
     if (!one.job.expires_at.is_zero()) boundaries_.push_back(one.job.expires_at + nanoseconds(1));
   }
   std::ranges::sort(boundaries_);

@@ -71,6 +71,8 @@ void explain_idle_jobs(const Scenario& scenario, const std::vector<ClusterJob>& 
     if (found.counts.runs > 0) continue;
     if (one.job.disabled) {
       found.idleness = {Cause::Intentional, "it is disabled"};
+    } else if (is_held_at(one.job, scenario.to - nanoseconds(1))) {
+      found.idleness = {Cause::Intentional, "it is on hold"};
     } else if (one.schedule) {
       found.idleness = explain_scheduled(scenario, one.job, *one.schedule);
     } else {

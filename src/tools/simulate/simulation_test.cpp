@@ -266,5 +266,16 @@ TEST_F(Simulation, refuses_what_exceeds_its_limits) {
   EXPECT_FALSE(Check::parse("peak"));
 }
 
+TEST_F(Simulation, skips_the_times_of_a_held_job_until_its_hold_ends) {
+  add("held", "@hourly");
+  add("resumes", "@hourly");
+  scenario.jobs[0].job.held_since = scenario.jobs[1].job.held_since = scenario.from - hours(1);
+  scenario.jobs[1].job.held_until = scenario.from + hours(4);
+  run();
+  EXPECT_EQ(report.jobs[0].counts.runs, 0U);
+  EXPECT_EQ(report.jobs[0].idleness.value().text, "it is on hold");
+  EXPECT_EQ(ledger(1), (Lines{"00:00 skipped held x4", "04:00 launched", "05:00 launched"}));
+}
+
 }  // namespace
 }  // namespace dkron::simulate

@@ -185,9 +185,27 @@ Result<void> VirtualCluster::create_job(JobNumber number) {
     created.schedule = std::move(*schedule);
   }
   DK_TRY(submit(state::make_command(state::Kind::SetJob, command)));
+  if (is_held_at(job, now())) DK_TRY(hold_job(job));
   if (job.delete_after == Duration(0)) return {};
   if (!expiry_) expiry_ = std::make_unique<VirtualExpiry>(services_on(runner_lane_));
   return expiry_->watch(jobs_.size(), job);
+}
+
+Result<void> VirtualCluster::hold_job(const model::Job& job) {
+  store::HoldJobCommand command;
+  command.set_name(job.name);
+  if (!job.held_until.is_zero() && job.held_until < surroundings_.scenario.to) {
+    model::set_time(command.mutable_now(), job.held_until);
+    release_timers_.push_back(runner_lane_.make_timer());
+    release_timers_.back()->start(job.held_until - now(), [this, release = command] {
+      propose({state::make_command(state::Kind::HoldJob, release)}, [](const auto&) {});
+    });
+  }
+  model::set_time(command.mutable_now(), now());
+  model::set_time(command.mutable_hold()->mutable_since(), job.held_since);
+  if (!job.held_until.is_zero())
+    model::set_time(command.mutable_hold()->mutable_until(), job.held_until);
+  return submit(state::make_command(state::Kind::HoldJob, command));
 }
 
 void VirtualCluster::await_outage() {

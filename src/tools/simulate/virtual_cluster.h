@@ -41,6 +41,11 @@ struct ClusterJob {
   Instant next{};                            // Its oldest scheduled time without an outcome.
 };
 
+// Whether a job of a live cluster has a hold that has not ended by `time`.
+inline bool is_held_at(const model::Job& job, Instant time) {
+  return !job.held_since.is_zero() && (job.held_until.is_zero() || time < job.held_until);
+}
+
 class VirtualCluster {
  public:
   // Creates the jobs just before the range starts. Appends what happens to `events`.
@@ -76,6 +81,7 @@ class VirtualCluster {
   Result<void> create_calendars(const model::Job& job);
   Result<void> create_pool(const std::string& name);
   Result<void> create_job(JobNumber number);
+  Result<void> hold_job(const model::Job& job);
 
   void await_outage();
   void take_over();
@@ -117,6 +123,7 @@ class VirtualCluster {
   runner::Runner runner_;
   std::unique_ptr<VirtualExpiry> expiry_;  // Null unless a job has delete_after.
   std::unique_ptr<Timer> outage_timer_;
+  std::vector<std::unique_ptr<Timer>> release_timers_;
 };
 
 }  // namespace dkron::simulate
