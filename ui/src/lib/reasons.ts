@@ -55,7 +55,7 @@ const REASONS: Record<string, Reason> = {
   },
   'outside window': {
     title: 'Outside the missed-run window',
-    text: 'The run could not be launched within the job’s missed-run window, for example during an outage.',
+    text: 'The run could not start within the job’s missed-run window, for example during an outage or in a full pool.',
   },
   superseded: {
     title: 'Superseded by a later run',
@@ -86,6 +86,7 @@ const REASONS: Record<string, Reason> = {
 /** Completes "Waiting for ...". */
 export function awaited({ reason, pool }: { reason: string; pool: string }): string {
   if (reason === 'paused') return 'the paused scheduler';
+  if (reason === 'held') return 'the end of the job’s hold';
   if (reason === 'node full' || reason === 'no target') return 'a node with a free slot';
   return pool ? `a slot in pool ${pool}` : 'a slot';
 }

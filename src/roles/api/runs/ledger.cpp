@@ -14,6 +14,7 @@
 #include "roles/api/paging.h"
 #include "roles/api/pools/explain_wait.h"
 #include "roles/api/runs/explain_child.h"
+#include "roles/api/runs/explain_start.h"
 #include "roles/api/runs/ledger_entries.h"
 #include "roles/api/runs/routes.h"
 
@@ -60,12 +61,12 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
              "every server";
     case LedgerRow::PARENT_LOST: return kParentLostText;
     case LedgerRow::OUTSIDE_WINDOW:
-      return "the cluster could not launch it before the job's missed-run window had passed";
+      return "the cluster could not start it before the job's missed-run window had passed";
     case LedgerRow::SUPERSEDED:
       return "it could not be launched before the next scheduled time (there was no leader, or the "
              "leader could not commit), and the job's missed-run policy is latest";
     case LedgerRow::POLICY_SKIP:
-      return "it could not be launched in time and the job's missed-run policy is skip";
+      return "it could not be started in time and the job's missed-run policy is skip";
     case LedgerRow::OVERLOAD: return "more runs were due than could be started";
     case LedgerRow::POOL_FULL: return "its pool was full, and it could wait no longer";
     case LedgerRow::NODE_FULL:
@@ -98,9 +99,10 @@ void append_wait(std::string* out, const LedgerEntry& entry) {
 
 // Of a queued or recalled run, only the group has the time of the launch.
 Duration lateness_of(const LedgerRow& row) {
-  const Instant launched_at = row.has_recorded_at() && row.blocked_by() == 0
-                                  ? model::get_time(row.recorded_at())
-                                  : Instant::from_unix_nanos(row.group());
+  const Instant launched_at =
+      row.has_recorded_at() && row.blocked_by() == 0 && row.reason() != LedgerRow::QUEUED
+          ? model::get_time(row.recorded_at())
+          : Instant::from_unix_nanos(row.group());
   const Duration delay =
       launched_at + Duration(row.wait().length_ns()) - model::get_time(row.first());
   return std::chrono::floor<milliseconds>(std::max(delay, Duration(0)));
@@ -148,7 +150,8 @@ bool is_activation(Instant at, const model::Job& job) {
 }
 
 std::string name_blocker(const LedgerRow& row) {
-  const std::string run = "run " + std::to_string(row.blocked_by());
+  const std::string run =
+      row.blocked_by() == 0 ? "an earlier run" : "run " + std::to_string(row.blocked_by());
   return row.blocked_by_job().empty() ? run : run + " of job " + row.blocked_by_job();
 }
 
@@ -328,6 +331,12 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
     text = explain_unrecorded(at, job, now);
   }
   if (!text) return text;
+  const bool is_queued = entry && !entry->has_run() && entry->row.reason() == LedgerRow::QUEUED;
+  if (is_queued || (entry ? entry->is_pending : at > now && is_activation(at, job))) {
+    const auto kind = is_queued ? state::RunKind::Queued : state::RunKind::Scheduled;
+    DK_ASSIGN(const auto prediction, explain_coming_skip(reader, job.uid, kind, at, now));
+    *text += prediction;
+  }
   DK_ASSIGN(const auto backfilled, find_backfill_entry(reader, job, at));
   if (backfilled) {
     *text = (entry ? *text + " " : "") + "A backfill launched it as run " +

@@ -1,0 +1,16 @@
+// What `explain` predicts about a scheduled time that has not started. Worker threads only.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "core/state/start/facts.h"
+
+namespace dkron::api {
+
+// A sentence, with a leading space, if the time would be skipped once the scheduler reaches it.
+// Otherwise empty. `kind` is Scheduled or Queued.
+Result<std::string> explain_coming_skip(const store::Reader& reader, std::uint64_t uid,
+                                        state::RunKind kind, Instant time, Instant now);
+
+}  // namespace dkron::api
