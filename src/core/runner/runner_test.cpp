@@ -156,15 +156,18 @@ TEST_F(RunnerTest, tries_delayed_children_again_and_forgets_them_when_it_stops) 
   for (const char* parent : {"a", "b"}) {
     state::FollowUpOpened opened;
     opened.follow_up.set_job_name(parent);
+    opened.follow_up.add_children("child");
     runner_.on_change(opened);
   }
   leader_.workers.is_busy = false;
   leader_.loop.pass(Runner::kAgain);
-  EXPECT_EQ(leader_.workers.tasks.size(), 2U);
+  leader_.work();
+  EXPECT_EQ(leader_.proposals.size(), 2U);
 
-  leader_.workers.tasks.clear();
   leader_.workers.is_busy = true;
-  runner_.on_change(state::FollowUpOpened{});
+  state::FollowUpOpened opened;
+  opened.follow_up.add_children("child");
+  runner_.on_change(opened);
   leader_.workers.is_busy = false;
   runner_.stop();
   runner_.start();

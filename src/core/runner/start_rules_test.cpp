@@ -1,0 +1,336 @@
+// Holds, deadlines, order and priority, where they meet pools, pauses, queues and pipelines.
+#include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
+
+#include "core/runner/due_jobs.h"
+#include "core/runner/leader_fixture.h"
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/invariants.h"
+#include "core/state/pipelines/pipeline_rows.h"
+
+namespace dkron::runner {
+namespace {
+
+class StartRulesTest : public testing_support::LeaderFixture {
+ protected:
+  StartRulesTest() {
+    apply<store::SetClusterVersionCommand>(state::Kind::SetClusterVersion,
+                                           "version: " + std::to_string(state::kMaxClusterVersion));
+    apply<store::Pool>(state::Kind::SetPool, "name: 'p' max_running: 1 max_wait_ns: 60000000000");
+    fail_over();
+  }
+  void TearDown() override {
+    EXPECT_THAT(state::check_invariants(bench_.store.reader()).value(), testing::IsEmpty());
+  }
+
+  void fail_over() {
+    step_down();
+    become_leader();
+    runner_.take_over(state::list_open_work(bench_.store.reader()).value(), [](const auto&) {});
+    settle();
+  }
+  // Applies a command without letting the leader react.
+  template <class Command>
+  void commit(state::Kind kind, const std::string& text) {
+    Command command;
+    ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &command)) << text;
+    if constexpr (requires { command.mutable_now(); })
+      model::set_time(command.mutable_now(), leader_.clock.wall());
+    const raft::Outcome outcome = bench_.apply(kind, command);
+    ASSERT_EQ(outcome.code, ErrorCode::Ok) << outcome.message;
+  }
+  template <class Command>
+  void apply(state::Kind kind, const std::string& text) {
+    commit<Command>(kind, text);
+    settle();
+  }
+  // The job's first time is at `second`; 0: it has none.
+  void save(const std::string& name, const std::string& fields, std::int64_t second = 0,
+            const std::string& schedule = "@every 1h") {
+    const std::string next =
+        second == 0 ? "" : " next <seconds: " + std::to_string(kStart + second) + ">";
+    apply<store::SetJobCommand>(
+        state::Kind::SetJob,
+        "definition <name: '" + name + "' schedule: '" + schedule + "' " + fields + ">" + next);
+  }
+  void run(const std::string& name) {
+    apply<store::ManualRunCommand>(
+        state::Kind::ManualRun,
+        "name: '" + name + "' targets: 'n1' group: " + std::to_string(groups_.next()));
+  }
+  void backfill(const std::string& name, const std::string& request = "parallel: 3") {
+    apply<store::StartBackfillCommand>(
+        state::Kind::StartBackfill, "name: '" + name +
+                                        "' uid: " + std::to_string(bench_.state(name).uid()) +
+                                        " request <" + request + "> times <steps_ns: [1, 1, 1]>");
+  }
+  void hold(const std::string& name) {
+    apply<store::HoldJobCommand>(state::Kind::HoldJob,
+                                 "name: '" + name + "' hold <reason: 'x' since <seconds: 1>>");
+  }
+  void release(const std::string& name) {
+    apply<store::HoldJobCommand>(state::Kind::HoldJob, "name: '" + name + "'");
+  }
+  void pause() { apply<store::PauseSchedulerCommand>(state::Kind::PauseScheduler, ""); }
+  void resume() { apply<store::ResumeSchedulerCommand>(state::Kind::ResumeScheduler, ""); }
+  // The job "x" takes the slot of the pool.
+  void fill_pool() {
+    save("x", "pool: 'p'");
+    run("x");
+  }
+  void finish_last(bool success = true) { finish(leader_.nodes.dispatched.size() - 1, success); }
+  // The jobs of all attempts so far, in order.
+  std::string started() const {
+    std::string names;
+    for (const auto& attempt : published<state::AttemptOpened>()) names += attempt.job->name;
+    return names;
+  }
+  // The runs that a resume is said to start, as "NAME=COUNT".
+  Texts preview() {
+    Texts texts;
+    const auto due = list_due_jobs(bench_.store.reader(), leader_.clock.wall(), TimeZone::utc());
+    for (const DueJob& job : due.value())
+      texts.push_back(job.name + "=" + std::to_string(job.runs));
+    return texts;
+  }
+  state::ResumePlan plan_resume() {
+    const store::Reader& reader = bench_.store.reader();
+    const auto runs = state::list_messages<store::PipelineRun>(reader, "y/p/").value();
+    return state::plan_resume(reader, runs.at(0), leader_.clock.wall()).value();
+  }
+};
+
+const std::string kQueueOnKey = "concurrency: 'queue' concurrency_key: 'k'";
+
+// ---- Holds
+
+TEST_F(StartRulesTest, a_backfill_run_that_waits_for_a_slot_waits_for_the_end_of_a_hold) {
+  fill_pool();
+  save("a", "pool: 'p'");
+  backfill("a");
+  hold("a");
+  finish_last();
+  pass_until(100);
+  fail_over();
+  EXPECT_EQ(started(), "x");
+  run("x");
+  release("a");
+  pass_until(150);  // Within max_wait of the release.
+  finish_last();
+  EXPECT_EQ(started(), "xxa");
+  EXPECT_EQ(state::find_backfill(bench_.store.reader(), bench_.state("a").uid()).value()->failed(),
+            0U);
+}
+
+TEST_F(StartRulesTest, the_preview_of_a_resume_knows_holds_and_waiting_runs) {
+  fill_pool();
+  save("a", "", 3);
+  save("b", "", 3);
+  save("c", "pool: 'p'", 1);
+  pass_until(1);
+  pause();
+  hold("a");
+  finish_last();
+  pass_until(4);
+  EXPECT_EQ(preview(), (Texts{"a=0", "b=1", "c=1"}));
+  resume();
+  EXPECT_THAT(started(), testing::AnyOf("xbc", "xcb"));
+}
+
+// ---- Order
+
+TEST_F(StartRulesTest, a_later_time_does_not_overtake_the_queued_one_after_a_pause) {
+  save("a", "concurrency: 'queue'", 10, "@every 10s");
+  pass_until(21);
+  pause();
+  finish_last();
+  pass_until(32);
+  EXPECT_EQ(preview(), (Texts{"a=2"}));
+  resume();
+  pass_until(33);
+  finish_last();
+  EXPECT_EQ(dispatched(), (std::vector<std::int64_t>{10, 20, 30}));
+}
+
+TEST_F(StartRulesTest, jobs_that_share_a_key_start_oldest_first_after_a_pause) {
+  save("a", kQueueOnKey, 1, "@every 4s");
+  pass_until(1);
+  finish_last();
+  pause();
+  save("b", kQueueOnKey, 8);
+  save("c", kQueueOnKey, 7);
+  save("d", kQueueOnKey, 6);
+  pass_until(10);
+  resume();
+  for (int count = 0; count < 3; ++count) finish_last();
+  EXPECT_EQ(started(), "adcba");
+}
+
+TEST_F(StartRulesTest, a_turn_that_a_manual_run_takes_away_keeps_its_place) {
+  save("x", kQueueOnKey);
+  save("a", kQueueOnKey, 1);
+  save("b", kQueueOnKey, 2);
+  run("x");
+  pass_until(2);
+  pause();
+  finish_last();
+  run("x");
+  resume();
+  finish_last();
+  finish_last();
+  EXPECT_EQ(started(), "xxab");
+}
+
+TEST_F(StartRulesTest, a_child_queues_behind_a_turn_that_a_pause_delays_even_with_forbid) {
+  save("x", kQueueOnKey);
+  save("a", kQueueOnKey, 1);
+  save("p", "");
+  save("c", "parent_job: 'p' concurrency: 'forbid' concurrency_key: 'k'");
+  run("x");
+  pass_until(2);
+  pause();
+  finish_last();
+  run("p");
+  finish_last();
+  EXPECT_EQ(started(), "xp");
+  resume();
+  finish_last();
+  EXPECT_EQ(started(), "xpac");
+}
+
+// ---- Deadlines
+
+TEST_F(StartRulesTest, a_run_that_waits_for_a_slot_through_a_pause_keeps_its_deadline) {
+  fill_pool();
+  save("a", "pool: 'p' missed_runs <window_ns: 10000000000>", 1);
+  save("b", "pool: 'p' missed_runs <policy: SKIP window_ns: 60000000000>", 1);
+  save("c", "pool: 'p'", 1, "@after " + format_rfc3339(at(kStart + 1)) + " <PT10S");
+  save("d", "pool: 'p'", 1);
+  pass_until(1);
+  pause();
+  finish_last();
+  pass_until(20);
+  EXPECT_EQ(preview(), (Texts{"d=1"}));
+  resume();
+  EXPECT_EQ(started(), "xd");
+  EXPECT_EQ(rows(), (Texts{"1+1 outside window"}));
+  EXPECT_EQ(bench_.ledger("a").at(0).outcome(), store::LedgerRow::MISSED);
+  EXPECT_EQ(bench_.ledger("b").at(0).reason(), store::LedgerRow::POLICY_SKIP);
+  EXPECT_EQ(bench_.state("c").last_missed().seconds(), kStart + 1);
+}
+
+TEST_F(StartRulesTest, a_queued_time_past_its_deadline_gives_its_place_to_a_later_one) {
+  save("a", "concurrency: 'queue' missed_runs <window_ns: 15000000000>", 10, "@every 10s");
+  pass_until(45);
+  finish_last();
+  EXPECT_EQ(rows(),
+            (Texts{"10+1  run", "20+1 outside window", "30+1 concurrency", "40+1 queued run"}));
+}
+
+TEST_F(StartRulesTest, a_queued_time_is_missed_if_its_turn_comes_after_its_deadline) {
+  save("a", "concurrency: 'queue' missed_runs <window_ns: 15000000000>", 1);
+  run("a");
+  pass_until(17);
+  finish_last();
+  EXPECT_EQ(started(), "a");
+  EXPECT_EQ(rows(), (Texts{"1+1 outside window"}));
+}
+
+// ---- Pools
+
+TEST_F(StartRulesTest, regular_runs_get_a_slot_before_a_backfill_of_any_priority) {
+  save("b", "pool: 'p' priority: 900");
+  backfill("b");
+  save("a", "pool: 'p'", 2);
+  pass_until(2);
+  finish_last();
+  finish_last();
+  EXPECT_EQ(started(), "bab");
+}
+
+TEST_F(StartRulesTest, a_backfill_run_does_not_yield_while_a_regular_run_is_queued_behind_it) {
+  fill_pool();
+  save("a", "pool: 'p' concurrency: 'forbid'");
+  backfill("a", "parallel: 1");
+  save("b", "pool: 'p' concurrency: 'forbid'");
+  pass_until(1);
+  run("b");
+  save("a", "pool: 'p' concurrency: 'forbid'", 2, "@every 2h");
+  pass_until(2);
+  fail_over();
+  finish_last();
+  EXPECT_EQ(started(), "xa");
+}
+
+TEST_F(StartRulesTest, an_urgent_child_gets_the_slot_of_its_parent_also_across_a_failover) {
+  save("f", "pool: 'p' priority: 900");
+  save("u", "pool: 'p' priority: 900 parent_job: 'f'");
+  save("v", "pool: 'p' priority: 900 parent_job: 'u'");
+  save("b", "pool: 'p'");
+  run("f");
+  run("b");
+  finish_last();
+  step_down();
+  finish_last();
+  fail_over();
+  finish_last();
+  EXPECT_EQ(started(), "fuvb");
+}
+
+TEST_F(StartRulesTest, waiting_runs_share_the_preferences_of_their_job) {
+  model::Job job;
+  job.uid = 1;
+  job.prefer_tags = model::StringMap{{"zone", "a"}};
+  WaitList list;
+  std::vector<const WaitingJob*> shared;
+  for (const std::int64_t group : {1, 2}) {
+    auto row = std::make_shared<store::OpenGroup>();
+    row->set_uid(job.uid);
+    row->set_group(group);
+    row->add_targets();
+    shared.push_back(list.add({std::make_shared<const model::Job>(job), row}).job);
+  }
+  EXPECT_EQ(shared[0], shared[1]);
+  EXPECT_EQ(shared[0]->prefer_tags, job.prefer_tags);
+}
+
+// ---- Pipelines
+
+TEST_F(StartRulesTest, a_step_is_not_resumed_while_it_would_be_skipped_for_its_key) {
+  const std::string locked = "concurrency: 'forbid' concurrency_key: 'k'";
+  save("p", "");
+  save("c", locked + " parent_job: 'p'");
+  save("d", locked + " parent_job: 'p'");
+  save("x", locked);
+  run("p");
+  finish_last();
+  finish_last(false);
+  run("x");
+  EXPECT_EQ(plan_resume().jobs, Texts());
+  EXPECT_EQ(plan_resume().stopped["c"], "a conflicting run is in progress");
+  finish_last();
+  EXPECT_EQ(plan_resume().jobs, Texts{"c"});
+  EXPECT_EQ(plan_resume().stopped["d"], "another step with its concurrency key starts first");
+}
+
+TEST_F(StartRulesTest, the_steps_of_a_backfill_wait_without_writing_to_the_log) {
+  save("p", "");
+  save("c", "parent_job: 'p' concurrency: 'forbid'");
+  backfill("p", "parallel: 3 include_dependents: true");
+  pause();
+  for (std::size_t number = 0; number < 3; ++number) finish(number, true);
+  const std::uint64_t index = bench_.machine->applied_index();
+  pass_until(5);
+  EXPECT_EQ(bench_.machine->applied_index(), index);
+  resume();
+  const std::uint64_t running = bench_.machine->applied_index();
+  EXPECT_EQ(running, index + 2);  // The resume, and one step.
+  pass_until(10);
+  EXPECT_EQ(bench_.machine->applied_index(), running);
+  finish_last();
+  finish_last();
+  EXPECT_EQ(started(), "pppccc");
+}
+
+}  // namespace
+}  // namespace dkron::runner
