@@ -8,13 +8,14 @@ import json
 import pathlib
 import shutil
 import sys
-import tarfile
 import tempfile
 
 from harness import Server, eventually, remove_with_jobs, run_dkron
+from managed_fixture import record_managed
 from secured_server import LOGIN, REPORT_RULES, THREE_DAYS, SecuredServer, bearer
-from stored_state import (EXITED_JOB, LOST_JOB, NODE_NAME, differences, read_restored_state, read_settled_state,
-                          read_state, read_subjects, unpack)
+from stored_state import (EXITED_CHILD, EXITED_JOB, LOST_JOB, NODE_NAME, WAITING_JOB, differences, pack,
+                          read_pools_and_pipelines, read_restored_state, read_settled_state, read_state, read_subjects,
+                          save, unpack)
 
 EVERY_FIELD = {
     "displayname": "Résumé ✓", "schedule": "0 30 2 * * *", "timezone": "Europe/Berlin",
@@ -23,10 +24,12 @@ EVERY_FIELD = {
     "retry": {"delay": "10s", "factor": 2, "max_delay": "5m", "jitter": 0.25}, "retry_on": ["timeout", "1-9"],
     "retry_node": "other", "concurrency": "queue", "concurrency_key": "warehouse", "concurrency_scope": "node",
     "processors": {"log": {"forward": "true"}}, "missed_runs": {"policy": "all", "window": "2h"},
-    "keep_executions": 7, "max_run_time": "1h", "jitter": "30s", "notify_on": ["late", "too_long"],
+    "keep_executions": 7, "max_run_time": "1h", "jitter": "30s", "notify_on": ["late", "too_long", "too_short"],
     "late_after": "1m", "too_long_after": "30m", "not_on": ["holidays"], "ephemeral": True,
     "inputs": {"MODE": {"default": "full", "options": ["full", "quick"]}},
     "secrets": {"env": {"PASSWORD": "db/password"}}, "disable_after_failures": 3, "wait_for_node": "30m",
+    "pool": "reports", "priority": 7, "placement": "sticky", "prefer_tags": {"zone": "a"}, "outputs": {"id": "/id"},
+    "notify_after_failures": 2, "too_short_under": "2s",
 }
 
 
@@ -88,6 +91,33 @@ def write_subjects_after_recovery(server, tokens):
     request(server, "DELETE", "/v1/jobs/backfill-canceled/backfill")
 
 
+def write_pools_and_pipelines_before_recovery(server):
+    request(server, "PUT", "/v1/pools/reports", {"max_running": 4, "max_starts_per_second": 50, "max_wait": "2h"})
+    request(server, "PUT", "/v1/pools/obsolete", {})
+    server.set_job("extract", executor_config=shell('echo rows=1200 >> "$DKRON_OUTPUT"'), pool="reports")
+    server.set_job("transform", executor_config=shell("""echo '{"file": "orders.csv"}'"""), parent_job="extract",
+                   outputs={"file": "/file"})
+    server.set_job("load", executor_config=shell('test -e load.allowed && echo "$DKRON_VALUE_rows $DKRON_VALUE_file"'),
+                   parents=["extract", "transform"])
+    server.set_job("publish", parent_job="load")
+    server.run("extract")
+    server.wait_finished("load")
+    server.set_job("held", schedule="0 0 0 * * *", starts_at="2200-01-01T00:00:00Z", timezone="UTC")
+    request(server, "PUT", "/v1/jobs/held/hold", {"reason": "database migration"})
+
+
+def write_pools_and_pipelines_after_recovery(server):
+    request(server, "DELETE", "/v1/pools/obsolete")
+    request(server, "PUT", "/v1/pools/single", {"max_running": 1})
+    request(server, "POST", "/v1/jobs/extract/pipeline-runs/latest/resume", {}, 202)
+    server.wait_finished("load", 2)
+    server.set_job("backfill-pipeline", schedule="@daily", timezone="UTC", disabled=True, pool="reports")
+    server.set_job("backfill-step", "printenv DKRON_SCHEDULED_AT", parent_job="backfill-pipeline")
+    request(server, "POST", "/v1/jobs/backfill-pipeline/backfill", {**THREE_DAYS, "include_dependents": True}, 202)
+    server.wait_backfill("backfill-pipeline")
+    request(server, "POST", "/v1/jobs/held/backfill", THREE_DAYS, 202)
+
+
 def write_before_recovery(server):
     """What ends up in the Raft snapshot."""
     request(server, "PUT", "/v1/calendars/holidays", {"dates": ["2200-01-01", "2200-12-24..2200-12-26"]})
@@ -116,15 +146,21 @@ def write_after_recovery(server):
     server.wait_finished("child", 2)
     server.set_job("with-inputs", executor_config=shell("echo $TABLE"), inputs={"TABLE": {"required": True}})
     request(server, "POST", "/v1/jobs/with-inputs/run?wait=true", {"env": {"TABLE": "users"}})
-    server.set_job("once", schedule="@at 2200-01-01T00:00:00Z")
+    server.set_job("once", schedule="@at 2200-01-01T00:00:00Z", delete_after="1h")
+    server.set_job("twice", schedule="", schedules=["@at 2200-01-01T00:00:00Z", "@at 2200-07-01T00:00:00Z"])
     tick(server, "ticking", {"launched"}, command="echo tick")
     wait_idle(server)
+    for name, pool in ((EXITED_JOB, "single"), (LOST_JOB, "")):
+        wait = f'touch {name}.started; until [ -e {name}.end ]; do sleep 0.1; done; echo word=kept >> "$DKRON_OUTPUT"'
+        server.set_job(name, executor_config=shell(f"echo before the crash; {wait}; echo after the crash"), pool=pool)
+    server.set_job(EXITED_CHILD, "printenv DKRON_VALUE_word", parent_job=EXITED_JOB)
     for name in (EXITED_JOB, LOST_JOB):
-        wait = f"touch {name}.started; until [ -e {name}.end ]; do sleep 0.1; done"
-        server.set_job(name, executor_config=shell(f"echo before the crash; {wait}; echo after the crash"))
         server.run(name, wait=False)
         eventually(lambda: (server.directory / f"{name}.started").exists() and server.executions(name),
                    f"{name} starts")
+    server.set_job(WAITING_JOB, "echo got a slot", pool="single")
+    server.run(WAITING_JOB, wait=False)
+    eventually(lambda: server.get("/v1/waiting"), f"{WAITING_JOB} waits")
 
 
 def recover(server):
@@ -146,21 +182,9 @@ def crash(server):
     eventually(lambda: any(f.read_bytes().startswith(b"\x08") for f in spool.glob("*.exit")), "the exit is recorded")
 
 
-def pack(data, path):
-    def anonymous(member):
-        member.uid, member.gid, member.uname, member.gname = 0, 0, "", ""
-        return member
-    with tarfile.open(path, "w:gz") as archive:
-        archive.add(data, "data", filter=anonymous)
-
-
 def dkron(*arguments):
     result = run_dkron(*arguments, environment=LOGIN)
     assert result.returncode == 0, result.stderr
-
-
-def save(path, value):
-    path.write_text(json.dumps(value, indent=1, ensure_ascii=False) + "\n")
 
 
 def record(directory, read, path):
@@ -176,17 +200,20 @@ def make(fixture, scratch):
     written.mkdir()
     server = start(written)
     tokens = write_subjects_before_recovery(server)
+    write_pools_and_pipelines_before_recovery(server)
     write_before_recovery(server)
     recover(server)
     write_subjects_after_recovery(server, tokens)
+    write_pools_and_pipelines_after_recovery(server)
     write_after_recovery(server)
     dkron("snapshot", "save", fixture / "archive.snapshot", "--api-addr", server.address)
     save(fixture / "tokens.json", {name: token["secret"] for name, token in tokens.items()})
     save(fixture / "subjects.json", read_subjects(server))
+    save(fixture / "pools-and-pipelines.json", read_pools_and_pipelines(server))
     save(fixture / "audit.json", server.get("/v1/audit?limit=1000"))
     before_crash = read_state(server)
     crash(server)
-    pack(written / "data", fixture / "data.tar.gz")
+    pack(fixture / "data.tar.gz", written / "data")
     remove_with_jobs(written)  # Otherwise the reopened server reattaches to the process that is still running.
 
     unpack(fixture, reopened)
@@ -198,6 +225,7 @@ def make(fixture, scratch):
     dkron("snapshot", "restore", fixture / "archive.snapshot", "--as-new-cluster", "--data-dir", restored / "data",
           "--node-name", NODE_NAME)
     record(restored, read_restored_state, fixture / "archive.json")
+    record_managed(fixture / "managed")
 
 
 def main():

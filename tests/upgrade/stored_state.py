@@ -9,7 +9,19 @@ NODE_NAME = "server1"
 # Jobs whose run was open when the fixture's server was killed.
 EXITED_JOB = "exited-while-down"
 LOST_JOB = "lost-while-down"
+# Jobs that run as soon as the data is opened, so their state is not recorded.
+WAITING_JOB = "waiting-for-slot"
+EXITED_CHILD = "child-of-exited"
 OPENED_AT = "<when the data was opened>"
+
+
+def pack(path, *directories):
+    def anonymous(member):
+        member.uid, member.gid, member.uname, member.gname = 0, 0, "", ""
+        return member
+    with tarfile.open(path, "w:gz") as archive:
+        for directory in directories:
+            archive.add(directory, directory.name, filter=anonymous)
 
 
 def unpack(fixture, directory):
@@ -24,11 +36,17 @@ def load(path):
     return json.loads(path.read_text())
 
 
+def save(path, value):
+    path.write_text(json.dumps(value, indent=1, ensure_ascii=False) + "\n")
+
+
 def read_state(server):
     """Every job with its executions, ledger and history, every calendar and every recovery."""
     jobs = {}
     for job in server.get("/v1/jobs"):
         name = job["name"]
+        if name in (WAITING_JOB, EXITED_CHILD):
+            continue
         jobs[name] = {"job": job, "executions": server.executions(name), "ledger": server.ledger(name),
                       "history": server.get(f"/v1/jobs/{name}/history")}
     return {"jobs": jobs, "calendars": server.get("/v1/calendars"), "recoveries": server.get("/v1/recoveries")}
@@ -39,6 +57,21 @@ def read_subjects(server):
     return {"tokens": server.get("/v1/acl/tokens"), "secrets": server.get("/v1/secrets"),
             "policies": [policy for policy in server.get("/v1/acl/policies") if not policy.get("Builtin")],
             "backfills": [server.get(f"/v1/jobs/backfill-{name}/backfill") for name in ("completed", "canceled")]}
+
+
+def read_pools_and_pipelines(server):
+    """What releases since 1.1.0 also store. It leaves out the usage of pools, and wording that is free to change."""
+    def without(fields, value):
+        return {key: item for key, item in value.items() if key not in fields}
+
+    def read_pipeline(job, listed):
+        run = server.get(f"/v1/jobs/{job}/pipeline-runs/{listed['id']}")
+        return {**run, "steps": [without({"text"}, step) for step in run["steps"]]}
+
+    return {"pools": [without({"running", "waiting"}, pool) for pool in server.get("/v1/pools")],
+            "pipelines": {job: [read_pipeline(job, run) for run in server.get(f"/v1/jobs/{job}/pipeline-runs")]
+                          for job in ("extract", "backfill-pipeline")},
+            "backfill": server.get("/v1/jobs/backfill-pipeline/backfill")}
 
 
 def read_settled_state(server):

@@ -3,13 +3,17 @@
 import copy
 import json
 import shutil
+import time
 import unittest
 
-from harness import Server, ServerTest, run_dkron
+import cases
+from harness import Server, ServerTest, eventually, parse_time, run_dkron
+from managed import WORKER, ManagedTest, succeed
+from managed_fixture import ADDRESS, DELETED_JOB, read_credentials, read_runs, start_managed
 from releases import CLUSTER_VERSIONS
 from secured_server import LOGIN, SecuredServer, bearer
-from stored_state import (EXITED_JOB, FIXTURES, LOST_JOB, NODE_NAME, differences, load, read_restored_state,
-                          read_settled_state, read_subjects, unpack)
+from stored_state import (EXITED_CHILD, EXITED_JOB, FIXTURES, LOST_JOB, NODE_NAME, WAITING_JOB, differences, load,
+                          read_pools_and_pipelines, read_restored_state, read_settled_state, read_subjects, unpack)
 
 # A restore writes this output for each run that was open, so its wording is that of the program that restores.
 RESTORED_OUTPUTS = {
@@ -147,12 +151,89 @@ class Release100(Release010):
                          [f"2024-03-0{day}T00:00:00Z\n" for day in (1, 2, 3)])
 
 
+class Release110(Release100):
+    fixture = FIXTURES / "1.1.0"
+
+    def assert_state(self, expected, actual):
+        super().assert_state(expected, actual)
+        recorded = load(self.fixture / "pools-and-pipelines.json")
+        self.assertEqual(list(differences(recorded, read_pools_and_pipelines(self.node))), [])
+
+    def outputs(self, job, count=1):
+        return [execution["output"] for execution in self.node.wait_finished(job, count) if execution["success"]]
+
+    def test_open_work_continues(self):
+        unpack(self.fixture, self.node.directory)
+        self.node.start()
+        with self.subTest("a waiting run gets the slot of the run that has exited"):
+            self.assertEqual(self.outputs(WAITING_JOB), ["got a slot\n"])
+        with self.subTest("a child receives the values that its parent wrote while the server was down"):
+            self.assertEqual(self.outputs(EXITED_CHILD), ["kept\n"])
+        with self.subTest("a failed pipeline run resumes with the stored values"):
+            (self.node.directory / "load.allowed").touch()
+            self.dkron("pipeline", "resume", "extract", "--api-addr", self.node.address)
+            self.assertEqual(self.outputs("load", 3), ["1200 orders.csv\n"])
+            self.assertEqual([execution["success"] for execution in self.node.wait_finished("publish")], [True])
+        with self.subTest("a hold stops its job and the job's backfill until it is released"):
+            self.assertEqual(self.node.call("POST", "/v1/jobs/held/run").status, 409)
+            self.assertEqual(self.node.executions("held"), [])
+            self.dkron("job", "release", "held", "--api-addr", self.node.address)
+            self.assertEqual(self.node.wait_backfill("held")["succeeded"], 3)
+
+
+class ManagedRelease110(ManagedTest):
+    """The tests of a later release derive from this class and set `folder`."""
+
+    folder = FIXTURES / "1.1.0/managed"
+    maxDiff = None
+
+    def setUp(self):
+        self.recorded = load(self.folder / "state.json")
+        self.managed_cluster = self.cluster(servers=1, agents=1)
+
+    def assert_runs_are_listed(self, server):
+        self.assertEqual([(run["job"], run["outcome"]) for run in self.recorded["runs"]],
+                         [(DELETED_JOB, "failed"), (DELETED_JOB, "success")])
+        self.assertEqual(list(differences(self.recorded["runs"], read_runs(server))), [])
+
+    def assert_agent_works(self, token):
+        """A job with a secret needs the CA, the gossip key and the secrets key."""
+        self.managed_cluster.wait_working([self.managed_cluster["agent1"].join(token).start()])
+
+    def test_a_server_opens_its_credentials_and_honors_the_join_token(self):
+        server = start_managed(self.folder, self.managed_cluster)
+        self.assertEqual(list(differences(self.recorded["credentials"], read_credentials(server))), [])
+        self.assert_runs_are_listed(server)
+        token = (self.folder / "join-token").read_text().strip().replace(ADDRESS, server.ip)
+        (listed,) = self.recorded["credentials"]["join_tokens"]
+        # No join token is valid for longer than a year.
+        if parse_time(listed["expires_at"]).timestamp() < time.time():
+            self.assert_refused(self.managed_cluster["agent1"], token, "has expired")
+            token = server.join_token("--agent", WORKER)
+        self.assert_agent_works(token)
+
+    def test_the_recovery_kit_restores_the_archive_as_a_new_cluster(self):
+        server = self.managed_cluster.servers[0]
+        succeed(server.set_up("init", "--restore", self.folder / "archive.snapshot",
+                              "--recovery-kit", self.folder / "recovery-kit"))
+        self.managed_cluster.token = self.recorded["token"]
+        eventually(server.start().leader, "the server leads")
+        self.assertEqual(server.get("/v1/credentials")["keys"], self.recorded["credentials"]["keys"])
+        self.assert_runs_are_listed(server)
+        self.assert_agent_works(server.join_token("--agent", WORKER))
+
+
 class Releases(unittest.TestCase):
     def test_each_release_has_a_tested_fixture(self):
         tested = {case.fixture.name for case in globals().values()
                   if isinstance(case, type) and issubclass(case, Release010)}
         self.assertEqual(tested, set(CLUSTER_VERSIONS))
 
+    def test_each_managed_folder_is_tested(self):
+        tested = {case.folder for case in globals().values()
+                  if isinstance(case, type) and issubclass(case, ManagedRelease110)}
+        self.assertEqual(tested, set(FIXTURES.glob("*/managed")))
+
 
 if __name__ == "__main__":
-    unittest.main()
+    cases.main()

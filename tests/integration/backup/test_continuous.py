@@ -62,6 +62,38 @@ def rows_in(file):
         return tar.extractfile("state.bin").read()
 
 
+def use_pools_and_pipelines(server):
+    """Adds entries for a pool, holds, a resumed pipeline run with values, and a backfill that waits for a slot."""
+    def request(method, path, body=None):
+        answer = server.call(method, path, body)
+        assert answer.status < 300, f"{method} {path}: {answer.text}"
+
+    def add(name, command, **fields):
+        server.set_job(name, executor_config={"shell": "true", "command": command}, **fields)
+
+    request("PUT", "/v1/pools/single", {"max_running": 1})
+    add("blocker", "until test -e gate; do sleep 0.1; done", pool="single")
+    add("extract", 'echo rows=7 >> "$DKRON_OUTPUT"', schedule="@daily", timezone="UTC", disabled=True, pool="single")
+    add("load", 'test "$DKRON_VALUE_rows" = 7', parent_job="extract", concurrency="queue")
+    request("PUT", "/v1/jobs/load/hold", {"reason": "migration"})
+    server.run("extract")
+    eventually(lambda: any(row["reason"] == "held" for row in server.ledger("load")), "the step is skipped")
+    request("DELETE", "/v1/jobs/load/hold")
+    request("POST", "/v1/jobs/extract/pipeline-runs/latest/resume", {})
+    server.wait_finished("load")
+
+    server.run("blocker", wait=False)
+    days = {"from": "2024-03-01T00:00:00Z", "to": "2024-03-02T00:00:00Z", "include_dependents": True}
+    request("POST", "/v1/jobs/extract/backfill", days)
+    eventually(lambda: any(run["job_name"] == "extract" for run in server.get("/v1/waiting")), "the backfill waits")
+    request("PUT", "/v1/jobs/extract/hold", {"reason": "migration"})
+    (server.directory / "gate").touch()
+    server.run("blocker")
+    request("DELETE", "/v1/jobs/extract/hold")
+    eventually(lambda: server.get("/v1/jobs/extract/backfill")["succeeded"] == 2, "the backfill succeeds")
+    request("PUT", "/v1/jobs/blocker/hold", {"reason": "not needed"})
+
+
 class Managed(ClusterTest):
     cluster_class = ManagedCluster
 
@@ -94,6 +126,8 @@ class Managed(ClusterTest):
         self.assertIn("child", jobs_in(build(location, "--until", before)))
         s.cli("snapshot", "restore", build(location, "--until", mistake["index"] - 1), "--yes")
         self.assertEqual(len(s.executions("child")), 1)
+        # After the restore, whose entries contain all rows and would hide a wrong replay of earlier entries.
+        use_pools_and_pipelines(s)
         s.cli("snapshot", "save", saved)
         self.assertEqual(s.stop(), 0)
 
