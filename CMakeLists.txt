@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(dkron VERSION 1.1.0 LANGUAGES C CXX ASM)
+project(dkron VERSION 1.2.0 LANGUAGES C CXX ASM)
 
 option(DKRON_TESTS "Build unit, integration and golden tests" ON)
 option(DKRON_FUZZ "Build the libFuzzer targets (clang)" OFF)
