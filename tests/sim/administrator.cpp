@@ -1,10 +1,13 @@
 #include "administrator.h"
 
+#include <algorithm>
+
 #include "backfill.pb.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/pools/pools.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "random_job.h"
 #include "report.h"
@@ -47,7 +50,10 @@ void Administrator::act() {
   create_pools();
   Random& random = env_.random;
   if (random.below(3) == 0) resume_pipeline();
-  if (env_.scenario.pauses && random.below(6) == 0) hold_job();
+  // A hold matters most while times are pending.
+  const bool is_paused = must(state::read_scheduler(env_.witness.reader())).has_pause();
+  if (env_.scenario.pauses && random.below(is_paused ? 2 : 6) == 0)
+    hold_job(job_name(random.below(env_.scenario.jobs)));
   const std::uint64_t kind = random.below(20);
   if (kind < 7) {
     if (env_.scenario.backfills) change_backfill();
@@ -66,6 +72,13 @@ void Administrator::end_maintenance() {
   if (env_.witness.cluster_version() < state::kMaxClusterVersion) return;
   set_paused(false);
   for (const std::string& node : env_.nodes) set_drained(node, false);
+  // The end of a hold can be days away, because the leader's clock may differ from this one.
+  must(state::visit_jobs(env_.witness.reader(), [this](const model::Job& job) {
+    store::HoldJobCommand release;
+    release.set_name(job.name);
+    if (!job.held_since.is_zero()) submit(make_write(state::Kind::HoldJob, release));
+    return true;
+  }));
 }
 
 void Administrator::submit(state::Write write) {
@@ -75,7 +88,7 @@ void Administrator::submit(state::Write write) {
 
 void Administrator::change_backfill() {
   Random& random = env_.random;
-  const std::string name = job_name(random.below(env_.scenario.jobs));
+  const std::string name = draw_job_to_backfill();
   if (random.below(4) == 0) {
     store::CancelBackfillCommand cancel;
     cancel.set_name(name);
@@ -91,6 +104,33 @@ void Administrator::change_backfill() {
   request.set_include_dependents(random.below(3) == 0);
   request.set_parallel(1 + static_cast<std::uint32_t>(random.below(3)));
   submit(make_write(state::Kind::StartBackfill, start));
+  if (random.below(2) == 0) hold_when_waiting(env_.time.now() + seconds(3));
+}
+
+// Most jobs have no times in a short range, so it often picks a frequent one that needs a slot.
+std::string Administrator::draw_job_to_backfill() {
+  std::vector<std::string> names;
+  must(state::visit_jobs(env_.witness.reader(), [&names](const model::Job& job) {
+    const bool is_frequent = job.schedule.starts_with('*') || job.schedule.starts_with("@every");
+    if (is_frequent && !job.is_child() && !job.pool.empty()) names.push_back(job.name);
+    return true;
+  }));
+  if (names.empty() || env_.random.below(2) == 0)
+    return job_name(env_.random.below(env_.scenario.jobs));
+  return names[env_.random.below(names.size())];
+}
+
+// Waits for a slot are too brief for a hold at a random moment.
+void Administrator::hold_when_waiting(Duration until) {
+  const store::Reader& reader = env_.witness.reader();
+  const state::OpenWork work = must(state::list_open_work(reader));
+  for (const store::OpenGroup& run : work.groups) {
+    if (run.kind() == store::OpenGroup::BACKFILL &&
+        std::ranges::count(run.targets(), store::Target::WAITING, &store::Target::phase) > 0)
+      return hold_job(must(state::find_job(reader, run.uid())).value().name);
+  }
+  if (env_.time.now() < until)
+    env_.time.after(milliseconds(50), [this, until] { hold_when_waiting(until); });
 }
 
 void Administrator::resume_pipeline() {
@@ -105,9 +145,9 @@ void Administrator::resume_pipeline() {
   submit(make_write(state::Kind::ResumePipeline, resume));
 }
 
-void Administrator::hold_job() {
+void Administrator::hold_job(const std::string& name) {
   store::HoldJobCommand command;
-  command.set_name(job_name(env_.random.below(env_.scenario.jobs)));
+  command.set_name(name);
   command.mutable_hold()->set_reason("maintenance");
   model::set_time(command.mutable_hold()->mutable_until(),
                   env_.clock.wall() + seconds(1 + env_.random.below(20)));

@@ -17,6 +17,7 @@ namespace dkron::sim {
 class Administrator {
  public:
   struct Environment {
+    SimTime& time;
     Random& random;
     const Clock& clock;
     const Scenario& scenario;
@@ -31,14 +32,17 @@ class Administrator {
   void create_pools();
   // Makes at most one request.
   void act();
-  // Resumes the scheduler and undrains every node.
+  // Resumes the scheduler, undrains every node and releases every job.
   void end_maintenance();
 
  private:
   void submit(state::Write write);
   void change_backfill();
+  std::string draw_job_to_backfill();
   void resume_pipeline();
-  void hold_job();
+  void hold_job(const std::string& name);
+  // Holds a job once one of its backfill runs waits for a slot, if that happens by `until`.
+  void hold_when_waiting(Duration until);
   void set_paused(bool paused);
   void set_drained(const std::string& node, bool drained);
   void save_snapshot();

@@ -32,8 +32,9 @@ void Client::act(state::Control& control) {
 }
 
 void Client::set_job(state::Control& control, std::size_t number) {
-  model::Job job = random_job(random_, {number, "write-" + std::to_string(writes_.size()),
-                                        clock_.wall(), witness_.cluster_version()});
+  model::Job job =
+      random_job(random_, {number, "write-" + std::to_string(writes_.size()), clock_.wall(),
+                           witness_.cluster_version(), shares_one_key_});
   const std::size_t i = writes_.size();
   writes_.push_back({job.displayname, Told::Nothing});
   state::WriteOptions options;

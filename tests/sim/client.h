@@ -16,8 +16,13 @@ namespace dkron::sim {
 
 class Client {
  public:
-  Client(Random& random, const Clock& clock, const Witness& witness, std::size_t jobs)
-      : random_(random), clock_(clock), witness_(witness), jobs_(jobs) {}
+  Client(Random& random, const Clock& clock, const Witness& witness, std::size_t jobs,
+         bool shares_one_key)
+      : random_(random),
+        clock_(clock),
+        witness_(witness),
+        jobs_(jobs),
+        shares_one_key_(shares_one_key) {}
 
   // One random request to that server.
   void act(state::Control& control);
@@ -42,6 +47,7 @@ class Client {
   const Clock& clock_;
   const Witness& witness_;
   const std::size_t jobs_;
+  const bool shares_one_key_;
   std::vector<Write> writes_;
   std::vector<Run> runs_;
 };

@@ -57,6 +57,7 @@ Fleet::Fleet(SimTime& time, Random& random, const Clock& clock, const Faults& fa
       node.scheduled_waiting.erase(key);
       on_process(node.name, key, fence);
     };
+    node.machine->on_values = [this](const ProcessValues& process) { on_values(process); };
   }
   start_all();
 }

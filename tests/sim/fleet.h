@@ -37,6 +37,7 @@ class Fleet {
   ~Fleet();
 
   std::function<void(const std::string& node, const RunKey&, std::uint64_t fence)> on_process;
+  std::function<void(const ProcessValues&)> on_values = [](const ProcessValues&) {};
   std::function<bool(std::int64_t group)> is_backfill;
   // Null: that node reaches nobody who leads.
   std::function<Headquarters*(const std::string& node)> find_headquarters;

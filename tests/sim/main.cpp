@@ -12,6 +12,7 @@
 //   --all         run every simulation with each seed
 //   --twice       each of them twice: both must tell the same history
 //   --job=NAME    every command that touches that job, on stderr
+//   --promise=P   of the promises in starts/, check only that one
 //   --raft        terms, roles and groups of the servers, on stderr
 //   --verbose     the program's own log lines on stderr
 #include <chrono>
@@ -38,6 +39,7 @@ struct Wish {
   std::uint64_t seconds = 0;
   std::uint64_t minutes = 10;
   std::string job;
+  std::string promise;
   bool replication = false;
   bool bootstrap = false;
   bool fencing = false;
@@ -80,6 +82,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->twice = true;
     } else if (std::strncmp(argv[i], "--job=", 6) == 0) {
       wish->job = argv[i] + 6;
+    } else if (std::strncmp(argv[i], "--promise=", 10) == 0) {
+      wish->promise = argv[i] + 10;
     } else if (!read_number(argv[i], "--seeds", &wish->seeds) &&
                !read_number(argv[i], "--seed", &wish->seed) &&
                !read_number(argv[i], "--seconds", &wish->seconds) &&
@@ -87,7 +91,7 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       std::fprintf(stderr,
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
                    "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--all] "
-                   "[--job=NAME] [--raft] [--verbose]\n");
+                   "[--promise=NAME] [--job=NAME] [--raft] [--verbose]\n");
       return false;
     }
   }
@@ -102,6 +106,7 @@ std::uint64_t any_seed() {
 Summary simulate(std::uint64_t seed, const Wish& wish, bool has_standby) {
   Simulation simulation(seed, minutes(static_cast<std::int64_t>(wish.minutes)), has_standby);
   simulation.trace(wish.job, wish.raft);
+  if (!wish.promise.empty()) simulation.check_only(wish.promise);
   return simulation.run();
 }
 
@@ -124,7 +129,8 @@ void run_scenario(std::uint64_t seed, const Wish& wish, const std::string& flag,
 }
 
 void run_cluster(std::uint64_t seed, const Wish& wish, bool has_standby, Summary* total) {
-  announce(seed, "--minutes=" + std::to_string(wish.minutes) + (has_standby ? " --regions" : ""));
+  announce(seed, "--minutes=" + std::to_string(wish.minutes) + (has_standby ? " --regions" : "") +
+                     (wish.promise.empty() ? "" : " --promise=" + wish.promise));
   const Summary s = simulate(seed, wish, has_standby);
   std::printf("%s: %s; fingerprint %016llx\n", format_duration(s.simulated).c_str(),
               describe(s).c_str(), static_cast<unsigned long long>(s.fingerprint));

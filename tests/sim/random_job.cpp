@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "domain/model/jobs/job_fields.h"
+#include "process_values.h"
 #include "report.h"
 #include "sim_time.h"
 
@@ -176,13 +177,16 @@ constexpr Generator kGenerators[] = {
        d.job.too_short_under = d.up_to(seconds(5));
      }},
     {"notify_after_failures", 8, [](Draw& d) { d.job.notify_after_failures = d.count(4); }},
-    // Simulated runs write no JSON, so any pointer would fail them.
-    {"outputs", 12, [](Draw& d) { d.job.outputs.emplace(); }},
     {"keep_executions", 10, [](Draw& d) { d.job.keep_executions = d.count(20); }},
     {"executor", 1, [](Draw& d) { d.job.executor = "shell"; }},
     {"executor_config", 4,
      [](Draw& d) {
        d.job.executor_config = model::StringMap{{"command", "true"}};
+     }},
+    {"outputs", 4,
+     [](Draw& d) {
+       d.job.executor_config = model::StringMap{{"command", kPrintJsonCommand}};
+       d.job.outputs = model::StringMap{{json_value_name(d.job.name), kJsonPointer}};
      }},
     {"inputs", 8,
      [](Draw& d) {
@@ -217,6 +221,11 @@ model::Job random_job(Random& random, const JobContext& context) {
     if (field == nullptr) fail_simulation(std::string(generator.field) + " is not a job field");
     if (field->since <= context.cluster_version && random.below(generator.one_in) == 0)
       generator.generate(draw);
+  }
+  if (context.shares_one_key && random.below(2) == 0) {
+    draw.job.concurrency = "queue";
+    draw.job.concurrency_key = "one";
+    draw.job.concurrency_scope.clear();
   }
   must(model::validate(draw.job, TimeZone::utc()));
   return draw.job;

@@ -17,6 +17,7 @@ struct JobContext {
   std::string mark;        // Identifies the write.
   Instant now;
   std::uint64_t cluster_version = 1;  // Newer fields keep their defaults.
+  bool shares_one_key = false;        // See Scenario.
 };
 
 std::string job_name(std::size_t number);

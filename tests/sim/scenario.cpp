@@ -48,6 +48,7 @@ Scenario draw_scenario(Random& random, bool has_standby) {
   s.restores = maybe();
   s.absent_nodes = maybe();
   s.starts_at_version_1 = random.below(6) == 0;
+  s.shares_one_key = random.below(4) == 0;
   if (has_standby) add_standby_region(random, &s);
   return s;
 }

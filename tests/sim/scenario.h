@@ -37,6 +37,7 @@ struct Scenario {
   bool restores = false;
   bool absent_nodes = false;
   bool starts_at_version_1 = false;
+  bool shares_one_key = false;  // Many jobs queue for the same concurrency key.
   Sites sites;
 
   // Two may take themselves for the leader.

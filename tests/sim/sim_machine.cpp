@@ -18,6 +18,25 @@ RunKey key_of(const executor::RunContext& context) {
   return key;
 }
 
+ProcessValues values_of(const executor::RunContext& context) {
+  const auto command = context.config.find("command");
+  const bool prints_json = command != context.config.end() && command->second == kPrintJsonCommand;
+  return {
+      context.node_name,
+      key_of(context),
+      prints_json,
+      prints_json ? json_value_name(context.job_name) : context.job_name + "_" + context.node_name,
+      std::to_string(context.group) + "/" + context.node_name + "/" +
+          std::to_string(context.attempt),
+      context.pipeline != nullptr ? context.pipeline->values : model::Values()};
+}
+
+executor::RunResult result_of(const ProcessValues& values, bool success) {
+  executor::RunResult result{success, {}, {}};
+  if (values.prints_json) result.output = R"({"id": ")" + values.value + R"("})";
+  return result;
+}
+
 std::string run_name(const RunKey& key) {
   return "attempt " + std::to_string(key.attempt) + " of run " + std::to_string(key.group);
 }
@@ -175,9 +194,14 @@ void SimMachine::check_result(const RunKey& key, const model::Execution& result,
 }
 
 bool SimMachine::is_idle() const {
-  return spooled_.empty() && std::ranges::none_of(processes_, [this](const auto& entry) {
-           return entry.second.boot == boot_ && !entry.second.has_succeeded.has_value();
-         });
+  // The node removes no file for a result that holds its output.
+  const auto has_file = [this](const RunKey& key) {
+    return !processes_.at(key).values.prints_json;
+  };
+  if (std::ranges::any_of(spooled_, has_file)) return false;
+  return std::ranges::none_of(processes_, [this](const auto& entry) {
+    return entry.second.boot == boot_ && !entry.second.has_succeeded.has_value();
+  });
 }
 
 // ---- Disk
@@ -205,6 +229,12 @@ std::optional<node::Disk::Collected> SimMachine::collect(const RunKey&, executor
   return Collected{{std::move(result.error)}};
 }
 
+Result<std::string> SimMachine::read_values(const RunKey& key) const {
+  const auto process = processes_.find(key);
+  if (process == processes_.end() || process->second.values.prints_json) return std::string();
+  return process->second.values.name + "=" + process->second.values.value + "\n";
+}
+
 void SimMachine::remove(const RunKey& key, Remains) {
   after(any_duration(random_, Duration(0), kUsualLatency), [this, key] { spooled_.erase(key); });
 }
@@ -219,7 +249,7 @@ std::unique_ptr<executor::Run> SimMachine::start(executor::RunContext context,
                                                  executor::Events events) {
   const RunKey key = key_of(context);
   listeners_[key] = std::move(events);
-  to_start_.push_back({key, context.fence});
+  to_start_.push_back({key, context.fence, values_of(context)});
   start_next();
   return std::make_unique<Handle>(*this, key);
 }
@@ -240,10 +270,11 @@ void SimMachine::start_next() {
 
 void SimMachine::spawn(const Start& start) {
   const process::ProcessId id{static_cast<pid_t>(processes_.size() + 1), 1};
-  if (!processes_.emplace(start.key, Process{id, boot_}).second)
+  if (!processes_.emplace(start.key, Process{id, boot_, start.values}).second)
     fail_simulation(run_name(start.key) + " gets a second process on its node");
   spooled_.insert(start.key);
   on_process(start.key, start.fence);
+  on_values(start.values);
   time_.after(any_run_time(random_), [this, key = start.key] { end(key, happens(random_, 850)); });
 }
 
@@ -255,7 +286,7 @@ std::unique_ptr<executor::Run> SimMachine::adopt(executor::RunContext context,
   if (process == nullptr || process->is_collected) {
     tell_end(key, node::lost_result(executor::kLostText));
   } else if (process->has_succeeded) {
-    tell_end(key, {*process->has_succeeded, {}, {}});
+    tell_end(key, result_of(process->values, *process->has_succeeded));
   }
   return std::make_unique<Handle>(*this, key);
 }
@@ -270,7 +301,7 @@ void SimMachine::end(const RunKey& key, bool success) {
   if (find(key) == nullptr || processes_.at(key).has_succeeded.has_value()) return;
   processes_.at(key).has_succeeded = success;
   step();
-  tell_end(key, {success, {}, {}});
+  tell_end(key, result_of(processes_.at(key).values, success));
 }
 
 void SimMachine::tell_end(const RunKey& key, executor::RunResult result) {

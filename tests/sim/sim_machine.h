@@ -2,8 +2,9 @@
 // file of the run journal, spool files, and processes.
 //
 // When the program dies, what it had written stays and its processes go on. When the machine loses
-// power, processes end, and of what was not synced any part is gone. Outputs are empty. Fails the
-// simulation when a run gets a second process, or when its result is not that of its process.
+// power, processes end, and of what was not synced any part is gone. Outputs hold only values (see
+// process_values.h). Fails the simulation when a run gets a second process, or when its result is
+// not that of its process.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "process_values.h"
 #include "roles/node/disk.h"
 #include "sim_time.h"
 
@@ -32,6 +34,7 @@ class SimMachine final : public node::Disk, public executor::Executor {
   SimMachine(SimTime& time, Random& random) : time_(time), random_(random) {}
 
   std::function<void(const RunKey&, std::uint64_t fence)> on_process;
+  std::function<void(const ProcessValues&)> on_values;
 
   // Soon behind one of the next steps in the life of a run: a write, a start, an end. They take
   // milliseconds, so a moment that is drawn from all time falls between none.
@@ -57,6 +60,7 @@ class SimMachine final : public node::Disk, public executor::Executor {
   bool may_have_output(const RunKey& key) const override { return spooled_.contains(key); }
   std::optional<process::ProcessId> find_process(const RunKey& key) const override;
   std::optional<Collected> collect(const RunKey&, executor::RunResult result, bool) const override;
+  Result<std::string> read_values(const RunKey& key) const override;
   void remove(const RunKey& key, Remains) override;
   void remove_all_but(const std::set<RunKey>& keys) override;
 
@@ -72,12 +76,14 @@ class SimMachine final : public node::Disk, public executor::Executor {
   struct Process {
     process::ProcessId id;
     std::uint64_t boot = 0;
+    ProcessValues values;
     std::optional<bool> has_succeeded{};  // Absent: it has not come to an end of its own.
     bool is_collected = false;            // Nobody can hear of its exit any more.
   };
   struct Start {
     RunKey key;
     std::uint64_t fence = 0;
+    ProcessValues values;
   };
 
   // Unless the program dies before.

@@ -16,12 +16,12 @@ Simulation::Simulation(std::uint64_t seed, Duration troubled, bool has_standby)
       // A former leader's launches may come on top of a new one's.
       fleet_(time_, random_, node_clock_, faults_, network_, scenario_.nodes,
              scenario_.spare * scenario_.nodes * (scenario_.has_elections() ? 2 : 1)),
-      client_(random_, node_clock_, witness_, scenario_.jobs),
-      administrator_(
-          {random_, node_clock_, scenario_, witness_, fleet_.names(), [this]() -> state::Control* {
-             SimServer* leader = find_office();
-             return leader != nullptr ? &leader->control() : nullptr;
-           }}) {
+      client_(random_, node_clock_, witness_, scenario_.jobs, scenario_.shares_one_key),
+      administrator_({time_, random_, node_clock_, scenario_, witness_, fleet_.names(),
+                      [this]() -> state::Control* {
+                        SimServer* leader = find_office();
+                        return leader != nullptr ? &leader->control() : nullptr;
+                      }}) {
   if (has_standby) {
     network_.distance = [&sites = scenario_.sites](const auto& from, const auto& to) {
       return milliseconds(sites.region_of(from) == sites.region_of(to) ? 0 : 40);
@@ -33,6 +33,9 @@ Simulation::Simulation(std::uint64_t seed, Duration troubled, bool has_standby)
   fleet_.find_headquarters = [this](const std::string& node) { return find_leader(node); };
   fleet_.on_process = [this](const std::string& node, const RunKey& key, std::uint64_t fence) {
     witness_.on_used({key.uid, key.group, node, key.attempt, fence});
+  };
+  fleet_.on_values = [this](const ProcessValues& process) {
+    witness_.start_promises().on_process(process);
   };
   for (std::size_t i = 0; i < scenario_.servers; ++i) {
     auto seat = std::make_unique<Seat>("server" + std::to_string(i + 1), time_, random_);

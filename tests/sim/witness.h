@@ -28,6 +28,7 @@
 #include "sim_disk.h"
 #include "sim_store.h"
 #include "sites.h"
+#include "starts/start_promises.h"
 #include "storage/store/memory_store.h"
 #include "store.pb.h"
 
@@ -79,6 +80,7 @@ class Witness {
   const store::MemoryStore& store() const { return store_; }
   const store::Reader& reader() const { return state_->reader(); }
   const Promises& promises() const { return promises_; }
+  StartPromises& start_promises() { return start_promises_; }
   std::uint64_t cluster_version() const { return machine_->cluster_version(); }
 
   std::uint64_t launches() const { return launches_; }
@@ -157,6 +159,7 @@ class Witness {
   store::MemoryStore store_;
   std::unique_ptr<store::Store> state_ = open_store(store_);
   Promises promises_{time_, reader()};
+  StartPromises start_promises_{time_, reader()};
   std::unique_ptr<state::Machine> machine_;
   state::Changes changes_;
   std::map<std::uint64_t, Watched> jobs_;

@@ -82,6 +82,7 @@ void Witness::define(const std::string& server, std::uint64_t before, std::uint6
     entry.commands.push_back({c.kind, c.version, c.request_id, std::string(c.payload)});
     committed_.insert(checksum_of(entry.commands.back()));
   }
+  start_promises_.before_entry(entry, cluster_version());
   auto outcomes = machine_->apply(index, commands);
   if (!outcomes) fail_simulation("the witness cannot apply: " + outcomes.error().message);
   entry.outcomes = std::move(*outcomes);
@@ -90,6 +91,7 @@ void Witness::define(const std::string& server, std::uint64_t before, std::uint6
   for (const std::string& violation : must(state::check_invariants(reader(), before)))
     fail_simulation("after entry " + std::to_string(index) + ": " + violation);
   read_entry(entry);
+  start_promises_.after_entry(entry, changes_);
 }
 
 void Witness::on_state(const std::string& server, std::uint64_t index,
@@ -110,6 +112,7 @@ void Witness::on_leader(const std::string& server, std::uint64_t term,
   if (leader != server) {
     fail_simulation(leader + " and " + server + " both lead in term " + std::to_string(term));
   }
+  if (is_newest) start_promises_.on_new_leader();
   if (is_newest && last_log_index < last_index()) {
     fail_simulation(server + " leads in term " + std::to_string(term) + " with a log up to entry " +
                     std::to_string(last_log_index) + ", but entry " + std::to_string(last_index()) +

@@ -1,0 +1,31 @@
+// The values that simulated processes pass to their children (docs/values.md).
+//
+// A process whose command is kPrintJsonCommand prints a JSON object, from which the job's `outputs`
+// take one value. Any other process writes one value to $DKRON_OUTPUT. Each value identifies the
+// attempt that produced it.
+#pragma once
+
+#include <string>
+
+#include "domain/model/known_run.h"
+#include "domain/model/values.h"
+
+namespace dkron::sim {
+
+inline constexpr const char* kPrintJsonCommand = "print-json";
+inline constexpr const char* kJsonPointer = "/id";
+
+inline std::string json_value_name(const std::string& job) {
+  return job + "_id";
+}
+
+struct ProcessValues {
+  std::string node;
+  model::RunKey run;
+  bool prints_json = false;
+  std::string name;  // Of the value that it produces.
+  std::string value;
+  model::Values received;
+};
+
+}  // namespace dkron::sim

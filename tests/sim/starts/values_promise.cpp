@@ -1,0 +1,117 @@
+#include "starts/values_promise.h"
+
+#include <algorithm>
+
+#include "core/state/pipelines/pipeline_rows.h"
+#include "domain/model/rows.h"
+
+namespace dkron::sim {
+
+void ValuesPromise::on_changes(const state::Changes& changes) {
+  for (const state::Change& change : changes) {
+    if (const auto* opened = std::get_if<state::AttemptOpened>(&change)) {
+      if (opened->pipeline == nullptr) continue;
+      add_run(opened->group,
+              {opened->job, opened->origin.root_group, opened->pipeline->has_children});
+    } else if (const auto* waiting = std::get_if<state::AttemptWaiting>(&change)) {
+      const store::OpenGroup& run = *waiting->run;
+      if (run.has_step())
+        add_run(run.group(), {waiting->job, run.root().group(), run.step().has_children()});
+    } else if (const auto* finished = std::get_if<state::AttemptFinished>(&change)) {
+      on_finished(*finished);
+    }
+  }
+}
+
+void ValuesPromise::on_restore() {
+  runs_.clear();
+  pipelines_.clear();
+}
+
+// A run gets its values when it is launched, and keeps them while it waits and for its retries.
+void ValuesPromise::add_run(std::int64_t group, StepRun run) {
+  if (!seen_.insert(group).second) return;
+  if (run.root == 0) {
+    run.root = group;
+    pipelines_.try_emplace(group);
+  }
+  const auto steps = pipelines_.find(run.root);
+  if (steps == pipelines_.end()) return;
+  if (run.root != group) {
+    store::Root root;
+    root.set_uid(runs_.at(run.root).job->uid);
+    root.set_group(run.root);
+    const auto stored = must(state::find_pipeline(reader(), root));
+    const bool is_resumed = !stored || stored->resumes() > 0;
+    for (const std::string& name : model::parents_of(model::to_definition(*run.job))) {
+      const std::vector<std::int64_t>& groups = steps->second[name];
+      if (groups.size() == 1) expect_values_of(runs_.at(groups[0]), is_resumed, &run.expected);
+    }
+  }
+  steps->second[run.job->name].push_back(group);
+  runs_.emplace(group, std::move(run));
+}
+
+void ValuesPromise::expect_values_of(const StepRun& parent, bool is_resumed,
+                                     Expected* expected) const {
+  if (!parent.is_finished || parent.is_uncertain || !parent.has_children) return;
+  const auto has_failed = [](const auto& attempt) { return !attempt.second; };
+  if (is_resumed && std::ranges::any_of(parent.last_attempts, has_failed)) return;
+  for (const auto& [attempt, has_succeeded] : parent.last_attempts) {
+    const auto process = parent.processes.find(attempt);
+    if (process != parent.processes.end() && (has_succeeded || !process->second.prints_json))
+      (*expected)[process->second.name].insert(process->second.value);
+  }
+}
+
+void ValuesPromise::on_finished(const state::AttemptFinished& finished) {
+  const model::Execution& execution = finished.execution;
+  const auto found = runs_.find(execution.group);
+  if (found == runs_.end()) return;
+  StepRun& run = found->second;
+  const AttemptId attempt{execution.node_name, execution.attempt};
+  if (execution.lost || finished.was_told) {
+    run.is_uncertain = true;
+    run.retried.erase(attempt);
+  } else if (finished.has_retry) {
+    run.retried.insert(attempt);
+  } else {
+    run.last_attempts[attempt] = execution.success;
+  }
+  run.is_finished = finished.run_complete;
+}
+
+void ValuesPromise::on_process(const ProcessValues& process) {
+  const auto found = runs_.find(process.run.group);
+  if (found == runs_.end()) return;
+  StepRun& run = found->second;
+  const AttemptId attempt{process.node, process.run.attempt};
+  run.processes[attempt] = process;
+  origins_[process.value] = {process.run.group, attempt};
+  for (const auto& [name, value] : process.received) check_origin(run, name, value);
+  for (const auto& [name, values] : run.expected) {
+    const auto received = process.received.find(name);
+    if (received == process.received.end() || !values.contains(received->second))
+      broken(*run.job, "run " + std::to_string(process.run.group) + " does not receive " + name +
+                           "=" + *values.begin() + " from its parent");
+  }
+}
+
+void ValuesPromise::check_origin(const StepRun& run, const std::string& name,
+                                 const std::string& value) const {
+  const std::string what = "a run receives " + name + "=" + value;
+  const auto origin = origins_.find(value);
+  if (origin == origins_.end() || !runs_.contains(origin->second.group))
+    broken(*run.job, what + ", which no step has written");
+  const StepRun& source = runs_.at(origin->second.group);
+  const auto parents = model::parents_of(model::to_definition(*run.job));
+  if (source.root != run.root) broken(*run.job, what + " from another pipeline run");
+  if (std::ranges::count(parents, source.job->name) == 0)
+    broken(*run.job, what + " from a job that is not its parent");
+  if (source.retried.contains(origin->second.attempt))
+    broken(*run.job, what + " from an attempt that was retried");
+  if (source.processes.at(origin->second.attempt).name != name)
+    broken(*run.job, what + " under another name than it was written with");
+}
+
+}  // namespace dkron::sim

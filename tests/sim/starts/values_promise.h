@@ -1,0 +1,64 @@
+// ValuesPromise: a step receives the values of its parents, and no others (docs/values.md).
+//
+//   - Each value that a process receives comes from a direct parent in the same pipeline run, and
+//     not from an attempt that was retried.
+//   - It receives the value of the last attempt on each node of a parent that has finished. After a
+//     failure, that applies only to the file, and only until the pipeline run is resumed.
+//
+// The second rule leaves out parents that ran several times in one pipeline run, or that had a lost
+// attempt. The promise compares what processes wrote and received, not the values in the log.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "process_values.h"
+#include "starts/promise.h"
+
+namespace dkron::sim {
+
+class ValuesPromise final : public Promise {
+ public:
+  using Promise::Promise;
+
+  void on_changes(const state::Changes& changes) override;
+  void on_restore() override;
+  void on_process(const ProcessValues& process);
+
+ private:
+  using AttemptId = std::pair<std::string, std::uint32_t>;        // Node and attempt.
+  using Expected = std::map<std::string, std::set<std::string>>;  // Possible values by name.
+  struct StepRun {
+    std::shared_ptr<const model::Job> job;
+    std::int64_t root = 0;
+    bool has_children = false;
+    Expected expected{};
+    std::map<AttemptId, ProcessValues> processes{};
+    std::map<AttemptId, bool> last_attempts{};  // With their success.
+    std::set<AttemptId> retried{};
+    bool is_finished = false;
+    bool is_uncertain = false;  // A result was lost or corrected.
+  };
+  struct Origin {
+    std::int64_t group = 0;
+    AttemptId attempt;
+  };
+
+  void add_run(std::int64_t group, StepRun run);
+  void expect_values_of(const StepRun& parent, bool is_resumed, Expected* expected) const;
+  void on_finished(const state::AttemptFinished& finished);
+  void check_origin(const StepRun& run, const std::string& name, const std::string& value) const;
+
+  std::map<std::int64_t, StepRun> runs_;  // By group.
+  // The runs of each pipeline run, by job. One that began before a restore has none.
+  std::map<std::int64_t, std::map<std::string, std::vector<std::int64_t>>> pipelines_;
+  std::map<std::string, Origin> origins_;  // By value.
+  std::set<std::int64_t> seen_;            // Groups, including those before a restore.
+};
+
+}  // namespace dkron::sim
