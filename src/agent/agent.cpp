@@ -19,7 +19,6 @@
 #include "agent/recovery/stored_node.h"
 #include "agent/security.h"
 #include "agent/start_checks.h"
-#include "agent/startup_pages.h"
 #include "agent/temporary_data_dir.h"
 #include "domain/config/address.h"
 #include "domain/model/unicode.h"
@@ -255,7 +254,6 @@ Result<void> Agent::run_daemon(const config::Config& config) {
   if (auto applied = reloaded_ ? daemon_->reload(*reloaded_) : Result<void>(); !applied)
     log::error("agent: Could not apply the reloaded configuration", {{"error", applied.error()}});
   log::info("agent: Listen for events");
-  release_startup_pages();
   loop_->run();
   // Made first, so that it receives the signals that arrive while this daemon is torn down.
   std::unique_ptr<net::Loop> next = is_replaced_ && !is_stopping_ ? make_loop() : nullptr;

@@ -70,8 +70,8 @@ void bench_cluster(const BenchOptions& options) {
   Cluster cluster(options.server, {});
   int leader = cluster.wait_leader();
   const int follower = (leader + 1) % cluster.size();
-  report("3 servers: resident, idle leader", cluster[leader].resident_mb(), "MB", 45, -1, "75");
-  report("3 servers: resident, idle follower", cluster[follower].resident_mb(), "MB", 45, -1, "75");
+  report("3 servers: resident, idle leader", cluster[leader].resident_mb(), "MB", 55, -1, "75");
+  report("3 servers: resident, idle follower", cluster[follower].resident_mb(), "MB", 55, -1, "75");
   const LoadResult one = measure_creation(cluster[leader], "one-", 1, kCreateSeconds);
   report("3 servers: create through the leader, 1 client, p99", one.percentile_ms(0.99), "ms", 0,
          0);

@@ -13,6 +13,7 @@
 #include "lib/base/clock.h"
 #include "report.h"
 #include "server_process.h"
+#include "used_server.h"
 
 namespace dkron::bench {
 namespace {
@@ -62,6 +63,7 @@ double median_run_ms(const ServerProcess& server, const std::string& job) {
 
 double idle_resident_mb(const std::string& binary) {
   const ServerProcess server(binary);
+  run_job_and_load_ui(server);
   wait_seconds(kSettlingSeconds);
   return server.resident_mb();
 }

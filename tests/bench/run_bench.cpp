@@ -10,6 +10,7 @@
 #include "report.h"
 #include "run_figures.h"
 #include "server_process.h"
+#include "used_server.h"
 
 namespace dkron::bench {
 namespace {
@@ -136,11 +137,13 @@ void bench_overload(const BenchOptions& options) {
 
 void bench_idle(const BenchOptions& options) {
   ServerProcess server(options.server);
+  run_job_and_load_ui(server);
   wait_seconds(3);
   const double before = server.cpu_seconds();
   constexpr double kSeconds = 20;
   wait_seconds(kSeconds);
-  report("idle, resident", server.resident_mb(), "MB", 40, -1, "75");
+  report("idle, resident", server.resident_mb(), "MB", 55, -1, "75");
+  report("idle, private", server.anonymous_mb(), "MB", 0, 0);
   report("idle, CPU", (server.cpu_seconds() - before) / kSeconds * 100, "%", 0.5, -1);
 }
 

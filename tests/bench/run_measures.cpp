@@ -15,6 +15,7 @@
 #include "report.h"
 #include "run_figures.h"
 #include "saturation.h"
+#include "used_server.h"
 
 namespace dkron::bench {
 namespace {
@@ -98,6 +99,7 @@ std::vector<double> measure_start_lags(const ServerProcess& server, const Nginx&
 std::vector<double> take_lag_turn(const Build& build, int /*pair*/) {
   const Nginx nginx;
   ServerProcess server(build.binary);
+  run_job_and_load_ui(server);
   wait_seconds(kIdleSeconds);
   const double idle_mb = server.resident_mb();
   const std::vector<double> single = measure_start_lags(server, nginx, 1, kSingleLagSeconds);
@@ -179,7 +181,7 @@ void compare_lag(const Comparison& comparison) {
        {"lag: 100 runs due together, p50 (ms)", Bound::RatioAtMost, 0.5},
        {"lag: 1,000 runs per second, p50 (ms)", Bound::RatioAtMost, kHighestCostRatio},
        {"lag: 1,000 runs per second, p99 (ms)", Bound::RatioAtMost, kHighestCostRatio},
-       {"lag: idle resident memory (MB)", Bound::AtMost, 38}},
+       {"lag: idle resident memory (MB)", Bound::AtMost, 55}},
       take_lag_turn);
 }
 
