@@ -3,6 +3,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
+#include <rocksdb/listener.h>
 #include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
@@ -233,6 +234,19 @@ class DatabaseLog final : public rocksdb::Logger {
   }
 };
 
+// After a failed flush, RocksDB's own recovery waits until a whole write buffer would fit
+// uncompressed, and refuses Resume() meanwhile. A disk that was full only for a moment, as when the
+// Raft log tries to allocate a segment, would then stop the store although its files fit.
+class ManualRecovery final : public rocksdb::EventListener {
+ public:
+  void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status error,
+                            bool* is_automatic) override {
+    // A softer error refuses no write, so nothing would call Resume().
+    if (error.IsNoSpace() && error.severity() == rocksdb::Status::Severity::kHardError)
+      *is_automatic = false;
+  }
+};
+
 rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
   rocksdb::Options options;
   options.create_if_missing = true;
@@ -242,6 +256,7 @@ rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
   options.max_open_files = 256;
   options.stats_dump_period_sec = 0;
   options.info_log = std::make_shared<DatabaseLog>();
+  options.listeners.push_back(std::make_shared<ManualRecovery>());
   options.compression = rocksdb::kLZ4Compression;
   // Most keys that are looked up while entries are applied are new.
   options.memtable_whole_key_filtering = true;
@@ -311,7 +326,9 @@ class RocksStore final : public Store {
   void discard() override { batch_->changes.clear(); }
 
   Result<void> flush() override {
-    const auto status = slot_->db()->Flush(rocksdb::FlushOptions());
+    auto status = slot_->db()->Flush(rocksdb::FlushOptions());
+    if (status.IsNoSpace() && slot_->db()->Resume().ok())
+      status = slot_->db()->Flush(rocksdb::FlushOptions());
     if (!status.ok()) return failure(status);
     return {};
   }

@@ -167,9 +167,6 @@ class FullNode(ClusterTest):
         cluster = self.cluster(servers=3)
         full, *others = cluster.servers
         data = self.put_on_small_disk(full)
-        # Only the log must run out of space. On the same disk, the store can fail first.
-        (full.directory / "store").mkdir()
-        (data / "store").symlink_to(full.directory / "store")
         cluster.start()
         if cluster.wait_leader() is full:
             self.assertEqual(full.dkron("raft", "transfer-leadership").returncode, 0)
@@ -187,6 +184,22 @@ class FullNode(ClusterTest):
         eventually(lambda: full.leader() and full.call("GET", "/v1/jobs/job119").status == 200, "it has caught up")
         self.assertEqual(full.call("GET", "/v1/jobs?_end=1").headers["X-Total-Count"], "120")
         self.assertTrue((data / "store/db.aside").exists())
+
+    def test_a_store_that_ran_out_of_space_continues_as_soon_as_its_files_fit(self):
+        cluster = self.cluster(servers=3)
+        full, *others = cluster.servers
+        data = self.put_on_small_disk(full)
+        cluster.start()
+        if cluster.wait_leader() is full:
+            self.assertEqual(full.dkron("raft", "transfer-leadership").returncode, 0)
+            cluster.wait_successor(full)
+        leader = cluster.wait_leader()
+        ballast = disks.fill(data)
+        for i in range(60):  # More than its write buffers hold.
+            leader.set_job(f"job{i}", metadata={"text": "y" * 250_000})
+        full.wait_log("store: The disk is full")
+        os.truncate(ballast, ballast.stat().st_size - (6 << 20))  # Less than one write buffer.
+        eventually(lambda: full.call("GET", "/v1/jobs/job59").status == 200, "it applies the rest", 20)
 
     def test_a_leader_that_cannot_commit_is_not_ready(self):
         cluster = self.cluster(servers=2)
