@@ -29,7 +29,8 @@ using rpc::OnDone;
 RpcService::RpcService(Services services)
     : services_(std::move(services)),
       leaves_(runner().loop, services_.raft, services_.peers, services_.client,
-              services_.own_name) {}
+              services_.own_name),
+      returning_(runner().loop, runner().clock, services_.peers) {}
 
 void RpcService::find_job(std::string name, state::OnJob done) {
   auto shared =
@@ -71,9 +72,7 @@ void RpcService::deliver_result(rpc::RunResult result, OnResult done) {
 void RpcService::take_result(rpc::RunResult result, bool is_forwarded, OnResult done) {
   services_.locator.route(
       is_forwarded, std::move(done),
-      [&](OnResult d) {
-        services_.leader.results().record_result(std::move(result), std::move(d));
-      },
+      [&](OnResult d) { record_result(std::move(result), std::move(d)); },
       [&](const std::string& address, OnResult d) {
         services_.client.deliver_result(address, std::move(result),
                                         [d = std::move(d)](Result<rpc::RunResultAnswer> answer) {
@@ -81,6 +80,19 @@ void RpcService::take_result(rpc::RunResult result, bool is_forwarded, OnResult 
                                           d(std::move(answer));
                                         });
       });
+}
+
+void RpcService::record_result(rpc::RunResult result, OnResult done) {
+  leader::ResultRecorder& recorder = services_.leader.results();
+  // The leader itself reports attempts that are lost or never started. Dkron 4 sends no uid.
+  const model::Execution& execution = result.execution;
+  if (execution.lost || execution.started_at.is_zero() || result.uid == 0)
+    return recorder.record_result(std::move(result), std::move(done));
+  const std::string node = execution.node_name;
+  returning_.when_alive(node,
+                        [&recorder, result = std::move(result), done = std::move(done)]() mutable {
+                          recorder.record_result(std::move(result), std::move(done));
+                        });
 }
 
 // From a leader of the original; ours record the start by themselves.

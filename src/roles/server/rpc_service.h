@@ -19,6 +19,7 @@
 #include "roles/leader/leader.h"
 #include "roles/node/own_runs.h"
 #include "roles/server/leader_locator.h"
+#include "roles/server/returning_nodes.h"
 
 namespace dkron::server {
 
@@ -78,6 +79,7 @@ class RpcService final : public rpc::ServerService {
   void deliver_result(rpc::RunResult result, OnResult done);
 
  private:
+  void record_result(rpc::RunResult result, OnResult done);
   Result<void> may_remove(const std::string& name) const;
   void remove_peer_here(const std::string& id, bool force, rpc::OnDone done);
   void force_leave_here(const std::string& node_name, bool force, rpc::OnDone done);
@@ -85,6 +87,7 @@ class RpcService final : public rpc::ServerService {
 
   Services services_;
   cluster::LeaveQueue leaves_;
+  ReturningNodes returning_;
 };
 
 }  // namespace dkron::server
