@@ -62,7 +62,7 @@ class SurvivorBackend final : public api::ClusterBackend,
     done(no_leader());
   }
   void cancel_jobless(const std::string&, const std::string&,
-                      std::function<void(std::uint32_t)> done) override {
+                      std::function<void(Result<std::uint32_t>)> done) override {
     done(0);
   }
 

@@ -120,7 +120,7 @@ class FakeBackend : public ClusterBackend,
     done(read_output_(offset));
   }
   void cancel_jobless(const std::string&, const std::string&,
-                      std::function<void(std::uint32_t)> done) override {
+                      std::function<void(Result<std::uint32_t>)> done) override {
     done(0);
   }
   Health health() const override { return {}; }

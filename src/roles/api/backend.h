@@ -97,7 +97,7 @@ class RunBackend {
                            std::uint64_t newest_bytes, OnOutput done) = 0;
   // Cancels the runs of deleted jobs with this name, and responds with their number.
   virtual void cancel_jobless(const std::string& job, const std::string& by,
-                              std::function<void(std::uint32_t)> done) = 0;
+                              std::function<void(Result<std::uint32_t>)> done) = 0;
 };
 
 class StatusBackend {

@@ -9,6 +9,7 @@
 #include "domain/model/secrets.h"
 #include "domain/model/twin_messages.h"
 #include "lib/base/try.h"
+#include "roles/leader/cancellation.h"
 #include "roles/leader/run_requirement.h"
 #include "storage/store/keys.h"
 
@@ -218,14 +219,14 @@ void LeaderControl::execute(state::CancelRuns request,
   command.set_group(request.group);
   command.set_node(std::move(request.node));
   command.set_by(request.options.by.empty() ? "unknown" : state::caller_text(request.options.by));
-  propose(
-      state::with_author(state::make_command(state::Kind::CancelRuns, command), request.options.by),
-      [done = std::move(done)](const Result<std::string>& outcome) {
-        if (!outcome) return done(fail(outcome.error()));
-        store::CancelRunsAnswer answer;
-        answer.ParseFromString(*outcome);
-        done(answer.count());
-      });
+  const auto propose_batch = [this, by = request.options.by](const store::CancelRunsCommand& batch,
+                                                             state::OnWritten written) {
+    propose(state::with_author(state::make_command(state::Kind::CancelRuns, batch), by),
+            std::move(written));
+  };
+  const runner::Services& runner = services_.runner;
+  cancel_in_batches({runner.loop, runner.workers, runner.store, propose_batch}, std::move(command),
+                    std::move(done));
 }
 
 void LeaderControl::execute(const state::RunJob& request, OnRun done) {

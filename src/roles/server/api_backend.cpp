@@ -119,7 +119,7 @@ void ApiBackend::read_output(const std::string& node, const model::RunKey& run,
 }
 
 void ApiBackend::cancel_jobless(const std::string& job, const std::string& by,
-                                std::function<void(std::uint32_t)> done) {
+                                std::function<void(Result<std::uint32_t>)> done) {
   jobless_runs_.cancel(job, by, std::move(done));
 }
 

@@ -75,7 +75,7 @@ class ApiBackend final : public api::ClusterBackend,
   void read_output(const std::string& node, const model::RunKey& run, std::uint64_t offset,
                    std::uint64_t newest_bytes, OnOutput done) override;
   void cancel_jobless(const std::string& job, const std::string& by,
-                      std::function<void(std::uint32_t)> done) override;
+                      std::function<void(Result<std::uint32_t>)> done) override;
 
   api::Health health() const override;
   cluster::ClusterFacts cluster_facts(const model::RaftConfiguration& peers) const override {

@@ -12,16 +12,54 @@ namespace {
 // Nodes tell all runs that are not over, and of the others those launched behind this.
 constexpr Instant kNever = Instant::from_unix_nanos(std::numeric_limits<std::int64_t>::max());
 
+// Of one node, which accepts only a limited number of calls at a time.
+constexpr std::size_t kStopsAtOnce = 64;
+
 // Answers when the last node has.
 struct Count {
   explicit Count(JoblessRuns::OnCount d) : done(std::move(d)) {}
-  ~Count() { done(runs); }
+  ~Count() { done(result()); }
   Count(const Count&) = delete;
   Count& operator=(const Count&) = delete;
 
+  // A node that does not respond is no sign that a job of this name ever existed.
+  Result<std::uint32_t> result() const {
+    if (failure.empty() || !has_found_runs) return runs;
+    return fail(ErrorCode::OutcomeUnknown, "canceled " + std::to_string(runs) +
+                                               " runs, but others may remain: " + failure +
+                                               "; repeat the request");
+  }
+
   JoblessRuns::OnCount done;
   std::uint32_t runs = 0;
+  bool has_found_runs = false;
+  std::string failure;
 };
+
+// The runs that one node still has to be told to stop.
+struct PendingStops {
+  rpc::Client& client;
+  std::string node;
+  std::string address;
+  std::string why;
+  std::shared_ptr<Count> count;
+  std::vector<model::RunKey> runs{};
+};
+
+void stop_next_run(const std::shared_ptr<PendingStops>& stops) {
+  if (stops->runs.empty()) return;
+  const model::RunKey run = stops->runs.back();
+  stops->runs.pop_back();
+  stops->client.stop_run(
+      stops->address, {stops->node, run, stops->why}, [stops](const Result<bool>& stopped) {
+        if (!stopped) {
+          stops->count->failure = "node " + stops->node + ": " + stopped.error().message;
+          return;
+        }
+        ++stops->count->runs;
+        stop_next_run(stops);
+      });
+}
 
 }  // namespace
 
@@ -36,6 +74,7 @@ void JoblessRuns::cancel(const std::string& job_name, const std::string& by, OnC
     if (!is_meant(run)) continue;
     services_.own.stop(run.key, why);
     ++count->runs;
+    count->has_found_runs = true;
   }
   for (const auto& [name, peer] : services_.peers.all()) {
     const bool can_tell = peer.is_alive() && peer.has_journal() && !peer.rpc_address.empty();
@@ -44,14 +83,17 @@ void JoblessRuns::cancel(const std::string& job_name, const std::string& by, OnC
         peer.rpc_address, kNever,
         [this, count, why, is_meant, name = name,
          address = peer.rpc_address](const Result<std::vector<model::KnownRun>>& runs) {
-          if (!runs) return;
-          for (const model::KnownRun& run : *runs) {
-            if (!is_meant(run)) continue;
-            services_.client.stop_run(address, {name, run.key, why},
-                                      [count](const Result<bool>& stopped) {
-                                        if (stopped) ++count->runs;
-                                      });
+          if (!runs) {
+            count->failure = "node " + name + ": " + runs.error().message;
+            return;
           }
+          const auto stops = std::make_shared<PendingStops>(
+              PendingStops{services_.client, name, address, why, count});
+          for (const model::KnownRun& run : *runs) {
+            if (is_meant(run)) stops->runs.push_back(run.key);
+          }
+          count->has_found_runs |= !stops->runs.empty();
+          for (std::size_t i = 0; i < kStopsAtOnce; ++i) stop_next_run(stops);
         });
   }
 }

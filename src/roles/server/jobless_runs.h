@@ -27,9 +27,9 @@ class JoblessRuns {
   };
   explicit JoblessRuns(Services services) : services_(std::move(services)) {}
 
-  // Those of deleted jobs of this name; answers how many are being ended. Nodes that do not answer
-  // are left out.
-  using OnCount = std::function<void(std::uint32_t)>;
+  // Those of deleted jobs of this name; answers how many are being ended. It fails if it finds
+  // some, and a live node does not respond.
+  using OnCount = std::function<void(Result<std::uint32_t>)>;
   void cancel(const std::string& job_name, const std::string& by, OnCount done);
 
  private:

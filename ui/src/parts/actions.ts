@@ -119,7 +119,7 @@ export function useActions() {
         'Cancel runs',
         () => change('POST', jobPath(name, '/cancel')),
         'The runs are being canceled.',
-        'The runs were not canceled:',
+        'Not all runs were canceled:',
       ),
     cancelBackfill: (name: string) =>
       confirmed(
@@ -137,7 +137,7 @@ export function useActions() {
         'Cancel runs',
         () => change('POST', `v1/busy/cancel?node=${encodeURIComponent(node)}`),
         'The runs are being canceled.',
-        'The runs were not canceled:',
+        'Not all runs were canceled:',
       ),
     setPaused: (paused: boolean) =>
       attempt(

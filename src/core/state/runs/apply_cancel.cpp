@@ -1,6 +1,7 @@
 // Ending runs early because somebody wants it. Who and that is part of the state, so that a new
 // leader goes on telling the nodes, and no retry follows.
 #include <algorithm>
+#include <utility>
 
 #include "core/state/features.h"
 #include "core/state/machine.h"
@@ -20,28 +21,49 @@ bool is_meant(const store::CancelRunsCommand& command, const store::Target& targ
          (command.node().empty() || command.node() == target.node());
 }
 
-Result<std::uint32_t> cancel_groups(Txn& txn, const store::CancelRunsCommand& command,
-                                    bool is_replacement, const store::JobDefinition& definition,
-                                    store::JobState* state) {
+// The keys of the runs that the command is about: the first one, and the one after the last.
+std::pair<std::string, std::string> rows_to_cancel(const store::CancelRunsCommand& command,
+                                                   bool has_range) {
+  const auto key_after = [&command](std::int64_t group) {
+    return keys::group(command.uid(), group) + '\0';
+  };
+  if (command.group() != 0)
+    return {keys::group(command.uid(), command.group()), key_after(command.group())};
+  const std::string all = keys::groups_of(command.uid());
+  return {has_range && command.after_group() != 0 ? key_after(command.after_group()) : all,
+          has_range && command.until_group() != 0 ? key_after(command.until_group())
+                                                  : keys::end_of(all)};
+}
+
+Result<store::CancelRunsAnswer> cancel_groups(Txn& txn, const store::CancelRunsCommand& command,
+                                              bool is_replacement,
+                                              const store::JobDefinition& definition,
+                                              store::JobState* state) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  const bool is_batched = version >= kBatchedCancelVersion;
+  // No further command continues a replacement, so it takes all runs, as an edit of the job does.
+  const std::uint32_t limit = is_replacement && is_batched ? UINT32_MAX : kRunsCanceledAtOnce;
   std::vector<store::OpenGroup> touched;
   std::uint32_t count = 0;
-  const std::string rows = keys::groups_of(command.uid());
-  DK_TRY(scan_prefix<store::OpenGroup>(
-      txn.batch(), rows, [&](std::string_view, store::OpenGroup&& group) {
-        if (command.group() != 0 && command.group() != group.group()) return true;
+  const auto [from, to] = rows_to_cancel(command, is_batched);
+  DK_TRY(scan_rows<store::OpenGroup>(
+      txn.batch(), from, std::max(from, to), [&](std::string_view, store::OpenGroup&& group) {
         const auto canceled =
             std::count_if(group.targets().begin(), group.targets().end(),
                           [&command](const auto& target) { return is_meant(command, target); });
         count += static_cast<std::uint32_t>(canceled);
         if (canceled > 0) touched.push_back(std::move(group));
-        return count < kRunsCanceledAtOnce;
+        return count < limit;
       }));
+  store::CancelRunsAnswer answer;
+  answer.set_count(count);
+  if (is_batched && count >= limit) answer.set_next_group(touched.back().group());
   for (store::OpenGroup& group : touched) {
     if (is_replacement) group.set_is_replaced(true);
     DK_TRY(cancel_targets(txn, command, definition.name(), &group));
     DK_TRY(keep_or_complete(txn, definition, group, state));
   }
-  return count;
+  return answer;
 }
 
 // An attempt that waits for its turn never begins; the failed one before it was the last, and is
@@ -76,13 +98,11 @@ Result<Outcome> apply_cancel_runs(Txn& txn, const store::CancelRunsCommand& comm
   DK_ASSIGN(auto found, txn.find_job(command.uid()));
   if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
   auto& [definition, state] = *found;
-  DK_ASSIGN(const auto count, cancel_groups(txn, command, false, definition, &state));
-  if (count == 0) {
+  DK_ASSIGN(const auto answer, cancel_groups(txn, command, false, definition, &state));
+  if (answer.count() == 0) {
     return refuse(ErrorCode::Conflict,
                   "job " + definition.name() + " has no matching run in progress");
   }
-  store::CancelRunsAnswer answer;
-  answer.set_count(count);
   return accept(answer);
 }
 

@@ -1,6 +1,9 @@
 // POST /v1/busy/cancel: ends the runs of all jobs that a filter selects.
+#include <fmt/format.h>
+
 #include <array>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -46,60 +49,91 @@ Result<std::set<std::string>> find_busy(const Exchange& exchange, const state::J
   return found;
 }
 
-// Answers when the last of the jobs has: what ended by itself meanwhile does not count.
-struct Count {
-  ExchangePtr exchange;
-  std::size_t open = 0;
-  std::uint32_t runs = 0, jobs = 0;
-  std::optional<Error> error;
+// Cancels the runs of a few jobs at a time, so that no number of jobs overflows the write queues.
+// Main loop's thread. Its pending writes keep it alive.
+class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
+ public:
+  BulkCancel(const Services& services, ExchangePtr exchange, std::set<std::string> jobs)
+      : services_(services),
+        exchange_(std::move(exchange)),
+        matched_(jobs.size()),
+        unsent_(std::move(jobs)) {}
 
-  void take(const std::string& job, const Result<std::uint32_t>& ended) {
-    if (ended) {
-      runs += *ended;
-      ++jobs;
-      exchange->audit().names.push_back(job);
-    } else if (ended.error().code != ErrorCode::Conflict &&
-               ended.error().code != ErrorCode::NotFound) {
-      error = ended.error();
+  void advance() {
+    while (!unsent_.empty() && pending_ < kWritesAtOnce && !error_)
+      submit(unsent_.extract(unsent_.begin()).value());
+    if (pending_ == 0) respond();
+  }
+
+ private:
+  static constexpr std::size_t kWritesAtOnce = 128;
+
+  void submit(const std::string& job) {
+    ++pending_;
+    // A refusal can come before submit() returns.
+    const auto done = [self = shared_from_this(), job](const Result<std::uint32_t>& count) {
+      self->services_.loop.post([self, job, count] {
+        self->record(job, count);
+        self->advance();
+      });
+    };
+    const std::string node(exchange_->query("node"));
+    services_.control.submit(state::CancelRuns{job, 0, node, caller_options(*exchange_)}, done);
+  }
+
+  // Runs that have finished in the meantime do not count.
+  void record(const std::string& job, const Result<std::uint32_t>& count) {
+    --pending_;
+    const ErrorCode code = count ? ErrorCode::Ok : count.error().code;
+    if (count) {
+      runs_ += *count;
+      ++jobs_;
+      exchange_->audit().names.push_back(job);
+    } else if (code != ErrorCode::Conflict && code != ErrorCode::NotFound && !error_) {
+      error_ = Error{code, "job " + job + ": " + count.error().message};
     }
-    if (--open == 0) answer();
   }
 
-  void answer() const {
-    exchange->audit().detail = "runs canceled " + std::to_string(runs);
-    exchange->audit().set_changed(runs > 0);
-    if (error) return exchange->error(*error);
-    exchange->json(
-        202, "{\"cancelled\":" + std::to_string(runs) + ",\"jobs\":" + std::to_string(jobs) + "}");
+  void respond() const {
+    exchange_->audit().detail = fmt::format("runs canceled {}", runs_);
+    exchange_->audit().set_changed(runs_ > 0);
+    if (!error_)
+      return exchange_->json(202, fmt::format(R"({{"cancelled":{},"jobs":{}}})", runs_, jobs_));
+    exchange_->error(
+        Error{error_->code, fmt::format("the runs of only {} of {} jobs were canceled; {}", jobs_,
+                                        matched_, error_->message)});
   }
+
+  const Services& services_;
+  const ExchangePtr exchange_;
+  const std::size_t matched_;
+  std::set<std::string> unsent_;
+  std::size_t pending_ = 0;
+  std::uint64_t runs_ = 0, jobs_ = 0;
+  std::optional<Error> error_;  // The first one.
 };
-
-void cancel_all(const Services& services, const ExchangePtr& exchange,
-                const std::set<std::string>& jobs) {
-  const auto count = std::make_shared<Count>(Count{exchange, jobs.size(), 0, 0, {}});
-  if (jobs.empty()) return count->answer();
-  const std::string node(exchange->query("node"));
-  const state::WriteOptions options = caller_options(*exchange);
-  for (const std::string& job : jobs) {
-    services.control.submit(state::CancelRuns{job, 0, node, options},
-                            [count, job](const auto& ended) { count->take(job, ended); });
-  }
-}
 
 void cancel_matching(const Services& services, const ExchangePtr& exchange) {
   auto jobs = find_busy(*exchange, services.index, services.store.reader(), services.clock.wall());
   if (!jobs) return exchange->error(jobs.error());
   add_warning_header(exchange, find_filter_faults(*exchange, services.store.reader(),
                                                   {"node", "all", "by", "pretty"}));
-  services.loop.post(
-      [&services, exchange, jobs = std::move(*jobs)] { cancel_all(services, exchange, jobs); });
+  const auto cancel = std::make_shared<BulkCancel>(services, exchange, std::move(*jobs));
+  services.loop.post([cancel] { cancel->advance(); });
 }
 
 }  // namespace
 
 void add_bulk_cancel_route(Router& router, const Services& services) {
+  // A server that lags would miss runs, and report success.
+  const auto cancel = [&services](const ExchangePtr& exchange) {
+    services.status.catch_up([&services, exchange](const Result<void>& current) {
+      if (!current) return exchange->error(current.error());
+      worker_handler(services, cancel_matching)(exchange);
+    });
+  };
   router.add(net::Method::Post, "/v1/busy/cancel", auth::on_some_jobs(auth::Capability::Cancel),
-             worker_handler(services, cancel_matching));
+             cancel);
 }
 
 }  // namespace dkron::api

@@ -186,8 +186,9 @@ void cancel_runs(const Services& services, const ExchangePtr& exchange, std::int
     if (!has_none || !is_whole_job) return exchange->error(error);
     services.runs.cancel_jobless(request.name, request.options.by,
                                  [exchange, answer, error](auto ended) {
-                                   if (ended == 0) return exchange->error(error);
-                                   answer(ended);
+                                   if (!ended) return exchange->error(ended.error());
+                                   if (*ended == 0) return exchange->error(error);
+                                   answer(*ended);
                                  });
   });
 }
