@@ -3,6 +3,7 @@
 import json
 
 import cases
+from clocks import clock_ahead
 from cluster import ClusterTest
 from golden_schema import call_described
 from harness import ServerTest, eventually, run_dkron
@@ -46,6 +47,16 @@ class CatchUp(ServerTest):
         job = self.catch_up("a", "--include-dependents")
         self.assertTrue(job["backfill"]["include_dependents"])
         self.assertIn("Nothing to catch up", self.dkron("catch-up", "a", "--until", job["last"]))
+
+    def test_a_chosen_job_with_too_many_times_is_an_error(self):
+        s = self.s
+        s.set_job("a", schedule="* * * * * *", missed_runs={"policy": "skip"})
+        self.assertEqual(s.stop(), 0)
+        s.environment = clock_ahead(s.directory)
+        s.start()
+        eventually(lambda: self.missed("a") > 10_000, "the times of nine hours are missed")
+        self.assertIn("left out: the range has more than 10000", self.dkron("catch-up", "a", "--dry-run"))
+        self.assertIn("error: job a was not caught up", self.dkron("catch-up", "a", "--yes", status=1))
 
     def test_times_that_may_have_run_need_a_flag(self):
         s, snapshot = self.s, self.s.directory / "snapshot"

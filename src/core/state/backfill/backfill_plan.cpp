@@ -81,7 +81,7 @@ Result<std::vector<Instant>> list_times(const model::Job& job, const cron::Sched
                      ", which is in the future; a backfill runs only past times");
     }
     if (times.size() == kBackfillTimesLimit) {
-      return invalid("the range has more than " + std::to_string(kBackfillTimesLimit) +
+      return invalid(std::string(kTooManyTimesError) + std::to_string(kBackfillTimesLimit) +
                      " scheduled times, which is the limit for one backfill; end it at " +
                      format_rfc3339(times.back() - delay) + " or earlier");
     }

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <utility>
 
+#include "core/state/backfill/backfill_rows.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
@@ -139,6 +140,19 @@ int start_catch_ups(const Flags& flags, const ApiClient& client, bool is_quiet, 
   return status;
 }
 
+// The user has asked for these times, and nothing but a limit keeps them from running.
+int report_jobs_over_limit(const json::array& jobs) {
+  int status = 0;
+  for (const json::value& value : jobs) {
+    const json::object& job = value.get_object();
+    if (!text_of(job, "obstacle").starts_with(state::kTooManyTimesError)) continue;
+    print_notes("error: ", {"job " + text_of(job, "job") +
+                            " was not caught up: " + text_of(job, "obstacle") + ", with --until"});
+    status = 1;
+  }
+  return status;
+}
+
 Result<int> catch_up_jobs(const Flags& flags) {
   const bool has_choice = !flags.positional.empty() || flags.has("where") || flags.is_on("all");
   if (flags.is_on("all") && !flags.positional.empty())
@@ -160,6 +174,7 @@ Result<int> catch_up_jobs(const Flags& flags) {
     if (!flags.is_on("yes")) DK_TRY(confirm_bulk("run " + count_text(times, "missed time")));
     status = start_catch_ups(flags, client, as_json, &jobs);
   }
+  if (has_choice && !flags.is_on("dry-run")) status |= report_jobs_over_limit(jobs);
   if (as_json) print_line(formatted(flags, json::serialize(missed)));
   return status;
 }
