@@ -61,6 +61,13 @@ test('a job joins a new pool, and its run waits until the limit is raised', asyn
   await page.getByRole('link', { name: 'Waiting runs' }).click();
   await page.getByRole('row', { name: /report.*a slot in pool database/ }).waitFor();
   await checkLook(page, 'pools');
+  await click('Pause database');
+  await click('Pause pool');
+  await page.getByRole('row', { name: /report.*the paused pool database/ }).waitFor();
+  await page.getByRole('row', { name: /database paused by/ }).waitFor();
+  await click('Resume database');
+  await click('Resume pool');
+  await page.getByText('database was resumed.').waitFor();
   await click('Edit database');
   await page.getByLabel('Maximum running').fill('2');
   await click('Save');

@@ -26,13 +26,16 @@ void ChangingGauges::show(const cluster::RegionStatus& status,
   telemetry::Series waiting{
       .name = "dkron.pool_waiting",
       .help = "Attempts that wait for a slot; unlabeled for jobs without a pool. Leader only."};
+  telemetry::Series paused{.name = "dkron.pool_paused",
+                           .help = "1 if the pool is paused, otherwise 0. Leader only."};
   for (const auto& [name, pool] : pools) {
     const auto labels = name.empty() ? telemetry::Labels() : telemetry::Labels{{"pool", name}};
     if (!name.empty()) running.values.emplace_back(labels, static_cast<double>(pool.running));
+    if (!name.empty()) paused.values.emplace_back(labels, pool.is_paused ? 1 : 0);
     waiting.values.emplace_back(labels, static_cast<double>(pool.waiting));
   }
   const std::lock_guard lock(shown_->mutex);
-  shown_->series = {lag, ready, running, waiting};
+  shown_->series = {lag, ready, running, waiting, paused};
   std::erase_if(shown_->series, [](const auto& series) { return series.values.empty(); });
 }
 

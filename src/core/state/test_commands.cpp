@@ -82,6 +82,8 @@ raft::Command RandomCommands::next() {
   if (version_ >= 9 && one_in(30)) return node_command();
   if (version_ >= 9 && one_in(40))
     return from_text(one_in(3) ? Kind::DeletePool : Kind::SetPool, "name: {}", name("p", 3));
+  if (version_ >= kPoolPauseVersion && one_in(60))
+    return from_text(Kind::PausePool, "name: {} paused: {}", name("p", 3), one_in(3));
   const std::uint32_t share = below(100);
   if (share < 14) return job_command();
   if (share < 44) return launch_command();

@@ -33,6 +33,10 @@ const REASONS: Record<string, Reason> = {
     title: 'The pool was full',
     text: 'The run was dropped. Raise the pool’s limits or the job’s priority.',
   },
+  'pool paused': {
+    title: 'The pool was paused',
+    text: 'No run starts in a paused pool. Resume it on the Pools page.',
+  },
   'node full': {
     title: 'Every matching node was full',
     text: 'The run was dropped. Add nodes, or raise their max-running-jobs.',
@@ -87,6 +91,7 @@ const REASONS: Record<string, Reason> = {
 export function awaited({ reason, pool }: { reason: string; pool: string }): string {
   if (reason === 'paused') return 'the paused scheduler';
   if (reason === 'held') return 'the end of the job’s hold';
+  if (reason === 'pool paused') return `the paused pool ${pool}`;
   if (reason === 'node full' || reason === 'no target') return 'a node with a free slot';
   return pool ? `a slot in pool ${pool}` : 'a slot';
 }

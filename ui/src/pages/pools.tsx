@@ -10,6 +10,7 @@ import { Icon } from '../parts/icon';
 import { Usage } from '../parts/usage';
 import { WriteButton } from '../parts/write-button';
 import { PoolEditor } from './pools/editor';
+import { PoolPauseButton } from './pools/pause';
 import { WaitingRuns } from './pools/waiting';
 
 const COLUMNS = ['Name', 'Running', 'Waiting', 'Starts per second', 'Maximum wait', 'Jobs'];
@@ -34,6 +35,7 @@ function PoolTable({ pools, onEdit }: { pools: Pool[]; onEdit: (name: string) =>
               <tr key={pool.name}>
                 <td title={pool.name}>
                   <strong>{pool.name}</strong>
+                  {pool.pause && <span className="failures"> paused by {pool.pause.by}</span>}
                 </td>
                 <td>
                   <Usage used={pool.running} limit={pool.max_running} />
@@ -45,6 +47,7 @@ function PoolTable({ pools, onEdit }: { pools: Pool[]; onEdit: (name: string) =>
                   <Link to={filterAddress({ pool: pool.name })}>{countOf(pool.jobs, 'job', 'jobs')}</Link>
                 </td>
                 <td className="end">
+                  <PoolPauseButton pool={pool} />{' '}
                   <WriteButton
                     needs="PUT /v1/pools/:pool"
                     className="small"

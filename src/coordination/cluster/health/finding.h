@@ -104,6 +104,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
     {"read_only", Severity::Warning, "Read-only mode", "Turn it off with POST /v1/unpause"},
     {"scheduler_paused", Severity::Warning, "Paused scheduler",
      "Run `dkron scheduler resume` to start scheduled runs again"},
+    {"pools_paused", Severity::Warning, "Pools are paused",
+     "Run `dkron pool resume NAME` to start their runs again"},
     {"nodes_drained", Severity::Warning, "Nodes are drained",
      "Run `dkron node undrain` after the maintenance"},
     {"runs_waiting", Severity::Warning, "Runs have waited long for a slot",

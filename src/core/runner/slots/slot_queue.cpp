@@ -141,7 +141,9 @@ void SlotQueue::apply(const state::ClusterVersionRaised& change) {
 std::map<std::string, state::PoolUsage> SlotQueue::usage() const {
   std::map<std::string, state::PoolUsage> usage;
   for (const auto& [name, pool] : pools_)
-    usage[name] = {.running = slots_.in_pool(name), .max_wait = state::max_wait_of(pool.limits)};
+    usage[name] = {.running = slots_.in_pool(name),
+                   .max_wait = state::max_wait_of(pool.limits),
+                   .is_paused = pool.limits.has_pause()};
   for (const auto& [name, pool] : waiting_.pools()) {
     usage[name].waiting = pool.by_age.size();
     // A run that waits for the end of a hold says nothing about its pool.

@@ -40,6 +40,7 @@ struct PoolUsage {
   std::size_t waiting = 0;
   Instant oldest_wait{};                // Zero if nothing waits.
   Duration max_wait = kDefaultMaxWait;  // Set only by the leader.
+  bool is_paused = false;               // The same.
 };
 struct SlotUsage {
   std::map<std::string, PoolUsage> pools;    // "" stands for the jobs without a pool.

@@ -10,6 +10,9 @@ namespace dkron::state {
 // apply_pools.cpp
 Result<void> prepare_set_pool(const PrepareContext& context, store::Pool* pool);
 Result<Outcome> apply_set_pool(Txn& txn, const store::Pool& command);
+Result<void> prepare_pause_pool(const PrepareContext& context, store::PausePoolCommand* command);
+// The answer is the pool, or empty if it was already as requested.
+Result<Outcome> apply_pause_pool(Txn& txn, const store::PausePoolCommand& command);
 Result<Outcome> apply_delete_pool(Txn& txn, const store::DeletePoolCommand& command);
 // A job leaves one pool for another. Either may be empty.
 Result<Outcome> move_to_pool(Txn& txn, const std::string& before, const std::string& after);

@@ -1,4 +1,5 @@
 // The descriptor of pools.
+#include "core/state/features.h"
 #include "core/state/invariants.h"
 #include "core/state/pools/pools.h"
 #include "core/state/pools/rules.h"
@@ -18,11 +19,14 @@ std::string pool_content(std::string_view value) {
   pool.clear_jobs();
   pool.clear_changed_at();
   pool.clear_changed_by();
+  pool.clear_resumed_at();
+  if (pool.has_pause()) pool.mutable_pause()->Clear();
   return to_row_bytes(pool);
 }
 
 std::string pool_summary(std::string_view value) {
-  return changed_at_text(parse_as<store::Pool>(value).changed_at());
+  const auto pool = parse_as<store::Pool>(value);
+  return changed_at_text(pool.changed_at()) + (pool.has_pause() ? ", paused" : "");
 }
 
 Write copy_pool(std::string_view, std::string_view value) {
@@ -56,6 +60,11 @@ Subject pools_subject() {
       command_row<apply_delete_pool, prepare_as_sent>(
           Kind::DeletePool, "DeletePool", 9, Origin::User,
           [](auto&, auto& c) { return "pool " + go::quote(c.name()) + " deleted"; }),
+      command_row<apply_pause_pool, prepare_pause_pool>(
+          Kind::PausePool, "PausePool", kPoolPauseVersion, Origin::User,
+          [](auto&, auto& c) {
+            return "pool " + go::quote(c.name()) + (c.paused() ? " paused" : " resumed");
+          }),
       command_row<apply_end_wait>(Kind::EndWait, "EndWait", 9, Origin::Cluster,
                                   [](auto& teller, auto& c) {
                                     return "waiting run of " + teller.job(c.uid()) +

@@ -35,6 +35,14 @@ std::string pool_json(const store::Pool& pool, const state::PoolUsage& usage) {
   model::append_json_member(&body, "changed_at",
                             format_rfc3339(model::get_time(pool.changed_at())));
   model::append_json_member(&body, "changed_by", pool.changed_by());
+  // Left out otherwise, so that an earlier release accepts the document during an upgrade.
+  if (pool.has_pause()) {
+    body += R"(,"pause":{)";
+    model::append_json_member(&body, "since",
+                              format_rfc3339(model::get_time(pool.pause().since())));
+    model::append_json_member(&body, "by", pool.pause().by());
+    body += '}';
+  }
   return body + "}";
 }
 
@@ -44,9 +52,10 @@ Result<store::Pool> read_pool_request(const Exchange& exchange) {
     return fail(ErrorCode::TooLarge, "a pool must be at most 4 KiB");
   if (exchange.request().body.empty())
     return invalid(R"(the body must be a JSON object, such as {"max_running": 10})");
-  DK_ASSIGN(const auto fields,
-            read_fields(exchange, {"name", "max_running", "max_starts_per_second", "max_wait",
-                                   "jobs", "running", "waiting", "changed_at", "changed_by"}));
+  DK_ASSIGN(
+      const auto fields,
+      read_fields(exchange, {"name", "max_running", "max_starts_per_second", "max_wait", "jobs",
+                             "running", "waiting", "changed_at", "changed_by", "pause"}));
   store::Pool pool;
   pool.set_name(exchange.parameter(0));
   DK_ASSIGN(const auto name, read_text_field(fields, "name"));
@@ -104,6 +113,21 @@ void put_pool(const Services& services, const ExchangePtr& exchange) {
       [&services, exchange](const auto&) { worker_handler(services, get_pool)(exchange); });
 }
 
+template <bool kPaused>
+void set_pool_paused(const Services& services, const ExchangePtr& exchange) {
+  store::PausePoolCommand command;
+  command.set_name(exchange->parameter(0));
+  command.set_paused(kPaused);
+  if (!model::validate_name(command.name())) return exchange->error(404, "pool not found");
+  if (const auto fields = read_fields(*exchange, {}); !fields)
+    return exchange->error(fields.error());
+  submit_and_respond<store::Pool>(services, exchange, state::Kind::PausePool, command,
+                                  [&services, exchange](const store::Pool& changed) {
+                                    exchange->audit().set_changed(!changed.name().empty());
+                                    worker_handler(services, get_pool)(exchange);
+                                  });
+}
+
 void delete_pool(const Services& services, const ExchangePtr& exchange) {
   store::DeletePoolCommand command;
   command.set_name(exchange->parameter(0));
@@ -121,6 +145,10 @@ void add_pool_routes(Router& router, const Services& services) {
   router.add(Method::Get, "/v1/pools/:pool", auth::kByPath, worker_handler(services, get_pool));
   router.add(Method::Put, "/v1/pools/:pool", auth::kByPath, loop_handler(services, put_pool));
   router.add(Method::Delete, "/v1/pools/:pool", auth::kByPath, loop_handler(services, delete_pool));
+  router.add(Method::Post, "/v1/pools/:pool/pause", auth::kByPath,
+             loop_handler(services, set_pool_paused<true>));
+  router.add(Method::Post, "/v1/pools/:pool/resume", auth::kByPath,
+             loop_handler(services, set_pool_paused<false>));
 }
 
 }  // namespace dkron::api

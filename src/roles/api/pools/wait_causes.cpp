@@ -55,6 +55,7 @@ Result<void> visit_waiting_attempts(
 std::string awaited_text(store::LedgerRow::Reason reason, const std::string& pool) {
   switch (reason) {
     case store::LedgerRow::POOL_FULL: return pool.empty() ? "a slot" : "a slot in pool " + pool;
+    case store::LedgerRow::POOL_PAUSED: return "the paused pool " + pool + " to be resumed";
     case store::LedgerRow::NODE_FULL: return "a matching node with a free slot";
     case store::LedgerRow::NO_TARGET: return "a matching node";
     default: return std::string(state::awaited_for(reason).value_or("a slot"));

@@ -2,11 +2,14 @@
 #include <array>
 #include <boost/json.hpp>
 #include <sstream>
+#include <utility>
 
+#include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/table.h"
 
@@ -41,10 +44,12 @@ std::string pool_table(const json::array& pools) {
     if (pool == nullptr) continue;
     rows.push_back({text_of(*pool, "name"), text_of(*pool, "jobs"), text_of(*pool, "running"),
                     text_of(*pool, "waiting"), pool_limit_text(*pool, "max_running"),
-                    pool_limit_text(*pool, "max_starts_per_second"), text_of(*pool, "max_wait")});
+                    pool_limit_text(*pool, "max_starts_per_second"), text_of(*pool, "max_wait"),
+                    pool->contains("pause") ? "paused" : "active"});
   }
   return format_table(
-      {"NAME", "JOBS", "RUNNING", "WAITING", "MAX RUNNING", "MAX STARTS/S", "MAX WAIT"}, rows);
+      {"NAME", "JOBS", "RUNNING", "WAITING", "MAX RUNNING", "MAX STARTS/S", "MAX WAIT", "STATE"},
+      rows);
 }
 
 std::string waiting_table(const json::array& attempts) {
@@ -80,6 +85,30 @@ Result<int> show_waiting(const Flags& flags) {
   return print_list(flags, kPoolWaitingOptions, path, waiting_table);
 }
 
+bool has_pool_limit(const json::object& pool, std::string_view field) {
+  const json::value* value = pool.if_contains(field);
+  return value != nullptr && value->is_number() && value->to_number<double>() != 0;
+}
+
+// In other schedulers a limit of 0 pauses the pool, so the user may have wanted the opposite.
+void explain_zero_limits(const Flags& flags, const json::object& before,
+                         const json::object& after) {
+  const std::string name = text_of(after, "name");
+  const std::uint64_t waiting = whole_number(text_of(before, "waiting")).value_or(0);
+  const bool is_paused = after.contains("pause");
+  for (const auto& [flag, field] : {std::pair{"max-running", "max_running"},
+                                    std::pair{"max-starts-per-second", "max_starts_per_second"}}) {
+    if (!flags.has(flag) || has_pool_limit(after, field)) continue;
+    const bool releases_runs = waiting > 0 && has_pool_limit(before, field) && !is_paused;
+    std::string text = std::string("--") + flag + " 0 means no limit";
+    if (releases_runs) text += ", so it no longer holds back " + count_text(waiting, "waiting run");
+    if (!is_paused) text += ". To stop runs from starting, run `dkron pool pause " + name + "`";
+    print_notes(releases_runs ? "warning: " : "note: ", {text});
+  }
+  if (is_paused)
+    print_notes("note: ", {"the pool stays paused until you run `dkron pool resume " + name + "`"});
+}
+
 Result<int> apply_pool(const Flags& flags) {
   if (flags.positional.size() != 1) return usage_error("expected exactly one pool name");
   const std::string& name = flags.positional.front();
@@ -97,13 +126,27 @@ Result<int> apply_pool(const Flags& flags) {
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto stored, client.ask("GET", pool_path(name) + "?consistent=true"));
   const bool is_new = stored.status == 404;
+  json::object before;
   if (!is_new) {
     if (!ApiClient::is_success(stored)) return fail(ErrorCode::Io, ApiClient::error_text(stored));
-    DK_ASSIGN(const auto kept, object_from(stored.body));
-    pool.insert(kept.begin(), kept.end());
+    DK_ASSIGN(before, object_from(stored.body));
+    pool.insert(before.begin(), before.end());
   }
-  DK_TRY(client.call("PUT", pool_path(name), json::serialize(pool)));
+  DK_ASSIGN(const auto after,
+            object_from(client.call("PUT", pool_path(name), json::serialize(pool))));
   print_line("pool " + name + (is_new ? " created" : " updated"));
+  explain_zero_limits(flags, before, after);
+  return 0;
+}
+
+Result<int> set_pools_paused(const Flags& flags, const std::string& action) {
+  if (flags.positional.empty()) return usage_error("expected at least one pool name");
+  for (const std::string& name : flags.positional) {
+    DK_ASSIGN(const auto pool,
+              object_from(client_of(flags).call("POST", pool_path(name) + "/" + action)));
+    print_line("pool " + name + " " + action + "d: " + text_of(pool, "running") + " running, " +
+               text_of(pool, "waiting") + " waiting");
+  }
   return 0;
 }
 
@@ -126,7 +169,8 @@ Command pool_command() {
   group.commands = {
       {"apply",
        "Create a pool or change its limits",
-       "Creates a pool or changes its limits. A limit that you do not give keeps its value.",
+       "Creates a pool or changes its limits. A limit that you do not give keeps its value.\n"
+       "A limit of 0 means no limit; to stop runs from starting, use `dkron pool pause`.",
        "NAME",
        kPoolApplyOptions,
        apply_pool,
@@ -134,6 +178,21 @@ Command pool_command() {
       {"delete", "Delete pools that no job uses", "", "NAME...", kPlainOptions, delete_pools, {}},
       {"get", "Show a pool", "", "NAME", kDocumentOptions, show_pool, {}},
       {"list", "List pools and their usage", "", "", kPoolListOptions, show_pools, {}},
+      {"pause",
+       "Stop runs from starting in pools",
+       "Pauses pools. No attempt starts in them, including retries and manual runs. Running\n"
+       "attempts continue, and the others wait until `dkron pool resume`.",
+       "NAME...",
+       kPlainOptions,
+       [](const Flags& flags) { return set_pools_paused(flags, "pause"); },
+       {}},
+      {"resume",
+       "Let runs start in paused pools",
+       "",
+       "NAME...",
+       kPlainOptions,
+       [](const Flags& flags) { return set_pools_paused(flags, "resume"); },
+       {}},
       {"waiting",
        "List the runs that wait for a slot",
        "",

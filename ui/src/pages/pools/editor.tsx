@@ -68,7 +68,7 @@ export function PoolEditor({ pool, taken, onClose }: Props) {
             focus
             value={running}
             onChange={setRunning}
-            hint="A run takes one slot on each of its nodes."
+            hint="A run takes one slot on each of its nodes. 0 means no limit; to stop the pool, pause it."
           />
           <TextField
             label="Maximum starts per second"

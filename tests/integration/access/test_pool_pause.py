@@ -1,0 +1,99 @@
+"""Pausing a pool, and what `pool apply` says about a limit of 0."""
+
+import cases
+from golden_schema import call_described
+from harness import Server, eventually, run_dkron
+from test_access import EVERYTHING, AccessTest
+
+
+class PoolPause(AccessTest):
+    def start(self, *arguments):
+        self.s = Server(arguments=arguments)
+        self.addCleanup(self.s.close)
+        self.s.start()
+        eventually(lambda: self.s.call("PUT", "/v1/pools/db", {"max_running": 1}).status == 200, "the pool is saved")
+
+    def dkron(self, *arguments, status=0):
+        result = run_dkron(*arguments, "--api-addr", self.s.address)
+        self.assertEqual(result.returncode, status, result.stderr)
+        return result
+
+    def pool(self):
+        return call_described(self.s, "GET", "/v1/pools/db")
+
+    def test_a_limit_of_zero_says_that_it_releases_the_waiting_runs(self):
+        self.start()
+        self.s.set_job("slow", "sleep 600", pool="db")
+        self.addCleanup(self.s.call, "POST", "/v1/jobs/slow/cancel")
+        for _ in range(3):
+            self.s.call("POST", "/v1/jobs/slow/run")
+        eventually(lambda: self.pool()["waiting"] == 2, "two runs wait")
+        applied = self.dkron("pool", "apply", "db", "--max-running=0")
+        self.assertEqual(applied.stdout, "pool db updated\n")
+        self.assertRegex(applied.stderr, "^warning: --max-running 0 means no limit.* 2 waiting runs.*pool pause db")
+        eventually(lambda: self.pool()["running"] == 3, "they start")
+        self.assertRegex(self.dkron("pool", "apply", "db", "--max-running=0").stderr, "^note: .* means no limit")
+        self.assertEqual(self.dkron("pool", "apply", "db", "--max-running=5").stderr, "")
+
+    def test_a_pause_is_shown_and_survives_an_edit_a_restart_and_a_restore(self):
+        self.start("--enable-prometheus")
+        s, snapshot = self.s, self.s.directory / "snapshot"
+        self.assertEqual(self.dkron("pool", "pause", "db").stdout, "pool db paused: 0 running, 0 waiting\n")
+        pause = self.pool()["pause"]
+        self.assertEqual(call_described(s, "POST", "/v1/pools/db/pause")["pause"], pause)
+        self.assertIn("stays paused", self.dkron("pool", "apply", "db", "--max-running=2").stderr)
+        self.assertEqual(s.stop(), 0)
+        s.start()
+        self.assertRegex(self.dkron("pool", "list").stdout, "db .* paused")
+        eventually(lambda: "paused pools start no runs: db" in self.dkron("status").stdout, "status warns")
+        eventually(lambda: 'dkron_pool_paused{pool="db"} 1' in s.call("GET", "/metrics").text, "the metric")
+        snapshot.write_bytes(s.call("GET", "/v1/snapshot").body)
+        self.assertNotIn("pause", call_described(s, "POST", "/v1/pools/db/resume"))
+        eventually(lambda: "paused pools" not in self.dkron("status").stdout, "the warning ends")
+        self.dkron("snapshot", "restore", str(snapshot), "--yes")
+        self.assertEqual(self.pool()["pause"], pause)
+        self.assertIn("pool other not found", self.dkron("pool", "resume", "other", status=1).stderr)
+        self.assertEqual(s.call("POST", "/v1/pools/db/pause", {"until": "1h"}).status, 400)
+
+    def test_no_attempt_starts_in_a_paused_pool_and_none_is_dropped(self):
+        self.start()
+        s, gate = self.s, self.s.directory / "gate"
+        self.dkron("pool", "apply", "db", "--max-running=0", "--max-wait=1s")
+        s.set_job("retried", pool="db", retries=1, executor_config={
+            "shell": "true", "command": f"test -e {gate} || {{ until test -e {gate}; do sleep 0.1; done; false; }}"})
+        s.set_job("manual", pool="db")
+        s.run("retried", wait=False)
+        eventually(lambda: s.executions("retried"), "the first attempt runs")
+        self.dkron("pool", "pause", "db")
+        gate.touch()
+        s.call("POST", "/v1/jobs/manual/run")
+        eventually(lambda: self.pool()["waiting"] == 2, "the retry and the manual run wait", 20)
+        s.set_job("clock", schedule="* * * * * *")
+        s.wait_finished("clock", 3)  # Longer than max_wait.
+        self.assertEqual([one["reason"] for one in call_described(s, "GET", "/v1/waiting")], ["pool paused"] * 2)
+        self.assertIn("waiting for the paused pool db", self.dkron("job", "explain", "manual").stdout)
+        self.dkron("pool", "resume", "db")
+        self.assertTrue(s.wait_finished("manual")[0]["success"])
+        self.assertEqual({run["attempt"]: run["success"] for run in s.wait_finished("retried", 2)}, {1: False, 2: True})
+
+    def test_an_earlier_cluster_version_refuses(self):
+        self.start("--max-cluster-version=9")
+        self.assertIn("requires cluster version 10", self.dkron("pool", "pause", "db", status=1).stderr)
+        self.assertNotIn("pause", self.pool())
+
+    def test_an_operator_may_pause_through_a_follower_and_a_team_may_not_resume(self):
+        cluster, admin = self.secured(servers=2)
+        everywhere = {"path": {"/v1/pools/**": {"capabilities": ["create", "update"]}}}
+        team = admin.grant("team", {"job": {"team-*": {"capabilities": EVERYTHING, "pools": ["db"]}}, **everywhere})
+        operator = admin.grant("pools", everywhere)
+        admin.ok("PUT", "/v1/pools/db", {})
+        follower = cluster.followers()[0]
+        admin.at(follower).ok("GET", "/v1/pools?consistent=true")
+        self.assertIn("token pools", operator.at(follower).ok("POST", "/v1/pools/db/pause")["pause"]["by"])
+        self.assert_denied(team.at(follower).call("POST", "/v1/pools/db/resume"), "may not change pools")
+        self.assertIn("pause", team.ok("GET", "/v1/pools/db?consistent=true"))
+        eventually(lambda: "/v1/pools/db/pause" in admin.call("GET", "/v1/audit").text, "the audit record")
+
+
+if __name__ == "__main__":
+    cases.main()
