@@ -24,6 +24,7 @@ Result<void> VirtualExpiry::watch(std::uint64_t uid, const model::Job& job) {
 
 void VirtualExpiry::set_leading(bool is_leading) {
   is_leading_ = is_leading;
+  leading_since_ = services_.clock.wall();
   for (const auto& job : watched_) check_after(Duration(0), job.first);
 }
 
@@ -45,7 +46,8 @@ void VirtualExpiry::check_after(Duration delay, std::uint64_t uid) {
 void VirtualExpiry::check(std::uint64_t uid) {
   if (!is_leading_) return;
   const auto time_as_of = [this, uid](Instant time) {
-    return runner::find_deletion_time(services_.store.reader(), uid, services_.server_zone, time)
+    return runner::find_deletion_time(services_.store.reader(), uid, services_.server_zone,
+                                      leading_since_, time)
         .value_or(Instant());
   };
   const Instant now = services_.clock.wall();

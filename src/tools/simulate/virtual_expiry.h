@@ -39,6 +39,7 @@ class VirtualExpiry {
 
   runner::Services services_;
   bool is_leading_ = false;
+  Instant leading_since_;
   std::map<std::uint64_t, Watched> watched_;
   // For each job, the watched ones among itself and its descendants.
   std::map<std::uint64_t, std::set<std::uint64_t>> affected_;

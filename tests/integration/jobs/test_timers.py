@@ -1,6 +1,7 @@
 """`schedules`, `delete_after`, pools in job files, and warnings about ignored parts of a request."""
 
 import json
+from time import monotonic
 
 import cases
 from harness import eventually, soon
@@ -34,6 +35,18 @@ class Timers(JobCommandTest):
                             metadata={"notify_webhook": f"http://127.0.0.1:{web.port}/"})
         eventually(lambda: self.shared.call("GET", "/v1/jobs/timer").status == 404, "the job is deleted")
         self.assertIn("timer", web.get()[2])
+
+    def test_a_timer_that_a_hold_skipped_is_kept_for_its_whole_period_after_the_release(self):
+        server = self.shared
+        server.set_job("held", schedule=soon(2), delete_after="3s")
+        server.set_job("witness", schedule=server.get("/v1/jobs/held")["schedule"], delete_after="4s")
+        self.job("hold", "held", "--reason=maintenance")
+        eventually(lambda: server.call("GET", "/v1/jobs/witness").status == 404, "the period passes during the hold")
+        self.assertEqual([row["reason"] for row in server.ledger("held")], ["held"])
+        before_release = monotonic()
+        self.job("release", "held")
+        eventually(lambda: server.call("GET", "/v1/jobs/held").status == 404, "the job is deleted")
+        self.assertGreaterEqual(monotonic() - before_release, 3)
 
     def test_a_pooled_job_is_applied_exported_listed_and_shown(self):
         job = {"name": "pooled", "schedules": ["@at 2098-01-01T00:00:00Z", "@at 2099-01-01T00:00:00Z"], "pool": "db",

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/runner/expiry/interruptions.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -36,6 +37,31 @@ IdleSince end_of_schedule(model::Job job, const store::JobDefinition& definition
   return std::max(changed_at, job.expires_at);
 }
 
+// A time that is missed in an outage gets its outcome much later, and so does one that waits for a
+// slot. Those after expires_at go on getting outcomes, which do not count.
+Result<Instant> find_last_outcome_time(const store::Reader& reader, const model::Job& job) {
+  Instant last;
+  for (const Instant time : {job.last_instant, job.last_missed}) {
+    if (time.is_zero()) continue;
+    DK_ASSIGN(const auto outcome, state::find_outcome(reader, job.uid, time));
+    if (outcome &&
+        (job.expires_at.is_zero() || model::get_time(outcome->first()) <= job.expires_at)) {
+      last = std::max(
+          last, model::get_time(outcome->recorded_at()) + Duration(outcome->wait().length_ns()));
+    }
+  }
+  return last;
+}
+
+// Whether the job has succeeded, with no failed, skipped or missed time after that.
+Result<bool> is_work_done(const store::Reader& reader, const model::Job& job) {
+  if (job.last_success.is_zero() || job.last_success < job.last_error) return false;
+  if (job.last_success < job.last_missed) return false;
+  DK_ASSIGN(const auto outcome, state::find_outcome(reader, job.uid, job.last_instant));
+  return !outcome || outcome->group() != 0 || outcome->reason() == store::LedgerRow::EXPIRED ||
+         model::get_time(outcome->recorded_at()) < job.last_success;
+}
+
 Result<IdleSince> find_idle_since(const store::Reader& reader, const model::Job& job,
                                   const TimeZone& zone, Instant now) {
   namespace keys = store::keys;
@@ -55,18 +81,11 @@ Result<IdleSince> find_idle_since(const store::Reader& reader, const model::Job&
       (backfill && backfill->status() == store::Backfill::RUNNING))
     return std::nullopt;
 
-  Instant last = std::max({*end, job.last_success, job.last_error});
+  Instant last =
+      std::max({*end, job.last_success, job.last_error, model::get_time(row.released_at())});
   if (backfill) last = std::max(last, model::get_time(backfill->finished_at()));
-  // A time that is missed in an outage gets its outcome much later. Those after expires_at go on
-  // getting outcomes, which do not count.
-  for (const Instant time : {job.last_instant, job.last_missed}) {
-    if (time.is_zero()) continue;
-    DK_ASSIGN(const auto outcome, state::find_outcome(reader, job.uid, time));
-    if (outcome &&
-        (job.expires_at.is_zero() || model::get_time(outcome->first()) <= job.expires_at))
-      last = std::max(last, model::get_time(outcome->recorded_at()));
-  }
-  return last;
+  DK_ASSIGN(const Instant outcome, find_last_outcome_time(reader, job));
+  return std::max(last, outcome);
 }
 
 // A child job can run for as long as one of its ancestors can.
@@ -90,14 +109,20 @@ Result<IdleSince> find_family_idle_since(const store::Reader& reader, const mode
 }  // namespace
 
 Result<Instant> find_deletion_time(const store::Reader& reader, std::uint64_t uid,
-                                   const TimeZone& server_zone, Instant now) {
+                                   const TimeZone& server_zone, Instant leading_since,
+                                   Instant now) {
   DK_ASSIGN(const auto job, state::find_job(reader, uid));
   if (!job || job->delete_after <= Duration(0) || !job->dependent_jobs.empty()) return Instant();
   const bool is_scheduled = !job->next.is_zero() && job->next <= job->expires_at;
   if (is_scheduled || (job->disabled && job->disabled_reason.empty())) return Instant();
   DK_ASSIGN(const IdleSince since, find_family_idle_since(reader, *job, server_zone, now));
   // A job that is not idle now cannot be due any sooner.
-  return since.value_or(now) + job->delete_after;
+  if (!since) return now + job->delete_after;
+  DK_ASSIGN(const bool is_done, is_work_done(reader, *job));
+  if (is_done) return *since + job->delete_after;
+  DK_ASSIGN(const auto period, restart_after_interruptions(reader, {*since, job->delete_after},
+                                                           job->pool, leading_since, now));
+  return period.end();
 }
 
 }  // namespace dkron::runner

@@ -11,7 +11,8 @@ namespace dkron::runner {
 
 // A time up to `now` means that the job is to be deleted. A later one says when to ask again, and
 // zero says that only a change of the job can make a difference. `reader` must be a snapshot.
+// The leader has been working without a break since `leading_since`.
 Result<Instant> find_deletion_time(const store::Reader& reader, std::uint64_t uid,
-                                   const TimeZone& server_zone, Instant now);
+                                   const TimeZone& server_zone, Instant leading_since, Instant now);
 
 }  // namespace dkron::runner

@@ -1,5 +1,6 @@
 #include "core/runner/expiry/job_expiry.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/runner/expiry/deletion_time.h"
@@ -16,6 +17,11 @@ JobExpiry::JobExpiry(Services services)
     : services_(std::move(services)), timer_(services_.loop.make_timer()) {}
 
 void JobExpiry::start() {
+  leading_since_ = services_.clock.wall();
+  watch_all();
+}
+
+void JobExpiry::watch_all() {
   stop();
   is_running_ = true;
   services_.index.visit([this](const state::JobSummary& job) { watch(job); });
@@ -37,6 +43,7 @@ void JobExpiry::watch(const state::JobSummary& job) {
 
 void JobExpiry::continue_after(Duration pause) {
   is_active_ = !checks_.empty();
+  next_check_at_ = services_.clock.wall() + pause;
   if (is_active_) timer_->start(pause, [this] { check_due(); });
 }
 
@@ -46,9 +53,11 @@ void JobExpiry::retry_later(const Checks& checks) {
 }
 
 void JobExpiry::check_due() {
-  // Starting again drops the void checks.
-  if (checks_.size() > 2 * services_.index.size() + 10'000) return start();
   const Instant now = services_.clock.wall();
+  if (now - next_check_at_ > kLateCheck) leading_since_ = now;
+  leading_since_ = std::min(leading_since_, now);  // The clock may have stepped back.
+  // Starting again drops the void checks.
+  if (checks_.size() > 2 * services_.index.size() + 10'000) return watch_all();
   Checks due;
   std::size_t taken = 0;
   state::JobSummary job;
@@ -60,13 +69,13 @@ void JobExpiry::check_due() {
   if (due.empty()) return continue_after(taken == kJobsAtOnce ? milliseconds(1) : kCheckInterval);
 
   const auto read = [&store = services_.store, zone = services_.server_zone, due,
-                     now]() -> Result<Checks> {
+                     since = leading_since_, now]() -> Result<Checks> {
     const auto reader = store.snapshot();
     DK_ASSIGN(const auto pause, state::read_scheduler_pause(*reader));
     if (pause) return fail(ErrorCode::Unavailable, "the scheduler is paused");
     Checks checked;
     for (const Check& check : due) {
-      const auto time = find_deletion_time(*reader, check.uid, zone, now);
+      const auto time = find_deletion_time(*reader, check.uid, zone, since, now);
       if (!time) log::error("job: Could not check delete_after", {{"error", time.error()}});
       // An expires_at can be too late for nanoseconds.
       const Instant next = std::min(time.value_or(now + minutes(1)), now + hours(24 * 366));

@@ -22,6 +22,8 @@ class JobExpiry {
  public:
   static constexpr Duration kCheckInterval = seconds(1);
   static constexpr std::size_t kJobsAtOnce = 128;
+  // A check that comes this late shows an outage: a suspended machine, or a clock step.
+  static constexpr Duration kLateCheck = minutes(1);
 
   explicit JobExpiry(Services services);
 
@@ -40,6 +42,7 @@ class JobExpiry {
   };
   using Checks = std::vector<Check>;
 
+  void watch_all();
   void watch(const state::JobSummary& job);
   void check_due();
   void delete_due(const Checks& checked, Instant now);
@@ -50,6 +53,8 @@ class JobExpiry {
   bool is_running_ = false;
   bool is_active_ = false;    // The timer, a read or a proposal is pending.
   std::uint64_t tenure_ = 0;  // Makes the callbacks from before a stop() void.
+  Instant leading_since_;     // The end of the latest outage.
+  Instant next_check_at_;
   std::priority_queue<Check, std::deque<Check>, std::greater<>> checks_;
   std::unique_ptr<Timer> timer_;
 };

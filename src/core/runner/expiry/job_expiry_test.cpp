@@ -39,6 +39,21 @@ class JobExpiryTest : public testing_support::LeaderFixture {
     EXPECT_EQ(jobs_at(second + 2), 0U);
   }
 
+  void set_held(bool is_held) {
+    store::HoldJobCommand command;
+    command.set_name("a");
+    model::set_time(command.mutable_now(), leader_.clock.wall());
+    if (is_held) *command.mutable_hold()->mutable_since() = command.now();
+    ASSERT_EQ(bench_.apply(state::Kind::HoldJob, command).code, ErrorCode::Ok);
+  }
+  void set_pool_paused(bool is_paused) {
+    store::PausePoolCommand command;
+    command.set_name(job_.pool());
+    command.set_paused(is_paused);
+    model::set_time(command.mutable_now(), leader_.clock.wall());
+    ASSERT_EQ(bench_.apply(state::Kind::PausePool, command).code, ErrorCode::Ok);
+  }
+
   store::JobDefinition job_ = testing_support::job_named("a");
 };
 
@@ -90,6 +105,98 @@ TEST_F(JobExpiryTest, deletes_nothing_during_a_pause) {
   EXPECT_EQ(jobs_at(100), 1U);
   bench_.resume(100);
   EXPECT_EQ(jobs_at(102), 0U);
+}
+
+TEST_F(JobExpiryTest, a_timer_that_a_hold_skipped_counts_from_the_release) {
+  save();
+  set_held(true);
+  become_leader();
+  EXPECT_EQ(jobs_at(100), 1U);
+  EXPECT_EQ(rows(), Texts{"10+1 held"});
+  set_held(false);
+  expect_deletion_at(120);
+}
+
+TEST_F(JobExpiryTest, a_period_that_ends_in_a_pause_starts_again_unless_the_job_succeeded) {
+  save();
+  run_until(11, false);
+  bench_.pause(25);
+  pass_until(100);
+  bench_.resume(100);
+  expect_deletion_at(120);
+}
+
+TEST_F(JobExpiryTest, a_period_that_begins_in_a_pause_starts_at_the_resume) {
+  save();
+  become_leader();
+  pass_until(10);
+  bench_.pause(10);
+  finish(0, false);
+  pass_until(25);
+  bench_.resume(25);
+  expect_deletion_at(45);
+}
+
+TEST_F(JobExpiryTest, a_pause_within_the_period_does_not_extend_it) {
+  save();
+  run_until(11, false);
+  bench_.pause(15);
+  pass_until(20);
+  bench_.resume(20);
+  expect_deletion_at(31);
+}
+
+TEST_F(JobExpiryTest, a_period_that_ends_in_an_outage_starts_again) {
+  save();
+  run_until(11, false);
+  step_down();
+  pass_until(100);
+  become_leader();
+  expect_deletion_at(120);
+}
+
+TEST_F(JobExpiryTest, an_outage_does_not_keep_a_job_that_succeeded) {
+  save();
+  run_until(11, true);
+  step_down();
+  pass_until(100);
+  become_leader();
+  EXPECT_EQ(jobs_at(102), 0U);
+}
+
+TEST_F(JobExpiryTest, a_forward_clock_step_is_an_outage) {
+  save();
+  run_until(11, false);
+  pass_until(15);
+  leader_.clock.wall_now = at(kStart + 1'000);
+  expect_deletion_at(1'021);
+}
+
+TEST_F(JobExpiryTest, a_recovery_starts_the_period_again) {
+  save();
+  run_until(11, false);
+  step_down();
+  pass_until(30);
+  store::RecordRecoveryCommand command;
+  model::set_time(command.mutable_recovery()->mutable_at(), leader_.clock.wall());
+  ASSERT_EQ(bench_.apply(state::Kind::RecordRecovery, command).code, ErrorCode::Ok);
+  become_leader();
+  expect_deletion_at(50);
+}
+
+TEST_F(JobExpiryTest, a_job_in_a_paused_pool_counts_from_the_resume) {
+  store::Pool pool;
+  pool.set_name("db");
+  bench_.apply(state::Kind::SetPool, pool);
+  job_.set_pool("db");
+  save();
+  set_pool_paused(true);
+  pass_until(200);
+  become_leader();
+  EXPECT_EQ(jobs_at(300), 1U);
+  EXPECT_EQ(rows(), Texts{"10+1 outside window"});
+  set_pool_paused(false);
+  expect_deletion_at(320);
 }
 
 TEST_F(JobExpiryTest, a_child_waits_for_its_parent_and_then_goes_first) {

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <string>
 
+#include "core/state/features.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/runs/slot_waits.h"
 #include "domain/model/rows.h"
@@ -33,8 +34,12 @@ Result<Outcome> apply_hold_job(Txn& txn, const store::HoldJobCommand& command) {
   DK_ASSIGN(auto found, txn.find_job(command.name()));
   if (!found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
   auto& [definition, state] = *found;
-  if (command.is_expiry() && facts_of(definition, state).is_on_hold(model::get_time(command.now())))
+  const bool is_in_force = facts_of(definition, state).is_on_hold(model::get_time(command.now()));
+  if (command.is_expiry() && is_in_force)
     return refuse(ErrorCode::Conflict, "the hold has been extended");
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version >= kHoldReleaseVersion && state.has_hold() && !command.has_hold())
+    *state.mutable_released_at() = is_in_force ? command.now() : state.hold().until();
   state.clear_hold();
   if (command.has_hold()) *state.mutable_hold() = command.hold();
   txn.put_state(definition, &state);
