@@ -8,6 +8,7 @@
 
 #include "coordination/cluster/health/node_report.h"
 #include "core/archive/snapshot_files.h"
+#include "core/state/machine.h"
 #include "lib/base/log.h"
 #include "lib/base/paths.h"
 #include "lib/base/text/lists.h"
@@ -24,6 +25,7 @@ cluster::Findings check_waits(const leader::Leader& leader) {
   constexpr std::size_t kPoolsShown = 5;
   std::vector<std::string> places;
   for (const auto& [name, usage] : leader.pool_usage()) {
+    if (usage.is_paused) continue;  // No wait expires.
     if (usage.waiting == 0 || system_clock().wall() - usage.oldest_wait <= usage.max_wait / 2)
       continue;
     places.push_back((name.empty() ? "without a pool" : "in the pool " + name) + " (" +
@@ -36,6 +38,21 @@ cluster::Findings check_waits(const leader::Leader& leader) {
   }
   return {cluster::make_finding(
       "runs_waiting", "", "runs have waited for more than half of their limit " + joined(places))};
+}
+
+cluster::Findings check_paused_pools(const leader::Leader& leader) {
+  constexpr std::size_t kPoolsShown = 5;
+  std::vector<std::string> pools;
+  for (const auto& [name, usage] : leader.pool_usage()) {
+    if (usage.is_paused) pools.push_back(name + " (" + std::to_string(usage.waiting) + " waiting)");
+  }
+  if (pools.empty()) return {};
+  if (const std::size_t count = pools.size(); count > kPoolsShown) {
+    pools.resize(kPoolsShown);
+    pools.push_back("and " + std::to_string(count - kPoolsShown) + " more");
+  }
+  return {
+      cluster::make_finding("pools_paused", "", "paused pools start no runs: " + joined(pools))};
 }
 
 cluster::Findings check_delay(const runner::Launcher::Delay& delay) {
@@ -51,6 +68,20 @@ cluster::Findings check_delay(const runner::Launcher::Delay& delay) {
                                     ": due jobs (" + std::to_string(delay.jobs) +
                                     ") are waiting for " + awaited,
                                 is_paced ? "Wait, or raise catch-up-rate on every server" : "")};
+}
+
+cluster::Findings check_schedule_clock(const std::string& leader, const runner::ClockCheck& check) {
+  const auto fault = check.fault();
+  if (!fault) return {};
+  const std::string cause = "jobs were scheduled by a clock that showed " +
+                            format_rfc3339(fault->recorded_at.floor_seconds()) +
+                            ", which is in the future for the leader " + leader;
+  if (fault->is_being_corrected) {
+    return {cluster::make_finding("schedule_ahead", "", cause + "; it is rescheduling them",
+                                  "Check again in a minute, and see the leader's log")};
+  }
+  return {cluster::make_finding("schedule_ahead", "",
+                                cause + "; they do not run until most servers agree on the time")};
 }
 
 }  // namespace
@@ -84,7 +115,11 @@ ServerHealth::ServerHealth(const Services& services)
                   return leader::executor_need(job, core.executors(), core.peers());
                 },
                 std::bind_front(&ServerHealth::can_decrypt, this)}),
+      clock_check_(services.parts.leader.runner_services(),
+                   [this] { return monitor_.may_be_behind(state::kClockBack); }),
       timer_(services.core.loop().make_timer()) {
+  services.parts.leader.add_duty(
+      {[this] { clock_check_.start(); }, [this] { clock_check_.stop(); }});
   services.parts.leader.add_duty({[this] { leading_since_ = system_clock().steady(); }});
   services.replica.subscribe(server::Replica::Stage::AfterIndex,
                              [this](const state::Change& change) { state::notify(*this, change); });
@@ -132,6 +167,8 @@ cluster::Findings ServerHealth::own_findings() const {
   if (!services_.parts.leader.is_established()) return found;
   add_findings(&found, services_.credential_findings());
   add_findings(&found, check_delay(services_.parts.leader.launcher().delay()));
+  add_findings(&found, check_schedule_clock(name, clock_check_));
+  add_findings(&found, check_paused_pools(services_.parts.leader));
   if (!services_.replica.is_scheduler_paused())  // No wait expires during a pause.
     add_findings(&found, check_waits(services_.parts.leader));
   const cluster::BackupFacts backups{

@@ -1,7 +1,7 @@
 // ServerHealth: gathers the facts for the health assessment from the parts of a server.
 //
-// It also keeps the leadership away from servers that cannot decrypt the secrets. Main loop's
-// thread.
+// It also keeps the leadership away from servers that cannot decrypt the secrets, and runs the
+// ClockCheck of a new leader, which needs the other servers' clocks. Main loop's thread.
 #pragma once
 
 #include <functional>
@@ -20,6 +20,7 @@
 #include "coordination/cluster/leaderless.h"
 #include "coordination/cluster/regions/region_monitor.h"
 #include "coordination/recover/online/coordinator.h"
+#include "core/runner/due/clock_check.h"
 
 namespace dkron::agent {
 
@@ -69,6 +70,7 @@ class ServerHealth {
   cluster::HealthMonitor monitor_;
   cluster::JobCoverage coverage_;
   cluster::RegionMonitor regions_;
+  runner::ClockCheck clock_check_;
   std::unique_ptr<Timer> timer_;
   Duration leading_since_{0};  // Steady time, like the next one.
   Duration next_transfer_at_{0};

@@ -61,6 +61,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
     {"credentials_stuck", Severity::Degraded, "A removal or a rotation keeps failing",
      "See the leader's log, and check its credentials-dir"},
     {"clock_skew", Severity::Degraded, "A clock is wrong", "Synchronize all clocks with NTP"},
+    {"schedule_ahead", Severity::Degraded, "Jobs were scheduled by a clock that was ahead",
+     "Synchronize all clocks with NTP"},
     {"disk_full", Severity::Degraded, "A disk is full or cannot be written",
      "Free some space, or repair the disk"},
     {"secrets_undecryptable", Severity::Degraded, "A server cannot decrypt the secrets",

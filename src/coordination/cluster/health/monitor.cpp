@@ -36,15 +36,19 @@ void HealthMonitor::tick() {
   for (const auto& agent : agents) check(agent.second);
 }
 
+// A node that shuts down may close its port at any time. Dkron 4 has no health checks.
+bool HealthMonitor::is_checkable(const Peer& peer) const {
+  return peer.is_alive() && !peer.is_draining && !peer.leaves_for_good && peer.has_journal() &&
+         peer.name != services_.own_name;
+}
+
 void HealthMonitor::update_nodes() {
   const Duration now = services_.clock.steady();
   const std::string leader = services_.leader();
   if (find_report(leader) != nullptr) leader_reported_at_ = now;
   const bool checks_agents = leader == services_.own_name || now - leader_reported_at_ >= kGrace;
-  // A node that shuts down may close its port at any time. Dkron 4 has no health checks.
   const auto is_checked = [&](const Peer& peer) {
-    return (peer.is_server || checks_agents) && peer.is_alive() && !peer.is_draining &&
-           !peer.leaves_for_good && peer.has_journal() && peer.name != services_.own_name;
+    return (peer.is_server || checks_agents) && is_checkable(peer);
   };
   std::erase_if(nodes_, [&](const auto& entry) {
     const Peer* peer = services_.peers.find(entry.first);
@@ -177,6 +181,21 @@ bool HealthMonitor::lacks_backup(const std::string& server) const {
   if (find_report(server) == nullptr) return false;
   const auto& since = nodes_.at(server).lacks_backup_since;
   return since && services_.clock.steady() - *since >= kGrace;
+}
+
+bool HealthMonitor::may_be_behind(Duration limit) const {
+  const Instant own_origin = services_.clock.wall() - services_.clock.steady();
+  int agreeing = 1;
+  int ahead = 0;
+  for (const Peer* server : services_.peers.alive_servers()) {
+    if (!is_checkable(*server)) continue;
+    const auto found = nodes_.find(server->name);
+    if (found == nodes_.end()) return true;
+    const Node& node = found->second;
+    if (!node.report && !node.failing_since && node.due_at <= services_.clock.steady()) return true;
+    if (node.report) ++(node.clock_origin > own_origin + limit ? ahead : agreeing);
+  }
+  return ahead >= agreeing;
 }
 
 std::string HealthMonitor::rpc_error(const std::string& node) const {

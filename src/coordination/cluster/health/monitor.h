@@ -58,6 +58,9 @@ class HealthMonitor {
   std::string rpc_error(const std::string& node) const;
   // Whether the server's reports have shown for kGrace that it has no continuous backup.
   bool lacks_backup(const std::string& server) const;
+  // False only if more of the responding servers, including this one, are at most `limit` ahead of
+  // its clock than are further ahead. True while a server has yet to be checked.
+  bool may_be_behind(Duration limit) const;
 
  private:
   // All durations are steady time.
@@ -78,6 +81,7 @@ class HealthMonitor {
   };
 
   void tick();
+  bool is_checkable(const Peer& peer) const;
   void update_nodes();
   void check(const std::string& name);
   void record(const std::string& name, Duration sent_at, const Result<void>& result,

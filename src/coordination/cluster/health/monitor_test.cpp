@@ -148,6 +148,23 @@ class HealthSimulation : public testing::Test {
   int calls_ = 0;
 };
 
+TEST_F(HealthSimulation, a_server_trusts_its_clock_only_if_most_servers_are_not_far_ahead) {
+  start(0);
+  const auto may_be_behind = [this](const std::string& name) {
+    return hosts_.at(name).monitor->may_be_behind(minutes(5));
+  };
+  EXPECT_TRUE(may_be_behind("s2")) << "it has checked no server yet";
+  hosts_.at("s1").condition.skew = hours(9);
+  pass(seconds(3));
+  EXPECT_FALSE(may_be_behind("s0"));
+  hosts_.at("s2").condition.drops_packets = true;
+  pass(seconds(10));
+  EXPECT_TRUE(may_be_behind("s0")) << "it is one against one";
+  hosts_.at("s1").condition.skew = {};
+  pass(seconds(3));
+  EXPECT_FALSE(may_be_behind("s0"));
+}
+
 TEST_F(HealthSimulation, every_server_names_each_fault_within_15_seconds_and_then_stops) {
   start(3);
   for (int round = 0; round < 200 && !HasFailure(); ++round) {
