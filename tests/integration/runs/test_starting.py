@@ -96,13 +96,13 @@ class Starting(ServerTest):
         self.start("other")
         self.wait_started(1)
         self.save("large", pool="db", tags={"role": "dkron:1"}, prefer_tags={f"k{n}": "v" for n in range(15000)})
-        for _ in range(10):
+        for _ in range(5):
             self.start("large")
         before = self.s.resident_mb()
-        for _ in range(50):
+        for _ in range(25):
             self.start("large")
-        self.wait_waiting(60)
-        self.assertLess(self.s.resident_mb() - before, 40)  # Each copy would take 1.6 MB.
+        self.wait_waiting(30)
+        self.assertLess(self.s.resident_mb() - before, 20)  # Each copy would take 1.6 MB.
 
 
 if __name__ == "__main__":

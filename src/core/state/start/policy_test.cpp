@@ -183,7 +183,7 @@ TEST(StartPolicy, does_what_the_manual_says_about_holds_pauses_and_waiting_runs)
   const std::vector<Statement> statements = {
       {"jobs.md", "Scheduled and dependent runs, incl", "Skipped", "hold", "SSS????? SS???"},
       {"jobs.md", "New manual runs", "Refused", "hold", "???RR??? ?????"},
-      {"jobs.md", "A backfill, including", "Wait for the release", "hold", "??????W? ????W"},
+      {"jobs.md", "A backfill, including", "Waits for the release", "hold", "??????W? ????W"},
       {"jobs.md", "Runs in progress, their", "Continue", "hold", "?????.?? ??..?"},
       {"schedules.md", "Scheduled runs that are queued or wait for a slot, and backfills",
        "Wait for the resume", "pause", "?W????WW W???W"},
@@ -203,6 +203,7 @@ TEST(StartPolicy, does_what_the_manual_says_about_holds_pauses_and_waiting_runs)
        "???????? W...W"},
       {"pools.md", "The scheduler is paused", "`--missed=skip` skips the scheduled ones",
        "skipping resume", "???????? S...."},
+      {"pools.md", "The pool is paused", "It keeps waiting", "pool pause", "???????? WWWWW"},
       {"pools.md", "A recovery", "After the takeover by a standby, only retries do", "takeover",
        "???????? SSS.S"}};
   for (const Statement& statement : statements) {

@@ -29,6 +29,9 @@ Result<void> add_pools_of_cluster(const ApiClient& client, simulate::Scenario* s
         codec::find_number(&fields, "max_starts_per_second").value_or(0));
     DK_ASSIGN(const Duration max_wait, parse_duration(text_of(fields, "max_wait")));
     pool.set_max_wait_ns(max_wait.count());
+    if (const auto* pause = fields.if_contains("pause"); pause != nullptr && !pause->is_null())
+      warn_about_input("the pool " + text_of(fields, "name") +
+                       " is paused; the simulation assumes that it has been resumed");
   }
   return {};
 }

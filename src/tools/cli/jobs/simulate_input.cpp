@@ -90,6 +90,8 @@ Result<void> add_jobs_of_cluster(const ApiClient& client, simulate::Scenario* sc
                   "job " + text_of(value.as_object(), "name") + ": " + job.error().message);
     }
     job->next = instant_of(value.as_object(), "next");
+    job->held_since = instant_of(value.as_object(), "held_since");
+    job->held_until = instant_of(value.as_object(), "held_until");
     uses_calendars = uses_calendars || !job->only_on.empty() || !job->not_on.empty();
     if (!has_warned && contradicts_zone(*job, scenario->server_zone)) {
       has_warned = true;
