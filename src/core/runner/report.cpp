@@ -49,6 +49,7 @@ raft::Command done_command(std::uint64_t uid, model::Execution execution, Instan
     command.mutable_values()->insert(execution.values.begin(), execution.values.end());
   command.set_success(execution.success && has_valid_values);
   command.set_lost(execution.lost);
+  command.set_never_started(execution.never_started);
   command.set_canceled_by(state::caller_text(execution.canceled_by));
   model::set_ending(execution, &command);
   command.set_output(std::move(execution.output));

@@ -159,6 +159,7 @@ void to_wire(const Execution& e, types::v1::Execution* message) {
   message->set_output_truncated(e.output_truncated);
   message->set_canceled_by(e.canceled_by);
   set_ending(e, message);
+  message->set_never_started(e.never_started);
   message->set_retry_after_ns(e.retry_after.count());
   if (!e.values.empty()) set_wire_map(message->mutable_values(), e.values);
 }
@@ -179,6 +180,7 @@ Execution from_wire(const types::v1::Execution& message) {
   e.output_truncated = message.output_truncated();
   e.canceled_by = message.canceled_by();
   read_ending(message, &e);
+  e.never_started = message.never_started();
   e.retry_after = Duration(message.retry_after_ns());
   e.values = get_wire_map(message.values());
   return e;

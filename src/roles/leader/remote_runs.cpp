@@ -7,6 +7,7 @@
 #include "domain/secrets/vault.h"
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
+#include "roles/leader/dispatch_errors.h"
 #include "roles/leader/run_request.h"
 
 namespace dkron::leader {
@@ -15,20 +16,6 @@ namespace {
 // The words that the original stores for a run whose stream broke (spec grpc 4).
 constexpr std::string_view kBrokenStream =
     "grpc: Error on execution streaming, agent connection was abruptly terminated: ";
-
-// The only ends of a stream that prove that nothing was started and nothing refused.
-bool has_not_come(ErrorCode code) {
-  return code == ErrorCode::Unavailable || code == ErrorCode::Overloaded;
-}
-
-// A node of the original answers with any error; of ours only these are its own words, and all else
-// comes from the way between.
-bool is_refusal(ErrorCode code, const cluster::Peer* peer) {
-  if (has_not_come(code) || code == ErrorCode::OutcomeUnknown) return false;
-  if (peer == nullptr || !peer->has_journal()) return true;
-  return code == ErrorCode::InvalidArgument || code == ErrorCode::Conflict ||
-         code == ErrorCode::Unsupported;
-}
 
 node::RunKey key_of(const state::AttemptOpened& opened) {
   return {opened.job->uid, opened.group, opened.attempt};
@@ -52,13 +39,15 @@ struct RemoteRuns::Attempt {
   // Not reached since, or its end is overdue.
   std::optional<Duration> troubled_since;
   std::string trouble;
-  bool may_run = false;    // Its node has answered once: it may have started.
-  bool was_away = false;   // Its node, since `ordered_at`.
+  bool may_run = false;      // Its node has answered once: it may have started.
+  bool was_away = false;     // Its node, since `ordered_at`.
   bool has_expired = false;  // See rpc::kDispatchExpired.
-  model::Execution last;   // What the node told last.
+  model::Execution last;     // What the node told last.
   Duration ordered_at{0};
-  std::string stop_because;  // Not empty: the node is to end it.
-  bool is_stopping = false;  // And is being told.
+  std::string stop_because;   // Not empty: the node is to end it.
+  bool is_stopping = false;   // And is being told.
+  bool is_withdrawn = false;  // The only reason to stop it is that its start is overdue.
+  std::optional<Duration> starting_since;  // It was withdrawn, but an executor already had it.
 
   bool is_waiting() const { return phase < Phase::Running; }  // Counted in waiting_.
   bool has_ended() const { return phase > Phase::Running; }
@@ -104,8 +93,8 @@ void RemoteRuns::dispatch(const state::AttemptOpened& opened) {
   attempt.ordered_at = services_.clock.steady();
   attempt.may_run = !opened.is_first_order;
   const runner::Backlog before = backlog(opened.node);
-  const bool is_one_too_many = !attempt.may_run && before.is_unresponsive &&
-                               runner::Admission::room(before.waiting, waiting()) == 0;
+  const bool is_one_too_many =
+      !attempt.may_run && before.is_unresponsive && runner::Admission::room(before.waiting, waiting()) == 0;
   ++waiting_[opened.node].count;
   if (services_.peers.is_alive(opened.node)) ++waiting_sum_;
   if (size_++ == 0) look_timer_->start(kLookEvery, [this] { look(); });
@@ -209,6 +198,7 @@ void RemoteRuns::on_message(const std::string& node, const node::RunKey& key,
   if (attempt->is_waiting()) waiting_.at(node).silent_since = services_.clock.steady();
   answered(*attempt);
   attempt->troubled_since.reset();
+  if (std::exchange(attempt->is_withdrawn, false)) attempt->stop_because.clear();
   if (attempt->tries > 1 && !attempt->may_run) {
     log::info("grpc: AgentRun succeeded after retry",
               {{"job", attempt->last.job_name}, {"node", node}, {"attempt", attempt->tries}});
@@ -367,6 +357,7 @@ void RemoteRuns::cancel(const std::string& node, const node::RunKey& key, const 
   Attempt* attempt = find(node, key);
   if (attempt == nullptr || attempt->has_ended()) return;
   attempt->stop_because = why;
+  attempt->is_withdrawn = false;
   tell_to_stop(*attempt);
 }
 
@@ -377,18 +368,24 @@ void RemoteRuns::tell_to_stop(Attempt& attempt) {
   if (peer == nullptr || !peer->is_alive() || !peer->has_journal()) return;
   if (std::exchange(attempt.is_stopping, true)) return;
   const node::RunKey key = key_of(attempt.opened);
-  services_.client.stop_run(peer->rpc_address,
-                            {node, key, attempt.stop_because, attempt.opened.journal},
-                            [this, node, key](const Result<bool>& never_begins) {
-                              Attempt* stopped = find(node, key);
-                              if (stopped != nullptr) on_stopped(*stopped, never_begins);
-                            });
+  // A withdrawal that crosses the start must not end the work, unless that start hangs.
+  const Duration now = services_.clock.steady();
+  const bool is_hung = now - attempt.starting_since.value_or(now) >= kStartGrace;
+  services_.client.stop_run(
+      peer->rpc_address,
+      {node, key, attempt.stop_because, attempt.opened.journal, attempt.is_withdrawn && !is_hung},
+      [this, node, key](const Result<bool>& never_begins) {
+        Attempt* stopped = find(node, key);
+        if (stopped != nullptr) on_stopped(*stopped, never_begins);
+      });
 }
 
 // Without an answer, and when the run goes on, the node is told again at the next look.
 void RemoteRuns::on_stopped(Attempt& attempt, const Result<bool>& never_begins) {
   attempt.is_stopping = false;
+  if (never_begins && !attempt.starting_since) attempt.starting_since = services_.clock.steady();
   if (!never_begins || !*never_begins || attempt.has_ended()) return;
+  attempt.last.never_started = true;
   fail_unbegun(attempt, "canceled before it began: " + attempt.stop_because);
 }
 
@@ -412,12 +409,13 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
   if (attempt.is_waiting() && attempt.stop_because.empty() && !is_gone &&
       now - attempt.ordered_at >= timeout) {
     attempt.stop_because = "the node did not start the run within " + format_duration(timeout);
+    attempt.is_withdrawn = true;
   }
   if (!attempt.stop_because.empty()) tell_to_stop(attempt);
   const bool has_failed = peer == nullptr || peer->status == gossip::MemberStatus::Failed;
   if (has_failed && !attempt.stop_because.empty()) {
     // Nobody waits for a node to come back only to hear that it is to end something.
-    orphans_.add(attempt.opened, attempt.stop_because);
+    if (!attempt.is_withdrawn) orphans_.add(attempt.opened, attempt.stop_because);
     return give_up(attempt, attempt.stop_because + "; node " + attempt.opened.node + " is down");
   }
   if (!is_gone && !attempt.stop_because.empty() && !peer->has_journal()) {
@@ -458,6 +456,7 @@ void RemoteRuns::fail_unbegun(Attempt& attempt, std::string why) {
   model::Execution execution = attempt.last;
   execution.success = false;
   execution.finished_at = services_.clock.wall();
+  execution.never_started |= !attempt.may_run;
   execution.output = std::move(why);
   report(attempt, std::move(execution));
 }

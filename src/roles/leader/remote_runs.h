@@ -7,8 +7,8 @@
 // stream's last message. An attempt is recorded as lost if its node is down or unreachable for
 // `lost_after`, and a later result replaces that record. An attempt that a failed node never
 // received moves to another node. One that a live node does not start in that time, for example
-// because its disk hangs, is canceled. The leader only; everything here is rebuilt from the
-// replicated state. Main loop's thread.
+// because its disk hangs, is withdrawn, unless it starts first. The leader only; everything here is
+// rebuilt from the replicated state. Main loop's thread.
 #pragma once
 
 #include <algorithm>
@@ -53,6 +53,8 @@ class RemoteRuns {
   static constexpr Duration kAnnounceAfter = milliseconds(200);
   // A node that was sent orders and has begun none for so long is unresponsive.
   static constexpr Duration kUnresponsiveAfter = seconds(10);
+  // How long an executor that already has a withdrawn attempt may take to start it.
+  static constexpr Duration kStartGrace = seconds(5);
 
   struct Services {
     TaskLoop& loop;

@@ -72,6 +72,7 @@ NodeRuns::Known NodeRuns::start(RunOrder order) {
     return Known::New;
   }
   ++waiting_;
+  run.never_started = true;
   freezes_.start();
   watch_time(key, &run);
   journal_->append(describe_start(run), true, when_written(&NodeRuns::on_journalled, key));
@@ -193,6 +194,7 @@ void NodeRuns::launch(const RunKey& key) {
   events.started = [this, key](const executor::Handle& work) { on_began(key, work); };
   events.finished = [this, key](executor::RunResult result) { finish(key, std::move(result)); };
   if (!lane_of(run).returns_output) run.spare = env_.disk->take_spare();
+  run.never_started = false;
   run.handle = executor->start(context_of(run), std::move(events));
   if (to_announce_.empty()) {
     announce_timer_->start(kAnnounceAfter, [this] { announce_long_runs(); });
@@ -292,7 +294,7 @@ void NodeRuns::settle(const RunKey& key, Run& run, executor::RunResult result) {
   // token is then removed, so its result must survive a power failure.
   const bool must_sync = !run.work.token.empty();
   journal_->append(
-      finished_record(key, run.started_at, run.finished_at, run.result, run.canceled_by), must_sync,
+      describe_end(run), must_sync,
       [handle = std::shared_ptr<executor::Run>(std::move(run.handle))](const auto&) {});
   to_collect_.push_back(key);
 }
@@ -424,6 +426,7 @@ void NodeRuns::tell_end(const RunKey& key, const std::string& job_name) {
   if (execution->finished_at.is_zero()) {
     execution->finished_at = env_.clock.wall();
     execution->output = kBarredText;
+    execution->never_started = true;
   }
   callbacks_.on_finished(key, std::move(*execution));
 }
@@ -444,8 +447,7 @@ void NodeRuns::compact_journal() {
     if (!run.work.is_empty() || run.is_start_recorded)
       open.push_back(process_record(key, run.work, boot_, run.started_at));
     if (run.phase != Phase::Collecting && run.phase != Phase::Finished) continue;
-    open.push_back(
-        finished_record(key, run.started_at, run.finished_at, run.result, run.canceled_by));
+    open.push_back(describe_end(run));
   }
   std::vector<std::pair<RunKey, EndedRun>> ended;
   ended.reserve(ended_.oldest_first().size());
@@ -580,6 +582,7 @@ model::Execution NodeRuns::describe(const RunKey& key, const Run& run) const {
   execution.retry_after = run.result.retry_after;
   if (run.values) execution.values = *run.values;
   execution.lost = run.result.lost;
+  execution.never_started = run.never_started;
   execution.canceled_by = run.canceled_by;
   execution.node_name = env_.node_name;
   execution.group = key.group;

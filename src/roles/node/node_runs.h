@@ -177,6 +177,9 @@ class NodeRuns {
     IsOver,
   };
   Canceled cancel(const RunKey& key, std::string_view reason);
+  // False if the journal shows that no executor has received the run. It does not remember a run
+  // whose result was committed long ago (EndedRuns::kLimit).
+  bool may_have_started(const RunKey& key) const;
 
   // Of the journal on disk: another one when that was lost, and with it what was run before.
   std::uint64_t journal_id() const { return journal_id_; }
@@ -213,8 +216,9 @@ class NodeRuns {
     Instant started_at;
     Instant finished_at;
     bool delivered = false;
-    bool is_in_lane = false;  // Counted in Lane::starting.
+    bool is_in_lane = false;         // Counted in Lane::starting.
     bool is_start_recorded = false;  // Its "process" record precedes the start.
+    bool never_started = false;      // It is certain that no executor has received it.
     // Taken up: that there is no spool file proves that it never began.
     bool file_tells_start = false;
     std::unique_ptr<executor::Run> handle;
@@ -225,10 +229,10 @@ class NodeRuns {
     Path spare;                          // That its spool file may be made of.
     executor::Handle work;
     executor::RunResult result;
-    bool is_taken_up = false;  // It may have left a file with its exit behind.
-    bool is_cut = false;       // The record has the end of its output only.
-    std::string canceled_by;   // Ended here, since no leader did.
-    bool was_canceled = false;  // See kCanceledByPrefix.
+    bool is_taken_up = false;          // It may have left a file with its exit behind.
+    bool is_cut = false;               // The record has the end of its output only.
+    std::string canceled_by;           // Ended here, since no leader did.
+    bool was_canceled = false;         // See kCanceledByPrefix.
     std::vector<std::string> secrets;  // To mask in the values of `outputs`.
     std::shared_ptr<const model::Values> values;
   };
@@ -253,6 +257,7 @@ class NodeRuns {
   // Empty if the run may start.
   std::string refusal_of(const RunOrder& order);
   journal::Record describe_start(const Run& run) const;
+  static journal::Record describe_end(const Run& run);
   executor::RunContext context_of(const Run& run) const;
   Instant next_start();
   void on_began(const RunKey& key, const executor::Handle& work);

@@ -143,7 +143,8 @@ bool OwnRuns::stop(const node::RunKey& key, const std::string& why) {
 Result<bool> OwnRuns::stop(const rpc::StopOrder& order) {
   if (auto meant = check_name(order.node_name); !meant) return fail(meant.error());
   if (order.journal != 0 && order.journal != runs_->journal_id()) return false;
-  return stop(order.run, order.why);
+  if (order.only_if_unstarted && runs_->may_have_started(order.run)) return false;
+  return stop(order.run, order.why) || order.only_if_unstarted;
 }
 
 // This node may have the address of one that is not known to be dead yet.

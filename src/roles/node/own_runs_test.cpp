@@ -96,6 +96,31 @@ TEST_F(OwnRunsTest, does_not_say_that_a_run_of_a_lost_journal_never_began) {
   EXPECT_TRUE(runs_->stop({"node1", {7, 1, 1}, "by me", journal}).value());
 }
 
+TEST_F(OwnRunsTest, proves_that_a_run_never_started_as_often_as_it_is_asked) {
+  const std::uint64_t journal = runs_->runs().journal_id();
+  EXPECT_FALSE(runs_->stop({"node1", {7, 1, 1}, "lost", journal ^ 2, true}).value());
+  EXPECT_TRUE(runs_->stop({"node1", {7, 1, 1}, "lost", journal, true}).value());
+  EXPECT_TRUE(runs_->stop({"node1", {7, 1, 1}, "lost", journal, true}).value());
+  order(1);
+  wait_for_deliveries(1);
+  EXPECT_TRUE(delivered_.back().never_started);
+}
+
+TEST_F(OwnRunsTest, withdraws_only_a_run_that_no_executor_has_received) {
+  order(1);
+  EXPECT_TRUE(runs_->stop({"node1", {7, 1, 1}, "late", 0, true}).value());
+  wait_for_deliveries(1);
+  EXPECT_TRUE(delivered_.back().never_started);
+
+  order(2);
+  run_until(loop_, [this] { return runs_->runs().may_have_started({7, 2, 1}); });
+  EXPECT_FALSE(runs_->stop({"node1", {7, 2, 1}, "late", 0, true}).value());
+  wait_for_deliveries(2);
+  EXPECT_TRUE(delivered_.back().success);
+  EXPECT_FALSE(delivered_.back().never_started);
+  EXPECT_FALSE(runs_->stop({"node1", {7, 2, 1}, "late", 0, true}).value());
+}
+
 TEST_F(OwnRunsTest, ends_a_started_run_that_it_does_not_know_as_lost) {
   const Instant started_at = Instant::from_unix(1'700'000'000);
   order(1, started_at);

@@ -87,12 +87,26 @@ void NodeRuns::take_up(const journal::Record& record) {
       run.result.retry_after = Duration(record.finished().retry_after_ns());
       if (record.finished().has_output()) run.result.output = record.finished().output();
       run.canceled_by = record.finished().canceled_by();
+      run.never_started = record.finished().never_started();
       break;
     }
     case journal::Record::kEnded: ended_.add(key, to_ended(record.ended())); break;
     case journal::Record::kHeader:
     case journal::Record::KIND_NOT_SET: break;
   }
+}
+
+journal::Record NodeRuns::describe_end(const Run& run) {
+  journal::Record record =
+      finished_record(run.order.key, run.started_at, run.finished_at, run.result, run.canceled_by);
+  record.mutable_finished()->set_never_started(run.never_started);
+  return record;
+}
+
+bool NodeRuns::may_have_started(const RunKey& key) const {
+  if (const auto run = runs_.find(key); run != runs_.end()) return !run->second.never_started;
+  const auto ended = ended_.all().find(key);
+  return ended != ended_.all().end() && !ended->second.finished_at.is_zero();
 }
 
 // Decides what became of the runs that were under way when the process ended.

@@ -239,6 +239,7 @@ class GrpcClient final : public Client {
     set_run(order.run, message.mutable_run());
     message.set_why(std::move(order.why));
     message.set_journal(order.journal);
+    message.set_only_if_unstarted(order.only_if_unstarted);
     message.set_node_name(std::move(order.node_name));
     call<cluster::StopRunResponse>(
         address, {Service::Cluster, "StopRun"}, std::move(message),

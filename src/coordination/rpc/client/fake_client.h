@@ -63,6 +63,7 @@ class FakeClient : public Client {
   std::deque<std::pair<std::string, OnConfiguration>> configurations;
   std::deque<std::pair<std::string, OnStanding>> standings;
   std::deque<std::pair<std::string, OnStopped>> stops;  // Why, answer.
+  StopOrder last_stop;
   std::deque<std::pair<std::string, OnRuns>> lists;
 
   FakeRecoveryClient recovery_calls;
@@ -110,6 +111,7 @@ class FakeClient : public Client {
     promises.emplace_back(to, std::move(done));
   }
   void stop_run(const std::string&, StopOrder order, OnStopped done) override {
+    last_stop = order;
     stops.emplace_back(std::move(order.why), std::move(done));
   }
   void read_output(const std::string&, const model::RunKey&, std::uint64_t, std::uint64_t,

@@ -31,7 +31,7 @@ void Handlers::stop_run(const CallPtr& call, const grpc::ByteBuffer& bytes) cons
   const auto request = parse<v1::StopRunRequest>(call, bytes);
   if (!request) return;
   const StopOrder order{request->node_name(), to_key(request->run()), request->why(),
-                        request->journal()};
+                        request->journal(), request->only_if_unstarted()};
   on_node(call, [call, order](NodeService& node) {
     const Result<bool> never_begins = node.stop_run(order);
     if (!never_begins) return call->fail(never_begins.error());
