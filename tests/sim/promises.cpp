@@ -101,8 +101,22 @@ void Promises::on_change(const state::AttemptOpened& attempt) {
   if (attempt.is_repetition) return;
   if (job.disabled || time < job.starts_at || (!job.expires_at.is_zero() && time > job.expires_at))
     broken(job.uid, time, "a run starts although its job is not active");
-  if (!jobs_[job.uid].started.insert(time).second)
+  const auto [launch, is_first] = jobs_[job.uid].started.emplace(time, attempt.group);
+  if (is_first) return;
+  const std::pair earlier(job.uid, std::exchange(launch->second, attempt.group));
+  if (with_process_.contains(earlier) || !with_loss_.contains(earlier))
     broken(job.uid, time, "a scheduled time runs twice");
+  abandoned_.emplace(earlier, time);
+}
+
+void Promises::on_change(const state::AttemptFinished& attempt) {
+  if (attempt.execution.lost) with_loss_.emplace(attempt.uid, attempt.execution.group);
+}
+
+void Promises::on_process(std::uint64_t uid, std::int64_t group) {
+  with_process_.emplace(uid, group);
+  if (const auto run = abandoned_.find({uid, group}); run != abandoned_.end())
+    broken(uid, run->second, "a lost run starts after its time was launched again");
 }
 
 void Promises::on_change(const state::JobChanged& change) {
@@ -149,7 +163,7 @@ void Promises::forget_future(Instant now) {
   for (auto& [uid, history] : jobs_) {
     auto& started = history.started;
     if (restored_at_ - now > state::kClockBack ||
-        (!started.empty() && *started.rbegin() - now > state::kClockBack))
+        (!started.empty() && started.rbegin()->first - now > state::kClockBack))
       started.erase(started.upper_bound(now), started.end());
   }
 }

@@ -2,6 +2,7 @@
 //
 //   - No scheduled, queued or backfill run starts during a pause, and no run on a drained node.
 //   - A scheduled time starts at most once, also across a restore, and within the job's dates.
+//     It is launched again only if its run was lost, and never has a process.
 //   - A time fails for lack of a node only after `wait_for_node`.
 //   - With the policy `all`, times that waited run oldest first, and concurrency skips none.
 //   - Only times before a resume or a restore are recorded as paused or restored.
@@ -45,8 +46,11 @@ class Promises {
   std::uint64_t pool_runs() const { return pool_runs_; }
   std::uint64_t restores() const { return restores_; }
 
+  void on_process(std::uint64_t uid, std::int64_t group);
+
   // For state::notify().
   void on_change(const state::AttemptOpened& attempt);
+  void on_change(const state::AttemptFinished& attempt);
   void on_change(const state::JobChanged& change);
   void on_change(const state::SchedulerChanged& change);
   void on_change(const state::DrainChanged& change) { drained_ = change.nodes; }
@@ -59,11 +63,11 @@ class Promises {
     std::int64_t deadline_ns = 0;  // For the next success.
     Duration deadline_set_at{0};
     std::uint32_t failures = 0;
-    std::set<Instant> started;
-    Instant newest;         // With an outcome.
-    Instant queued;         // The scheduled time that was queued last.
-    Instant backlog_until;  // When the latest catch-up began.
-    Duration delay{0};      // Of the latest launch.
+    std::map<Instant, std::int64_t> started;  // The latest group of each time.
+    Instant newest;                           // With an outcome.
+    Instant queued;                           // The scheduled time that was queued last.
+    Instant backlog_until;                    // When the latest catch-up began.
+    Duration delay{0};                        // Of the latest launch.
   };
 
   void forget_future(Instant now);
@@ -85,6 +89,9 @@ class Promises {
   Instant restored_at_;
   store::DrainedNodes drained_;
   std::set<std::pair<std::uint64_t, std::int64_t>> opened_;  // Job and group.
+  std::set<std::pair<std::uint64_t, std::int64_t>> with_process_;
+  std::set<std::pair<std::uint64_t, std::int64_t>> with_loss_;
+  std::map<std::pair<std::uint64_t, std::int64_t>, Instant> abandoned_;  // With their times.
   std::set<std::int64_t> backfill_groups_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, Instant> backfilled_;  // By job and backfill.
   std::uint64_t catch_ups_ = 0;

@@ -33,6 +33,7 @@ Simulation::Simulation(std::uint64_t seed, Duration troubled, bool has_standby)
   fleet_.find_headquarters = [this](const std::string& node) { return find_leader(node); };
   fleet_.on_process = [this](const std::string& node, const RunKey& key, std::uint64_t fence) {
     witness_.on_used({key.uid, key.group, node, key.attempt, fence});
+    witness_.on_process(key);
   };
   fleet_.on_values = [this](const ProcessValues& process) {
     witness_.start_promises().on_process(process);

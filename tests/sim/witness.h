@@ -58,6 +58,7 @@ class Witness {
       std::tuple<std::uint64_t, std::int64_t, std::string, std::uint32_t, std::uint64_t>;
   // It has got a process, or was moved to another node: never both.
   void on_used(const Attempt& attempt);
+  void on_process(const model::RunKey& key) { promises_.on_process(key.uid, key.group); }
 
   // A write with this mark in `displayname` took effect.
   bool has_written(const std::string& mark) const { return written_.count(mark) != 0; }

@@ -70,6 +70,17 @@ struct EndedRun {
   bool had_queued_run = false;                               // Of the job, until this end.
 };
 
+// A node has reported whether an attempt that was recorded as lost has started.
+struct StartReport {
+  std::uint64_t uid = 0;
+  std::int64_t group = 0;
+  Instant time;  // The scheduled time of its run; zero if there is none.
+  bool has_started = false;
+  // The rest is set only if it has not.
+  std::uint64_t schedule_revision = 0;  // See store::LostAttempt.
+  Instant now{};
+};
+
 // How a subject follows what happens in the subjects below it, which do not know it.
 struct Hooks {
   // The caller then stores the job's state and the run.
@@ -85,6 +96,8 @@ struct Hooks {
   Result<void> (*result_corrected)(Txn& txn, const store::JobState& state,
                                    const store::DoneCommand& result,
                                    const store::Execution& row) = nullptr;
+  // The attempt's run has ended, and the job's state is stored.
+  Result<void> (*start_reported)(Txn& txn, const StartReport& report) = nullptr;
   // Scheduled times or triggers of a job have got this outcome.
   Result<void> (*times_recorded)(Txn& txn, std::uint64_t uid, const std::string& job,
                                  const store::LedgerRow& row) = nullptr;

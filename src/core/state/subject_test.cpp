@@ -41,7 +41,7 @@ TEST(Subjects, a_key_belongs_to_its_longest_prefix) {
   EXPECT_EQ(find_row_kind("t/p/ops")->prefix, "t/p/");
   EXPECT_EQ(find_row_kind("t/state")->prefix, "t/");
   EXPECT_EQ(find_row_kind("v/!usage")->content, nullptr);
-  for (const char* unknown : {"", "j", "a/1", "m/clusters", "m/new", "z/1"})
+  for (const char* unknown : {"", "j", "A/1", "m/clusters", "m/new", "z/1"})
     EXPECT_EQ(find_row_kind(unknown), nullptr) << unknown;
   // The store shares these prefixes among generations, so a restore cannot replace their rows.
   for (const RowKind* kind : row_kinds()) {

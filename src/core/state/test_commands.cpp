@@ -7,6 +7,7 @@
 
 #include "backfill.pb.h"
 #include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/runs/lost_attempts.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/assert.h"
@@ -48,7 +49,7 @@ std::string RandomCommands::time(std::int64_t ahead_s) const {
 std::string RandomCommands::new_run() {
   std::string text = fmt::format("group: {}000000000", now_s_);
   for (auto count = one_in(12) ? 0 : 1 + below(4) / 3; count > 0; --count)
-    text += " targets: " + name("n", 3);
+    text += " targets: " + name("n", 3) + (version_ >= kUnstartedRunsVersion ? " journals: 1" : "");
   return text;
 }
 
@@ -195,10 +196,12 @@ raft::Command RandomCommands::launch_command() {
 raft::Command RandomCommands::attempt_command() {
   const auto finish = [this](std::uint64_t uid, std::int64_t group, const auto& attempt) {
     const auto end = below(5);
+    const bool never_started = version_ >= kUnstartedRunsVersion && end == 4 && one_in(2);
     return from_text(Kind::Done,
                      "uid: {0} group: {1} node: '{2}' attempt: {3} success: {4} lost: {5} "
-                     "output: 'x' finished_at {6} now {6}",
-                     uid, group, attempt.node(), attempt.attempt(), end < 3, end == 3, time());
+                     "output: 'x' finished_at {6} now {6} never_started: {7}",
+                     uid, group, attempt.node(), attempt.attempt(), end < 3, end == 3, time(),
+                     never_started);
   };
   const auto deleted = any<store::DeletedRuns>(std::string(store::keys::kDeletedRunsByUid));
   if (!deleted.list().empty() && one_in(8))
@@ -232,6 +235,14 @@ raft::Command RandomCommands::attempt_command() {
 }
 
 raft::Command RandomCommands::report_command() {
+  if (version_ >= kUnstartedRunsVersion && one_in(3)) {
+    const auto lost = any<store::LostAttempt>(std::string(kLostAttemptRows));
+    const std::string attempt = fmt::format("uid: {} group: {} node: '{}' attempt: {}", lost.uid(),
+                                            lost.group(), lost.node(), lost.attempt());
+    if (one_in(4)) return from_text(Kind::ForgetLostAttempts, "attempts <{}>", attempt);
+    return from_text(Kind::Done, "{0} never_started: true finished_at {1} now {1}", attempt,
+                     time());
+  }
   if (one_in(20)) return from_text(Kind::RaiseFence, "now {}", time());
   const std::uint64_t uid = any<store::JobState>("s/").uid();
   if (!one_in(3)) {

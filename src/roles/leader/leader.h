@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "roles/leader/control.h"
+#include "roles/leader/lost_runs.h"
 #include "roles/leader/office.h"
 #include "roles/leader/remote_runs.h"
 #include "roles/leader/result_recorder.h"
@@ -131,6 +132,7 @@ class Leader {
   runner::SuccessWatch success_watch_;
   runner::JobExpiry job_expiry_;
   RunRecall recall_;
+  LostRuns lost_runs_;
   Office office_;
   LeaderControl control_;
   ResultRecorder results_;

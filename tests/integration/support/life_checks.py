@@ -86,10 +86,6 @@ class Checks:
         books = self.books[name]
         return {books.runs[group][0]["root_group_id"] for group in books.succeeded()}
 
-    def may_be_cut_short(self, attempt):
-        """The cancellation of a late start can cross the start, and then ends the process at any point."""
-        return self.may_lose and was_withdrawn(attempt)
-
     def check_processes(self):
         """Each attempt has been one process, save those that are lost or were ended before their begin."""
         self.test.assertFalse((self.life.directory / "twice").exists(), "an attempt ran twice")
@@ -99,8 +95,7 @@ class Checks:
             recorded = {(e["group_id"], e["attempt"]): e for e in books.attempts}
             self.test.assertLessEqual(set(self.marks[name]), set(recorded), f"{name}: processes that nobody knows")
             silent = [e for run, e in recorded.items() if run not in self.marks[name] and not e.get("lost") and
-                      "cancelled_by" not in e and ("exit_code" in e or not self.may_lose) and
-                      not self.may_be_cut_short(e)]
+                      "cancelled_by" not in e and ("exit_code" in e or not self.may_lose)]
             self.test.assertEqual(silent, [], f"{name}: attempts without a process")
 
     def check_instants(self):
@@ -111,16 +106,30 @@ class Checks:
             others = [r for r in books.rows if r["outcome"] not in LAUNCHED]
             reasons = {"alone": {"concurrency"}, "queued": {"concurrency"}, "window": {"not started yet", "expired"}}
             # What was due, and had not begun, when the job was disabled.
+            since = self.ended_at - AWAY_S
+            if name in ("alone", "queued"):
+                # They catch up one run at a time, so they can be any distance behind. No later time may have run.
+                since = max(parse_time(r["until"]).timestamp() for r in books.launched)
             at_the_end = [r for r in others if r["reason"] in ("disabled", "edited") and
-                          parse_time(r["until"]).timestamp() > self.ended_at - AWAY_S]
-            # The one time that was queued then can be older: the job may be catching up, and a later time can overtake it.
-            at_the_end += [r for r in others if r["reason"] == "disabled" and r["blocked_by"] and r not in at_the_end][:1]
+                          parse_time(r["until"]).timestamp() > since]
+            # A lost time that never started meets the job as it is then, and must not replace a newer run.
+            too_late = {"disabled", "edited"} | ({"superseded"} if name == "replaced" else set())
+            at_the_end += [r for r in others if self.may_lose and r.get("never_started") and r["reason"] in too_late]
             unexpected = [r for r in others if r["reason"] not in reasons.get(name, ()) and r not in at_the_end]
             self.test.assertEqual(unexpected, [], f"{name}: instants that were left out")
-            groups = [r["group"] for r in books.launched]
+            groups = [r["group"] for r in books.launched] + self.abandoned_runs(name)
             self.test.assertEqual(sorted(groups), sorted(books.runs), f"{name}: runs and launches")
             if name != "closes":
                 check_instants(self.test, name, books.rows, step)
+
+    def abandoned_runs(self, name):
+        """Runs that had no process, and whose ledger row says that their time was given another chance."""
+        books = self.books[name]
+        launched = {r["group"] for r in books.launched}
+        times = {r["scheduled_at"] for r in books.rows if r["reason"] == "lost" or r.get("never_started")}
+        with_process = {group for group, _ in self.marks[name]}
+        return [group for group, run in books.runs.items()
+                if self.may_lose and group not in launched | with_process and run[0]["scheduled_at"] in times]
 
     def check_retries(self):
         for run in self.books["flaky"].runs.values():
@@ -136,14 +145,13 @@ class Checks:
         self.test.assertTrue(run[-1]["success"] or not is_tried_again(run[-1]), run)
         marks = self.marks[run[0]["job_name"]]
         codes = [(e["exit_code"], wanted[min(i, len(wanted) - 1)]) for i, e in enumerate(run)
-                 if (e["group_id"], e["attempt"]) in marks and not e.get("lost") and not self.may_be_cut_short(e)]
+                 if (e["group_id"], e["attempt"]) in marks and not e.get("lost")]
         self.test.assertEqual([c for c in codes if c[0] != c[1]], [], run)
 
     def check_concurrency(self):
         for name in ("alone", "queued"):
             # One that was taken for lost leaves its place to others, and may go on.
-            lost = {(e["group_id"], e["attempt"]) for e in self.books[name].attempts
-                    if e["was_lost"] or self.may_be_cut_short(e)}
+            lost = {(e["group_id"], e["attempt"]) for e in self.books[name].attempts if e["was_lost"]}
             lives = sorted((m.begin, m.end) for run, m in self.marks[name].items() if run not in lost)
             overlaps = [(a, b) for a, b in zip(lives, lives[1:]) if a[1] is None or b[0] < a[1]]
             self.test.assertEqual(overlaps, [], f"{name}: runs at the same time")
@@ -158,7 +166,7 @@ class Checks:
         top = self.books["top"]
         good = top.succeeded()
         for group, run in top.runs.items():
-            if not run[-1]["was_lost"] and not self.may_be_cut_short(run[-1]):
+            if not run[-1]["was_lost"] and not (self.may_lose and was_withdrawn(run[-1])):
                 self.test.assertEqual(group not in good, is_unlucky(run[0]["scheduled_at"]), run)
         for name, wanted in self.wanted_children().items():
             self.test.assertGreater(len(wanted), 0, name)

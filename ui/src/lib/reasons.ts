@@ -77,6 +77,14 @@ const REASONS: Record<string, Reason> = {
     title: 'The schedule was changed',
     text: 'The job’s schedule was changed before this run was launched.',
   },
+  lost: {
+    title: 'The run was lost',
+    text: 'Its node became unreachable. The job may have run.',
+  },
+  'never started': {
+    title: 'The run never started',
+    text: 'The output of the failed execution says why.',
+  },
   failover: {
     title: 'Unknown after a takeover',
     text: 'The lost region may have run the job. Check that before you backfill it.',

@@ -20,7 +20,8 @@ const isLaunch = (row: LedgerRow) => ['launched', 'late', 'backfilled'].includes
 /** A launch alone is never shown as a success. */
 function stateOf(row: LedgerRow, run?: Run): State {
   if (row.result === 'waiting') return 'waiting';
-  if (run) return run.state;
+  // The server decides a run's outcome. The executions only add how it failed, or that it is retried.
+  if (run && (!row.result || ['running', 'failed'].includes(row.result))) return run.state;
   if (row.result) return resultState(row.result);
   if (isLaunch(row)) return 'unknown';
   if (row.may_have_run || row.outcome === 'unknown') return 'uncertain';

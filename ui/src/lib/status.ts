@@ -93,7 +93,7 @@ export function jobState(job: Job, facts: Facts): State {
   if (job.disabled) return job.disabled_reason ? 'stopped' : 'disabled';
   if (job.held_since) return 'held';
   if (isLate(job, facts.now)) return 'late';
-  if (facts.outcome?.may_have_run) return 'uncertain';
+  if (facts.outcome?.may_have_run && !facts.outcome.group) return 'uncertain';
   if (facts.outcome?.outcome === 'missed') return 'missed';
   if (job.status === 'failed') {
     const last = facts.last && executionState(facts.last);

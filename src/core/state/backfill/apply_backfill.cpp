@@ -9,9 +9,13 @@
 
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/backfill/lost_times.h"
 #include "core/state/backfill/rules.h"
+#include "core/state/runs/late_outcome.h"
+#include "core/state/runs/no_start.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/run_outcome.h"
 #include "core/state/runs/start_run.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -52,6 +56,21 @@ Result<void> trim_backfilled(Txn& txn, std::uint64_t uid, std::size_t keep) {
   by_launch.resize(runs.size() - keep);
   for (const auto& [group, time] : by_launch) txn.batch().erase(store::keys::backfilled(uid, time));
   return {};
+}
+
+// The row for this run of the time. It remembers what earlier backfills have done.
+Result<store::BackfilledRun> next_backfilled_run(Txn& txn, std::uint64_t uid,
+                                                 const store::Time& time, std::int64_t group) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto earlier,
+            txn.find<store::BackfilledRun>(store::keys::backfilled(uid, model::get_time(time))));
+  store::BackfilledRun run;
+  run.set_group(group);
+  if (!earlier || version < kUnstartedRunsVersion) return run;
+  if (earlier->group() == group) return *earlier;
+  run.set_has_run_before(work_of(*earlier) == Work::Started);
+  run.set_may_have_run_before(work_of(*earlier) == Work::Unknown);
+  return run;
 }
 
 void put_backfill(Txn& txn, const store::Backfill& backfill) {
@@ -102,6 +121,7 @@ Result<Outcome> apply_start_backfill(Txn& txn, const store::StartBackfillCommand
   const auto total = static_cast<std::uint32_t>(command.times().steps_ns_size());
   if (total == 0 || total > kBackfillTimesLimit)
     return refuse(ErrorCode::InvalidArgument, "the backfill has no times, or too many");
+  DK_TRY_RULE(check_not_restarted(txn, command));
   DK_TRY(trim_backfilled(txn, command.uid(), kBackfilledRowsLimit - total));
   store::Backfill backfill;
   backfill.set_uid(command.uid());
@@ -156,8 +176,8 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
   DK_TRY_RULE(decide_start(txn, definition, &state, &launch));
   DK_ASSERT(launch.verdict.starts());  // A backfill skips no time.
   DK_TRY_RULE(start_run(txn, definition, &state, &launch));
-  store::BackfilledRun run;
-  run.set_group(command.group());
+  DK_ASSIGN(const auto run,
+            next_backfilled_run(txn, command.uid(), command.scheduled_at(), command.group()));
   txn.put(store::keys::backfilled(command.uid(), model::get_time(command.scheduled_at())), run);
   backfill.set_launched(backfill.launched() + 1);
   txn.put_state(definition, &state);
@@ -169,13 +189,10 @@ Result<void> end_backfill_run(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& group = ended.run;
   const store::JobState& state = ended.state;
   if (group.kind() != store::OpenGroup::BACKFILL || group.is_reopened()) return {};
-  const std::string_view status = status_of(group);
-  const bool has_succeeded = status == "success";
-  const bool is_canceled = std::ranges::any_of(
-      group.targets(), [](const store::Target& target) { return !target.canceled_by().empty(); });
-  store::BackfilledRun run;
-  run.set_group(group.group());
-  run.set_result(std::string(is_canceled && !has_succeeded ? "cancelled" : status));
+  const bool has_succeeded = outcome_of(group) == store::RunSummary::SUCCESS;
+  DK_ASSIGN(auto run, next_backfilled_run(txn, group.uid(), group.scheduled_at(), group.group()));
+  run.set_result(std::string(result_name(outcome_of(group))));
+  if (const auto mark = no_start_of(group)) *run.mutable_no_start() = *mark;
   if (root_of(group).uid() == group.uid())
     txn.put(store::keys::backfilled(group.uid(), model::get_time(group.scheduled_at())), run);
   if (group.is_recalled() || group.has_step()) return {};
@@ -210,10 +227,14 @@ Result<void> correct_backfill_run(Txn& txn, const store::JobState& state, const 
   const std::string key = store::keys::backfilled(uid, model::get_time(execution.scheduled_at()));
   DK_ASSIGN(auto run, txn.find<store::BackfilledRun>(key));
   if (!run || run->group() != execution.group() || run->result() == "success") return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto outcome, recorded_outcome(txn, uid, execution.group()));
   DK_ASSIGN(const auto status, recorded_status(txn, uid, execution.group()));
-  if (status != "success") return {};
-  run->set_result(status);
+  const bool has_succeeded = status == "success";
+  if (!has_succeeded && version < kRunOutcomeVersion) return {};
+  run->set_result(has_succeeded ? status : std::string(result_name(outcome)));
   txn.put(key, *run);
+  if (!has_succeeded) return {};
   DK_ASSIGN(auto backfill, find_backfill(txn.batch(), uid));
   if (!backfill || backfill->failed() == 0 || execution.root_uid() != 0 ||
       Instant::from_unix_nanos(execution.group()) < model::get_time(backfill->started_at()))

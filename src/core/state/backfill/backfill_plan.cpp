@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <set>
+#include <map>
 #include <utility>
 
 #include "core/state/backfill/backfill_rows.h"
@@ -24,10 +24,16 @@ std::string times_text(std::size_t count) {
   return std::to_string(count) + (count == 1 ? " time" : " times");
 }
 
+bool is_one_off(const model::Job& job) {
+  const auto schedule = model::parse_schedule(job, TimeZone::utc());
+  return schedule && (schedule->kind() == cron::Schedule::Kind::At ||
+                      schedule->kind() == cron::Schedule::Kind::After);
+}
+
 Result<void> check_backfill_request(const model::Job& job, const store::BackfillRequest& request) {
   if (job.is_child())
     return invalid("job " + job.name + " runs after its parent and has no scheduled times");
-  if (job.ephemeral) {
+  if (job.ephemeral && !is_one_off(job)) {
     return invalid("job " + job.name +
                    " is ephemeral and would be deleted after the first run; use `dkron job run`");
   }
@@ -111,11 +117,23 @@ void warn_about_period(const model::Job& job, BackfillPlan* plan) {
 }
 
 // A queued time still gets its run, and the job itself excludes those outside its period.
-bool lacks_run(const store::LedgerRow& row) {
+bool is_left_to_scheduler(const store::LedgerRow& row) {
   using Row = store::LedgerRow;
-  return (row.outcome() == Row::MISSED || row.outcome() == Row::SKIPPED) &&
-         row.reason() != Row::QUEUED && row.reason() != Row::NOT_STARTED_YET &&
-         row.reason() != Row::EXPIRED;
+  return row.group() == 0 && (row.reason() == Row::QUEUED || row.reason() == Row::NOT_STARTED_YET ||
+                              row.reason() == Row::EXPIRED);
+}
+
+// What runs, replays and backfills have done for each time that they know.
+Result<std::map<Instant, Work>> read_work(const store::Reader& reader, std::uint64_t uid) {
+  DK_ASSIGN(const auto backfilled, list_backfilled_runs(reader, uid));
+  DK_ASSIGN(const auto runs, list_runs(reader, uid));
+  std::map<Instant, Work> work;
+  for (const auto& [time, run] : backfilled) work[time] = work_of(run);
+  for (const RunRecord& run : runs) {
+    Work& known = work[run.scheduled_at.is_zero() ? run.repeated_time : run.scheduled_at];
+    known = std::max(known, run.work);
+  }
+  return work;
 }
 
 // A disabled job gets no ledger rows, but its history shows when it was disabled. A job that was
@@ -130,41 +148,36 @@ bool was_disabled_at(Instant time, const model::Job& job, const std::vector<JobV
                      [](const JobVersion& one) { return !one.job.disabled; });
 }
 
-// A time without a record, or from before a restore, may have run, so it does not count as missed.
+// A time is done only if its work started. One without a record, with a lost run or from before a
+// restore may have run, so it does not count as missed.
 Result<void> keep_missed_times(const store::Reader& reader, const model::Job& job,
                                bool includes_uncertain, BackfillPlan* plan) {
   const std::uint64_t uid = job.uid;
   DK_ASSIGN(const auto versions, list_versions(reader, job.name));
   DK_ASSIGN(const auto ledger, list_ledger(reader, uid, 0, UINT64_MAX));
-  DK_ASSIGN(const auto backfilled, list_backfilled_runs(reader, uid));
-  DK_ASSIGN(const auto runs, list_runs(reader, uid));
-  std::set<Instant> have_run;
-  for (const RunRecord& run : runs) {
-    if (run.has_node) have_run.insert(run.scheduled_at);
-  }
+  DK_ASSIGN(auto work_by_time, read_work(reader, uid));
   std::size_t unrecorded = 0;
   auto row = ledger.rows.rbegin();
   std::vector<Instant> missed;
   for (const Instant time : plan->times) {
     while (row != ledger.rows.rend() && get_time(row->last()) < time) ++row;
-    const auto earlier = backfilled.find(time);
-    if (have_run.contains(time) ||
-        (earlier != backfilled.end() && earlier->second.result() != "cancelled"))
-      continue;
     const bool has_row = row != ledger.rows.rend() && time >= get_time(row->first());
-    if (has_row ? may_have_run(row->reason()) && !includes_uncertain
-                : !was_disabled_at(time, job, versions)) {
+    const Work work = std::max(work_by_time[time], has_row ? work_of(*row) : Work::NotStarted);
+    if (work == Work::Started || (has_row && is_left_to_scheduler(*row))) continue;
+    if ((work == Work::Unknown && !includes_uncertain) ||
+        (!has_row && !was_disabled_at(time, job, versions))) {
       ++unrecorded;
-    } else if (!has_row || lacks_run(*row)) {
-      missed.push_back(time);
+      continue;
     }
+    missed.push_back(time);
+    if (work == Work::Unknown) plan->uncertain_times.insert(time);
   }
   plan->times = std::move(missed);
   if (unrecorded == 0) return {};
   plan->warnings.push_back(
       "left out " + times_text(unrecorded) +
       " that may have run: the job did not exist or had another schedule, the "
-      "ledger's rows have expired, or the cluster was restored or failed over");
+      "ledger's rows have expired, a run was lost, or the cluster was restored or failed over");
   return {};
 }
 

@@ -1,6 +1,7 @@
 // Which scheduled times a backfill request covers. Reads the disk: worker threads only.
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,7 @@ namespace dkron::state {
 struct BackfillPlan {
   std::vector<Instant> times;  // Oldest first. May be empty.
   std::vector<std::string> warnings;
+  std::set<Instant> uncertain_times{};  // With `missed_only`: those of `times` that may have run.
 };
 
 // InvalidArgument for a request that is malformed or above the limits.

@@ -19,12 +19,26 @@ bool has_pending(const store::Backfill& backfill) {
   return backfill.status() == store::Backfill::RUNNING && backfill.launched() < backfill.total();
 }
 
+Work work_of(const store::BackfilledRun& run) {
+  if (run.has_run_before()) return Work::Started;
+  const Work earlier = run.may_have_run_before() ? Work::Unknown : Work::NotStarted;
+  if (run.result() == "cancelled") return earlier;
+  return run.has_no_start() ? std::max(earlier, work_of(run.no_start())) : Work::Started;
+}
+
 store::BackfillTimes encode_times(const std::vector<Instant>& times) {
   store::BackfillTimes encoded;
   Instant previous = Instant::from_unix(0);
   for (const Instant time : times)
     encoded.add_steps_ns((time - std::exchange(previous, time)).count());
   return encoded;
+}
+
+std::vector<Instant> decode_times(const store::BackfillTimes& encoded) {
+  std::vector<Instant> times;
+  Instant time = Instant::from_unix(0);
+  for (const std::int64_t step : encoded.steps_ns()) times.push_back(time = time + Duration(step));
+  return times;
 }
 
 Result<std::optional<store::Backfill>> find_backfill(const store::Reader& reader,
@@ -43,12 +57,8 @@ Result<std::vector<store::Backfill>> list_running_backfills(const store::Reader&
 }
 
 Result<std::vector<Instant>> read_backfill_times(const store::Reader& reader, std::uint64_t uid) {
-  DK_ASSIGN(const auto row,
-            read_message<store::BackfillTimes>(reader, store::keys::backfill_times(uid)));
-  std::vector<Instant> times;
-  Instant time = Instant::from_unix(0);
-  for (const std::int64_t step : row.steps_ns()) times.push_back(time = time + Duration(step));
-  return times;
+  return read_message<store::BackfillTimes>(reader, store::keys::backfill_times(uid))
+      .map(decode_times);
 }
 
 Result<BackfilledRuns> list_backfilled_runs(const store::Reader& reader, std::uint64_t uid) {

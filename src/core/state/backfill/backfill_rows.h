@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "backfill.pb.h"
+#include "core/state/runs/run_history.h"
 #include "lib/base/time.h"
 #include "storage/store/store.h"
 
@@ -25,8 +26,11 @@ inline constexpr std::uint32_t kBackfilledRowsLimit = 2 * kBackfillTimesLimit;
 std::uint32_t running_of(const store::Backfill& backfill);
 // Whether times remain to be launched.
 bool has_pending(const store::Backfill& backfill);
+// For its time, in this and all earlier backfills. A canceled run does not count.
+Work work_of(const store::BackfilledRun& run);
 
 store::BackfillTimes encode_times(const std::vector<Instant>& times);
+std::vector<Instant> decode_times(const store::BackfillTimes& encoded);
 
 Result<std::optional<store::Backfill>> find_backfill(const store::Reader& reader,
                                                      std::uint64_t uid);

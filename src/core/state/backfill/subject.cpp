@@ -1,5 +1,6 @@
 // The descriptor of backfills.
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/backfill/lost_times.h"
 #include "core/state/backfill/rules.h"
 #include "core/state/subject_builder.h"
 
@@ -86,6 +87,7 @@ Subject backfill_subject() {
   };
   subject.hooks = {.run_closed = end_backfill_run,
                    .result_corrected = correct_backfill_run,
+                   .start_reported = settle_lost_time,
                    .cluster_recovered = abandon_after_recovery};
   subject.check_job = check_plain_backfill;
   return subject;

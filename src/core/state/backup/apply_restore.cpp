@@ -13,6 +13,8 @@
 #include "core/state/machine.h"
 #include "core/state/pipelines/pipeline_editor.h"
 #include "core/state/pools/rules.h"
+#include "core/state/runs/late_outcome.h"
+#include "core/state/runs/no_start.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject.h"
@@ -86,7 +88,9 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
     if (target.phase() == store::Target::OPEN || target.phase() == store::Target::WAITING) {
       const store::DoneCommand done = lost_result(
           group, target, target.phase() == store::Target::OPEN ? kLostOutput : kWaitingOutput, now);
-      const store::Execution row = execution_row(done, definition->name(), &group);
+      store::Execution row = execution_row(done, definition->name(), &group);
+      DK_TRY(link_attempt(txn, group, target, &row));
+      DK_TRY(count_attempt(txn, done, target, &group, &row));
       DK_TRY(store_result(txn, done, row, &*state));
       target.set_success(false);
     }

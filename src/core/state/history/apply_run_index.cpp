@@ -5,6 +5,7 @@
 
 #include "core/state/history/rules.h"
 #include "core/state/machine.h"
+#include "core/state/runs/late_outcome.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 

@@ -1,7 +1,10 @@
 #include "core/state/history/run_search.h"
 
 #include <map>
+#include <utility>
+#include <vector>
 
+#include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 
@@ -12,6 +15,7 @@ namespace {
 struct RebuiltRun {
   store::OpenGroup run;
   Instant end;
+  std::vector<store::Execution> attempts;
 
   void add(const store::Execution& row) {
     run.set_group(row.group());
@@ -21,13 +25,7 @@ struct RebuiltRun {
                  : row.has_scheduled_at() && row.repeats().empty() ? store::OpenGroup::SCHEDULED
                                                                    : store::OpenGroup::MANUAL);
     end = std::max(end, model::get_time(row.finished_at()));
-    if (row.has_retry()) return;
-    store::Target& target = *run.add_targets();
-    target.set_phase(store::Target::FINAL);
-    target.set_node(row.node());
-    target.set_attempt(row.attempt());
-    target.set_success(row.success());
-    target.set_canceled_by(row.canceled_by());
+    attempts.emplace_back(row).clear_inputs();
   }
 };
 
@@ -141,6 +139,7 @@ class RunSearch {
         }));
     for (auto& [group, rebuilt] : runs) {
       rebuilt.run.set_uid(job.uid);
+      *rebuilt.run.mutable_targets() = finished_run_of(std::move(rebuilt.attempts)).targets();
       offer_old(summarize_run(job.name, rebuilt.run, rebuilt.end));
     }
     return scan_prefix<store::LedgerRow>(reader_, store::keys::ledger_of(job.uid),

@@ -1,6 +1,7 @@
 // What the real result of a lost attempt changes in a pipeline, when its run has already ended.
 #include "core/state/features.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/runs/late_outcome.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
 
@@ -50,8 +51,9 @@ Result<void> correct_step(Txn& txn, const store::Execution& lost, const store::D
 
 Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
                               const store::DoneCommand& result, const store::Execution& row) {
-  if (!row.is_backfill() && !row.has_retry()) DK_TRY(record_forgone_children(txn, result, state));
   DK_ASSIGN(const auto outcome, find_corrected_outcome(txn, state.uid(), row));
+  if (!row.is_backfill() && (outcome || !row.has_retry()))
+    DK_TRY(record_forgone_children(txn, result, state));
   return outcome ? correct_step(txn, row, result, *outcome) : Result<void>();
 }
 

@@ -2,6 +2,7 @@
 // leader that does not know the outcome may propose it again.
 #include <algorithm>
 
+#include "core/state/backfill/lost_times.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/trigger.h"
 #include "core/state/runs/rules.h"
@@ -87,6 +88,8 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   }
   NewRun run = triggered_run(command, *trigger);
   DK_TRY_RULE(decide_start(txn, definition, &state, &run));
+  if (request.kind == RunKind::Queued)
+    DK_TRY(review_restart(txn, definition, state, request, &run.verdict));
   const Verdict& verdict = run.verdict;
   // The step of a backfill leaves no trace in the job's ledger.
   const bool is_backfill_step = request.kind == RunKind::BackfillStep && !request.is_recalled;

@@ -77,6 +77,10 @@ struct EndingWait {
     DK_TRY(skip_used_attempts(txn, run, &target));  // Those without a node would share a key.
     store::DoneCommand done = lost_result(run, target, output, now);
     done.set_lost(false);
+    done.set_never_started(!may_have_run(reason));
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version >= kUnstartedRunsVersion && may_have_run(reason))
+      run.set_lost_attempts(run.lost_attempts() + 1);
     return finish_attempt(txn, done, definition, &run, &target, &state);
   }
 

@@ -5,8 +5,11 @@
 #include <algorithm>
 
 #include "core/state/machine.h"
+#include "core/state/runs/late_outcome.h"
+#include "core/state/runs/no_start.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/run_outcome.h"
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
@@ -91,6 +94,33 @@ Result<void> count_result(Txn& txn, const store::DoneCommand& command, store::Jo
                    get_time(command.now()));
 }
 
+// The execution that takes the place of a lost one.
+store::Execution replacement_of(const store::Execution& lost, const store::DoneCommand& command,
+                                const std::string& job_name) {
+  store::Execution row = execution_row(command, job_name, nullptr);
+  if (lost.has_scheduled_at()) *row.mutable_scheduled_at() = lost.scheduled_at();
+  if (lost.has_inputs()) *row.mutable_inputs() = lost.inputs();
+  row.set_repeats(lost.repeats());
+  row.set_root_group(lost.root_group());
+  row.set_root_uid(lost.root_uid());
+  row.set_is_backfill(lost.is_backfill());
+  row.set_target_number(lost.target_number());
+  if (!command.success() && !lost.canceled_by().empty()) row.set_canceled_by(lost.canceled_by());
+  return row;
+}
+
+// Has the records of a finished run follow the late result `row`. A success is final.
+Result<void> correct_records(Txn& txn, const store::DoneCommand& command,
+                             const store::Execution& row, store::RunSummary::Outcome before,
+                             const store::JobState& state) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto after, recorded_outcome(txn, command.uid(), command.group()));
+  const bool matters = after != before || row.success() || !row.has_retry();
+  if (version >= kRunOutcomeVersion && (before == store::RunSummary::SUCCESS || !matters))
+    return {};
+  return call_hooks(&Hooks::result_corrected, txn, state, command, row);
+}
+
 // A result for an attempt that is not open: a repetition (nothing to do), or the real result of one
 // that was given up as lost. That one replaces the record, corrects the counters and is told like
 // any other end. A success also counts for the run: while that is open, in place of the retry that
@@ -103,27 +133,26 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
       keys::execution(command.uid(), command.group(), command.node(), command.attempt());
   DK_ASSIGN(auto row, txn.find<store::Execution>(key));
   if (!row || !row->lost() || command.lost()) return Outcome{};
-  store::Execution replacement = execution_row(command, definition.name(), nullptr);
-  if (row->has_scheduled_at()) *replacement.mutable_scheduled_at() = row->scheduled_at();
-  if (row->has_inputs()) *replacement.mutable_inputs() = row->inputs();
-  replacement.set_repeats(row->repeats());
-  replacement.set_root_group(row->root_group());
-  replacement.set_root_uid(row->root_uid());
-  replacement.set_is_backfill(row->is_backfill());
-  if (!command.success() && !row->canceled_by().empty())
-    replacement.set_canceled_by(row->canceled_by());
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto earlier_outcome, recorded_outcome(txn, command.uid(), command.group()));
+  store::Execution replacement = replacement_of(*row, command, definition.name());
+  replacement.set_never_started(version >= kUnstartedRunsVersion && command.never_started() &&
+                                !command.success());
   const bool ends_run = command.success() && group != nullptr && take_success(txn, command, group);
   replacement.set_has_retry(row->has_retry() && !ends_run);
-  if (ends_run) keep_values(command, group);
+  // The success may still decide, if the retry that is in progress never starts.
+  const bool may_decide = version >= kRunOutcomeVersion && command.success() && group != nullptr;
+  if (ends_run || (may_decide && earlier_outcome != store::RunSummary::SUCCESS))
+    keep_values(command, group);
   txn.put(key, replacement);
+  if (group != nullptr) DK_TRY(correct_target(txn, replacement, group));
   txn.batch().put(keys::output(command.uid(), command.group(), command.node(), command.attempt()),
                   command.output());
   state->set_error_count(std::max(0, state->error_count() - 1));
   DK_TRY(count_day(txn, get_time(row->finished_at()), 0, -1, get_time(command.now())));
   DK_TRY(count_result(txn, command, state));
   const bool complete = group == nullptr || is_complete(*group);
-  if (group == nullptr)
-    DK_TRY(call_hooks(&Hooks::result_corrected, txn, *state, command, replacement));
+  if (group == nullptr) DK_TRY(correct_records(txn, command, replacement, earlier_outcome, *state));
   bool recovers = false;
   const std::uint32_t earlier_failures = state->consecutive_failures();
   if (group == nullptr && state->status_group() == command.group()) {
@@ -150,6 +179,7 @@ Result<Outcome> finish_reopened(Txn& txn, const store::DoneCommand& command,
   row.set_lost(true);
   *row.mutable_started_at() = target->started_at();
   *row.mutable_finished_at() = target->lost_at();
+  DK_TRY(link_attempt(txn, *group, *target, &row));
   DK_TRY(put_execution(txn, command, row, state));
   target->set_phase(store::Target::FINAL);
   target->clear_lost_at();
@@ -274,14 +304,6 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
   return row;
 }
 
-std::string_view status_of(const store::OpenGroup& group) {
-  const auto successes = std::count_if(group.targets().begin(), group.targets().end(),
-                                       [](const store::Target& t) { return t.success(); });
-  if (successes + std::ranges::count_if(group.targets(), is_retired) == group.targets_size())
-    return "success";
-  return successes == 0 ? "failed" : "partially_failed";
-}
-
 bool speaks_for_job(const store::OpenGroup& group) {
   return !group.is_replaced() && !group.is_reopened() && group.kind() != store::OpenGroup::BACKFILL;
 }
@@ -317,8 +339,12 @@ Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command) {
     }
   }
   if (target == nullptr) {
+    DK_ASSIGN(const auto earlier,
+              txn.find<store::Execution>(keys::execution(command.uid(), command.group(),
+                                                         command.node(), command.attempt())));
     auto outcome = late_result(txn, command, definition, group, &state);
     if (!outcome) return outcome;
+    DK_TRY(settle_lost_attempt(txn, command, earlier));
     // A snapshot restore can bring back a deleted job with its uid.
     DK_TRY(end_deleted_run(txn, command));
     return outcome;
@@ -344,10 +370,20 @@ Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
   store::Execution row = execution_row(command, definition.name(), group);
   // A retry would run the new definition of a one-off job before its time.
   const bool is_superseded = definition.ephemeral() && group->is_outdated();
-  row.set_has_retry(target->phase() == store::Target::OPEN && !is_superseded &&
+  DK_TRY(link_attempt(txn, *group, *target, &row));
+  DK_TRY(count_attempt(txn, command, *target, group, &row));
+  DK_TRY(list_lost_attempt(txn, command, definition, *group, *target));
+  DK_ASSIGN(const bool has_succeeded, yields_to_late_success(txn, command.uid(), row));
+  row.set_has_retry(target->phase() == store::Target::OPEN && !is_superseded && !has_succeeded &&
                     !group->lacks_inputs() && is_retried(definition, *target, row));
   DK_TRY(store_result(txn, command, row, state));
-  target->set_success(command.success());
+  target->set_success(command.success() || has_succeeded);
+  // A node may have canceled the attempt itself, and a success may have come first.
+  if (target->canceled_by() != row.canceled_by() || has_succeeded) {
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version >= kRunOutcomeVersion)
+      target->set_canceled_by(has_succeeded ? "" : row.canceled_by());
+  }
   if (command.has_started_at()) *target->mutable_started_at() = command.started_at();
   if (row.has_retry()) {
     Duration pause = definition.has_retry_pauses()
@@ -445,26 +481,6 @@ Result<void> record_without_node(Txn& txn, store::OpenGroup group, const store::
   DK_TRY(call_hooks(&Hooks::run_closed, txn, ended));
   DK_TRY(call_hooks(&Hooks::run_ended, txn, ended));
   return trim_executions(txn, done, definition, state, false);
-}
-
-// Of a run that is over, from its executions: those that no other attempt has replaced count.
-Result<std::string> recorded_status(Txn& txn, std::uint64_t uid, std::int64_t group) {
-  store::OpenGroup run;
-  const std::string rows = keys::executions_from(uid, group);
-  DK_TRY(scan_prefix<store::Execution>(txn.batch(), rows,
-                                       [&](std::string_view, store::Execution&& row) {
-                                         if (!row.has_retry())
-                                           run.add_targets()->set_success(row.success());
-                                         return true;
-                                       }));
-  return std::string(status_of(run));
-}
-
-Result<std::optional<store::RunSummary::Outcome>> find_corrected_outcome(
-    Txn& txn, std::uint64_t uid, const store::Execution& result) {
-  if (!result.success() || result.has_retry()) return std::nullopt;
-  DK_ASSIGN(const auto status, recorded_status(txn, uid, result.group()));
-  return status == "success" ? store::RunSummary::SUCCESS : store::RunSummary::PARTIALLY_FAILED;
 }
 
 Result<void> close_group(Txn& txn, const store::JobDefinition& definition,

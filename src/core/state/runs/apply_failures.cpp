@@ -23,13 +23,6 @@ bool counts_failures(const store::JobDefinition& definition) {
   return failure_limit_of(definition) != 0 || definition.notify_after_failures() != 0;
 }
 
-// A run that a user canceled says nothing about the job. One that exceeded max_run_time does.
-bool is_canceled_by_user(const store::OpenGroup& group) {
-  return std::ranges::any_of(group.targets(), [](const store::Target& target) {
-    return !target.canceled_by().empty() && !target.canceled_by().starts_with(model::kRunLimitText);
-  });
-}
-
 void expect_success(const store::JobDefinition& definition, Instant since, store::JobState* state) {
   state->clear_is_success_overdue();
   state->clear_success_deadline();
@@ -42,6 +35,13 @@ void expect_success(const store::JobDefinition& definition, Instant since, store
 }
 
 }  // namespace
+
+// A run that a user canceled says nothing about the job. One that exceeded max_run_time does.
+bool is_canceled_by_user(const store::OpenGroup& group) {
+  return std::ranges::any_of(group.targets(), [](const store::Target& target) {
+    return !target.canceled_by().empty() && !target.canceled_by().starts_with(model::kRunLimitText);
+  });
+}
 
 void count_run(Txn& txn, const store::JobDefinition& definition, const store::OpenGroup& group,
                bool has_succeeded, store::JobState* state) {

@@ -170,6 +170,8 @@ Result<void> settle_queued(Txn& txn, const store::Time& instant, LedgerRow::Reas
   if (group != 0) {
     row->set_outcome(LedgerRow::LATE);
     row->set_group(group);
+    if (row->has_no_start()) row->set_reason(LedgerRow::LOST);
+    row->clear_no_start();
   } else {
     row->set_reason(reason);
     if (is_past_deadline(reason)) row->set_outcome(LedgerRow::MISSED);

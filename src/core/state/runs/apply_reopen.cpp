@@ -4,6 +4,7 @@
 // loss is not undone: its end is recorded like any late result (apply_done.cpp).
 #include <algorithm>
 
+#include "core/state/runs/no_start.h"
 #include "core/state/runs/node_reports.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
@@ -55,7 +56,11 @@ Result<void> reopen_attempt(Txn& txn, const std::string& node, const model::RunK
   }
   const auto index = static_cast<int>(
       std::ranges::find(group->targets(), node, &store::Target::node) - group->targets().begin());
-  if (index == group->targets_size()) group->add_targets()->set_attempt(run.attempt);
+  if (index == group->targets_size()) {
+    store::Target* added = group->add_targets();
+    added->set_attempt(run.attempt);
+    added->set_number(lost->target_number());
+  }
   store::Target& target = *group->mutable_targets(index);
   if (target.attempt() != run.attempt) return {};
   DK_ASSIGN(const std::uint64_t fence, next_fence(txn, &state));
@@ -74,7 +79,7 @@ Result<void> reopen_attempt(Txn& txn, const std::string& node, const model::RunK
   txn.put_state(definition, &state);
   txn.publish(attempt_of(std::make_shared<const model::Job>(model::to_job(definition, state)),
                          *group, index, model::get_inputs(*group)));
-  return {};
+  return confirm_lost_start(txn, run.uid, *lost);
 }
 
 }  // namespace

@@ -45,8 +45,6 @@ store::DoneCommand lost_result(const store::OpenGroup& group, const store::Targe
 // The record of a finished attempt. `group` is null if its run has finished.
 store::Execution execution_row(const store::DoneCommand& command, const std::string& job_name,
                                const store::OpenGroup* group);
-// Of a run that is complete, as the job's `status` shows it.
-std::string_view status_of(const store::OpenGroup& group);
 // Whether no attempt is open and no retry is pending.
 bool is_complete(const store::OpenGroup& group);
 // A replaced run and a backfill run say nothing about how the job is doing now, so they set no
@@ -70,10 +68,6 @@ Result<void> record_without_node(Txn& txn, store::OpenGroup group, const store::
                                  const store::JobDefinition& definition,
                                  store::LedgerRow::Reason reason, const std::string& why,
                                  store::JobState* state);
-Result<std::string> recorded_status(Txn& txn, std::uint64_t uid, std::int64_t group);
-// Of a run that had ended when the real result of a lost attempt came. Nullopt if it is unchanged.
-Result<std::optional<store::RunSummary::Outcome>> find_corrected_outcome(
-    Txn& txn, std::uint64_t uid, const store::Execution& result);
 // Ends the run without starting its children.
 Result<void> close_group(Txn& txn, const store::JobDefinition& definition,
                          const store::OpenGroup& group, store::JobState* state);
@@ -82,6 +76,8 @@ Result<void> trim_executions(Txn& txn, const store::DoneCommand& newest,
                              bool is_backfill);
 
 // apply_failures.cpp
+// Or by a newer run that replaces it, but not by max_run_time.
+bool is_canceled_by_user(const store::OpenGroup& group);
 // Call these before the job's state is written.
 void count_run(Txn& txn, const store::JobDefinition& definition, const store::OpenGroup& group,
                bool has_succeeded, store::JobState* state);

@@ -3,73 +3,100 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <utility>
 
+#include "core/state/runs/open_run.h"
+#include "core/state/runs/run_outcome.h"
+#include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
+#include "lib/base/try.h"
 #include "storage/store/keys.h"
-#include "store.pb.h"
 
 namespace dkron::state {
 namespace {
 
 using RunRecords = std::map<std::int64_t, RunRecord>;
 
-void merge_row(const store::Execution& row, RunRecord* run) {
+template <class Row>
+RunRecord& record_for(const Row& row, bool is_backfill, RunRecords* runs) {
+  const RunRecord first{.group = row.group(), .root_group = row.group()};
+  RunRecord& run = runs->try_emplace(row.group(), first).first->second;
+  if (row.has_scheduled_at() && !is_backfill) {
+    (row.repeats().empty() ? run.scheduled_at : run.repeated_time) =
+        model::get_time(row.scheduled_at());
+  }
+  return run;
+}
+
+void merge_attempt(const store::Execution& row, RunRecord* run) {
   if (row.root_group() != 0) run->root_group = row.root_group();
   if (!row.node().empty()) run->has_node = true;
-  if (!row.success() && !row.has_retry()) run->status = RunRecord::Status::Failed;
-  run->has_success |= row.success();
-  run->is_canceled |= !row.canceled_by().empty();
+  if (!row.node().empty() && !row.never_started())
+    run->work = std::max(run->work, row.lost() ? Work::Unknown : Work::Started);
   if (row.lost()) return;
   const Instant launched_at = Instant::from_unix_nanos(row.group());
   run->length = std::max(run->length, model::get_time(row.finished_at()) - launched_at);
 }
 
-bool is_backfill_row(const store::Execution& row) {
-  return row.is_backfill();
-}
-
-bool is_backfill_row(const store::OpenGroup& row) {
-  return row.kind() == store::OpenGroup::BACKFILL;
-}
-
-void merge_row(const store::OpenGroup& row, RunRecord* run) {
-  if (row.has_root()) run->root_group = row.root().group();
-  run->has_node = true;
-  run->status = RunRecord::Status::InProgress;
-}
-
-template <class Row>
-Result<void> merge_rows(const store::Reader& reader, const std::string& prefix, RunRecords* runs) {
-  bool is_readable = true;
-  auto scanned = reader.scan(
-      prefix, store::keys::end_of(prefix), [&](std::string_view, std::string_view value) {
-        Row row;
-        is_readable = row.ParseFromArray(value.data(), static_cast<int>(value.size()));
-        if (!is_readable) return false;
-        const RunRecord first{.group = row.group(), .root_group = row.group()};
-        RunRecord& run = runs->try_emplace(row.group(), first).first->second;
-        if (row.has_scheduled_at() && row.repeats().empty() && !is_backfill_row(row))
-          run.scheduled_at = model::get_time(row.scheduled_at());
-        merge_row(row, &run);
+// The executions of one run are adjacent, so only those are in memory.
+Result<void> merge_executions(const store::Reader& reader, std::uint64_t uid,
+                              std::int64_t first_group, RunRecords* runs) {
+  std::vector<store::Execution> attempts;
+  const auto close_run = [&] {
+    if (attempts.empty()) return;
+    RunRecord& run = runs->at(attempts.front().group());
+    run.outcome = outcome_of(finished_run_of(std::exchange(attempts, {})));
+  };
+  DK_TRY(scan_rows<store::Execution>(
+      reader, store::keys::executions_from(uid, first_group),
+      store::keys::end_of(store::keys::executions_of(uid)),
+      [&](std::string_view, store::Execution&& row) {
+        if (!attempts.empty() && attempts.front().group() != row.group()) close_run();
+        merge_attempt(row, &record_for(row, row.is_backfill(), runs));
+        row.clear_inputs();
+        attempts.push_back(std::move(row));
         return true;
-      });
-  if (!is_readable) return fail(ErrorCode::Corrupt, "store: unreadable run row");
-  return scanned;
+      }));
+  close_run();
+  return {};
+}
+
+void merge_open_run(const store::OpenGroup& row, RunRecords* runs) {
+  RunRecord& run = record_for(row, row.kind() == store::OpenGroup::BACKFILL, runs);
+  if (row.has_root()) run.root_group = row.root().group();
+  run.has_node = true;
+  run.work = Work::Started;
+  run.outcome = outcome_of(row);
 }
 
 }  // namespace
 
-std::string_view RunRecord::result() const {
-  if (status != Status::Failed) return status == Status::Succeeded ? "success" : "running";
-  if (is_canceled) return "cancelled";
-  return has_success ? "partially_failed" : "failed";
+Work work_of(const store::NoStart& mark) {
+  return mark.lost_attempts() > 0 ? Work::Unknown : Work::NotStarted;
 }
 
-Result<std::vector<RunRecord>> list_runs(const store::Reader& reader, std::uint64_t uid) {
+Work work_of(const store::LedgerRow& row) {
+  if (row.group() != 0) return row.has_no_start() ? work_of(row.no_start()) : Work::Started;
+  return may_have_run(row.reason()) ? Work::Unknown : Work::NotStarted;
+}
+
+bool RunRecord::is_in_progress() const {
+  return outcome == store::RunSummary::RUNNING || outcome == store::RunSummary::WAITING;
+}
+
+std::string_view RunRecord::result() const {
+  return result_name(outcome);
+}
+
+Result<std::vector<RunRecord>> list_runs(const store::Reader& reader, std::uint64_t uid,
+                                         std::int64_t first_group) {
   RunRecords runs;
-  auto merged = merge_rows<store::Execution>(reader, store::keys::executions_of(uid), &runs);
-  if (merged) merged = merge_rows<store::OpenGroup>(reader, store::keys::groups_of(uid), &runs);
-  if (!merged) return fail(merged.error());
+  DK_TRY(merge_executions(reader, uid, first_group, &runs));
+  DK_TRY(scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(uid),
+                                       [&](std::string_view, const store::OpenGroup& row) {
+                                         if (row.group() >= first_group) merge_open_run(row, &runs);
+                                         return true;
+                                       }));
   std::vector<RunRecord> list;
   list.reserve(runs.size());
   for (const auto& [group, run] : runs) list.push_back(run);

@@ -1,4 +1,6 @@
 // The descriptor of runs: launches, admission, results and the ledger.
+#include "core/state/runs/lost_attempts.h"
+#include "core/state/runs/no_start.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject_builder.h"
 #include "domain/model/rows.h"
@@ -96,6 +98,9 @@ Subject runs_subject() {
           [](auto&, auto& c) { return "lost runs found running on " + c.node(); }),
       command_row<apply_raise_fence>(Kind::RaiseFence, "RaiseFence", 9, Origin::Cluster,
                                      [](auto&, auto&) { return "fence raised"; }),
+      command_row<apply_forget_lost_attempts>(
+          Kind::ForgetLostAttempts, "ForgetLostAttempts", kUnstartedRunsVersion, Origin::Cluster,
+          [](auto&, auto&) { return "lost attempts checked with their nodes"; }),
   };
   subject.rows = {
       {.prefix = "g/",
@@ -127,6 +132,8 @@ Subject runs_subject() {
        .noun = "pending dependency trigger",
        .json_name = "children to start"},
       {.prefix = "w/", .restore = Restore::Dropped, .owner = Owner::Job},
+      // After a restore, it is unknown whether their times have been started again.
+      {.prefix = kLostAttemptRows, .restore = Restore::Dropped},
       {.prefix = "k/",
        .is_readable = is_row_of<store::KeyedJobs>,
        .noun = "concurrency key",
@@ -137,6 +144,7 @@ Subject runs_subject() {
        .json_name = "days of statistics"},
       {.prefix = "m/deleted-runs/", .restore = Restore::NotArchived},
   };
+  subject.hooks = {.run_closed = mark_unstarted_time};
   subject.check_job = check_runs;
   subject.check = check_concurrency_keys;
   return subject;

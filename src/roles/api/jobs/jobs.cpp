@@ -41,8 +41,7 @@ void add_run_result(Exchange& exchange, const store::Reader& reader, const model
   const auto run = std::ranges::find(*runs, group, &state::RunRecord::group);
   // An ephemeral job is deleted after its success.
   if (run == runs->end() && !job.ephemeral) return;
-  const bool has_succeeded =
-      run == runs->end() || run->status == state::RunRecord::Status::Succeeded;
+  const bool has_succeeded = run == runs->end() || run->outcome == store::RunSummary::SUCCESS;
   exchange.add_header("X-Dkron-Result", has_succeeded ? "success" : "failed");
 }
 

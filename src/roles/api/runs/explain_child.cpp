@@ -32,10 +32,11 @@ Instant chain_start(const RunRecord& run) {
 }
 
 std::string result_clause(const RunRecord& run, const WaitingRuns& waiting) {
-  const char* result = run.status == RunRecord::Status::Succeeded ? "succeeded"
-                       : run.status == RunRecord::Status::Failed  ? "failed"
-                       : waiting.contains(run.group)              ? "is waiting for a slot"
-                                                                  : "is still in progress";
+  const char* result = run.outcome == store::RunSummary::SUCCESS    ? "succeeded"
+                       : run.outcome == store::RunSummary::CANCELED ? "was canceled"
+                       : !run.is_in_progress()                      ? "failed"
+                       : waiting.contains(run.group)                ? "is waiting for a slot"
+                                                                    : "is still in progress";
   return std::string("whose last run ") + result + " (run " + std::to_string(run.group) + " at " +
          format_rfc3339(Instant::from_unix_nanos(run.group).floor_seconds()) + ")";
 }

@@ -30,6 +30,15 @@ bool is_uncertain(const LedgerEntry& entry) {
   return !entry.is_backfill && !entry.has_run() && state::may_have_run(entry.row.reason());
 }
 
+// The run was launched, but no attempt is known to have started, and one was lost.
+bool is_lost(const LedgerEntry& entry) {
+  return entry.row.no_start().lost_attempts() > 0;
+}
+
+bool has_never_started(const LedgerEntry& entry) {
+  return entry.row.has_no_start() && !is_lost(entry) && !is_uncertain(entry);
+}
+
 std::string_view outcome_name(const LedgerEntry& entry) {
   if (entry.is_backfill) return "backfilled";
   if (entry.awaits_first_slot()) return "waiting";
@@ -71,6 +80,7 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
     case LedgerRow::POOL_FULL: return "its pool was full, and it could wait no longer";
     case LedgerRow::NODE_FULL:
       return "no matching node had a free slot, and it could wait no longer";
+    case LedgerRow::LOST: return "a backfill or a replay took its place";
     case LedgerRow::EDITED: return "the schedule was changed before the run could be started";
     default: return "of a reason that this version of dkron does not recognize";
   }
@@ -116,7 +126,8 @@ void append_row(std::string* out, const LedgerEntry& entry) {
   if (row.count_is_minimum()) *out += ",\"count_is_minimum\":true";
   model::append_json_member(out, "outcome", outcome_name(entry));
   model::append_json_member(out, "reason", state::reason_name(row.reason()));
-  if (is_uncertain(entry)) *out += ",\"may_have_run\":true";
+  if (is_uncertain(entry) || is_lost(entry)) *out += ",\"may_have_run\":true";
+  if (has_never_started(entry)) *out += ",\"never_started\":true";
   if (outcome_name(entry) == "late")
     *out += ",\"late_seconds\":" + std::to_string(to_seconds(lateness_of(row)));
   append_group(out, "group", row.group());
@@ -157,6 +168,8 @@ std::string name_blocker(const LedgerRow& row) {
 
 std::string explain_launched(const LedgerRow& row) {
   const std::string text = "It was launched as run " + std::to_string(row.group());
+  if (row.reason() == LedgerRow::LOST)
+    return text + ", because its first run was lost before it started.";
   if (row.reason() == LedgerRow::QUEUED) return text + " after " + name_blocker(row) + " finished.";
   if (row.outcome() != LedgerRow::LATE) return text + ".";
   return text + ", " + format_duration(lateness_of(row)) + " late.";
@@ -221,6 +234,10 @@ std::string explain(const LedgerEntry& entry, const model::Job& job, Instant at,
            "capacity or for catch-up-rate.";
   if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
   if (entry.has_run()) return explain_launched(row);
+  if (row.reason() == LedgerRow::QUEUED && row.has_no_start() && row.blocked_by() == 0) {
+    return std::string("It is waiting to be launched again") +
+           (scheduler.has_pause() ? " when the paused scheduler is resumed." : ".");
+  }
   if (is_uncertain(entry)) {
     return std::string(row.reason() == LedgerRow::FAILOVER
                            ? "It may have run in the lost region, before the standby took over."
@@ -237,6 +254,15 @@ std::string explain(const LedgerEntry& entry, const model::Job& job, Instant at,
            ", which failed or did not run. See `dkron pipeline show " + job.name + "`.";
   }
   return "It did not run because " + std::string(reason_sentence(row.reason())) + ".";
+}
+
+std::string explain_no_start(const LedgerEntry& entry) {
+  if (is_lost(entry))
+    return " That run was lost, so it may have run. `dkron catch-up --include-may-have-run` runs "
+           "it again.";
+  if (!has_never_started(entry)) return {};
+  return entry.row.group() != 0 ? " That run never started. `dkron catch-up` runs it."
+                                : " An earlier run for this time was lost before it started.";
 }
 
 // The state does not know how long before a recovery its survivor had stopped receiving changes.
@@ -316,13 +342,14 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
   DK_ASSIGN(const auto scheduler, state::read_scheduler(reader));
   std::optional<LedgerEntry>& entry = found;
   if (entry && !is_instant_of(entry->row, at, job)) entry.reset();
+  DK_ASSIGN(const auto backfilled, find_backfill_entry(reader, job, at));
   Result<std::string> text;
   if (entry) {
     hide_blocker(caller, &entry->row);
     DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
     DK_ASSIGN(const auto cause, no_target_cause(reader, job, entry->row, at));
     text = explain(*entry, job, at, scheduler) + cause + explain_past_wait(entry->row) +
-           recovery_caveat(*entry, at, recoveries);
+           (backfilled ? "" : explain_no_start(*entry)) + recovery_caveat(*entry, at, recoveries);
     if (entry->waiting && !entry->awaits_first_slot())
       *text += " Its next attempt " + explain_waiting(*entry->waiting);
   } else if (job.is_child() && at <= now) {
@@ -337,10 +364,11 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
     DK_ASSIGN(const auto prediction, explain_coming_skip(reader, job.uid, kind, at, now));
     *text += prediction;
   }
-  DK_ASSIGN(const auto backfilled, find_backfill_entry(reader, job, at));
   if (backfilled) {
     *text = (entry ? *text + " " : "") + "A backfill launched it as run " +
             std::to_string(backfilled->row.group()) + ".";
+    if (has_never_started(*backfilled)) *text += " That run never started.";
+    if (is_lost(*backfilled)) *text += " That run was lost, so it may have run.";
     if (backfilled->waiting) *text += " That run " + explain_waiting(*backfilled->waiting);
     if (!entry) entry = backfilled;
   }
@@ -351,7 +379,7 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
   std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
   model::append_json_member(&body, "outcome", entry ? outcome_name(*entry) : "none");
   model::append_json_member(&body, "reason", entry ? state::reason_name(entry->row.reason()) : "");
-  if (entry && is_uncertain(*entry)) body += ",\"may_have_run\":true";
+  if (entry && (is_uncertain(*entry) || is_lost(*entry))) body += ",\"may_have_run\":true";
   model::append_json_member(&body, "text", *text);
   if (!entry && !job.is_child() && !is_activation(at, job)) {
     DK_ASSIGN(const Instant nearest, find_nearest_time(reader, job, at, now));

@@ -42,6 +42,7 @@ LedgerEntry backfill_entry(const state::BackfilledRuns::value_type& backfilled) 
   const auto& [at, run] = backfilled;
   LedgerEntry entry = with_range({}, {.first = at, .last = at, .next = {}});
   entry.row.set_group(run.group());
+  if (run.has_no_start()) *entry.row.mutable_no_start() = run.no_start();
   entry.is_backfill = true;
   entry.result = run.result().empty() ? "running" : run.result();
   return entry;
@@ -76,7 +77,8 @@ class LedgerCorrector {
     // A run for a time in the future was launched by a wrong clock, and that time is still to come.
     for (const state::RunRecord& run : runs) {
       corrector.results_.emplace(run.group, run.result());
-      if (run.has_node && !run.scheduled_at.is_zero() && run.scheduled_at <= now)
+      if (run.work != state::Work::NotStarted && !run.scheduled_at.is_zero() &&
+          run.scheduled_at <= now)
         corrector.runs_.emplace(run.scheduled_at, run.group);
     }
     if (auto schedule = model::parse_schedule(job, TimeZone::local()))

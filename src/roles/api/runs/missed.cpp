@@ -11,6 +11,7 @@
 
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/runs/run_history.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -39,17 +40,27 @@ struct MissedTimes {
   std::string obstacle;
 
   // Oldest first.
-  void add(Instant from, Instant to, std::uint64_t number, LedgerRow::Reason reason) {
+  void add(Instant from, Instant to, std::uint64_t number, bool is_uncertain,
+           std::string_view reason) {
     if (first.is_zero()) first = from;
     last = to;
-    if (!state::may_have_run(reason)) last_missed = to;
-    (state::may_have_run(reason) ? may_have_run : count) += number;
-    reasons.emplace(state::reason_name(reason));
+    if (!is_uncertain) last_missed = to;
+    (is_uncertain ? may_have_run : count) += number;
+    reasons.emplace(reason);
   }
 };
 
-// Whether the job's own settings asked for the skip.
-bool is_intended_skip(LedgerRow::Reason reason) {
+// Why the row's times are listed. They may also be uncertain because a backfill run was lost.
+std::string_view missed_reason(const LedgerRow& row, bool is_uncertain) {
+  if (is_uncertain && !state::may_have_run(row.reason()))
+    return state::reason_name(LedgerRow::LOST);
+  return row.group() != 0 ? "never started" : state::reason_name(row.reason());
+}
+
+// Whether the job's own settings asked for the skip. They did not ask for the loss of a run.
+bool is_intended_skip(const LedgerRow& row) {
+  const LedgerRow::Reason reason = row.reason();
+  if (row.group() != 0 || (row.has_no_start() && reason == LedgerRow::CONCURRENCY)) return false;
   return reason == LedgerRow::CONCURRENCY || reason == LedgerRow::QUEUED ||
          reason == LedgerRow::NOT_STARTED_YET || reason == LedgerRow::EXPIRED;
 }
@@ -62,13 +73,13 @@ struct MissedSearch {
   Instant now;
   bool is_paused = false;
 
-  // The rows without a run that overlap the range, oldest first.
+  // The rows without a started run that overlap the range, oldest first.
   Result<std::vector<LedgerRow>> read_rows(std::uint64_t uid) const {
     std::vector<LedgerRow> rows;
     DK_TRY(state::scan_prefix<LedgerRow>(
         reader, store::keys::ledger_of(uid), [&](std::string_view, LedgerRow&& row) {
           if (model::get_time(row.last()) < since) return false;
-          if (row.group() == 0 && model::get_time(row.first()) <= until)
+          if ((row.group() == 0 || row.has_no_start()) && model::get_time(row.first()) <= until)
             rows.push_back(std::move(row));
           return true;
         }));
@@ -79,9 +90,11 @@ struct MissedSearch {
   MissedTimes count_times(const model::Job& job, const std::vector<LedgerRow>& rows) const {
     MissedTimes recorded;
     for (const LedgerRow& row : rows) {
-      if (is_intended_skip(row.reason())) continue;
+      if (is_intended_skip(row)) continue;
+      const bool is_uncertain = state::work_of(row) == state::Work::Unknown;
       recorded.add(std::max(since, model::get_time(row.first())),
-                   std::min(until, model::get_time(row.last())), row.count(), row.reason());
+                   std::min(until, model::get_time(row.last())), row.count(), is_uncertain,
+                   missed_reason(row, is_uncertain));
     }
     if (recorded.first.is_zero()) return recorded;
     store::BackfillRequest request;
@@ -95,13 +108,17 @@ struct MissedSearch {
       recorded.obstacle = plan.error().message;
       return recorded;
     }
+    LedgerRow disabled;
+    disabled.set_reason(LedgerRow::DISABLED);
     MissedTimes planned;
     auto row = rows.begin();
     for (const Instant time : plan->times) {
       if (time > until) break;  // The plan's range moves with the jitter.
       while (row != rows.end() && model::get_time(row->last()) < time) ++row;
       const bool has_row = row != rows.end() && model::get_time(row->first()) <= time;
-      planned.add(time, time, 1, has_row ? row->reason() : LedgerRow::DISABLED);
+      const bool is_uncertain = plan->uncertain_times.contains(time);
+      planned.add(time, time, 1, is_uncertain,
+                  missed_reason(has_row ? *row : disabled, is_uncertain));
     }
     return planned;
   }

@@ -25,7 +25,7 @@ Result<boost::json::array> list_recent_runs(const store::Reader& reader, std::ui
         {"result", waiting.contains(record->group) ? "waiting" : record->result()},
         {"launched_at", format_rfc3339(launched_at)},
         {"finished_at", nullptr}};
-    if (record->status != state::RunRecord::Status::InProgress)
+    if (!record->is_in_progress())
       run["finished_at"] = format_rfc3339(launched_at + record->length);
     runs.push_back(std::move(run));
   }

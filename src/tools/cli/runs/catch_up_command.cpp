@@ -29,7 +29,7 @@ constexpr std::array kCatchUpOptions{
     Option{"latest", Type::Bool, "", "Run only the latest missed time of each job"},
     Option{"include-dependents", Type::Bool, "", "Also run the jobs that depend on each job"},
     Option{"include-may-have-run", Type::Bool, "",
-           "Also run the times whose record was lost, which may then run twice"},
+           "Also run the times whose run or record was lost, which may then run twice"},
     Option{"dry-run", Type::Bool, "", "Show the preview, and run nothing"},
     Option{"yes", Type::Bool, "", "Do not ask for confirmation"}};
 

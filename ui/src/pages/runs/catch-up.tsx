@@ -157,7 +157,7 @@ export default function CatchUpDialog({
             label="Include times that may have run"
             value={withUncertain}
             onChange={setWithUncertain}
-            hint="Their record was lost, so they could run twice."
+            hint="Their run or its record was lost, so they could run twice."
           />
         )}
       </div>
