@@ -115,12 +115,12 @@ class Ticking:
     def _check_ledger(self, leader, name, may_lose, is_recovered):
         test = self.test
         rows = leader.ledger(name)
-        # A time that was due at the moment the job was disabled is recorded as edited.
-        rows = [r for r in rows if r["reason"] != "edited" or
-                parse_time(r["scheduled_at"]).timestamp() < self.ended_at - ON_TIME_S]
         launched = [r for r in rows if r["outcome"] in ("launched", "late")]
         allowed = ["disabled"] + ["no target"] * may_lose + ["restored"] * is_recovered
         others = [r for r in rows if r["outcome"] not in ("launched", "late") and r["reason"] not in allowed]
+        # Disabling a job records the time that is due at that moment as edited. It is the job's last one.
+        if others and others[0] is rows[0] and rows[0]["reason"] == "edited":
+            test.assertGreater(parse_time(others.pop(0)["scheduled_at"]).timestamp(), self.ended_at - ON_TIME_S, name)
         test.assertEqual(others, [], name)
         check_instants(test, name, [r for r in rows if r["reason"] != "disabled"], 1)
         written = self.written(name)
