@@ -2,16 +2,23 @@
 
 #include <algorithm>
 
+#include "lib/base/assert.h"
+
 namespace dkron::runner {
 
 // Each further run is one more of the node's and one less of the free places.
-std::size_t Admission::room(std::size_t of_node, std::size_t of_all) {
-  return (kPlaces - std::min(of_node + of_all, kPlaces) + 1) / 2;
+std::size_t Admission::room(const Backlog& of_node, std::size_t of_all) {
+  DK_ASSERT(of_node.unrecorded <= of_node.waiting);
+  const std::size_t unstarted = of_node.waiting - of_node.unrecorded;
+  return std::min((kPlaces - std::min(of_node.waiting + of_all, kPlaces) + 1) / 2,
+                  kUnstartedPerNode - std::min(unstarted, kUnstartedPerNode));
 }
 
-std::size_t Admission::places_of(const std::string& node) const {
-  const auto reserved = reserved_.find(node);
-  return nodes_.backlog(node).waiting + (reserved == reserved_.end() ? 0 : reserved->second);
+Backlog Admission::places_of(const std::string& node) const {
+  Backlog places = nodes_.backlog(node);
+  if (const auto reserved = reserved_.find(node); reserved != reserved_.end())
+    places.waiting += reserved->second;
+  return places;
 }
 
 std::optional<std::string> Admission::obstacle(const Targets& targets, bool has_waited) const {
@@ -51,18 +58,19 @@ std::vector<std::uint64_t> Admission::release() {
   std::size_t of_all = places_of_all();
   struct Line {
     Queue* queue = nullptr;
-    std::size_t places = 0;
+    Backlog places;
   };
   std::map<std::uint64_t, Line> lines;  // By the ticket of the first in it.
   for (auto& [node, queue] : queues_) lines[queue.begin()->first] = {&queue, places_of(node)};
   std::vector<std::uint64_t> uids;
   while (!lines.empty()) {
-    const auto [queue, places] = lines.extract(lines.begin()).mapped();
+    auto [queue, places] = lines.extract(lines.begin()).mapped();
     if (room(places, of_all) == 0) continue;
     const Held first = queue->extract(queue->begin()).mapped();
     uids.push_back(first.uid);
     of_all += first.targets;
-    if (!queue->empty()) lines[queue->begin()->first] = {queue, places + 1};
+    ++places.waiting;
+    if (!queue->empty()) lines[queue->begin()->first] = {queue, places};
   }
   std::erase_if(queues_, [](const auto& entry) { return entry.second.empty(); });
   held_ -= uids.size();

@@ -3,7 +3,8 @@
 // The runs that wait, for their process or for the record of their end, share kPlaces, which bounds
 // the leader's memory. A node may take another place while it has fewer than are free (Choudhury
 // and Hahne's dynamic threshold for the buffer of a switch): one node alone gets half of them, and
-// nodes that begin nothing leave room for the others. Main loop's thread.
+// nodes that begin nothing leave room for the others. Only kUnstartedPerNode of a node's runs may
+// wait for their start, because those are lost if the node dies. Main loop's thread.
 #pragma once
 
 #include <cstddef>
@@ -24,9 +25,12 @@ class Admission {
   using Targets = std::vector<state::RunTarget>;
 
   static constexpr std::size_t kPlaces = 8'192;
+  // A node that starts 10,000 runs per second needs this many to bridge 100 ms between a launch
+  // and its start.
+  static constexpr std::size_t kUnstartedPerNode = 1'024;
 
   // How many more runs may wait for a node, when so many do for it and for all nodes.
-  static std::size_t room(std::size_t of_node, std::size_t of_all);
+  static std::size_t room(const Backlog& of_node, std::size_t of_all);
 
   explicit Admission(const Nodes& nodes) : nodes_(nodes) {}
 
@@ -55,7 +59,8 @@ class Admission {
   };
   using Queue = std::map<std::uint64_t, Held>;  // By ticket.
 
-  std::size_t places_of(const std::string& node) const;
+  // With the launches that are proposed.
+  Backlog places_of(const std::string& node) const;
   std::size_t places_of_all() const { return nodes_.waiting() + all_reserved_; }
 
   const Nodes& nodes_;

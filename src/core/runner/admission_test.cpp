@@ -35,11 +35,18 @@ class AdmissionTest : public testing::Test {
 };
 
 TEST_F(AdmissionTest, one_node_gets_half_of_the_places_with_those_that_are_proposed) {
-  nodes_.backlogs["a"].waiting = 96;
-  EXPECT_EQ(fill("a"), kHalf - 96);
+  nodes_.backlogs["a"] = {.waiting = kHalf - 96, .unrecorded = kHalf - 96};
+  EXPECT_EQ(fill("a"), 96U);
   admission_.unreserve(on({"a"}));
   EXPECT_EQ(fill("a"), 1U);
-  EXPECT_EQ(fill("b"), kHalf / 2);
+  nodes_.backlogs["b"] = {.waiting = kHalf / 2 - 10, .unrecorded = kHalf / 2 - 10};
+  EXPECT_EQ(fill("b"), 10U);
+}
+
+TEST_F(AdmissionTest, few_runs_of_a_node_are_between_their_launch_and_their_start) {
+  nodes_.backlogs["a"] = {.waiting = 600, .unrecorded = 500};
+  EXPECT_EQ(fill("a"), Admission::kUnstartedPerNode - 100);
+  EXPECT_EQ(fill("b"), Admission::kUnstartedPerNode);
 }
 
 TEST_F(AdmissionTest, a_hundred_nodes_that_begin_nothing_leave_room_and_keep_the_bound) {
@@ -61,7 +68,7 @@ TEST_F(AdmissionTest, a_run_on_several_nodes_waits_for_a_slow_one_but_not_for_an
 }
 
 TEST_F(AdmissionTest, room_goes_to_those_who_waited_longest) {
-  nodes_.backlogs["a"].waiting = kHalf;
+  nodes_.backlogs["a"].waiting = Admission::kUnstartedPerNode;
   admission_.hold("a", 3, 5, 1);
   admission_.hold("a", 1, 7, 1);
   admission_.hold("a", 2, 3, 1);

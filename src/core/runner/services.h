@@ -27,6 +27,7 @@ namespace dkron::runner {
 struct Backlog {
   std::size_t waiting = 0;       // Its part of Nodes::waiting().
   bool is_unresponsive = false;  // It is alive, but has begun none of them for a long time.
+  std::size_t unrecorded = 0;    // Those of `waiting` that have ended. The others have not started.
 };
 
 // The nodes of the cluster, as the leader sees them.

@@ -86,7 +86,8 @@ class ClusterNodes final : public runner::Nodes {
   std::size_t waiting() const override { return backlog(own_name_).waiting + remote_.waiting(); }
   runner::Backlog backlog(const std::string& node) const override {
     if (node != own_name_) return remote_.backlog(node);
-    return {own_.runs().waiting() + own_.runs().unrecorded()};
+    const std::size_t unrecorded = own_.runs().unrecorded();
+    return {.waiting = own_.runs().waiting() + unrecorded, .unrecorded = unrecorded};
   }
 
  private:

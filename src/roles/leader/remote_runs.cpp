@@ -94,7 +94,7 @@ void RemoteRuns::dispatch(const state::AttemptOpened& opened) {
   attempt.may_run = !opened.is_first_order;
   const runner::Backlog before = backlog(opened.node);
   const bool is_one_too_many =
-      !attempt.may_run && before.is_unresponsive && runner::Admission::room(before.waiting, waiting()) == 0;
+      !attempt.may_run && before.is_unresponsive && runner::Admission::room(before, waiting()) == 0;
   ++waiting_[opened.node].count;
   if (services_.peers.is_alive(opened.node)) ++waiting_sum_;
   if (size_++ == 0) look_timer_->start(kLookEvery, [this] { look(); });

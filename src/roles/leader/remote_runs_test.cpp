@@ -158,7 +158,7 @@ TEST_F(RemoteRunsTest, a_node_is_unresponsive_until_it_begins_something) {
 }
 
 TEST_F(RemoteRunsTest, fails_at_once_what_an_unresponsive_node_has_no_room_for) {
-  constexpr std::size_t kShare = runner::Admission::kPlaces / 2;
+  constexpr std::size_t kShare = runner::Admission::kUnstartedPerNode;
   for (std::size_t i = 1; i < kShare; ++i) runs_.dispatch(first_order(100 + std::int64_t(i)));
   loop_.pass(RemoteRuns::kUnresponsiveAfter);
   runs_.dispatch(first_order(1));
@@ -170,7 +170,7 @@ TEST_F(RemoteRunsTest, fails_at_once_what_an_unresponsive_node_has_no_room_for) 
   EXPECT_EQ(results_[0].execution.group, 2);
   EXPECT_FALSE(results_[0].execution.success);
   EXPECT_EQ(results_[0].execution.output,
-            "not started: node n1 is unresponsive and already has 4096 runs waiting");
+            "not started: node n1 is unresponsive and already has 1024 runs waiting");
   EXPECT_EQ(client_.runs.size(), kShare + 1);
   EXPECT_EQ(runs_.waiting(), kShare + 1);
 }

@@ -18,7 +18,7 @@ from harness import eventually, parse_time
 
 JOBS = 800
 SAMPLE = [f"load{i:03}" for i in range(0, JOBS, 40)]
-WAITING_LIMIT = 4096  # Of one node: half of runner::Admission::kPlaces.
+WAITING_LIMIT = 1024  # runner::Admission::kUnstartedPerNode.
 ANSWER_LIMIT_S = 5.0  # Of any request meanwhile, on a busy machine.
 
 
