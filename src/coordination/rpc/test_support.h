@@ -161,7 +161,7 @@ class FakeServices final : public NodeService, public ServerService {
   }
   void leave(bool force, OnDone done) override { local.answer(with("leave", force), done); }
   Result<bool> stop_run(const StopOrder& order) override {
-    const auto& [node_name, run, why, journal] = order;
+    const auto& [node_name, run, why, journal, only_if_unstarted] = order;
     local.last = "stop " + node_name + " " + std::to_string(run.uid) + " " +
                  std::to_string(run.group) + " " + std::to_string(run.attempt) + " " + why + " " +
                  std::to_string(journal);
