@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "agent/health/unset_clock.h"
 #include "coordination/cluster/health/node_report.h"
 #include "core/archive/snapshot_files.h"
 #include "core/state/machine.h"
@@ -116,7 +117,10 @@ ServerHealth::ServerHealth(const Services& services)
                 },
                 std::bind_front(&ServerHealth::can_decrypt, this)}),
       clock_check_(services.parts.leader.runner_services(),
-                   [this] { return monitor_.may_be_behind(state::kClockBack); }),
+                   [this] {
+                     return may_be_unset(read_machine_clock(system_clock().wall())) ||
+                            monitor_.may_be_behind(state::kClockBack);
+                   }),
       timer_(services.core.loop().make_timer()) {
   services.parts.leader.add_duty(
       {[this] { clock_check_.start(); }, [this] { clock_check_.stop(); }});
