@@ -32,6 +32,7 @@ constexpr std::string_view kOperatorRules = R"({
     "/v1/{recoveries,secrets,nodes/load}": {"capabilities": ["read"]},
     "/v1/{calendars,calendars/*,pools,pools/*}": {"capabilities": ["read", "update", "delete"]},
     "/v1/{pause,unpause}": {"capabilities": ["read", "create"]},
+    "/v1/pools/*/{pause,resume}": {"capabilities": ["create"]},
     "/v1/{scheduler/*,nodes/**,leader/transfer}": {"capabilities": ["create"]}
   }
 })";

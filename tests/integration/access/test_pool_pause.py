@@ -3,7 +3,7 @@
 import cases
 from golden_schema import call_described
 from harness import Server, eventually, run_dkron
-from test_access import EVERYTHING, AccessTest
+from test_access import EVERYTHING, AccessTest, Caller
 
 
 class PoolPause(AccessTest):
@@ -85,12 +85,14 @@ class PoolPause(AccessTest):
         cluster, admin = self.secured(servers=2)
         everywhere = {"path": {"/v1/pools/**": {"capabilities": ["create", "update"]}}}
         team = admin.grant("team", {"job": {"team-*": {"capabilities": EVERYTHING, "pools": ["db"]}}, **everywhere})
-        operator = admin.grant("pools", everywhere)
+        operator = Caller(admin.server, admin.ok("POST", "/v1/acl/tokens", {"name": "pools", "policies": ["operator"]}))
         admin.ok("PUT", "/v1/pools/db", {})
         follower = cluster.followers()[0]
         admin.at(follower).ok("GET", "/v1/pools?consistent=true")
         self.assertIn("token pools", operator.at(follower).ok("POST", "/v1/pools/db/pause")["pause"]["by"])
         self.assert_denied(team.at(follower).call("POST", "/v1/pools/db/resume"), "may not change pools")
+        default = Caller(admin.server, admin.ok("POST", "/v1/acl/tokens", {"policies": ["default"]}))
+        self.assert_denied(default.call("POST", "/v1/pools/db/resume"), "create")
         self.assertIn("pause", team.ok("GET", "/v1/pools/db?consistent=true"))
         eventually(lambda: "/v1/pools/db/pause" in admin.call("GET", "/v1/audit").text, "the audit record")
 
