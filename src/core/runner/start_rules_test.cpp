@@ -122,6 +122,16 @@ TEST_F(StartRulesTest, a_backfill_run_that_waits_for_a_slot_waits_for_the_end_of
             0U);
 }
 
+TEST_F(StartRulesTest, a_held_backfill_run_does_not_keep_its_key_from_a_regular_run) {
+  fill_pool();
+  save("b", "pool: 'p' " + kQueueOnKey);
+  backfill("b");
+  hold("b");
+  save("a", kQueueOnKey, 2);
+  pass_until(2);
+  EXPECT_EQ(started(), "xa");
+}
+
 TEST_F(StartRulesTest, the_preview_of_a_resume_knows_holds_and_waiting_runs) {
   fill_pool();
   save("a", "", 3);
@@ -234,6 +244,8 @@ TEST_F(StartRulesTest, a_queued_time_is_missed_if_its_turn_comes_after_its_deadl
   finish_last();
   EXPECT_EQ(started(), "a");
   EXPECT_EQ(rows(), (Texts{"1+1 outside window"}));
+  // delete_after counts from here.
+  EXPECT_EQ(bench_.ledger("a").at(0).recorded_at().seconds(), kStart + 17);
 }
 
 // ---- Pools

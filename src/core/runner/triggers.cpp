@@ -1,5 +1,6 @@
 #include "core/runner/triggers.h"
 
+#include <algorithm>
 #include <set>
 
 #include "core/runner/node_choice.h"
@@ -191,8 +192,16 @@ void Triggers::wake(const std::function<bool(const Deferred&)>& matches) {
   start_round(std::move(woken), [] {});
 }
 
+// Turns start one after another, so only the oldest is read again. Its ticket is the negated group.
 void Triggers::wake_rivals(const std::string& lock) {
-  if (locks_.contains(lock)) wake([&lock](const Deferred& one) { return one.lock == lock; });
+  if (!locks_.contains(lock)) return;
+  std::int64_t first_turn = INT64_MIN;
+  for (const Deferred& one : deferred_) {
+    if (one.lock == lock && one.follow_up.group() < 0)
+      first_turn = std::max(first_turn, one.follow_up.group());
+  }
+  wake(
+      [&](const Deferred& one) { return one.lock == lock && one.follow_up.group() >= first_turn; });
 }
 
 }  // namespace dkron::runner

@@ -65,11 +65,11 @@ Task SlotQueue::open() {
 }
 
 Task SlotQueue::keep_freed_slot() {
-  if (!freed_ || waiting_.all().empty()) return [] {};
-  const SlotKey key{0, ++kept_slots_, freed_->node};  // No job has the uid 0.
-  slots_.take(key, SlotTable::kReserved, freed_->pool);
-  return [this, key] {
-    slots_.release(key, SlotTable::kReserved);
+  if (freed_ == nullptr) return [] {};
+  if (freed_->keepers++ == 0) slots_.take(freed_->key, SlotTable::kReserved, freed_->pool);
+  return [this, slot = freed_] {
+    DK_ASSERT(slot->keepers > 0);
+    if (--slot->keepers == 0) slots_.release(slot->key, SlotTable::kReserved);
     wake_after(Duration(0));
   };
 }
@@ -96,7 +96,10 @@ void SlotQueue::apply(const state::AttemptOpened& change) {
 void SlotQueue::apply(const state::AttemptFinished& change) {
   const model::Execution& ended = change.execution;
   auto pool = slots_.release({change.uid, ended.group, ended.node_name}, ended.attempt);
-  if (pool) freed_ = {std::move(*pool), ended.node_name};
+  freed_.reset();
+  if (!pool || waiting_.all().empty()) return;
+  const SlotKey key{0, ++kept_slots_, ended.node_name};  // No job has the uid 0.
+  freed_ = std::make_shared<FreedSlot>(FreedSlot{key, std::move(*pool)});
 }
 
 void SlotQueue::apply(const state::AttemptMoved& change) {
@@ -259,6 +262,7 @@ void SlotQueue::wake_after(Duration delay) {
 
 void SlotQueue::decide() {
   wakes_at_.reset();
+  freed_.reset();
   if (awaits_triggers_ || awaits_reports_()) return wake_after(kSlotPoll);
   const Duration began = services_.clock.steady();
   for (const Instant now = services_.clock.wall(); Waiter* waiter = waiting_.find_overdue(now);)

@@ -61,8 +61,9 @@ class SlotQueue {
     Instant full_at{};  // When it last kept an attempt from starting.
   };
   struct FreedSlot {
+    SlotKey key;
     std::string pool;
-    std::string node;
+    std::size_t keepers = 0;
   };
 
   void apply(const state::AttemptWaiting& change);
@@ -100,8 +101,8 @@ class SlotQueue {
   std::map<std::string, Pool> pools_;
   store::SchedulerState scheduler_;
   state::ClusterVersion cluster_version_ = state::kFirstClusterVersion;
-  std::optional<FreedSlot> freed_;
-  std::int64_t kept_slots_ = 0;  // Numbers their keys.
+  std::shared_ptr<FreedSlot> freed_;  // Until the next decision.
+  std::int64_t kept_slots_ = 0;       // Numbers their keys.
   bool is_open_ = false;
   bool awaits_triggers_ = true;
   Duration opened_at_{0};

@@ -102,7 +102,8 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
     store::JobState* waiting = rival.state.uid() == group.uid() ? &*state : &rival.state;
     if (!waiting->is_queued()) continue;
     if (waiting->has_queued_instant())
-      DK_TRY(settle_queued(txn, waiting->queued_instant(), store::LedgerRow::RESTORED, 0, waiting));
+      DK_TRY(settle_queued(txn, waiting->queued_instant(), store::LedgerRow::RESTORED, 0, now,
+                           waiting));
     stop_waiting(waiting);
     txn.put_state(rival.definition, waiting);
   }

@@ -99,7 +99,7 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   }
   const std::int64_t group = verdict.starts() ? command.group() : 0;
   if (request.kind == RunKind::Queued)
-    DK_TRY(settle_queued(txn, run.row.scheduled_at(), verdict.reason, group, &state));
+    DK_TRY(settle_queued(txn, run.row.scheduled_at(), verdict.reason, group, request.now, &state));
   DK_TRY_RULE(start_run(txn, definition, &state, &run));
   if (verdict.starts()) {
     txn.put_state(definition, &state);

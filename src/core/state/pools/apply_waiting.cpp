@@ -58,7 +58,10 @@ struct EndingWait {
     return Outcome{};
   }
 
-  Result<Outcome> skip(LedgerRow::Reason reason) {
+  Result<Outcome> skip(const Verdict& verdict) {
+    const LedgerRow::Reason reason = verdict.reason;
+    if (!is_automatic(run) && !may_have_run(reason))
+      return drop(reason, "the run did not start: " + std::string(verdict.cause));
     if (!is_automatic(run) || !is_unstarted(run))
       return drop(reason,
                   "the run may have started in the lost region, so it was not started here");
@@ -129,7 +132,7 @@ struct EndingWait {
     if (is_late) row.set_outcome(LedgerRow::LATE);
     if (command.reason() == LedgerRow::NONE && !became_late) return row.clear_wait();
     close_ledger_wait(command.reason(), now, &row);
-    if (is_late) row.set_reason(command.reason());
+    if (is_late && row.reason() != LedgerRow::LOST) row.set_reason(command.reason());
   }
 
   void remember_node() {
@@ -202,7 +205,7 @@ Result<Outcome> apply_end_wait(Txn& txn, const store::EndWaitCommand& command) {
                   job->state, run,     static_cast<int>(target - run.targets().begin())};
   DK_ASSIGN(const Verdict verdict,
             may_take_slot(txn.batch(), definition, job->state, run, *target, wait.now));
-  if (verdict.action == Verdict::Action::Skip) return wait.skip(verdict.reason);
+  if (verdict.action == Verdict::Action::Skip) return wait.skip(verdict);
   if (!target->canceled_by().empty())
     return wait.drop(LedgerRow::NONE,
                      "canceled by " + target->canceled_by() + " while it was waiting for a slot");

@@ -161,7 +161,7 @@ void remember_missed(const store::Time& instant, store::JobState* state) {
 // What became of an instant whose run waited for the end of another (concurrency `queue`). `group`
 // 0: it did not run, because of `reason`.
 Result<void> settle_queued(Txn& txn, const store::Time& instant, LedgerRow::Reason reason,
-                           std::int64_t group, store::JobState* state) {
+                           std::int64_t group, Instant now, store::JobState* state) {
   if (is_past_deadline(reason)) remember_missed(instant, state);
   const std::string key = keys::ledger(state->uid(), get_time(instant));
   DK_ASSIGN(auto row, txn.find<LedgerRow>(key));
@@ -174,6 +174,9 @@ Result<void> settle_queued(Txn& txn, const store::Time& instant, LedgerRow::Reas
     row->clear_no_start();
   } else {
     row->set_reason(reason);
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version >= kStartRulesVersion && reason != LedgerRow::QUEUED)
+      set_time(row->mutable_recorded_at(), now);
     if (is_past_deadline(reason)) row->set_outcome(LedgerRow::MISSED);
     DK_TRY(call_hooks(&Hooks::times_recorded, txn, state->uid(), state->name(), *row));
   }

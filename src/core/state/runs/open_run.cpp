@@ -93,6 +93,7 @@ StartRequest slot_request(const store::OpenGroup& run, const store::Target& targ
                        .now = now,
                        .waiting_since = since,
                        .has_started = !is_unstarted(run)};
+  request.is_awaited = run.is_awaited();
   if (run.is_replaced())
     request.withdrawal = target.canceled_by().empty() ? Withdrawal::Edited : Withdrawal::Replaced;
   return request;

@@ -110,7 +110,7 @@ Result<void> add_ledger_row(Txn& txn, store::JobState* state, const store::Ledge
 Result<void> record_overdue(Txn& txn, const store::Overdue& overdue, Instant now,
                             const store::JobDefinition& definition, store::JobState* state);
 Result<void> settle_queued(Txn& txn, const store::Time& instant, store::LedgerRow::Reason reason,
-                           std::int64_t group, store::JobState* state);
+                           std::int64_t group, Instant now, store::JobState* state);
 // For a time that had to wait, so a later one may have been missed before it.
 void remember_missed(const store::Time& instant, store::JobState* state);
 Result<void> void_future(Txn& txn, store::JobState* state, Instant now);

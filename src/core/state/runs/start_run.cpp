@@ -33,7 +33,7 @@ Result<void> drop_overdue_queued_run(Txn& txn, Instant now, StartFacts* facts,
   const Instant time = model::get_time(state->queued_instant());
   const LedgerRow::Reason reason = may_start(*facts, {RunKind::Queued, time, now}).reason;
   if (!is_past_deadline(reason)) return {};
-  DK_TRY(settle_queued(txn, state->queued_instant(), reason, 0, state));
+  DK_TRY(settle_queued(txn, state->queued_instant(), reason, 0, now, state));
   txn.publish(InstantsSkipped{state->uid(), state->name(), reason, 1, time, time});
   stop_waiting(state);
   facts->job.has_queued_run = false;

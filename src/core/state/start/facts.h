@@ -36,6 +36,7 @@ struct StartRequest {
   std::optional<Instant> waiting_since{};  // Set if it was launched, and waits for a slot.
   bool has_started = false;                // On another of its nodes.
   Withdrawal withdrawal = Withdrawal::None;
+  bool is_awaited = false;   // A regular run is queued behind this backfill run.
   bool is_recalled = false;  // The servers that a recovery lost had launched it.
   bool ignores_rivals = false;
   bool is_catching_up = false;          // It would rather wait for a rival than be skipped.

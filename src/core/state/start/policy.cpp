@@ -77,6 +77,11 @@ bool awaits_release(const StartFacts& facts, const StartRequest& run) {
   return facts.job.has_hold && !run.has_started;
 }
 
+// It would keep its concurrency key from other jobs for the whole hold.
+bool blocks_others_in_hold(const StartFacts& facts, const StartRequest& run) {
+  return run.is_awaited && awaits_release(facts, run);
+}
+
 // A backfill leaves the job and its key to regular runs, on all nodes.
 bool is_job_busy(const StartFacts& facts, const StartRequest& run) {
   return run.is_at_parallel_limit || facts.rivals.has_open_runs || !facts.rivals.queued.empty();
@@ -183,6 +188,10 @@ constexpr std::array kObstacles{
              "the job to be released from its hold",
         {kGo,      kGo,     kGo,      kGo,     kGo,     kGo,     kWait,   kGo},
         {kGo,      kGo,     kGo,      kGo,     kWait10}},
+    Obstacle{blocks_others_in_hold, LedgerRow::HELD,
+             "the job is on hold, and a regular run is waiting for this one", "",
+        {kGo,      kGo,     kGo,      kGo,     kGo,     kGo,     kGo,     kGo},
+        {kGo,      kGo,     kGo,      kGo,     kSkip10}},
     Obstacle{is_job_busy, LedgerRow::CONCURRENCY, "another run must finish first", kEndOfRun,
         {kGo,      kGo,     kGo,      kGo,     kGo,     kGo,     kWait,   kWait},
         {kGo,      kGo,     kGo,      kGo,     kGo}},
