@@ -216,8 +216,9 @@ Result<Outcome> apply_manual_run(Txn& txn, const store::ManualRunCommand& comman
   DK_ASSIGN(auto found, txn.find_job(command.name()));
   if (!found) return refuse(ErrorCode::NotFound, "job " + command.name() + " not found");
   auto& [definition, state] = *found;
-  const Instant now = Instant::from_unix_nanos(command.group());
-  NewRun run = new_run(command, {RunKind::Manual, now, now}, store::OpenGroup::MANUAL);
+  const Instant time = Instant::from_unix_nanos(command.group());
+  const Instant now = command.has_now() ? get_time(command.now()) : time;
+  NewRun run = new_run(command, {RunKind::Manual, time, now}, store::OpenGroup::MANUAL);
   run.request.ignores_rivals = !command.respect_concurrency();
   run.others = others_of(command);
   if (command.has_inputs()) *run.row.mutable_inputs() = command.inputs();

@@ -4,6 +4,7 @@
 // cluster version from which it applies, and the `cause` of a launch that waits must not change.
 #include "core/state/start/policy.h"
 
+#include <algorithm>
 #include <array>
 
 #include "lib/base/assert.h"
@@ -99,8 +100,11 @@ bool is_after_expiry(const StartFacts& facts, const StartRequest& run) {
   return facts.job.expires_at && run.time > *facts.job.expires_at;
 }
 
+// A time that comes from the ID of a run can be in the future, after the clock has been ahead.
 bool is_within_hold(const StartFacts& facts, const StartRequest& run) {
-  return facts.job.is_on_hold(run.waiting_since.value_or(run.time)) && !run.has_started;
+  Instant time = run.waiting_since.value_or(run.time);
+  if (facts.version >= kStartRulesVersion) time = std::min(time, run.now);
+  return facts.job.is_on_hold(time) && !run.has_started;
 }
 
 template <bool SkipsMissed>

@@ -149,6 +149,13 @@ TEST(StartPolicy, a_launch_waits_before_it_is_skipped_but_a_run_with_a_place_in_
             Verdict::Action::Refuse);
 }
 
+TEST(StartPolicy, a_hold_stops_a_run_whose_id_comes_from_a_clock_that_was_ahead) {
+  const StartFacts facts{.job = {.has_hold = true, .held_until = kDue + hours(1)}};
+  const Instant ahead = kDue + hours(9);
+  EXPECT_EQ(may_start(facts, {RunKind::Manual, ahead, kDue}).reason, LedgerRow::HELD);
+  EXPECT_EQ(may_start(facts, {RunKind::Scheduled, kDue, kDue, ahead}).reason, LedgerRow::HELD);
+}
+
 TEST(StartPolicy, a_run_that_has_started_on_one_node_continues_on_the_others) {
   for (const char* situation :
        {"hold", "disabled", "past window", "policy skip", "skipping resume", "edited"}) {
