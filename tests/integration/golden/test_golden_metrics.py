@@ -159,7 +159,8 @@ def one_server(report):
         for name in ("prometheus_after_mixed_workload", "prometheus_with_statsd_too"):
             check_families(report, name, server)
         check_variables(report, server)
-        eventually(lambda: "dkron.grpc.delete_job:<n>|ms" in plain.lines, "the last work is sent")
+        last = {"dkron.grpc.delete_job:<n>|ms", *(f"dkron.scheduler.job_delete.{n}:<n>|c" for n in ("sched", "fb"))}
+        eventually(lambda: last <= plain.lines, "the last work is sent")
         check_lines(report, plain)
         eventually(lambda: "dkron.scheduler.job_add:<n>|c|#job:ok,env:test" in dog.lines, "labels as tags of DogStatsD")
         settings.write_text("dog-statsd-tags: env:other\n")
