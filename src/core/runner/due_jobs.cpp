@@ -122,7 +122,8 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
   DK_TRY(state::visit_jobs(reader, [&](model::Job job) {
     const auto waiting = admitted.find(job.uid);
     const bool is_due = !job.next.is_zero() && job.next <= now;
-    if (job.disabled || (!is_due && waiting == admitted.end())) return true;
+    const bool may_be_queued = job.open_groups > 0 || !job.concurrency_key.empty();
+    if (job.disabled || (!is_due && !may_be_queued && waiting == admitted.end())) return true;
     // The launcher leaves out a job whose schedule it cannot parse, too.
     const auto schedule = model::parse_schedule(job, server_zone);
     rows = state::find_job_rows(reader, job.uid);
@@ -131,6 +132,9 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
     job.missed_runs = state::missed_runs_at(job, work.scheduler.backlog(), now);
     DueJob due = assess_job(job, *schedule, facts, barred_until, now);
     if (waiting != admitted.end()) add_admitted(waiting->second, facts, &due);
+    if (const store::JobState& row = (*rows)->state; row.has_queued_instant())
+      add_admitted({{state::RunKind::Queued, model::get_time(row.queued_instant()), now}}, facts,
+                   &due);
     if (due.due_count > 0) jobs.push_back(std::move(due));
     return true;
   }));

@@ -25,7 +25,7 @@ struct DueJob {
 };
 
 // The enabled jobs with a scheduled time at or before `now` that has no outcome yet, or whose run
-// has its turn in the queue or waits for a slot; sorted by name. `runs` does not predict which runs
+// is queued or waits for a slot; sorted by name. `runs` does not predict which runs
 // will be in progress, or whether a node matches.
 Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant now,
                                           const TimeZone& server_zone);

@@ -184,6 +184,7 @@ TEST_F(StartRulesTest, a_turn_that_a_manual_run_takes_away_keeps_its_place) {
   pass_until(2);
   pause();
   finish_last();
+  EXPECT_EQ(preview(), (Texts{"a=1", "b=1"}));
   run("x");
   resume();
   finish_last();

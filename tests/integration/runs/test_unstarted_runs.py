@@ -73,6 +73,8 @@ class UnstartedRuns(ClusterTest):
         eventually(lambda: any(row.get("never_started") for row in self.leader.ledger("timer")), "the proof")
         eventually(lambda: self.leader.ledger("timer")[0].get("result") == "success", "the catch-up")
         self.assertEqual([row["outcome"] for row in self.leader.ledger("timer")], ["backfilled", "launched"])
+        explained = self.leader.get("/v1/jobs/timer/explain?at=" + self.leader.ledger("timer")[0]["scheduled_at"])
+        self.assertRegex(explained["text"], r"^A backfill launched it as run \d+\. Result: success\. Originally: ")
         self.assertEqual((self.started(), self.missed()), (["once", "timer"], {}))
 
     def test_a_catch_up_run_that_gets_no_slot_leaves_its_time_missed(self):

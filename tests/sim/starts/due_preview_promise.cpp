@@ -13,6 +13,7 @@
 
 #include "core/runner/due_jobs.h"
 #include "core/state/commands.h"
+#include "core/state/runs/open_run.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "starts/promise.h"
@@ -43,6 +44,13 @@ class DuePreviewPromise final : public Promise {
       for (const store::FollowUp& turn : work.follow_ups) {
         if (turn.job_name() == due.name && turn.has_queued_instant())
           job.queued.insert(model::get_time(turn.queued_instant()));
+      }
+      const auto row = must(state::find_job_rows(reader(), job.job.uid)).value().state;
+      if (row.has_queued_instant()) job.queued.insert(model::get_time(row.queued_instant()));
+      // A run that waits for a slot has been launched. The other promises follow it from there.
+      for (const store::OpenGroup& run : work.groups) {
+        if (run.uid() == job.job.uid && state::is_scheduled(run) && state::is_unstarted(run))
+          ++job.granted;
       }
       // The list assumes that each job's policy decides.
       if (!resume.skips_missed()) listed_.emplace(job.job.uid, job);

@@ -365,11 +365,15 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
     *text += prediction;
   }
   if (backfilled) {
-    *text = (entry ? *text + " " : "") + "A backfill launched it as run " +
-            std::to_string(backfilled->row.group()) + ".";
+    const std::string original = *text;
+    *text = "A backfill launched it as run " + std::to_string(backfilled->row.group()) + ".";
     if (has_never_started(*backfilled)) *text += " That run never started.";
     if (is_lost(*backfilled)) *text += " That run was lost, so it may have run.";
     if (backfilled->waiting) *text += " That run " + explain_waiting(*backfilled->waiting);
+    // Clients show the result of the response's row, which is the original one, after the text.
+    if (entry && !backfilled->waiting && !backfilled->result.empty())
+      *text += " Result: " + backfilled->result + ".";
+    if (entry) *text += " Originally: " + original;
     if (!entry) entry = backfilled;
   }
   DK_ASSIGN(const auto last_run,
