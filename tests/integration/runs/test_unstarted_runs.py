@@ -2,11 +2,12 @@
 
 import json
 import signal
+import time
 
 import cases
 from cluster import ClusterTest
 from golden_schema import call_described
-from harness import eventually, run_dkron, soon
+from harness import eventually, parse_time, run_dkron, soon
 
 WORKER = {"kind": "worker:1"}
 LONG_WINDOW = {"policy": "latest", "window": "1h"}
@@ -53,6 +54,8 @@ class UnstartedRuns(ClusterTest):
         self.assertEqual((row["outcome"], row["result"], row["may_have_run"]), ("launched", "failed", True))
         self.assertEqual(self.catch_up("--all"), 0)
         self.agent.kill()
+        too_late = parse_time(row["scheduled_at"]).timestamp() + 5
+        eventually(lambda: time.time() > too_late, "the policy skip no longer allows a start")
         self.agent.start()
         eventually(lambda: self.leader.ledger("again")[0].get("result") == "success", "the timer is started again")
         self.assertEqual(self.leader.ledger("again")[0]["reason"], "lost")
