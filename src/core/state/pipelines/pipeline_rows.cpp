@@ -110,11 +110,10 @@ Result<void> stop_rival_steps(const store::Reader& reader, ResumePlan* plan) {
   for (const std::string& name : std::exchange(plan->jobs, {})) {
     DK_ASSIGN(const auto job,
               read_message<store::JobDefinition>(reader, store::keys::definition(name)));
-    if (job.concurrency_key().empty()) {
-      plan->jobs.push_back(name);
-    } else if (concurrency_of(job) != Concurrency::Forbid) {
+    const std::string& key = job.concurrency_key();
+    if (!key.empty() && concurrency_of(job) != Concurrency::Forbid) {
       queueing.push_back(name);
-    } else if (taken_keys.insert(job.concurrency_key()).second) {
+    } else if (key.empty() || taken_keys.insert(key).second) {
       plan->jobs.push_back(name);
     } else {
       plan->stopped[name] = "another step with its concurrency key starts first";

@@ -144,8 +144,9 @@ Result<int> set_pools_paused(const Flags& flags, const std::string& action) {
   for (const std::string& name : flags.positional) {
     DK_ASSIGN(const auto pool,
               object_from(client_of(flags).call("POST", pool_path(name) + "/" + action)));
-    print_line("pool " + name + " " + action + "d: " + text_of(pool, "running") + " running, " +
-               text_of(pool, "waiting") + " waiting");
+    std::string line = "pool " + name;
+    line.append(" ").append(action).append("d: ").append(text_of(pool, "running"));
+    print_line(line.append(" running, ").append(text_of(pool, "waiting")).append(" waiting"));
   }
   return 0;
 }
