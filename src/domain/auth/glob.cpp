@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
@@ -31,6 +32,14 @@ class Positions {
   explicit Positions(std::size_t at) { all_[at / 64] = std::uint64_t{1} << (at % 64); }
 
   bool has(std::size_t at) const { return (all_[at / 64] >> (at % 64) & 1) != 0; }
+
+  bool has_star() const { return has_star_; }
+  // Beyond the text if there is none.
+  std::size_t lowest() const {
+    std::size_t word = 0;
+    while (word + 1 < kWords && all_[word] == 0) ++word;
+    return 64 * word + static_cast<std::size_t>(std::countr_zero(all_[word]));
+  }
 
   void add(const Positions& other) {
     for (std::size_t i = 0; i < kWords; ++i) {
@@ -81,6 +90,28 @@ class Positions {
   bool has_star_ = false;
 };
 
+// Within the last segment of a text, a star reaches every later position. So each literal between
+// two stars is best matched at its first occurrence. This moves `star` past such literals, and
+// returns the position after them, or npos if one is missing.
+std::size_t pass_literals(std::string_view pattern, std::size_t* star, std::string_view text,
+                          std::size_t position) {
+  while (position != std::string_view::npos) {
+    const std::size_t first = *star + 1;
+    std::size_t end = first;
+    while (end < pattern.size() && pattern[end] != '*' && pattern[end] != '{' &&
+           pattern[end] != '?')
+      ++end;
+    if (end == pattern.size() || pattern[end] != '*') break;
+    const std::string_view literal = pattern.substr(first, end - first);
+    const bool is_next =
+        literal.size() == 1 && position < text.size() && text[position] == literal[0];
+    if (!is_next) position = text.find(literal, position);
+    if (position != std::string_view::npos) position += literal.size();
+    *star = end;
+  }
+  return position;
+}
+
 // The index has a row for each byte value, with the positions of that byte in the text. The row of
 // `?` has those of all bytes but the slash.
 template <std::size_t kWords>
@@ -99,7 +130,14 @@ bool matches_from(std::size_t start, std::string_view pattern, std::string_view 
   Positions<kWords> after_group;
   bool is_in_group = false;
   std::size_t stars = 0;  // In a row. Those after the second add nothing.
-  for (const char c : pattern.substr(start)) {
+  const std::size_t last_segment = text.rfind('/') + 1;
+  for (std::size_t at = start; at < pattern.size(); ++at) {
+    const char c = pattern[at];
+    if (c == '*' && !is_in_group && !reached.has_star() && reached.lowest() >= last_segment) {
+      const std::size_t position = pass_literals(pattern, &at, text, reached.lowest());
+      if (position > text.size()) return false;
+      reached = Positions<kWords>(position);
+    }
     stars = c == '*' ? stars + 1 : 0;
     if (c == '{') {
       is_in_group = true;

@@ -75,6 +75,20 @@ TEST(Glob, agrees_with_its_definition_on_random_patterns) {
   EXPECT_GT(matches, 1'000);
 }
 
+TEST(Glob, agrees_with_its_definition_on_literals_between_stars) {
+  SeededRandom random(test_seed());
+  int matches = 0;
+  for (int i = 0; i < 20'000; ++i) {
+    const std::string pattern = random_text(random, "aab/****?", 8) + random_text(random, "a*", 1);
+    const std::string text = random_text(random, "aaabb/", 9);
+    if (pattern.empty()) continue;
+    const bool expected = matches_by_definition(pattern, text);
+    ASSERT_EQ(glob_matches(pattern, text), expected) << pattern << " " << text;
+    matches += expected ? 1 : 0;
+  }
+  EXPECT_GT(matches, 1'000);
+}
+
 // Long texts need several words for their positions, and stars can meet across braces.
 TEST(Glob, agrees_with_its_alternatives_on_long_texts) {
   SeededRandom random(test_seed());
