@@ -61,6 +61,8 @@ class UnstartedRuns(ClusterTest):
         self.assertEqual(self.leader.ledger("again")[0]["reason"], "lost")
         eventually(lambda: self.missed() == {"skips": (1, 0, ["policy skip"])}, "the other timer is missed")
         self.assertEqual(self.started(), ["again"])
+        self.assertEqual([run["outcome"] for run in self.leader.get("/v1/runs")["runs"] if run["job"] == "skips"],
+                         ["failed"])
         self.assertEqual(self.catch_up("--all"), 1)
         eventually(lambda: self.leader.ledger("skips")[0].get("result") == "success", "the catch-up")
         self.assertEqual((self.started(), self.missed()), (["again", "skips"], {}))

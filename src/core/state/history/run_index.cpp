@@ -75,12 +75,13 @@ RunSummary summarize_times(std::uint64_t uid, const std::string& job, const stor
   return summary;
 }
 
+// A time whose lost run never started is already listed as that run.
 bool is_listed_without_run(const store::LedgerRow& row) {
   using store::LedgerRow;
   constexpr std::array kOthers{LedgerRow::QUEUED, LedgerRow::NO_TARGET, LedgerRow::DRAINED,
                                LedgerRow::POOL_FULL, LedgerRow::NODE_FULL};
   return (row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED) &&
-         std::ranges::count(kOthers, row.reason()) == 0;
+         !row.has_no_start() && std::ranges::count(kOthers, row.reason()) == 0;
 }
 
 }  // namespace dkron::state
