@@ -11,6 +11,7 @@
 #include "domain/model/rows.h"
 #include "random_job.h"
 #include "report.h"
+#include "restore.pb.h"
 #include "storage/store/row_bytes.h"
 
 namespace dkron::sim {
@@ -63,7 +64,7 @@ void Administrator::act() {
     const std::string& node = env_.nodes[random.below(env_.nodes.size())];
     if (env_.scenario.drains) set_drained(node, random.below(3) == 0);
   } else if (env_.scenario.restores) {
-    if (kind < 19 || snapshot_pages_.empty()) return save_snapshot();
+    if (kind < 18 || snapshot_pages_.empty()) return save_snapshot();
     restore(random.next() | 1, snapshot_pages_, 0);
   }
 }
@@ -180,10 +181,21 @@ void Administrator::save_snapshot() {
   }));
 }
 
+void Administrator::restore_jobs(std::uint64_t id) {
+  for (std::uint64_t number = 0; number < env_.scenario.jobs; ++number) {
+    store::RestoreObjectsCommand command;
+    command.set_id(id);
+    command.add_jobs(job_name(number));
+    command.set_replaces(env_.random.below(8) == 0);
+    submit(make_write(state::Kind::RestoreObjects, command));
+  }
+}
+
 void Administrator::restore(std::uint64_t id, const std::vector<std::string>& pages,
                             std::uint64_t step) {
   state::Control* leader = env_.find_leader();
   if (leader == nullptr) return;
+  if (step > pages.size() && env_.random.below(2) == 0) return restore_jobs(id);
   using enum state::RestoreStep::Kind;
   state::RestoreStep request{step == 0 ? Begin : Finish, id, pages.size(), ""};
   if (step > 0 && step <= pages.size()) request = {Rows, id, step, pages[step - 1]};

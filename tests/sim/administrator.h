@@ -48,6 +48,8 @@ class Administrator {
   void save_snapshot();
   // Step 0 begins the restore, step N sends page N, and the step after the last page finishes it.
   void restore(std::uint64_t id, const std::vector<std::string>& pages, std::uint64_t step);
+  // Instead of finishing the restore, brings back some of its jobs.
+  void restore_jobs(std::uint64_t id);
 
   Environment env_;
   std::vector<std::string> snapshot_pages_;

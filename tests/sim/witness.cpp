@@ -113,20 +113,6 @@ void Witness::read_entry(const Entry& entry) {
   for (const auto& [uid, group] : admitted_) check_alone(uid, group);
 }
 
-void Witness::on_restore() {
-  jobs_.clear();
-  edits_.clear();
-  admitted_.clear();
-  must(state::visit_jobs(reader(), [this](const model::Job& job) {
-    Watched& w = jobs_[job.uid];
-    w.job = must(state::require_job(reader(), job.name));
-    w.schedule = must(model::parse_schedule(w.job, TimeZone::utc()));
-    w.next = job.next;
-    w.newest = job.last_instant;
-    return true;
-  }));
-}
-
 // Reaching the failure limit is an edit like any other, so it must not lose a due time.
 void Witness::on_auto_disabled(const state::JobAutoDisabled& disabled) {
   auto& edits = edits_[disabled.job_name];
@@ -151,6 +137,9 @@ void Witness::read_command(const raft::Command& command, const raft::Outcome& ou
     case state::Kind::Miss: on_miss(decode<store::MissCommand>(command.payload), outcome); break;
     case state::Kind::SetJob:
       on_set_job(decode<store::SetJobCommand>(command.payload), outcome);
+      break;
+    case state::Kind::RestoreObjects:
+      if (outcome.code == ErrorCode::Ok) on_restored_jobs(command.payload);
       break;
     case state::Kind::ToggleJob:
       on_toggle(decode<store::ToggleJobCommand>(command.payload), outcome);

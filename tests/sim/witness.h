@@ -123,6 +123,8 @@ class Witness {
               std::span<const raft::CommandView> commands);
   void read_entry(const Entry& entry);
   void on_restore();
+  void watch_restored(const model::Job& job);
+  void on_restored_jobs(const std::string& payload);
   void on_auto_disabled(const state::JobAutoDisabled& disabled);
   void on_move(const state::AttemptMoved& moved);
   void trace_entry(const Entry& entry) const;

@@ -22,6 +22,12 @@ struct LogEnd {
   }
 };
 
+// The last entry that a recovery takes from the continuous backup.
+struct BackupEnd {
+  std::uint64_t index = 0;    // 0: it takes none.
+  std::uint64_t history = 0;  // The checksum of all entries up to it.
+};
+
 // Tells the chosen survivor to become a single-server cluster.
 struct RecoveryOrder {
   std::string plan_id{};
@@ -35,6 +41,7 @@ struct RecoveryOrder {
   std::vector<raft::Server> overruled_servers{};
   bool is_paused = false;  // The recovered cluster starts with its scheduler paused.
   std::string by{};
+  BackupEnd backup_end{};
 };
 
 // The stored rows of the objects that users manage (state/subject.h).
@@ -42,6 +49,8 @@ struct ObjectPage {
   std::map<std::string, std::string> rows{};
   std::string next{};          // The key to continue from; empty after the last page.
   bool has_only_jobs = false;  // The server runs release 1.0.0.
+  // The server lists holds, drains and pauses too. Release 1.1.0 does not.
+  bool has_restrictions = false;
 };
 
 using OnStandings = std::function<void(std::vector<Standing>)>;

@@ -83,6 +83,8 @@ v1::RecoverRequest to_message(const RecoveryOrder& order) {
   add_servers(order.overruled_servers, message.mutable_overruled_servers());
   message.set_is_paused(order.is_paused);
   message.set_by(order.by);
+  message.set_backup_index(order.backup_end.index);
+  message.set_backup_history(order.backup_end.history);
   return message;
 }
 
@@ -98,6 +100,7 @@ RecoveryOrder to_order(const v1::RecoverRequest& message) {
   order.overruled_servers = to_servers(message.overruled_servers());
   order.is_paused = message.is_paused();
   order.by = message.by();
+  order.backup_end = {message.backup_index(), message.backup_history()};
   return order;
 }
 

@@ -23,38 +23,10 @@ Step missed_range(const cron::Schedule& schedule, Instant first, Instant last, M
   step.last = last;
   step.reason = reason;
   step.next = following(schedule, last);
-  if (schedule.kind() == cron::Schedule::Kind::Every) {
-    const std::int64_t count = (last - first) / schedule.interval() + 1;
-    step.count = static_cast<std::uint32_t>(std::min<std::int64_t>(count, kCountLimit));
-    step.count_is_minimum = count > kCountLimit;
-    return step;
-  }
-  std::uint32_t count = 1;
-  for (Instant t = first; t < last && count < kCountLimit; ++count) t = schedule.next_after(t);
-  step.count = count;
-  step.count_is_minimum = count == kCountLimit;
+  const cron::TimeCount counted = cron::count_range(schedule, first, last);
+  step.count = counted.count;
+  step.count_is_minimum = counted.is_minimum;
   return step;
-}
-
-Instant newest_due(const cron::Schedule& schedule, Instant first, Instant now) {
-  if (schedule.kind() == cron::Schedule::Kind::Every) {
-    return first + schedule.interval() * ((now - first) / schedule.interval());
-  }
-  if (schedule.kind() != cron::Schedule::Kind::Fields) return first;
-  // Looks back in growing spans, so that a long backlog is not walked instant by instant.
-  Instant t = first;
-  for (Duration span = seconds(2); span < now - first; span *= 4) {
-    const Instant found = schedule.next_after(now - span);
-    if (!found.is_zero() && found <= now) {
-      t = std::max(t, found);
-      break;
-    }
-  }
-  for (Instant next = schedule.next_after(t); !next.is_zero() && next <= now;
-       next = schedule.next_after(t)) {
-    t = next;
-  }
-  return t;
 }
 
 std::vector<Step> plan(const PlanInput& in) {

@@ -11,6 +11,7 @@
 #include "domain/model/jobs/job.h"
 #include "lib/cron/following.h"
 #include "lib/cron/schedule.h"
+#include "lib/cron/time_range.h"
 
 namespace dkron::scheduler {
 
@@ -39,7 +40,7 @@ struct Step {
 
 // Up to here a launch counts as being on time.
 inline constexpr Duration kOnTime = seconds(5);
-inline constexpr std::uint32_t kCountLimit = 10'000;
+using cron::kCountLimit;
 
 struct PlanInput {
   const cron::Schedule& schedule;
@@ -58,8 +59,6 @@ std::vector<Step> plan(const PlanInput& input);
 Step missed_range(const cron::Schedule& schedule, Instant first, Instant last, MissReason reason);
 
 using cron::following;
-
-// The newest activation in [first, now], where `first` is one.
-Instant newest_due(const cron::Schedule& schedule, Instant first, Instant now);
+using cron::newest_due;
 
 }  // namespace dkron::scheduler

@@ -81,6 +81,7 @@ enum class Kind : std::uint16_t {
   RecordBacklog = 64,
   PausePool = 65,
   ForgetLostAttempts = 66,
+  RestoreObjects = 67,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

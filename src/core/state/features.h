@@ -40,6 +40,9 @@ inline constexpr ClusterVersion kStartRulesVersion = 10;
 inline constexpr ClusterVersion kPoolPauseVersion = 10;
 inline constexpr ClusterVersion kBatchedCancelVersion = 10;
 inline constexpr ClusterVersion kHoldReleaseVersion = 10;
+// A restore keeps the current holds and pool pauses.
+inline constexpr ClusterVersion kKeptHoldsVersion = 10;
+inline constexpr ClusterVersion kPartialRestoreVersion = 10;
 inline constexpr ClusterVersion kRunOutcomeVersion = 10;
 inline constexpr ClusterVersion kUnstartedRunsVersion = 10;
 

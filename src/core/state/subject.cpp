@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/restrictions.h"
 #include "core/state/subject_builder.h"
 
 namespace dkron::state {
@@ -57,7 +58,7 @@ std::vector<const RowKind*> object_kinds() {
 }
 
 std::string object_id(std::string_view key) {
-  const RowKind& kind = *find_row_kind(key);
+  const RowKind& kind = *find_object_kind(key);
   return std::string(kind.json_name).append("/").append(key.substr(kind.prefix.size()));
 }
 

@@ -85,6 +85,7 @@ raft::Command RandomCommands::next() {
     return from_text(one_in(3) ? Kind::DeletePool : Kind::SetPool, "name: {}", name("p", 3));
   if (version_ >= kPoolPauseVersion && one_in(60))
     return from_text(Kind::PausePool, "name: {} paused: {}", name("p", 3), one_in(3));
+  if (version_ >= kPartialRestoreVersion && one_in(25)) return partial_restore_command();
   const std::uint32_t share = below(100);
   if (share < 14) return job_command();
   if (share < 44) return launch_command();
@@ -388,6 +389,31 @@ raft::Command RandomCommands::secret_command() {
                        0, value);
     default: return from_text(Kind::SetSecret, "name: {} now {} {}", id, time(), value);
   }
+}
+
+// The leader prepares this command from the uploaded rows, so the upload comes in earlier entries.
+raft::Command RandomCommands::partial_restore_command() {
+  const auto restore = any<store::RestoreState>(std::string(store::keys::kRestore));
+  if (restore.id() == 0 || one_in(5)) {
+    store::RestoreRowsCommand page;
+    page.set_id(static_cast<std::uint64_t>(now_s_));
+    page.set_page(1);
+    page.set_rows(archive_);
+    planned_ = {make_command(Kind::RestoreRows, page),
+                from_text(Kind::DeleteJob, "name: {}", name("j", kRandomJobs))};
+    return from_text(Kind::BeginRestore, "id: {}", now_s_);
+  }
+  std::string chosen = "jobs: " + name("j", kRandomJobs);
+  if (one_in(2)) chosen += " jobs: " + name("j", kRandomJobs);
+  if (one_in(8)) chosen = "object: " + name("pools/p", 3);
+  raft::Command command =
+      from_text(Kind::RestoreObjects, "id: {} {} replaces: {}", restore.id(), chosen, one_in(2));
+  const auto payload =
+      find_command(Kind::RestoreObjects)
+          ->prepare({state_, Instant::from_unix(now_s_), TimeZone::utc(), "ann"}, command.payload);
+  if (!payload) return job_command();
+  command.payload = *payload;
+  return command;
 }
 
 raft::Command RandomCommands::restore_command() {

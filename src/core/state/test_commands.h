@@ -37,6 +37,7 @@ class RandomCommands {
   raft::Command node_command();
   raft::Command secret_command();
   raft::Command restore_command();
+  raft::Command partial_restore_command();
   raft::Command save_job();
 
   std::uint32_t below(std::size_t bound) {

@@ -1,8 +1,8 @@
 // What clients ask about definitions (see control.h).
-#include "core/scheduler/plan.h"
 #include "core/state/author.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
+#include "core/state/jobs/plan_save.h"
 #include "core/state/jobs/transaction.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_warnings.h"
@@ -19,28 +19,6 @@ using state::OnDone;
 using state::OnJob;
 
 namespace {
-
-// What an edit must not lose: the state machine records it, should the edit move activations.
-store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedule>& schedule,
-                            Instant now) {
-  store::Overdue overdue;
-  overdue.set_schedule_revision(stored.schedule_revision);
-  Instant first = stored.next;
-  if (!schedule || first.is_zero()) return overdue;
-  if (first <= stored.last_instant) {
-    first = scheduler::following(*schedule,
-                                 scheduler::newest_due(*schedule, first, stored.last_instant));
-  }
-  if (first.is_zero() || first > now) return overdue;
-  const auto range =
-      scheduler::missed_range(*schedule, first, scheduler::newest_due(*schedule, first, now),
-                              scheduler::MissReason::Superseded);
-  set_time(overdue.mutable_first(), range.first);
-  set_time(overdue.mutable_last(), range.last);
-  overdue.set_count(range.count);
-  overdue.set_count_is_minimum(range.count_is_minimum);
-  return overdue;
-}
 
 // Whether the main loop may handle these jobs itself.
 bool is_quick(const executor::Registry& executors, std::span<const model::Job> jobs) {
@@ -205,31 +183,12 @@ void LeaderControl::make_set_commands(std::vector<model::Job> jobs, bool is_rest
 Result<raft::Command> LeaderControl::make_set_command(model::Job job, const model::Job* stored,
                                                       bool is_restore,
                                                       const std::string& by) const {
-  const Instant now = services_.runner.clock.wall();
-  store::SetJobCommand command;
-  const TimeZone& zone = services_.runner.server_zone;
-  Result<cron::Schedule> before = fail(ErrorCode::NotFound, "the job is new");
-  if (stored != nullptr) {
-    before = model::parse_schedule(*stored, zone);
-    *command.mutable_overdue() = find_overdue(*stored, before, now);
-    // The phase of an @every job hangs on its last activation.
-    if (stored->has_same_schedule(job)) job.last_instant = stored->last_instant;
-  }
-  *command.mutable_definition() = model::to_definition(job);
-  if (command.definition().ByteSizeLong() > model::kJobLimitBytes) {
-    return fail(ErrorCode::InvalidArgument, "the job is larger than 256 KiB");
-  }
-  if (const auto schedule = model::parse_schedule(job, zone)) {
-    const Instant next = before ? model::next_after_edit(*stored, *before, job, *schedule, now)
-                                : model::next_activation(job, *schedule, now);
-    if (!next.is_zero()) set_time(command.mutable_next(), next);
-  }
-  command.set_calendars_revision(job.calendars_revision);
-  set_time(command.mutable_now(), now);
-  set_time(command.mutable_definition()->mutable_changed_at(), now);
+  store::JobState restored = is_restore ? model::to_restored(job) : store::JobState();
+  DK_ASSIGN(auto command, state::plan_save(std::move(job), stored, services_.runner.server_zone,
+                                           services_.runner.clock.wall()));
   command.mutable_definition()->set_changed_by(state::caller_text(by));
   command.set_is_restore(is_restore);
-  if (is_restore) *command.mutable_restored() = model::to_restored(job);
+  if (is_restore) *command.mutable_restored() = std::move(restored);
   return state::make_command(state::Kind::SetJob, command);
 }
 
@@ -257,7 +216,7 @@ void LeaderControl::execute(const state::ToggleJob& request, OnJob done, int tri
     const Instant now = services_.runner.clock.wall();
     set_time(command.mutable_now(), now);
     const auto schedule = model::parse_or_estimate_schedule(*job, services_.runner.server_zone);
-    *command.mutable_overdue() = find_overdue(*job, schedule, now);
+    *command.mutable_overdue() = state::find_overdue(*job, schedule, now);
     model::Job enabled = std::move(*job);
     enabled.disabled = false;
     if (schedule) {

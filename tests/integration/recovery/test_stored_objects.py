@@ -52,8 +52,14 @@ class StoredObjects(ClusterTest):
         survivor = cluster.followers()[0]
         old = [node for node in cluster.servers if node is not survivor]
         revoked, dropped = (self.ok(leader, "POST", "/v1/acl/tokens", {"policies": ["operator"]}) for _ in range(2))
+        job = {"schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"}}
+        self.ok(leader, "POST", "/v1/jobs", {**job, "name": "common"})
         self.ok(survivor, "GET", "/v1/jobs?consistent=true")
         survivor.kill()
+        self.ok(leader, "POST", "/v1/jobs", {**job, "name": "fresh"})
+        for name in ("common", "fresh"):
+            self.ok(leader, "PUT", f"/v1/jobs/{name}/hold", {"reason": "incident"})
+        self.dkron("node", "drain", leader.name, at=leader)
         self.ok(leader, "DELETE", f"/v1/acl/tokens/{revoked['accessor']}")
         self.ok(leader, "PUT", "/v1/secrets/db", VALUE + "-newer")
         for name in ("holidays", "unwanted"):
@@ -74,13 +80,16 @@ class StoredObjects(ClusterTest):
         self.assertRegex(plan, r"(?s)secrets: 1, tokens: .*valid again")
         self.assertNotIn("decrypt", plan)
 
-        names = [f"tokens/{late['accessor']}", "secrets/db", "policies/late", "calendars/holidays", "pools/db"]
+        names = [f"tokens/{late['accessor']}", "secrets/db", "policies/late", "calendars/holidays", "pools/db",
+                 "holds/common", "fresh", f"drains/{leader.name}"]
         diff = self.dkron("recover", "diff", at=survivor)
         self.assertIn("has revoked this token",
                       self.dkron("recover", "merge", f"tokens/{dropped['accessor']}", at=survivor, status=1))
         self.assertIn("merges only jobs", self.dkron("recover", "merge", *names, at=leader, status=1))
         self.dkron("recover", "merge", *names, "--server", leader.name, at=survivor)
         self.assertEqual(status_for(late), 200)
+        self.assertEqual([(job["held_reason"], job["disabled"]) for job in self.ok(survivor, "GET", "/v1/jobs")],
+                         [("incident", False)] * 2)
         self.assertEqual(self.ok(survivor, "GET", "/v1/pools/db")["max_running"], 3)
         self.ok(survivor, "POST", "/v1/jobs", {
             "name": "use", "schedule": soon(1), "executor": "shell", "secrets": {"env": {"DB": "db"}},

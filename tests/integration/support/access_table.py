@@ -46,7 +46,7 @@ REST = {
         GET /v1/recovery, GET /v1/recovery/report, GET /v1/recovery/diff, POST /v1/recovery/plan,
         POST /v1/recovery/apply, POST /v1/recovery/merge, POST /v1/recovery/rejoin, DELETE /v1/recovery/fenced/:name,
         GET /v1/snapshot, POST /v1/snapshot/verify, POST /v1/snapshot/restore/:id, PUT /v1/snapshot/restore/:id/:page,
-        POST /v1/snapshot/restore/:id/finish, DELETE /v1/snapshot/restore/:id,
+        POST /v1/snapshot/restore/:id/finish, POST /v1/snapshot/restore/:id/objects, DELETE /v1/snapshot/restore/:id,
         GET /v1/acl/tokens, POST /v1/acl/tokens, GET /v1/acl/tokens/:accessor, DELETE /v1/acl/tokens/:accessor,
         GET /v1/acl/policies, POST /v1/acl/policies, GET /v1/acl/policies/:name, POST /v1/acl/policies/:name,
         PUT /v1/acl/policies/:name, DELETE /v1/acl/policies/:name""",

@@ -3,33 +3,12 @@
 #include <utility>
 
 #include "coordination/recover/online/on_worker.h"
+#include "coordination/recover/online/state_diff.h"
 #include "coordination/recover/report.h"
-#include "core/state/subject.h"
 #include "lib/base/log.h"
 #include "lib/base/try.h"
 
 namespace dkron::recover {
-namespace {
-
-// Covers the computed fields that a job carries on the wire.
-constexpr std::size_t kJobOverheadBytes = 256;
-
-Result<rpc::ObjectPage> read_object_page(const store::Reader& state, const std::string& from) {
-  rpc::ObjectPage page;
-  std::size_t size_bytes = 0;
-  DK_TRY(state::visit_objects(state, from, [&](std::string_view key, std::string_view value) {
-    if (size_bytes >= LocalRecovery::kPageBytes) {
-      page.next = key;
-      return false;
-    }
-    size_bytes += key.size() + value.size() + kJobOverheadBytes;
-    page.rows.emplace(key, value);
-    return true;
-  }));
-  return page;
-}
-
-}  // namespace
 
 Result<void> check_order(const rpc::RecoveryOrder& order, const rpc::Standing& own) {
   if (own.has_leader) {
@@ -70,8 +49,8 @@ void LocalRecovery::recover(rpc::RecoveryOrder order, rpc::OnDone done) {
 void LocalRecovery::list_objects(std::string from, rpc::OnObjectPage done) {
   compute_on_worker(
       services_.workers(), services_.loop,
-      [this, from = std::move(from)] {
-        return read_object_page(*services_.store.snapshot(), from);
+      [this, from = std::move(from), now = services_.clock.wall()] {
+        return read_object_page(*services_.store.snapshot(), from, kPageBytes, now);
       },
       std::move(done));
 }

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "coordination/recover/json_members.h"
+#include "core/state/restrictions.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
@@ -42,13 +43,48 @@ std::vector<std::string> differing_fields(const std::string& a, const std::strin
 }
 
 // A job from release 1.0.0 has been converted on its way, so its bytes may differ.
-bool is_same_object(const state::RowKind& kind, const std::string& a, const std::string& b) {
-  return kind.content(a) == kind.content(b) || (is_job(kind) && differing_fields(a, b).empty());
+bool is_same_object(const StateDiff& diff, const state::RowKind& kind, const std::string& a,
+                    const std::string& b) {
+  return kind.content(a) == kind.content(b) ||
+         (diff.has_only_jobs && differing_fields(a, b).empty());
 }
 
 tl::unexpected<Error> missing_parent(const std::string& job, const std::string& parent) {
   return invalid("job \"" + job + "\" runs after \"" + parent +
                  "\", which the cluster does not have. Merge both. Nothing was merged");
+}
+
+tl::unexpected<Error> hold_without_job(const std::string& job) {
+  return invalid("the cluster has no job \"" + job +
+                 "\" to hold. Merge the job, which brings its hold. Nothing was merged");
+}
+
+bool is_new_job(const StateDiff& diff, const std::string& name) {
+  const auto found = diff.differences.find("jobs/" + name);
+  return found != diff.differences.end() && !found->second.cluster;
+}
+
+MergeStep copy_step(const std::string& id, const Difference& difference) {
+  return {id, difference.kind->copy(difference.name, *difference.fenced)};
+}
+
+// Only a job that exists can be held, so a new one is disabled until it has its hold.
+void add_job_steps(const StateDiff& diff, std::vector<model::Job> jobs,
+                   std::vector<MergeStep>* steps) {
+  std::vector<MergeStep> holds;
+  std::vector<model::Job> held;
+  for (model::Job& job : jobs) {
+    const auto hold = diff.differences.find("holds/" + job.name);
+    if (hold == diff.differences.end() || !hold->second.fenced || !is_new_job(diff, job.name))
+      continue;
+    holds.push_back(copy_step(hold->first, hold->second));
+    held.push_back(job);
+    job.disabled = true;
+  }
+  steps->push_back({held.empty() ? "the jobs" : "the jobs, with the held ones disabled",
+                    state::RestoreJobs{std::move(jobs)}});
+  steps->insert(steps->end(), holds.begin(), holds.end());
+  if (!held.empty()) steps->push_back({"the held jobs", state::RestoreJobs{std::move(held)}});
 }
 
 // Each job is taken out of `waiting` before its parents are visited, so a cycle ends.
@@ -65,8 +101,7 @@ Result<std::vector<model::Job>> order_jobs(const StateDiff& diff,
                                            std::map<std::string, model::Job> waiting) {
   for (const auto& [name, job] : waiting) {
     for (const std::string& parent : job.all_parents()) {
-      const auto found = diff.differences.find("jobs/" + parent);
-      if (found != diff.differences.end() && !found->second.cluster && !waiting.contains(parent))
+      if (is_new_job(diff, parent) && !waiting.contains(parent))
         return missing_parent(name, parent);
     }
   }
@@ -111,16 +146,42 @@ json::object difference_fields(const Difference& difference) {
 
 }  // namespace
 
+Result<rpc::ObjectPage> read_object_page(const store::Reader& state, const std::string& from,
+                                         std::size_t limit_bytes, Instant now) {
+  // Covers the computed fields that a job carries on the wire.
+  constexpr std::size_t kJobOverheadBytes = 256;
+  rpc::ObjectPage page{.has_restrictions = true};
+  std::size_t size_bytes = 0;
+  const auto add = [&](std::string_view key, std::string_view value) {
+    if (size_bytes >= limit_bytes) {
+      page.next = key;
+      return false;
+    }
+    size_bytes += key.size() + value.size() + kJobOverheadBytes;
+    page.rows.emplace(key, value);
+    return true;
+  };
+  DK_TRY(state::visit_objects(state, from, add));
+  if (!page.next.empty()) return page;
+  DK_ASSIGN(const auto restrictions, state::list_restrictions(state, now));
+  for (const auto& [key, value] : restrictions) {
+    if (key >= from && !add(key, value)) break;
+  }
+  return page;
+}
+
 StateDiff compare_states(std::string fenced_server, const rpc::ObjectPage& fenced,
                          const rpc::ObjectPage& cluster) {
   StateDiff diff{std::move(fenced_server), fenced.has_only_jobs || cluster.has_only_jobs};
+  diff.has_restrictions = fenced.has_restrictions && cluster.has_restrictions;
   const auto add = [&diff](const auto& rows, const auto& other_rows, auto side) {
     for (const auto& [key, value] : rows) {
-      const state::RowKind* kind = state::find_row_kind(key);
-      if (kind == nullptr || kind->content == nullptr) continue;
+      const state::RowKind* kind = state::find_object_kind(key);
+      if (kind == nullptr || (!diff.has_restrictions && state::find_row_kind(key) == nullptr))
+        continue;
       if (diff.has_only_jobs && !is_job(*kind)) continue;
       const auto other = other_rows.find(key);
-      if (other != other_rows.end() && is_same_object(*kind, value, other->second)) continue;
+      if (other != other_rows.end() && is_same_object(diff, *kind, value, other->second)) continue;
       Difference& difference = diff.differences[state::object_id(key)];
       difference.kind = kind;
       difference.name = key.substr(kind->prefix.size());
@@ -135,18 +196,25 @@ StateDiff compare_states(std::string fenced_server, const rpc::ObjectPage& fence
 Result<std::vector<MergeStep>> plan_merge(const StateDiff& diff,
                                           const std::vector<std::string>& ids) {
   std::vector<MergeStep> steps;
+  std::optional<MergeStep> last;
   std::map<std::string, model::Job> jobs;
   // In this order, policies come before the tokens that need them.
-  for (const std::string& id : std::set(ids.begin(), ids.end())) {
+  const std::set chosen(ids.begin(), ids.end());
+  for (const std::string& id : chosen) {
     DK_ASSIGN(const Difference* found, find_mergeable(diff, id));
     if (is_job(*found->kind)) {
       jobs[found->name] = definition_of(*found->fenced);
+    } else if (found->kind->prefix == state::kHoldObjects && is_new_job(diff, found->name)) {
+      if (!chosen.contains("jobs/" + found->name)) return hold_without_job(found->name);
+    } else if (id == "pauses/submissions") {  // No job can be saved after it.
+      last = copy_step(id, *found);
     } else {
-      steps.push_back({id, found->kind->copy(found->name, *found->fenced)});
+      steps.push_back(copy_step(id, *found));
     }
   }
   DK_ASSIGN(auto ordered, order_jobs(diff, std::move(jobs)));
-  if (!ordered.empty()) steps.push_back({"the jobs", state::RestoreJobs{std::move(ordered)}});
+  if (!ordered.empty()) add_job_steps(diff, std::move(ordered), &steps);
+  if (last) steps.push_back(std::move(*last));
   return steps;
 }
 
@@ -167,6 +235,7 @@ std::string to_json(const StateDiff& diff) {
   if (!diff.has_only_jobs) {
     object["objects_total"] = objects.total;
     object["objects"] = std::move(objects.shown);
+    object["includes_holds"] = diff.has_restrictions;
   }
   return json::serialize(object);
 }

@@ -1,5 +1,6 @@
 // The objects that differ between a fenced server and the cluster that fenced it: jobs, and every
-// other kind that a subject describes (core/state/subject.h). Pure functions.
+// other kind that a subject describes (core/state/subject.h), and the holds, drains and pauses.
+// Pure functions, except for read_object_page().
 #pragma once
 
 #include <cstddef>
@@ -29,7 +30,12 @@ struct StateDiff {
   std::string fenced_server;
   bool has_only_jobs = false;                       // One side cannot list anything else.
   std::map<std::string, Difference> differences{};  // By state::object_id().
+  bool has_restrictions = false;                    // Both sides list them.
 };
+
+// The objects from the key `from` on. Blocks on the disk.
+Result<rpc::ObjectPage> read_object_page(const store::Reader& state, const std::string& from,
+                                         std::size_t limit_bytes, Instant now);
 
 StateDiff compare_states(std::string fenced_server, const rpc::ObjectPage& fenced,
                          const rpc::ObjectPage& cluster);
@@ -38,7 +44,8 @@ struct MergeStep {
   std::string what;
   state::Request request;
 };
-// The writes that copy the fenced side's objects: one for each, and a last one for all jobs.
+// The writes that copy the fenced side's objects: one for each, and one for all jobs. A job that
+// the cluster lacks brings its hold.
 // NotFound or InvalidArgument: an ID has nothing to merge.
 Result<std::vector<MergeStep>> plan_merge(const StateDiff& diff,
                                           const std::vector<std::string>& ids);

@@ -51,7 +51,7 @@ class GrpcRecoveryClient final : public RecoveryClient {
 
   void list_objects(const std::string& address, std::string from, OnObjectPage done) override {
     const auto read = [](const v1::ListObjectsResponse& response) {
-      ObjectPage page{{}, response.next()};
+      ObjectPage page{.next = response.next(), .has_restrictions = response.has_restrictions()};
       for (const auto& row : response.rows()) page.rows[row.key()] = row.value();
       return page;
     };

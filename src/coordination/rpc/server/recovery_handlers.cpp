@@ -59,6 +59,7 @@ void Handlers::list_objects(const CallPtr& call, const grpc::ByteBuffer& request
         row.set_value(value);
       }
       response.set_next(page->next);
+      response.set_has_restrictions(page->has_restrictions);
       call->reply(response);
     });
   });

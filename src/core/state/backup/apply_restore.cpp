@@ -137,6 +137,20 @@ Result<void> remember_deleted_outcomes(Txn& txn, std::uint64_t uid) {
   return {};
 }
 
+Result<void> check_restore_id(const store::RestoreState& restore, std::uint64_t id) {
+  if (id == 0 || restore.id() != id) return fail(ErrorCode::Conflict, kOtherRestore);
+  return {};
+}
+
+Result<void> lose_runs(Txn& restored, std::uint64_t uid, Instant now) {
+  DK_ASSIGN(auto groups, list_messages<store::OpenGroup>(restored.batch(), keys::groups_of(uid)));
+  for (store::OpenGroup& group : groups) {
+    group.set_uid(uid);
+    DK_TRY(lose_run(restored, std::move(group), now));
+  }
+  return {};
+}
+
 Result<Outcome> apply_begin_restore(Txn& txn, const store::BeginRestoreCommand& command) {
   DK_ASSIGN(auto restore, txn.read<store::RestoreState>(keys::kRestore));
   if (command.id() == 0) return refuse(ErrorCode::InvalidArgument, "the restore has no ID");

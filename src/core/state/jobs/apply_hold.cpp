@@ -1,6 +1,7 @@
 // Holding and releasing a job. A hold stops a job without changing its definition;
 // may_start() acts on it, and the leader releases one whose end has passed.
 #include <cstddef>
+#include <map>
 #include <string>
 
 #include "core/state/features.h"
@@ -9,6 +10,7 @@
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
+#include "storage/store/generations.h"
 
 namespace dkron::state {
 
@@ -45,6 +47,25 @@ Result<Outcome> apply_hold_job(Txn& txn, const store::HoldJobCommand& command) {
   txn.put_state(definition, &state);
   DK_TRY(update_waiting(txn, definition, definition, state));
   return accept(state.hold());
+}
+
+// Jobs are matched by name, because a job that was created again has another uid.
+Result<void> carry_over_holds(Txn& txn, std::uint32_t generation) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kKeptHoldsVersion) return {};
+  std::map<std::string, store::JobState::Hold> holds;
+  DK_TRY(scan_prefix<store::JobState>(txn.batch(), "s/", [&holds](auto, const auto& job) {
+    if (job.has_hold()) holds[job.name()] = job.hold();
+    return true;
+  }));
+  store::GenerationBatch restored(txn.batch(), generation);
+  for (const auto& [name, hold] : holds) {
+    DK_ASSIGN(auto job, find_job_rows(restored, name));
+    if (!job) continue;
+    *job->state.mutable_hold() = hold;
+    restored.put(store::keys::state(job->state.uid()), to_row_bytes(job->state));
+  }
+  return {};
 }
 
 }  // namespace dkron::state

@@ -18,6 +18,14 @@ const char* describe_toggle(store::ToggleJobCommand::Wish wish) {
   }
 }
 
+std::string describe_restored(CommandTeller& teller, const store::RestoreObjectsCommand& command) {
+  // The teller follows the uids of new jobs.
+  for (const std::string& name : command.jobs()) teller.set_job(name);
+  std::string text = command.jobs().empty() ? command.object() : teller.job(command.jobs(0));
+  if (command.jobs_size() > 1) text += " and " + std::to_string(command.jobs_size() - 1) + " more";
+  return text + " restored from a snapshot";
+}
+
 std::string job_content(std::string_view value) {
   return to_row_bytes(without_origin(parse_as<store::JobDefinition>(value)));
 }
@@ -109,6 +117,9 @@ Subject jobs_subject() {
       command_row<apply_import_history, prepare_import_history>(
           Kind::ImportHistory, "ImportHistory", 6, Origin::User,
           [](auto&, auto& c) { return "history of job " + go::quote(c.name()) + " imported"; }),
+      command_row<apply_restore_objects, prepare_restore_objects>(
+          Kind::RestoreObjects, "RestoreObjects", kPartialRestoreVersion, Origin::User,
+          [](auto& teller, auto& c) { return describe_restored(teller, c); }),
   };
   subject.rows = {
       {.prefix = "j/",
@@ -138,6 +149,7 @@ Subject jobs_subject() {
   subject.hooks.run_ended = erase_ephemeral_job;
   subject.check_job = check_definition;
   subject.check = check_dependencies;
+  subject.merge = carry_over_holds;
   return subject;
 }
 

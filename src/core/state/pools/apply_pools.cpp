@@ -3,6 +3,7 @@
 #include "core/state/pools/pools.h"
 #include "core/state/pools/rules.h"
 #include "domain/model/rows.h"
+#include "storage/store/generations.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
@@ -74,6 +75,20 @@ Result<Outcome> apply_pause_pool(Txn& txn, const store::PausePoolCommand& comman
   txn.put(pool_key(pool->name()), *pool);
   txn.publish(PoolChanged{*pool});
   return accept(*pool);
+}
+
+Result<void> carry_over_pool_pauses(Txn& txn, std::uint32_t generation) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kKeptHoldsVersion) return {};
+  store::GenerationBatch restored(txn.batch(), generation);
+  DK_ASSIGN(const auto pools, list_pools(txn.batch()));
+  for (const store::Pool& current : pools) {
+    DK_ASSIGN(auto pool, find_pool(restored, current.name()));
+    if (!pool || !current.has_pause()) continue;
+    *pool->mutable_pause() = current.pause();
+    restored.put(pool_key(pool->name()), to_row_bytes(*pool));
+  }
+  return {};
 }
 
 Result<Outcome> apply_delete_pool(Txn& txn, const store::DeletePoolCommand& command) {

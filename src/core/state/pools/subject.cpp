@@ -81,6 +81,7 @@ Subject pools_subject() {
        .copy = copy_pool},
   };
   subject.check = check_pool_users;
+  subject.merge = carry_over_pool_pauses;
   return subject;
 }
 

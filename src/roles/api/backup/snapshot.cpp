@@ -11,6 +11,9 @@
 #include "core/archive/verify.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
+#include "restore.pb.h"
+#include "roles/api/cluster/body_fields.h"
+#include "roles/api/json_fields.h"
 #include "roles/api/routes.h"
 #include "roles/api/write_options.h"
 
@@ -129,10 +132,41 @@ void add_restore_steps(Router& router, const Services& services) {
   add(net::Method::Delete, "/v1/snapshot/restore/:id", Kind::GiveUp);
 }
 
+Result<store::RestoreObjectsCommand> read_restored_objects(const Exchange& exchange) {
+  DK_TRY(check_no_parameters(exchange));
+  DK_ASSIGN(const auto fields, read_fields(exchange, {"jobs", "object", "replace"}));
+  store::RestoreObjectsCommand command;
+  command.set_id(read_number(exchange.parameter(0)));
+  DK_ASSIGN(*command.mutable_object(), read_text_field(fields, "object"));
+  DK_ASSIGN(const auto replaces, read_bool_field(fields, "replace"));
+  command.set_replaces(replaces.value_or(false));
+  if (!fields.contains("jobs")) return command;
+  const auto names = json::try_value_to<std::vector<std::string>>(fields.at("jobs"));
+  if (!names) return invalid("jobs must be a list of names");
+  command.mutable_jobs()->Assign(names->begin(), names->end());
+  return command;
+}
+
+void post_restored_objects(const Services& services, const ExchangePtr& exchange) {
+  const auto command = read_restored_objects(*exchange);
+  if (!command) return exchange->error(command.error());
+  exchange->audit().detail = "objects to restore";
+  exchange->audit().names.assign(command->jobs().begin(), command->jobs().end());
+  if (!command->object().empty()) exchange->audit().names.push_back(command->object());
+  submit_and_respond<store::RestoreObjectsAnswer>(
+      services, exchange, state::Kind::RestoreObjects, *command, [exchange](const auto& answer) {
+        const json::array skipped(answer.skipped().begin(), answer.skipped().end());
+        exchange->json(200, json::serialize(json::object{{"skipped", skipped}}));
+      });
+}
+
 }  // namespace
 
 void add_backup_routes(Router& router, const Services& services) {
   add_restore_steps(router, services);
+  router.add(net::Method::Post, "/v1/snapshot/restore/:id/objects",
+             auth::with_current_token(auth::kAdmin), loop_handler(services, post_restored_objects),
+             {.body_limit_bytes = 65'536});
   auto& is_busy = router.make_state<std::atomic<bool>>(false);
   const auto verify = [&services, &is_busy](const ExchangePtr& exchange) {
     std::optional<std::vector<std::string>> keys;

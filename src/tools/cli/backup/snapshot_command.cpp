@@ -395,12 +395,16 @@ Command snapshot_command() {
       "restore", "Restore the cluster state from a snapshot",
       "Atomically replaces the jobs, calendars, pools, secrets and history of a running cluster\n"
       "with those in a snapshot. The set of servers does not change. The command first saves\n"
-      "the current state next to FILE, shows what will change, and asks for confirmation.",
+      "the current state next to FILE, shows what will change, and asks for confirmation.\n"
+      "With --only or --deleted, it restores chosen objects and changes nothing else.",
       restore_options(), restore_snapshot);
+  restoring.arguments = "FILE [NAME...]";
   restoring.rules = {{"data-dir", FlagRule::Kind::Requires, "as-new-cluster"},
                      {"disable-jobs", FlagRule::Kind::Requires, "as-new-cluster"},
                      {"paused", FlagRule::Kind::Requires, "as-new-cluster"},
                      {"node-name", FlagRule::Kind::Requires, "as-new-cluster"},
+                     {"only", FlagRule::Kind::Excludes, "as-new-cluster"},
+                     {"deleted", FlagRule::Kind::Excludes, "as-new-cluster"},
                      {"api-addr", FlagRule::Kind::Excludes, "as-new-cluster"}};
   group.commands = {
       std::move(saving),

@@ -1,7 +1,6 @@
 // `dkron snapshot restore`: the state of a snapshot becomes that of a running cluster, or of a new
 // one.
 #include <fcntl.h>
-#include <poll.h>
 #include <unistd.h>
 #include <cstdint>
 #include <filesystem>
@@ -15,29 +14,29 @@
 #include "coordination/recover/recovery.h"
 #include "core/archive/compare.h"
 #include "core/archive/new_cluster.h"
-#include "core/archive/pages.h"
 #include "core/state/access/access_rows.h"
-#include "core/state/subject.h"
+#include "core/state/restrictions.h"
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
+#include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "tools/cli/api_addresses.h"
+#include "tools/cli/backup/restore_upload.h"
 #include "tools/cli/backup/snapshot_location.h"
 #include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/backup/snapshot_support.h"
-#include "tools/cli/progress_bar.h"
 
 namespace dkron::cli {
 namespace {
 
-// A change of leadership takes seconds; every step may be repeated.
-constexpr Duration kAgainFor = seconds(30);
-constexpr int kAgainPauseMs = 200;
-
 constexpr std::array kRestoreOptions{
     kApiAddr,
     Option{"yes", Type::Bool, "", "Do not ask for confirmation"},
+    Option{"only", Type::Bool, "",
+           "Restore only the names after FILE: jobs, calendars/NAME, pools/NAME or secrets/NAME"},
+    Option{"deleted", Type::Bool, "",
+           "Restore only the jobs, calendars, pools and secrets that the cluster no longer has"},
     Option{"as-new-cluster", Type::Bool, "",
            "Create the data directory of a new cluster. Needs no running server."},
     Option{"disable-jobs", Type::Bool, "",
@@ -51,61 +50,6 @@ constexpr std::array kRestoreOptions{
     Option{"node-name", Type::String, "",
            "With --as-new-cluster, the name of the server that will use the directory"}};
 
-// ---- The steps, see state/restore_step.h
-
-class Upload {
- public:
-  explicit Upload(const ApiClient& client)
-      : client_(client), path_("/v1/snapshot/restore/" + std::to_string(make_id())) {}
-
-  Result<void> run(const Path& file) {
-    DK_ASSIGN(auto pages, archive::Pages::open(file));
-    DK_TRY(ask("POST", path_, {}));
-    std::error_code ignored;
-    auto sent = send(&pages, std::filesystem::file_size(file, ignored));
-    if (!sent) (void)client_.ask("DELETE", path_);  // It would be given up later anyway.
-    return sent;
-  }
-
- private:
-  static std::uint64_t make_id() {
-    std::uint64_t id = 0;
-    while (id == 0) id = system_random().next();
-    return id;
-  }
-
-  Result<void> send(archive::Pages* pages, std::uintmax_t file_bytes) {
-    ProgressBar progress("Restoring the snapshot");
-    std::uint64_t sent_bytes = 0;
-    std::uint64_t number = 0;
-    std::string page;
-    while (true) {
-      DK_ASSIGN(const auto found, pages->next(&page));
-      if (!found) return ask("POST", path_ + "/finish?pages=" + std::to_string(number), {});
-      DK_TRY(ask("PUT", path_ + "/" + std::to_string(++number), page));
-      sent_bytes += page.size();
-      progress.update(static_cast<double>(sent_bytes) / static_cast<double>(file_bytes));
-    }
-  }
-
-  Result<void> ask(const std::string& method, const std::string& path, const std::string& body) {
-    const Duration give_up_at = system_clock().steady() + kAgainFor;
-    while (true) {
-      const auto answer = client_.ask(method, path, body, Duration(0));
-      if (answer && ApiClient::is_success(*answer)) return {};
-      const bool may_pass = !answer || answer->status == 503;
-      if (!may_pass || system_clock().steady() >= give_up_at) {
-        return answer ? fail(ErrorCode::Internal, ApiClient::error_text(*answer))
-                      : fail(answer.error());
-      }
-      ::poll(nullptr, 0, kAgainPauseMs);
-    }
-  }
-
-  const ApiClient& client_;
-  const std::string path_;
-};
-
 // ---- What it changes
 
 void print_difference(const char* what, const archive::Difference::Objects& objects) {
@@ -113,6 +57,25 @@ void print_difference(const char* what, const archive::Difference::Objects& obje
   std::string names = joined(objects.names);
   if (objects.count > objects.names.size()) names += " ...";
   print_line("    " + std::to_string(objects.count) + " " + what + ": " + names);
+}
+
+void print_differences(const archive::Differences& differences, bool is_other_cluster) {
+  if (is_other_cluster) print_line("  the snapshot is from a different cluster");
+  for (const auto& [prefix, objects] : differences) {
+    const state::RowKind& kind = *state::find_object_kind(prefix);
+    if (kind.restore == state::Restore::Merged) {
+      print_line("  " + std::string(kind.json_name) + ": the current ones are kept");
+      if (is_other_cluster)
+        print_difference("added, unless that cluster was restored here before", objects.added);
+      continue;
+    }
+    print_line("  " + std::string(kind.json_name) + ":");
+    print_difference("added", objects.added);
+    print_difference("changed", objects.changed);
+    print_difference("removed", objects.removed);
+    print_difference(prefix == state::kHoldObjects ? "kept" : "kept paused", objects.kept);
+    print_line("    " + std::to_string(objects.same) + " unchanged");
+  }
 }
 
 Result<bool> is_confirmed(const Flags& flags) {
@@ -162,26 +125,64 @@ Result<void> show_difference(const Path& before, const Path& after,
   print_line("The cluster state (" + count_text(present.meta.jobs, "job") +
              ") will be replaced with the snapshot from " + to_seconds_text(meta.time) + " (" +
              count_text(meta.jobs, "job") + "):");
-  if (meta.cluster_id != present.meta.cluster_id)
-    print_line("  the snapshot is from a different cluster");
-  for (const auto& [prefix, objects] : difference) {
-    const state::RowKind& kind = *state::find_row_kind(prefix);
-    if (kind.restore == state::Restore::Merged) {
-      print_line("  " + std::string(kind.json_name) + ": the current ones are kept");
-      if (meta.cluster_id != present.meta.cluster_id)
-        print_difference("added, unless that cluster was restored here before", objects.added);
-      continue;
-    }
-    print_line("  " + std::string(kind.json_name) + ":");
-    print_difference("added", objects.added);
-    print_difference("changed", objects.changed);
-    print_difference("removed", objects.removed);
-    print_line("    " + std::to_string(objects.same) + " unchanged");
-  }
+  print_differences(difference, meta.cluster_id != present.meta.cluster_id);
   print_line(
       "Running backfills are canceled. The snapshot's unfinished runs are recorded as lost,\n"
       "and its queued runs are skipped.");
   return {};
+}
+
+// What is sent to a running cluster.
+struct RestorePlan {
+  Path file;
+  archive::Contents contents;
+  std::optional<archive::Selection> selection{};  // Nullopt: the whole snapshot.
+  std::unique_ptr<Scratch> scratch{};             // Holds the file of a selection.
+};
+
+// Also shows the plan. `current` is a snapshot of the cluster, with the contents `present`.
+Result<RestorePlan> plan_restore(const Path& file, const archive::Contents& contents,
+                                 const Path& current, const archive::Contents& present,
+                                 const Flags& flags) {
+  RestorePlan plan{file, contents};
+  if (!flags.is_on("only") && !flags.is_on("deleted")) {
+    DK_TRY(show_difference(current, file, present));
+    return plan;
+  }
+  const std::vector<std::string> names(flags.positional.begin() + 1, flags.positional.end());
+  DK_ASSIGN(plan.selection, archive::select_objects(file, current, names));
+  if (plan.selection->steps.empty()) {
+    print_line("The cluster has every job, calendar, pool and secret of the snapshot.");
+    return plan;
+  }
+  DK_ASSIGN(plan.scratch, Scratch::make());
+  plan.file = plan.scratch->path() / "selection";
+  DK_TRY(archive::write_selection(file, *plan.selection, plan.file));
+  DK_ASSIGN(plan.contents, archive::decode(plan.file));
+  DK_ASSIGN(const auto differences, archive::compare(current, plan.file, &plan.selection->keys));
+  print_line("Only these objects will be restored from the snapshot from " +
+             to_seconds_text(contents.meta.time) + ":");
+  print_differences(differences, contents.meta.cluster_id != present.meta.cluster_id);
+  if (plan.contents.meta.jobs > 0) {
+    print_line("The snapshot has " + count_text(plan.contents.meta.executions, "execution") +
+               " of these jobs. Added jobs continue with their next scheduled time.");
+  }
+  for (const std::string& name : plan.selection->missing_secrets)
+    print_line("warning: a job uses secrets/" + name + ", which the cluster does not have");
+  return plan;
+}
+
+Result<std::string> file_to_restore(const Flags& flags) {
+  const bool has_names = flags.positional.size() > 1;
+  if (flags.is_on("deleted") && has_names)
+    return usage_error("--deleted selects the objects itself; give either names or --deleted");
+  if (flags.is_on("deleted")) return single_file(flags);
+  if (flags.is_on("only") && !has_names) return usage_error("expected FILE --only NAME...");
+  if (!flags.is_on("only") && has_names) {
+    return usage_error("unexpected argument " + go::quote(flags.positional[1]) +
+                       ": to restore chosen objects, add --only");
+  }
+  return has_names ? flags.positional.front() : single_file(flags);
 }
 
 // `server` is null for a new cluster.
@@ -273,7 +274,7 @@ std::span<const Option> restore_options() {
 }
 
 Result<int> restore_snapshot(const Flags& flags) {
-  DK_ASSIGN(const auto source, single_file(flags).and_then(SnapshotLocation::fetch));
+  DK_ASSIGN(const auto source, file_to_restore(flags).and_then(SnapshotLocation::fetch));
   const Path& file = source.file();
   if (config::read_bool(flags.get("as-new-cluster", kRestoreOptions)))
     return make_new_cluster(file, flags);
@@ -293,8 +294,12 @@ Result<int> restore_snapshot(const Flags& flags) {
   const std::string target = "cluster " + std::to_string(present->meta.cluster_id) + " at " +
                              without_credentials(client.base_url());
   std::fprintf(stderr, "Target: %s\n", target.c_str());
-  DK_TRY(show_difference(safety, file, *present));
-  DK_TRY(warn_about_secrets(file, contents, keys, &client));
+  const auto plan = plan_restore(file, contents, safety, *present, flags);
+  if (!plan || (plan->selection && plan->selection->steps.empty())) {
+    std::filesystem::remove(safety, ignored);
+    return plan.map([](const RestorePlan&) { return 0; });
+  }
+  DK_TRY(warn_about_secrets(plan->file, plan->contents, keys, &client));
   const auto confirmed = is_confirmed(flags);
   if (!confirmed || !*confirmed) {
     std::filesystem::remove(safety, ignored);
@@ -308,7 +313,13 @@ Result<int> restore_snapshot(const Flags& flags) {
     return fail(stored.error().code, stored.error().message + "; nothing was changed");
   print_line("saved the current state to " + reserved.name());
   std::fflush(stdout);  // What follows takes its time.
-  DK_TRY(Upload(client).run(file));
+  if (plan->selection) {
+    DK_TRY(upload_selection(client, plan->file, *plan->selection));
+    print_line("restored " + count_text(plan->selection->keys.size(), "object") + " from " +
+               source.name());
+    return 0;
+  }
+  DK_TRY(upload_whole_snapshot(client, file));
   print_line("restored " + source.name());
   std::fflush(stdout);
   std::fprintf(stderr, "Replaced the state of %s\n", target.c_str());

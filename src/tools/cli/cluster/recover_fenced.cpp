@@ -71,7 +71,11 @@ std::string diff_gaps(const json::object& diff) {
     if (diff.contains(list) && shown != text_of(diff, total))
       text += "Only " + shown + " of " + text_of(diff, total) + " " + list + " are shown.\n";
   }
-  if (diff.contains("objects")) return text;
+  if (is_true(diff, "includes_holds")) return text;
+  if (diff.contains("objects")) {
+    return text +
+           "Holds, drains and pauses were not compared, because a server runs an older release.\n";
+  }
   return text +
          "Only jobs were compared, because a server runs an older release. Upgrade it to compare\n"
          "calendars, pools, secrets, tokens and policies before you let the server rejoin.\n";
@@ -224,9 +228,10 @@ std::vector<Command> fenced_server_commands() {
   diff.name = "diff";
   diff.summary = "List what differs between a fenced server and the cluster";
   diff.description =
-      "Compares the jobs, calendars, pools, policies, tokens and secrets of a fenced server with\n"
-      "those of the cluster that was recovered without it. --api-addr may name a server of either\n"
-      "side. With --format json, the output includes both definitions of each job.";
+      "Compares the jobs, calendars, pools, policies, tokens, secrets, holds, drains and pauses\n"
+      "of a fenced server with those of the cluster that was recovered without it. --api-addr may\n"
+      "name a server of either side. With --format json, the output includes both definitions of\n"
+      "each job.";
   diff.options = kDiffOptions;
   diff.run = run_diff;
   Command merge;

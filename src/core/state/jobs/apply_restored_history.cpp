@@ -1,0 +1,155 @@
+// Copies a job's history from a snapshot to the current job of that name, which has another uid.
+//
+// Only JobChanged is published, so nothing is notified and no retry or dependent job starts.
+#include <set>
+#include <utility>
+
+#include "backfill.pb.h"
+#include "core/state/backup/partial_restore.h"
+#include "core/state/jobs/rules.h"
+#include "core/state/runs/rules.h"
+#include "core/state/subject_builder.h"
+
+namespace dkron::state {
+namespace {
+
+class HistoryCopier {
+ public:
+  // Each is the rest of a key after the uid, and its value.
+  using Rows = std::vector<std::pair<std::string, std::string>>;
+
+  HistoryCopier(Txn& txn, const store::Reader& snapshot, std::uint64_t from, std::uint64_t to)
+      : txn_(txn), snapshot_(snapshot), from_(from), to_(to) {}
+
+  Result<Rows> read(const RowKind& kind) const {
+    const std::string start = owned_rows(kind, from_);
+    Rows rows;
+    DK_TRY(snapshot_.scan(start, store::keys::end_of(start), [&](auto key, auto value) {
+      rows.emplace_back(key.substr(start.size()), value);
+      return true;
+    }));
+    return rows;
+  }
+
+  Result<void> write(const RowKind& kind, const Rows& rows) {
+    for (const auto& [rest, value] : rows) {
+      DK_ASSIGN(const std::string row, with_current_uids(kind.prefix, value));
+      txn_.batch().put(owned_rows(kind, to_) + rest, row);
+    }
+    return {};
+  }
+
+ private:
+  // 0 if the cluster has no such job.
+  Result<std::uint64_t> find_uid(const std::string& name) const {
+    DK_ASSIGN(const auto job, txn_.read<store::JobDefinition>(store::keys::definition(name)));
+    return job.uid();
+  }
+
+  template <class Message>
+  static std::string with_uid(Message message, std::uint64_t uid) {
+    message.set_uid(uid);
+    return to_row_bytes(message);
+  }
+
+  Result<std::string> with_current_uids(std::string_view kind, const std::string& value) const {
+    if (kind == "h/") return with_uid(parse_as<store::JobDefinition>(value), to_);
+    if (kind == "b/") return with_uid(parse_as<store::Backfill>(value), to_);
+    if (kind == "y/p/") {
+      auto run = parse_as<store::PipelineRun>(value);
+      run.mutable_root()->set_uid(to_);
+      return to_row_bytes(run);
+    }
+    if (kind == "y/s/") {
+      auto step = parse_as<store::PipelineStep>(value);
+      DK_ASSIGN(const std::uint64_t uid, find_uid(step.job()));
+      return with_uid(std::move(step), uid);
+    }
+    if (kind != "x/") return value;
+    auto execution = parse_as<store::Execution>(value);
+    if (execution.root_uid() == 0) return value;
+    DK_ASSIGN(const auto root, snapshot_.get(store::keys::name_of(execution.root_uid())));
+    DK_ASSIGN(const std::uint64_t uid, find_uid(root.value_or("")));
+    execution.set_root_uid(uid);
+    return to_row_bytes(execution);
+  }
+
+  Txn& txn_;
+  const store::Reader& snapshot_;
+  const std::uint64_t from_;
+  const std::uint64_t to_;
+};
+
+// The job has its own state and name rows, and no run of the snapshot still waits for a parent.
+bool is_history_kind(const RowKind& kind) {
+  return kind.owner != Owner::None && kind.prefix != "s/" && kind.prefix != "u/" &&
+         kind.prefix != "p/";
+}
+
+// Saving the job has decided its identity, its next time and when it must next succeed.
+store::JobState with_archived_results(store::JobState saved, store::JobState archived) {
+  archived.set_uid(saved.uid());
+  archived.mutable_dependent_jobs()->Swap(saved.mutable_dependent_jobs());
+  archived.set_allocated_next(saved.release_next());
+  archived.set_allocated_success_deadline(saved.release_success_deadline());
+  archived.clear_is_success_overdue();
+  return archived;
+}
+
+}  // namespace
+
+Result<void> adopt_history(Txn& txn, const store::Reader& snapshot, const std::string& name) {
+  DK_ASSIGN(const auto archived, find_job_rows(snapshot, name));
+  DK_ASSIGN(const auto job, txn.find_job(name));
+  DK_ASSERT(archived && job && job->state.open_groups() == 0);
+  store::JobState state = with_archived_results(job->state, archived->state);
+  HistoryCopier copier(txn, snapshot, archived->state.uid(), state.uid());
+  for (const RowKind* kind : row_kinds()) {
+    if (!is_history_kind(*kind)) continue;
+    DK_ASSIGN(const auto rows, copier.read(*kind));
+    DK_TRY(copier.write(*kind, rows));
+    if (kind->prefix == "x/") state.set_execution_count(static_cast<std::uint32_t>(rows.size()));
+    if (kind->prefix == "l/") state.set_ledger_rows(static_cast<std::uint32_t>(rows.size()));
+  }
+  txn.put_state(job->definition, &state);
+  return {};
+}
+
+// A run of which the cluster has any record is left as it is, because that record is newer.
+Result<void> add_missing_executions(Txn& txn, const store::Reader& snapshot,
+                                    const std::string& name, const store::Time& now) {
+  DK_ASSIGN(const auto archived, find_job_rows(snapshot, name));
+  DK_ASSIGN(auto job, txn.find_job(name));
+  DK_ASSERT(archived && job);
+  store::JobState& state = job->state;
+  std::set<std::uint64_t> known;
+  for (const std::string& rows :
+       {store::keys::executions_of(state.uid()), store::keys::groups_of(state.uid())}) {
+    DK_TRY(txn.batch().scan(rows, store::keys::end_of(rows), [&known](auto key, auto) {
+      known.insert(store::keys::read_u64(key.substr(kUidKeyBytes)));
+      return true;
+    }));
+  }
+  // The job's retention has already passed the runs before this one.
+  const std::uint64_t oldest = store::keys::read_u64(
+      store::keys::executions_from(state.uid(), state.oldest_group()).substr(kUidKeyBytes));
+  const auto is_unwanted = [&](const auto& row) {
+    const std::uint64_t group = store::keys::read_u64(row.first);
+    return known.contains(group) || group < oldest;
+  };
+  HistoryCopier copier(txn, snapshot, archived->state.uid(), state.uid());
+  for (const RowKind* kind : {find_row_kind("x/"), find_row_kind("o/")}) {
+    DK_ASSIGN(auto rows, copier.read(*kind));
+    std::erase_if(rows, is_unwanted);
+    DK_TRY(copier.write(*kind, rows));
+    if (kind->prefix == "x/")
+      state.set_execution_count(state.execution_count() + static_cast<std::uint32_t>(rows.size()));
+  }
+  store::DoneCommand newest;
+  *newest.mutable_now() = now;
+  DK_TRY(trim_executions(txn, newest, job->definition, &state, false));
+  txn.put_state(job->definition, &state);
+  return {};
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,45 @@
+// How the Witness follows jobs through the restore of a snapshot, or of single jobs.
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "report.h"
+#include "restore.pb.h"
+#include "witness.h"
+
+namespace dkron::sim {
+
+void Witness::on_restore() {
+  jobs_.clear();
+  edits_.clear();
+  admitted_.clear();
+  must(state::visit_jobs(reader(), [this](const model::Job& job) {
+    watch_restored(job);
+    return true;
+  }));
+}
+
+void Witness::watch_restored(const model::Job& job) {
+  Watched& w = jobs_[job.uid];
+  w.job = must(state::require_job(reader(), job.name));
+  w.schedule = must(model::parse_schedule(w.job, TimeZone::utc()));
+  w.next = job.next;
+  w.newest = job.last_instant;
+}
+
+// For a job that exists, the restore is an edit. A deleted one continues after the restore
+// (docs/operations/backup.md, "Restoring single jobs").
+void Witness::on_restored_jobs(const std::string& payload) {
+  const auto command = decode<store::RestoreObjectsCommand>(payload);
+  for (const auto& plan : command.plans()) {
+    if (plan.replaced_uid() != 0) {
+      if (command.replaces()) on_set_job(plan.save(), {});
+      continue;
+    }
+    const auto job = must(state::find_job(reader(), plan.save().definition().name()));
+    if (!job) continue;  // Deleted in the same entry.
+    watch_restored(*job);
+    if (!job->next.is_zero() && job->next <= model::get_time(plan.save().now()))
+      fail_simulation("a restored job may repeat a time: " + say(jobs_[job->uid]));
+  }
+}
+
+}  // namespace dkron::sim
