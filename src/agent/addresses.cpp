@@ -117,6 +117,9 @@ std::map<std::string, std::string> member_tags(const config::Config& config,
   if (config.server && config.bootstrap_expect != 0)
     tags["expect"] = std::to_string(config.bootstrap_expect);
   if (config.server && config.is_passive) tags[std::string(cluster::kPassiveTag)] = "1";
+  if (config.is_witness) tags[std::string(cluster::kWitnessTag)] = "1";
+  if (config.leader_priority != 0)
+    tags[std::string(cluster::kPriorityTag)] = std::to_string(config.leader_priority);
   if (const auto& allowed = config.allowed_executors) {
     std::string& list = tags[std::string(cluster::kExecutorsTag)] = allowed->empty() ? "none" : "";
     for (const std::string& name : *allowed) list.append(list.empty() ? "" : ",").append(name);

@@ -65,9 +65,17 @@ std::string_view signal_name(int signal) {
 
 bool takes_effect_at_once(std::string_view setting) {
   // The beginnings of names; all settings of notifications are among them.
-  static constexpr std::string_view kKeyStarts[] = {
-      "tag",       "log-level",  "dog-statsd-tags",  "mail-",           "webhook-", "pre-webhook-",
-      "cronitor-", "agent-run-", "secrets-key-file", "max-running-jobs"};
+  static constexpr std::string_view kKeyStarts[] = {"tag",
+                                                    "log-level",
+                                                    "dog-statsd-tags",
+                                                    "mail-",
+                                                    "webhook-",
+                                                    "pre-webhook-",
+                                                    "cronitor-",
+                                                    "agent-run-",
+                                                    "secrets-key-file",
+                                                    "max-running-jobs",
+                                                    "leader-priority"};
   return std::any_of(std::begin(kKeyStarts), std::end(kKeyStarts),
                      [setting](std::string_view start) { return setting.starts_with(start); });
 }

@@ -31,7 +31,8 @@ constexpr Duration kRaftDeadPeerTimeout = milliseconds(2200);
 // The tags of a join token need not be in the configuration, but they take space too.
 Result<void> check_limit_fits(config::Config config, const Addresses& addresses,
                               const ManagedNode* managed) {
-  if (managed == nullptr || config.max_running_jobs == 0) return {};
+  if (managed == nullptr || (config.max_running_jobs == 0 && config.leader_priority == 0))
+    return {};
   managed->bind_tags(&config.tags);
   return check_tags_fit(config, addresses);
 }
@@ -430,6 +431,7 @@ Result<void> Core::reload(const config::Config& config) {
   if (auto loaded = security_.secrets().load_keys(config); !loaded) return loaded;
   options_.config.tags = config.tags;
   options_.config.max_running_jobs = config.max_running_jobs;
+  options_.config.leader_priority = config.leader_priority;
   if (push_ != nullptr) push_->set_dog_tags(config.statsd.dog_tags);
   refresh_tags();
   if (managed_ != nullptr) managed_->reload(config);

@@ -34,10 +34,12 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .peers = core.peers(),
       .client = core.client(),
       .make_nodes =
-          [&core](leader::RemoteRuns& remote) {
+          [&core, &replica](leader::RemoteRuns& remote) {
             return std::make_unique<leader::ClusterNodes>(
                 core.config().node_name, core.peers(), core.own_runs(), remote, core.executors(),
-                core.security().secrets().vault(), system_random());
+                core.security().secrets().vault(), system_random(),
+                cluster::SiteWatch(system_clock(), replica.raft(), core.peers(),
+                                   core.config().election_timeout()));
           },
       .executors = core.executors(),
       .lost_run_timeout = core.config().lost_run_limit,
@@ -57,6 +59,7 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .vault = &core.security().secrets().vault(),
       .check_workers = &core.request_workers(),
       .launch_options = {.catch_up_rate = core.config().catch_up_rate},
+      .is_witness = core.config().is_witness,
   };
 }
 
@@ -114,12 +117,13 @@ LeaderParts::LeaderParts(const Services& services)
   leader.add_duty({[&instruments = services.instruments] { instruments.scheduler_started(); }});
   // The election may mark the end of a partition.
   leader.add_duty({[&core] { core.membership().reach_failed(); }});
+  // After a recovery from a witness, it must add the server that will succeed it.
   leader.add_duty({[this, &core] {
                      const Duration since = system_clock().steady();
                      group_keeper.start();
                      core.timings().reconcile.observe(system_clock().steady() - since);
                    },
-                   [this] { group_keeper.stop(); }});
+                   [this] { group_keeper.stop(); }, true});
   leader.add_duty(leader::Duty::of(version_keeper));
   leader.add_duty(leader::Duty::of(region_keeper));
   leader.add_duty(leader::Duty::of(snapshots));

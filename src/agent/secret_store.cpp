@@ -62,6 +62,7 @@ Result<void> SecretStore::load_keys(const config::Config& config) {
   if (!keys) return fail(keys.error());
   for (const std::string& warning : warnings) log::warning("config: " + warning);
   if (!keys->is_empty()) log::info("secrets: Loaded the keys", {{"first_key", keys->first_id()}});
+  if (config.is_witness) vault_.set_witness();
   file_keys_ = std::move(*keys);
   vault_.set_keys(managed_keys_.followed_by(file_keys_));
   return {};
@@ -92,6 +93,7 @@ Result<void> SecretStore::follow(server::Replica& replica) {
 }
 
 std::size_t SecretStore::count_undecryptable() const {
+  if (vault_.is_witness()) return 0;
   const auto count = std::ranges::count_if(vault_.table(), [this](const auto& entry) {
     return !vault_.keys().has_id(entry.second.value().key_id());
   });

@@ -16,6 +16,7 @@
 #include "coordination/cluster/dkron4_guard.h"
 #include "coordination/recover/online/live_group.h"
 #include "coordination/recover/recovery.h"
+#include "coordination/recover/witness/witness.h"
 #include "lib/base/log.h"
 #include "lib/base/try.h"
 #include "roles/node/node_calls.h"
@@ -43,6 +44,7 @@ class ServerDaemon final : public Daemon {
     if (opened) opened = open_runs();
     if (opened) opened = open_replica();
     if (opened && fence_) return {};
+    if (opened) opened = recover::set_witness_mark(config().data_dir, config().is_witness);
     if (opened) opened = open_cluster();
     if (opened) opened = open_rpc();
     if (opened) opened = open_api();
@@ -61,6 +63,7 @@ class ServerDaemon final : public Daemon {
   Result<void> reload(const config::Config& config) override {
     auto reloaded = core_.reload(config);
     if (reloaded) parts_->reload(config);
+    if (reloaded) health_->reload(config);
     return reloaded;
   }
   void dump_metrics() override { core_.dump_metrics(); }

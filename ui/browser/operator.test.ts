@@ -8,6 +8,7 @@ const servers = ['server1', 'server2', 'server3'].map((name) => new Server(name,
 let browser: Browser;
 
 beforeAll(async () => {
+  for (const server of servers) server.flags.push(`--datacenter=${server === servers[0] ? 'west' : 'east'}`);
   [browser] = await Promise.all([launch(), servers[0]!.start()]);
   await Promise.all(servers.slice(1).map((server) => server.start(servers[0])));
   await Promise.all(servers.map((server) => server.leader()));
@@ -27,6 +28,8 @@ test('pause the scheduler, drain a node, transfer leadership and remove a server
     within.getByRole('button', { name, exact: true }).click();
   const row = page.getByRole('row', { name: other.name });
   await page.getByText('Failure tolerance: 1.').waitFor();
+  await page.getByText('Site west has 1 voter. The cluster continues without it.').waitFor();
+  await page.getByText(/Warning: the cluster stops if it loses site east/).waitFor();
 
   await press('Pause scheduler …');
   await press('Pause scheduler', dialog);

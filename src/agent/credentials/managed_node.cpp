@@ -44,7 +44,7 @@ Result<void> ManagedNode::open() {
   const trust::View& view = *keeper_.view();
   applied_digest_ = view.digest;
   check();
-  if (!view.is_server()) return {};
+  if (!view.holds_keys()) return {};
   return core_.security().secrets().set_managed_keys(trust::secrets_keys_text(view.keys()));
 }
 
@@ -93,7 +93,7 @@ Result<void> ManagedNode::apply() {
   // Closing the connections between servers would cause an election.
   const std::string servers = joined(view.state.servers(), " ", &store::ServerAddress::key);
   if (!has_same_trust) net::close_untrusted_connections(*core_.tls(), retired, servers);
-  if (view.is_server())
+  if (view.holds_keys())
     DK_TRY(core_.security().secrets().set_managed_keys(trust::secrets_keys_text(view.keys())));
   if (core_.is_member())
     DK_TRY(core_.membership().gossip_service().set_managed_keys(gossip_keys()));

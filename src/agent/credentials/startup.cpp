@@ -68,8 +68,8 @@ Result<trust::Credentials> join_at_startup(const config::Config& config) {
   DK_TRY(check_has_source(config));
   for (net::LogLimit log_limit;; ::poll(nullptr, 0, kJoinRetryMs)) {
     auto joined =
-        trust::read_configured_token(config.credentials)
-            .and_then([&config](const trust::JoinToken& token) -> Result<trust::Credentials> {
+        trust::read_configured_token(config).and_then(
+            [&config](const trust::JoinToken& token) -> Result<trust::Credentials> {
               if (config.server && !token.is_server)
                 return invalid(
                     "the join token is for an agent, but this node is configured as a server");
@@ -107,7 +107,7 @@ Result<config::Loaded> load_with_credentials(const config::Sources& sources,
   DK_ASSIGN(const auto state, credential_store_of(config).read_state());
   const store::NodeIdentity& identity = state.identity();
   if ((loaded.has_explicit_name && config.node_name != identity.name()) ||
-      (config.server && !identity.is_server())) {
+      (config.server && !identity.is_server()) || (config.is_witness && !identity.is_witness())) {
     return invalid("config: the credentials in " + config.credentials.directory.string() +
                    " are for the " + state::role_of(identity) + " " + go::quote(identity.name()) +
                    ". A node cannot change its name or role; remove it, and join with a new token");
@@ -115,6 +115,7 @@ Result<config::Loaded> load_with_credentials(const config::Sources& sources,
   config::Sources pinned = sources;
   pinned.flags.given["node-name"] = {identity.name()};
   if (identity.is_server()) pinned.flags.given["server"] = {"true"};
+  if (identity.is_witness()) pinned.flags.given["witness"] = {"true"};
   DK_ASSIGN(loaded, load(pinned));
   config.retry_join.insert(config.retry_join.end(), config.join.begin(), config.join.end());
   for (const store::ServerAddress& server : state.servers()) {
@@ -130,7 +131,7 @@ Result<void> check_credentials(const config::Config& config) {
   if (store.has_joined()) {
     DK_ASSIGN(credentials, store.load());
   } else if (!has_manual_credentials(config)) {
-    const auto token = trust::read_configured_token(config.credentials);
+    const auto token = trust::read_configured_token(config);
     if (!token && token.error().code != ErrorCode::NotFound) return fail(token.error());
     return check_has_source(config);
   }

@@ -13,14 +13,11 @@
 #include "lib/base/log.h"
 #include "lib/base/paths.h"
 #include "lib/base/text/lists.h"
+#include "node_report.pb.h"
 #include "roles/leader/run_requirement.h"
 
 namespace dkron::agent {
 namespace {
-
-// The reports of the other servers must be newer than the secret or the key that caused the
-// problem, because they may have it too.
-constexpr Duration kKeylessLeaderDelay = seconds(5);
 
 cluster::Findings check_waits(const leader::Leader& leader) {
   constexpr std::size_t kPoolsShown = 5;
@@ -121,19 +118,23 @@ ServerHealth::ServerHealth(const Services& services)
                      return may_be_unset(read_machine_clock(system_clock().wall())) ||
                             monitor_.may_be_behind(state::kClockBack);
                    }),
-      timer_(services.core.loop().make_timer()) {
+      steering_({services.core.loop(), system_clock(), services.replica.raft(),
+                 services.core.peers(), services.parts.hand_over, services.core.config().node_name,
+                 services.core.config().election_timeout(),
+                 std::bind_front(&ServerHealth::health_of, this)}),
+      settings_(cluster::digest_settings(services.core.config())) {
   services.parts.leader.add_duty(
       {[this] { clock_check_.start(); }, [this] { clock_check_.stop(); }});
   services.parts.leader.add_duty({[this] { leading_since_ = system_clock().steady(); }});
   services.replica.subscribe(server::Replica::Stage::AfterIndex,
                              [this](const state::Change& change) { state::notify(*this, change); });
-  steer_leadership();
-  services.parts.hand_over.avoid([this] { return servers_to_avoid(); });
+  services.parts.leader.add_duty(leader::Duty::of(steering_, true));
   if (services.parts.backup != nullptr) backup_.emplace(services.core, services.parts, monitor_);
 }
 
 void ServerHealth::write_report(v1::NodeReport* report) const {
   cluster::write_report(monitor_.report(), system_clock().wall(), report);
+  report->mutable_setting_digests()->insert(settings_.begin(), settings_.end());
   cluster::write_loads(monitor_.loads(false), report);
   if (backup_) backup_->write_report(report);
 }
@@ -170,6 +171,7 @@ cluster::Findings ServerHealth::own_findings() const {
   if (backup_) add_findings(&found, backup_->findings(services_.replica.raft().status()));
   if (!services_.parts.leader.is_established()) return found;
   add_findings(&found, services_.credential_findings());
+  add_findings(&found, check_standby_settings());
   add_findings(&found, check_delay(services_.parts.leader.launcher().delay()));
   add_findings(&found, check_schedule_clock(name, clock_check_));
   add_findings(&found, check_paused_pools(services_.parts.leader));
@@ -208,7 +210,10 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
   }
   if (services_.replica.is_scheduler_paused()) facts.scheduler_pause = "by an operator";
   for (const auto& [name, peer] : services_.core.peers().all()) {
-    if (peer.is_server) facts.server_versions[name] = cluster::tag_of(peer.tags, "version");
+    if (peer.is_server) {
+      facts.server_versions[name] = cluster::tag_of(peer.tags, "version");
+      facts.server_placements[name] = {peer.datacenter, peer.is_witness, peer.leader_priority};
+    }
     if (peer.is_alive() && peer.is_dkron4_server()) facts.dkron4_servers.insert(name);
     if (has_leader && peer.is_alive() && peer.max_running_jobs != 0 &&
         services_.replica.cluster_version() < 9) {
@@ -232,46 +237,30 @@ std::optional<bool> ServerHealth::can_decrypt(const std::string& server) const {
   return !has_finding(*report, "secrets_undecryptable", server);
 }
 
-std::string ServerHealth::find_successor() const {
-  std::string successor;
-  for (const raft::Server& server : services_.replica.raft().status().configuration) {
-    const std::string& name = server.node_name;
-    const cluster::Findings* report = monitor_.find_report(name);
-    if (!server.is_voter || report == nullptr) continue;
-    if (!has_finding(*report, "secrets_undecryptable", name) &&
-        !has_finding(*report, "voter_stuck", name) && !has_finding(*report, "disk_full", name))
-      successor = name;
-  }
-  return successor;
+std::optional<cluster::LeaderSteering::Health> ServerHealth::health_of(
+    const std::string& server) const {
+  const std::optional<bool> has_keys = can_decrypt(server);
+  if (!has_keys) return std::nullopt;
+  const cluster::Findings* report = monitor_.find_report(server);
+  const bool has_fault = report != nullptr && (has_finding(*report, "voter_stuck", server) ||
+                                               has_finding(*report, "disk_full", server) ||
+                                               has_finding(*report, "clock_skew", server));
+  return {{*has_keys, !has_fault}};
 }
 
-// Non-voters count, because a region switch promotes them just before its transfer. Voters without
-// the keys stay eligible if no other voter can lead.
-std::set<std::string> ServerHealth::servers_to_avoid() const {
-  const bool has_successor = !find_successor().empty();
-  std::set<std::string> keyless;
-  for (const raft::Server& server : services_.replica.raft().status().configuration) {
-    if ((has_successor || !server.is_voter) && !can_decrypt(server.node_name).value_or(true))
-      keyless.insert(server.node_name);
+cluster::Findings ServerHealth::check_standby_settings() const {
+  cluster::Findings found;
+  for (const cluster::Peer* server : services_.core.peers().alive_servers()) {
+    if (!server->is_standby || server->is_witness) continue;
+    const std::string& name = server->name;
+    add_findings(&found, cluster::compare_settings(settings_, name, monitor_.settings_of(name)));
   }
-  return keyless;
+  return found;
 }
 
-void ServerHealth::steer_leadership() {
-  timer_->start(cluster::HealthMonitor::kTick, [this] { steer_leadership(); });
-  const std::string successor = find_successor();
-  const Duration now = system_clock().steady();
-  if (services_.core.security().secrets().count_undecryptable() == 0)
-    next_transfer_at_ = now + kKeylessLeaderDelay;
-  if (now < next_transfer_at_ || successor.empty() || !services_.parts.leader.is_established())
-    return;
-  next_transfer_at_ = now + kKeylessLeaderDelay;
-  log::warning("secrets: Transferring leadership, because this server cannot decrypt all secrets",
-               {{"to", successor}});
-  services_.parts.hand_over.start(successor, [](const Result<void>& result) {
-    if (!result)
-      log::warning("secrets: Could not transfer leadership", {{"error", result.error()}});
-  });
+void ServerHealth::reload(config::Config config) {
+  config.snapshots = services_.core.config().snapshots;  // They need a restart.
+  settings_ = cluster::digest_settings(config);
 }
 
 }  // namespace dkron::agent

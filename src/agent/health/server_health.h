@@ -1,7 +1,7 @@
 // ServerHealth: gathers the facts for the health assessment from the parts of a server.
 //
-// It also keeps the leadership away from servers that cannot decrypt the secrets, and runs the
-// ClockCheck of a new leader, which needs the other servers' clocks. Main loop's thread.
+// It also runs the leader's duties that need the other servers' reports: LeaderSteering and
+// ClockCheck. Main loop's thread.
 #pragma once
 
 #include <functional>
@@ -19,6 +19,7 @@
 #include "coordination/cluster/health/monitor.h"
 #include "coordination/cluster/leaderless.h"
 #include "coordination/cluster/regions/region_monitor.h"
+#include "coordination/cluster/sites/leader_steering.h"
 #include "coordination/recover/online/coordinator.h"
 #include "core/runner/due/clock_check.h"
 
@@ -40,6 +41,7 @@ class ServerHealth {
   cluster::RegionMonitor& regions() { return regions_; }
   cluster::ClusterFacts facts(const model::RaftConfiguration& peers) const;
   void write_report(v1::NodeReport* report) const;
+  void reload(config::Config config);
 
   void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted&) {
@@ -60,10 +62,8 @@ class ServerHealth {
   std::optional<Instant> last_snapshot() const;
   cluster::Findings own_findings() const;
   std::optional<bool> can_decrypt(const std::string& server) const;
-  // Another voter that is fit to lead and can decrypt the secrets, or empty.
-  std::string find_successor() const;
-  std::set<std::string> servers_to_avoid() const;
-  void steer_leadership();
+  std::optional<cluster::LeaderSteering::Health> health_of(const std::string& server) const;
+  cluster::Findings check_standby_settings() const;
 
   Services services_;
   Sampled<SnapshotFile> snapshot_file_;
@@ -71,9 +71,9 @@ class ServerHealth {
   cluster::JobCoverage coverage_;
   cluster::RegionMonitor regions_;
   runner::ClockCheck clock_check_;
-  std::unique_ptr<Timer> timer_;
-  Duration leading_since_{0};  // Steady time, like the next one.
-  Duration next_transfer_at_{0};
+  cluster::LeaderSteering steering_;
+  cluster::SettingDigests settings_;
+  Duration leading_since_{0};           // Steady time.
   std::optional<BackupHealth> backup_;  // Only with snapshot-continuous.
 };
 

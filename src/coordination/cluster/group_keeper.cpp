@@ -73,7 +73,7 @@ std::optional<GroupStep> removal(const GroupView& view, const raft::Server& serv
   if (step.reason.empty()) return std::nullopt;
   // The servers that are alive must be able to decide alone once it is out.
   const Voters rest = count_voters(view.raft, view.peers, view.own_name, server.node_name);
-  if (server.is_voter && !rest.have_majority()) return std::nullopt;
+  if (server.is_voter && !(rest.have_majority() && check_can_lead(rest))) return std::nullopt;
   return step;
 }
 

@@ -31,7 +31,7 @@ void HandOver::transfer(Waiting next) {
   raft::Successor successor;
   const auto avoided = avoided_ ? avoided_() : std::set<std::string>();
   for (const auto& [name, peer] : services_.peers.all()) {
-    if (peer.is_draining || (next.node_name.empty() && avoided.contains(name)))
+    if (peer.is_draining || peer.is_witness || (next.node_name.empty() && avoided.contains(name)))
       successor.except.push_back(name);
   }
   const Peer* named = services_.peers.find(next.node_name);
@@ -39,6 +39,10 @@ void HandOver::transfer(Waiting next) {
     return next.done(
         fail(ErrorCode::Conflict,
              "server " + next.node_name + " is shutting down, so it cannot become the leader"));
+  }
+  if (named != nullptr && named->is_witness) {
+    return next.done(fail(ErrorCode::Conflict, "server " + next.node_name +
+                                                   " is a witness, so it cannot be the leader"));
   }
   successor.node_name = std::move(next.node_name);
   services_.transfer(std::move(successor), std::move(next.done));

@@ -43,8 +43,8 @@ class HandOver {
   void avoid(std::function<std::set<std::string>()> names) { avoided_ = std::move(names); }
 
   // To the named server, or to the best one when it is "". `done` as of
-  // raft::Node::transfer_leadership; Conflict: the named server is going down. Who goes down is
-  // never chosen.
+  // raft::Node::transfer_leadership; Conflict: the named server is shutting down or is a witness.
+  // Such a server is never chosen.
   void start(std::string node_name, OnDone done);
 
  private:

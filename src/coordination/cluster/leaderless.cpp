@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "coordination/cluster/health/checks.h"
 #include "coordination/cluster/voters.h"
 #include "core/state/cluster/regions.h"
 #include "lib/base/log.h"
@@ -87,6 +88,8 @@ Finding Leaderless::finding() const {
         "no_leader", name,
         "no leader: this server " + state + " and cannot tell whether quorum is lost");
   }
+  if (status.has_leader && services_.peers.is_witness(status.leader_name))
+    return leading_witness(status.leader_name);
   const store::Regions& regions = services_.peers.regions();
   if (state::is_standby(regions, name) && !regions.has_unfinished_switch()) {
     return make_finding("active_region_unreachable", "",
@@ -113,7 +116,7 @@ void Leaderless::look() {
   timer_->start(kLookEvery, [this] { look(); });
   const raft::Status status = services_.raft.status();
   const Duration now = services_.clock.steady();
-  if (status.has_leader) {
+  if (status.has_leader && !services_.peers.is_witness(status.leader_name)) {
     if (said_at_)
       log::info("dkron: The cluster has a leader again", {{"leader", status.leader_name}});
     since_.reset();

@@ -65,7 +65,7 @@ Result<void> LeaveCheck::verdict(const std::string& leaving, std::size_t respond
     return fail(ErrorCode::Conflict,
                 "the standbys would be left without a voter. Run `dkron region switch` first");
   }
-  if (!is_voter || others.total == 0 || others.have_majority()) return {};
+  if (!is_voter || others.total == 0 || others.have_majority()) return check_can_lead(others);
   return fail(ErrorCode::Conflict,
               "the cluster would lose quorum (without this server: " + describe(others) +
                   "). Start or remove the missing servers first");

@@ -21,7 +21,10 @@ Peer to_peer(const gossip::Member& member, gossip::Tags tags) {
   peer.rpc_address = peer.told_address = tag_of(tags, "rpc_addr");
   peer.is_server = tag_of(tags, "server") == "true";
   peer.is_passive = tags.contains(std::string(kPassiveTag));
+  peer.is_witness = peer.is_server && tags.contains(std::string(kWitnessTag));
+  peer.leader_priority = leading_number<std::uint32_t>(tag_of(tags, kPriorityTag));
   peer.region = tag_of(tags, "region");
+  peer.datacenter = model::to_valid_utf8(tag_of(tags, "dc"));
   peer.journal = leading_number<std::uint64_t>(tag_of(tags, kLedgerTag));
   peer.leaves_for_good = tags.contains(std::string(kLeavingTag));
   peer.is_draining = tags.contains(std::string(kDrainingTag));
@@ -65,7 +68,7 @@ gossip::Tags::const_iterator find_tag(const gossip::Tags& tags, const std::strin
 }
 
 bool has_tags(const Peer& peer, const Wish& wish) {
-  if (peer.is_unregistered) return false;
+  if (peer.is_unregistered || peer.is_witness) return false;
   return std::all_of(wish.tags.begin(), wish.tags.end(), [&peer](const auto& tag) {
     const auto own = find_tag(peer.tags, tag.first);
     return own != peer.tags.end() && own->second == tag.second;
@@ -91,6 +94,7 @@ bool is_listed(const std::string& list, std::string_view name) {
 std::string why_excluded(const Peer& peer, const Wish& wish, bool is_drained,
                          const ExecutorNeed& executor) {
   if (peer.is_unregistered) return "is not registered";
+  if (peer.is_witness) return "is a witness";
   if (peer.is_standby) return "is in region " + go::quote(peer.region) + ", which is not active";
   for (const auto& [name, wanted] : wish.tags) {
     const auto own = find_tag(peer.tags, name);
@@ -330,8 +334,9 @@ std::string PeerTable::rpc_address(const std::string& name,
 }
 
 bool PeerTable::is_first_server(const std::string& name) const {
-  const auto servers = nearest_servers();
-  return servers.empty() || name <= servers.front()->name;
+  return std::ranges::all_of(nearest_servers(), [&](const Peer* server) {
+    return std::pair(is_witness(name), name) <= std::pair(server->is_witness, server->name);
+  });
 }
 
 bool PeerTable::has_epoch(std::uint64_t recovery_epoch) const {

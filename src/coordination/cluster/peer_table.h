@@ -55,6 +55,10 @@ inline constexpr std::string_view kKeysTag = "dkron:keys";
 inline constexpr std::string_view kMaxJobsTag = "dkron:max_jobs";
 // Present on a server with federation-mode passive.
 inline constexpr std::string_view kPassiveTag = "dkron:passive";
+// Present on a witness.
+inline constexpr std::string_view kWitnessTag = "dkron:witness";
+// The server's leader-priority, unless it is 0.
+inline constexpr std::string_view kPriorityTag = "dkron:priority";
 
 state::ClusterVersion max_version_of(const gossip::Tags& tags);
 
@@ -81,8 +85,11 @@ struct Peer {
   bool is_unregistered = false;  // It gets no runs.
   bool is_standby = false;       // It gets none either, because another region is active.
   bool is_passive = false;
+  bool is_witness = false;
+  std::uint32_t leader_priority = 0;
   std::uint32_t max_running_jobs = 0;  // 0: no limit.
   std::string region;
+  std::string datacenter;
   int expect = 0;          // Its bootstrap-expect.
   std::string cluster_id;  // Empty: of no cluster yet, or a node that has none.
   std::string recovery_epoch;
@@ -124,10 +131,16 @@ class PeerTable {
   bool set_regions(const store::Regions& regions);
   const store::Regions& regions() const { return regions_; }
   const std::string& own_region() const { return region_; }
+  const std::string& active_region() const {
+    return regions_.active().empty() ? region_ : regions_.active();
+  }
   // The live servers that belong to no cluster yet, of any region.
   const std::map<std::string, Peer>& empty_servers() const { return empty_servers_; }
   bool is_standby(const std::string& name) const {
     return find(name) != nullptr && find(name)->is_standby;
+  }
+  bool is_witness(const std::string& name) const {
+    return find(name) != nullptr && find(name)->is_witness;
   }
   // Whether select() would find a node if that region were active.
   bool can_run_in(const std::string& region, const model::StringMap& tags,
@@ -160,6 +173,7 @@ class PeerTable {
   // Those of this node's region; if there is none, the others.
   std::vector<const Peer*> nearest_servers() const;
   // Whether this one sorts first among the region's live servers: one server acts for all.
+  // Witnesses sort last.
   bool is_first_server(const std::string& name) const;
   // Whether a server that has gone through this recovery, or a later one, is alive.
   bool has_epoch(std::uint64_t recovery_epoch) const;

@@ -10,6 +10,7 @@ Voters count_voters(const raft::Status& status, const PeerTable& peers, std::str
   for (const raft::Server& server : status.configuration) {
     if (!server.is_voter || server.node_name == without) continue;
     ++voters.total;
+    if (peers.is_witness(server.node_name)) ++voters.witnesses;
     const bool is_silent =
         std::find(status.silent.begin(), status.silent.end(), server.id) != status.silent.end();
     if (server.node_name == own_name || (peers.is_alive_server(server.node_name) && !is_silent)) {
@@ -21,6 +22,13 @@ Voters count_voters(const raft::Status& status, const PeerTable& peers, std::str
     }
   }
   return voters;
+}
+
+Result<void> check_can_lead(const Voters& rest) {
+  if (rest.total == 0 || rest.witnesses < rest.total) return {};
+  return fail(ErrorCode::Conflict,
+              "only witnesses would remain, and they cannot schedule. Add a server, or remove the "
+              "witnesses first");
 }
 
 std::string describe(const Voters& voters) {

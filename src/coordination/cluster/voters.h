@@ -17,6 +17,7 @@ struct Voters {
   std::size_t total = 0;
   std::size_t alive = 0;              // Without those that make no progress.
   std::vector<raft::Server> missing;  // Those that are down or unreachable.
+  std::size_t witnesses = 0;
 
   bool have_majority() const { return alive > total / 2; }
 };
@@ -24,6 +25,9 @@ struct Voters {
 // All but `without`; this server counts as alive.
 Voters count_voters(const raft::Status& status, const PeerTable& peers, std::string_view own_name,
                     std::string_view without = {});
+
+// Conflict if the voters that a removal would leave are all witnesses.
+Result<void> check_can_lead(const Voters& rest);
 
 // For example, "1 of 3 voters reachable, 2 required".
 std::string describe(const Voters& voters);

@@ -8,6 +8,7 @@
 #include "coordination/recover/outdated_mark.h"
 #include "coordination/recover/recovery.h"
 #include "coordination/recover/state_source.h"
+#include "coordination/recover/witness/witness.h"
 #include "core/state/command_teller.h"
 #include "core/state/manifest.h"
 #include "core/state/views.h"
@@ -189,6 +190,7 @@ Result<Inspection> inspect(const Path& data) {
     found.cluster_id = (*stored)->identity.cluster_id;
     found.recovery_epoch = (*stored)->identity.recovery_epoch;
   }
+  found.is_witness = has_witness_mark(data);
   found.has_peers_file = std::filesystem::exists(data / "raft" / "peers.json", error);
   if (const auto fence = read_fence(data); fence && *fence) found.fenced_by = (*fence)->epoch;
   const auto scratch = Scratch::make();
@@ -308,6 +310,7 @@ std::string verdict(const Inspection& found) {
     text += ". The server cannot start: " + found.start_problem +
             ". If no other server has the data, `dkron recover` can repair it";
   }
+  if (found.is_witness) text += ". The server is a witness";
   if (found.fenced_by != 0) text += ". The server is fenced: the cluster was recovered without it";
   if (found.has_peers_file) text += ". The server will process raft/peers.json at its next start";
   return text;

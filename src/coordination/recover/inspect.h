@@ -50,6 +50,7 @@ struct Inspection {
   std::uint64_t cluster_id = 0;
   std::uint64_t recovery_epoch = 0;
   bool has_peers_file = false;
+  bool is_witness = false;
   bool has_leader = false;  // The server runs, and knows one.
   std::string backup;       // Where the data lies that a recovery has put aside; empty: nowhere.
   std::string damage;       // Why the log cannot be used, and the rest is zero; empty: it can.

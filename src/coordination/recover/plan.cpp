@@ -6,7 +6,9 @@
 
 #include "coordination/recover/apart.h"
 #include "coordination/recover/json_members.h"
+#include "coordination/recover/witness/witness.h"
 #include "lib/base/checksum.h"
+#include "lib/base/try.h"
 
 namespace dkron::recover {
 namespace {
@@ -85,7 +87,8 @@ void prefer_region(const std::string& asked, std::vector<Inspection>* usable) {
 
 std::vector<std::string> warnings_about(const Inspection& chosen) {
   std::vector<std::string> warnings;
-  if (const auto secrets = undecryptable_of(chosen, chosen.outlook.secrets); !secrets.empty()) {
+  if (const auto secrets = undecryptable_of(chosen, chosen.outlook.secrets);
+      !secrets.empty() && !chosen.is_witness) {
     warnings.push_back(chosen.node_name + (chosen.secret_keys ? " cannot" : " may be unable to") +
                        " decrypt " + secrets +
                        ". Jobs that use them fail unless its secrets-key-file has the key.");
@@ -209,7 +212,8 @@ void warn_about_regions(const Sorted& sorted, const std::string& asked,
   auto wanted = std::ranges::find(sorted.usable, "", standby_region_of);
   if (wanted == sorted.usable.end())
     wanted = std::ranges::find(sorted.usable, asked, standby_region_of);
-  if (wanted != sorted.usable.end() && standby_region_of(*wanted) != chosen) {
+  if (wanted != sorted.usable.end() && !wanted->is_witness &&
+      standby_region_of(*wanted) != chosen) {
     warnings->push_back(wanted->node_name + " survives, but region " + chosen +
                         " has newer data or the secrets key. "
                         "To move afterwards, run `dkron region switch`.");
@@ -352,6 +356,7 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   const std::string asked_region = asked != nullptr ? standby_region_of(*asked) : "";
   prefer_region(asked_region, &sorted->usable);
   prefer_key_holder(&sorted->usable);
+  std::ranges::stable_sort(with_best_log(&sorted->usable), {}, &Inspection::is_witness);
   const Inspection& best = sorted->usable.front();
   const std::uint64_t certain = certain_of(*sorted);
   if (certain > best.last_index && !options.up_to) {
@@ -392,6 +397,7 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   plan.outlook = best.outlook;
   plan.valid_until = valid_until(best.outlook, now);
   plan.warnings = warnings_about(best);
+  DK_TRY(check_chosen_witness(sorted->usable, &plan.warnings));
   warn_about_regions(*sorted, asked_region, &plan.warnings);
   if (*kept < best.last_index) {
     plan.warnings.emplace_back(

@@ -52,6 +52,17 @@ std::vector<std::uint64_t> indexes(const std::vector<ToldEntry>& entries) {
   return indexes;
 }
 
+TEST(Plan, chooses_a_witness_only_if_it_has_more_and_a_successor_in_its_region) {
+  for (const std::uint64_t last : {100U, 101U}) {
+    std::vector reports{report("a", {{1, last}}, 98), report("b", {{1, 100}}, 98)};
+    reports[0].is_witness = true;
+    reports[0] = parse_report(to_json(reports[0])).value();
+    EXPECT_EQ(make_plan(reports, despite_quorum(), kNow)->chosen.node, last == 100 ? "b" : "a");
+    reports[1].outlook.takeover = Outlook::Takeover{"east", "west", kNow};
+    EXPECT_EQ(make_plan(reports, despite_quorum(), kNow).has_value(), last == 100);
+  }
+}
+
 TEST(Plan, chooses_a_standby_only_if_it_has_more_than_the_active_region) {
   for (const std::uint64_t last : {100U, 101U}) {
     std::vector reports{report("a", {{1, last}}, 98), report("b", {{1, 100}}, 98)};

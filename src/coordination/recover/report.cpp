@@ -84,6 +84,7 @@ std::string to_json(const Inspection& found) {
   object["start_problem"] = found.start_problem;
   object["since_recovery"] = to_value(found.since_recovery);
   object["uncertain"] = to_value(found.uncertain);
+  if (found.is_witness) object["witness"] = true;
   object["digest"] = found.digest;
   object["fenced_by"] = std::to_string(found.fenced_by);
   object["outlook"] = to_value(found.outlook);
@@ -111,6 +112,7 @@ Result<Inspection> parse_report(std::string_view text) {
   found.damage = members.text("damage");
   found.backup = members.text("backup");
   found.has_peers_file = members.flag("peers_json");
+  if (!members.value("witness").is_null()) found.is_witness = members.flag("witness");
   found.has_leader = members.flag("has_leader");
   for (const Number& number : kNumbers) found.*number.member = members.number(number.name);
   found.news_at = parse_rfc3339(members.text("news_at")).value_or(Instant());

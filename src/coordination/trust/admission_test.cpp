@@ -61,6 +61,21 @@ TEST_F(NodeAdmission, IgnoresWhatANodeClaims) {
   EXPECT_EQ(tags_, (gossip::Tags{{"team", "a"}, {"dc", "dc1"}}));
 }
 
+TEST_F(NodeAdmission, NeverTakesAWitnessForAServer) {
+  node_.set_is_server(true);
+  node_.set_is_witness(true);
+  EXPECT_FALSE(is_witness_certificate(certificate_));
+  certify();
+  EXPECT_TRUE(is_witness_certificate(certificate_));
+  EXPECT_EQ(identify_at(0), "node witness a");
+  register_key(key_);
+  EXPECT_EQ(identify_at(1'000), "node witness a");
+  admit();
+  EXPECT_TRUE(tags_.contains(std::string(cluster::kWitnessTag)));
+  registry_.nodes["node"].mutable_identity()->clear_is_witness();
+  EXPECT_THAT(identify_at(0), HasSubstr("already taken"));
+}
+
 TEST_F(NodeAdmission, RefusesAnotherAuthority) {
   register_key(key_);
   *server_.mutable_keys() = create_key_set(start_).value();

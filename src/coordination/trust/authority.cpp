@@ -21,6 +21,13 @@ std::string list_some(std::vector<std::string> names) {
   return joined(names) + (count > kShown ? " and " + std::to_string(count - kShown) + " more" : "");
 }
 
+Result<void> check_has_authority_key(const View& view) {
+  if (view.state.identity().is_witness())
+    return fail(ErrorCode::Conflict, "a witness does not have the CA's key; use another server");
+  if (!primary_key(view.keys(), Key::CA).secret().empty()) return {};
+  return fail(ErrorCode::Conflict, "this server lacks the CA's key; set ca-key-file on one server");
+}
+
 }  // namespace
 
 cluster::Admission admit_member(const state::Registry& registry, const KeySet& keys,
@@ -39,6 +46,7 @@ cluster::Admission admit_member(const state::Registry& registry, const KeySet& k
              !(config::is_reserved_tag(tag.first) || tag.first.starts_with("dkron:"));
     });
   }
+  if (node->identity().is_witness()) (*tags)[std::string(cluster::kWitnessTag)] = "1";
   for (const auto& [key, value] : node->identity().tags()) {
     if (!config::is_reserved_tag(key)) (*tags)[key] = value;
   }
@@ -54,9 +62,7 @@ Result<JoinToken> Authority::make_token(std::vector<std::string> addresses,
                                         store::JoinToken* row) const {
   DK_TRY(check_token_tags(row->grant()));
   const Key& authority = primary_key(view().keys(), Key::CA);
-  if (authority.secret().empty())
-    return fail(ErrorCode::Conflict,
-                "this server lacks the CA's key; set ca-key-file on one server");
+  DK_TRY(check_has_authority_key(view()));
   if (row->grant().is_server() && !services_.is_acl_bootstrapped()) {
     return fail(ErrorCode::Conflict,
                 "anyone could create the management token on a new server; run `dkron acl "
@@ -64,12 +70,14 @@ Result<JoinToken> Authority::make_token(std::vector<std::string> addresses,
   }
   if (addresses.empty()) {
     for (const cluster::Peer* server : services_.peers.alive_servers()) {
-      if (is_raft_server(server->name) && addresses.size() < JoinToken::kAddressesLimit)
+      if (is_raft_server(server->name) && !server->is_witness &&
+          addresses.size() < JoinToken::kAddressesLimit)
         addresses.push_back(server->rpc_address);
     }
   }
   const JoinToken token{row->grant().is_server(), authority.id(),
-                        net::sha256_hex(random_bytes(32)).substr(0, 40), std::move(addresses)};
+                        net::sha256_hex(random_bytes(32)).substr(0, 40), std::move(addresses),
+                        row->grant().is_witness()};
   if (!parse_join_token(token.text()))
     return invalid("a join token needs 1 to 16 addresses of the form HOST:PORT");
   row->set_secret_hash(net::sha256_hex(token.secret));
@@ -93,6 +101,8 @@ store::RegisterNodeCommand Authority::make_registration(const store::NodeIdentit
 }
 
 Result<void> Authority::check_removal(const std::string& name) const {
+  // No server takes over what a witness adds to its key set.
+  if (!view().holds_keys()) return check_has_authority_key(view());
   if (services_.registry.find(name) == nullptr) {
     if (services_.peers.find(name) == nullptr)
       return fail(
@@ -108,6 +118,7 @@ Result<void> Authority::check_removal(const std::string& name) const {
     return fail(ErrorCode::Conflict, "10000 nodes have already been removed");
   const auto rest =
       cluster::count_voters(services_.raft.status(), services_.peers, own_name(), name);
+  DK_TRY(cluster::check_can_lead(rest));
   if (!is_raft_server(name) || rest.have_majority()) return {};
   return fail(ErrorCode::Conflict, "the cluster would lose quorum (after the removal: " +
                                        cluster::describe(rest) + "). Start or add servers first");
@@ -156,9 +167,7 @@ void Authority::await_revocation(const std::string& key, Duration deadline, cons
 }
 
 void Authority::rotate(Key::Kind kind, Key::Stage stage, OnDone done) const {
-  if (primary_key(view().keys(), Key::CA).secret().empty())
-    return done(
-        fail(ErrorCode::Conflict, "this server lacks the CA's key; set ca-key-file on one server"));
+  if (const auto has_key = check_has_authority_key(view()); !has_key) return done(has_key);
   services_.keeper.update(
       [kind, stage](Credentials* own) {
         return start_rotation(kind, stage, system_clock().wall(), own->state.mutable_keys());
@@ -167,6 +176,7 @@ void Authority::rotate(Key::Kind kind, Key::Stage stage, OnDone done) const {
 }
 
 void Authority::confirm_kit(const std::string& id, OnDone done) const {
+  if (!view().holds_keys()) return done(check_has_authority_key(view()));
   KeySet keys = view().keys();
   if (id != kit_id(keys)) {
     return done(fail(ErrorCode::Conflict,
@@ -180,6 +190,9 @@ void Authority::confirm_kit(const std::string& id, OnDone done) const {
 std::vector<std::string> Authority::waiting_for() const {
   std::set<std::string> names;
   for (const raft::Server& server : services_.raft.status().configuration) {
+    // A witness syncs as an agent does, and asks only one server.
+    const store::RegisteredNode* node = services_.registry.find(server.node_name);
+    if (!view().holds_keys() || (node != nullptr && node->identity().is_witness())) continue;
     if (!services_.syncer.has_confirmed(server.node_name)) names.insert(server.node_name);
   }
   for (const auto& [name, peer] : services_.peers.all()) {

@@ -89,14 +89,14 @@ Result<Credentials> CredentialStore::load() const {
   } else {
     DK_ASSIGN(*state.mutable_certificate(), net::self_sign(credentials.private_key));
   }
-  if (state.identity().is_server()) DK_TRY(decrypt(state.mutable_keys()));
+  if (holds_keys(state.identity())) DK_TRY(decrypt(state.mutable_keys()));
   DK_ASSIGN(const auto info, net::inspect_certificate(state.certificate()));
   credentials.fingerprint = info.key_fingerprint;
   return credentials;
 }
 
 Result<void> CredentialStore::save(store::NodeCredentials state) const {
-  if (state.identity().is_server()) {
+  if (holds_keys(state.identity())) {
     // The key file is written first. It keeps the keys that the previous state needs.
     const Path file = has_external_key() ? external_key_ : directory_ / Files::kSecretsKeyFile;
     if (!has_external_key()) DK_TRY(write_if_changed(file, secrets_keys_text(state.keys())));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <future>
 
+#include "coordination/trust/issuing.h"
 #include "extensions/discovery/discovery.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
@@ -17,6 +18,12 @@ using Response = store::EnrollResponse;
 constexpr int kKnownServersLimit = 16;
 constexpr Duration kLookupTimeout = seconds(3);
 
+// A server's request carries all keys, and gossip can name any address.
+Result<void> check_not_witness(const std::string& certificate) {
+  if (is_witness_certificate(certificate)) return invalid("it is a witness");
+  return {};
+}
+
 }  // namespace
 
 Result<Response> call_server(const std::string& address, const Credentials& own,
@@ -25,7 +32,8 @@ Result<Response> call_server(const std::string& address, const Credentials& own,
   const KeySet& keys = own.state.keys();
   net::EnrollmentCall call{.own = {own.state.certificate(), own.private_key},
                            .revoked = revoked_text(keys),
-                           .is_canceled = is_canceled};
+                           .is_canceled = is_canceled,
+                           .check_server = check_not_witness};
   for (const Key* authority : keys_of(keys, Key::CA)) {
     if (!is_retired(keys, *authority)) call.authorities.push_back(authority->id());
   }
@@ -52,7 +60,11 @@ Result<Response> call_server(const std::string& address, const Credentials& own,
 store::EnrollRequest make_sync_request(const Credentials& own) {
   store::EnrollRequest request;
   *request.mutable_identity() = own.state.identity();
-  if (own.state.identity().is_server()) *request.mutable_keys() = own.state.keys();
+  if (holds_keys(own.state.identity())) *request.mutable_keys() = own.state.keys();
+  if (own.state.identity().is_witness()) {
+    request.mutable_keys()->set_lineage(own.state.keys().lineage());
+    *request.mutable_hosts() = own.state.witness_hosts();
+  }
   return request;
 }
 
@@ -104,14 +116,14 @@ void take_response(const Response& response, Credentials* own) {
   const bool is_new = primary_key(state.keys(), Key::CA).secret().empty();
   if (is_new) state.set_lifetime_s(response.lifetime_s());
   // Servers never learn of the keys that only an adopted agent has.
-  if (!response.identity().is_server()) {
+  if (!holds_keys(response.identity())) {
     auto& keys = *state.mutable_keys()->mutable_keys();
     const auto is_adopted = [](const Key& key) { return key.serial() <= kAdoptedSerial; };
     keys.erase(std::remove_if(keys.begin(), keys.end(), is_adopted), keys.end());
     state.mutable_keys()->clear_revocation_lists();
   }
   merge(response.keys(), state.mutable_keys());
-  if (!response.identity().is_server()) state.set_synced_digest(digest_of(response.keys()));
+  if (!holds_keys(response.identity())) state.set_synced_digest(digest_of(response.keys()));
   *state.mutable_identity() = response.identity();
   if (!response.certificate().empty()) state.set_certificate(response.certificate());
   // A server keeps its own list, to which each other server adds itself.
@@ -126,15 +138,15 @@ Result<Credentials> join(const CredentialStore& store, const JoinToken& token,
   const Error removed{ErrorCode::Conflict, "this node was removed from the cluster"};
   if (own.is_removed()) return fail(removed);
   const store::NodeIdentity& identity = own.state.identity();
-  if (own.has_joined() && (identity.name() != name || identity.is_server() != token.is_server)) {
-    return invalid(std::string("this node has joined as the ") +
-                   (identity.is_server() ? "server " : "agent ") + identity.name() +
-                   ". To change its name or role, first run `dkron node remove`");
+  if (own.has_joined() &&
+      (identity.name() != name || !state::has_same_role(identity, token.role()))) {
+    return invalid(std::string("this node has joined as the ") + state::role_of(identity) + " " +
+                   identity.name() + ". To change its name or role, first run `dkron node remove`");
   }
   store::EnrollRequest request;
   request.set_token_secret(token.secret);
+  *request.mutable_identity() = token.role();
   request.mutable_identity()->set_name(name);
-  request.mutable_identity()->set_is_server(token.is_server);
   std::vector<Error> errors;
   for (const std::string& address : token.addresses) {
     const auto response = call_server(address, own, request, is_canceled, &token);
@@ -145,11 +157,14 @@ Result<Credentials> join(const CredentialStore& store, const JoinToken& token,
     if (response->refusal() == Response::REMOVED) return fail(removed);
     if (response->refusal() != Response::NONE)
       return fail(ErrorCode::Forbidden, response->reason());
+    if (token.is_witness && !response->identity().is_witness())
+      return invalid("the server does not support witnesses; upgrade all servers");
     return store.update([&response](Credentials* credentials) {
       // The operator's token decides, even for a cluster of an earlier lineage.
       credentials->state.mutable_keys()->set_lineage(response->keys().lineage());
-      if (!response->identity().is_server()) credentials->state.clear_keys();
+      if (!holds_keys(response->identity())) credentials->state.clear_keys();
       take_response(*response, credentials);
+      credentials->state.set_joined_region(response->active_region());
       return Result<void>();
     });
   }

@@ -33,6 +33,21 @@ const Key* find_issuer(const KeySet& keys, const std::string& certificate) {
   return nullptr;
 }
 
+bool is_witness_certificate(const std::string& certificate) {
+  const auto info = net::inspect_certificate(certificate);
+  store::NodeIdentity identity;
+  return info && info->attributes && identity.ParseFromString(*info->attributes) &&
+         identity.is_witness();
+}
+
+std::vector<std::string> server_hosts(std::vector<std::string> wanted, const std::string& name) {
+  wanted.insert(wanted.end(), {"localhost", "127.0.0.1", "::1", name});
+  std::erase_if(wanted, std::not_fn(net::is_certificate_host));
+  std::ranges::sort(wanted);
+  wanted.erase(std::unique(wanted.begin(), wanted.end()), wanted.end());
+  return wanted;
+}
+
 Result<std::string> issue(const store::NodeCredentials& server, const Issue& request) {
   const Key* chosen = &primary_key(server.keys(), Key::CA);
   // This server may be a stage behind, and must not take a node back to the earlier CA.
@@ -70,12 +85,9 @@ Result<void> renew_server(std::vector<std::string> hosts, Instant now,
   note_running(now, server);
   // An adopted server gets the CA's key with its first sync.
   if (primary_key(server->keys(), Key::CA).secret().empty()) return {};
-  hosts.insert(hosts.end(), {"localhost", "127.0.0.1", "::1", server->identity().name()});
   hosts.insert(hosts.end(), server->adopted_hosts().begin(), server->adopted_hosts().end());
-  std::erase_if(hosts, std::not_fn(net::is_certificate_host));
-  std::ranges::sort(hosts);
-  hosts.erase(std::unique(hosts.begin(), hosts.end()), hosts.end());
-  const Issue request{server->identity(), server->certificate(), now, std::move(hosts)};
+  const Issue request{server->identity(), server->certificate(), now,
+                      server_hosts(std::move(hosts), server->identity().name())};
   if (!is_due(*server, request)) return {};
   DK_ASSIGN(*server->mutable_certificate(), issue(*server, request));
   return {};
@@ -101,6 +113,9 @@ Result<store::NodeIdentity> identify(const store::NodeCredentials& server,
     return deny("the node's certificate expired at " + format_rfc3339(info.expires_at));
 
   const store::RegisteredNode* registered = registry.find(name);
+  if (registered != nullptr && !registered->identity().is_witness() &&
+      is_witness_certificate(certificate))
+    return fail(ErrorCode::Forbidden, state::name_taken_text(name));
   if (registry.has(name, info.key_fingerprint)) return registered->identity();
   if (is_retired(server.keys(), *issuer))
     return deny("the node's certificate is from a retired CA");
@@ -110,6 +125,7 @@ Result<store::NodeIdentity> identify(const store::NodeCredentials& server,
   if (info.attributes) identity.ParseFromString(*info.attributes);
   identity.set_name(name);
   identity.set_is_server(is_server);
+  if (!is_server) identity.clear_is_witness();
   if (identity.ByteSizeLong() > 2'048) return deny("the node's tags are too large");
   return identity;
 }

@@ -19,6 +19,12 @@ inline Instant renewal_time(const net::CertificateInfo& certificate) {
 // Null if no CA of the set has signed it.
 const Key* find_issuer(const KeySet& keys, const std::string& certificate);
 
+// Whether the cluster issued it to a witness. It verifies nothing.
+bool is_witness_certificate(const std::string& certificate);
+
+// The hosts for a server's certificate: the valid ones of `wanted`, its name and loopback.
+std::vector<std::string> server_hosts(std::vector<std::string> wanted, const std::string& name);
+
 struct Issue {
   const store::NodeIdentity& identity;
   const std::string& key_holder;  // A certificate with the node's key.

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "core/state/nodes/registry.h"
 #include "domain/auth/token.h"
 #include "domain/config/address.h"
 #include "domain/config/config.h"
@@ -20,8 +21,7 @@ constexpr std::size_t kTokenTagsLimitBytes = 180;
 Result<store::NodeIdentity> read_grant(const std::vector<std::string>& words, std::string* secret) {
   DK_ASSIGN(const JoinToken token, parse_join_token(words.front()));
   *secret = token.secret;
-  store::NodeIdentity grant;
-  grant.set_is_server(token.is_server);
+  store::NodeIdentity grant = token.role();
   for (std::size_t i = 1; i < words.size(); ++i) {
     const std::size_t equals = words[i].find('=');
     if (equals == std::string::npos) return invalid("a tag must have the form KEY=VALUE");
@@ -34,13 +34,30 @@ Result<store::NodeIdentity> read_grant(const std::vector<std::string>& words, st
 }  // namespace
 
 std::string JoinToken::text() const {
-  return fmt::format("dkron1.{}.{}.{}@{}", is_server ? "server" : "agent", authority, secret,
+  return fmt::format("dkron1.{}.{}.{}@{}", state::role_of(role()), authority, secret,
                      joined(addresses, ","));
+}
+
+store::NodeIdentity JoinToken::role() const {
+  store::NodeIdentity identity;
+  identity.set_is_server(is_server);
+  identity.set_is_witness(is_witness);
+  return identity;
+}
+
+Result<void> JoinToken::restrict_to_witness() {
+  if (!is_server) {
+    return invalid(
+        "the join token is for an agent; create one with `dkron join-token create --witness`");
+  }
+  is_witness = true;
+  return {};
 }
 
 Result<JoinToken> parse_join_token(std::string saved) {
   static const RE2 kToken(
-      R"(\s*dkron1\.(server|agent)\.([0-9a-f]{64})\.([[:alnum:]]{32,128})@([\w.:,\[\]-]+)\s*)");
+      R"(\s*dkron1\.(server|witness|agent)\.([0-9a-f]{64})\.([[:alnum:]]{32,128}))"
+      R"(@([\w.:,\[\]-]+)\s*)");
   if (saved.size() > JoinToken::kLimitBytes) return invalid("the join token is longer than 8 KiB");
   DK_ASSIGN(const std::string text, decode_saved_text(std::move(saved)));
   JoinToken token;
@@ -49,7 +66,8 @@ Result<JoinToken> parse_join_token(std::string saved) {
   if (!RE2::FullMatch(text, kToken, &role, &token.authority, &token.secret, &addresses))
     return invalid(
         "the join token is malformed; copy the whole output of `dkron join-token create`");
-  token.is_server = role == "server";
+  token.is_server = role != "agent";
+  token.is_witness = role == "witness";
   token.addresses = split_nonempty(addresses, ',');
   const auto is_address = [](const std::string& one) {
     const auto split = config::split_host_port(one, JoinToken::kDefaultPort);

@@ -22,8 +22,12 @@ struct JoinToken {
   std::string authority{};  // The CA's fingerprint.
   std::string secret{};
   std::vector<std::string> addresses{};  // Of servers' RPC ports.
+  bool is_witness = false;               // Implies `is_server`.
 
   std::string text() const;
+  store::NodeIdentity role() const;
+  // Makes a join with a server's token ask for the role of a witness.
+  Result<void> restrict_to_witness();
 };
 
 // It accepts the text as editors save it.

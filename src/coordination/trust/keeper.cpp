@@ -12,7 +12,11 @@ Result<ViewPtr> Keeper::store_change(const CredentialStore::Change& change) cons
   const auto apply = [&](Credentials* credentials) -> Result<void> {
     if (change) DK_TRY(change(credentials));
     store::NodeCredentials& state = credentials->state;
-    if (!state.identity().is_server()) return {};
+    if (state.identity().is_witness()) {
+      *state.mutable_witness_hosts() = state.adopted_hosts();
+      state.mutable_witness_hosts()->Add(options_.hosts.begin(), options_.hosts.end());
+    }
+    if (!holds_keys(state.identity())) return {};
     if (options_.lifetime != Duration(0)) state.set_lifetime_s(options_.lifetime / seconds(1));
     return renew_server(options_.hosts, system_clock().wall(), &state);
   };
@@ -22,7 +26,7 @@ Result<ViewPtr> Keeper::store_change(const CredentialStore::Change& change) cons
   const std::string& primary = primary_key(view.keys(), Key::CA).certificate();
   DK_ASSIGN(const auto authority, net::inspect_certificate(primary));
   view.authority_expiry = authority.expires_at;
-  view.digest = view.is_server() ? digest_of(view.keys()) : view.state.synced_digest();
+  view.digest = view.holds_keys() ? digest_of(view.keys()) : view.state.synced_digest();
   if (!view.certificate.attributes) view.digest = "pending";
   return std::make_shared<const View>(std::move(view));
 }
@@ -31,7 +35,7 @@ Result<void> Keeper::open() {
   auto view = store_change(nullptr);
   if (!view) return fail(view.error().code, "cannot use credentials-dir: " + view.error().message);
   view_ = std::move(*view);
-  if (view_->is_server()) tick();
+  if (view_->holds_keys()) tick();
   return {};
 }
 

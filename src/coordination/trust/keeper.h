@@ -23,7 +23,7 @@ struct View : Credentials {
   std::string digest{};
 
   const KeySet& keys() const { return state.keys(); }
-  bool is_server() const { return state.identity().is_server(); }
+  bool holds_keys() const { return trust::holds_keys(state.identity()); }
   Duration lifetime() const { return certificate.expires_at - certificate.issued_at; }
 };
 using ViewPtr = std::shared_ptr<const View>;

@@ -51,6 +51,10 @@ Result<void> start_rotation(Key::Kind kind, Key::Stage stage, Instant now, KeySe
 // The keys at their next stage, for when every node has this set.
 KeySet next_stages(const KeySet& set, bool are_secrets_reencrypted);
 
+// Whether a node may have the CAs' keys and the secrets keys.
+inline bool holds_keys(const store::NodeIdentity& node) {
+  return node.is_server() && !node.is_witness();
+}
 KeySet without_server_secrets(KeySet set);
 // The same for a server's copy and an agent's.
 std::string digest_of(const KeySet& set);

@@ -93,6 +93,9 @@ void Registrar::sync(const CallPtr& call) {
   if (call->request.keys().lineage() != view.keys().lineage())
     return refuse(*call, {ErrorCode::Forbidden,
                           "the two servers belong to different restores of the cluster"});
+  if (call->request.hosts_size() > kWitnessHostsLimit)
+    return refuse(*call, {ErrorCode::InvalidArgument, "a witness can have at most 100 host names"});
+  if (identity->is_witness()) return grant(*call, *identity);
   call->request.mutable_address()->set_key(call->certificate.key_fingerprint);
   authority_.services().keeper.update(
       [call](Credentials* own) {
@@ -132,6 +135,7 @@ void Registrar::join(const CallPtr& call, const std::optional<store::NodeIdentit
       authority_.make_registration(preshared.value_or(claimed), call->certificate.key_fingerprint,
                                    now + seconds(authority_.view().state.lifetime_s()));
   command.mutable_node()->mutable_identity()->set_name(claimed.name());
+  command.mutable_node()->mutable_identity()->set_is_witness(claimed.is_witness());
   command.set_proof(preshared ? store::RegisterNodeCommand::PRESHARED_TOKEN
                               : store::RegisterNodeCommand::TOKEN);
   command.set_secret_hash(net::sha256_hex(call->request.token_secret()));
@@ -145,7 +149,7 @@ void Registrar::join(const CallPtr& call, const std::optional<store::NodeIdentit
   if (!is_valid && !failures_.of(auth::host_of(call->peer.address), steady).take(steady))
     return call->send_refusal(store::EnrollResponse::TEMPORARY,
                               "too many failed joins from this address; try again later");
-  if (preshared && preshared->is_server() != claimed.is_server())
+  if (preshared && !state::admits_role(*preshared, claimed))
     return refuse(*call, {ErrorCode::Forbidden, std::string("the join token is for the role ") +
                                                     state::role_of(*preshared)});
   // A pod that takes over its own name from a manual certificate has only the pre-shared token.
@@ -172,8 +176,10 @@ void Registrar::grant(const Call& call, const store::NodeIdentity& identity) {
   const std::string& key = call.certificate.key_fingerprint;
   store::EnrollResponse response;
   Instant expiry = call.certificate.expires_at;
-  const Issue wanted{identity, call.peer.enrolling, system_clock().wall()};
-  if (call.is_join() || (!identity.is_server() && is_due(view.state, wanted))) {
+  Issue wanted{identity, call.peer.enrolling, system_clock().wall()};
+  if (const auto& hosts = call.request.hosts(); identity.is_witness() && !call.is_join())
+    wanted.hosts = server_hosts({hosts.begin(), hosts.end()}, identity.name());
+  if (call.is_join() || (!holds_keys(identity) && is_due(view.state, wanted))) {
     auto certificate = issue(view.state, wanted);
     if (!certificate) return refuse(call, {ErrorCode::Unavailable, certificate.error().message});
     response.set_certificate(std::move(*certificate));
@@ -181,13 +187,14 @@ void Registrar::grant(const Call& call, const store::NodeIdentity& identity) {
   }
   *response.mutable_identity() = identity;
   *response.mutable_keys() =
-      identity.is_server() ? view.keys() : without_server_secrets(view.keys());
+      holds_keys(identity) ? view.keys() : without_server_secrets(view.keys());
   *response.add_servers() = services_.own_address();
   for (const store::ServerAddress& known : view.state.servers()) {
     if (known.key() != view.fingerprint && !is_revoked(view.keys(), known.key()))
       *response.add_servers() = known;
   }
   response.set_server_name(authority_.own_name());
+  response.set_active_region(authority_.services().peers.active_region());
   response.set_lifetime_s(view.state.lifetime_s());
   response.set_is_registered(call.is_join() || registry_.has(identity.name(), key));
   call.respond(response.SerializeAsString());

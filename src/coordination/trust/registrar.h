@@ -18,6 +18,7 @@ namespace dkron::trust {
 
 class Registrar {
  public:
+  static constexpr int kWitnessHostsLimit = 100;
   static constexpr std::size_t kNodesLimit = 100'000;
 
   struct Services {

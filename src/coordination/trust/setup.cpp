@@ -57,7 +57,7 @@ Result<void> adopt_certificate(const config::Config& config, Credentials* creden
   const net::TlsTexts texts = tls->texts();
   DK_ASSIGN(const auto info, net::inspect_certificate(texts.certificate));
   store::NodeCredentials& state = credentials->state;
-  if (to_string(info.holder.role) != state::role_of(state.identity()) ||
+  if (to_string(info.holder.role) != (config.server ? "server" : "agent") ||
       info.holder.name != config.node_name ||
       find_issuer(state.keys(), texts.certificate) == nullptr) {
     return invalid(
@@ -76,6 +76,7 @@ Result<void> adopt_node(const config::Config& config, Credentials* credentials) 
   KeySet* set = credentials->state.mutable_keys();
   identity.set_name(config.node_name);
   identity.set_is_server(config.server);
+  identity.set_is_witness(config.is_witness);
   DK_ASSIGN(const auto trusted,
             read_setting_file("trusted-ca-file", config.credentials.manual.trusted));
   for (std::string& certificate : net::split_certificates(trusted)) {
@@ -83,13 +84,13 @@ Result<void> adopt_node(const config::Config& config, Credentials* credentials) 
     add_key(key, set);
   }
   DK_TRY(adopt_gossip_keys(config, set));
-  if (config.server) {
+  if (holds_keys(identity)) {
     DK_ASSIGN(const auto text, read_setting_file("secrets-key-file", config.secrets_key_file));
     DK_TRY(secrets::Keyring::parse(text));
     auto lines = split_trimmed(text, '\n');
     std::erase_if(lines, [](const std::string& line) { return line.starts_with('#'); });
     DK_TRY(adopt_keys(Key::SECRETS, lines, set));
-  } else {
+  } else if (!config.server) {
     identity.mutable_tags()->insert(config.tags.begin(), config.tags.end());
   }
   return config.credentials.manual.is_on() ? adopt_certificate(config, credentials)

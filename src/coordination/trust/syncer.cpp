@@ -36,13 +36,16 @@ std::vector<std::string> guess_addresses(const config::Config& config) {
 
 }  // namespace
 
-Result<JoinToken> read_configured_token(const config::ManagedCredentials& settings) {
+Result<JoinToken> read_configured_token(const config::Config& config) {
+  const config::ManagedCredentials& settings = config.credentials;
   std::string text = settings.join_token;
   if (!settings.join_token_file.empty()) {
     DK_ASSIGN(text, read_file(settings.join_token_file, JoinToken::kLimitBytes));
   }
   if (go::trim_space(text).empty()) return fail(ErrorCode::NotFound, "the join token is empty");
-  return parse_join_token(std::move(text));
+  DK_ASSIGN(JoinToken token, parse_join_token(std::move(text)));
+  if (config.is_witness) DK_TRY(token.restrict_to_witness());
+  return token;
 }
 
 std::vector<std::string> unbound_tags(const config::Config& config,
@@ -97,7 +100,7 @@ bool Syncer::wants_tags() const {
 // only once it has those keys.
 bool Syncer::is_search_due(const std::vector<const cluster::Peer*>& servers) const {
   const View& view = *services_.keeper.view();
-  if (!view.is_server() || system_clock().steady() - searched_at_ < kSearchInterval) return false;
+  if (!view.holds_keys() || system_clock().steady() - searched_at_ < kSearchInterval) return false;
   return std::ranges::any_of(view.state.servers(), [&](const store::ServerAddress& known) {
     return known.key() != view.fingerprint &&
            std::ranges::count(servers, known.rpc(), &cluster::Peer::rpc_address) == 0;
@@ -107,7 +110,7 @@ bool Syncer::is_search_due(const std::vector<const cluster::Peer*>& servers) con
 bool Syncer::is_in_sync(const cluster::Peer* server) const {
   const View& view = *services_.keeper.view();
   const std::string announced = cluster::tag_of(server->tags, cluster::kKeysTag);
-  if (!view.is_server()) return announced == view.digest;
+  if (!view.holds_keys()) return announced == view.digest;
   // Gossip shows the previous digest for a moment after the server has confirmed the new one.
   return has_confirmed(server->name) &&
          (announced == view.digest || announced == confirmed_.at(server->name).announced);
@@ -116,7 +119,7 @@ bool Syncer::is_in_sync(const cluster::Peer* server) const {
 bool Syncer::is_urgent(const std::vector<const cluster::Peer*>& servers) const {
   const View& view = *services_.keeper.view();
   if (!is_registered_ || servers.empty() || !error_.empty() || wants_tags()) return true;
-  if (!view.is_server() && system_clock().wall() >= renewal_time(view.certificate)) return true;
+  if (!view.holds_keys() && system_clock().wall() >= renewal_time(view.certificate)) return true;
   return !std::ranges::all_of(servers, std::bind_front(&Syncer::is_in_sync, this));
 }
 
@@ -127,7 +130,8 @@ void Syncer::tick() {
   std::set<std::string> digests{view.digest};
   for (const cluster::Peer* server : services_.peers.alive_servers()) {
     const std::string digest = cluster::tag_of(server->tags, cluster::kKeysTag);
-    if (digest.empty() || server->name == services_.config.node_name) continue;
+    if (digest.empty() || server->is_witness || server->name == services_.config.node_name)
+      continue;
     servers.push_back(server);
     situation.append(server->name).append(server->cluster_id).append(server->recovery_epoch);
     digests.insert(digest);
@@ -150,7 +154,7 @@ void Syncer::start_round(std::vector<const cluster::Peer*> servers, bool is_with
       std::make_shared<Round>(Round{services_.keeper.view(), services_.config, wants_tags()});
   const View& view = *round->view;
   round->request = make_sync_request(view);
-  if (view.is_server()) *round->request.mutable_address() = services_.own_address();
+  if (view.holds_keys()) *round->request.mutable_address() = services_.own_address();
   std::ranges::shuffle(servers, std::mt19937_64(system_random().next()));
   std::ranges::stable_partition(servers, std::not_fn(std::bind_front(&Syncer::is_in_sync, this)));
   if (is_search_due(servers)) {
@@ -203,14 +207,14 @@ void Syncer::run(Round* round) const {
     if (std::ranges::count(round->live, server.rpc()) == 0) known.push_back(server.rpc());
   }
   if (round->searches) round->due.insert(round->due.end(), known.begin(), known.end());
-  if (view.is_server()) call(round->due);
+  if (view.holds_keys()) call(round->due);
   for (const std::string& address : round->live) call({address});
   call(known);
   if (round->responses.empty() && round->live.empty() && !is_canceled_)
     call(guess_addresses(round->config));
   const bool is_refused = round->responses.empty() && !round->refusal.empty();
   if (!is_refused && !round->wants_tags) return;
-  const auto token = read_configured_token(round->config.credentials);
+  const auto token = read_configured_token(round->config);
   if (!token || !join(services_.keeper.store(), *token, round->config.node_name, &is_canceled_))
     return;
   round->responses.clear();  // They are older than the join.

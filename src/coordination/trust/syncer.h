@@ -19,7 +19,7 @@
 namespace dkron::trust {
 
 // The token of the settings. NotFound if there is none, or if its file is missing or empty. Blocks.
-Result<JoinToken> read_configured_token(const config::ManagedCredentials& settings);
+Result<JoinToken> read_configured_token(const config::Config& config);
 
 // The names of an agent's configured tags that are not bound to it.
 std::vector<std::string> unbound_tags(const config::Config& config,

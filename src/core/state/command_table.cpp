@@ -8,6 +8,7 @@
 #include "core/state/subject.h"
 #include "domain/auth/policy.h"
 #include "security.pb.h"
+#include "trust.pb.h"
 
 namespace dkron::state {
 
@@ -74,6 +75,14 @@ Requirement requirement_of(const Write& write) {
     if (policy && !policy->word_of_version_9.empty())
       return {9, "a policy with \"" + policy->word_of_version_9 + "\""};
   }
+  // An earlier release would take a witness for a server, and give it the keys.
+  if (store::JoinToken token; write.kind == Kind::CreateJoinToken &&
+                              token.ParseFromString(write.payload) && token.grant().is_witness())
+    return {kWitnessVersion, "a witness"};
+  if (store::RegisterNodeCommand join; write.kind == Kind::RegisterNode &&
+                                       join.ParseFromString(write.payload) &&
+                                       join.node().identity().is_witness())
+    return {kWitnessVersion, "a witness"};
   if (store::StartBackfillCommand start;
       write.kind == Kind::StartBackfill && start.ParseFromString(write.payload) &&
       (start.request().include_dependents() || start.request().include_may_have_run()))

@@ -37,6 +37,7 @@ inline constexpr ClusterVersion kDispatchStreamVersion = 8;
 inline constexpr ClusterVersion kSlotsVersion = 9;
 // Holds, deadlines and the order of queued runs apply wherever a run waits (start/policy.cpp).
 inline constexpr ClusterVersion kStartRulesVersion = 10;
+inline constexpr ClusterVersion kWitnessVersion = 10;
 inline constexpr ClusterVersion kPoolPauseVersion = 10;
 inline constexpr ClusterVersion kBatchedCancelVersion = 10;
 inline constexpr ClusterVersion kHoldReleaseVersion = 10;

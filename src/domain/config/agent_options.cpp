@@ -126,6 +126,8 @@ constexpr std::array kOptions = {
     Option{"jwt-policy-groups", Type::Strings, "",
            "POLICY:GROUP gives the policy to the JWTs of that group. Can be repeated."},
     Option{"key-file", Type::String, "", "Private key (PEM) for cert-file"},
+    Option{"leader-priority", Type::Int, "",
+           "From 0 to 100. The leadership moves to the current voter with the highest."},
     Option{"leave-exit-status", Type::Int, "",
            "Exit status after `dkron leave`, so that a supervisor can tell a leave from a stop"},
     Option{"log-format", Type::String, "text", "Log format: text (logfmt) or json"},
@@ -260,6 +262,9 @@ constexpr std::array kOptions = {
     Option{"webhook-secret", Type::String, "",
            "Secret used to sign webhook requests (Standard Webhooks and X-Hub-Signature-256)"},
     Option{"webhook-url", Type::String, "", "Deprecated name of webhook-endpoint"},
+    Option{"witness", Type::Bool, "",
+           "Run as a server that votes and stores the log, but runs no jobs, has neither\n"
+           "the secrets key nor the CA's key, and passes the leadership on"},
     Option{"acl.enabled", Type::Bool, "", "The same as acl-enabled", kFileOnly},
     Option{"bootstrap", Type::Bool, "",
            "Bootstrap a single-server cluster if the data directory is empty", kFileOnly},

@@ -13,6 +13,7 @@
 #include "domain/config/read_executors.h"
 #include "domain/config/read_login.h"
 #include "domain/config/read_security.h"
+#include "domain/config/read_witness.h"
 #include "domain/config/readings.h"
 #include "domain/config/s3_location.h"
 #include "lib/base/text/go_text.h"
@@ -107,6 +108,11 @@ Result<void> read_numbers(const Settings& settings, Config* config) {
   const auto max_jobs = read_number(settings, "max-running-jobs", 0, 1'000'000);
   if (!max_jobs) return fail(max_jobs.error());
   config->max_running_jobs = static_cast<std::uint32_t>(*max_jobs);
+  const auto priority = read_number(settings, "leader-priority", 0, 100);
+  if (!priority) return fail(priority.error());
+  if (*priority != 0 && !config->server)
+    return invalid("config: leader-priority applies only to servers; remove it, or set server");
+  config->leader_priority = static_cast<std::uint32_t>(*priority);
   const auto catch_up_rate = read_number(settings, "catch-up-rate", 0, 1'000'000);
   if (!catch_up_rate) return fail(catch_up_rate.error());
   config->catch_up_rate = static_cast<std::uint32_t>(*catch_up_rate);
@@ -345,7 +351,8 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   const auto text = [&](std::string_view name) { return settings->at(name).back(); };
   const auto flag = [&](std::string_view name) { return read_bool(settings->at(name).back()); };
   config.tags = std::move(*tags);
-  config.server = flag("server");
+  config.is_witness = flag("witness");
+  config.server = flag("server") || config.is_witness;
   config.bootstrap = flag("bootstrap");
   config.devmode = flag("devmode");
   config.ui = flag("ui");
@@ -408,6 +415,7 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   config.allowed_executors = std::move(*executors);
   config.allows_privileged_containers = flag("docker-allow-privileged");
   if (auto read = read_shell(*settings, &config.shell); !read) return fail(read.error());
+  if (auto read = restrict_witness(&config, &loaded.warnings); !read) return fail(read.error());
   split_mail_host(&config.notifications, &loaded.warnings);
   warn_of_incomplete_notifications(config.notifications, &loaded.warnings);
   warn_of_literal_values(*settings, &loaded.warnings);

@@ -118,6 +118,8 @@ struct Statsd {
 
 struct Config {
   bool server = false;
+  bool is_witness = false;  // A server that votes, but has no keys, runs no jobs and does not lead.
+  std::uint32_t leader_priority = 0;
   std::string node_name;
   int bootstrap_expect = 0;
   bool bootstrap = false;
@@ -175,6 +177,7 @@ struct Config {
   Duration drain_timeout{0};  // 0: without end.
   int leave_exit_status = 0;
 
+  Duration election_timeout() const { return milliseconds(500) * raft_multiplier; }
   bool has_https() const { return !http_certificate.empty() || (tls.is_on() && tls.for_http); }
   bool encrypts_gossip() const { return !encrypt.empty() || credentials.is_on(); }
 };

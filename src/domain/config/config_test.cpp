@@ -49,6 +49,15 @@ class ConfigTest : public testing::Test {
   Sources sources_;
 };
 
+TEST_F(ConfigTest, refuses_what_contradicts_a_witness_or_a_priority) {
+  EXPECT_TRUE(load_with({"--witness"})->config.server);
+  for (const char* flag : {"--secrets-key-file=key", "--bootstrap-expect=1", "--leader-priority=1",
+                           "--executors-allow=http"})
+    EXPECT_THAT(error_of({"--witness", flag}), HasSubstr("a witness"));
+  EXPECT_THAT(error_of({"--leader-priority=1"}), HasSubstr("only to servers"));
+  EXPECT_THAT(error_of({"--server", "--leader-priority=101"}), HasSubstr("100"));
+}
+
 TEST_F(ConfigTest, has_the_defaults_of_the_reference) {
   const auto loaded = load_with({});
   ASSERT_TRUE(loaded);

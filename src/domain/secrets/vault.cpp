@@ -6,6 +6,10 @@ namespace dkron::secrets {
 
 Result<void> Vault::check_has_key() const {
   if (!keys_.is_empty()) return {};
+  if (is_witness_) {
+    return fail(ErrorCode::Conflict,
+                server_name_ + " is a witness, so it has no key for secrets; use another server");
+  }
   return fail(ErrorCode::Conflict,
               "server " + server_name_ +
                   " has no key for secrets; write the output of `dkron keygen` to a file, copy it "
@@ -58,6 +62,14 @@ model::RunSecrets Vault::open(const model::JobSecrets& references) const {
                      " contains a NUL byte, so it cannot be a variable; store it in Base64"};
   }
   return secrets;
+}
+
+std::string Vault::find_obstacle(const model::JobSecrets& references) const {
+  if (!is_witness_) return open(references).error;
+  for (const std::string& name : model::secret_names(references)) {
+    if (!table_.contains(name)) return open_one(name).error().message;
+  }
+  return "";
 }
 
 store::ReencryptSecretsCommand Vault::reencrypt_next(

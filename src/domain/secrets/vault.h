@@ -27,6 +27,9 @@ class Vault {
   explicit Vault(std::string server_name) : server_name_(std::move(server_name)) {}
 
   void set_keys(Keyring keys) { keys_ = std::move(keys); }
+  // A witness has no keys, and needs none.
+  void set_witness() { is_witness_ = true; }
+  bool is_witness() const { return is_witness_; }
   const Keyring& keys() const { return keys_; }
   SecretTable& table() { return table_; }
   const SecretTable& table() const { return table_; }
@@ -38,6 +41,8 @@ class Vault {
 
   // The values for a run, or why it must fail.
   model::RunSecrets open(const model::JobSecrets& references) const;
+  // Why a run would fail, or empty. A witness can tell only whether the secrets exist.
+  std::string find_obstacle(const model::JobSecrets& references) const;
 
   // The next secrets after `*last_name` that do not use the first key, encrypted with it. It has
   // no entries at the end. Advances `*last_name`, and adds those it must skip to `undecryptable`.
@@ -49,6 +54,7 @@ class Vault {
 
   const std::string server_name_;
   Keyring keys_;
+  bool is_witness_ = false;
   SecretTable table_;
 };
 

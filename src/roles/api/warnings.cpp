@@ -8,7 +8,7 @@ namespace {
 
 std::optional<std::string> find_secret_obstacle(const Services& services, const model::Job& job) {
   if (services.vault == nullptr) return std::nullopt;
-  const std::string error = services.vault->open(job.secrets).error;
+  const std::string error = services.vault->find_obstacle(job.secrets);
   if (error.empty()) return std::nullopt;
   return "runs will fail: " + error;
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "coordination/cluster/peer_table.h"
+#include "coordination/cluster/sites/site_watch.h"
 #include "core/runner/services.h"
 #include "domain/secrets/vault.h"
 #include "lib/base/random.h"
@@ -27,14 +28,15 @@ class ClusterNodes final : public runner::Nodes {
 
   ClusterNodes(std::string own_name, const cluster::PeerTable& peers, node::OwnRuns& own,
                RemoteRuns& remote, const executor::Registry& executors, const secrets::Vault& vault,
-               Random& random)
+               Random& random, cluster::SiteWatch sites)
       : own_name_(std::move(own_name)),
         peers_(peers),
         own_(own),
         remote_(remote),
         executors_(executors),
         vault_(vault),
-        random_(random) {}
+        random_(random),
+        sites_(std::move(sites)) {}
 
   std::vector<state::RunTarget> select(const model::Job& job,
                                        const std::optional<model::StringMap>& tags) override {
@@ -85,7 +87,11 @@ class ClusterNodes final : public runner::Nodes {
   }
   std::size_t waiting() const override { return backlog(own_name_).waiting + remote_.waiting(); }
   runner::Backlog backlog(const std::string& node) const override {
-    if (node != own_name_) return remote_.backlog(node);
+    if (node != own_name_) {
+      runner::Backlog waits = remote_.backlog(node);
+      waits.is_unresponsive |= sites_.is_cut_off(node, remote_.silence_of(node));
+      return waits;
+    }
     const std::size_t unrecorded = own_.runs().unrecorded();
     return {.waiting = own_.runs().waiting() + unrecorded, .unrecorded = unrecorded};
   }
@@ -98,6 +104,7 @@ class ClusterNodes final : public runner::Nodes {
   const executor::Registry& executors_;
   const secrets::Vault& vault_;
   Random& random_;
+  const cluster::SiteWatch sites_;
 };
 
 }  // namespace dkron::leader

@@ -83,6 +83,17 @@ void Leader::stop_duties() {
   remote_.stop();
 }
 
+void Leader::update_witness_duties() {
+  const raft::Status status = services_.raft.status();
+  const std::uint64_t term = status.role == raft::Status::Role::Leader ? status.term : 0;
+  const std::uint64_t before = std::exchange(witness_term_, term);
+  if (before == term) return;
+  for (const Duty& duty : duties_) {
+    if (duty.runs_on_witness && before != 0 && duty.stop) duty.stop();
+    if (duty.runs_on_witness && term != 0 && duty.start) duty.start();
+  }
+}
+
 void Leader::on_peer_change(const std::string& name) {
   recall_.on_peer_change(name);
   remote_.on_peer_change(name);
@@ -100,7 +111,8 @@ void Leader::on_raft_change() {
   }
   if (!has_members_ && services_.has_checked_epoch())
     has_members_ = now >= *wait_for_members_until_ || services_.has_met_members();
-  if (has_members_) return office_.on_role_change();
+  if (has_members_)
+    return services_.is_witness ? update_witness_duties() : office_.on_role_change();
   members_timer_->start(kMembersPoll, [this] { on_raft_change(); });
 }
 

@@ -28,10 +28,12 @@ namespace dkron::leader {
 struct Duty {
   Task start{};
   Task stop{};
+  // A witness never establishes leadership. It runs only these duties, while Raft has it lead.
+  bool runs_on_witness = false;
 
   template <class Part>
-  static Duty of(Part& part) {
-    return {[&part] { part.start(); }, [&part] { part.stop(); }};
+  static Duty of(Part& part, bool on_witness = false) {
+    return {[&part] { part.start(); }, [&part] { part.stop(); }, on_witness};
   }
 };
 
@@ -85,6 +87,7 @@ class Leader {
     const secrets::Vault* vault = nullptr;  // See RemoteRuns::Services.
     Workers* check_workers = nullptr;       // See LeaderControl::Services.
     runner::LaunchOptions launch_options{};
+    bool is_witness = false;
   };
   explicit Leader(Services services);
   Leader(const Leader&) = delete;
@@ -119,6 +122,7 @@ class Leader {
   RemoteRuns::Services remote_services();
   void start_duties();
   void stop_duties();
+  void update_witness_duties();
   void log_change(const state::Change& change) const;
 
   Services services_;
@@ -139,6 +143,7 @@ class Leader {
   std::vector<Duty> duties_;
   std::optional<Duration> wait_for_members_until_;  // Set by the first on_raft_change().
   bool has_members_ = false;
+  std::uint64_t witness_term_ = 0;  // In which this witness leads, or 0.
   Duration prompt_starts_since_{0};
   int prompt_starts_ = 0;
   std::unique_ptr<Timer> members_timer_;

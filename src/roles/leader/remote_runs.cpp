@@ -347,8 +347,7 @@ std::size_t RemoteRuns::waiting() const {
 runner::Backlog RemoteRuns::backlog(const std::string& node) const {
   const auto found = waiting_.find(node);
   if (found == waiting_.end() || !services_.peers.is_alive(node)) return {};
-  const auto& [count, silent_since] = found->second;
-  return {count, silent_since && services_.clock.steady() - *silent_since >= kUnresponsiveAfter};
+  return {found->second.count, silence_of(node) >= kUnresponsiveAfter};
 }
 
 // ---- Ending one early

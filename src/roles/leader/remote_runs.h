@@ -106,6 +106,12 @@ class RemoteRuns {
   // Ordered, and not yet answered for by their node; those of nodes that are gone do not count.
   std::size_t waiting() const;
   runner::Backlog backlog(const std::string& node) const;
+  // For how long the node has begun none of the runs that were sent to it.
+  Duration silence_of(const std::string& node) const {
+    const auto found = waiting_.find(node);
+    if (found == waiting_.end() || !found->second.silent_since) return Duration(0);
+    return services_.clock.steady() - *found->second.silent_since;
+  }
   std::size_t size() const { return size_; }
   // Nodes that have not told yet what became of a run.
   std::vector<std::string> unanswered() const;

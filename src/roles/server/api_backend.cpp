@@ -127,7 +127,8 @@ api::Health ApiBackend::health() const {
   const raft::Status status = services_.replica.raft().status();
   // An elected leader cannot serve writes until its leadership is established.
   const bool is_establishing =
-      status.role == raft::Status::Role::Leader && !services_.leader.is_established();
+      (status.role == raft::Status::Role::Leader && !services_.leader.is_established()) ||
+      services_.peers.is_witness(status.leader_name);
   // A rolling restart must not go on to the next server while this one is still catching up.
   const bool is_voter = std::any_of(
       status.configuration.begin(), status.configuration.end(),

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "coordination/cluster/health/checks.h"
+#include "coordination/cluster/sites/site_tolerance.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
 
@@ -118,17 +119,26 @@ ClusterHealth assess_cluster(const ClusterFacts& facts) {
     return health;
   }
   Findings findings = facts.reported;
+  std::optional<Finding> no_leader = facts.no_leader;
   std::size_t voters = 0;
   std::size_t working = 0;
+  std::size_t successors = 0;
   std::set<std::string> versions;
   for (const model::RaftServer& peer : facts.peers.servers) {
     ServerHealth server = assess_server(peer, &findings);
     if (facts.server_versions.contains(peer.id)) server.version = facts.server_versions.at(peer.id);
     const bool is_up = server.status == "alive";
-    if (peer.is_leader) health.leader = server.name;
+    if (facts.server_placements.contains(peer.id))
+      server.placement = facts.server_placements.at(peer.id);
+    if (peer.is_leader && server.placement.is_witness) {
+      no_leader = leading_witness(server.name);
+    } else if (peer.is_leader) {
+      health.leader = server.name;
+    }
     if (is_up && !server.version.empty()) versions.insert(server.version);
     if (server.is_voter) ++voters;
     if (server.is_voter && is_up) ++working;
+    if (server.is_voter && is_up && !peer.is_leader && !server.placement.is_witness) ++successors;
     health.servers.push_back(std::move(server));
   }
   for (const std::string& name : facts.fenced_servers) {
@@ -136,22 +146,28 @@ ClusterHealth assess_cluster(const ClusterFacts& facts) {
     findings.push_back(fenced_server(name));
   }
   add_findings(&findings, cluster_advice(facts, voters, versions));
+  add_findings(&findings, check_site_layout(health.servers));
   std::erase_if(findings, [&health](const Finding& f) {
     return f.is("cannot_commit") && f.node != health.leader;
   });
   if (health.leader.empty()) {
     const std::string& why = facts.peers.why_no_leader;
     findings.push_back(
-        facts.no_leader.value_or(make_finding("no_leader", "", why.empty() ? "no leader" : why)));
+        no_leader.value_or(make_finding("no_leader", "", why.empty() ? "no leader" : why)));
   }
   health.findings = condense(std::move(findings));
+  health.sites = assess_sites(health.servers);
+  if (std::ranges::count(health.findings, Severity::Critical, &Finding::severity) > 0) {
+    for (SiteHealth& site : health.sites) site.can_be_lost = false;
+  }
   if (health.leader.empty()) return health;
 
   const Severity worst =
       health.findings.empty() ? Severity::Warning : health.findings.front().severity;
   health.status =
       worst == Severity::Warning ? ClusterHealth::Status::Healthy : ClusterHealth::Status::Degraded;
-  if (worst != Severity::Critical) health.failure_tolerance = failure_tolerance(voters, working);
+  if (worst != Severity::Critical)
+    health.failure_tolerance = std::min(failure_tolerance(voters, working), successors);
   return health;
 }
 

@@ -22,11 +22,18 @@ inline constexpr std::size_t kFindingsPerCode = 50;
 
 struct RegionStatus;
 
+struct ServerPlacement {
+  std::string datacenter{};
+  bool is_witness = false;
+  std::uint32_t leader_priority = 0;
+};
+
 struct ClusterFacts {
   model::RaftConfiguration peers{};
   std::optional<Finding> no_leader{};  // The reason, if the responding server knows no leader.
   Findings reported{};                 // By all nodes.
   std::map<std::string, std::string> server_versions{};
+  std::map<std::string, ServerPlacement> server_placements{};
   std::set<std::string> dkron4_servers{};
   std::set<std::string> failed_agents{};
   std::optional<Instant> last_snapshot{};        // On the server that responds.
@@ -45,6 +52,13 @@ struct ServerHealth {
   bool is_voter = false;
   std::optional<std::uint64_t> lag_entries{};
   std::string version{};
+  ServerPlacement placement{};
+};
+
+struct SiteHealth {
+  std::string name;
+  std::size_t voters = 0;
+  bool can_be_lost = false;
 };
 
 struct ClusterHealth {
@@ -53,6 +67,7 @@ struct ClusterHealth {
   std::string leader;
   std::size_t failure_tolerance = 0;
   std::vector<ServerHealth> servers;
+  std::vector<SiteHealth> sites;
   Findings findings;  // The most severe first.
 };
 

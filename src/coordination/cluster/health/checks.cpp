@@ -89,6 +89,12 @@ Finding silent_server(const std::string& name) {
                       name + " is alive in gossip, but the leader gets no Raft messages from it");
 }
 
+Finding leading_witness(const std::string& name) {
+  return make_finding("witness_leading", name,
+                      "no leader: the witness " + name +
+                          " was elected, and waits for another voter to become current");
+}
+
 Findings check_replication(const std::string& name, const raft::Status& status, Duration now) {
   Findings found;
   if (!status.disk_problem.empty())

@@ -38,6 +38,7 @@ Findings check_node(const NodeFacts& node, Instant now);
 // On the leader, this also covers the other voters. `now` is steady time.
 Findings check_replication(const std::string& name, const raft::Status& status, Duration now);
 Finding silent_server(const std::string& name);
+Finding leading_witness(const std::string& name);
 
 struct BackupFacts {
   std::string leader;

@@ -45,6 +45,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
     {"active_region_unreachable", Severity::Critical, "No leader: the active region is unreachable",
      "Check `dkron status` in that region. If it is lost, and not only cut off by the network, run "
      "`dkron recover` here to take over"},
+    {"witness_leading", Severity::Critical, "No leader: only a witness is current",
+     "If this lasts, start or repair a server that is not a witness"},
     {"cannot_commit", Severity::Critical, "The leader cannot commit",
      "Start or repair the other voters, and check the leader's disk"},
     {"voter_down", Severity::Degraded, "A voter is down", "Start the server, or replace it"},
@@ -83,6 +85,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "See `dkron region status`"},
     {"standby_down", Severity::Warning, "A standby server is down or behind",
      "Start or repair it, or remove it if it is permanently gone"},
+    {"standby_settings_differ", Severity::Warning, "A standby has other settings",
+     "Give it the same settings, unless you want them to change in a failover"},
     {"standby_refused", Severity::Warning, "A server cannot become a standby",
      "See docs/operations/regions.md"},
     {"backup_gap", Severity::Warning, "The continuous backup has a gap",
@@ -120,6 +124,9 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "Run `dkron snapshot save`, and see the leader's log"},
     {"backup_only_local", Severity::Warning, "Snapshots are in the data directory",
      "Set snapshot-dir to s3://BUCKET/PREFIX or to another disk"},
+    {"site_holds_quorum", Severity::Warning, "The cluster depends on one site",
+     "Spread the voters over three sites, one of which can be a witness; see "
+     "docs/operations/sites.md"},
     {"even_voters", Severity::Warning, "The number of voters is even", "Use an odd number"},
     {"mixed_versions", Severity::Warning, "Server versions differ", "Finish the upgrade"},
     {"dkron4_servers", Severity::Warning, "Dkron 4 servers are members",

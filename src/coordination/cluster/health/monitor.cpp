@@ -85,6 +85,8 @@ void HealthMonitor::record(const std::string& name, Duration sent_at, const Resu
     const Duration lacks_backup_since = node.lacks_backup_since.value_or(now);
     node = {.address = node.address, .is_server = node.is_server, .due_at = node.due_at};
     if (!result) return;
+    if (node.is_server)
+      node.settings.insert(report.setting_digests().begin(), report.setting_digests().end());
     node.report = read_report(report, node.is_server ? "" : name);
     node.loads = read_loads(report, node.is_server ? "" : name);
     if (!report.has_backup()) node.lacks_backup_since = lacks_backup_since;
@@ -178,7 +180,7 @@ const Findings* HealthMonitor::find_report(const std::string& node) const {
 }
 
 bool HealthMonitor::lacks_backup(const std::string& server) const {
-  if (find_report(server) == nullptr) return false;
+  if (find_report(server) == nullptr || services_.peers.is_witness(server)) return false;
   const auto& since = nodes_.at(server).lacks_backup_since;
   return since && services_.clock.steady() - *since >= kGrace;
 }
@@ -196,6 +198,11 @@ bool HealthMonitor::may_be_behind(Duration limit) const {
     if (node.report) ++(node.clock_origin > own_origin + limit ? ahead : agreeing);
   }
   return ahead >= agreeing;
+}
+
+SettingDigests HealthMonitor::settings_of(const std::string& server) const {
+  const auto found = nodes_.find(server);
+  return found == nodes_.end() ? SettingDigests() : found->second.settings;
 }
 
 std::string HealthMonitor::rpc_error(const std::string& node) const {

@@ -17,6 +17,7 @@
 #include "coordination/cluster/health/finding.h"
 #include "coordination/cluster/health/machine_load.h"
 #include "coordination/cluster/peer_table.h"
+#include "coordination/cluster/regions/setting_digests.h"
 #include "coordination/rpc/client/client.h"
 #include "core/archive/continuous/status.h"
 
@@ -54,6 +55,8 @@ class HealthMonitor {
   MachineLoads loads(bool includes_servers) const;
   // Null unless the latest check of the node returned a report.
   const Findings* find_report(const std::string& node) const;
+  // Empty unless the server has reported them.
+  SettingDigests settings_of(const std::string& server) const;
   // Why the latest check of the node failed, or empty.
   std::string rpc_error(const std::string& node) const;
   // Whether the server's reports have shown for kGrace that it has no continuous backup.
@@ -73,6 +76,7 @@ class HealthMonitor {
     // The node's wall clock at steady time 0, so that a step of our own wall clock has no effect.
     Instant clock_origin{};
     Duration clock_error{0};
+    SettingDigests settings{};
     std::string error{};
     std::optional<Duration> failing_since{};
     bool is_unreachable = false;

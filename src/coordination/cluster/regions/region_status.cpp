@@ -22,7 +22,8 @@ std::string unplaced_text(const JobSample& jobs) {
 
 RegionServer assess_region_server(const RegionFacts& facts, const store::Regions::Server& listed) {
   RegionServer server{listed.name(), std::ranges::count(facts.voters, listed.name()) > 0};
-  if (facts.can_decrypt.contains(server.name))
+  server.is_witness = facts.peers.is_witness(server.name);
+  if (facts.can_decrypt.contains(server.name) && !server.is_witness)
     server.can_decrypt = facts.can_decrypt.at(server.name);
   if (listed.has_synced_at()) {
     // Once the heartbeats stop, anything since then may be missing.
@@ -32,7 +33,7 @@ RegionServer assess_region_server(const RegionFacts& facts, const store::Regions
   }
   // In an outage, a failed health check shows sooner than gossip that a server is gone.
   const bool is_up = facts.peers.is_alive_server(server.name) &&
-                     (facts.has_leader || server.can_decrypt.has_value());
+                     (facts.has_leader || facts.can_decrypt.contains(server.name));
   server.status = !is_up                           ? "down"
                   : !server.lag                    ? "joining"
                   : *server.lag > kStandbyLagLimit ? "lagging"
@@ -43,7 +44,7 @@ RegionServer assess_region_server(const RegionFacts& facts, const store::Regions
 void assess_standby(const RegionFacts& facts, const std::string& name, Region* region,
                     Findings* findings) {
   const RegionServer best = std::ranges::min(region->servers, {}, [](const RegionServer& server) {
-    return std::tuple(!server.lag, server.status == "down", server.lag);
+    return std::tuple(server.is_witness, !server.lag, server.status == "down", server.lag);
   });
   region->lag = best.lag;
   auto& problems = region->problems;
@@ -96,6 +97,7 @@ Findings check_passive_voters(const PeerTable& peers) {
 // Empty if the server can get a vote.
 std::string obstacle_to_voting(const RegionServer& server) {
   if (server.status != "current") return server.name + " is " + server.status;
+  if (server.is_witness) return "";
   if (!server.can_decrypt) return server.name + " has not responded to a health check";
   return *server.can_decrypt ? "" : server.name + " cannot decrypt the secrets";
 }
@@ -105,7 +107,7 @@ std::string obstacle_to_voting(const RegionServer& server) {
 RegionStatus assess_regions(const RegionFacts& facts) {
   const store::Regions& stored = facts.peers.regions();
   RegionStatus status;
-  status.active = stored.active().empty() ? facts.peers.own_region() : stored.active();
+  status.active = facts.peers.active_region();
   Region& active = status.regions[status.active];
   if (state::has_standby(stored)) {
     for (const store::Regions::Server& server : stored.servers())
@@ -181,6 +183,10 @@ Result<SwitchPlan> plan_switch(const RegionStatus& status, const std::string& to
                 "switch refused: it needs a majority of the servers in region " + to + ", but " +
                     joined(plan.warnings, "; "));
   }
+  if (std::ranges::all_of(region.servers, [](const RegionServer& server) {
+        return server.is_witness || !obstacle_to_voting(server).empty();
+      }))
+    return fail(ErrorCode::Conflict, "switch refused: only witnesses are ready in region " + to);
   if (ready < 3)
     plan.warnings.emplace_back(
         "with fewer than three working voters, the cluster tolerates no failure");

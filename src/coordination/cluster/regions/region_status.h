@@ -29,6 +29,7 @@ struct RegionServer {
   std::string status{};  // "current", "lagging", "down" or "joining".
   std::optional<bool> can_decrypt{};
   std::optional<Duration> lag{};
+  bool is_witness = false;  // Then `can_decrypt` is not set.
 };
 
 struct Region {

@@ -100,6 +100,7 @@ Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Insp
   // The request was valid; it is the cluster that does not allow it.
   if (!plan) return fail(ErrorCode::Conflict, plan.error().message);
   OnlinePlan online{std::move(*plan), {}, {}};
+  online.has_only_witnesses = std::ranges::all_of(reports, &Inspection::is_witness);
   rpc::RecoveryOrder& order = online.order;
   order.node_name = online.plan.chosen.node;
   order.recovery_epoch = online.plan.recovery_epoch;
@@ -159,6 +160,7 @@ std::string to_json(const OnlinePlan& online) {
   json::value value = json::parse(to_json(plan));
   json::object& object = value.as_object();
   object["text"] = describe_effects(plan, true);
+  if (online.has_only_witnesses) object["only_witnesses"] = true;
   if (!plan.chosen.news_at.is_zero()) {
     const Duration age = std::max(plan.made_at - plan.chosen.news_at, Duration(0));
     object["stale_seconds"] = std::chrono::ceil<seconds>(age).count();

@@ -20,6 +20,7 @@ struct OnlinePlan {
   Plan plan;
   rpc::RecoveryOrder order;
   std::string chosen_address;
+  bool has_only_witnesses = false;  // Then the recovered cluster does not become ready.
 };
 
 // `reports` are those of find_survivors(survey). Errors as for make_plan().

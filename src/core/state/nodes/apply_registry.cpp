@@ -43,7 +43,7 @@ Result<Outcome> use_join_token(Txn& txn, const Registration& command,
   if (state == "void") return deny("was created before a recovery");
   if (state == "expired") return deny("has expired");
   if (state == "used" && id != earlier_token_id) return deny("has already been used");
-  if (token->grant().is_server() != node->identity().is_server())
+  if (!admits_role(token->grant(), node->identity()))
     return deny(std::string("is for the role ") + role_of(token->grant()));
   if (id != earlier_token_id) token->set_used(token->used() + 1);
   put_registry_row(txn, registry_key(kJoinTokenRows, id), *token);
@@ -109,7 +109,7 @@ Result<Outcome> apply_register_node(Txn& txn, const Registration& command) {
   if (stored) {
     const bool is_server = node.identity().is_server();
     const bool may_replace = is_server && command.proof() != Registration::TOKEN;
-    if (stored->identity().is_server() != is_server || !(has_key || may_replace))
+    if (!has_same_role(stored->identity(), node.identity()) || !(has_key || may_replace))
       return refuse(ErrorCode::InvalidArgument, name_taken_text(name));
     if (is_server && !has_key && stored->lineage() < node.lineage())
       return refuse(ErrorCode::Conflict, "the server from before the restore is not yet revoked");

@@ -42,7 +42,17 @@ std::string_view join_token_state(const store::JoinToken& token, std::int64_t no
                                   std::uint64_t recovery_epoch);
 
 inline const char* role_of(const store::NodeIdentity& identity) {
+  if (identity.is_witness()) return "witness";
   return identity.is_server() ? "server" : "agent";
+}
+
+inline bool has_same_role(const store::NodeIdentity& a, const store::NodeIdentity& b) {
+  return a.is_server() == b.is_server() && a.is_witness() == b.is_witness();
+}
+
+// A server's token also admits a witness, which gets less.
+inline bool admits_role(const store::NodeIdentity& grant, const store::NodeIdentity& node) {
+  return has_same_role(grant, node) || (grant.is_server() && node.is_server() && node.is_witness());
 }
 
 std::string name_taken_text(const std::string& name);

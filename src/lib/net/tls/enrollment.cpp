@@ -111,6 +111,7 @@ class EnrollmentClient {
       if (std::ranges::count(call_.authorities, inspect_certificate(authority).fingerprint) == 0)
         continue;
       DK_TRY(verify_chain(to_pem(leaf), to_pem(authority)));
+      if (call_.check_server) DK_TRY(call_.check_server(to_pem(leaf)));
       return check_node(leaf, {.is_server = true, .needs_role = true, .revoked = call_.revoked});
     }
     return invalid("its CA does not match the cluster's fingerprint");

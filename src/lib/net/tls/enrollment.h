@@ -31,6 +31,8 @@ struct EnrollmentCall {
   std::vector<std::string> authorities{};
   std::string revoked{};
   const std::atomic<bool>* is_canceled = nullptr;
+  // A further check of the server's certificate (PEM), once it is verified.
+  std::function<Result<void>(const std::string&)> check_server{};
 };
 
 // Sends nothing unless the server is verified. Unauthenticated if it is not. Blocks; thread-safe.

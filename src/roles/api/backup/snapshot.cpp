@@ -170,7 +170,8 @@ void add_backup_routes(Router& router, const Services& services) {
   auto& is_busy = router.make_state<std::atomic<bool>>(false);
   const auto verify = [&services, &is_busy](const ExchangePtr& exchange) {
     std::optional<std::vector<std::string>> keys;
-    if (services.vault != nullptr) keys = services.vault->keys().ids();
+    if (services.vault != nullptr && !services.vault->is_witness())
+      keys = services.vault->keys().ids();
     on_snapshot_worker(
         services, is_busy, exchange, [&services, keys](const ExchangePtr& e) -> Task {
           auto verified = archive::verify_bytes(e->request().body, services.data_directory);

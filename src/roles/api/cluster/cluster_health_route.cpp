@@ -22,6 +22,15 @@ const char* cluster_status_name(ClusterHealth::Status status) {
   return status == ClusterHealth::Status::Degraded ? "degraded" : "no_leader";
 }
 
+boost::json::array sites_json(const std::vector<cluster::SiteHealth>& sites) {
+  boost::json::array rows;
+  for (const cluster::SiteHealth& site : sites) {
+    rows.push_back(
+        {{"name", site.name}, {"voters", site.voters}, {"can_be_lost", site.can_be_lost}});
+  }
+  return rows;
+}
+
 void add_findings_json(const cluster::Findings& findings, const auth::Principal& caller,
                        boost::json::object* body) {
   for (const char* list : {"findings", "issues", "warnings"}) (*body)[list].emplace_array();
@@ -52,6 +61,9 @@ std::string cluster_health_json(const ClusterFacts& facts, const std::string& no
     boost::json::object row{{"name", server.name},
                             {"status", server.status},
                             {"voter", server.is_voter},
+                            {"witness", server.placement.is_witness},
+                            {"datacenter", server.placement.datacenter},
+                            {"leader_priority", server.placement.leader_priority},
                             {"version", server.version}};
     if (server.lag_entries) row["lag_entries"] = *server.lag_entries;
     servers.push_back(std::move(row));
@@ -60,6 +72,7 @@ std::string cluster_health_json(const ClusterFacts& facts, const std::string& no
                            {"answered_by", node_name},
                            {"leader", health.leader},
                            {"failure_tolerance", health.failure_tolerance},
+                           {"sites", sites_json(health.sites)},
                            {"scheduler_paused", facts.scheduler_pause.has_value()},
                            {"drained_nodes", boost::json::value_from(facts.drained_nodes)},
                            {"servers", std::move(servers)}};

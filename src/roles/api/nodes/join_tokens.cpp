@@ -42,8 +42,10 @@ Result<trust::JoinToken> read_join_token(const Services& services, const std::st
   DK_ASSIGN(const auto fields,
             read_json_fields(body, {"role", "tags", "ttl", "uses", "addresses"}));
   DK_ASSIGN(const std::string role, string_field(fields, "role"));
-  if (role != "server" && role != "agent") return invalid("role must be server or agent");
-  row->mutable_grant()->set_is_server(role == "server");
+  if (role != "server" && role != "witness" && role != "agent")
+    return invalid("role must be server, witness or agent");
+  row->mutable_grant()->set_is_server(role != "agent");
+  row->mutable_grant()->set_is_witness(role == "witness");
   DK_ASSIGN(const auto tags, read_strings_field<std::map<std::string, std::string>>(
                                  fields, "tags", "an object of strings"));
   row->mutable_grant()->mutable_tags()->insert(tags.begin(), tags.end());

@@ -72,6 +72,12 @@ Result<int> remove_registered_node(const Flags& flags) {
     return 0;
   }
   print_line((warning.empty() ? "Removed node " : "Started to remove node ") + name + ".");
+  if (text_of(node, "role") == "witness") {
+    print_line(
+        "It still has the gossip key and a copy of the data. If you no longer trust the machine,\n"
+        "see \"Trusting a witness\" in docs/operations/sites.md.");
+    return 0;
+  }
   print_line(
       text_of(node, "role") == "server"
           ? "It still has all of the cluster's keys. If you no longer trust the machine, run\n"

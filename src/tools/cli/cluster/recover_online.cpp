@@ -54,10 +54,15 @@ Result<int> apply_online(const ApiClient& client, const json::object& plan, bool
                   kPlanTimeout);
   if (!accepted) return failed(accepted.error());
   print_line("Recovering from " + chosen + "...");
-  const auto leader = wait_for_leader(client);
+  const bool has_only_witnesses = is_true(plan, "only_witnesses");
+  const auto leader = wait_for_leader(client, has_only_witnesses);
   if (!leader) {
     return failed({leader.error().code, leader.error().message + ". Check the log of " + chosen +
                                             " and `dkron status`"});
+  }
+  if (has_only_witnesses) {
+    print_line("Recovered the data on " + chosen + ". Nothing runs yet; see the warning above.");
+    return 0;
   }
   print_line("Recovered the cluster from " + chosen + ". The leader is " + *leader + ".");
   if (is_paused) print_line("The scheduler is paused. Start it with `dkron scheduler resume`.");
@@ -77,7 +82,7 @@ std::span<const Option> recover_options() {
 }
 
 // The server closes its port for a moment while it changes its data directory.
-Result<std::string> wait_for_leader(const ApiClient& client) {
+Result<std::string> wait_for_leader(const ApiClient& client, bool accepts_witness) {
   const Duration deadline = system_clock().steady() + kLeaderTimeout;
   // The server that responds first is still the one from before the change.
   bool was_unreachable = false;
@@ -85,7 +90,9 @@ Result<std::string> wait_for_leader(const ApiClient& client) {
   while (system_clock().steady() < deadline) {
     const auto response = client.ask("GET", "/health/ready", {}, kPollTimeout);
     const json::object health = object_in(response);
-    if (text_of(health, "status") == "ready") return text_of(health, "leader");
+    if (text_of(health, "status") == "ready" ||
+        (accepts_witness && !text_of(health, "leader").empty()))
+      return text_of(health, "leader");
     was_unreachable = was_unreachable || !response;
     reason = response ? response->body : response.error().message;
     if (const json::value* issues = health.if_contains("issues");

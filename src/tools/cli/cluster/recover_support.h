@@ -53,7 +53,7 @@ std::vector<Command> fenced_server_commands();
 // Asks on the terminal until the answer is clear. At the end of the input it is no.
 bool says_yes(const std::string& question);
 // Polls /health/ready. The error has the server's last reason for not being ready.
-Result<std::string> wait_for_leader(const ApiClient& client);
+Result<std::string> wait_for_leader(const ApiClient& client, bool accepts_witness = false);
 
 // Conflict: a server that the plan calls lost answers at its address, so the group may be at work.
 // A server of `overruled_epoch`, which fenced the survivors, is expected to respond.

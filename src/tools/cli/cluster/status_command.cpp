@@ -5,10 +5,12 @@
 #include <boost/json.hpp>
 #include <cstdio>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
@@ -24,6 +26,35 @@ namespace {
 constexpr std::array kStatusOptions{kApiAddr, kFormat};
 constexpr int kExitDegraded = 1;
 constexpr int kExitUnavailable = 2;
+
+using StatusRows = std::vector<std::vector<std::string>>;
+
+// Of the columns from `first_optional` on, it shows only those in which the rows differ.
+std::string table_with_optional_columns(std::vector<std::string> header, StatusRows rows,
+                                        std::ptrdiff_t first_optional) {
+  for (auto column = std::ssize(header) - 1; column >= first_optional; --column) {
+    std::set<std::string> values;
+    for (const auto& row : rows) values.insert(row.begin()[column]);
+    values.erase("-");
+    if (values.size() > 1) continue;
+    header.erase(header.begin() + column);
+    for (auto& row : rows) row.erase(row.begin() + column);
+  }
+  return format_table(header, rows);
+}
+
+std::string status_sites(const json::array& sites) {
+  if (sites.size() < 2) return "";
+  std::vector<std::string> spare;
+  std::vector<std::string> needed;
+  for (const json::value& value : sites) {
+    if (const json::object* site = value.if_object())
+      (is_true(*site, "can_be_lost") ? spare : needed).push_back(text_of(*site, "name"));
+  }
+  std::string text = spare.empty() ? "none" : joined(spare, " or ");
+  if (!spare.empty() && !needed.empty()) text += ", but not " + joined(needed, " or ");
+  return "Can lose site:      " + escape_control_characters(text) + "\n";
+}
 
 std::string status_notes(const json::object& health, std::string_view name,
                          const std::string& label) {
@@ -75,17 +106,22 @@ std::string status_report(const json::object& health) {
     const json::object* server = value.if_object();
     if (server == nullptr) continue;
     rows.push_back({text_of(*server, "name"), text_of(*server, "status"), text_of(*server, "voter"),
-                    text_or_dash(*server, "lag_entries"), text_or_dash(*server, "version")});
+                    text_or_dash(*server, "lag_entries"), text_or_dash(*server, "version"),
+                    text_or_dash(*server, "datacenter"), text_or_dash(*server, "leader_priority"),
+                    text_or_dash(*server, "witness")});
   }
   std::string text = "Status:             " + text_of(health, "status") + "\n";
   text += "Leader:             " + escape_control_characters(text_or_dash(health, "leader")) + "\n";
   text += "Failure tolerance:  " + text_of(health, "failure_tolerance") + "\n";
+  text += status_sites(array_in(health, "sites"));
   text += "Last snapshot:      " + time_of(health, "last_snapshot_at") + " (on " +
           escape_control_characters(text_of(health, "answered_by")) + ")\n";
   if (const json::object* backup = codec::find_object(&health, "backup"))
     text += status_backup(*backup);
   if (!rows.empty())
-    text += "\n" + format_table({"SERVER", "STATUS", "VOTER", "LAG", "VERSION"}, rows);
+    text += "\n" + table_with_optional_columns({"SERVER", "STATUS", "VOTER", "LAG", "VERSION",
+                                                "SITE", "PRIORITY", "WITNESS"},
+                                               rows, 5);
   if (const json::object* federation = codec::find_object(&health, "federation"))
     text += "\n" + regions_table(*federation);
   const std::string notes = status_findings(health);
@@ -124,6 +160,11 @@ void add_load_cells(const json::object& node, std::vector<std::string>* row) {
                bytes ? std::to_string(*bytes >> 20) + "MiB" : "-"});
 }
 
+const char* member_type(const json::object& tags) {
+  if (!is_true(tags, "server")) return "agent";
+  return tags.contains("dkron:witness") ? "witness" : "server";
+}
+
 std::string members_table(const ApiClient& client, const json::array& members) {
   // An older server lacks the route, and a token may lack the permission.
   std::map<std::string, json::object> loads;
@@ -143,13 +184,15 @@ std::string members_table(const ApiClient& client, const json::array& members) {
     const std::string address =
         (is_ipv6 ? "[" + host + "]" : host) + ":" + text_of(*member, "Port");
     rows.push_back({text_of(*member, "Name"), host.empty() ? "-" : address,
-                    text_of(*member, "statusText"), is_true(tags, "server") ? "server" : "agent",
+                    text_of(*member, "statusText"), member_type(tags),
                     text_or_dash(tags, "version"), is_true(*member, "drained") ? "yes" : "no"});
     add_load_cells(loads[text_of(*member, "Name")], &rows.back());
+    rows.back().push_back(text_or_dash(tags, "region"));
+    rows.back().push_back(text_or_dash(tags, "dc"));
   }
-  return format_table({"NAME", "ADDRESS", "STATUS", "TYPE", "VERSION", "DRAINED", "RUNNING",
-                       "LIMIT", "LOAD", "FREE MEMORY"},
-                      rows);
+  return table_with_optional_columns({"NAME", "ADDRESS", "STATUS", "TYPE", "VERSION", "DRAINED",
+                                      "RUNNING", "LIMIT", "LOAD", "FREE MEMORY", "REGION", "SITE"},
+                                     rows, 10);
 }
 
 Result<int> run_members(const Flags& flags) {

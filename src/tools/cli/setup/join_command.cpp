@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "coordination/trust/enroll_client.h"
+#include "core/state/nodes/registry.h"
 #include "lib/base/clock.h"
 #include "lib/base/host_name.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/setup/node_files.h"
@@ -19,11 +21,11 @@ namespace {
 constexpr Duration kJoinPatience = seconds(15);
 constexpr int kJoinPauseMs = 500;
 
-// Only an agent can have missed a whole rotation of the CA.
+// Only an agent or a witness can have missed a whole rotation of the CA.
 Result<void> check_same_cluster(const trust::CredentialStore& store,
                                 const trust::JoinToken& token) {
   const auto state = store.read_state();
-  if (!state || !state->identity().is_server()) return {};
+  if (!state || !trust::holds_keys(state->identity())) return {};
   DK_ASSIGN(const auto own, store.load());
   if (own.is_removed() ||
       std::ranges::count(state->keys().keys(), token.authority, &trust::Key::id) > 0)
@@ -70,9 +72,8 @@ std::string joining_name(const trust::CredentialStore& store, const std::string&
 void report_joined(const store::NodeIdentity& node) {
   const std::map<std::string, std::string> tags(node.tags().begin(), node.tags().end());
   const auto to_text = [](const auto& tag) { return tag.first + "=" + tag.second; };
-  print_line(std::string("Joined the cluster as the ") + (node.is_server() ? "server " : "agent ") +
-             node.name() + (tags.empty() ? "" : ", with the tags " + joined(tags, ", ", to_text)) +
-             ".");
+  print_line(std::string("Joined the cluster as the ") + state::role_of(node) + " " + node.name() +
+             (tags.empty() ? "" : ", with the tags " + joined(tags, ", ", to_text)) + ".");
 }
 
 Result<void> join_again(const NodeFiles& files, const Flags& flags, const trust::JoinToken& token) {
@@ -88,6 +89,11 @@ Result<void> join_again(const NodeFiles& files, const Flags& flags, const trust:
     return fail(ErrorCode::Conflict,
                 file + (settings.server ? " is for a server, but the token is for an agent"
                                         : " is for an agent, but the token is for a server"));
+  }
+  if (settings.is_witness != token.is_witness) {
+    return fail(ErrorCode::Conflict,
+                file + (settings.is_witness ? " is for a witness; add --witness"
+                                            : " is for a server, which cannot become a witness"));
   }
   const trust::CredentialStore store(settings.credentials.directory, settings.secrets_key_file);
   const std::string name =
@@ -116,7 +122,7 @@ Result<void> join_first(const NodeFiles& files, const Flags& flags, const trust:
   const trust::CredentialStore store(files.credentials_dir());
   const std::string name =
       flags.has("node-name") ? given_value(flags, "node-name") : joining_name(store, host_name());
-  DK_ASSIGN(const std::string text, make_config(files, flags, name, token.is_server));
+  DK_ASSIGN(std::string text, make_config(files, flags, name, token.is_server, token.is_witness));
   if (is_present(files.data_dir / "raft")) {
     return fail(ErrorCode::Conflict,
                 files.data_dir.string() +
@@ -129,6 +135,11 @@ Result<void> join_first(const NodeFiles& files, const Flags& flags, const trust:
   }
   DK_TRY(files.make_node_directories());
   DK_ASSIGN(const auto state, enroll_node(files.user, store, token, name));
+  // A server of an earlier release does not name the region.
+  const std::string& region = state.joined_region();
+  const bool takes_region = !flags.has("region") && !region.empty() &&
+                            region != flags.get("region", config::agent_options());
+  if (takes_region) text += "\n" + text_setting("region", region);
   std::vector<std::string> servers;
   for (const store::ServerAddress& server : state.servers()) {
     if (!server.gossip().empty()) servers.push_back(server.gossip());
@@ -138,7 +149,8 @@ Result<void> join_first(const NodeFiles& files, const Flags& flags, const trust:
   DK_TRY(files.install_draft(draft));
   report_joined(state.identity());
   print_line("  Configuration:  " + files.config_file().string());
-  if (token.is_server) print_line(kServerExecutorsNote);
+  if (takes_region) print_line("  Region:         " + escape_control_characters(region));
+  if (trust::holds_keys(state.identity())) print_line(kServerExecutorsNote);
   return {};
 }
 
@@ -148,7 +160,8 @@ Result<int> join_cluster(const Flags& flags) {
         "expected one token from `dkron join-token create`, or - for standard input");
   const std::string& argument = flags.positional.front();
   DK_ASSIGN(std::string text, argument == "-" ? read_input(argument) : argument);
-  DK_ASSIGN(const auto token, trust::parse_join_token(std::move(text)));
+  DK_ASSIGN(auto token, trust::parse_join_token(std::move(text)));
+  if (flags.is_on("witness")) DK_TRY(token.restrict_to_witness());
   DK_ASSIGN(const NodeFiles files, NodeFiles::from(flags));
   DK_TRY(files.has_config() ? join_again(files, flags, token) : join_first(files, flags, token));
   DK_TRY(files.start(flags));
@@ -158,13 +171,17 @@ Result<int> join_cluster(const Flags& flags) {
 }  // namespace
 
 Command join_command() {
-  static const std::vector<Option> kOptions = setup_options({});
+  static const std::vector<Option> kOptions =
+      setup_options({{"witness", Type::Bool, "",
+                      "Join as a server that votes and stores the log, but runs no jobs and gets\n"
+                      "neither the secrets key nor the CA's key"}});
   Command command;
   command.name = "join";
   command.summary = "Add this machine to a cluster with a join token";
   command.description =
       "Sets up a node with the token's role and tags, and starts the systemd service if there is\n"
-      "one. With - as TOKEN, it reads standard input, which other users cannot see.\n\n"
+      "one. With - as TOKEN, it reads standard input, which other users cannot see.\n"
+      "Without --region, the node joins the active region.\n\n"
       "A node that has already joined gets a new certificate and the token's tags. It keeps its\n"
       "name, configuration and data. If the command is interrupted, run it again.";
   command.arguments = "TOKEN";

@@ -23,11 +23,13 @@ constexpr std::array kJoinTokenOptions{
     Option{"server", Type::Bool, "", "The token adds servers, and so gives full control"},
     Option{"tag", Type::Strings, "", "Tag to bind to the node, as key=value. Can be repeated."},
     Option{"ttl", Type::Duration, "1h", "How long the token is valid"},
-    Option{"uses", Type::Int, "1", "Number of nodes that can join with the token"}};
+    Option{"uses", Type::Int, "1", "Number of nodes that can join with the token"},
+    Option{"witness", Type::Bool, "", "The token adds witnesses, which vote but get no keys"}};
 
 Result<int> create_join_token(const Flags& flags) {
-  if (flags.is_on("server") == flags.is_on("agent"))
-    return usage_error("set exactly one of --server and --agent");
+  std::vector<std::string> roles{"server", "witness", "agent"};
+  std::erase_if(roles, [&flags](const std::string& role) { return !flags.is_on(role); });
+  if (roles.size() != 1) return usage_error("set exactly one of --server, --witness and --agent");
   json::object tags;
   for (const std::string& tag : list_values(flags, "tag")) {
     const std::size_t equals = tag.find('=');
@@ -36,7 +38,7 @@ Result<int> create_join_token(const Flags& flags) {
       return usage_error("the tag " + tag.substr(0, equals) + " is given more than once");
   }
   DK_ASSIGN(const Duration ttl, config::read_duration(flags.get("ttl", kJoinTokenOptions)));
-  json::object request{{"role", flags.is_on("server") ? "server" : "agent"},
+  json::object request{{"role", roles.front()},
                        {"tags", std::move(tags)},
                        {"ttl", format_duration(ttl)},
                        {"uses", config::read_int(flags.get("uses", kJoinTokenOptions))}};

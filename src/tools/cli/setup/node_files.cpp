@@ -170,12 +170,17 @@ Result<bool> NodeFiles::start(const Flags& flags) const {
   return true;
 }
 
+std::string text_setting(const std::string& name, const std::string& value) {
+  const bool is_number = name.ends_with("-port") || name == "leader-priority";
+  return name + ": " + (is_number ? value : yaml_scalar(value)) + "\n";
+}
+
 std::string list_setting(const std::string& name, const std::vector<std::string>& values) {
   return values.empty() ? "" : name + ": [" + joined(values, ", ", yaml_scalar) + "]\n";
 }
 
 Result<std::string> make_config(const NodeFiles& files, const Flags& flags, const std::string& name,
-                                bool is_server) {
+                                bool is_server, bool is_witness) {
   if (name.empty() || name.size() > net::kCertificateNameLimitBytes ||
       escape_control_characters(name) != name)
     return usage_error("--node-name must have 1 to 200 bytes, and no control characters");
@@ -184,11 +189,11 @@ Result<std::string> make_config(const NodeFiles& files, const Flags& flags, cons
   using Names = config::ManagedCredentials;
   std::string text = "# Configuration of this node. `dkron agent --help` lists the settings.\n";
   const auto set = [&text](const std::string& key, const std::string& value) {
-    if (!value.empty())
-      text += key + ": " + (key.ends_with("-port") ? value : yaml_scalar(value)) + "\n";
+    if (!value.empty()) text += text_setting(key, value);
   };
   set("node-name", name);
   text += is_server ? "server: true\n" : "server: false\n";
+  if (is_witness) text += "witness: true\n";
   set("data-dir", files.data_dir);
   set("advertise-addr", loopback_to_advertise(flags));
   for (const char* key : kCopiedSettings) set(key, given_value(flags, key));
@@ -199,7 +204,9 @@ Result<std::string> make_config(const NodeFiles& files, const Flags& flags, cons
   set("cert-file", credentials / Names::kCertificateFile);
   set("key-file", credentials / Names::kKeyFile);
   set("trusted-ca-file", credentials / Names::kTrustedFile);
-  if (is_server) {
+  if (is_witness) {
+    set("audit-file", files.data_dir / "audit.log");
+  } else if (is_server) {
     set("secrets-key-file", credentials / Names::kSecretsKeyFile);
     set("cert-lifetime", given_value(flags, "cert-lifetime"));
     text += "\n";

@@ -13,8 +13,8 @@ namespace dkron::cli {
 
 // The flags of `dkron agent` that are copied into dkron.yml.
 inline constexpr std::array kCopiedSettings{
-    "advertise-addr",  "advertise-rpc-port", "bind-addr", "datacenter",
-    "federation-mode", "http-addr",          "region",    "rpc-port"};
+    "advertise-addr", "advertise-rpc-port", "bind-addr", "datacenter", "federation-mode",
+    "http-addr",      "leader-priority",    "region",    "rpc-port"};
 // The flags of both commands, after `own`.
 std::vector<Option> setup_options(std::vector<Option> own);
 // Empty if the flag was not given.
@@ -50,10 +50,11 @@ struct NodeFiles {
 };
 
 // A line of dkron.yml.
+std::string text_setting(const std::string& name, const std::string& value);
 std::string list_setting(const std::string& name, const std::vector<std::string>& values);
 // The text of dkron.yml. Fails if a node could not start with it.
 Result<std::string> make_config(const NodeFiles& files, const Flags& flags, const std::string& name,
-                                bool is_server);
+                                bool is_server, bool is_witness = false);
 // Ignores the environment, which the service does not share.
 Result<config::Loaded> load_config_file(const Path& file);
 Result<config::Loaded> load_config_text(const std::string& text);

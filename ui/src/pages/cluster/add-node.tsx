@@ -65,7 +65,7 @@ export function AddNode({ onClose }: { onClose: () => void }) {
   const active = useActiveRegion() ?? 'global';
   const region = isStandby ? standbyRegion.trim() : active;
   const regionError = isStandby && region === active ? 'This is the active region.' : undefined;
-  const flags = regionFlags(region, isStandby && role === 'server');
+  const flags = regionFlags(region, isStandby && role !== 'agent');
   if (created) return <JoinCommand created={created} flags={flags} onClose={onClose} />;
   const uses = Number(usesText);
   const isUsesValid = Number.isInteger(uses) && uses >= 1 && uses <= USES_LIMIT;
@@ -83,9 +83,15 @@ export function AddNode({ onClose }: { onClose: () => void }) {
         options={[
           ['agent', 'Agent'],
           ['server', 'Server'],
+          ['witness', 'Witness'],
         ]}
       />
       {role === 'server' && <p className="note">A server’s token gives full control of the cluster.</p>}
+      {role === 'witness' && (
+        <p className="note">
+          A witness votes, but runs no jobs. Add --datacenter with its site to the command.
+        </p>
+      )}
       <Check value={isStandby} onChange={setStandby}>
         In a standby region
       </Check>

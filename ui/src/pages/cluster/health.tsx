@@ -42,6 +42,16 @@ export function Health() {
           ? `The cluster keeps quorum if ${countOf(tolerance, 'voter fails', 'voters fail')}.`
           : 'The cluster loses quorum if a voter fails.'}
       </p>
+      {health.sites && health.sites.length > 1 && (
+        <ul aria-label="Sites">
+          {health.sites.map(({ name, voters, can_be_lost }) => (
+            <li key={name}>
+              Site {name} has {countOf(voters, 'voter', 'voters')}. The cluster{' '}
+              {can_be_lost ? 'continues' : 'stops'} without it.
+            </li>
+          ))}
+        </ul>
+      )}
       <Findings findings={health.findings} />
     </section>
   );

@@ -37,7 +37,8 @@ const HIDDEN_TAGS = ['server', 'region', 'dc', 'version', 'role'];
 function roleOf({ name, member, peer }: Node, leader?: string, peers?: Peers): string {
   if (name === leader) return 'Leader';
   if (!peer && member?.Tags.server !== 'true') return member ? 'Agent' : '';
-  return peers?.servers.length && !peer?.voter ? 'Server (non-voter)' : 'Server';
+  const role = member?.Tags['dkron:witness'] ? 'Witness' : 'Server';
+  return peers?.servers.length && !peer?.voter ? `${role} (non-voter)` : role;
 }
 
 const formatMemory = (bytes: number) =>
