@@ -9,6 +9,7 @@
 //   --fencing     simulate recoveries and fencing instead (fencing_simulation.h)
 //   --recovery    simulate recoveries under load instead (recovery/simulation.h)
 //   --regions     add a standby region, and switch between the two (switches.cpp)
+//   --sites       use three sites, with a witness server and leader-priority (site_losses.cpp)
 //   --all         run every simulation with each seed
 //   --twice       each of them twice: both must tell the same history
 //   --job=NAME    every command that touches that job, on stderr
@@ -45,6 +46,7 @@ struct Wish {
   bool fencing = false;
   bool recovery = false;
   bool regions = false;
+  bool sites = false;
   bool all = false;
   bool twice = false;
   bool raft = false;
@@ -76,6 +78,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->recovery = true;
     } else if (std::strcmp(argv[i], "--regions") == 0) {
       wish->regions = true;
+    } else if (std::strcmp(argv[i], "--sites") == 0) {
+      wish->sites = true;
     } else if (std::strcmp(argv[i], "--all") == 0) {
       wish->all = true;
     } else if (std::strcmp(argv[i], "--twice") == 0) {
@@ -90,8 +94,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                !read_number(argv[i], "--minutes", &wish->minutes)) {
       std::fprintf(stderr,
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
-                   "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--all] "
-                   "[--promise=NAME] [--job=NAME] [--raft] [--verbose]\n");
+                   "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--sites] "
+                   "[--all] [--promise=NAME] [--job=NAME] [--raft] [--verbose]\n");
       return false;
     }
   }
@@ -103,8 +107,8 @@ std::uint64_t any_seed() {
   return 1 + system_random().below(1'000'000'000);
 }
 
-Summary simulate(std::uint64_t seed, const Wish& wish, bool has_standby) {
-  Simulation simulation(seed, minutes(static_cast<std::int64_t>(wish.minutes)), has_standby);
+Summary simulate(std::uint64_t seed, const Wish& wish, Layout layout) {
+  Simulation simulation(seed, minutes(static_cast<std::int64_t>(wish.minutes)), layout);
   simulation.trace(wish.job, wish.raft);
   if (!wish.promise.empty()) simulation.check_only(wish.promise);
   return simulation.run();
@@ -128,13 +132,15 @@ void run_scenario(std::uint64_t seed, const Wish& wish, const std::string& flag,
   if (wish.twice && scenario(seed) != story) fail_simulation("the same seed tells another history");
 }
 
-void run_cluster(std::uint64_t seed, const Wish& wish, bool has_standby, Summary* total) {
-  announce(seed, "--minutes=" + std::to_string(wish.minutes) + (has_standby ? " --regions" : "") +
+void run_cluster(std::uint64_t seed, const Wish& wish, Layout layout, Summary* total) {
+  announce(seed, "--minutes=" + std::to_string(wish.minutes) +
+                     (layout == Layout::TwoRegions ? " --regions" : "") +
+                     (layout == Layout::ThreeSites ? " --sites" : "") +
                      (wish.promise.empty() ? "" : " --promise=" + wish.promise));
-  const Summary s = simulate(seed, wish, has_standby);
+  const Summary s = simulate(seed, wish, layout);
   std::printf("%s: %s; fingerprint %016llx\n", format_duration(s.simulated).c_str(),
               describe(s).c_str(), static_cast<unsigned long long>(s.fingerprint));
-  if (wish.twice && simulate(seed, wish, has_standby).fingerprint != s.fingerprint) {
+  if (wish.twice && simulate(seed, wish, layout).fingerprint != s.fingerprint) {
     fail_simulation("the same seed tells another history");
   }
   *total += s;
@@ -146,8 +152,9 @@ void run(std::uint64_t seed, const Wish& wish, Summary* total) {
   if (wish.fencing || wish.all) run_scenario(seed, wish, "--fencing", simulate_fencing);
   if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_recovery);
   if (!runs_default(wish)) return;
-  if (!wish.regions || wish.all) run_cluster(seed, wish, false, total);
-  if (wish.regions || wish.all) run_cluster(seed, wish, true, total);
+  if ((!wish.regions && !wish.sites) || wish.all) run_cluster(seed, wish, Layout::OneSite, total);
+  if (wish.regions || wish.all) run_cluster(seed, wish, Layout::TwoRegions, total);
+  if (wish.sites || wish.all) run_cluster(seed, wish, Layout::ThreeSites, total);
 }
 
 int run_all(const Wish& wish) {

@@ -5,9 +5,13 @@
 namespace dkron::sim {
 namespace {
 
-void add_standby_region(Random& random, Scenario* s) {
-  s->sites = {{}, s->servers, s->nodes};
-  s->servers += random.below(2) == 0 ? 3 : 1 + random.below(2);
+void add_sites(Random& random, Layout layout, Scenario* s) {
+  s->sites = {{}, s->servers, s->nodes, layout};
+  if (layout == Layout::ThreeSites) {
+    s->servers = random.below(2) == 0 ? 3 : 5;
+  } else {
+    s->servers += random.below(2) == 0 ? 3 : 1 + random.below(2);
+  }
   s->nodes += 1 + random.below(2);
   for (std::size_t i = 1; i <= s->servers; ++i)
     s->sites.servers.push_back("server" + std::to_string(i));
@@ -16,7 +20,7 @@ void add_standby_region(Random& random, Scenario* s) {
 
 }  // namespace
 
-Scenario draw_scenario(Random& random, bool has_standby) {
+Scenario draw_scenario(Random& random, Layout layout) {
   const auto maybe = [&random] { return random.below(2) == 0; };
   const std::size_t sizes[] = {1, 3, 3, 3, 3, 3, 5, 5};
   Scenario s;
@@ -49,7 +53,7 @@ Scenario draw_scenario(Random& random, bool has_standby) {
   s.absent_nodes = maybe();
   s.starts_at_version_1 = random.below(6) == 0;
   s.shares_one_key = random.below(4) == 0;
-  if (has_standby) add_standby_region(random, &s);
+  if (layout != Layout::OneSite) add_sites(random, layout, &s);
   return s;
 }
 

@@ -42,10 +42,10 @@ struct Scenario {
 
   // Two may take themselves for the leader.
   bool has_elections() const {
-    return crashes || transfers || partitions || stalls || sites.has_standby();
+    return crashes || transfers || partitions || stalls || sites.layout != Layout::OneSite;
   }
 };
 
-Scenario draw_scenario(Random& random, bool has_standby);
+Scenario draw_scenario(Random& random, Layout layout);
 
 }  // namespace dkron::sim

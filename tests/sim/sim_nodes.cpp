@@ -26,14 +26,17 @@ void SimNodes::add_server(const std::string& name) {
   gossip::Member member;
   member.name = name;
   member.status = gossip::MemberStatus::Alive;
-  member.meta = gossip::encode_tags(
-      {{"role", "dkron"},
-       {"server", "true"},
-       {"rpc_addr", name},
-       {"region", sites_.region_of(name)},
-       {std::string(cluster::kPassiveTag), "1"},
-       {std::string(cluster::kMaxVersionTag), std::to_string(state::kMaxClusterVersion)},
-       {std::string(cluster::kLedgerTag), "1"}});
+  gossip::Tags tags{
+      {"role", "dkron"},
+      {"server", "true"},
+      {"rpc_addr", name},
+      {"region", sites_.region_of(name)},
+      {std::string(cluster::kPassiveTag), "1"},
+      {std::string(cluster::kMaxVersionTag), std::to_string(state::kMaxClusterVersion)},
+      {std::string(cluster::kLedgerTag), "1"},
+      {std::string(cluster::kPriorityTag), std::to_string(sites_.priority_of(name))}};
+  if (sites_.is_witness(name)) tags[std::string(cluster::kWitnessTag)] = "1";
+  member.meta = gossip::encode_tags(tags);
   peers_.apply(member);
 }
 

@@ -50,14 +50,15 @@ SimServer::SimServer(Environment environment)
     raft_->propose(
         {state::make_command(state::Kind::SetClusterVersion, command)}, [](const auto&) {}, false);
   }});
+  hand_over_ = std::make_unique<cluster::HandOver>(cluster::HandOver::Services{
+      loop_, env_.clock, peers(), [this] { return leader_->launcher().next_due(); },
+      std::bind_front(&raft::Node::transfer_leadership, raft_.get())});
   if (env_.sites.has_standby()) add_region_keeper();
+  if (env_.sites.has_three_sites()) add_steering();
   loop_.post([this] { leader_->on_raft_change(); });
 }
 
 void SimServer::add_region_keeper() {
-  hand_over_ = std::make_unique<cluster::HandOver>(cluster::HandOver::Services{
-      loop_, env_.clock, peers(), [this] { return leader_->launcher().next_due(); },
-      std::bind_front(&raft::Node::transfer_leadership, raft_.get())});
   region_keeper_ = std::make_unique<cluster::RegionKeeper>(cluster::RegionKeeper::Services{
       loop_, env_.clock, *raft_, peers(), [this] { return machine_->cluster_version(); },
       [this](raft::Command command, raft::ProposeCallback done) {
@@ -65,6 +66,12 @@ void SimServer::add_region_keeper() {
       },
       [this](const auto& done) { hand_over_->start("", done); }});
   leader_->add_duty(leader::Duty::of(*region_keeper_));
+}
+
+void SimServer::add_steering() {
+  steering_ = std::make_unique<cluster::LeaderSteering>(cluster::LeaderSteering::Services{
+      loop_, env_.clock, *raft_, peers(), *hand_over_, env_.name, milliseconds(500)});
+  leader_->add_duty(leader::Duty::of(*steering_, true));
 }
 
 SimServer::~SimServer() {
@@ -131,6 +138,7 @@ leader::Leader::Services SimServer::leader_services() {
           .raft = *raft_,
           .propose =
               [this](auto commands, auto done, bool may_linger) {
+                if (env_.sites.is_witness(env_.name)) fail_simulation("a witness server proposes");
                 raft_->propose(std::move(commands), std::move(done), may_linger);
               },
           .peers = nodes_->peers(),
@@ -148,7 +156,8 @@ leader::Leader::Services SimServer::leader_services() {
           .check_processor = [](const auto&, const auto&) { return Result<void>(); },
           // With few spare places, the simulator's few jobs also fill their lanes.
           .launch_options = {.catch_up_rate = env_.life % 2 == 0 ? 200U : 0U,
-                             .jobs_per_lane = env_.spare / 4}};
+                             .jobs_per_lane = env_.spare / 4},
+          .is_witness = env_.sites.is_witness(env_.name)};
 }
 
 void SimServer::on_changes(const state::Changes& changes) {
@@ -164,6 +173,7 @@ void SimServer::on_changes(const state::Changes& changes) {
 // A result is settled when it was committed, even if the state machine had no use for it.
 void SimServer::report(std::uint64_t uid, model::Execution execution,
                        std::function<void(bool)> done) {
+  if (env_.sites.is_witness(env_.name)) return done(false);
   leader_->results().record_result(
       {std::move(execution), uid}, [done = std::move(done)](const auto& recorded) {
         const ErrorCode code = recorded ? ErrorCode::Ok : recorded.error().code;

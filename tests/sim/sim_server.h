@@ -11,6 +11,7 @@
 
 #include "coordination/cluster/hand_over.h"
 #include "coordination/cluster/regions/region_keeper.h"
+#include "coordination/cluster/sites/leader_steering.h"
 #include "roles/leader/leader.h"
 #include "sim_nodes.h"
 #include "sim_raft.h"
@@ -72,6 +73,7 @@ class SimServer final : public Headquarters {
   void on_changes(const state::Changes& changes);
   void load_index();
   void add_region_keeper();
+  void add_steering();
 
   Environment env_;
   std::unique_ptr<store::Store> store_ = open_store(env_.store);
@@ -89,6 +91,7 @@ class SimServer final : public Headquarters {
   std::unique_ptr<leader::Leader> leader_;
   std::unique_ptr<cluster::HandOver> hand_over_;
   std::unique_ptr<cluster::RegionKeeper> region_keeper_;
+  std::unique_ptr<cluster::LeaderSteering> steering_;
 };
 
 }  // namespace dkron::sim

@@ -6,10 +6,10 @@
 
 namespace dkron::sim {
 
-Simulation::Simulation(std::uint64_t seed, Duration troubled, bool has_standby)
+Simulation::Simulation(std::uint64_t seed, Duration troubled, Layout layout)
     : random_(seed),
       troubled_(troubled),
-      scenario_(draw_scenario(random_, has_standby)),
+      scenario_(draw_scenario(random_, layout)),
       network_(time_, random_),
       witness_(time_, scenario_.sites),
       node_clock_(time_),
@@ -22,9 +22,9 @@ Simulation::Simulation(std::uint64_t seed, Duration troubled, bool has_standby)
                         SimServer* leader = find_office();
                         return leader != nullptr ? &leader->control() : nullptr;
                       }}) {
-  if (has_standby) {
+  if (layout != Layout::OneSite) {
     network_.distance = [&sites = scenario_.sites](const auto& from, const auto& to) {
-      return milliseconds(sites.region_of(from) == sites.region_of(to) ? 0 : 40);
+      return milliseconds(sites.site_of(from) == sites.site_of(to) ? 0 : 40);
     };
   }
   fleet_.is_backfill = [this](std::int64_t group) {
@@ -157,6 +157,7 @@ Summary Simulation::run() {
     time_.run_until(time_.now() + seconds(1));
     if (time_.now() > minutes(2)) fail_simulation("no cluster comes about");
   }
+  if (scenario_.sites.has_three_sites()) time_.run_until(time_.now() + seconds(15));
   administrator_.create_calendars();
   administrator_.create_pools();
   time_.run_until(time_.now() + seconds(1));
@@ -171,6 +172,7 @@ Summary Simulation::run() {
     administrator_.end_maintenance();
     time_.run_until(time_.now() + seconds(30));
   }
+  if (scenario_.sites.has_three_sites()) lose_sites();
   SimServer* office = find_office();
   if (office == nullptr) fail_simulation("nobody leads although all is well");
   if (office->regions().has_unfinished_switch()) fail_simulation("a switch never finishes");

@@ -20,7 +20,7 @@ namespace dkron::sim {
 
 class Simulation {
  public:
-  Simulation(std::uint64_t seed, Duration troubled, bool has_standby);
+  Simulation(std::uint64_t seed, Duration troubled, Layout layout);
   ~Simulation();
   void trace(std::string job, bool raft) {
     witness_.trace(std::move(job));
@@ -67,6 +67,12 @@ class Simulation {
   void switch_region();
   void cut_sites();
   void wait_for_heartbeat();
+
+  // site_losses.cpp
+  void lose_sites();
+  void lose_site();
+  void check_contacts(SimServer& leader) const;
+  void check_preferred_leader();
 
   // troubles.cpp
   void make_trouble();

@@ -1,18 +1,34 @@
-// Sites: the region of each simulated machine. East is active at first.
+// Sites: where each simulated machine is. Of two regions, east is active at first.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
 namespace dkron::sim {
 
+enum class Layout : std::uint8_t { OneSite, TwoRegions, ThreeSites };
+
 struct Sites {
-  std::vector<std::string> servers{};  // Empty if there is only one region.
+  std::vector<std::string> servers{};  // Empty if there is only one site.
   std::size_t east_servers = 0;
   std::size_t east_nodes = 0;
+  Layout layout = Layout::OneSite;
 
-  bool has_standby() const { return !servers.empty(); }
+  bool has_standby() const { return layout == Layout::TwoRegions; }
+  bool has_three_sites() const { return layout == Layout::ThreeSites; }
+
+  // Of three sites, the third has only the last server, and the second is preferred.
+  bool is_witness(const std::string& name) const {
+    return has_three_sites() && name == servers.back();
+  }
+  std::string site_of(const std::string& name) const {
+    if (!has_three_sites()) return region_of(name);
+    if (is_witness(name)) return "third";
+    return name.back() % 2 == 0 ? "second" : "first";
+  }
+  int priority_of(const std::string& name) const { return site_of(name) == "second" ? 10 : 0; }
 
   // A name ends with the machine's number, which has one digit.
   std::string region_of(const std::string& name) const {
