@@ -82,6 +82,8 @@ enum class Kind : std::uint16_t {
   PausePool = 65,
   ForgetLostAttempts = 66,
   RestoreObjects = 67,
+  RecordTenure = 76,
+  RecordDrill = 77,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -39,6 +39,8 @@ inline constexpr ClusterVersion kSlotsVersion = 9;
 inline constexpr ClusterVersion kStartRulesVersion = 10;
 inline constexpr ClusterVersion kWitnessVersion = 10;
 inline constexpr ClusterVersion kPoolPauseVersion = 10;
+// Tenures and drills are recorded, and the continuous backup is append-only.
+inline constexpr ClusterVersion kBackupRecordsVersion = 10;
 inline constexpr ClusterVersion kBatchedCancelVersion = 10;
 inline constexpr ClusterVersion kHoldReleaseVersion = 10;
 // A restore keeps the current holds and pool pauses.

@@ -4,13 +4,13 @@
 #include <tuple>
 
 #include "core/state/history/rules.h"
+#include "core/state/history_checksum.h"
 #include "core/state/manifest.h"
 #include "core/state/stored_versions.h"
 #include "core/state/txn.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
-#include "lib/base/checksum.h"
 #include "lib/base/log.h"
 #include "storage/store/keys.h"
 
@@ -19,17 +19,6 @@ namespace dkron::state {
 namespace keys = store::keys;
 
 namespace {
-
-std::uint64_t history_after(std::uint64_t history, std::uint64_t index,
-                            std::span<const raft::CommandView> commands) {
-  std::string sums;
-  for (const std::uint64_t number : {history, index}) keys::append_u64(&sums, number);
-  for (const raft::CommandView& command : commands) {
-    keys::append_u64(&sums, command.kind);
-    keys::append_u64(&sums, checksum64(command.payload));
-  }
-  return checksum64(sums);
-}
 
 // What else a client that may ask twice has said; 0 for all others.
 std::uint64_t fingerprint_of(const raft::CommandView& command) {

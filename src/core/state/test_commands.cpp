@@ -310,6 +310,14 @@ raft::Command RandomCommands::calendar_command() {
 }
 
 raft::Command RandomCommands::cluster_command() {
+  if (version_ >= kBackupRecordsVersion && one_in(6)) {
+    if (one_in(2)) {
+      return from_text(Kind::RecordTenure, "tenure <id: {} node: {} directory: {}>", below(20),
+                       name("s", 2), below(2));
+    }
+    return from_text(Kind::RecordDrill, "number: {} drill <finished_at_ns: {}>", below(3),
+                     below(2));
+  }
   if (version_ >= 9 && one_in(3)) {
     if (one_in(4)) return from_text(Kind::RecordBacklog, "seen_at_ns: {}000000000", now_s_);
     if (one_in(2)) return from_text(Kind::SwitchRegion, "to: {}", name("r", 3));

@@ -1,6 +1,8 @@
-// The descriptor of snapshot restores.
+// The descriptor of snapshot restores, tenures and drills.
 #include <algorithm>
 
+#include "core/state/backup/lineage.h"
+#include "core/state/backup/records.h"
 #include "core/state/backup/rules.h"
 #include "core/state/subject_builder.h"
 #include "storage/store/generations.h"
@@ -24,6 +26,12 @@ Result<void> check_generations(InvariantCheck& check) {
 Subject backup_subject() {
   Subject subject;
   subject.commands = {
+      command_row<apply_record_tenure>(
+          Kind::RecordTenure, "RecordTenure", kBackupRecordsVersion, Origin::Cluster,
+          [](auto&, auto& c) { return "leadership of " + c.tenure().node() + " recorded"; }),
+      command_row<apply_record_drill, prepare_as_sent>(
+          Kind::RecordDrill, "RecordDrill", kBackupRecordsVersion, Origin::Cluster,
+          [](auto&, auto& c) { return "drill on " + c.drill().node() + " recorded"; }),
       command_row<apply_begin_restore>(Kind::BeginRestore, "BeginRestore", 1, Origin::Cluster,
                                        [](auto&, auto&) { return "snapshot restore started"; }),
       command_row<apply_restore_rows>(Kind::RestoreRows, "RestoreRows", 1, Origin::Cluster,
@@ -40,6 +48,8 @@ Subject backup_subject() {
           [](auto&, auto&) { return "part of the replaced state deleted"; }),
   };
   subject.rows = {
+      {.prefix = kTenuresKey, .restore = Restore::NotArchived},
+      {.prefix = kDrillsKey, .restore = Restore::NotArchived},
       {.prefix = store::keys::kRestore, .restore = Restore::NotArchived},
       {.prefix = kDeletedUntilKey, .restore = Restore::NotArchived},
   };

@@ -1,0 +1,62 @@
+#include "core/state/backup/lineage.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+
+Lineage::Lineage(store::Tenures tenures) : tenures_(std::move(tenures)) {
+  if (tenures_.list().empty()) tenures_.add_list();
+}
+
+Result<Lineage> Lineage::read(const store::Reader& reader) {
+  DK_ASSIGN(auto tenures, read_message<store::Tenures>(reader, kTenuresKey));
+  Lineage lineage(std::move(tenures));
+  DK_TRY(read_into(reader, store::keys::kRecoveries, &lineage.recoveries_));
+  return lineage;
+}
+
+const store::Tenure* Lineage::find(std::uint64_t tenure) const {
+  const auto& list = tenures_.list();
+  const auto found = std::find_if(list.rbegin(), list.rend(),
+                                  [tenure](const auto& known) { return known.id() == tenure; });
+  return found == list.rend() ? nullptr : &*found;
+}
+
+std::uint64_t Lineage::last_index_of(std::uint64_t tenure) const {
+  if (tenure == current().id()) return UINT64_MAX;
+  const store::Tenure* found = find(tenure);
+  return found == nullptr ? 0 : found->last_index();
+}
+
+bool Lineage::contains(std::uint64_t tenure, std::uint64_t index) const {
+  return find(tenure) != nullptr && index <= last_index_of(tenure);
+}
+
+Instant Lineage::inherited_at(std::uint64_t index) const {
+  Instant first;
+  const auto note = [&first](Instant time) {
+    if (first.is_zero() || time < first) first = time;
+  };
+  for (const store::Tenure& tenure : tenures_.list()) {
+    if (tenure.is_copy() && index < tenure.first_index())
+      note(Instant::from_unix_nanos(tenure.began_at_ns()));
+  }
+  for (const store::Recovery& recovery : recoveries_.list()) {
+    if (index <= recovery.kept_index()) note(model::get_time(recovery.at()));
+  }
+  return first;
+}
+
+Instant Lineage::began_at() const {
+  if (!recoveries_.list().empty()) return model::get_time(recoveries_.list().rbegin()->at());
+  for (const store::Tenure& tenure : tenures_.list()) {
+    if (tenure.id() != 0) return Instant::from_unix_nanos(tenure.began_at_ns());
+  }
+  return {};
+}
+
+}  // namespace dkron::state
