@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "agent/credentials/managed_node.h"
 #include "agent/plugins/plugins.h"
 #include "roles/leader/cluster_nodes.h"
 
@@ -60,11 +61,36 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .check_workers = &core.request_workers(),
       .launch_options = {.catch_up_rate = core.config().catch_up_rate},
       .is_witness = core.config().is_witness,
+      .on_elected = [&parts] { parts.tenure.start(); },
   };
 }
 
 void propose_one(leader::Leader& leader, raft::Command command, raft::ProposeCallback done) {
   leader.runner_services().propose({std::move(command)}, std::move(done), false);
+}
+
+archive::TenureKeeper::Services tenure_services(const LeaderParts::Services& services,
+                                                LeaderParts& parts) {
+  Core& core = services.core;
+  server::Replica& replica = services.replica;
+  const auto describe = [&core, directory = archive::identify_directory(core.config().data_dir)] {
+    store::RecordTenureCommand command;
+    command.mutable_tenure()->set_node(core.config().node_name);
+    command.mutable_tenure()->set_address(core.addresses().rpc());
+    command.mutable_tenure()->set_directory(directory);
+    if (core.managed() != nullptr)
+      command.set_key_generation(trust::key_generation(core.managed()->keeper().view()->keys()));
+    return command;
+  };
+  const auto start_backup = [&parts, &replica](std::uint64_t tenure) {
+    const raft::Identity identity = replica.raft().identity();
+    if (parts.backup != nullptr)
+      parts.backup->start({{identity.cluster_id, identity.recovery_epoch}, tenure});
+  };
+  return {core.loop(),     system_clock(),
+          system_random(), [&replica] { return replica.cluster_version(); },
+          describe,        std::bind_front(propose_one, std::ref(parts.leader)),
+          start_backup};
 }
 
 leader::Processing::ProcessorList all_processors(const Core& core,
@@ -105,9 +131,11 @@ LeaderParts::LeaderParts(const Services& services)
                      [&replica = services.replica] { return replica.cluster_version(); },
                      std::bind_front(propose_one, std::ref(leader)),
                      [this](const auto& done) { hand_over.start("", done); }}),
+      tenure(tenure_services(services, *this)),
       snapshots({services.core.loop(), system_clock(), services.core.workers(),
                  services.replica.store(), services.core.metrics(),
-                 [&replica = services.replica] { return replica.describe(version()); }},
+                 [&replica = services.replica] { return replica.describe(version()); },
+                 std::bind_front(&archive::TenureKeeper::commit_entry, &tenure)},
                 services.core.config().snapshots, services.core.config().data_dir),
       calendar_extender(leader.runner_services(), leader.control()),
       zone_watch(leader.runner_services()) {
@@ -126,16 +154,14 @@ LeaderParts::LeaderParts(const Services& services)
                    [this] { group_keeper.stop(); }, true});
   leader.add_duty(leader::Duty::of(version_keeper));
   leader.add_duty(leader::Duty::of(region_keeper));
+  leader.add_duty({.stop = [this] { tenure.stop(); }});
   leader.add_duty(leader::Duty::of(snapshots));
   if (const config::Snapshots& settings = core.config().snapshots; settings.is_continuous) {
     const Path staging = core.config().data_dir / "snapshot-uploads";
     backup = std::make_unique<archive::Uploader>(
-        archive::Uploader::Settings{settings.directory, staging, settings.retention},
+        archive::BackupSettings{settings.directory, staging, settings.retention},
         services.replica.store(), services.backup_entries);
-    leader.add_duty({[this, &raft = services.replica.raft()] {
-                       backup->start({raft.identity().cluster_id, raft.identity().recovery_epoch});
-                     },
-                     [this] { backup->stop(); }});
+    leader.add_duty({.stop = [this] { backup->stop(); }});
   }
   leader.add_duty(leader::Duty::of(calendar_extender));
   leader.add_duty(leader::Duty::of(zone_watch));

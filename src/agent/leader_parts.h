@@ -13,6 +13,7 @@
 #include "coordination/cluster/version_keeper.h"
 #include "coordination/recover/online/epoch_guard.h"
 #include "core/archive/continuous/uploader.h"
+#include "core/archive/tenure_keeper.h"
 #include "core/runner/zone_watch.h"
 #include "extensions/processor/pro_processors.h"
 #include "roles/leader/calendar_extender.h"
@@ -49,6 +50,7 @@ struct LeaderParts {
   cluster::VersionKeeper version_keeper;
   cluster::GroupKeeper group_keeper;
   cluster::RegionKeeper region_keeper;
+  archive::TenureKeeper tenure;
   leader::SnapshotSchedule snapshots;
   std::unique_ptr<archive::Uploader> backup;  // Null without snapshot-continuous.
   leader::CalendarExtender calendar_extender;

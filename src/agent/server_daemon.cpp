@@ -109,10 +109,13 @@ class ServerDaemon final : public Daemon {
     const std::string& name = config().node_name;
     version_gate_.emplace(raft, core_.peers(), [this] { return replica_->cluster_version(); });
     const auto close_api = [this](Task closed) { http_->stop(std::move(closed)); };
+    const auto submit = [this](auto write, auto done) {
+      writes_->for_clients().submit(write, std::move(done));
+    };
     recovery_.emplace(ServerRecovery::Services{
         core_,
         *replica_,
-        [this](auto write, auto done) { writes_->for_clients().submit(write, std::move(done)); },
+        submit,
         {[this] { return shutdown_->is_stopping(); }, [this] { halt(); }, close_api}});
     parts_.emplace(LeaderParts::Services{
         core_, *replica_, instruments_, *version_gate_, deliver_result(),
@@ -124,9 +127,10 @@ class ServerDaemon final : public Daemon {
             parts_->notifications.on_no_leader(std::move(why));
         },
         [this](const std::string& server) { return health_->monitor().rpc_error(server); }});
+    drills_.emplace(core_, *replica_, submit);
     health_.emplace(ServerHealth::Services{
         core_, *replica_, *parts_, *leaderless_, recovery_->online.coordinator(),
-        [this] { return managed_ ? managed_->findings() : cluster::Findings(); }});
+        [this] { return managed_ ? managed_->findings() : cluster::Findings(); }, *drills_});
     locator_.emplace(
         server::LeaderLocator::Services{system_clock(), raft, core_.peers(), core_.client(), name,
                                         [this] { return parts_->leader.is_established(); },
@@ -302,6 +306,7 @@ class ServerDaemon final : public Daemon {
   std::optional<ServerRecovery> recovery_;
   std::optional<LeaderParts> parts_;
   std::optional<cluster::Leaderless> leaderless_;
+  std::optional<ServerDrills> drills_;
   std::optional<ServerHealth> health_;
   std::optional<server::LeaderLocator> locator_;
   std::optional<cluster::Founder> founder_;

@@ -67,14 +67,13 @@ Result<trust::Credentials> sync_at_startup(const trust::CredentialStore& store,
 Result<trust::Credentials> join_at_startup(const config::Config& config) {
   DK_TRY(check_has_source(config));
   for (net::LogLimit log_limit;; ::poll(nullptr, 0, kJoinRetryMs)) {
-    auto joined =
-        trust::read_configured_token(config).and_then(
-            [&config](const trust::JoinToken& token) -> Result<trust::Credentials> {
-              if (config.server && !token.is_server)
-                return invalid(
-                    "the join token is for an agent, but this node is configured as a server");
-              return trust::join(credential_store_of(config), token, config.node_name);
-            });
+    auto joined = trust::read_configured_token(config).and_then(
+        [&config](const trust::JoinToken& token) -> Result<trust::Credentials> {
+          if (config.server && !token.is_server)
+            return invalid(
+                "the join token is for an agent, but this node is configured as a server");
+          return trust::join(credential_store_of(config), token, config.node_name);
+        });
     if (joined || (joined.error().code != ErrorCode::Unavailable &&
                    joined.error().code != ErrorCode::NotFound))
       return joined;

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "coordination/cluster/health/checks.h"
 #include "coordination/cluster/health/node_report.h"
 
 namespace dkron::agent {
@@ -54,7 +55,11 @@ cluster::Findings BackupHealth::findings(const raft::Status& raft) const {
         name + " lacks snapshot-continuous, so the backup stops if it becomes the leader",
         next_step));
   }
-  const auto lost_at = parts_.backup->lost_at();
+  const auto keeper = parts_.backup->keeper();
+  if (keeper == nullptr) return found;
+  add_findings(&found, cluster::check_backup_location(core_.config().node_name, reported_.location,
+                                                      keeper->location_facts()));
+  const auto lost_at = keeper->lost_at();
   if (!lost_at || system_clock().wall() - *lost_at >= kLostBackupWarningTime) return found;
   // The files may be back, as when a volume is mounted again.
   if (const auto ranges = status().ranges; ranges.empty() || ranges.front().from >= *lost_at) {
@@ -70,6 +75,8 @@ cluster::Findings BackupHealth::findings(const raft::Status& raft) const {
 void BackupHealth::tick() {
   timer_->start(cluster::HealthMonitor::kTick, [this] { tick(); });
   set_status(status());
+  if (const auto keeper = parts_.backup->keeper(); keeper && keeper->take_need_for_entry())
+    parts_.tenure.commit_entry([] {});
   if (!reported_.ranges.empty())
     parts_.backup->entries().release(reported_.ranges.back().last_index);
   core_.metrics()

@@ -168,6 +168,7 @@ cluster::Findings ServerHealth::own_findings() const {
   add_findings(&found, cluster::check_replication(name, services_.replica.raft().status(), now));
   if (services_.replica.store().is_out_of_space())
     found.push_back(cluster::make_finding("disk_full", name, "the disk of " + name + " is full"));
+  add_findings(&found, services_.drills.findings());
   if (backup_) add_findings(&found, backup_->findings(services_.replica.raft().status()));
   if (!services_.parts.leader.is_established()) return found;
   add_findings(&found, services_.credential_findings());
@@ -187,6 +188,8 @@ cluster::Findings ServerHealth::own_findings() const {
       .has_jobs = services_.replica.index().size() > 0,
       .continuous = backup_ ? std::optional(backup_->status()) : std::nullopt};
   add_findings(&found, cluster::check_backups(backups, system_clock().wall()));
+  add_findings(&found, cluster::check_backup_location(name, config.snapshots.directory,
+                                                      services_.parts.snapshots.location_facts()));
   return found;
 }
 

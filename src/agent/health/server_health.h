@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/backup/server_drills.h"
 #include "agent/core.h"
 #include "agent/health/backup_health.h"
 #include "agent/leader_parts.h"
@@ -34,6 +35,7 @@ class ServerHealth {
     const cluster::Leaderless& leaderless;
     const recover::Coordinator& recovery;
     std::function<cluster::Findings()> credential_findings;
+    const ServerDrills& drills;
   };
   explicit ServerHealth(const Services& services);
 

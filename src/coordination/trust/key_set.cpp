@@ -188,6 +188,13 @@ std::string kit_id(const KeySet& set) {
   return net::sha256_hex(joined(kKeyKinds, " ", id_of)).substr(0, kKeyIdDigits);
 }
 
+std::uint64_t key_generation(const KeySet& set) {
+  std::uint64_t sum = 0;
+  for (const Key::Kind kind : kKeyKinds)
+    sum += static_cast<std::uint64_t>(newest_key(set, kind).serial());
+  return sum;
+}
+
 bool is_kit_confirmed(const KeySet& set) {
   return std::ranges::all_of(kKeyKinds,
                              [&set](Key::Kind kind) { return newest_key(set, kind).is_in_kit(); });

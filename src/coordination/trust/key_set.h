@@ -60,6 +60,8 @@ KeySet without_server_secrets(KeySet set);
 std::string digest_of(const KeySet& set);
 
 std::string kit_id(const KeySet& set);
+// Grows with every rotation, so a kit with a lower one than its cluster is outdated.
+std::uint64_t key_generation(const KeySet& set);
 bool is_kit_confirmed(const KeySet& set);
 bool trusts_adopted_authority(const KeySet& set);
 

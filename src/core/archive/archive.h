@@ -45,6 +45,8 @@ struct Meta {
   std::uint64_t jobs = 0;
   std::uint64_t executions = 0;
   std::string region{};  // The active one, if the cluster has ever had a standby.
+  std::uint64_t tenure = 0;          // See state::Lineage.
+  std::uint64_t key_generation = 0;  // See trust::key_generation().
 };
 
 struct Row {

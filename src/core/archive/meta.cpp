@@ -59,6 +59,10 @@ std::string to_json(const Meta& meta) {
   body += ",\"cluster_id\":\"" + std::to_string(meta.cluster_id) + "\",\"time\":\"" +
           format_rfc3339(meta.time) + "\"";
   if (!meta.region.empty()) model::append_json_string(&body.append(",\"region\":"), meta.region);
+  for (const auto& [name, number] :
+       {std::pair("tenure", meta.tenure), std::pair("key_generation", meta.key_generation)}) {
+    if (number != 0) body += std::string(",\"") + name + "\":\"" + std::to_string(number) + "\"";
+  }
   const std::pair<const char*, std::uint64_t> numbers[] = {{"index", meta.index},
                                                            {"term", meta.term},
                                                            {"jobs", meta.jobs},
@@ -105,6 +109,8 @@ Result<Meta> parse_meta(std::string_view text) {
   meta.time = *time;
   meta.version = codec::string_of(object, "version");
   meta.region = codec::string_of(object, "region");
+  read_number(object, "tenure", &meta.tenure);
+  read_number(object, "key_generation", &meta.key_generation);
   auto servers = read_servers(object);
   if (!servers) return fail(servers.error());
   meta.servers = std::move(*servers);

@@ -10,6 +10,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/text/base64.h"
+#include "lib/base/try.h"
 #include "lib/cloud/aws_credentials.h"
 #include "lib/cloud/aws_service.h"
 #include "lib/net/http/http.h"
@@ -20,6 +21,8 @@ namespace {
 constexpr int kS3Tries = 5;
 constexpr int kS3FirstBackoffMs = 100;
 constexpr Duration kS3LoginLimit = seconds(15);
+// The credentials of a role are replaced at least five minutes before they expire.
+constexpr Duration kS3LoginLifetime = minutes(2);
 constexpr Duration kS3ConnectLimit = seconds(10);
 constexpr Duration kS3StallLimit = seconds(30);
 constexpr Duration kS3RequestLimit = minutes(5);
@@ -95,7 +98,7 @@ Result<net::FetchResult> S3Client::send_once(const S3Request& request) {
       endpoint_.empty() ? cloud::aws_service_url(is_in_host ? bucket_ + ".s3" : "s3", region_)
                         : endpoint_);
   if (!api) return fail(api.error());
-  cloud::AwsRequest to_sign{request.method, api->host, api->path, {}, request.body};
+  cloud::AwsRequest to_sign{request.method, api->host, api->path, request.headers, request.body};
   if (request.method == "PUT") add_content_md5(&to_sign);
   if (!to_sign.path.ends_with('/')) to_sign.path += '/';
   to_sign.path += cloud::encode_aws_path(is_in_host ? request.key : bucket_ + "/" + request.key);
@@ -121,6 +124,14 @@ Result<net::FetchResult> S3Client::send_once(const S3Request& request) {
   options.canceled = canceled_;
   if (request.make_receiver) options.on_body = request.make_receiver();
   return session_.fetch(options);
+}
+
+Result<void> S3Login::refresh(const std::string& bucket) {
+  const Duration now = system_clock().steady();
+  if (opened_at_ && now - *opened_at_ <= kS3LoginLifetime) return {};
+  DK_ASSIGN(client_, S3Client::open(bucket, canceled_));
+  opened_at_ = now;
+  return {};
 }
 
 }  // namespace dkron::archive

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,6 +23,7 @@ struct S3Request {
   std::string body{};
   // If set, it is called before each try, and returns what receives that try's response body.
   std::function<std::function<bool(std::string_view)>()> make_receiver{};
+  net::Headers headers{};
 };
 
 class S3Client {
@@ -41,6 +43,21 @@ class S3Client {
   cloud::AwsCredentials credentials_;
   const std::atomic<bool>* canceled_ = nullptr;
   net::HttpSession session_;
+};
+
+// A client for long use, whose credentials are renewed in time.
+class S3Login {
+ public:
+  explicit S3Login(const std::atomic<bool>* canceled) : canceled_(canceled) {}
+
+  // To be called before each use of the client, always with the same bucket.
+  Result<void> refresh(const std::string& bucket);
+  S3Client& client() { return client_; }
+
+ private:
+  const std::atomic<bool>* canceled_;
+  S3Client client_;
+  std::optional<Duration> opened_at_;
 };
 
 }  // namespace dkron::archive

@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::size_t kS3PartBytes = std::size_t{8} * 1024 * 1024;
 constexpr std::size_t kS3PartLimit = 10'000;
-constexpr int kS3PageLimit = 1'000;
+constexpr int kS3PageLimit = 5'000;
 
 // The file's next part, which is shorter than kS3PartBytes only at its end.
 Result<std::string> read_upload_part(int fd, const Path& file, Sha256& hash) {
@@ -108,9 +108,11 @@ tl::unexpected<Error> s3_failure(std::string_view action, const config::S3Locati
 }
 
 Result<void> visit_listing(S3Client& client, const config::S3Location& prefix,
+                           const std::string& from,
                            const std::function<void(const pugi::xml_node&)>& visit) {
   S3Request request{
       "GET", "", {{"delimiter", "/"}, {"list-type", "2"}, {"prefix", prefix.child("").key}}};
+  if (!from.empty()) request.query["start-after"] = prefix.child(from).key;
   for (int pages = 0; pages < kS3PageLimit; ++pages) {
     const auto response = client.send(request);
     if (!response) return s3_failure("list", prefix, response.error());
@@ -121,10 +123,16 @@ Result<void> visit_listing(S3Client& client, const config::S3Location& prefix,
       return s3_failure("list", prefix, {ErrorCode::Corrupt, "the response is not a list"});
     visit(page);
     const std::string next = page.child_value("NextContinuationToken");
-    if (next.empty()) return {};
+    if (next.empty() && !page.child("IsTruncated").text().as_bool()) return {};
+    if (next.empty() || next == request.query["continuation-token"]) {
+      return s3_failure("list", prefix,
+                        {ErrorCode::Corrupt,
+                         "the listing is truncated, and has no new continuation "
+                         "token. The store must support ListObjectsV2"});
+    }
     request.query["continuation-token"] = next;
   }
-  return s3_failure("list", prefix, {ErrorCode::TooLarge, "it has more than 1,000 pages"});
+  return s3_failure("list", prefix, {ErrorCode::TooLarge, "it has more than 5,000 pages"});
 }
 
 }  // namespace
@@ -151,7 +159,7 @@ Result<void> download_file(S3Client& client, const config::S3Location& from, con
 
 Result<std::vector<SnapshotFile>> list_objects(S3Client& client, const config::S3Location& prefix) {
   std::vector<SnapshotFile> files;
-  DK_TRY(visit_listing(client, prefix, [&](const pugi::xml_node& page) {
+  DK_TRY(visit_listing(client, prefix, "", [&](const pugi::xml_node& page) {
     for (const pugi::xml_node& object : page.children("Contents")) {
       const config::S3Location location{prefix.bucket, object.child_value("Key")};
       if (location.key.ends_with('/')) continue;
@@ -164,29 +172,16 @@ Result<std::vector<SnapshotFile>> list_objects(S3Client& client, const config::S
   return files;
 }
 
-Result<std::vector<std::string>> list_names(S3Client& client, const config::S3Location& prefix) {
+Result<std::vector<std::string>> list_names(S3Client& client, const config::S3Location& prefix,
+                                            const std::string& from) {
   std::vector<std::string> names;
-  DK_TRY(visit_listing(client, prefix, [&](const pugi::xml_node& page) {
+  DK_TRY(visit_listing(client, prefix, from, [&](const pugi::xml_node& page) {
     for (const pugi::xml_node& object : page.children("Contents"))
       names.push_back(Path(object.child_value("Key")).filename());
     for (const pugi::xml_node& folder : page.children("CommonPrefixes"))
       names.push_back(Path(folder.child_value("Prefix")).parent_path().filename());
   }));
   return names;
-}
-
-Result<void> remove_old_objects(S3Client& client, const config::S3Location& prefix,
-                                std::size_t keep, const Path& newest) {
-  DK_ASSIGN(auto files, list_objects(client, prefix));
-  std::erase_if(files, [&newest](const SnapshotFile& file) {
-    return !is_automatic_snapshot(file.path) || file.path.filename() == newest;
-  });
-  for (std::size_t i = 0; i + keep <= files.size() && i < files.size(); ++i) {
-    const config::S3Location old = prefix.child(files[i].path.filename());
-    if (const auto removed = client.send({"DELETE", old.key}); !removed)
-      return s3_failure("delete", old, removed.error());
-  }
-  return {};
 }
 
 }  // namespace dkron::archive

@@ -17,11 +17,8 @@ Result<void> download_file(S3Client& client, const config::S3Location& from, con
 
 // The objects directly under the prefix, ordered by name. Their paths are s3:// URLs.
 Result<std::vector<SnapshotFile>> list_objects(S3Client& client, const config::S3Location& prefix);
-// The same as bare names in any order, including those of folders.
-Result<std::vector<std::string>> list_names(S3Client& client, const config::S3Location& prefix);
-
-// As remove_old_snapshots(), where `newest` is a file name.
-Result<void> remove_old_objects(S3Client& client, const config::S3Location& prefix,
-                                std::size_t keep, const Path& newest);
+// The same as bare names in any order, including those of folders, that sort after `from`.
+Result<std::vector<std::string>> list_names(S3Client& client, const config::S3Location& prefix,
+                                            const std::string& from);
 
 }  // namespace dkron::archive

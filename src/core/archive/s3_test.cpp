@@ -1,7 +1,6 @@
 // The failures that MinIO cannot produce. The rest is tested in tests/peers/test_s3.py.
 #include <gmock/gmock.h>
 
-#include <atomic>
 #include <fstream>
 #include <memory>
 #include <string>
@@ -73,8 +72,7 @@ TEST_F(S3Test, an_object_that_differs_is_deleted) {
 TEST_F(S3Test, an_automatic_snapshot_that_cannot_be_read_back_is_deleted) {
   on("PUT /backups/file", "");
   on("GET /backups/file", "<Error><Code>AccessDenied</Code></Error>", 403);
-  const std::atomic<bool> canceled{false};
-  EXPECT_FALSE(SnapshotDestination("s3://backups", directory_.path()).keep(file_, 1, canceled));
+  EXPECT_FALSE(SnapshotDestination("s3://backups", directory_.path(), nullptr).upload(file_));
   EXPECT_THAT(targets(),
               ElementsAre("PUT /backups/file", "GET /backups/file", "DELETE /backups/file"));
 }
@@ -92,6 +90,17 @@ TEST_F(S3Test, a_listing_follows_its_pages) {
   const auto files = list_objects(client.value(), {"backups", ""}).value();
   ASSERT_EQ(files.size(), 2U);
   EXPECT_EQ(files.front().path, "s3://backups/a");
+}
+
+TEST_F(S3Test, a_truncated_listing_without_a_new_token_is_an_error) {
+  for (const std::string token : {"", "<NextContinuationToken>same</NextContinuationToken>"}) {
+    on("GET /backups/", "<ListBucketResult><IsTruncated>true</IsTruncated>" + token +
+                            "<Contents><Key>a</Key></Contents></ListBucketResult>");
+    auto client = S3Client::open("backups");
+    const auto names = list_names(client.value(), {"backups", ""}, "");
+    ASSERT_FALSE(names);
+    EXPECT_THAT(names.error().message, HasSubstr("truncated"));
+  }
 }
 
 }  // namespace

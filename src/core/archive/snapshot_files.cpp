@@ -100,7 +100,8 @@ std::optional<SnapshotFile> newest_snapshot(const Path& directory) {
 }
 
 Result<SnapshotFile> write_snapshot(const store::Store& store, const archive::Meta& meta,
-                                    const Path& directory) {
+                                    const Path& directory,
+                                    const std::function<bool(const Path& name)>& is_taken) {
   if (auto made = make_directories(directory); !made) return fail(made.error());
   remove_abandoned(directory);
   const Path part = new_part_path(directory);
@@ -111,23 +112,15 @@ Result<SnapshotFile> write_snapshot(const store::Store& store, const archive::Me
     std::filesystem::remove(part, error);
     return fail(done.error());
   }
-  const Path path =
-      directory / (file_name_of(meta.time) + "-" + std::to_string(written->index) + kSuffix);
+  Path path;
+  for (Instant at = meta.time; path.empty() || is_taken(path.filename()); at = at + seconds(1))
+    path = directory / (file_name_of(at) + "-" + std::to_string(written->index) + kSuffix);
   std::filesystem::rename(part, path, error);
   if (error) return fail_errno(path.string(), error.value());
   if (auto synced = fsync_directory(directory); !synced) return fail(synced.error());
   const auto file = look_at(path);
   if (!file) return fail(ErrorCode::Io, path.string() + ": the file no longer exists");
   return *file;
-}
-
-void remove_old_snapshots(const Path& directory, std::size_t keep, const Path& newest) {
-  auto files = snapshots_in(directory);
-  std::erase(files, newest);  // Others may bear later times, of a clock that ran ahead.
-  for (std::size_t i = 0; i + keep < files.size() + 1; ++i) {
-    std::error_code ignored;
-    std::filesystem::remove(files[i], ignored);
-  }
 }
 
 }  // namespace dkron::archive

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -16,6 +17,7 @@ struct SnapshotFile {
   Path path;
   Instant written_at;
   std::uint64_t size_bytes = 0;
+  bool operator==(const SnapshotFile&) const = default;
 };
 
 // Whether the file has the name of an automatic snapshot. Only those are ever deleted.
@@ -27,13 +29,12 @@ Result<std::vector<SnapshotFile>> list_files(const Path& directory);
 std::optional<SnapshotFile> newest_snapshot(const Path& directory);
 
 // Writes the state of now, reads it again and checks it, and only then gives it its name.
+// If that is taken, the name gets a later time.
 Result<SnapshotFile> write_snapshot(const store::Store& store, const archive::Meta& meta,
-                                    const Path& directory);
+                                    const Path& directory,
+                                    const std::function<bool(const Path& name)>& is_taken);
 
 // Deletes the temporary files that a killed server left over an hour ago.
 void remove_abandoned(const Path& directory);
-
-// Leaves `keep` ones: `newest`, which was written last, and those with the latest times.
-void remove_old_snapshots(const Path& directory, std::size_t keep, const Path& newest);
 
 }  // namespace dkron::archive

@@ -4,6 +4,7 @@
 #include "core/archive/meta.h"
 #include "core/archive/sha256.h"
 #include "core/archive/tar.h"
+#include "core/state/backup/lineage.h"
 #include "core/state/cluster/regions.h"
 #include "core/state/subject.h"
 #include "lib/base/try.h"
@@ -34,6 +35,9 @@ Result<std::uint64_t> measure(const store::Reader& state, Meta* meta) {
   meta->index = *applied ? store::keys::read_u64(**applied) : 0;
   DK_ASSIGN(const auto regions, state::read_regions(state));
   meta->region = regions.active();
+  DK_ASSIGN(const auto lineage, state::Lineage::read(state));
+  meta->tenure = lineage.current().id();
+  meta->key_generation = lineage.tenures().key_generation();
   std::uint64_t size = 0;
   meta->jobs = meta->executions = 0;
   auto visited =

@@ -87,6 +87,8 @@ constexpr std::array kOptions = {
            "Tag to add to all DogStatsD metrics, as key:value. Can be repeated."},
     Option{"drain-timeout", Type::Duration, "30s",
            "How long a stopping node waits for its running jobs. 0 means no limit."},
+    Option{"drill-interval", Type::Duration, "0s",
+           "How often a drill proves that the backup restores. 0 turns it off."},
     Option{"enable-prometheus", Type::Bool, "", "Serve Prometheus metrics at /metrics"},
     Option{"encrypt", Type::String, "",
            "Gossip encryption key: 16, 24 or 32 bytes, encoded in Base64.\n"

@@ -156,6 +156,9 @@ Result<void> read_logging(const Settings& settings, Config* config) {
 
 Result<void> check_snapshot_directory(const std::string& text, const Snapshots& snapshots,
                                       std::vector<std::string>* warnings) {
+  if (snapshots.drill_interval > Duration(0) && snapshots.interval == Duration(0) &&
+      !snapshots.is_continuous)
+    warnings->emplace_back("drills fail without snapshot-interval or snapshot-continuous");
   if (is_s3_url(text)) {
     const auto location = parse_s3_url(text);
     if (!location) return invalid("config: snapshot-dir: " + location.error().message);
@@ -182,6 +185,7 @@ Result<void> read_times(const Settings& settings, Config* config,
       {"agent-run-retry-max-interval", &config->run_offers.longest_pause},
       {"snapshot-interval", &config->snapshots.interval},
       {"snapshot-retention", &config->snapshots.retention},
+      {"drill-interval", &config->snapshots.drill_interval},
       {"output-keep", &config->kept_outputs.age}};
   for (const auto& [name, target] : times) {
     const std::string& text = settings.at(name).back();
@@ -200,6 +204,9 @@ Result<void> read_times(const Settings& settings, Config* config,
   }
   if (config->snapshots.retention < seconds(10) || config->snapshots.retention > hours(840))
     return undecodable("snapshot-retention", "must be from 10s to 840h");
+  if (const Duration drills = config->snapshots.drill_interval;
+      drills != Duration(0) && (drills < seconds(1) || drills > hours(8760)))
+    return undecodable("drill-interval", "must be 0, or from 1s to 8760h");
   if (config->discovery_timeout == Duration(0))
     return undecodable("discovery-timeout", "must be greater than 0");
   return {};

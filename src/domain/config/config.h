@@ -65,6 +65,7 @@ struct Snapshots {
   std::string command;  // Gets each file's path; empty: none.
   bool is_continuous = false;
   Duration retention{0};  // Of the continuous backup.
+  Duration drill_interval{0};  // 0: no drills.
 };
 
 // What a node keeps of outputs that are longer than their records; see node::KeptOutputs.

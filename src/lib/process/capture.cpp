@@ -90,9 +90,13 @@ Result<void> wait_for_end(const Started& child, const CaptureLimits& limits, Str
                           Stream* errors) {
   const Duration deadline = system_clock().steady() + std::min<Duration>(limits.timeout, hours(1));
   for (;;) {
-    const Duration left = deadline - system_clock().steady();
+    Duration left = deadline - system_clock().steady();
     if (left <= Duration(0)) {
       return fail(ErrorCode::Timeout, "did not finish within " + format_duration(limits.timeout));
+    }
+    if (limits.canceled != nullptr) {
+      if (*limits.canceled) return fail(ErrorCode::Canceled, "was canceled");
+      left = std::min<Duration>(left, milliseconds(100));
     }
     std::array<pollfd, 3> entries = {pollfd{child.pidfd(), POLLIN, 0},
                                      pollfd{output->fd(), POLLIN, 0},
@@ -114,7 +118,8 @@ Result<void> wait_for_end(const Started& child, const CaptureLimits& limits, Str
 
 }  // namespace
 
-Result<Captured> run_captured(const std::vector<std::string>& argv, const CaptureLimits& limits) {
+Result<Captured> run_captured(const std::vector<std::string>& argv, const CaptureLimits& limits,
+                              const std::vector<std::string>& variables) {
   auto output = Stream::open();
   if (!output) return fail(std::move(output.error()));
   auto errors = Stream::open();
@@ -122,6 +127,11 @@ Result<Captured> run_captured(const std::vector<std::string>& argv, const Captur
   Command command;
   command.argv = argv;
   command.environment = own_environment();
+  for (const std::string& variable : variables) {
+    const std::string name = variable.substr(0, variable.find('=') + 1);
+    std::erase_if(command.environment, [&name](const auto& own) { return own.starts_with(name); });
+    command.environment.push_back(variable);
+  }
   auto prepared = prepare(std::move(command));
   if (!prepared) return fail(std::move(prepared.error()));
   // Its destructor kills the group and collects it.

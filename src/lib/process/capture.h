@@ -4,6 +4,7 @@
 // process group of its own, of which nothing is left when the call returns. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct CaptureLimits {
   std::size_t output_bytes = std::size_t{64} * 1024;  // Above it the command is killed: TooLarge.
   // What is written to stderr beyond it is dropped.
   std::size_t error_bytes = std::size_t{4} * 1024;
+  const std::atomic<bool>* canceled = nullptr;  // Once it is set, the command is killed: Canceled.
 };
 
 struct Captured {
@@ -27,6 +29,8 @@ struct Captured {
 };
 
 // Errors: those of a start (process.h), Timeout, TooLarge. A bad exit status is none.
-Result<Captured> run_captured(const std::vector<std::string>& argv, const CaptureLimits& limits);
+// `variables` ("NAME=VALUE") replace those of this process.
+Result<Captured> run_captured(const std::vector<std::string>& argv, const CaptureLimits& limits,
+                              const std::vector<std::string>& variables = {});
 
 }  // namespace dkron::process

@@ -88,6 +88,7 @@ class Leader {
     Workers* check_workers = nullptr;       // See LeaderControl::Services.
     runner::LaunchOptions launch_options{};
     bool is_witness = false;
+    Task on_elected{};  // See Office::Services.
   };
   explicit Leader(Services services);
   Leader(const Leader&) = delete;

@@ -39,6 +39,7 @@ void Office::take() {
       try_again_later("dkron: failed to wait for barrier", reached.error());
       return;
     }
+    if (services_.on_elected) services_.on_elected();
     initialise_cluster();
     services_.recall([this, tenure](runner::Decided decided) {
       if (tenure != tenure_) return;

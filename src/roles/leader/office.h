@@ -39,6 +39,7 @@ class Office {
     const telemetry::Timings* timings = nullptr;  // Null: nobody measures.
     // What nodes know and the state does not (run_recall.h).
     std::function<void(std::function<void(runner::Decided)>)> recall{};
+    Task on_elected{};  // Before the new leader proposes anything.
   };
   explicit Office(Services services)
       : services_(std::move(services)),

@@ -1,10 +1,13 @@
 #include "roles/leader/snapshot_schedule.h"
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
-#include "core/archive/snapshot_files.h"
+#include "core/archive/snapshot_inventory.h"
 #include "lib/base/log.h"
+#include "lib/base/run_on_worker.h"
+#include "lib/base/try.h"
 #include "lib/process/capture.h"
 
 namespace dkron::leader {
@@ -24,11 +27,57 @@ Result<void> hand_over(const std::string& command, const Path& file, Duration li
 
 }  // namespace
 
+// The blocking part, for one worker at a time.
+class SnapshotSchedule::Work {
+ public:
+  Work(const Services& services, config::Snapshots settings, const Path& data_directory)
+      : store_(services.store),
+        cluster_id_(services.describe_state().cluster_id),
+        settings_(std::move(settings)),
+        destination_(settings_.directory, data_directory, &is_canceled_) {}
+
+  // Ends the requests to S3. From any thread.
+  void cancel() { is_canceled_ = true; }
+
+  Result<archive::SnapshotInventory> list() {
+    DK_ASSIGN(auto snapshots, destination_.list());
+    DK_ASSIGN(auto lineage, state::Lineage::read(store_.reader()));
+    return archive::SnapshotInventory(std::move(snapshots), cluster_id_, std::move(lineage));
+  }
+
+  Result<Saved> save(const archive::Meta& meta) {
+    DK_ASSIGN(const auto file, destination_.save(store_, meta));
+    // Without the permission to delete, failing here would upload a snapshot every five minutes.
+    const auto pruned = prune(file.path.filename(), meta.time);
+    if (!pruned) log::warning("agent: Could not delete old snapshots", {{"error", pruned.error()}});
+    const auto handed = hand_over(settings_.command, file.path, kCommandLimit);
+    if (!handed) {
+      log::warning("agent: snapshot-command failed",
+                   {{"file", file.path.string()}, {"error", handed.error()}});
+    }
+    return Saved{meta.time, file.size_bytes, !handed, pruned};
+  }
+
+ private:
+  Result<void> prune(const Path& saved, Instant now) {
+    DK_ASSIGN(const auto inventory, list());
+    for (const archive::SnapshotFile& file : inventory.expired(settings_.keep, saved, now))
+      DK_TRY(destination_.remove(file));
+    return {};
+  }
+
+  const store::Store& store_;
+  const std::uint64_t cluster_id_;
+  const config::Snapshots settings_;
+  std::atomic<bool> is_canceled_{false};
+  archive::SnapshotDestination destination_;
+};
+
 SnapshotSchedule::SnapshotSchedule(Services services, config::Snapshots settings,
-                                   const Path& data_directory)
+                                   Path data_directory)
     : services_(std::move(services)),
       settings_(std::move(settings)),
-      destination_(settings_.directory, data_directory),
+      data_directory_(std::move(data_directory)),
       timer_(services_.loop.make_timer()),
       age_(services_.metrics.gauge(
           "dkron.snapshot_age_seconds",
@@ -41,61 +90,65 @@ SnapshotSchedule::SnapshotSchedule(Services services, config::Snapshots settings
       failures_(services_.metrics.counter("dkron.snapshot_failures_total",
                                           "Automatic snapshots that failed.")) {}
 
+SnapshotSchedule::~SnapshotSchedule() {
+  if (work_ != nullptr) work_->cancel();
+}
+
 void SnapshotSchedule::start() {
   stop();
-  if (settings_.interval > Duration(0)) look_at_files();
+  if (settings_.interval == Duration(0)) return;
+  work_ = std::make_shared<Work>(services_, settings_, data_directory_);
+  look_at_files();
 }
 
 void SnapshotSchedule::stop() {
-  ++term_;
-  *std::exchange(is_canceled_, std::make_shared<std::atomic<bool>>(false)) = true;
+  if (const auto work = std::exchange(work_, nullptr)) work->cancel();
   is_failing_ = false;
+  failed_deletions_ = 0;
+  facts_ = {};
+  save_at_.reset();
   timer_->cancel();
 }
 
 // The server may have led before, or share its directory with others.
 void SnapshotSchedule::look_at_files() {
-  const bool accepted =
-      services_.workers.try_post([this, term = term_, destination = destination_,
-                                  is_canceled = is_canceled_, post = services_.loop.poster()] {
-        post([this, term, newest = destination.newest(*is_canceled)] {
-          if (term != term_) return;
-          if (!newest) return save_in(Duration(0));
-          newest_at_ = newest->written_at;
-          size_.set(static_cast<double>(newest->size_bytes));
-          save_in(settings_.interval - (services_.clock.wall() - newest_at_));
-        });
-      });
-  if (!accepted) save_in(settings_.interval);
+  const auto on_listed = [this, work = work_](const Result<archive::SnapshotInventory>& files) {
+    if (work != work_) return;
+    const Instant now = services_.clock.wall();
+    if (files) facts_.other_writers = files->other_writers(now, settings_.interval);
+    if (save_at_) return wait();
+    const auto newest = files ? files->newest_own() : std::nullopt;
+    if (!newest) return save_in(Duration(0));
+    newest_at_ = newest->written_at;
+    size_.set(static_cast<double>(newest->size_bytes));
+    save_in(settings_.interval - (now - newest_at_));
+  };
+  const auto list = [work = work_] { return work->list(); };
+  if (!run_on_worker(services_.workers, services_.loop, list, on_listed))
+    timer_->start(seconds(1), [this] { look_at_files(); });
 }
 
 void SnapshotSchedule::save_in(Duration pause) {
-  timer_->start(std::clamp(pause, Duration(0), settings_.interval), [this] { save(); });
+  save_at_ = services_.clock.steady() + std::clamp(pause, Duration(0), settings_.interval);
+  wait();
+}
+
+// The files are listed before each snapshot too, so that a short interval delays no finding.
+void SnapshotSchedule::wait() {
+  const Duration left = *save_at_ - services_.clock.steady();
+  if (left > Duration(0))
+    return timer_->start(std::min(left, kWatchInterval), [this] { look_at_files(); });
+  services_.commit_entry([this, work = work_] {
+    if (work == work_) save();
+  });
 }
 
 void SnapshotSchedule::save() {
-  const bool accepted = services_.workers.try_post(
-      [this, term = term_, settings = settings_, meta = services_.describe_state(),
-       destination = destination_, is_canceled = is_canceled_, store = &services_.store,
-       post = services_.loop.poster()] {
-        auto file = archive::write_snapshot(*store, meta, destination.local_directory());
-        if (file) {
-          const auto kept = destination.keep(file->path, settings.keep, *is_canceled);
-          if (!kept) file = fail(kept.error());
-        }
-        Result<Saved> saved = file ? Result<Saved>(Saved{meta.time, file->size_bytes})
-                                   : Result<Saved>(fail(file.error()));
-        if (file) {
-          const auto handed = hand_over(settings.command, file->path, kCommandLimit);
-          if (!handed) {
-            saved->has_command_failed = true;
-            log::warning("agent: snapshot-command failed",
-                         {{"file", file->path.string()}, {"error", handed.error()}});
-          }
-        }
-        post([this, term, saved] {
-          if (term == term_) on_saved(saved);
-        });
+  const bool accepted = run_on_worker(
+      services_.workers, services_.loop,
+      [work = work_, meta = services_.describe_state()] { return work->save(meta); },
+      [this, work = work_](const Result<Saved>& saved) {
+        if (work == work_) on_saved(saved);
       });
   if (!accepted) save_in(kAgain);
 }
@@ -108,6 +161,8 @@ void SnapshotSchedule::on_saved(const Result<Saved>& saved) {
     log::warning("agent: Could not save the automatic snapshot", {{"error", saved.error()}});
     return save_in(kAgain);
   }
+  failed_deletions_ = saved->pruned ? 0 : failed_deletions_ + 1;
+  facts_.deletion_error = failed_deletions_ > 1 ? saved->pruned.error().message : "";
   newest_at_ = saved->at;
   size_.set(static_cast<double>(saved->size_bytes));
   log::info("agent: Saved and verified an automatic snapshot", {{"size_bytes", saved->size_bytes}});

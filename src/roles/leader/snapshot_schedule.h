@@ -6,7 +6,6 @@
 // thread.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -14,8 +13,9 @@
 #include <string>
 
 #include "core/archive/archive.h"
-#include "core/archive/snapshot_destination.h"
+#include "core/archive/ownership.h"
 #include "domain/config/config.h"
+#include "domain/config/s3_location.h"
 #include "lib/base/clock.h"
 #include "lib/base/task_loop.h"
 #include "lib/telemetry/metrics.h"
@@ -27,6 +27,7 @@ class SnapshotSchedule {
  public:
   static constexpr Duration kAgain = minutes(5);  // At most, after a failure.
   static constexpr Duration kCommandLimit = minutes(30);
+  static constexpr Duration kWatchInterval = seconds(30);  // Of the search for other writers.
 
   struct Services {
     TaskLoop& loop;
@@ -35,9 +36,10 @@ class SnapshotSchedule {
     const store::Store& store;
     telemetry::Metrics& metrics;
     std::function<archive::Meta()> describe_state;
+    std::function<void(Task done)> commit_entry;  // See archive::TenureKeeper.
   };
-  SnapshotSchedule(Services services, config::Snapshots settings, const Path& data_directory);
-  ~SnapshotSchedule() { *is_canceled_ = true; }
+  SnapshotSchedule(Services services, config::Snapshots settings, Path data_directory);
+  ~SnapshotSchedule();
 
   // This server leads from now on, or no longer. Goes on with the files that are in the directory.
   void start();
@@ -47,29 +49,34 @@ class SnapshotSchedule {
   bool is_failing() const { return is_failing_; }
   // The time of the newest snapshot in S3, as far as this server knows.
   std::optional<Instant> last_upload() const {
-    return destination_.is_remote() && !newest_at_.is_zero() ? std::optional(newest_at_)
-                                                             : std::nullopt;
+    const bool is_remote = config::is_s3_url(settings_.directory.string());
+    return is_remote && !newest_at_.is_zero() ? std::optional(newest_at_) : std::nullopt;
   }
+  const archive::LocationFacts& location_facts() const { return facts_; }
 
  private:
+  class Work;
   struct Saved {
     Instant at;
     std::uint64_t size_bytes = 0;
     bool has_command_failed = false;
+    Result<void> pruned{};
   };
   void look_at_files();
   void save_in(Duration pause);
+  void wait();
   void save();
   void on_saved(const Result<Saved>& saved);
 
   Services services_;
   const config::Snapshots settings_;
-  const archive::SnapshotDestination destination_;
-  // Ends the requests to S3 when this server steps down or stops.
-  std::shared_ptr<std::atomic<bool>> is_canceled_ = std::make_shared<std::atomic<bool>>(false);
+  const Path data_directory_;
+  std::shared_ptr<Work> work_;  // Each leadership has its own.
   std::unique_ptr<Timer> timer_;
-  std::uint64_t term_ = 0;  // Tells callbacks of an earlier leadership.
-  Instant newest_at_;       // Zero: none is known here.
+  std::optional<Duration> save_at_;  // Steady time. Unknown until the files have been listed.
+  archive::LocationFacts facts_;
+  int failed_deletions_ = 0;
+  Instant newest_at_;  // Zero: none is known here.
   bool is_failing_ = false;
   telemetry::Gauge age_;
   telemetry::Gauge size_;

@@ -48,6 +48,7 @@ Command secret_command();
 Command shell_command();
 Command simulate_command();
 Command snapshot_command();
+Command drill_command();
 Command status_command();
 Command tls_command();
 Command version_command();

@@ -19,6 +19,7 @@ int main(int argc, char** argv) {
                    dkron::cli::context_command(),
                    dkron::cli::debug_command(),
                    dkron::cli::doc_command(root),
+                   dkron::cli::drill_command(),
                    dkron::cli::health_command(),
                    dkron::cli::help_command(root),
                    dkron::cli::import_command(),

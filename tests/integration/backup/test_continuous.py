@@ -9,52 +9,13 @@ import socket
 import tarfile
 
 import cases
+from backups import back_up, build, changes, findings, jobs_in, ranges, snapshot, wait_uploaded
 from cluster import ClusterTest
 from harness import DEADLINE_S, ServerTest, eventually, run_dkron, soon
 from managed import ManagedCluster, succeed
 from sites import Sites, cli
 
 CHAINS = pathlib.Path(__file__).parent / "chains"
-
-
-def snapshot(*arguments):
-    return run_dkron("snapshot", *map(str, arguments))
-
-
-def back_up(owner, *servers):
-    location = owner.directory / "backup"
-    for server in servers or [owner]:
-        server.arguments += ["--snapshot-continuous", f"--snapshot-dir={location}"]
-    return location
-
-
-def ranges(server):
-    return server.get("/v1/cluster/health")["backup"]["ranges"]
-
-
-def findings(server):
-    return {finding["code"] for finding in server.get("/v1/cluster/health")["findings"]}
-
-
-def wait_uploaded(server):
-    server.set_job("marker")
-    index = int(server.call("GET", "/v1/jobs/marker").headers["ETag"].strip('"'))
-    server.call("DELETE", "/v1/jobs/marker")
-    return eventually(lambda: (found := ranges(server)) and found[-1]["last_index"] > index and found, "an upload")
-
-
-def changes(location, *flags):
-    return json.loads(succeed(snapshot("log", location, "--format=json", *flags)))
-
-
-def build(location, *flags):
-    file = location.parent / "built.snapshot"
-    succeed(snapshot("build", location, file, *flags))
-    return file
-
-
-def jobs_in(file):
-    return {job["name"] for job in json.loads(succeed(snapshot("jobs", file)))}
 
 
 def rows_in(file):
@@ -210,6 +171,7 @@ class OneServer(ServerTest):
         bases[1].write_bytes(bases[1].read_bytes()[:-1])
         eventually(lambda: bases[1].name in str(s.get("/v1/cluster/health")["issues"]), "the finding")
         self.assertTrue(bases[0].exists())
+        self.assertRegex(run_dkron("drill", location).stdout, f"history +FAILED .*{bases[1].name}")
         bases[1].unlink()
         eventually(lambda: "continuous_backup_failing" not in findings(s), "the finding ends")
 
@@ -321,6 +283,7 @@ class ThreeServers(ClusterTest):
         verified = snapshot("verify", location)
         self.assertEqual(verified.returncode, 1)
         self.assertIn(base.name, verified.stderr)
+        self.assertRegex(run_dkron("drill", location).stdout, f"history +FAILED .*{base.name}")
         succeed(snapshot("verify", location, "--timeline", later["timeline"]))
 
 

@@ -117,6 +117,9 @@ class OneServer(ServerTest):
                     self.assertEqual(result.returncode, 1)
                     self.assertIn(reason, result.stderr)
                     self.assertIn(str(file), result.stderr)
+                drilled = run_dkron("drill", file)
+                self.assertEqual(drilled.returncode, 1)
+                self.assertIn(reason, drilled.stdout)
         self.assertEqual(names(s), before)
 
     def test_a_restore_asks_keeps_the_present_state_and_ends_who_waits(self):

@@ -32,6 +32,7 @@ import { LeaveButton } from './cluster/leave';
 import { Members } from './cluster/members';
 import { RecoveryGuide } from './cluster/recovery-guide';
 
+const Drills = later(() => import('./cluster/drills'));
 const JoinTokens = later(() => import('./cluster/join-tokens'));
 const RecoveryDialog = later(() => import('./cluster/recovery-dialog'));
 const Regions = later(() => import('./cluster/regions'));
@@ -271,6 +272,7 @@ export default function ClusterPage() {
             <Backup />
           </Allowed>
           {health?.backup && <Restorable backup={health.backup} />}
+          {health && <Drills health={health} />}
           <Allowed to="GET /v1/recovery/report">
             <Data />
           </Allowed>

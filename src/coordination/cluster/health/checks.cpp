@@ -1,5 +1,7 @@
 #include "coordination/cluster/health/checks.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "storage/raft/node.h"
@@ -149,6 +151,26 @@ Findings check_backups(const BackupFacts& backups, Instant now) {
     found.push_back(make_finding(
         "backup_only_local", node,
         what + " inside the data directory of " + node + ", and would be lost with it"));
+  }
+  return found;
+}
+
+Findings check_backup_location(const std::string& leader, const std::string& location,
+                               const archive::LocationFacts& facts) {
+  Findings found;
+  for (const archive::OtherWriter& writer : facts.other_writers) {
+    const std::string cause = fmt::format(
+        "another cluster, or a copy of this one, {} to the backup in {}: {}{}, last at {}",
+        writer.is_active ? "is writing" : "has written", location, writer.name,
+        writer.server.empty() ? "" : " from " + writer.server,
+        format_rfc3339(writer.wrote_at.floor_seconds()));
+    found.push_back(writer.is_active ? make_finding("backup_second_writer", leader, cause)
+                                     : make_finding("backup_ambiguous", leader, cause));
+  }
+  if (!facts.deletion_error.empty()) {
+    found.push_back(
+        make_finding("backup_deletions_failing", leader,
+                     leader + " cannot delete expired backup files: " + facts.deletion_error));
   }
   return found;
 }

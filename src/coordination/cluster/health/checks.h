@@ -9,6 +9,7 @@
 
 #include "coordination/cluster/health/finding.h"
 #include "core/archive/continuous/status.h"
+#include "core/archive/ownership.h"
 #include "lib/base/time.h"
 
 namespace dkron::raft {
@@ -52,5 +53,7 @@ struct BackupFacts {
 };
 // Only the leader saves snapshots.
 Findings check_backups(const BackupFacts& backups, Instant now);
+Findings check_backup_location(const std::string& leader, const std::string& location,
+                               const archive::LocationFacts& facts);
 
 }  // namespace dkron::cluster

@@ -48,6 +48,7 @@ Findings read_report(const v1::NodeReport& report, const std::string& agent) {
 void write_backup_status(const archive::BackupStatus& status, v1::NodeReport* report) {
   v1::NodeReport::Backup& backup = *report->mutable_backup();
   backup.set_location(status.location);
+  backup.set_timeline(status.timeline);
   backup.set_lag_ns(status.lag.count());
   for (const archive::RestorableRange& range : status.ranges) {
     auto& row = *backup.add_ranges();
@@ -55,17 +56,19 @@ void write_backup_status(const archive::BackupStatus& status, v1::NodeReport* re
     row.set_last_index(range.last_index);
     row.set_from_ns(range.from.unix_nanos());
     row.set_until_ns(range.until.unix_nanos());
+    row.set_is_checked(range.is_checked);
   }
 }
 
 archive::BackupStatus read_backup_status(const v1::NodeReport& report) {
   archive::BackupStatus status{reported_text(report.backup().location())};
+  status.timeline = reported_text(report.backup().timeline());
   status.lag = Duration(report.backup().lag_ns());
   for (const auto& row : report.backup().ranges()) {
     if (status.ranges.size() == archive::BackupStatus::kRangesLimit) break;
     status.ranges.push_back({row.first_index(), row.last_index(),
                              Instant::from_unix_nanos(row.from_ns()),
-                             Instant::from_unix_nanos(row.until_ns())});
+                             Instant::from_unix_nanos(row.until_ns()), row.is_checked()});
   }
   return status;
 }

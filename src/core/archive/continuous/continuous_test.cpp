@@ -2,9 +2,13 @@
 
 #include <map>
 
-#include "core/archive/continuous/replay.h"
+#include "core/archive/continuous/catalog.h"
+#include "core/archive/continuous/continuation.h"
+#include "core/archive/continuous/retention.h"
+#include "core/archive/continuous/timeline_choice.h"
 #include "core/state/author.h"
 #include "core/state/test_commands.h"
+#include "domain/model/rows.h"
 #include "storage/store/generations.h"
 #include "storage/store/memory_store.h"
 
@@ -40,14 +44,14 @@ class ContinuousBackup : public testing::Test {
   }
   void upload() {
     const auto slice = buffer_.after(head_.index);
-    ASSERT_TRUE(append_slice(repository_, id_, head_, slice));
+    ASSERT_TRUE(append_slice(repository_, writer(), head_, slice));
     head_ = slice.end;
-    ASSERT_TRUE(write_head(repository_, id_, head_));
+    ASSERT_TRUE(write_mark(repository_, writer(), head_));
   }
   void add_base() {
     const Path file = directory_->path() / "base";
-    const auto base = write_base(*store_, clock_, id_, file, false).value();
-    ASSERT_TRUE(repository_.put_file(id_.name_of(base, "base"), file));
+    const auto base = write_base(store_->reader(), clock_.wall(), writer(), file, false).value();
+    ASSERT_TRUE(repository_.put_file(id_.name_of(base), file));
   }
   // Four segments of 10 indexes each, with a base after the first.
   void add_chain() {
@@ -57,14 +61,25 @@ class ContinuousBackup : public testing::Test {
       if (i == 0) add_base();
     }
   }
-  Timeline timeline() { return read_timeline(repository_, id_).value(); }
+  WriterId writer() const { return {id_, state::Lineage(tenures_).current().id()}; }
+  // From then on, the files have format 2.
+  void elect(std::uint64_t tenure) {
+    tenures_ = state::Lineage(tenures_).tenures();
+    tenures_.mutable_list()->rbegin()->set_last_index(head_.index);
+    tenures_.add_list()->set_id(tenure);
+    for (const std::string& name : {writer().lineage_file(), writer().announcement()})
+      ASSERT_TRUE(write_lineage(repository_, name, state::Lineage(tenures_)));
+  }
+  Timeline timeline() { return read_timelines(repository_, {id_}).value().back(); }
   Path segment(std::size_t number) {
-    return repository_.path_of(id_.name_of(timeline().segments.at(number), "segment"));
+    return repository_.path_of(id_.name_of(timeline().segments.at(number)));
   }
   Moment at(int second) const { return {.time = start_ + seconds(second)}; }
   // The index that was built, or the error.
   std::string build(const Moment& moment, const std::string& name = "") {
-    const auto chosen = choose_timeline(repository_, name, moment);
+    const auto chosen = select_timelines(repository_, name).and_then([&](const auto& all) {
+      return choose_timeline(all, moment);
+    });
     if (!chosen) return chosen.error().message;
     const auto past = build_state(repository_, *chosen, moment);
     return past ? std::to_string((*past)->index()) : past.error().message;
@@ -80,6 +95,7 @@ class ContinuousBackup : public testing::Test {
   Repository repository_{directory_->path()};
   TimelineId id_{7, 0};
   LogPosition head_;
+  store::Tenures tenures_;
   EntryBuffer buffer_{clock_};
   std::unique_ptr<store::Store> store_ =
       store::with_generations(std::make_unique<store::MemoryStore>()).value();
@@ -150,9 +166,9 @@ TEST_F(ContinuousBackup, tolerates_overlaps_and_a_damaged_later_base) {
   add_chain();
   head_ = buffer_.after(24).start;
   add_chain();
-  ASSERT_TRUE(write_head(repository_, id_, buffer_.after(30).start));
+  ASSERT_TRUE(write_mark(repository_, writer(), buffer_.after(30).start));
   EXPECT_EQ(timeline().ranges().size(), 1U);
-  ASSERT_TRUE(write_file(repository_.path_of(id_.name_of(timeline().bases[1], "base")), "x"));
+  ASSERT_TRUE(write_file(repository_.path_of(id_.name_of(timeline().bases[1])), "x"));
   EXPECT_EQ(build({}), "80");
   EXPECT_EQ(replay_all().problems.size(), 1U);
 }
@@ -172,8 +188,8 @@ TEST_F(ContinuousBackup, does_not_round_across_a_gap) {
 
 TEST_F(ContinuousBackup, refuses_another_history) {
   add_chain();
-  EXPECT_FALSE(append_slice(repository_, id_, {40, 1}, buffer_.after(40)));
-  EXPECT_FALSE(append_slice(repository_, id_, {50, 1}, buffer_.after(50)));
+  EXPECT_FALSE(append_slice(repository_, writer(), {40, 1}, buffer_.after(40)));
+  EXPECT_FALSE(append_slice(repository_, writer(), {50, 1}, buffer_.after(50)));
   buffer_.add(40, 42, 1, {});
   upload();
   expect_refusal({}, "history checksum");
@@ -190,8 +206,8 @@ TEST_F(ContinuousBackup, replays_a_state_without_a_history_checksum) {
 
 TEST_F(ContinuousBackup, keeps_the_retention_period_whole_at_each_step_of_deleting) {
   for (int i = 0; i < 3; ++i) add_chain();
-  for (const std::string& name : timeline().expired_files(start_ + seconds(89))) {
-    ASSERT_TRUE(repository_.remove(name));
+  for (const BackupFile& file : timeline().expired_files(start_ + seconds(89))) {
+    ASSERT_TRUE(repository_.remove(id_.name_of(file)));
     EXPECT_EQ(timeline().ranges().size(), 1U);
   }
   EXPECT_EQ(timeline().ranges()[0].first_index, 50U);
@@ -203,17 +219,99 @@ TEST_F(ContinuousBackup, prefers_the_later_epoch_and_refuses_ambiguity) {
   const LogPosition fork = head_;
   id_.epoch = 1;
   add_chain();
+  EXPECT_EQ(build({}), "80");
+  expect_refusal(at(100), "ends earlier");
   id_.epoch = 0;  // The fenced side continues.
   head_ = fork;
   add_chain();
-  EXPECT_EQ(build({}), "80");
+  expect_refusal({}, "overlap in time");
+  expect_refusal(at(100), "overlap in time");
   EXPECT_EQ(build(at(30)), "30");
   EXPECT_EQ(build({}, "7-0"), "120");
-  expect_refusal(at(100), "ends earlier");
+  EXPECT_EQ(build({}, "7-1"), "80");
   expect_refusal({.index = 60}, "--timeline");
   id_.cluster_id = 8;
   upload();
   expect_refusal({}, "several clusters");
+}
+
+TEST_F(ContinuousBackup, calls_no_range_restorable_whose_links_do_not_fit) {
+  add_chain();
+  buffer_.add(40, 42, 1, {});
+  upload();
+  Timeline old = timeline();
+  EXPECT_FALSE(old.ranges().at(0).is_checked);
+  EXPECT_EQ(check_links(repository_, &old, 100).value().size(), 1U);
+  EXPECT_TRUE(old.ranges().at(0).is_checked);
+  EXPECT_EQ(old.ranges().at(0).last_index, 40U);
+
+  restart();
+  id_.epoch = 1;
+  head_ = {};
+  elect(1);
+  add_chain();
+  Timeline named = timeline();
+  EXPECT_TRUE(named.ranges().at(0).is_checked);
+  ++named.segments.back().before;
+  EXPECT_EQ(named.ranges().at(0).last_index, 70U);
+}
+
+TEST_F(ContinuousBackup, separates_the_histories_of_a_folder) {
+  elect(1);
+  add_chain();
+  const auto fork = std::pair(head_, tenures_);
+  elect(2);
+  add_chain();
+  EXPECT_EQ(build({}, "7-0-0000000000000001"), "80");
+  std::tie(head_, tenures_) = fork;
+  add_chain();
+  expect_refusal({}, "7-0-0000000000000002");
+  EXPECT_EQ(build(at(30)), "30");
+  EXPECT_EQ(build({}, "7-0-0000000000000001"), "120");
+  EXPECT_EQ(read_continuation(repository_, id_, fork.first).error().code, ErrorCode::Conflict);
+
+  const WriterId copy{id_, 2};
+  ASSERT_TRUE(repository_.remove(copy.lineage_file()));
+  EXPECT_EQ(build({}, copy.name()), "80");
+  ASSERT_TRUE(repository_.remove(copy.announcement()));
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, ".writer", build({}, copy.name()));
+  EXPECT_EQ(build({.index = 80}, copy.name()), "80");
+}
+
+TEST_F(ContinuousBackup, continues_only_a_state_of_its_own_history) {
+  elect(1);
+  add_chain();
+  const LogPosition survivor = buffer_.after(14).start;
+  EXPECT_EQ(read_continuation(repository_, id_, survivor).value().entries.size(), 13U);
+  EXPECT_TRUE(read_continuation(repository_, id_, head_).value().entries.empty());
+  EXPECT_TRUE(read_continuation(repository_, id_, {14, 1}).value().entries.empty());
+  std::filesystem::remove(segment(2));
+  const Continuation part = read_continuation(repository_, id_, survivor).value();
+  EXPECT_EQ(part.entries.size(), 3U);
+  EXPECT_PRED_FORMAT2(testing::IsSubstring, "after index 20", part.omitted);
+}
+
+TEST_F(ContinuousBackup, deletes_the_timeline_before_a_recovery_after_a_day_unless_it_continued) {
+  add_chain();
+  Timeline earlier = timeline();
+  store::Recoveries recoveries;
+  model::set_time(recoveries.add_list()->mutable_at(), clock_.wall());
+  store::MemoryStore recovered;
+  recovered.batch().put("m/recoveries", recoveries.SerializeAsString());
+  id_.epoch = 1;
+  add_chain();
+  Timeline own = timeline();
+  own.lineage = state::Lineage::read(recovered.batch()).value();
+  const auto count_expired = [&](Duration later) {
+    const auto expired =
+        find_expired(repository_, {own, {earlier}}, start_ + later, hours(1), false);
+    return std::ranges::count_if(expired.value().names,
+                                 [](auto& name) { return name.starts_with("7-0"); });
+  };
+  EXPECT_EQ(count_expired(hours(23)), 0);
+  EXPECT_EQ(count_expired(hours(25)), std::ssize(earlier.files()));
+  earlier.marks.back().time = clock_.wall();
+  EXPECT_EQ(count_expired(hours(25)), 0);
 }
 
 TEST_F(ContinuousBackup, bounds_its_buffer) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/archive/continuous/records.h"
 #include "storage/store/row_bytes.h"
 
 namespace dkron::archive {
@@ -63,12 +64,13 @@ std::uint64_t EntryBuffer::last_index() const {
   return entries_.empty() ? start_.index : entries_.back()->position.index;
 }
 
-EntryBuffer::Slice EntryBuffer::after(std::uint64_t index) const {
+EntryBuffer::Slice EntryBuffer::after(std::uint64_t index, std::uint64_t until_index) const {
   const std::lock_guard lock(mutex_);
   auto next = std::ranges::upper_bound(entries_, index, {},
                                        [](const auto& entry) { return entry->position.index; });
   Slice slice{next == entries_.begin() ? start_ : (*std::prev(next))->position};
   for (std::size_t bytes = 0; next != entries_.end() && bytes < kSliceBytes; ++next) {
+    if ((*next)->position.index > until_index) break;
     bytes += buffered_size(**next);
     slice.entries.push_back(*next);
   }

@@ -13,7 +13,9 @@
 #include <string>
 #include <vector>
 
-#include "core/archive/continuous/timeline.h"
+#include "core/archive/continuous/backup_file.h"
+#include "lib/base/clock.h"
+#include "storage/raft/node.h"
 
 namespace dkron::archive {
 
@@ -45,8 +47,14 @@ class EntryBuffer {
     LogPosition end{};
     std::vector<std::shared_ptr<const BackupEntry>> entries{};
     bool has_more = false;
+
+    // Whether it starts at `head`, or after a gap.
+    bool follows(const LogPosition& head) const {
+      return start.index > head.index ||
+             (start.index == head.index && links_fit(link_of(start), link_of(head)));
+    }
   };
-  Slice after(std::uint64_t index) const;
+  Slice after(std::uint64_t index, std::uint64_t until_index = UINT64_MAX) const;
 
  private:
   void drop_oldest();

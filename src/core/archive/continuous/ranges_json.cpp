@@ -16,7 +16,8 @@ void add_ranges_json(const std::vector<RestorableRange>& ranges,
     rows.push_back({{"from", format_rfc3339(range.from)},
                     {"until", format_rfc3339(range.until)},
                     {"first_index", range.first_index},
-                    {"last_index", range.last_index}});
+                    {"last_index", range.last_index},
+                    {"checked", range.is_checked}});
   }
   if (last_gap_until) add_gap(*last_gap_until);
   (*object)["ranges"] = std::move(rows);

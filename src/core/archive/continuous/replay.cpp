@@ -8,14 +8,11 @@
 #include "core/state/check.h"
 #include "core/state/command_teller.h"
 #include "core/state/subject.h"
+#include "lib/base/assert.h"
 #include "lib/base/try.h"
 
 namespace dkron::archive {
 namespace {
-
-std::string with_timeline_hint(const std::string& problem) {
-  return problem + "; choose one with --timeline, as `dkron snapshot list` shows them";
-}
 
 tl::unexpected<Error> restorable_only_until(std::uint64_t index, const Error& error) {
   return fail(error.code,
@@ -29,34 +26,8 @@ bool has_moment(const RestorableRange& range, const Moment& moment) {
 
 Error no_base_in(const Timeline& timeline) {
   return {ErrorCode::NotFound,
-          "timeline " + timeline.id.name() +
+          "timeline " + timeline.name() +
               " has no base; `dkron snapshot list` shows any others for --timeline"};
-}
-
-Result<RestorableRange> find_range(const Timeline& timeline, const Moment& moment) {
-  auto ranges = timeline.ranges();
-  if (ranges.empty()) return fail(no_base_in(timeline));
-  while (moment.is_before(ranges.back().first_index, ranges.back().from)) {
-    if (ranges.size() == 1) {
-      return invalid(fmt::format("the backup starts later, with index {} at {}",
-                                 ranges[0].first_index, format_rfc3339(ranges[0].from)));
-    }
-    ranges.pop_back();
-  }
-  const RestorableRange& range = ranges.back();
-  if (has_moment(range, moment)) return range;
-  if (range.last_index < timeline.end().index)
-    return restorable_only_until(range.last_index,
-                                 {ErrorCode::NotFound, timeline.explain_gap(range)});
-  if (!timeline.head) {
-    return invalid(fmt::format(
-        "{}, so the end of the backup is unknown. `--until {}` restores all that is there",
-        timeline.head.error().message, range.last_index));
-  }
-  if (moment.is_latest()) return range;
-  return invalid(
-      fmt::format("the backup ends earlier, with index {} at {}; omit --until for the latest state",
-                  range.last_index, format_rfc3339(range.until)));
 }
 
 Result<std::string> digest_archived_rows(const store::Reader& rows) {
@@ -118,7 +89,7 @@ Result<void> PastState::advance(const Moment& until, const OnUserChange& on_chan
       if (until.is_before(entry.position.index, entry.position.time)) return {};
       const std::uint64_t before = index();
       if (const auto applied = apply(entry, on_change); !applied) {
-        const std::string file = repository_.path_of(timeline_.id.name_of(segment, "segment"));
+        const std::string file = repository_.path_of(timeline_.id.name_of(segment));
         return restorable_only_until(before,
                                      {applied.error().code, file + ": " + applied.error().message});
       }
@@ -156,36 +127,30 @@ Result<void> PastState::apply(const BackupEntry& entry, const OnUserChange& on_c
   return {};
 }
 
-Result<std::vector<TimelineId>> select_timelines(Repository& repository, const std::string& name) {
-  DK_ASSIGN(auto ids, list_timelines(repository));
-  if (ids.empty())
-    return fail(ErrorCode::NotFound, "there is no continuous backup in " + repository.path_of(""));
-  if (!name.empty()) std::erase_if(ids, [&](const TimelineId& id) { return id.name() != name; });
-  if (ids.empty())
-    return fail(ErrorCode::NotFound, with_timeline_hint("there is no such timeline"));
-  if (ids.front().cluster_id != ids.back().cluster_id)
-    return invalid(with_timeline_hint("the location has the timelines of several clusters"));
-  return ids;
-}
-
-Result<Timeline> choose_timeline(Repository& repository, const std::string& name,
-                                 const Moment& moment) {
-  DK_ASSIGN(const auto ids, select_timelines(repository, name));
-  if (moment.is_latest()) return read_timeline(repository, ids.back());
-  Timeline chosen;
-  int matches = 0;
-  for (const TimelineId& id : ids) {
-    DK_ASSIGN(auto timeline, read_timeline(repository, id));
-    const auto& bases = timeline.bases;
-    if (find_range(timeline, moment)) ++matches;
-    const bool has_begun = !bases.empty() && !moment.is_before(bases[0].last, bases[0].time);
-    if (has_begun || id == ids.front()) chosen = std::move(timeline);
+Result<RestorableRange> find_range(const Timeline& timeline, const Moment& moment) {
+  auto ranges = timeline.ranges();
+  if (ranges.empty()) return fail(no_base_in(timeline));
+  while (moment.is_before(ranges.back().first_index, ranges.back().from)) {
+    if (ranges.size() == 1) {
+      return invalid(fmt::format("the backup starts later, with index {} at {}",
+                                 ranges[0].first_index, format_rfc3339(ranges[0].from)));
+    }
+    ranges.pop_back();
   }
-  // Each epoch reuses the indexes of the entries that its recovery lost.
-  if (moment.index && matches > 0 && (matches > 1 || !find_range(chosen, moment)))
-    return invalid(
-        with_timeline_hint("a recovery has made this index ambiguous between timelines"));
-  return chosen;
+  const RestorableRange& range = ranges.back();
+  if (has_moment(range, moment)) return range;
+  if (range.last_index < timeline.end().index)
+    return restorable_only_until(range.last_index,
+                                 {ErrorCode::NotFound, timeline.explain_gap(range)});
+  if (!timeline.head) {
+    return invalid(fmt::format(
+        "{}, so the end of the backup is unknown. `--until {}` restores all that is there",
+        timeline.head.error().message, range.last_index));
+  }
+  if (moment.is_latest()) return range;
+  return invalid(
+      fmt::format("the backup ends earlier, with index {} at {}; omit --until for the latest state",
+                  range.last_index, format_rfc3339(range.until)));
 }
 
 Result<std::unique_ptr<PastState>> build_state(Repository& repository, const Timeline& timeline,
@@ -221,7 +186,7 @@ ReplayReport replay_chains(Repository& repository, const Timeline& timeline, con
     if (!is_last && since.is_after(next->last, next->time)) continue;
     if (until.is_before(base->last, base->time)) break;
     if (auto loaded = PastState::load(repository, timeline, *base); passes(loaded)) {
-      if (past) passes(check_against_base(*past, **loaded, timeline.id.name_of(*base, "base")));
+      if (past) passes(check_against_base(*past, **loaded, timeline.id.name_of(*base)));
       past = std::move(*loaded);
     }
     if (past == nullptr) continue;
@@ -238,6 +203,15 @@ ReplayReport replay_chains(Repository& repository, const Timeline& timeline, con
   }
   if (past) passes(check_restorable(*past));
   return report;
+}
+
+ReplayReport replay_chain(Repository& repository, const Timeline& timeline, std::size_t base) {
+  const auto& bases = timeline.bases;
+  DK_ASSERT(base < bases.size());
+  const Moment until = base + 1 < bases.size() ? Moment{bases[base + 1].last} : Moment();
+  // Of two bases with the same index, the first has an empty chain.
+  const bool is_empty = until.index == bases[base].last;
+  return replay_chains(repository, timeline, {bases[base].last + (is_empty ? 0 : 1)}, until);
 }
 
 }  // namespace dkron::archive

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/archive/continuous/chain_files.h"
+#include "core/archive/continuous/timeline.h"
 #include "core/state/machine.h"
 #include "lib/base/scratch.h"
 
@@ -62,11 +63,8 @@ class PastState {
   Instant time_;
 };
 
-// The timeline that is named, or else all of the only cluster, oldest first. Never empty.
-Result<std::vector<TimelineId>> select_timelines(Repository& repository, const std::string& name);
-// The timeline that has the moment, or the one that is named. Of several epochs, the latest wins.
-Result<Timeline> choose_timeline(Repository& repository, const std::string& name,
-                                 const Moment& moment);
+// The range that has the moment. The error says what can be restored instead.
+Result<RestorableRange> find_range(const Timeline& timeline, const Moment& moment);
 // Fails rather than return the state of another moment.
 Result<std::unique_ptr<PastState>> build_state(Repository& repository, const Timeline& timeline,
                                                const Moment& moment);
@@ -78,5 +76,7 @@ struct ReplayReport {
 // Replays each chain between two moments, and compares its end with the next base.
 ReplayReport replay_chains(Repository& repository, const Timeline& timeline, const Moment& since,
                            const Moment& until, const OnUserChange& on_change = {});
+// The same for the chain of one base, given by its position.
+ReplayReport replay_chain(Repository& repository, const Timeline& timeline, std::size_t base);
 
 }  // namespace dkron::archive

@@ -6,15 +6,11 @@
 #include <cerrno>
 
 #include "core/archive/part_file.h"
-#include "lib/base/clock.h"
 #include "lib/base/scratch.h"
 #include "lib/base/try.h"
 
 namespace dkron::archive {
 namespace {
-
-// The credentials of a role are replaced at least five minutes before they expire.
-constexpr Duration kS3LoginLifetime = minutes(2);
 
 Result<void> place_file(const Path& path, const std::function<Result<void>(int)>& fill) {
   DK_TRY(make_directories(path.parent_path()));
@@ -36,11 +32,7 @@ std::string Repository::path_of(const std::string& name) const {
 
 Result<config::S3Location> Repository::connect(const std::string& name) {
   DK_ASSIGN(auto object, config::parse_s3_url(path_of(name)));
-  const Duration now = system_clock().steady();
-  if (!connected_at_ || now - *connected_at_ > kS3LoginLifetime) {
-    DK_ASSIGN(client_, S3Client::open(object.bucket, canceled_));
-    connected_at_ = now;
-  }
+  DK_TRY(login_.refresh(object.bucket));
   return object;
 }
 
@@ -49,10 +41,11 @@ Result<void> Repository::with_name(const std::string& name, const Result<void>& 
   return fail(result.error().code, path_of(name) + ": " + result.error().message);
 }
 
-Result<std::vector<std::string>> Repository::list(const std::string& folder) {
+Result<std::vector<std::string>> Repository::list(const std::string& folder,
+                                                  const std::string& from) {
   if (is_s3()) {
     DK_ASSIGN(const auto prefix, connect(folder));
-    return list_names(client_, prefix);
+    return list_names(login_.client(), prefix, from);
   }
   std::vector<std::string> names;
   std::error_code error;
@@ -60,6 +53,7 @@ Result<std::vector<std::string>> Repository::list(const std::string& folder) {
   for (; !error && entry != std::filesystem::directory_iterator(); entry.increment(error))
     names.push_back(entry->path().filename());
   if (error && error.value() != ENOENT) return fail_errno(path_of(folder), error.value());
+  std::erase_if(names, [&from](const std::string& name) { return name <= from; });
   return names;
 }
 
@@ -73,7 +67,7 @@ Result<void> Repository::download(const std::string& name, const OnRecord& on_re
   if (!scratch_.empty()) DK_TRY(make_directories(scratch_));
   DK_ASSIGN(const auto scratch, Scratch::make(scratch_));
   const Path file = scratch->path() / "download";
-  auto fetched = download_file(client_, object, file);
+  auto fetched = download_file(login_.client(), object, file);
   if (fetched) return read_records(file, name, on_record);
   if (fetched.error().message.find(": NoSuchKey:") == std::string::npos) return fetched;
   return fail(ErrorCode::NotFound, "the file is missing");
@@ -83,14 +77,15 @@ Result<void> Repository::put(const std::string& name, std::string bytes) {
   const Path path = path_of(name);
   if (!is_s3()) return place_file(path, [&](int fd) { return write_all(fd, bytes, path); });
   DK_ASSIGN(const auto object, connect(name));
-  return with_name(name,
-                   client_.send({"PUT", object.key, {}, std::move(bytes)}).map([](const auto&) {}));
+  return with_name(
+      name,
+      login_.client().send({"PUT", object.key, {}, std::move(bytes)}).map([](const auto&) {}));
 }
 
 Result<void> Repository::put_file(const std::string& name, const Path& file) {
   if (is_s3()) {
     DK_ASSIGN(const auto object, connect(name));
-    return upload_file(client_, file, object);
+    return upload_file(login_.client(), file, object);
   }
   const Path path = path_of(name);
   remove_abandoned(path.parent_path());
@@ -108,7 +103,7 @@ Result<void> Repository::put_file(const std::string& name, const Path& file) {
 Result<void> Repository::remove(const std::string& name) {
   if (is_s3()) {
     DK_ASSIGN(const auto object, connect(name));
-    return with_name(name, client_.send({"DELETE", object.key}).map([](const auto&) {}));
+    return with_name(name, login_.client().send({"DELETE", object.key}).map([](const auto&) {}));
   }
   const Path path = path_of(name);
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return fail_errno(path.string(), errno);

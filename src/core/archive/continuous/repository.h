@@ -4,7 +4,6 @@
 #pragma once
 
 #include <atomic>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,16 +18,19 @@ class Repository {
   // Downloads are staged in `scratch`, or in TMPDIR. `canceled` must outlive the repository.
   explicit Repository(std::string location, Path scratch = {},
                       const std::atomic<bool>* canceled = nullptr)
-      : location_(std::move(location)), scratch_(std::move(scratch)), canceled_(canceled) {}
+      : location_(std::move(location)), scratch_(std::move(scratch)), login_(canceled) {}
+  // The simulator overrides the calls that it observes or makes fail.
+  virtual ~Repository() = default;
 
   std::string path_of(const std::string& name) const;
-  // The files and folders directly in a folder, which need not exist.
-  Result<std::vector<std::string>> list(const std::string& folder);
+  // The files and folders directly in a folder, which need not exist, whose names sort after
+  // `from`.
+  virtual Result<std::vector<std::string>> list(const std::string& folder, const std::string& from);
   // Errors name the file. NotFound if it does not exist.
   Result<void> read(const std::string& name, const OnRecord& on_record);
-  Result<void> put(const std::string& name, std::string bytes);
-  Result<void> put_file(const std::string& name, const Path& file);
-  Result<void> remove(const std::string& name);
+  virtual Result<void> put(const std::string& name, std::string bytes);
+  virtual Result<void> put_file(const std::string& name, const Path& file);
+  virtual Result<void> remove(const std::string& name);
 
  private:
   bool is_s3() const { return config::is_s3_url(location_); }
@@ -38,9 +40,7 @@ class Repository {
 
   std::string location_;
   Path scratch_;
-  const std::atomic<bool>* canceled_;
-  S3Client client_;
-  std::optional<Duration> connected_at_;
+  S3Login login_;
 };
 
 }  // namespace dkron::archive

@@ -15,6 +15,7 @@ struct RestorableRange {
   std::uint64_t last_index = 0;
   Instant from;
   Instant until;
+  bool is_checked = true;  // Whether each of its segments is known to continue the one before it.
 };
 
 struct BackupStatus {
@@ -23,6 +24,7 @@ struct BackupStatus {
   std::vector<RestorableRange> ranges{};  // The latest ones, oldest first, with gaps between them.
   Duration lag{0};                        // For how long changes have not been restorable.
   std::string problem{};                  // Why it is failing. Only the leader knows.
+  std::string timeline{};
 };
 
 }  // namespace dkron::archive

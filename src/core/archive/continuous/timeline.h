@@ -1,67 +1,54 @@
-// Timeline: the backup of one cluster in one recovery epoch, as the names of its files describe it.
+// Timeline: the backup of one history of a cluster in one recovery epoch. A plain value.
 //
 // A chain is a base and the segments that continue it. Segments may overlap each other and bases.
+// If a cluster was copied, its folder has several timelines, which share their earlier files.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "core/archive/continuous/repository.h"
+#include "core/archive/continuous/backup_file.h"
 #include "core/archive/continuous/status.h"
+#include "core/state/backup/lineage.h"
 
 namespace dkron::archive {
 
-// Times are stored in milliseconds, rounded up so that nothing seems earlier than it was.
-std::uint64_t to_time_mark(Instant time);
-Instant from_time_mark(std::uint64_t mark);
-
-// The index and history checksum that the state had at some time.
-struct LogPosition {
-  std::uint64_t index = 0;
-  std::uint64_t history = 0;
-  Instant time{};
-};
-
-struct BackupFile {
-  std::uint64_t first = 0;  // For a base, equal to `last`.
-  std::uint64_t last = 0;
-  Instant time;  // When the state was at `last`.
-};
-
-struct TimelineId {
-  std::uint64_t cluster_id = 0;
-  std::uint64_t epoch = 0;
-
-  std::string name() const;
-  std::string name_of(const BackupFile& file, const char* extension) const;
-  auto operator<=>(const TimelineId&) const = default;
-};
-
 struct Timeline {
   TimelineId id;
+  state::Lineage lineage = state::Lineage();  // Of its latest writer.
+  bool shares_folder = false;
   // How far the backup has come, which reveals missing segments at its end.
-  Result<LogPosition> head;
-  std::vector<BackupFile> bases{};  // Sorted, like the next two.
+  Result<LogPosition> head{};
+  std::vector<BackupFile> bases{};  // Sorted, like the next three.
   std::vector<BackupFile> segments{};
   std::vector<BackupFile> gaps{};  // Entries that the leader no longer had.
+  std::vector<BackupFile> marks{};
+  std::vector<BackupFile> damaged{};  // The segments that check_links() has rejected.
+  // Segments of format 1 up to this index may belong to different histories; see check_links().
+  std::uint64_t unchecked_until = 0;
+
+  WriterId writer() const { return {id, lineage.current().id()}; }
+  std::string name() const { return shares_folder ? writer().name() : id.name(); }
+  // "NODE at ADDRESS", or empty for format 1.
+  std::string written_by() const;
+  bool has(const BackupFile& file) const { return lineage.contains(file.tenure, file.last); }
+  bool includes(const Timeline& other) const;
+  // Bases come first, so that deleting a part of them in this order leaves no gap.
+  std::vector<BackupFile> files() const;
 
   std::vector<RestorableRange> ranges() const;
+  Instant began_at() const;
   // The latest index and time that any file mentions.
   LogPosition end() const;
+  bool overlaps(const Timeline& other) const;
   bool is_recorded_gap(std::uint64_t index) const;
   // Why the entries after this range cannot be restored.
   std::string explain_gap(const RestorableRange& before) const;
   // The base that restores the moment `cutoff`, or null if all are later.
   const BackupFile* base_at(Instant cutoff) const;
-  // The files that no moment from `cutoff` on needs, in an order that is safe to delete.
-  std::vector<std::string> expired_files(Instant cutoff) const;
-  std::vector<std::string> files_before(std::uint64_t base_index) const;
+  // The files that no moment from `cutoff` on needs, in the order of files().
+  std::vector<BackupFile> expired_files(Instant cutoff) const;
 };
-
-Result<std::vector<TimelineId>> list_timelines(Repository& repository);  // Sorted.
-Result<Timeline> read_timeline(Repository& repository, const TimelineId& id);
-Result<LogPosition> read_head(Repository& repository, const TimelineId& id);
-Result<void> write_head(Repository& repository, const TimelineId& id, const LogPosition& head);
 
 }  // namespace dkron::archive

@@ -1,36 +1,29 @@
-// Uploader: the leader's duty to keep the continuous backup current.
+// Uploader: runs the ChainKeeper of the current tenure on two threads.
 //
-// One thread uploads segments. Another lists the backup, adds bases and deletes expired chains, so
-// that none of this delays a segment. The methods belong to the main loop and never wait for them.
+// One uploads segments, and the other does all that must not delay a segment. The methods belong to
+// the main loop and never wait for them.
 #pragma once
 
 #include <memory>
-#include <optional>
-#include <string>
 #include <thread>
 #include <vector>
 
-#include "core/archive/continuous/entry_buffer.h"
+#include "core/archive/continuous/chain_keeper.h"
 
 namespace dkron::archive {
 
 class Uploader {
  public:
-  struct Settings {
-    std::string location;
-    Path staging;  // A local directory.
-    Duration retention;
-    Duration interval = seconds(5);
-  };
-  Uploader(Settings settings, const store::Store& store, std::shared_ptr<EntryBuffer> entries);
+  Uploader(BackupSettings settings, const store::Store& store,
+           std::shared_ptr<EntryBuffer> entries);
   // Waits briefly for the last upload, and abandons threads that hang.
   ~Uploader();
 
-  void start(const TimelineId& id);
+  void start(const WriterId& id);
   void stop();  // One more upload follows.
+  // Null unless it has been started, and not stopped since.
+  std::shared_ptr<ChainKeeper> keeper() const;
   BackupStatus status() const;
-  // When this leader last found that the backup had disappeared from its location.
-  std::optional<Instant> lost_at() const;
   EntryBuffer& entries();
 
  private:

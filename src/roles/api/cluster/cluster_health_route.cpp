@@ -5,6 +5,7 @@
 
 #include "coordination/cluster/health/assessment.h"
 #include "core/archive/continuous/ranges_json.h"
+#include "core/state/backup/records.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/views.h"
 #include "roles/api/cluster/finding_json.h"
@@ -49,11 +50,34 @@ void add_findings_json(const cluster::Findings& findings, const auth::Principal&
 
 boost::json::object backup_status_json(const archive::BackupStatus& status) {
   boost::json::object body{{"location", status.location}, {"lag_seconds", status.lag / seconds(1)}};
+  if (!status.timeline.empty()) body["timeline"] = status.timeline;
   archive::add_ranges_json(status.ranges, std::nullopt, &body);
   return body;
 }
 
-std::string cluster_health_json(const ClusterFacts& facts, const std::string& node_name,
+boost::json::object drill_record_json(const store::Drill& drill) {
+  const Instant finished = Instant::from_unix_nanos(drill.finished_at_ns());
+  const Duration length(drill.finished_at_ns() - drill.started_at_ns());
+  boost::json::object body{{"node", drill.node()},
+                           {"location", drill.location()},
+                           {"finished_at", format_rfc3339(finished)},
+                           {"duration_ms", length / milliseconds(1)}};
+  if (drill.failure().empty()) {
+    body["state_time"] = format_rfc3339(Instant::from_unix_nanos(drill.state_time_ns()));
+  } else {
+    body["failure"] = drill.failure();
+  }
+  return body;
+}
+
+void add_drills_json(const store::Reader& reader, boost::json::object* body) {
+  const auto drills = state::read_message<store::Drills>(reader, state::kDrillsKey);
+  if (drills && drills->has_last()) (*body)["last_drill"] = drill_record_json(drills->last());
+  if (drills && drills->has_last_passed())
+    (*body)["last_passed_drill"] = drill_record_json(drills->last_passed());
+}
+
+std::string cluster_health_json(const ClusterFacts& facts, const Services& services,
                                 const auth::Principal& caller) {
   const ClusterHealth health = assess_cluster(facts);
   boost::json::array servers;
@@ -69,7 +93,7 @@ std::string cluster_health_json(const ClusterFacts& facts, const std::string& no
     servers.push_back(std::move(row));
   }
   boost::json::object body{{"status", cluster_status_name(health.status)},
-                           {"answered_by", node_name},
+                           {"answered_by", services.node_name},
                            {"leader", health.leader},
                            {"failure_tolerance", health.failure_tolerance},
                            {"sites", sites_json(health.sites)},
@@ -81,6 +105,7 @@ std::string cluster_health_json(const ClusterFacts& facts, const std::string& no
     body["federation"] = regions_json(*facts.regions, caller);
   if (facts.backup) body["backup"] = backup_status_json(*facts.backup);
   if (facts.last_snapshot) body["last_snapshot_at"] = format_rfc3339(*facts.last_snapshot);
+  add_drills_json(services.store.reader(), &body);
   return boost::json::serialize(body);
 }
 
@@ -99,7 +124,7 @@ void get_cluster_health(const Services& services, const ExchangePtr& exchange) {
         services, exchange,
         [&services, facts = services.status.cluster_facts(peers)](const ExchangePtr& e) mutable {
           add_operator_state(services.store.reader(), &facts);
-          e->json(200, cluster_health_json(facts, services.node_name, e->grant().principal()));
+          e->json(200, cluster_health_json(facts, services, e->grant().principal()));
         });
   });
 }

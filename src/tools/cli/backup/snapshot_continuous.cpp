@@ -1,13 +1,15 @@
 #include "tools/cli/backup/snapshot_continuous.h"
 
 #include <fmt/format.h>
+#include <poll.h>
 
 #include <array>
 #include <deque>
 #include <set>
 
+#include "core/archive/continuous/catalog.h"
 #include "core/archive/continuous/ranges_json.h"
-#include "core/archive/continuous/replay.h"
+#include "core/archive/continuous/timeline_choice.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
@@ -20,6 +22,10 @@ namespace dkron::cli {
 namespace {
 
 constexpr std::size_t kBackupLogLimit = 100'000;
+// A running leader notices another writer with one upload, and shows itself with the next.
+constexpr Duration kTimelineSettleTime = seconds(12);
+constexpr std::size_t kListedSegmentsRead = 1'000;
+constexpr std::size_t kListedSegmentsDownloaded = 100;
 constexpr std::array kSnapshotBuildOptions{
     kTimeline, Option{"until", Type::String, "",
                       "Last moment to include: an index, a time, a date, or an age such as 15m"}};
@@ -52,25 +58,18 @@ void print_backup_note(const std::string& text) {
 Result<archive::Timeline> open_timeline(archive::Repository& repository, const Flags& flags,
                                         const archive::Moment& moment) {
   const std::string name = flags.get("timeline", kSnapshotLogOptions);
-  DK_ASSIGN(auto timeline, archive::choose_timeline(repository, name, moment));
-  DK_ASSIGN(const auto all, archive::list_timelines(repository));
+  DK_ASSIGN(const auto all, select_settled_timelines(repository, name));
+  DK_ASSIGN(auto timeline, archive::choose_timeline(all, moment));
   if (name.empty() && all.size() > 1) {
     print_backup_note(fmt::format("Using timeline {}, one of {}; --timeline selects another",
-                                  timeline.id.name(), all.size()));
+                                  timeline.name(), all.size()));
   }
   return timeline;
 }
 
 Result<std::vector<archive::Timeline>> open_timelines(archive::Repository& repository,
                                                       const Flags& flags) {
-  DK_ASSIGN(const auto ids,
-            archive::select_timelines(repository, flags.get("timeline", kSnapshotLogOptions)));
-  std::vector<archive::Timeline> timelines;
-  for (const archive::TimelineId& id : ids) {
-    DK_ASSIGN(auto timeline, archive::read_timeline(repository, id));
-    timelines.push_back(std::move(timeline));
-  }
-  return timelines;
+  return archive::select_timelines(repository, flags.get("timeline", kSnapshotLogOptions));
 }
 
 Result<void> print_replay_report(const archive::ReplayReport& report) {
@@ -80,20 +79,6 @@ Result<void> print_replay_report(const archive::ReplayReport& report) {
   return fail(ErrorCode::Corrupt,
               "a part of the continuous backup cannot be restored. Save a snapshot now, and move "
               "any damaged file away; the leader then starts a new chain within an hour");
-}
-
-Result<archive::Contents> save_backup_moment(archive::Repository& repository,
-                                             const archive::Timeline& timeline,
-                                             const archive::Moment& moment, const Path& file) {
-  DK_ASSIGN(const auto past, archive::build_state(repository, timeline, moment));
-  const Instant time = std::min(moment.time.value_or(past->time()), past->time());
-  if (moment.time && *moment.time - time > seconds(10) && past->index() < timeline.end().index) {
-    print_backup_note(fmt::format(
-        "warning: the backup has no change from {} until the requested time. If a server crashed "
-        "then, its last changes have the time of its restart; see `dkron snapshot log --since {}`",
-        format_rfc3339(time), past->index() + 1));
-  }
-  return save_rows(past->rows(), timeline.id.cluster_id, time, file);
 }
 
 Result<int> build_snapshot(const Flags& flags) {
@@ -115,7 +100,7 @@ Result<int> build_snapshot(const Flags& flags) {
 }
 
 struct TimelineChange {
-  archive::TimelineId timeline;
+  std::string timeline;
   archive::UserChange change;
 };
 
@@ -129,8 +114,8 @@ void print_user_changes(const Flags& flags, bool as_json, bool shows_timeline,
     const auto& [at, request_id, who, what] = change;
     const std::string time = format_rfc3339(at.time);
     rows.push_back({std::to_string(at.index), time, who.empty() ? "-" : who, what});
-    if (shows_timeline) rows.back().insert(rows.back().begin(), timeline.name());
-    objects.push_back({{"timeline", timeline.name()},
+    if (shows_timeline) rows.back().insert(rows.back().begin(), timeline);
+    objects.push_back({{"timeline", timeline},
                        {"index", at.index},
                        {"time", time},
                        {"who", who},
@@ -157,7 +142,7 @@ Result<int> show_backup_log(const Flags& flags) {
   std::deque<TimelineChange> changes;
   std::set<std::uint64_t> requests;  // One that was sent again is in the log twice.
   std::uint64_t omitted = 0;
-  const auto add = [&](const archive::TimelineId& timeline, archive::UserChange change) {
+  const auto add = [&](const std::string& timeline, archive::UserChange change) {
     if (since.is_after(change.position.index, change.position.time)) return;
     if ((change.who + '\n' + change.what).find(match) == std::string::npos) return;
     if (change.request_id != 0 && !requests.insert(change.request_id).second) return;
@@ -173,7 +158,7 @@ Result<int> show_backup_log(const Flags& flags) {
     if (&timeline != &timelines.back() && since.is_after(end.index, end.time)) continue;
     requests.clear();
     const auto part = archive::replay_chains(repository, timeline, since, until,
-                                             std::bind_front(add, timeline.id));
+                                             std::bind_front(add, timeline.name()));
     report.problems.insert(report.problems.end(), part.problems.begin(), part.problems.end());
     report.warnings.insert(report.warnings.end(), part.warnings.begin(), part.warnings.end());
   }
@@ -190,44 +175,83 @@ Result<int> show_backup_log(const Flags& flags) {
 // Adds the table's rows, and returns the same as JSON.
 json::object describe_timeline(const archive::Timeline& timeline,
                                std::vector<std::vector<std::string>>* rows) {
-  const std::string name = timeline.id.name();
+  const std::string name = timeline.name();
+  const std::string writer = timeline.writer().tenure == 0 ? "-" : timeline.written_by();
   const auto ranges = timeline.ranges();
   const archive::LogPosition end = timeline.end();
   std::optional<Instant> gap_until;
-  if (ranges.empty()) rows->push_back({name, "no base", "-", "-", "-"});
+  if (ranges.empty()) rows->push_back({name, "no base", "-", "-", "-", writer});
   for (auto range = ranges.begin(); range != ranges.end(); ++range) {
     const std::string until = format_rfc3339(range->until);
-    rows->push_back({name, "restorable", format_rfc3339(range->from), until,
-                     fmt::format("{}-{}", range->first_index, range->last_index)});
+    rows->push_back({name, range->is_checked ? "restorable" : "unchecked",
+                     format_rfc3339(range->from), until,
+                     fmt::format("{}-{}", range->first_index, range->last_index), writer});
     if (range->last_index >= end.index) break;
     const auto next = std::next(range);
     if (next == ranges.end()) gap_until = end.time;
-    rows->push_back({name, "gap", until, format_rfc3339(gap_until ? *gap_until : next->from), "-"});
+    rows->push_back(
+        {name, "gap", until, format_rfc3339(gap_until ? *gap_until : next->from), "-", "-"});
   }
-  json::object object{{"timeline", name}};
+  json::object object{{"timeline", name}, {"written_by", timeline.written_by()}};
   archive::add_ranges_json(ranges, gap_until, &object);
   return object;
 }
 
 }  // namespace
 
+Result<std::vector<archive::Timeline>> select_settled_timelines(archive::Repository& repository,
+                                                                const std::string& name) {
+  DK_ASSIGN(auto timelines, archive::select_timelines(repository, name));
+  const archive::Timeline& latest = timelines.back();
+  const store::Tenure& writer = latest.lineage.current();
+  Instant began_at = timelines.size() > 1 ? latest.began_at() : Instant();
+  if (writer.is_copy()) began_at = Instant::from_unix_nanos(writer.began_at_ns());
+  const Instant now = system_clock().wall();
+  if (!name.empty() || began_at + kTimelineSettleTime <= now ||
+      !archive::choose_timeline(timelines, {}))
+    return timelines;
+  print_backup_note("A recovered or copied cluster has just begun to write; checking for others");
+  const Duration wait = std::min(began_at, now) + kTimelineSettleTime - now;
+  ::poll(nullptr, 0, static_cast<int>(wait / milliseconds(1)));
+  return archive::select_timelines(repository, name);
+}
+
+Result<archive::Contents> save_backup_moment(archive::Repository& repository,
+                                             const archive::Timeline& timeline,
+                                             const archive::Moment& moment, const Path& file) {
+  DK_ASSIGN(const auto past, archive::build_state(repository, timeline, moment));
+  const Instant time = std::min(moment.time.value_or(past->time()), past->time());
+  if (moment.time && *moment.time - time > seconds(10) && past->index() < timeline.end().index) {
+    print_backup_note(fmt::format(
+        "warning: the backup has no change from {} until the requested time. If a server crashed "
+        "then, its last changes have the time of its restart; see `dkron snapshot log --since {}`",
+        format_rfc3339(time), past->index() + 1));
+  }
+  return save_rows(past->rows(), timeline.id.cluster_id, time, file);
+}
+
 Result<std::string> list_continuous_backup(const std::string& location, json::array* objects) {
   archive::Repository repository(location);
-  DK_ASSIGN(const auto ids, archive::list_timelines(repository));
+  DK_ASSIGN(const auto folders, archive::list_folders(repository));
+  DK_ASSIGN(auto timelines, archive::read_timelines(repository, folders));
+  const auto limit = config::is_s3_url(location) ? kListedSegmentsDownloaded : kListedSegmentsRead;
   std::vector<std::vector<std::string>> rows;
-  for (const archive::TimelineId& id : ids) {
-    DK_ASSIGN(const auto timeline, archive::read_timeline(repository, id));
+  for (archive::Timeline& timeline : timelines) {
+    DK_ASSIGN(const auto damaged, archive::check_links(repository, &timeline, limit));
+    for (const auto& [name, error] : damaged) print_backup_note("warning: " + error);
     if (!timeline.head) print_backup_note("warning: " + timeline.head.error().message);
     objects->emplace_back(describe_timeline(timeline, &rows));
   }
-  return rows.empty() ? "" : format_table({"TIMELINE", "STATE", "FROM", "UNTIL", "INDEXES"}, rows);
+  return rows.empty()
+             ? ""
+             : format_table({"TIMELINE", "STATE", "FROM", "UNTIL", "INDEXES", "WRITER"}, rows);
 }
 
 bool is_backup_location(const std::string& name) {
   std::error_code ignored;
   if (!config::is_s3_url(name)) return std::filesystem::is_directory(name, ignored);
   archive::Repository repository(name);
-  const auto ids = archive::list_timelines(repository);
+  const auto ids = archive::list_folders(repository);
   return ids && !ids->empty();
 }
 
@@ -242,7 +266,7 @@ Result<void> verify_continuous_backup(const Flags& flags, const Path& file) {
       continue;
     }
     const std::string name =
-        timelines.size() > 1 ? "timeline " + timeline.id.name() : flags.positional[0];
+        timelines.size() > 1 ? "timeline " + timeline.name() : flags.positional[0];
     for (const archive::RestorableRange& range : timeline.ranges()) {
       print_line(fmt::format("{} is valid from {} to {}, indexes {}-{}", name,
                              format_rfc3339(range.from), format_rfc3339(range.until),
@@ -250,7 +274,9 @@ Result<void> verify_continuous_backup(const Flags& flags, const Path& file) {
     }
   }
   DK_TRY(verdict);
-  if (!file.empty()) DK_TRY(save_backup_moment(repository, timelines.back(), {}, file));
+  if (file.empty()) return {};
+  DK_ASSIGN(const auto latest, archive::choose_timeline(timelines, {}));
+  DK_TRY(save_backup_moment(repository, latest, {}, file));
   return {};
 }
 

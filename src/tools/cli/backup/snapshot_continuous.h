@@ -3,7 +3,10 @@
 
 #include <boost/json.hpp>
 #include <string>
+#include <vector>
 
+#include "core/archive/continuous/replay.h"
+#include "core/archive/verify.h"
 #include "tools/cli/api_command.h"
 
 namespace dkron::cli {
@@ -14,6 +17,14 @@ inline constexpr Option kTimeline{
 
 Command snapshot_build_command();
 Command snapshot_log_command();
+
+// As archive::select_timelines(), but waits until a recovery or a copy of the last few seconds has
+// shown whether the cluster that it came from is still running.
+Result<std::vector<archive::Timeline>> select_settled_timelines(archive::Repository& repository,
+                                                                const std::string& name);
+Result<archive::Contents> save_backup_moment(archive::Repository& repository,
+                                             const archive::Timeline& timeline,
+                                             const archive::Moment& moment, const Path& file);
 
 // Returns a table of the ranges and gaps, or nothing, and adds one object for each timeline.
 Result<std::string> list_continuous_backup(const std::string& location,

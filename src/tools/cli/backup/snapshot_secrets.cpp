@@ -6,6 +6,7 @@
 #include "agent/secret_store.h"
 #include "coordination/trust/key_set.h"
 #include "core/archive/compare.h"
+#include "core/state/nodes/registry.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "tools/cli/jobs/job_support.h"
@@ -73,6 +74,18 @@ Result<std::string> check_secrets(const Path& snapshot, const archive::Contents&
                             [&ids](const auto&, const auto& value) {
                               return std::ranges::count(ids, json::value(value.key_id())) > 0;
                             });
+}
+
+Result<bool> lacks_authority(const Path& snapshot, const store::KeySet& kit) {
+  const auto authorities = trust::keys_of(kit, trust::Key::CA);
+  bool is_lacking = false;
+  DK_TRY(archive::decode(snapshot, [&](const archive::Row& row) {
+    store::RegisteredNode node;
+    if (!row.key.starts_with(state::kNodeRows) || !node.ParseFromString(row.value)) return;
+    is_lacking |= !node.authority().empty() &&
+                  std::ranges::count(authorities, node.authority(), &trust::Key::id) == 0;
+  }));
+  return is_lacking;
 }
 
 }  // namespace dkron::cli

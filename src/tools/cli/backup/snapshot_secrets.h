@@ -7,6 +7,7 @@
 #include "core/archive/verify.h"
 #include "domain/secrets/keyring.h"
 #include "tools/cli/api_command.h"
+#include "trust.pb.h"
 
 namespace dkron::cli {
 
@@ -20,5 +21,8 @@ Result<std::optional<secrets::Keyring>> read_key_file(const Flags& flags);
 Result<std::string> check_secrets(const Path& snapshot, const secrets::Keyring& keys);
 Result<std::string> check_secrets(const Path& snapshot, const archive::Contents& contents,
                                   const ApiClient& server);
+
+// Whether a node of the snapshot uses a CA that is not in the kit.
+Result<bool> lacks_authority(const Path& snapshot, const store::KeySet& kit);
 
 }  // namespace dkron::cli

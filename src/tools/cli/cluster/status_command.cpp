@@ -10,7 +10,9 @@
 #include <string_view>
 #include <vector>
 
+#include "lib/base/clock.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/text/numbers.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
@@ -19,6 +21,7 @@
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/regions/region_text.h"
 #include "tools/cli/table.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -86,8 +89,10 @@ std::string status_findings(const json::object& health) {
 std::string status_periods(const json::array& periods, const std::string& label) {
   std::string text;
   for (const json::value& value : periods) {
-    if (const json::object* period = value.if_object())
-      text += label + time_of(*period, "from") + " to " + time_of(*period, "until") + "\n";
+    if (const json::object* period = value.if_object()) {
+      text += text_of(*period, "checked") == "false" ? "Unchecked:          " : label;
+      text += time_of(*period, "from") + " to " + time_of(*period, "until") + "\n";
+    }
   }
   return text;
 }
@@ -96,8 +101,22 @@ std::string status_backup(const json::object& backup) {
   const std::string label = "Restorable:         ";
   const std::string ranges = status_periods(array_in(backup, "ranges"), label);
   return "Continuous backup:  " + escape_control_characters(text_of(backup, "location")) + "\n" +
-         (ranges.empty() ? label + "nothing yet\n" : ranges) +
+         "Timeline:           " + escape_control_characters(text_or_dash(backup, "timeline")) +
+         "\n" + (ranges.empty() ? label + "nothing yet\n" : ranges) +
          status_periods(array_in(backup, "gaps"), "Gap:                ");
+}
+
+std::string status_drill(const json::object& health) {
+  const auto age_of = [](const json::object& drill) {
+    return relative_time(instant_of(drill, "finished_at"), system_clock().wall());
+  };
+  std::string text = "Drill:              ";
+  const json::object* last = codec::find_object(&health, "last_drill");
+  if (last != nullptr && last->contains("failure")) text += "FAILED " + age_of(*last) + "; ";
+  const json::object* passed = codec::find_object(&health, "last_passed_drill");
+  if (passed == nullptr) return text + "no restore proven yet\n";
+  const milliseconds length(leading_number<std::int64_t>(text_of(*passed, "duration_ms")));
+  return text + "restore proven " + age_of(*passed) + ", in " + readable_duration(length) + "\n";
 }
 
 std::string status_report(const json::object& health) {
@@ -118,6 +137,7 @@ std::string status_report(const json::object& health) {
           escape_control_characters(text_of(health, "answered_by")) + ")\n";
   if (const json::object* backup = codec::find_object(&health, "backup"))
     text += status_backup(*backup);
+  text += status_drill(health);
   if (!rows.empty())
     text += "\n" + table_with_optional_columns({"SERVER", "STATUS", "VOTER", "LAG", "VERSION",
                                                 "SITE", "PRIORITY", "WITNESS"},

@@ -11,7 +11,6 @@
 #include "coordination/recover/apply.h"
 #include "coordination/trust/setup.h"
 #include "core/archive/new_cluster.h"
-#include "core/state/nodes/registry.h"
 #include "domain/auth/token.h"
 #include "domain/config/address.h"
 #include "domain/config/file.h"
@@ -56,14 +55,7 @@ Result<RestoreSource> open_restore_source(const Flags& flags, const NodeUser& us
                 "the recovery kit cannot decrypt the snapshot's secrets. It is from another "
                 "cluster, or from before a rotation of the secrets key");
   }
-  const auto authorities = trust::keys_of(source.kit.keys(), trust::Key::CA);
-  DK_TRY(archive::decode(source.snapshot, [&](const archive::Row& row) {
-    store::RegisteredNode node;
-    if (!row.key.starts_with(state::kNodeRows) || !node.ParseFromString(row.value)) return;
-    if (!node.authority().empty() &&
-        std::ranges::count(authorities, node.authority(), &trust::Key::id) == 0)
-      source.lacks_authority = true;
-  }));
+  DK_ASSIGN(source.lacks_authority, lacks_authority(source.snapshot, source.kit.keys()));
   if (!user.is_service()) return source;
   DK_ASSIGN(source.scratch, Scratch::make());
   source.snapshot = source.scratch->path() / "snapshot";

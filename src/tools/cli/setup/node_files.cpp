@@ -214,11 +214,21 @@ Result<std::string> make_config(const NodeFiles& files, const Flags& flags, cons
     text +=
         "# Set snapshot-dir to keep the snapshots off this machine.\n"
         "snapshot-interval: 1h\n"
+        "drill-interval: 168h\n"
         "# A shell job on a server could read the cluster's keys.\n"
         "executors-allow: [http]\n";
   }
   DK_TRY(check_config_text(text));
   return text;
+}
+
+Result<config::Sources> local_node_settings(const Flags& flags) {
+  DK_ASSIGN(auto sources, process_settings());
+  sources.flags = flags;
+  if (const Path standard = default_config_dir() / "dkron.yml";
+      credentials_directory(sources).empty() && !has_config_file(flags) && is_present(standard))
+    sources.flags.given["config"] = {standard};
+  return sources;
 }
 
 Result<config::Loaded> load_config_text(const std::string& text) {

@@ -62,4 +62,7 @@ Result<config::Loaded> load_config_text(const std::string& text);
 inline constexpr const char* kServerExecutorsNote =
     "Servers hold the cluster's keys, so they run only HTTP jobs. Shell jobs need an agent.";
 
+// The settings of the node on this machine: those of --config, or else those that setup wrote.
+Result<config::Sources> local_node_settings(const Flags& flags);
+
 }  // namespace dkron::cli

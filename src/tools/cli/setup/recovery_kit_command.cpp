@@ -24,11 +24,7 @@ constexpr std::array kKitSaveOptions{
 Result<int> save_recovery_kit(const Flags& flags) {
   if (flags.positional.empty() || flags.positional.front().empty())
     return usage_error("expected a file name, or - for standard output");
-  DK_ASSIGN(auto sources, process_settings());
-  sources.flags = flags;
-  if (const Path standard = default_config_dir() / "dkron.yml";
-      credentials_directory(sources).empty() && !has_config_file(flags) && is_present(standard))
-    sources.flags.given["config"] = {standard};
+  DK_ASSIGN(const auto sources, local_node_settings(flags));
   DK_ASSIGN(const auto values, config::load_values(sources, kKitSaveOptions));
   const Path directory = credentials_directory(sources);
   if (directory.empty())

@@ -21,6 +21,7 @@ const Periods = ({ periods }: { periods: Backup['gaps'] }) =>
   );
 
 export default function Restorable({ backup }: { backup: Backup }) {
+  const unchecked = backup.ranges.filter((range) => range.checked === false);
   return (
     <section className="card">
       <header>
@@ -28,9 +29,15 @@ export default function Restorable({ backup }: { backup: Backup }) {
       </header>
       <dl className="facts narrow">
         <Fact name="Location">{backup.location}</Fact>
+        {backup.timeline && <Fact name="Timeline">{backup.timeline}</Fact>}
         <Fact name="Restorable">
-          <Periods periods={backup.ranges} />
+          <Periods periods={backup.ranges.filter((range) => range.checked !== false)} />
         </Fact>
+        {unchecked.length > 0 && (
+          <Fact name="Unchecked">
+            <Periods periods={unchecked} />
+          </Fact>
+        )}
         <Fact name="Gaps">
           <Periods periods={backup.gaps} />
         </Fact>

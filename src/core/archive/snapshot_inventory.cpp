@@ -1,0 +1,78 @@
+#include "core/archive/snapshot_inventory.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "lib/base/assert.h"
+
+namespace dkron::archive {
+
+SnapshotInventory::SnapshotInventory(std::vector<StoredSnapshot> snapshots,
+                                     std::uint64_t cluster_id, state::Lineage lineage)
+    : snapshots_(std::move(snapshots)), cluster_id_(cluster_id), lineage_(std::move(lineage)) {
+  std::ranges::reverse(snapshots_);
+}
+
+bool SnapshotInventory::is_own(const StoredSnapshot& snapshot) const {
+  const auto& meta = snapshot.meta;
+  if (!meta || meta->cluster_id != cluster_id_ || !lineage_.contains(meta->tenure, meta->index))
+    return false;
+  if (meta->tenure != 0 || lineage_.current().id() == 0) return true;
+  // This may be an upgraded copy of a cluster that still runs an earlier release.
+  return meta->time <
+         Instant::from_unix_nanos(lineage_.tenures().list(1).began_at_ns()) + seconds(2);
+}
+
+bool SnapshotInventory::is_rival(const StoredSnapshot& snapshot, Instant since) const {
+  const Instant began_at = lineage_.began_at();
+  return snapshot.meta && !is_own(snapshot) && !began_at.is_zero() &&
+         snapshot.meta->time > std::max(since, began_at);
+}
+
+std::optional<SnapshotFile> SnapshotInventory::newest_own() const {
+  for (const StoredSnapshot& snapshot : snapshots_) {
+    if (is_own(snapshot)) return snapshot.file;
+  }
+  return std::nullopt;
+}
+
+std::optional<SnapshotFile> SnapshotInventory::newest_possibly_own() const {
+  for (const StoredSnapshot& snapshot : snapshots_) {
+    if (!snapshot.meta || is_own(snapshot)) return snapshot.file;
+  }
+  return std::nullopt;
+}
+
+std::vector<SnapshotFile> SnapshotInventory::expired(std::size_t keep, const Path& saved,
+                                                     Instant now) const {
+  DK_ASSERT(keep > 0);
+  const Instant recently = now - kInheritedFilesTime;
+  // A cluster and its copy have their earlier tenures in common.
+  const bool has_copy = std::ranges::any_of(snapshots_, [&](const StoredSnapshot& snapshot) {
+    return is_rival(snapshot, recently) && snapshot.meta->cluster_id == cluster_id_;
+  });
+  std::vector<SnapshotFile> files;
+  std::size_t count = 1;
+  for (const StoredSnapshot& snapshot : snapshots_) {
+    // Others than the saved one may have later times, from a clock that was ahead.
+    if (!is_own(snapshot) || snapshot.file.path.filename() == saved || ++count <= keep) continue;
+    const bool is_shared = has_copy && snapshot.meta->tenure != lineage_.current().id();
+    if (!is_shared && lineage_.inherited_at(snapshot.meta->index) < recently)
+      files.push_back(snapshot.file);
+  }
+  std::ranges::reverse(files);
+  return files;
+}
+
+std::vector<OtherWriter> SnapshotInventory::other_writers(Instant now, Duration interval) const {
+  for (const StoredSnapshot& snapshot : snapshots_) {
+    if (!is_rival(snapshot, now - interval - kWriterSilence)) continue;
+    const auto& servers = snapshot.meta->servers;
+    return {OtherWriter{snapshot.file.path.filename(),
+                        servers.empty() ? "" : servers[0].node_name + " at " + servers[0].address,
+                        snapshot.meta->time}};
+  }
+  return {};
+}
+
+}  // namespace dkron::archive

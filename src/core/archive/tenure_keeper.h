@@ -1,0 +1,64 @@
+// TenureKeeper: records each leadership of this server in the state (state/backup/lineage.h).
+//
+// It does so with or without a backup, because a copy that is made today may get one tomorrow. Main
+// loop's thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "backup.pb.h"
+#include "core/state/features.h"
+#include "lib/base/clock.h"
+#include "lib/base/file.h"
+#include "lib/base/random.h"
+#include "lib/base/task_loop.h"
+#include "storage/raft/node.h"
+
+namespace dkron::archive {
+
+// Differs between a directory and a file-by-file copy of it. 0 if it cannot be read.
+std::uint64_t identify_directory(const Path& directory);
+
+class TenureKeeper {
+ public:
+  static constexpr Duration kTick = milliseconds(250);
+  // A new or upgraded cluster raises its version within this time.
+  static constexpr Duration kVersionWait = seconds(5);
+
+  struct Services {
+    TaskLoop& loop;
+    const Clock& clock;
+    Random& random;
+    std::function<state::ClusterVersion()> cluster_version;
+    // Returns the command without the tenure's ID and time.
+    std::function<store::RecordTenureCommand()> describe;
+    std::function<void(raft::Command, raft::ProposeCallback)> propose;
+    // The state has recorded the tenure. It is 0 for as long as the cluster version is too low.
+    std::function<void(std::uint64_t tenure)> on_tenure;
+  };
+  explicit TenureKeeper(Services services);
+
+  // To be called before a new leader proposes anything else.
+  void start();
+  void stop();
+  // Commits an entry, so that the next backup files are later than any copy of the cluster that
+  // exists. `done` is called whatever the outcome is.
+  void commit_entry(Task done);
+
+ private:
+  void tick();
+  void report(std::uint64_t tenure);
+
+  Services services_;
+  std::unique_ptr<Timer> timer_;
+  std::uint64_t id_ = 0;  // 0 unless this server leads.
+  Duration started_at_{0};
+  bool is_recording_ = false;
+  std::optional<std::uint64_t> recorded_generation_;
+  std::optional<std::uint64_t> reported_;
+};
+
+}  // namespace dkron::archive

@@ -1,0 +1,239 @@
+#include "tools/cli/backup/drill.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "coordination/trust/key_set.h"
+#include "core/archive/continuous/catalog.h"
+#include "core/archive/continuous/timeline_choice.h"
+#include "core/archive/new_cluster.h"
+#include "core/archive/snapshot_destination.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/try.h"
+#include "tools/cli/backup/snapshot_continuous.h"
+#include "tools/cli/backup/snapshot_location.h"
+#include "tools/cli/backup/snapshot_secrets.h"
+#include "tools/cli/backup/snapshot_support.h"
+#include "tools/cli/time_text.h"
+#include "tools/simulate/trial_run.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr Duration kDrillHorizon = hours(24);
+// No further chain is begun after this time. A week of a busy cluster can take hours to replay.
+constexpr Duration kDrillHistoryTime = minutes(5);
+// A snapshot that is newer by this much shows that the continuous backup has stopped.
+constexpr Duration kStoppedBackupAge = minutes(1);
+
+// Within one history, the term never falls.
+Result<void> check_single_history(const std::vector<archive::StoredSnapshot>& snapshots) {
+  const archive::StoredSnapshot* before = nullptr;
+  for (const archive::StoredSnapshot& snapshot : snapshots) {
+    if (!snapshot.meta) continue;
+    if (before != nullptr && (before->meta->cluster_id != snapshot.meta->cluster_id ||
+                              before->meta->term > snapshot.meta->term)) {
+      return invalid(
+          fmt::format("{} and {} are from different clusters, or from a cluster and its "
+                      "copy. Name the snapshot file to drill",
+                      before->file.path.string(), snapshot.file.path.string()));
+    }
+    before = &snapshot;
+  }
+  return {};
+}
+
+class Drill {
+ public:
+  explicit Drill(const DrillInput& input) : input_(input), repository_(input.location) {}
+
+  const std::optional<archive::Meta>& state() const { return meta_; }
+
+  Result<std::string> build() {
+    DK_ASSIGN(scratch_, Scratch::make());
+    DK_ASSIGN(const std::string source, fetch_latest());
+    DK_ASSIGN(const auto contents, archive::decode(file_));
+    meta_ = contents.meta;
+    for (const auto& [key, count] : contents.secrets) secrets_ += count;
+    return fmt::format("index {} of {}, from {} ({})", meta_->index, source,
+                       to_seconds_text(meta_->time),
+                       relative_time(meta_->time, system_clock().wall()));
+  }
+
+  Result<std::string> check() {
+    DK_ASSIGN(const auto verified, archive::verify(file_, {}, archive::Depth::Invariants));
+    // The warnings are about jobs that would never run.
+    for (const auto* found :
+         {&verified.report.problems, &verified.violations, &verified.report.warnings}) {
+      if (!found->empty()) return fail(ErrorCode::Corrupt, joined(*found, "; "));
+    }
+    return count_text(meta_->jobs, "job") + " and " + count_text(meta_->executions, "execution") +
+           " are consistent";
+  }
+
+  Result<std::string> decrypt() {
+    DK_ASSIGN(const DrillKeys keys, input_.read_keys());
+    DK_TRY(check_kit(keys));
+    if (secrets_ > 0 && keys.secrets.is_empty()) {
+      return invalid("the state has " + count_text(secrets_, "secret") +
+                     ". Add --recovery-kit or --secrets-key-file");
+    }
+    DK_ASSIGN(const auto problem, check_secrets(file_, keys.secrets));
+    if (!problem.empty()) return fail(ErrorCode::Conflict, problem);
+    std::string text = "decrypted " + count_text(secrets_, "secret");
+    if (keys.kit) return text + "; the recovery kit is current";
+    if (meta_->key_generation == 0) return text;
+    return text + "; to prove your recovery kit too, add --recovery-kit";
+  }
+
+  Result<std::string> restore() {
+    DK_TRY(archive::make_cluster(file_, scratch_->path() / "data", "drill", system_clock(),
+                                 archive::Jobs::AsTheyWere));
+    return "created the data directory of a new cluster";
+  }
+
+  Result<std::string> schedule() {
+    DK_ASSIGN(const auto store, store::Store::open(scratch_->path() / "data" / "store"));
+    const Instant now = system_clock().wall();
+    DK_ASSIGN(const auto trial,
+              simulate::run_trial(*store, now, now + kDrillHorizon, TimeZone::local()));
+    std::string text = count_text(trial.runs, "virtual run") + " of " +
+                       count_text(trial.jobs, "job") + " in the next 24 hours";
+    if (trial.shortened_jobs == 0) return text;
+    return text + fmt::format(", with at most {} scheduled times of each", trial.times_per_job);
+  }
+
+  Result<std::string> replay_history() {
+    scratch_.reset();
+    if (timelines_.empty()) return "a snapshot has no earlier moments";
+    const Duration deadline = system_clock().steady() + kDrillHistoryTime;
+    std::size_t replayed = 0, left = 0, gaps = 0;
+    for (auto timeline = timelines_.rbegin(); timeline != timelines_.rend(); ++timeline) {
+      if (timeline->bases.empty()) DK_TRY(archive::find_range(*timeline, {}));
+      for (std::size_t chain = timeline->bases.size(); chain-- > 0;) {
+        if (system_clock().steady() > deadline) {
+          ++left;
+          continue;
+        }
+        const auto report = archive::replay_chain(repository_, *timeline, chain);
+        if (!report.problems.empty() && has_expired(*timeline, timeline->bases[chain])) break;
+        if (!report.problems.empty()) return fail(ErrorCode::Corrupt, report.problems.front());
+        gaps += report.warnings.size();
+        ++replayed;
+      }
+    }
+    std::string text = "replayed " + count_text(replayed, "chain");
+    if (gaps > 0) text += ", with " + count_text(gaps, "gap") + " that the leader recorded";
+    if (left > 0) text += "; `dkron snapshot verify` checks the " + count_text(left, "older one");
+    return text;
+  }
+
+ private:
+  // Sets file_, and returns what it was made from.
+  Result<std::string> fetch_latest() {
+    std::string name = input_.location;
+    if (config::is_s3_url(name)) DK_TRY(config::parse_s3_url(name));
+    const auto snapshots = archive::SnapshotDestination(name, {}, nullptr)
+                               .list()
+                               .value_or(std::vector<archive::StoredSnapshot>());
+    const auto folders = archive::list_folders(repository_);
+    if (!input_.timeline.empty() || (folders && !folders->empty())) {
+      DK_ASSIGN(timelines_, select_settled_timelines(repository_, input_.timeline));
+      DK_ASSIGN(const auto timeline, archive::choose_timeline(timelines_, {}));
+      if (!input_.timeline.empty() || snapshots.empty() || !snapshots.back().meta ||
+          snapshots.back().meta->time < timeline.end().time + kStoppedBackupAge) {
+        file_ = scratch_->path() / "snapshot";
+        DK_TRY(save_backup_moment(repository_, timeline, {}, file_));
+        return "timeline " + timeline.name();
+      }
+    }
+    if (!snapshots.empty()) {
+      DK_TRY(folders);
+      DK_TRY(check_single_history(snapshots));
+      name = snapshots.back().file.path;
+    } else if (is_backup_location(name)) {
+      DK_TRY(folders);
+      return fail(ErrorCode::NotFound,
+                  name + " has no continuous backup and no automatic snapshot");
+    }
+    DK_ASSIGN(fetched_, SnapshotLocation::fetch(name));
+    file_ = fetched_.file();
+    if (config::is_s3_url(name)) return name;
+    // The leader may delete an automatic snapshot at any time.
+    DK_TRY(archive::Reader::open(file_));
+    file_ = scratch_->path() / file_.filename();
+    std::error_code error;
+    if (!std::filesystem::copy_file(name, file_, error)) return fail_errno(name, error.value());
+    return name;
+  }
+
+  Result<void> check_kit(const DrillKeys& keys) const {
+    const char* advice = "Run `dkron recovery-kit save` and `dkron recovery-kit confirm`";
+    if (keys.server && !trust::is_kit_confirmed(*keys.server) &&
+        std::ranges::any_of(keys.server->keys(), &trust::Key::is_in_kit))
+      return invalid(
+          fmt::format("the saved recovery kit is from before a key rotation. {}", advice));
+    if (!keys.kit) return {};
+    DK_ASSIGN(const bool lacks_ca, lacks_authority(file_, *keys.kit));
+    if (!lacks_ca && trust::key_generation(*keys.kit) >= meta_->key_generation) return {};
+    return invalid(fmt::format(
+        "the recovery kit is outdated by a key rotation, or is from another cluster. {}", advice));
+  }
+
+  // Whether the leader has deleted the chain during the drill. It deletes the oldest base first.
+  bool has_expired(const archive::Timeline& timeline, const archive::BackupFile& base) {
+    const auto folder = archive::list_folder(repository_, timeline.id);
+    if (!folder) return false;
+    const auto bases = archive::timeline_of(repository_, *folder, timeline.lineage).bases;
+    return !bases.empty() && bases.front().last > base.last;
+  }
+
+  const DrillInput& input_;
+  archive::Repository repository_;
+  std::unique_ptr<Scratch> scratch_;
+  std::vector<archive::Timeline> timelines_;
+  SnapshotLocation fetched_;
+  Path file_;
+  std::optional<archive::Meta> meta_;
+  std::uint64_t secrets_ = 0;
+};
+
+struct DrillStepKind {
+  const char* name;
+  Result<std::string> (Drill::*run)();
+  const char* failure;
+  bool is_needed_later;
+};
+
+constexpr auto kDrillSteps = std::to_array<DrillStepKind>({
+    {"build", &Drill::build, "the latest state cannot be built", true},
+    {"check", &Drill::check, "the state is inconsistent, or has a job that cannot be scheduled",
+     true},
+    {"secrets", &Drill::decrypt, "the keys or the recovery kit do not fit the backup", false},
+    {"restore", &Drill::restore, "the state cannot be restored as a new cluster", true},
+    {"schedule", &Drill::schedule, "the restored cluster fails to schedule its jobs", false},
+    {"history", &Drill::replay_history, "a part of the continuous backup is damaged", false},
+});
+
+}  // namespace
+
+DrillReport run_drill(const DrillInput& input,
+                      const std::function<void(const DrillStep&)>& on_step) {
+  Drill drill(input);
+  DrillReport report;
+  for (const DrillStepKind& kind : kDrillSteps) {
+    const Duration began = system_clock().steady();
+    const auto result = std::invoke(kind.run, drill);
+    report.steps.push_back({kind.name, system_clock().steady() - began, result});
+    on_step(report.steps.back());
+    if (result) continue;
+    if (report.failure.empty()) report.failure = kind.failure;
+    if (kind.is_needed_later) break;
+  }
+  report.state = drill.state();
+  return report;
+}
+
+}  // namespace dkron::cli
