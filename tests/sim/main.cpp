@@ -8,6 +8,7 @@
 //   --bootstrap   simulate how a cluster forms instead (bootstrap_simulation.h)
 //   --fencing     simulate recoveries and fencing instead (fencing_simulation.h)
 //   --recovery    simulate recoveries under load instead (recovery/simulation.h)
+//   --backup      simulate backups, copies and drills instead (backup/simulation.h)
 //   --regions     add a standby region, and switch between the two (switches.cpp)
 //   --sites       use three sites, with a witness server and leader-priority (site_losses.cpp)
 //   --all         run every simulation with each seed
@@ -22,6 +23,7 @@
 #include <cstring>
 #include <string>
 
+#include "backup/simulation.h"
 #include "bootstrap_simulation.h"
 #include "fencing_simulation.h"
 #include "lib/base/log.h"
@@ -43,6 +45,7 @@ struct Wish {
   std::string promise;
   bool replication = false;
   bool bootstrap = false;
+  bool backup = false;
   bool fencing = false;
   bool recovery = false;
   bool regions = false;
@@ -72,6 +75,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->replication = true;
     } else if (std::strcmp(argv[i], "--bootstrap") == 0) {
       wish->bootstrap = true;
+    } else if (std::strcmp(argv[i], "--backup") == 0) {
+      wish->backup = true;
     } else if (std::strcmp(argv[i], "--fencing") == 0) {
       wish->fencing = true;
     } else if (std::strcmp(argv[i], "--recovery") == 0) {
@@ -95,7 +100,7 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       std::fprintf(stderr,
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
                    "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--sites] "
-                   "[--all] [--promise=NAME] [--job=NAME] [--raft] [--verbose]\n");
+                   "[--backup] [--all] [--promise=NAME] [--job=NAME] [--raft] [--verbose]\n");
       return false;
     }
   }
@@ -115,7 +120,8 @@ Summary simulate(std::uint64_t seed, const Wish& wish, Layout layout) {
 }
 
 bool runs_default(const Wish& wish) {
-  return wish.all || (!wish.replication && !wish.bootstrap && !wish.fencing && !wish.recovery);
+  return wish.all ||
+         (!wish.backup && !wish.replication && !wish.bootstrap && !wish.fencing && !wish.recovery);
 }
 
 void announce(std::uint64_t seed, const std::string& flags) {
@@ -149,6 +155,8 @@ void run_cluster(std::uint64_t seed, const Wish& wish, Layout layout, Summary* t
 void run(std::uint64_t seed, const Wish& wish, Summary* total) {
   if (wish.replication || wish.all) run_scenario(seed, wish, "--replication", simulate_replication);
   if (wish.bootstrap || wish.all) run_scenario(seed, wish, "--bootstrap", simulate_bootstrap);
+  if (wish.backup || wish.all) run_scenario(seed, wish, "--backup", simulate_backup);
+  if (wish.backup || wish.all) run_scenario(seed, wish, "--backup", simulate_drills);
   if (wish.fencing || wish.all) run_scenario(seed, wish, "--fencing", simulate_fencing);
   if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_recovery);
   if (!runs_default(wish)) return;
