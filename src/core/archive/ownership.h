@@ -12,6 +12,10 @@ namespace dkron::archive {
 // A cluster that was recovered or copied may be a rehearsal. It keeps the files from before that
 // for at least this long, whatever its settings say.
 inline constexpr Duration kInheritedFilesTime = hours(24);
+// A leader that started from an image of a disk cannot know that it is a copy. Production shows
+// itself within this time of the copy's first file, so the files of earlier leaders are kept as
+// long.
+inline constexpr Duration kNewLeaderTime = seconds(20);
 // A writer that has been silent for this long has stopped.
 inline constexpr Duration kWriterSilence = minutes(2);
 

@@ -51,12 +51,15 @@ std::vector<SnapshotFile> SnapshotInventory::expired(std::size_t keep, const Pat
   const bool has_copy = std::ranges::any_of(snapshots_, [&](const StoredSnapshot& snapshot) {
     return is_rival(snapshot, recently) && snapshot.meta->cluster_id == cluster_id_;
   });
+  const store::Tenure& leader = lineage_.current();
+  const bool is_new_leader =
+      std::chrono::abs(now - Instant::from_unix_nanos(leader.began_at_ns())) < kNewLeaderTime;
   std::vector<SnapshotFile> files;
   std::size_t count = 1;
   for (const StoredSnapshot& snapshot : snapshots_) {
     // Others than the saved one may have later times, from a clock that was ahead.
     if (!is_own(snapshot) || snapshot.file.path.filename() == saved || ++count <= keep) continue;
-    const bool is_shared = has_copy && snapshot.meta->tenure != lineage_.current().id();
+    const bool is_shared = (has_copy || is_new_leader) && snapshot.meta->tenure != leader.id();
     if (!is_shared && lineage_.inherited_at(snapshot.meta->index) < recently)
       files.push_back(snapshot.file);
   }

@@ -22,6 +22,7 @@ Result<void> restrict_witness(Config* config, std::vector<std::string>* warnings
   if (snapshots.interval != Duration(0) || snapshots.is_continuous)
     warnings->emplace_back("a witness saves no backups, so its snapshot settings are ignored");
   snapshots.interval = Duration(0);
+  snapshots.drill_interval = Duration(0);
   snapshots.is_continuous = false;
   return {};
 }

@@ -115,7 +115,10 @@ void SnapshotSchedule::look_at_files() {
   const auto on_listed = [this, work = work_](const Result<archive::SnapshotInventory>& files) {
     if (work != work_) return;
     const Instant now = services_.clock.wall();
+    const bool was_alone = facts_.other_writers.empty();
     if (files) facts_.other_writers = files->other_writers(now, settings_.interval);
+    // A copy that sees a snapshot of this cluster leaves the earlier ones alone.
+    if (was_alone && !facts_.other_writers.empty()) return save_in(Duration(0));
     if (save_at_) return wait();
     const auto newest = files ? files->newest_own() : std::nullopt;
     if (!newest) return save_in(Duration(0));

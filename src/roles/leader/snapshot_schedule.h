@@ -27,7 +27,7 @@ class SnapshotSchedule {
  public:
   static constexpr Duration kAgain = minutes(5);  // At most, after a failure.
   static constexpr Duration kCommandLimit = minutes(30);
-  static constexpr Duration kWatchInterval = seconds(30);  // Of the search for other writers.
+  static constexpr Duration kWatchInterval = seconds(10);  // Of the search for other writers.
 
   struct Services {
     TaskLoop& loop;

@@ -122,6 +122,20 @@ class OneServer(ServerTest):
                 self.assertIn(reason, drilled.stdout)
         self.assertEqual(names(s), before)
 
+    def test_an_inconsistent_state_with_valid_checksums_fails_verify_and_a_drill(self):
+        file = self.save(self.started())
+        members = members_of(file.read_bytes())
+        rest, members["state.bin"] = members["state.bin"], b""
+        while rest:
+            end = 8 + int.from_bytes(rest[:4]) + int.from_bytes(rest[4:8])
+            members["state.bin"] += b"" if rest[8:10] == b"u/" else rest[:end]
+            rest = rest[end:]
+        members["SHA256SUMS"] = "".join(f"{hashlib.sha256(members[name]).hexdigest()}  {name}\n"
+                                        for name in ("meta.json", "state.bin")).encode()
+        file.write_bytes(archive_of(members))
+        self.assertIn("problem: ", snapshot("verify", file).stdout)
+        self.assertRegex(run_dkron("drill", file).stdout, "check +FAILED")
+
     def test_a_restore_asks_keeps_the_present_state_and_ends_who_waits(self):
         s = self.started()
         file = self.save(s)

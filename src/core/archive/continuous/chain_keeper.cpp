@@ -148,7 +148,8 @@ void ChainKeeper::record(const BackupSurvey& survey, std::uint64_t uploaded) {
   for (const Timeline& other : survey.others) {
     const Instant end = other.end().time;
     if (end <= survey.own.began_at()) continue;
-    others.push_back({other.name(), other.written_by(), end, now - end < kWriterSilence});
+    others.push_back(
+        {other.name(), other.written_by(), end, std::chrono::abs(now - end) < kWriterSilence});
     looks_finished |= other.includes(survey.own);
   }
   const std::lock_guard lock(mutex_);

@@ -10,10 +10,6 @@
 namespace dkron::archive {
 namespace {
 
-// A leader that started from an image of a disk cannot know that it is a copy. Production shows
-// itself within this time, so the files of earlier leaders are kept until then.
-constexpr Duration kNewLeaderTime = seconds(20);
-
 // A timeline that separated from the running leader is certainly the copy, and has its own bases.
 // Of any other, the leader cannot tell which of the two is production.
 bool is_needed_elsewhere(const BackupSurvey& survey, const Timeline& timeline,
