@@ -120,6 +120,7 @@ dkron_integration_test(hosts TIMEOUT 180 CORES 0.4 SECONDS 20)
 dkron_integration_test(partition TIMEOUT 600 CORES 0.5 SECONDS 150)
 dkron_integration_test(replication TIMEOUT 300 CORES 0.4 SECONDS 30)
 dkron_integration_test(default_addresses TIMEOUT 120 CORES 0.3 SECONDS 5)
+dkron_integration_test(split_sites TIMEOUT 300 CORES 0.3 SECONDS 30)
 dkron_integration_test(meeting TIMEOUT 600 CORES 0.3 SECONDS 60)
 dkron_integration_test(failover TIMEOUT 400 CORES 0.2 SECONDS 30 ARGUMENTS --rounds 10)
 dkron_integration_test(life_kill TIMEOUT 600 CORES 0.5 SECONDS 90 ARGUMENTS --rounds 25)
@@ -127,7 +128,8 @@ dkron_integration_test(outage TIMEOUT 900 CORES 0.3 SECONDS 60 ARGUMENTS --round
 dkron_integration_test(kill TIMEOUT 600 CORES 0.6 SECONDS 30 ARGUMENTS --rounds 20)
 dkron_integration_test(packaging_scripts TIMEOUT 60 CORES 0.3 SECONDS 1)
 set_tests_properties(integration.disk integration.partition integration.meeting integration.packaging_scripts
-                     integration.replication integration.default_addresses PROPERTIES SKIP_RETURN_CODE 77)
+                     integration.replication integration.default_addresses integration.split_sites
+                     PROPERTIES SKIP_RETURN_CODE 77)
 dkron_integration_test(serf_peer TIMEOUT 300 CORES 0.7 SECONDS 70 ENVIRONMENT DKRON_GOSSIP=plain TEST_WORKERS=16)
 dkron_integration_test(serf_peer_encrypted FILE serf_peer TIMEOUT 300 CORES 0.7 SECONDS 70
                        ENVIRONMENT DKRON_GOSSIP=encrypted TEST_WORKERS=16)

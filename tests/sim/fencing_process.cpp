@@ -39,6 +39,16 @@ recover::OnlineRecovery::Process FencingProcess::recovery_process(const store::S
           .replace_daemon = std::bind_front(&FencingProcess::on_replaced, this)};
 }
 
+void FencingProcess::Client::send(const std::string& address, state::Request request,
+                                  state::OnResponse done) {
+  FakeClient::send(address, std::move(request), std::move(done));
+  for (auto& [to, on_written] : std::exchange(writes, {})) {
+    process_.call<std::string>(
+        to, kRecoveryCallTimeout, std::move(on_written),
+        [](FencingProcess&, const auto& respond) { respond(std::string()); });
+  }
+}
+
 void FencingProcess::recover_cluster() {
   online().coordinator().plan([this](const Result<recover::OnlinePlan>& made) {
     if (!made) return;

@@ -48,11 +48,13 @@ class FencingProcess : protected rpc::RecoveryClient {
  private:
   class Client final : public rpc::test::FakeClient {
    public:
-    explicit Client(rpc::RecoveryClient& calls) : calls_(calls) {}
-    rpc::RecoveryClient& recovery() override { return calls_; }
+    explicit Client(FencingProcess& process) : process_(process) {}
+    rpc::RecoveryClient& recovery() override { return process_; }
+    // For run reports, which are empty because the simulation has no jobs.
+    void send(const std::string& address, state::Request request, state::OnResponse done) override;
 
    private:
-    rpc::RecoveryClient& calls_;
+    FencingProcess& process_;
   };
 
   recover::Inspection inspect_self();

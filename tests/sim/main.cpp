@@ -7,7 +7,7 @@
 //   --replication simulate faults that stall replication instead (replication_simulation.h)
 //   --bootstrap   simulate how a cluster forms instead (bootstrap_simulation.h)
 //   --fencing     simulate recoveries and fencing instead (fencing_simulation.h)
-//   --recovery    simulate recoveries under load instead (recovery/simulation.h)
+//   --recovery    simulate recoveries under load instead (recovery/simulation.h, cut_link.h)
 //   --backup      simulate backups, copies and drills instead (backup/simulation.h)
 //   --regions     add a standby region, and switch between the two (switches.cpp)
 //   --sites       use three sites, with a witness server and leader-priority (site_losses.cpp)
@@ -28,6 +28,7 @@
 #include "fencing_simulation.h"
 #include "lib/base/log.h"
 #include "random_job.h"
+#include "recovery/cut_link.h"
 #include "recovery/simulation.h"
 #include "replication_simulation.h"
 #include "report.h"
@@ -159,6 +160,7 @@ void run(std::uint64_t seed, const Wish& wish, Summary* total) {
   if (wish.backup || wish.all) run_scenario(seed, wish, "--backup", simulate_drills);
   if (wish.fencing || wish.all) run_scenario(seed, wish, "--fencing", simulate_fencing);
   if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_recovery);
+  if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_cut_link);
   if (!runs_default(wish)) return;
   if ((!wish.regions && !wish.sites) || wish.all) run_cluster(seed, wish, Layout::OneSite, total);
   if (wish.regions || wish.all) run_cluster(seed, wish, Layout::TwoRegions, total);

@@ -57,6 +57,14 @@ test('a switch, and a takeover after which scheduled times may have run', async 
     .first()
     .click();
   expect(await dialog.getByLabel('Missed times only').isChecked()).toBe(false);
+  await page.keyboard.press('Escape');
+  await page.goto(`${east.address}/ui/#/runs`);
+  await page.getByRole('button', { name: /^Catch up/ }).click();
+  await button('Dismiss …').click();
+  await screenshot(page, 'dismiss');
+  await dialog.getByRole('button', { name: /^Dismiss \d+ time/ }).click();
+  await page.getByText('Dismissed the times of 1 job.').waitFor();
+  expect(JSON.stringify(await east.call('GET', '/v1/jobs/tick/ledger'))).toContain('dismissed_by');
   // The server closes its port during the takeover.
   await finish({ ...seen, faults: seen.faults.filter((fault) => !fault.includes('net::ERR_')) });
 }, 120_000);

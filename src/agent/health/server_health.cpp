@@ -118,6 +118,7 @@ ServerHealth::ServerHealth(const Services& services)
                      return may_be_unset(read_machine_clock(system_clock().wall())) ||
                             monitor_.may_be_behind(state::kClockBack);
                    }),
+      undecided_(services.parts.leader, services.core.request_workers()),
       steering_({services.core.loop(), system_clock(), services.replica.raft(),
                  services.core.peers(), services.parts.hand_over, services.core.config().node_name,
                  services.core.config().election_timeout(),
@@ -207,6 +208,7 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
   const bool has_leader = services_.replica.raft().status().has_leader;
   if (has_leader) {
     add_findings(&facts.reported, coverage_.findings());
+    add_findings(&facts.reported, undecided_.findings());
     add_findings(&facts.reported, facts.regions->findings);
   } else {
     facts.no_leader = services_.leaderless.finding();

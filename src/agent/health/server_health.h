@@ -14,6 +14,7 @@
 #include "agent/backup/server_drills.h"
 #include "agent/core.h"
 #include "agent/health/backup_health.h"
+#include "agent/health/undecided_times.h"
 #include "agent/leader_parts.h"
 #include "coordination/cluster/health/assessment.h"
 #include "coordination/cluster/health/job_coverage.h"
@@ -73,6 +74,7 @@ class ServerHealth {
   cluster::JobCoverage coverage_;
   cluster::RegionMonitor regions_;
   runner::ClockCheck clock_check_;
+  UndecidedTimes undecided_;
   cluster::LeaderSteering steering_;
   cluster::SettingDigests settings_;
   Duration leading_since_{0};           // Steady time.

@@ -61,6 +61,11 @@ v1::ListRunsResponse to_message(const std::vector<model::KnownRun>& runs) {
     model::set_origin(run.origin, known);
     if (!run.started_at.is_zero()) known->set_started_at_ns(run.started_at.unix_nanos());
     if (!run.scheduled_at.is_zero()) known->set_scheduled_at_ns(run.scheduled_at.unix_nanos());
+    if (!run.finished_at.is_zero()) known->set_finished_at_ns(run.finished_at.unix_nanos());
+    if (run.exit_code) known->set_exit_code(*run.exit_code);
+    known->set_success(run.success);
+    known->set_lost(run.lost);
+    known->set_has_values(run.has_values);
   }
   return message;
 }
@@ -73,6 +78,12 @@ std::vector<model::KnownRun> to_known_runs(const v1::ListRunsResponse& message) 
       run.scheduled_at = Instant::from_unix_nanos(known.scheduled_at_ns());
     if (known.started_at_ns() != 0)
       run.started_at = Instant::from_unix_nanos(known.started_at_ns());
+    if (known.finished_at_ns() != 0)
+      run.finished_at = Instant::from_unix_nanos(known.finished_at_ns());
+    if (known.has_exit_code()) run.exit_code = known.exit_code();
+    run.success = known.success();
+    run.lost = known.lost();
+    run.has_values = known.has_values();
     runs.push_back(run);
   }
   return runs;

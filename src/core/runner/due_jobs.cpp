@@ -8,6 +8,7 @@
 #include "core/runner/node_waits.h"
 #include "core/scheduler/plan.h"
 #include "core/state/cluster/backlog.h"
+#include "core/state/cluster/run_reports.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/machine.h"
 #include "core/state/runs/open_run.h"
@@ -110,6 +111,8 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
                                           const TimeZone& server_zone) {
   DK_ASSIGN(auto work, state::list_open_work(reader));
   work.scheduler.clear_pause();
+  DK_ASSIGN(const bool awaits_reports, state::awaits_run_reports(reader));
+  if (awaits_reports) model::set_time(work.scheduler.mutable_takeover_at(), now);
   state::StartFacts facts{work.cluster_version, state::facts_of(work.scheduler, now)};
   const bool is_restore_valid = work.decided_until <= now + state::kClockBack;
   const Instant barred_until =

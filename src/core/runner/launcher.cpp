@@ -133,6 +133,10 @@ void Launcher::on_change(const state::SchedulerChanged& change) {
   timetable_.start();
 }
 
+void Launcher::on_change(const state::LaunchesReported& change) {
+  if (timetable_.is_running()) add_decided({{change.uid, change.until}});
+}
+
 void Launcher::arm(std::uint64_t uid) {
   due_.remove(uid);
   held_.erase(uid);

@@ -280,6 +280,12 @@ struct RegistryChanged {
   std::string row;  // Empty: deleted.
 };
 
+// The servers that a recovery excluded have decided the job's scheduled times up to `until`.
+struct LaunchesReported {
+  std::uint64_t uid = 0;
+  Instant until;
+};
+
 // A snapshot replaced everything: read the store anew.
 struct StateReplaced {};
 
@@ -289,7 +295,7 @@ using Change =
                  InstantsSkipped, JobAutoDisabled, SuccessOverdue, BackfillChanged, PauseChanged,
                  SchedulerChanged, DrainChanged, ClusterVersionRaised, TokenChanged, PolicyChanged,
                  SecretChanged, RegistryChanged, RegionsChanged, AttemptWaiting, WaitEnded,
-                 PoolChanged, StateReplaced>;
+                 PoolChanged, LaunchesReported, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.

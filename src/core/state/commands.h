@@ -82,6 +82,9 @@ enum class Kind : std::uint16_t {
   PausePool = 65,
   ForgetLostAttempts = 66,
   RestoreObjects = 67,
+  ReportRuns = 70,
+  DismissTimes = 71,
+  SettleTimes = 72,
   RecordTenure = 76,
   RecordDrill = 77,
 };

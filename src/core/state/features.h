@@ -47,6 +47,7 @@ inline constexpr ClusterVersion kHoldReleaseVersion = 10;
 inline constexpr ClusterVersion kKeptHoldsVersion = 10;
 inline constexpr ClusterVersion kPartialRestoreVersion = 10;
 inline constexpr ClusterVersion kRunOutcomeVersion = 10;
+inline constexpr ClusterVersion kRunReportsVersion = 10;
 inline constexpr ClusterVersion kUnstartedRunsVersion = 10;
 
 // The version that a request needs, and the feature of it that needs that version.

@@ -23,6 +23,7 @@ Subject jobs_subject();
 Subject nodes_subject();
 Subject pipelines_subject();
 Subject pools_subject();
+Subject reports_subject();
 Subject runs_subject();
 Subject secrets_subject();
 

@@ -7,6 +7,7 @@
 
 #include "backfill.pb.h"
 #include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/lost_attempts.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
@@ -79,6 +80,7 @@ raft::Command RandomCommands::next() {
     return command;
   }
   if (version_ >= 9 && one_in(10)) return report_command();
+  if (version_ >= kRunReportsVersion && one_in(25)) return run_report_command();
   if (version_ >= 9 && one_in(25)) return resume_or_hold();
   if (version_ >= 9 && one_in(30)) return node_command();
   if (version_ >= 9 && one_in(40))
@@ -261,6 +263,35 @@ raft::Command RandomCommands::report_command() {
   const auto open = any<store::OpenGroup>(store::keys::groups_of(uid));
   const std::int64_t group = open.uid() == 0 || one_in(3) ? now_s_ * 1'000'000'000 : open.group();
   return from_text(Kind::RecallRun, "uid: {} group: {} cause: {} {}", uid, group, below(6), text);
+}
+
+raft::Command RandomCommands::run_report_command() {
+  const auto job = any<store::JobState>("s/");
+  if (one_in(8))
+    return from_text(Kind::DismissTimes, "uid: {} dismissals <first {} last {}>", job.uid(),
+                     time(-50), time());
+  if (one_in(8)) {
+    store::SettleTimesCommand settle;
+    *settle.add_jobs() = any<store::UncertainTimes>(std::string(kUncertainTimesRows));
+    return make_command(Kind::SettleTimes, settle);
+  }
+  std::int64_t group = one_in(2)
+                           ? any<store::OpenGroup>(store::keys::groups_of(job.uid())).group()
+                           : any<store::Execution>(store::keys::executions_of(job.uid())).group();
+  if (group == 0 || one_in(4)) group = now_s_ * 1'000'000'000;
+  std::string attempts;
+  for (auto count = below(4); count > 0; --count) {
+    attempts += fmt::format(" attempts <row <group: {} node: {}", group, name("n", 3));
+    attempts += fmt::format(" attempt: {}", 1 + below(2));
+    if (!one_in(5)) attempts += fmt::format(" finished_at {} success: {}", time(), one_in(2));
+    attempts += ">>";
+  }
+  const std::string scheduled_at = time(-std::int64_t{below(50)});
+  return from_text(Kind::ReportRuns,
+                   "reporter: 's0' is_fenced_server: {0} is_last: true now {1} "
+                   "launches <uid: {2} job: '{3}' scheduled_at {4} run <group: {5}>> "
+                   "runs <uid: {2} job: '{3}' group: {5} lacks_values: true {6}>",
+                   !one_in(3), time(), job.uid(), job.name(), scheduled_at, group, attempts);
 }
 
 raft::Command RandomCommands::resume_or_hold() {

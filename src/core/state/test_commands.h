@@ -29,6 +29,7 @@ class RandomCommands {
   raft::Command launch_command();
   raft::Command attempt_command();
   raft::Command report_command();
+  raft::Command run_report_command();
   raft::Command resume_or_hold();
   raft::Command backfill_command();
   raft::Command calendar_command();

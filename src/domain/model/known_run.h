@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "domain/model/execution.h"
 #include "domain/model/run_origin.h"
@@ -14,7 +15,12 @@ struct KnownRun {
   std::uint64_t job = 0;   // Checksum of the job's name.
   Instant scheduled_at{};  // Zero: none.
   RunOrigin origin{};
-  Instant started_at{};  // Zero unless it has finished.
+  Instant started_at{};   // Zero unless it has finished.
+  Instant finished_at{};  // Zero if the node reports no result.
+  std::optional<std::int32_t> exit_code{};
+  bool success = false;
+  bool lost = false;
+  bool has_values = false;
 };
 
 }  // namespace dkron::model

@@ -58,6 +58,7 @@ Api::Api(Services services, Access access)
   add_run_routes(router_, services_);
   add_backfill_routes(router_, services_);
   add_missed_route(router_, services_);
+  add_dismiss_route(router_, services_);
   add_calendar_routes(router_, services_);
   add_pool_routes(router_, services_);
   add_waiting_route(router_, services_);

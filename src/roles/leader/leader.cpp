@@ -25,6 +25,8 @@ Leader::Leader(Services services)
       job_expiry_(runner_services_),
       recall_({runner_services_, services_.own_server, services_.peers, services_.client, launcher_,
                runner_}),
+      journals_(
+          {runner_services_, services_.own_server, services_.peers, services_.client, recall_}),
       lost_runs_(runner_services_, services_.peers, services_.client),
       office_({services_.raft, runner_services_, launcher_, runner_, backfiller_, success_watch_,
                job_expiry_, [this] { start_duties(); }, [this] { stop_duties(); },
@@ -70,6 +72,7 @@ void Leader::add_duty(Duty duty) {
 
 void Leader::start_duties() {
   lost_runs_.start();
+  journals_.start();
   for (const Duty& duty : duties_) {
     if (duty.start) duty.start();
   }
@@ -81,6 +84,7 @@ void Leader::stop_duties() {
   }
   recall_.stop();
   lost_runs_.stop();
+  journals_.stop();
   remote_.stop();
 }
 
@@ -99,6 +103,7 @@ void Leader::on_peer_change(const std::string& name) {
   recall_.on_peer_change(name);
   remote_.on_peer_change(name);
   lost_runs_.on_peer_change(name);
+  journals_.on_peer_change(name);
 }
 
 void Leader::on_raft_change() {
@@ -122,6 +127,7 @@ void Leader::on_applied(const state::Change& change) {
   state::notify(control_, change);
   state::notify(remote_, change);
   state::notify(lost_runs_, change);
+  state::notify(journals_, change);
   state::notify(runner_, change);
   state::notify(backfiller_, change);
   state::notify(success_watch_, change);

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "roles/leader/control.h"
+#include "roles/leader/journal_reports.h"
 #include "roles/leader/lost_runs.h"
 #include "roles/leader/office.h"
 #include "roles/leader/remote_runs.h"
@@ -137,6 +138,7 @@ class Leader {
   runner::SuccessWatch success_watch_;
   runner::JobExpiry job_expiry_;
   RunRecall recall_;
+  JournalReports journals_;
   LostRuns lost_runs_;
   Office office_;
   LeaderControl control_;

@@ -55,6 +55,10 @@ class RunRecall {
   void start(OnDone done);
   void stop();
   void on_peer_change(const std::string& name);
+  // Whether runs of the node may still be about to be recalled.
+  bool is_recalling(const std::string& node) const {
+    return unanswered_.contains(node) || !found_.empty() || !batch_.empty();
+  }
 
  private:
   using Run = std::pair<std::int64_t, std::uint64_t>;  // Group and uid: a root precedes its steps.

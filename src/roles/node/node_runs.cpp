@@ -553,7 +553,8 @@ std::vector<model::KnownRun> NodeRuns::list_known(Instant since) const {
   for (const auto& [key, run] : ended_.all()) {
     if (!run.finished_at.is_zero() &&
         std::max(run.finished_at, Instant::from_unix_nanos(key.group)) > since)
-      known.push_back({key, run.job, run.scheduled_at, run.origin, run.started_at});
+      known.push_back({key, run.job, run.scheduled_at, run.origin, run.started_at, run.finished_at,
+                       run.exit_code, run.success, run.lost, run.values != nullptr});
   }
   std::ranges::sort(known, {}, &model::KnownRun::key);
   return known;

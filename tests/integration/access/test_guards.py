@@ -102,6 +102,7 @@ class Limits(AccessTest):
         ci = admin.grant("ci", {"job": {"a": {"capabilities": ["trigger"]}}})
         self.assertEqual(ci.dkron("job", "run", "a", "--wait").returncode, 0)
         self.assertEqual(ci.ok("GET", "/v1/acl/self?job=a")["jobs"], {"a": ["trigger"]})
+        self.assert_denied(ci.call("POST", "/v1/jobs/a/dismiss", HOUR), '"run"')
         self.assert_denied(ci.call("POST", "/v1/jobs/a/backfill", HOUR), '"run"')
         self.assert_denied(ci.call("POST", "/v1/jobs/a/executions/1/replay"), '"run"')
 
@@ -174,6 +175,7 @@ class AuditDetails(AccessTest):
         span = "from 2020-01-01T00:00:00Z to 2020-01-01T01:00:00Z"
         self.assertEqual(recorded("POST", "/v1/jobs/a/backfill", {**HOUR, "dry_run": True}),
                          ("unchanged", "dry run " + span))
+        self.assertEqual(recorded("POST", "/v1/jobs/a/dismiss", HOUR), ("unchanged", span))
         self.assertEqual(recorded("POST", "/v1/jobs/a/backfill", HOUR), ("ok", span))
         eventually(lambda: admin.ok("GET", "/v1/busy"), "the backfill's run has started")
         self.assertEqual(recorded("POST", "/v1/busy/cancel?all=true"), ("ok", "runs canceled 1: a"))

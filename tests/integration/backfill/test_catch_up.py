@@ -7,6 +7,7 @@ from clocks import clock_ahead
 from cluster import ClusterTest
 from golden_schema import call_described
 from harness import ServerTest, eventually, run_dkron
+from sites import findings
 
 
 class CatchUp(ServerTest):
@@ -58,7 +59,7 @@ class CatchUp(ServerTest):
         self.assertIn("left out: the range has more than 10000", self.dkron("catch-up", "a", "--dry-run"))
         self.assertIn("error: job a was not caught up", self.dkron("catch-up", "a", "--yes", status=1))
 
-    def test_times_that_may_have_run_need_a_flag(self):
+    def lose_a_record(self):
         s, snapshot = self.s, self.s.directory / "snapshot"
         s.set_job("a", schedule="@every 1s")
         self.dkron("job", "hold", "a", "--reason=no node knows these times")
@@ -69,6 +70,27 @@ class CatchUp(ServerTest):
         self.dkron("snapshot", "restore", str(snapshot), "--yes")
         self.dkron("job", "release", "a")
         eventually(lambda: self.missed("a", "may_have_run"), "the time is unknown")
+        eventually(lambda: "times_undecided" in findings(s), "it is a finding")
+
+    def test_times_that_may_have_run_can_be_dismissed(self):
+        s, path = self.s, "/v1/jobs/a/dismiss"
+        self.lose_a_record()
+        past = {"from": "2020-01-01T00:00:00Z", "to": "2020-01-02T00:00:00Z"}
+        self.assertEqual(call_described(s, "POST", path, past)["dismissed"], 0)
+        for wrong in ({}, {**past, "to": "2019-01-01T00:00:00Z"}, {**past, "dry_run": True}):
+            self.assertEqual(s.call("POST", path, wrong).status, 400)
+        self.assertEqual(s.call("POST", "/v1/jobs/b/dismiss", past).status, 404)
+        self.assertIn("add --yes", self.dkron("catch-up", "a", "--dismiss", status=1))
+        self.dkron("catch-up", "a", "--dismiss", "--dry-run")
+        unknown = self.missed("a", "may_have_run")
+        self.assertIn(f"dismissed {unknown} time", self.dkron("catch-up", "--all", "--dismiss", "--yes"))
+        self.assertEqual(self.missed("a", "may_have_run"), 0)
+        self.assertIn("dismissed", self.dkron("job", "ledger", "a", "--limit=100"))
+        self.assertEqual(s.call("GET", "/v1/jobs/a/backfill").status, 404)
+        eventually(lambda: "times_undecided" not in findings(s), "the finding ends")
+
+    def test_times_that_may_have_run_need_a_flag(self):
+        self.lose_a_record()
         [job] = json.loads(self.dkron("catch-up", "-ojson"))["jobs"]
         self.assertEqual(job["to_run"], job["count"])
         self.catch_up("a", "--include-may-have-run")

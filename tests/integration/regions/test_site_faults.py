@@ -144,7 +144,7 @@ class Losses(FaultTest):
             if is_only_cut_off:  # That region runs the jobs until it is fenced.
                 self.sites.heal()
                 wait_fenced(self.sites.servers_of(lost))
-            cli(leader, "scheduler", "resume", *["--missed=skip"] * is_only_cut_off)
+            cli(leader, "scheduler", "resume")
             resumed_at = time.time()
             self.assertEqual(self.ticks[0].next_regions(), {active})
             first_run = time.time() - resumed_at

@@ -27,7 +27,7 @@ REST = {
         POST /v1/dry-run/jobs, DELETE /v1/dry-run/jobs/:job, POST /v1/bulk/jobs/enable, POST /v1/bulk/jobs/disable,
         POST /v1/bulk/jobs/run, POST /v1/bulk/jobs/delete, POST /v1/jobs/:job/pipeline-runs/:run/resume,
         PUT /v1/jobs/:job/hold, DELETE /v1/jobs/:job/hold,
-        POST /v1/jobs/:job/backfill, DELETE /v1/jobs/:job/backfill""",
+        POST /v1/jobs/:job/dismiss, POST /v1/jobs/:job/backfill, DELETE /v1/jobs/:job/backfill""",
     "uu.fu.": """GET /v1, GET /v1/, GET /v1/members, GET /v1/leader, GET /v1/isleader, GET /v1/peers, GET /v1/stats,
         GET /v1/pause, GET /v1/scheduler, GET /v1/cluster/health, GET /v1/cluster/version, GET /v1/recoveries,
         GET /v1/calendars, GET /v1/calendars/:calendar, GET /metrics, GET /v1/regions,

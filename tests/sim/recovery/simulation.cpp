@@ -155,7 +155,10 @@ class LoadedRecoveries {
     recovered_at_ = clock_.wall();
     store::RaiseFenceCommand raise;
     model::set_time(raise.mutable_now(), recovered_at_);
-    std::vector offline{state::make_command(state::Kind::RaiseFence, raise)};
+    store::RecordRecoveryCommand record;
+    *record.mutable_recovery()->mutable_at() = raise.now();
+    std::vector offline{state::make_command(state::Kind::RecordRecovery, record),
+                        state::make_command(state::Kind::RaiseFence, raise)};
     is_held_ = happens(random_, 400);
     if (is_held_) offline.push_back(state::make_pause_command(recovered_at_, "recovery"));
     faults_.unavailable_permille = faults_.busy_permille = 100;

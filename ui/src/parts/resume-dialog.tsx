@@ -45,6 +45,12 @@ function Resume() {
               ]}
             />
             <DueJobs jobs={status.due_jobs ?? []} skipsAll={missed === 'skip'} />
+            {status.may_have_run && (
+              <p className="note">
+                These times may have run: the old servers have not reported their runs. After the resume,
+                catch them up or dismiss them on the Runs page.
+              </p>
+            )}
             {missed === 'skip' && status.due_jobs?.some((job) => job.one_off) && (
               <p className="note">A one-off job that is skipped will never run.</p>
             )}

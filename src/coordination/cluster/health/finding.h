@@ -123,6 +123,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "Run `dkron scheduler resume` to start scheduled runs again"},
     {"pools_paused", Severity::Warning, "Pools are paused",
      "Run `dkron pool resume NAME` to start their runs again"},
+    {"times_undecided", Severity::Warning, "Scheduled times may have run",
+     "See `dkron catch-up`, then run them with --include-may-have-run, or use --dismiss"},
     {"nodes_drained", Severity::Warning, "Nodes are drained",
      "Run `dkron node undrain` after the maintenance"},
     {"runs_waiting", Severity::Warning, "Runs have waited long for a slot",

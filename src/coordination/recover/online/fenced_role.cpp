@@ -28,6 +28,11 @@ FencedRole::FencedRole(const OnlineRecovery::Process& process, Fence fence, rpc:
       own_(std::move(own)),
       configuration_(std::move(configuration)),
       revocations_(read_revocations(process.store.reader())),
+      runs_({process.loop, process.workers, process.store,
+             [this](state::Write write, state::OnWritten done) {
+               process_.client.submit(leader_address_, std::move(write), std::move(done));
+             },
+             own_.node_name, own_.recovery_epoch, configuration_}),
       watch_({process.loop, process.client.recovery(), [this] { return standing(); },
               [this] { return known_addresses(); },
               std::bind_front(&FencedRole::on_later_epoch, this)}),
@@ -74,6 +79,7 @@ void FencedRole::on_later_epoch(rpc::Standing later) {
     leader_address_ = later.leader_address;
     leader_epoch_ = fence->epoch;
     deliver_revocations();
+    runs_.report_to(leader_epoch_);
   }
   const bool has_moved =
       is_led && !std::ranges::equal(fence->servers, fence_.servers, {}, &raft::Server::address,
@@ -120,8 +126,14 @@ void FencedRole::prepare_rejoin(const OnRejoinPrepared& done) {
                          "copy of the jobs. Start that cluster or repair the network first. If it "
                          "is permanently lost, run `dkron recover --api-addr` on this server"));
   }
-  send_revocations(0, leader_epoch_, [this, done](const Result<void>& sent) {
-    if (sent) return done(Reset{leader_gossip_address_, fence_});
+  const auto on_reported = [this, done](const Result<void>& reported) {
+    if (reported) return done(Reset{leader_gossip_address_, fence_});
+    done(fail(ErrorCode::Conflict,
+              own_.node_name +
+                  " cannot rejoin until the cluster has its runs: " + reported.error().message));
+  };
+  send_revocations(0, leader_epoch_, [this, done, on_reported](const Result<void>& sent) {
+    if (sent) return runs_.wait_until_reported(leader_epoch_, on_reported);
     done(fail(ErrorCode::Conflict,
               own_.node_name + " cannot rejoin until the cluster has its token revocations: " +
                   sent.error().message));

@@ -1,5 +1,5 @@
 // FencedRole: what a fenced server decides. It stays in contact with the cluster that fenced it,
-// follows that cluster's later recoveries, sends it the revocations that it may have missed, and
+// follows that cluster's later recoveries, sends it the revocations and runs that it lacks, and
 // knows when it is safe to rejoin. The simulator runs it unchanged. Main loop's thread.
 #pragma once
 
@@ -11,6 +11,7 @@
 
 #include "coordination/recover/online/epoch_watch.h"
 #include "coordination/recover/online/online_recovery.h"
+#include "coordination/recover/online/run_reporter.h"
 
 namespace dkron::recover {
 
@@ -50,6 +51,7 @@ class FencedRole {
   std::uint64_t delivered_epoch_ = 0;  // The latest recovery epoch that has committed them.
   bool is_delivering_ = false;
   std::string delivery_error_;  // The last one that was logged.
+  RunReporter runs_;
   EpochWatch watch_;
   OnlineRecovery online_;
 };

@@ -9,6 +9,7 @@
 #include "core/state/backfill/past_days.h"
 #include "core/state/changes.h"
 #include "core/state/definitions/job_versions.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -123,19 +124,6 @@ bool is_left_to_scheduler(const store::LedgerRow& row) {
                               row.reason() == Row::EXPIRED);
 }
 
-// What runs, replays and backfills have done for each time that they know.
-Result<std::map<Instant, Work>> read_work(const store::Reader& reader, std::uint64_t uid) {
-  DK_ASSIGN(const auto backfilled, list_backfilled_runs(reader, uid));
-  DK_ASSIGN(const auto runs, list_runs(reader, uid));
-  std::map<Instant, Work> work;
-  for (const auto& [time, run] : backfilled) work[time] = work_of(run);
-  for (const RunRecord& run : runs) {
-    Work& known = work[run.scheduled_at.is_zero() ? run.repeated_time : run.scheduled_at];
-    known = std::max(known, run.work);
-  }
-  return work;
-}
-
 // A disabled job gets no ledger rows, but its history shows when it was disabled. A job that was
 // created disabled does not count: during a migration, another cluster runs it.
 bool was_disabled_at(Instant time, const model::Job& job, const std::vector<JobVersion>& versions) {
@@ -156,6 +144,7 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
   DK_ASSIGN(const auto versions, list_versions(reader, job.name));
   DK_ASSIGN(const auto ledger, list_ledger(reader, uid, 0, UINT64_MAX));
   DK_ASSIGN(auto work_by_time, read_work(reader, uid));
+  DK_ASSIGN(const auto notes, read_ledger_notes(reader, uid));
   std::size_t unrecorded = 0;
   auto row = ledger.rows.rbegin();
   std::vector<Instant> missed;
@@ -164,6 +153,7 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
     const bool has_row = row != ledger.rows.rend() && time >= get_time(row->first());
     const Work work = std::max(work_by_time[time], has_row ? work_of(*row) : Work::NotStarted);
     if (work == Work::Started || (has_row && is_left_to_scheduler(*row))) continue;
+    if (work == Work::Unknown && find_dismissal(notes, time, time) != nullptr) continue;
     if ((work == Work::Unknown && !includes_uncertain) ||
         (!has_row && !was_disabled_at(time, job, versions))) {
       ++unrecorded;
@@ -182,6 +172,21 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
 }
 
 }  // namespace
+
+Result<std::map<Instant, Work>> read_work(const store::Reader& reader, std::uint64_t uid) {
+  DK_ASSIGN(const auto backfilled, list_backfilled_runs(reader, uid));
+  DK_ASSIGN(const auto runs, list_runs(reader, uid));
+  std::map<Instant, Work> work;
+  for (const auto& [time, run] : backfilled) work[time] = work_of(run);
+  for (const RunRecord& run : runs) {
+    Work& known = work[run.scheduled_at.is_zero() ? run.repeated_time : run.scheduled_at];
+    known = std::max(known, run.work);
+  }
+  DK_ASSIGN(const auto reported, list_reported_times(reader, uid));
+  for (const auto& [time, run] : reported)
+    work[time] = std::max(work[time], run.is_uncertain() ? Work::Unknown : Work::Started);
+  return work;
+}
 
 Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job& job,
                                    const store::BackfillRequest& request,

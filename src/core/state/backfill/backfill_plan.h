@@ -1,11 +1,14 @@
 // Which scheduled times a backfill request covers. Reads the disk: worker threads only.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "backfill.pb.h"
+#include "core/state/runs/run_history.h"
 #include "domain/model/jobs/job.h"
 #include "lib/base/time_zone.h"
 #include "storage/store/store.h"
@@ -22,5 +25,8 @@ struct BackfillPlan {
 Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job& job,
                                    const store::BackfillRequest& request,
                                    const TimeZone& server_zone, Instant now);
+
+// What runs, replays, backfills and run reports have done for each time that they know.
+Result<std::map<Instant, Work>> read_work(const store::Reader& reader, std::uint64_t uid);
 
 }  // namespace dkron::state

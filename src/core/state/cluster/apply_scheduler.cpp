@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/state/cluster/rules.h"
+#include "core/state/cluster/run_reports.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -58,6 +59,9 @@ Result<Outcome> apply_resume_scheduler(Txn& txn, const store::ResumeSchedulerCom
   store::SchedulerAnswer answer;
   if (!state.has_pause()) return accept(answer);
 
+  DK_ASSIGN(const bool awaits_reports, awaits_run_reports(txn.batch()));
+  if (awaits_reports && model::get_time(command.now()) > model::get_time(state.takeover_at()))
+    *state.mutable_takeover_at() = command.now();
   store::SchedulerPause& ended = *answer.mutable_pause();
   ended = state.pause();
   *ended.mutable_until() = command.now();

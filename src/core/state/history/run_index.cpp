@@ -3,6 +3,7 @@
 #include <array>
 
 #include "core/state/runs/open_run.h"
+#include "core/state/runs/run_outcome.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
@@ -50,6 +51,23 @@ RunSummary summarize_run(const std::string& job, const store::OpenGroup& run, In
   }
   if (run.has_step()) *summary.mutable_pipeline() = root_of(run);
   return summary;
+}
+
+RunSummary summarize_attempts(std::uint64_t uid, const std::string& job,
+                              const std::vector<store::Execution>& attempts) {
+  store::OpenGroup run = finished_run_of(attempts);
+  run.set_uid(uid);
+  Instant end;
+  for (const store::Execution& row : attempts) {
+    run.set_group(row.group());
+    if (row.has_scheduled_at()) *run.mutable_scheduled_at() = row.scheduled_at();
+    run.set_kind(row.is_backfill()                                 ? store::OpenGroup::BACKFILL
+                 : row.root_group() != 0                           ? store::OpenGroup::DEPENDENT
+                 : row.has_scheduled_at() && row.repeats().empty() ? store::OpenGroup::SCHEDULED
+                                                                   : store::OpenGroup::MANUAL);
+    end = std::max(end, model::get_time(row.finished_at()));
+  }
+  return summarize_run(job, run, end);
 }
 
 RunSummary summarize_times(std::uint64_t uid, const std::string& job, const store::LedgerRow& row) {

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "history.pb.h"
 #include "lib/base/time.h"
@@ -31,6 +32,9 @@ bool is_routine(store::RunSummary::Outcome outcome);
 RunSeries series_of(const store::RunSummary& summary);
 
 store::RunSummary summarize_run(const std::string& job, const store::OpenGroup& run, Instant end);
+// A finished run, as far as its executions show it.
+store::RunSummary summarize_attempts(std::uint64_t uid, const std::string& job,
+                                     const std::vector<store::Execution>& attempts);
 store::RunSummary summarize_times(std::uint64_t uid, const std::string& job,
                                   const store::LedgerRow& row);
 // False if the row's time is queued, or is listed as a run. One without a node is a failed run.

@@ -4,30 +4,11 @@
 #include <utility>
 #include <vector>
 
-#include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
 namespace {
-
-// A finished run, as far as its executions show it.
-struct RebuiltRun {
-  store::OpenGroup run;
-  Instant end;
-  std::vector<store::Execution> attempts;
-
-  void add(const store::Execution& row) {
-    run.set_group(row.group());
-    if (row.has_scheduled_at()) *run.mutable_scheduled_at() = row.scheduled_at();
-    run.set_kind(row.is_backfill()                                 ? store::OpenGroup::BACKFILL
-                 : row.root_group() != 0                           ? store::OpenGroup::DEPENDENT
-                 : row.has_scheduled_at() && row.repeats().empty() ? store::OpenGroup::SCHEDULED
-                                                                   : store::OpenGroup::MANUAL);
-    end = std::max(end, model::get_time(row.finished_at()));
-    attempts.emplace_back(row).clear_inputs();
-  }
-};
 
 class RunSearch {
  public:
@@ -130,18 +111,15 @@ class RunSearch {
     const auto offer_old = [this](const store::RunSummary& run) {
       if (run.time() < index_.series(series_of(run)).complete_since()) offer(run);
     };
-    std::map<std::int64_t, RebuiltRun> runs;
+    std::map<std::int64_t, std::vector<store::Execution>> runs;
     DK_TRY(scan_rows<store::Execution>(
         reader_, store::keys::executions_from(job.uid, oldest_wanted()),
         store::keys::executions_from(job.uid, until), [&](std::string_view, const auto& row) {
-          runs[row.group()].add(row);
+          runs[row.group()].emplace_back(row).clear_inputs();
           return row.group() <= query_.before.time;
         }));
-    for (auto& [group, rebuilt] : runs) {
-      rebuilt.run.set_uid(job.uid);
-      *rebuilt.run.mutable_targets() = finished_run_of(std::move(rebuilt.attempts)).targets();
-      offer_old(summarize_run(job.name, rebuilt.run, rebuilt.end));
-    }
+    for (const auto& [group, attempts] : runs)
+      offer_old(summarize_attempts(job.uid, job.name, attempts));
     return scan_prefix<store::LedgerRow>(reader_, store::keys::ledger_of(job.uid),
                                          [&](std::string_view, const auto& row) {
                                            if (is_listed_without_run(row))

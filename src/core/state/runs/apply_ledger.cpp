@@ -3,7 +3,9 @@
 
 #include "core/state/features.h"
 #include "core/state/machine.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/run_history.h"
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
@@ -46,6 +48,22 @@ Result<bool> has_expired_ledger_row(Txn& txn, std::uint64_t uid, Instant now) {
                   keys::end_of(keys::ledger_of(uid)));
 }
 
+// A frequent job would otherwise lose its undecided times before anyone has seen them.
+Result<std::vector<LedgerRow>> list_uncertain_rows(Txn& txn, std::uint64_t uid,
+                                                   const std::string& from, Instant now) {
+  std::vector<LedgerRow> rows;
+  DK_ASSIGN(const auto mark, txn.find<store::UncertainTimes>(note_key(kUncertainTimesRows, uid)));
+  if (!mark) return rows;
+  const Instant oldest = std::max(get_time(mark->first()), now - kLedgerAgeLimit);
+  DK_TRY(scan_rows<LedgerRow>(txn.batch(), from, keys::end_of(keys::ledger_of(uid)),
+                              [&](std::string_view, const LedgerRow& row) {
+                                if (get_time(row.last()) < oldest) return false;
+                                if (work_of(row) == Work::Unknown) rows.push_back(row);
+                                return rows.size() < kUncertainRowsLimit;
+                              }));
+  return rows;
+}
+
 // Leaves the newest rows, as many as the limits of number and age allow.
 Result<void> cut_ledger(Txn& txn, store::JobState* state, Instant now) {
   const std::string rows = keys::ledger_of(state->uid());
@@ -62,8 +80,11 @@ Result<void> cut_ledger(Txn& txn, store::JobState* state, Instant now) {
     return true;
   }));
   if (from.empty()) return {};
+  DK_ASSIGN(const auto uncertain, list_uncertain_rows(txn, state->uid(), from, now));
   txn.batch().erase_range(from, end);
-  state->set_ledger_rows(kept);
+  for (const LedgerRow& row : uncertain)
+    txn.put(keys::ledger(state->uid(), get_time(row.last())), row);
+  state->set_ledger_rows(kept + static_cast<std::uint32_t>(uncertain.size()));
   return {};
 }
 
@@ -165,6 +186,8 @@ Result<void> settle_queued(Txn& txn, const store::Time& instant, LedgerRow::Reas
   if (is_past_deadline(reason)) remember_missed(instant, state);
   const std::string key = keys::ledger(state->uid(), get_time(instant));
   DK_ASSIGN(auto row, txn.find<LedgerRow>(key));
+  // A restore has already changed the row.
+  if (row && may_have_run(row->reason())) DK_TRY(note_uncertain_times(txn, state->uid(), instant));
   // Trimmed, or void since the clock went back.
   if (!row || row->reason() != LedgerRow::QUEUED) return {};
   if (group != 0) {

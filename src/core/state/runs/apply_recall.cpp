@@ -63,8 +63,7 @@ store::OpenGroup open_recalled_run(Txn& txn, const store::RecallRunCommand& comm
   } else if (cause == Cause::Parent || (cause == Cause::Backfill && command.has_root())) {
     group.set_kind(cause == Cause::Parent ? store::OpenGroup::DEPENDENT
                                           : store::OpenGroup::BACKFILL);
-    txn.batch().put(trigger_key(command.uid(), command.root(), command.group()), "");
-    *state.mutable_recalled_at() = command.now();
+    remember_recalled_trigger(txn, command.root(), command.group(), command.now(), &state);
   } else {
     group.set_kind(cause == Cause::Backfill ? store::OpenGroup::BACKFILL
                                             : store::OpenGroup::MANUAL);
@@ -258,6 +257,12 @@ Result<Outcome> apply_recall_run(Txn& txn, const store::RecallRunCommand& comman
 
 bool is_recalled_time(const store::JobState& state, Instant time) {
   return state.has_recalled_until() && time <= model::get_time(state.recalled_until());
+}
+
+void remember_recalled_trigger(Txn& txn, const store::Root& root, std::int64_t group,
+                               const store::Time& now, store::JobState* state) {
+  txn.batch().put(trigger_key(state->uid(), root, group), "");
+  *state->mutable_recalled_at() = now;
 }
 
 Result<bool> take_recalled_trigger(Txn& txn, const store::Root& root, Instant now,

@@ -120,6 +120,8 @@ Result<Outcome> apply_trim_ledger(Txn& txn, const store::TrimLedgerCommand& comm
 Result<Outcome> apply_recall_run(Txn& txn, const store::RecallRunCommand& command);
 // Whether the lost servers of a recovery have already decided this scheduled time.
 bool is_recalled_time(const store::JobState& state, Instant time);
+void remember_recalled_trigger(Txn& txn, const store::Root& root, std::int64_t group,
+                               const store::Time& now, store::JobState* state);
 // Whether they have already launched the job for this trigger. Each of their runs counts once.
 Result<bool> take_recalled_trigger(Txn& txn, const store::Root& root, Instant now,
                                    store::JobState* state);

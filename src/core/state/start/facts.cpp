@@ -28,6 +28,10 @@ SchedulerFacts facts_of(const store::SchedulerState& scheduler, Instant now) {
                        .takeover_until = takeover_limit(scheduler, now)};
   if (scheduler.pause().holds_all())
     facts.recovery_pause_since = model::get_time(scheduler.pause().since());
+  const auto* pause =
+      scheduler.has_takeover_at() ? find_pause(scheduler, facts.takeover_until) : nullptr;
+  if (pause != nullptr && model::get_time(pause->until()) == facts.takeover_until)
+    facts.unreported_pause_since = model::get_time(pause->since());
   return facts;
 }
 

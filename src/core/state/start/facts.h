@@ -50,6 +50,8 @@ struct SchedulerFacts {
   std::optional<Instant> recovery_pause_since{};
   Instant skipped_until{};   // See skip_limit().
   Instant takeover_until{};  // See takeover_limit().
+  // Set if a resume has moved that limit to the end of this pause.
+  std::optional<Instant> unreported_pause_since{};
 };
 SchedulerFacts facts_of(const store::SchedulerState& scheduler, Instant now);
 

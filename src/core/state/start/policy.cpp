@@ -44,7 +44,11 @@ struct Obstacle {
 
 // ---- When each obstacle applies
 
+// The lost region cannot have run what was requested here during the pause.
 bool is_before_takeover(const StartFacts& facts, const StartRequest& run) {
+  const bool has_time = run.kind == RunKind::Scheduled || run.kind == RunKind::Queued;
+  const auto& paused_at = facts.scheduler.unreported_pause_since;
+  if (!has_time && paused_at && facts.version >= kRunReportsVersion) return run.time <= *paused_at;
   return run.time <= facts.scheduler.takeover_until;
 }
 

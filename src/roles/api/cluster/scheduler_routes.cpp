@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/runner/due_jobs.h"
+#include "core/state/cluster/run_reports.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
@@ -75,7 +76,13 @@ Result<bool> read_skips_missed(const net::Request& request) {
 struct SchedulerStatus {
   std::optional<store::SchedulerPause> pause;
   std::vector<runner::DueJob> due_jobs{};  // Only while it is paused.
+  bool awaits_reports = false;
 };
+
+std::string due_jobs_fields(const SchedulerStatus& status) {
+  return ",\"due_jobs\":" + runner::due_jobs_json(status.due_jobs) +
+         (status.awaits_reports ? ",\"may_have_run\":true" : "");
+}
 
 Result<SchedulerStatus> read_scheduler_status(const Services& services, const auth::Grant& grant) {
   const auto reader = services.store.snapshot();
@@ -86,7 +93,8 @@ Result<SchedulerStatus> read_scheduler_status(const Services& services, const au
   std::erase_if(due_jobs, [&grant](const runner::DueJob& job) {
     return !grant.allows(auth::Capability::Read, job.name);
   });
-  return SchedulerStatus{std::move(pause), std::move(due_jobs)};
+  DK_ASSIGN(const bool awaits_reports, state::awaits_run_reports(*reader));
+  return SchedulerStatus{std::move(pause), std::move(due_jobs), awaits_reports};
 }
 
 void submit_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed,
@@ -100,7 +108,7 @@ void submit_resume(const Services& services, const ExchangePtr& exchange, bool s
         exchange->audit().set_changed(answer.changed());
         std::string body = "{\"paused\":false" + changed_field(answer);
         model::append_json_member(&body, "missed", skips_missed ? "skip" : "policy");
-        exchange->json(200, body + ",\"due_jobs\":" + (answer.changed() ? due_jobs : "[]") + "}");
+        exchange->json(200, body + (answer.changed() ? due_jobs : due_jobs_fields({})) + "}");
       });
 }
 
@@ -112,7 +120,7 @@ void list_and_resume(const Services& services, const ExchangePtr& exchange, bool
     if (skips_missed) {
       for (runner::DueJob& job : status->due_jobs) job.runs = 0;
     }
-    services.loop.post([&services, e, skips_missed, due = runner::due_jobs_json(status->due_jobs)] {
+    services.loop.post([&services, e, skips_missed, due = due_jobs_fields(*status)] {
       submit_resume(services, e, skips_missed, due);
     });
   });
@@ -122,8 +130,7 @@ void get_scheduler(const Services& services, const ExchangePtr& exchange) {
   const auto status = read_scheduler_status(services, exchange->grant());
   if (!status) return exchange->error(status.error());
   if (!status->pause) return exchange->json(200, "{\"paused\":false}");
-  exchange->json(200, pause_json_head(*status->pause) +
-                          ",\"due_jobs\":" + runner::due_jobs_json(status->due_jobs) + "}");
+  exchange->json(200, pause_json_head(*status->pause) + due_jobs_fields(*status) + "}");
 }
 
 void pause_scheduler(const Services& services, const ExchangePtr& exchange) {

@@ -126,7 +126,11 @@ void append_row(std::string* out, const LedgerEntry& entry) {
   if (row.count_is_minimum()) *out += ",\"count_is_minimum\":true";
   model::append_json_member(out, "outcome", outcome_name(entry));
   model::append_json_member(out, "reason", state::reason_name(row.reason()));
-  if (is_uncertain(entry) || is_lost(entry)) *out += ",\"may_have_run\":true";
+  if (is_uncertain(entry) || is_lost(entry)) {
+    *out += ",\"may_have_run\":true";
+    if (!entry.dismissed_by.empty())
+      model::append_json_member(out, "dismissed_by", entry.dismissed_by);
+  }
   if (has_never_started(entry)) *out += ",\"never_started\":true";
   if (outcome_name(entry) == "late")
     *out += ",\"late_seconds\":" + std::to_string(to_seconds(lateness_of(row)));

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -11,6 +13,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/changes.h"
 #include "core/state/cluster/backlog.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -81,6 +84,10 @@ class LedgerCorrector {
           run.scheduled_at <= now)
         corrector.runs_.emplace(run.scheduled_at, run.group);
     }
+    DK_TRY(corrector.read_notes(reader, job.uid, now));
+    for (const state::RunRecord& run : runs) {
+      if (run.work == state::Work::Started) corrector.uncertain_.erase(run.group);
+    }
     if (auto schedule = model::parse_schedule(job, TimeZone::local()))
       corrector.schedule_.emplace(std::move(*schedule));
     corrector.decided_until_ = job.last_instant;
@@ -106,6 +113,7 @@ class LedgerCorrector {
       const LedgerEntry entry{row};
       if (entry.has_run()) {
         entries.push_back(entry);
+        if (started_.contains(row.group())) entries.back().row.clear_no_start();
         continue;
       }
       add_parts_without_run(entry, &entries);
@@ -119,6 +127,9 @@ class LedgerCorrector {
     for (LedgerEntry& entry : entries) {
       const auto result = results_.find(entry.row.group());
       if (result != results_.end()) entry.result = result->second;
+      const auto* dismissal =
+          state::find_dismissal(notes_, get_time(entry.row.first()), get_time(entry.row.last()));
+      if (dismissal != nullptr) entry.dismissed_by = dismissal->by();
     }
     sort_newest_first(&entries);
     return entries;
@@ -132,13 +143,26 @@ class LedgerCorrector {
  private:
   using Runs = std::map<Instant, std::int64_t>;  // The group of each scheduled time.
 
-  static LedgerEntry launched(const Runs::value_type& run) {
+  Result<void> read_notes(const store::Reader& reader, std::uint64_t uid, Instant now) {
+    DK_ASSIGN(notes_, state::read_ledger_notes(reader, uid));
+    DK_ASSIGN(const auto reported, state::list_reported_times(reader, uid));
+    for (const auto& [time, run] : reported) {
+      if (time > now) break;
+      runs_.emplace(time, run.group());
+      results_.emplace(run.group(), run.result());
+      (run.is_uncertain() ? uncertain_ : started_).insert(run.group());
+    }
+    return {};
+  }
+
+  LedgerEntry launched(const Runs::value_type& run) const {
     const auto& [at, group] = run;
     LedgerEntry entry = with_range({}, {.first = at, .last = at, .next = {}});
     // A group is the time of its launch.
     const bool is_late = Instant::from_unix_nanos(group) > at + scheduler::kOnTime;
     entry.row.set_outcome(is_late ? LedgerRow::LATE : LedgerRow::LAUNCHED);
     entry.row.set_group(group);
+    if (uncertain_.contains(group)) entry.row.mutable_no_start()->set_lost_attempts(1);
     return entry;
   }
 
@@ -198,7 +222,10 @@ class LedgerCorrector {
   }
 
   Runs runs_;
-  std::map<std::int64_t, std::string_view> results_;  // By group.
+  std::map<std::int64_t, std::string> results_;  // By group.
+  std::set<std::int64_t> uncertain_;  // Reported runs that are not known to have started.
+  std::set<std::int64_t> started_;    // The other reported runs.
+  store::LedgerNotes notes_;
   std::optional<cron::Schedule> schedule_;
   Instant decided_until_;
   std::optional<LedgerEntry> pending_;

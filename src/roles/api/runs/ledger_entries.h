@@ -29,6 +29,7 @@ struct LedgerEntry {
   std::string
       result{};  // Of its run, as RunRecord::result(). Empty: there is none, or it is not kept.
   std::optional<WaitingRun> waiting{};
+  std::string dismissed_by{};  // Set if all its times were dismissed.
 
   // Unlike a waiting retry, no part of the run has started.
   bool awaits_first_slot() const { return waiting && row.has_wait() && !row.wait().is_over(); }

@@ -11,6 +11,8 @@
 
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/reports/undecided.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -33,6 +35,7 @@ struct MissedTimes {
   std::uint64_t count = 0;
   std::uint64_t may_have_run = 0;
   std::uint64_t pending = 0;
+  std::uint64_t undecided = 0;
   Instant first;
   Instant last;
   Instant last_missed;
@@ -84,6 +87,13 @@ struct MissedSearch {
           return true;
         }));
     std::ranges::reverse(rows);
+    if (rows.empty()) return rows;
+    DK_ASSIGN(const auto notes, state::read_ledger_notes(reader, uid));
+    std::erase_if(rows, [&notes](const LedgerRow& row) {
+      return state::work_of(row) == state::Work::Unknown &&
+             state::find_dismissal(notes, model::get_time(row.first()),
+                                   model::get_time(row.last())) != nullptr;
+    });
     return rows;
   }
 
@@ -123,6 +133,18 @@ struct MissedSearch {
     return planned;
   }
 
+  // Times of an earlier schedule cannot be caught up, but they can be dismissed.
+  Result<void> add_undecided(const model::Job& job, MissedTimes* times) const {
+    DK_ASSIGN(const auto ranges,
+              state::list_undecided(reader, job, since, until, TimeZone::local()));
+    for (const state::UndecidedRange& range : ranges) times->undecided += range.count;
+    if (ranges.empty() || !times->first.is_zero()) return {};
+    times->first = ranges.front().first;
+    times->last = ranges.back().last;
+    times->obstacle = "the times are not in the job's current schedule";
+    return {};
+  }
+
   Result<void> add_pending(const model::Job& job, MissedTimes* times) const {
     if (!is_paused || job.next.is_zero() || job.next > until) return {};
     DK_ASSIGN(const auto entries, list_ledger_entries(reader, job, until));
@@ -152,12 +174,14 @@ struct MissedSearch {
     DK_ASSIGN(const auto job, state::find_job(reader, ref.uid));
     if (!job || job->is_child()) return {};
     MissedTimes times = count_times(*job, rows);
+    if (!rows.empty()) DK_TRY(add_undecided(*job, &times));
     DK_TRY(add_pending(*job, &times));
     if (times.first.is_zero()) return {};
     DK_ASSIGN(const auto obstacle, find_obstacle(*job));
     boost::json::object entry{{"job", job->name},
                               {"count", times.count},
                               {"may_have_run", times.may_have_run},
+                              {"undecided", times.undecided},
                               {"pending", times.pending},
                               {"first", format_rfc3339(times.first)},
                               {"last", format_rfc3339(times.last)},

@@ -52,7 +52,13 @@ std::string due_jobs_report(json::object& response, const std::string& heading) 
                     number("due_count"), is_true(*job, "count_is_minimum"), number("runs"),
                     is_true(*job, "one_off")});
   }
-  return jobs.empty() ? "No job is due.\n" : heading + "\n" + runner::due_jobs_text(jobs);
+  if (jobs.empty()) return "No job is due.\n";
+  std::string text = heading + "\n" + runner::due_jobs_text(jobs);
+  if (is_true(response, "may_have_run"))
+    text +=
+        "These times may have run: the old servers have not reported their runs. After the\n"
+        "resume, run or dismiss them with `dkron catch-up`.\n";
+  return text;
 }
 
 std::string pause_origin(const json::object& response) {

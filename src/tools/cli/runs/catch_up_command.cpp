@@ -1,4 +1,5 @@
 // `dkron catch-up`: lists what all jobs have missed, and starts a backfill of each chosen job.
+#include <algorithm>
 #include <array>
 #include <boost/json.hpp>
 #include <cstdint>
@@ -30,6 +31,7 @@ constexpr std::array kCatchUpOptions{
     Option{"include-dependents", Type::Bool, "", "Also run the jobs that depend on each job"},
     Option{"include-may-have-run", Type::Bool, "",
            "Also run the times whose run or record was lost, which may then run twice"},
+    Option{"dismiss", Type::Bool, "", "Run nothing, and dismiss the times that may have run"},
     Option{"dry-run", Type::Bool, "", "Show the preview, and run nothing"},
     Option{"yes", Type::Bool, "", "Do not ask for confirmation"}};
 
@@ -38,7 +40,7 @@ std::uint64_t missed_number(const json::object& job, std::string_view field) {
 }
 
 std::uint64_t times_to_catch_up(const Flags& flags, const json::object& job) {
-  if (!text_of(job, "obstacle").empty()) return 0;
+  if (!text_of(job, "obstacle").empty() || flags.is_on("dismiss")) return 0;
   std::uint64_t times = missed_number(job, "count");
   if (flags.is_on("include-may-have-run")) times += missed_number(job, "may_have_run");
   return flags.is_on("latest") && times > 0 ? 1 : times;
@@ -83,12 +85,14 @@ std::string catch_up_preview(const Flags& flags, const json::object& missed) {
     for (const json::value& reason : array_in(job, "reasons")) {
       if (reason.is_string()) reasons.emplace_back(reason.get_string());
     }
-    const std::string obstacle = text_of(job, "obstacle");
-    rows.push_back({text_of(job, "job"), text_of(job, "count"), text_of(job, "may_have_run"),
+    const std::string obstacle = flags.is_on("dismiss") ? "" : text_of(job, "obstacle");
+    const auto unknown =
+        std::max(missed_number(job, "may_have_run"), missed_number(job, "undecided"));
+    rows.push_back({text_of(job, "job"), text_of(job, "count"), std::to_string(unknown),
                     text_of(job, "pending"), text_of(job, "to_run"), time_of(job, "first"),
                     time_of(job, "last"),
                     joined(reasons) + (obstacle.empty() ? "" : " (left out: " + obstacle + ")")});
-    has_uncertain |= missed_number(job, "may_have_run") > 0;
+    has_uncertain |= unknown > 0;
     has_dependents |= is_true(job, "has_dependents");
   }
   const std::string range = "from " + time_of(missed, "since") + " to " + time_of(missed, "until");
@@ -97,8 +101,11 @@ std::string catch_up_preview(const Flags& flags, const json::object& missed) {
       "Missed " + range + ":\n" +
       format_table({"JOB", "MISSED", "UNKNOWN", "PENDING", "TO-RUN", "FIRST", "LAST", "REASON"},
                    rows);
+  if (flags.is_on("dismiss")) return text;
   if (has_uncertain && !flags.is_on("include-may-have-run"))
-    text += "UNKNOWN times may have run. To run them anyway, add --include-may-have-run.\n";
+    text +=
+        "UNKNOWN times may have run. To run them anyway, add --include-may-have-run.\n"
+        "If they need no run, use --dismiss.\n";
   if (has_dependents && !flags.is_on("include-dependents"))
     text += "Dependent jobs run only with --include-dependents.\n";
   if (is_true(missed, "paused"))
@@ -153,10 +160,45 @@ int report_jobs_over_limit(const json::array& jobs) {
   return status;
 }
 
+// Adds `dismissed` or `error` to each job that has times which may have run.
+Result<int> dismiss_missed(const Flags& flags, const ApiClient& client, bool is_quiet,
+                           json::object* missed) {
+  const std::string range = json::serialize(
+      json::object{{"from", text_of(*missed, "since")}, {"to", text_of(*missed, "until")}});
+  json::array& jobs = missed->at("jobs").get_array();
+  std::uint64_t times = 0;
+  for (const json::value& job : jobs) {
+    if (!job.get_object().contains("undecided"))
+      return fail(ErrorCode::Unsupported, "the server is too old to dismiss times; upgrade it");
+    times += missed_number(job.get_object(), "undecided");
+  }
+  if (times == 0 && !is_quiet) print_line("Nothing to dismiss. For earlier times, add --since.");
+  if (times > 0 && !flags.is_on("yes"))
+    DK_TRY(confirm_bulk("dismiss " + count_text(times, "time") + " that may have run"));
+  int status = 0;
+  for (json::value& value : jobs) {
+    json::object& job = value.get_object();
+    if (missed_number(job, "undecided") == 0) continue;
+    const std::string name = text_of(job, "job");
+    if (const auto done = object_from(client.call("POST", job_path(name) + "/dismiss", range))) {
+      const std::uint64_t count = missed_number(*done, "dismissed");
+      job["dismissed"] = count;
+      if (!is_quiet) print_line("job " + name + ": dismissed " + count_text(count, "time"));
+    } else {
+      job["error"] = done.error().message;
+      print_notes("error: ", {"job " + name + ": " + done.error().message});
+      status = 1;
+    }
+  }
+  return status;
+}
+
 Result<int> catch_up_jobs(const Flags& flags) {
   const bool has_choice = !flags.positional.empty() || flags.has("where") || flags.is_on("all");
   if (flags.is_on("all") && !flags.positional.empty())
     return usage_error("--all cannot be used with a job name");
+  if (flags.is_on("dismiss") && !has_choice)
+    return usage_error("--dismiss needs job names, --where or --all");
   if (flags.is_on("yes") && !has_choice)
     return usage_error("--yes needs job names, --where or --all");
   DK_ASSIGN(const bool as_json, wants_json(flags, kCatchUpOptions));
@@ -174,7 +216,11 @@ Result<int> catch_up_jobs(const Flags& flags) {
     if (!flags.is_on("yes")) DK_TRY(confirm_bulk("run " + count_text(times, "missed time")));
     status = start_catch_ups(flags, client, as_json, &jobs);
   }
-  if (has_choice && !flags.is_on("dry-run")) status |= report_jobs_over_limit(jobs);
+  if (flags.is_on("dismiss") && !flags.is_on("dry-run")) {
+    DK_ASSIGN(status, dismiss_missed(flags, client, as_json, &missed));
+  } else if (has_choice && !flags.is_on("dry-run")) {
+    status |= report_jobs_over_limit(jobs);
+  }
   if (as_json) print_line(formatted(flags, json::serialize(missed)));
   return status;
 }
@@ -193,7 +239,10 @@ Command catch_up_command() {
           .run = catch_up_jobs,
           .commands = {},
           .is_ours = true,
-          .rules = {{"all", FlagRule::Kind::Excludes, "where"}}};
+          .rules = {{"all", FlagRule::Kind::Excludes, "where"},
+                    {"dismiss", FlagRule::Kind::Excludes, "latest"},
+                    {"dismiss", FlagRule::Kind::Excludes, "include-dependents"},
+                    {"dismiss", FlagRule::Kind::Excludes, "include-may-have-run"}}};
 }
 
 }  // namespace dkron::cli

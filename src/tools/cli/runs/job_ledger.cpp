@@ -44,7 +44,9 @@ std::string ledger_table(const json::array& ledger) {
     const bool is_range = text_of(*row, "until") != text_of(*row, "scheduled_at");
     rows.push_back({time_of(*row, "scheduled_at"), is_range ? time_of(*row, "until") : "-",
                     text_of(*row, "count") + (is_true(*row, "count_is_minimum") ? "+" : ""),
-                    is_true(*row, "may_have_run") ? "may have run" : text_of(*row, "outcome"),
+                    row->contains("dismissed_by")   ? "dismissed"
+                    : is_true(*row, "may_have_run") ? "may have run"
+                                                    : text_of(*row, "outcome"),
                     text_or_dash(*row, "result"), text_or_dash(*row, "group"),
                     ledger_reason(*row)});
   }

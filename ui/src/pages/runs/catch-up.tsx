@@ -10,6 +10,7 @@ import { Check, Choice, Switch } from '../../parts/fields';
 import { Dialog, tell } from '../../parts/overlay';
 import { Moment } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
+import { DismissTimes } from './dismiss-times';
 
 type Missed = ResponseOf<'listMissed'>;
 type MissedJob = Missed['jobs'][number];
@@ -36,7 +37,11 @@ const useMissed = (filter: Record<string, string>) =>
   });
 
 const describeCounts = (job: MissedJob) =>
-  Object.entries({ missed: job.count, 'may have run': job.may_have_run, pending: job.pending })
+  Object.entries({
+    missed: job.count,
+    'may have run': Math.max(job.may_have_run, job.undecided ?? 0),
+    pending: job.pending,
+  })
     .flatMap(([text, count]) => (count ? `${formatCount(count)} ${text}` : []))
     .join(', ');
 
@@ -53,6 +58,7 @@ export default function CatchUpDialog({
   const [times, setTimes] = useState<'all' | 'latest'>('all');
   const [withDependents, setWithDependents] = useState(false);
   const [withUncertain, setWithUncertain] = useState(false);
+  const [isDismissing, setDismissing] = useState(false);
   const jobs = data?.jobs ?? [];
   const runsOf = (job: MissedJob) =>
     job.obstacle
@@ -83,6 +89,7 @@ export default function CatchUpDialog({
       return failures;
     },
   });
+  if (isDismissing && data) return <DismissTimes missed={data} onClose={() => setDismissing(false)} />;
   return (
     <Dialog title="Catch up missed runs" wide onClose={onClose}>
       <div className="dialog-body stack">
@@ -165,6 +172,11 @@ export default function CatchUpDialog({
         <button type="button" data-focus onClick={onClose}>
           Back
         </button>
+        {jobs.some((job) => job.undecided) && (
+          <WriteButton needs="POST /v1/jobs/:job/dismiss" onClick={() => setDismissing(true)}>
+            Dismiss …
+          </WriteButton>
+        )}
         <WriteButton
           className="primary"
           disabled={total === 0 || start.isPending}

@@ -1,0 +1,42 @@
+#include "core/state/cluster/run_reports.h"
+
+#include <algorithm>
+
+#include "core/state/cluster/regions.h"
+#include "core/state/features.h"
+#include "core/state/typed_rows.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "reports.pb.h"
+
+namespace dkron::state {
+
+Result<bool> has_node_reported(const store::Reader& reader, const std::string& node) {
+  DK_ASSIGN(const auto row, reader.get(std::string(kReportedNodeRows) + node));
+  return row.has_value();
+}
+
+Result<bool> awaits_run_reports(const store::Reader& reader) {
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  DK_ASSIGN(const auto scheduler, read_scheduler(reader));
+  DK_ASSIGN(const auto recoveries, read_recoveries(reader));
+  DK_ASSIGN(const auto reports, read_message<store::RunReports>(reader, kRunReportsKey));
+  if (cluster_version_of(cluster) < kRunReportsVersion || !scheduler.has_pause() ||
+      recoveries.list().empty() || reports.is_complete())
+    return false;
+  const Instant paused_at = model::get_time(scheduler.pause().since());
+  if (paused_at > model::get_time(recoveries.list().rbegin()->at())) return false;
+
+  DK_ASSIGN(const auto fenced, read_fenced_servers(reader));
+  DK_ASSIGN(const auto regions, read_regions(reader));
+  const auto is_unreported = [&](const store::FencedServer& server) {
+    return model::get_time(server.since()) >= paused_at &&
+           std::ranges::count(reports.servers(), server.name()) == 0;
+  };
+  const auto is_lost = [&](const std::string& region) { return !has_servers_in(regions, region); };
+  return std::ranges::any_of(fenced, is_unreported) ||
+         (model::get_time(scheduler.takeover_at()) >= paused_at &&
+          std::ranges::any_of(regions.former(), is_lost));
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,145 @@
+// Recording the attempts of a reported run. A result for an attempt that is open or lost takes the
+// path of any other result. The others only become executions.
+#include <algorithm>
+#include <vector>
+
+#include "core/state/history/rules.h"
+#include "core/state/reports/report_filter.h"
+#include "core/state/reports/rules.h"
+#include "core/state/runs/open_run.h"
+#include "core/state/runs/rules.h"
+#include "core/state/runs/run_outcome.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using AttemptReport = store::ReportedRun::Attempt;
+
+store::DoneCommand reported_result(const store::ReportedRun& run, const AttemptReport& attempt,
+                                   const store::Time& now) {
+  const store::Execution& row = attempt.row();
+  store::DoneCommand done;
+  done.set_uid(run.uid());
+  done.set_group(run.group());
+  done.set_node(row.node());
+  done.set_attempt(row.attempt());
+  *done.mutable_started_at() = row.started_at();
+  *done.mutable_finished_at() = row.finished_at();
+  done.set_success(row.success());
+  done.set_output(attempt.output());
+  done.set_output_bytes(row.output_bytes());
+  done.set_output_truncated(row.output_truncated());
+  if (row.has_exit_code()) done.set_exit_code(row.exit_code());
+  done.set_timed_out(row.timed_out());
+  done.set_canceled_by(row.canceled_by());
+  done.set_never_started(row.never_started());
+  if (row.success()) *done.mutable_values() = run.values();
+  *done.mutable_now() = now;
+  return done;
+}
+
+// Moves an open run on to the retries that the old servers had launched. With a start time, a node
+// that does not know such an attempt reports it as lost, and does not start it.
+Result<void> advance_to_reported(Txn& txn, const store::ReportedRun& run, const store::Time& now) {
+  store::RecallRunCommand recall;
+  recall.set_uid(run.uid());
+  recall.set_group(run.group());
+  recall.set_is_late(true);
+  *recall.mutable_now() = now;
+  for (const AttemptReport& reported : run.attempts()) {
+    const store::Execution& row = reported.row();
+    auto& attempt = *recall.add_attempts();
+    attempt.set_node(row.node());
+    attempt.set_journal(reported.journal());
+    attempt.set_attempt(row.attempt());
+    attempt.set_target_number(row.target_number());
+    *attempt.mutable_started_at() = row.has_started_at() ? row.started_at() : now;
+  }
+  return apply_recall_run(txn, recall).map([](const Outcome&) {});
+}
+
+// The old servers have ended the run, and have decided about its children.
+Result<void> bar_children(Txn& txn, const store::OpenGroup& run, const store::Time& now) {
+  DK_ASSIGN(const auto parent, txn.read<store::JobState>(store::keys::state(run.uid())));
+  for (const std::string& name : parent.dependent_jobs()) {
+    DK_ASSIGN(auto child, txn.find_job(name));
+    if (!child) continue;
+    DK_TRY(take_recalled_trigger(txn, root_of(run), model::get_time(now), &child->state));
+    remember_recalled_trigger(txn, root_of(run), run.group(), now, &child->state);
+    txn.put_state(child->definition, &child->state);
+  }
+  return {};
+}
+
+// A node delivers the results of its open attempts itself.
+Result<void> deliver_reported(Txn& txn, const store::ReportRunsCommand& report,
+                              const store::ReportedRun& run) {
+  for (const AttemptReport& attempt : run.attempts()) {
+    DK_ASSIGN(const auto job, txn.find<store::JobState>(store::keys::state(run.uid())));
+    if (!job || !attempt.row().has_finished_at() || attempt.row().lost()) continue;
+    DK_ASSIGN(const auto record, find_attempt_record(txn.batch(), *job, attempt.row()));
+    if (record == AttemptRecord::Lost ||
+        (record == AttemptRecord::Missing && report.is_fenced_server()))
+      DK_TRY(apply_done(txn, reported_result(run, attempt, report.now())));
+  }
+  return {};
+}
+
+Result<void> import_reported(Txn& txn, const store::ReportedRun& run, const store::Time& now) {
+  DK_ASSIGN(auto job, txn.find_job(run.uid()));
+  DK_ASSIGN(const auto open, txn.batch().get(store::keys::group(run.uid(), run.group())));
+  if (!job || open || run.is_unfinished()) return {};
+  store::JobState& state = job->state;
+  DK_ASSIGN(const bool was_known, has_run(txn.batch(), run.uid(), run.group()));
+  std::optional<store::DoneCommand> last;
+  for (const AttemptReport& attempt : run.attempts()) {
+    DK_ASSIGN(const auto record, find_attempt_record(txn.batch(), state, attempt.row()));
+    if (record != AttemptRecord::Missing || !attempt.row().has_finished_at()) continue;
+    last = reported_result(run, attempt, now);
+    store::Execution row = attempt.row();
+    row.set_job_name(state.name());
+    row.clear_root_uid();  // Its pipeline run is not reported.
+    DK_TRY(store_result(txn, *last, row, &state));
+  }
+  if (!last) return {};
+  DK_ASSIGN(const auto attempts, read_attempts(txn.batch(), run.uid(), run.group()));
+  const bool is_backfill = attempts.front().is_backfill();
+  if (was_known) {
+    DK_TRY(correct_indexed_run(txn, state, *last, attempts.back()));
+  } else {
+    index_run(txn, summarize_attempts(run.uid(), state.name(), attempts));
+  }
+  if (!is_backfill && run.group() >= state.status_group()) {
+    state.set_status(std::string(status_of(finished_run_of(attempts))));
+    state.set_status_group(run.group());
+    if (state.status() == "success") count_success(job->definition, &state);
+  }
+  DK_TRY(trim_executions(txn, *last, job->definition, &state, is_backfill));
+  txn.put_state(job->definition, &state);
+  return {};
+}
+
+}  // namespace
+
+Result<void> record_reported_run(Txn& txn, const store::ReportRunsCommand& report,
+                                 const store::ReportedRun& run) {
+  const auto is_of_run = [&run](const AttemptReport& attempt) {
+    return attempt.row().group() == run.group() && !attempt.row().node().empty();
+  };
+  DK_ASSIGN(const auto name, txn.batch().get(store::keys::name_of(run.uid())));
+  if (name != run.job() || !std::ranges::all_of(run.attempts(), is_of_run)) return {};
+  DK_ASSIGN(const auto open,
+            txn.find<store::OpenGroup>(store::keys::group(run.uid(), run.group())));
+  if (open && report.is_fenced_server()) DK_TRY(advance_to_reported(txn, run, report.now()));
+  // No child may start without the values of its parent.
+  if (open && open->step().has_children() && run.lacks_values()) {
+    if (!report.is_fenced_server()) return {};
+    DK_TRY(bar_children(txn, *open, report.now()));
+  }
+  DK_TRY(deliver_reported(txn, report, run));
+  return import_reported(txn, run, report.now());
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,251 @@
+#include "core/state/reports/fenced_report.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/state/history/run_index.h"
+#include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/reports/report_filter.h"
+#include "core/state/runs/open_run.h"
+#include "core/state/runs/run_history.h"
+#include "core/state/runs/run_outcome.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
+
+namespace dkron::state {
+namespace {
+
+// The first row with this prefix from `cursor` on, which moves past it.
+template <class Row>
+Result<std::optional<Row>> read_at_cursor(const store::Reader& reader, const std::string& prefix,
+                                          std::string* cursor) {
+  std::optional<Row> found;
+  const std::string from = std::max(prefix, *cursor);
+  DK_TRY(scan_rows<Row>(reader, from, store::keys::end_of(prefix), [&](auto key, Row row) {
+    *cursor = std::string(key) + '\0';
+    found = std::move(row);
+    return false;
+  }));
+  return found;
+}
+
+store::ReportedLaunch launch_of_run(std::uint64_t uid, const std::string& job, std::int64_t group) {
+  store::ReportedLaunch launch;
+  launch.set_uid(uid);
+  launch.set_job(job);
+  launch.mutable_run()->set_group(group);
+  return launch;
+}
+
+void add_open_attempts(const store::OpenGroup& open, store::ReportedRun* run) {
+  for (int index = 0; index < open.targets_size(); ++index) {
+    const store::Target& target = open.targets(index);
+    if (target.phase() != store::Target::OPEN) continue;
+    auto& attempt = *run->add_attempts();
+    attempt.set_journal(target.journal());
+    store::Execution& row = *attempt.mutable_row();
+    row.set_group(open.group());
+    row.set_node(target.node());
+    row.set_attempt(target.attempt());
+    row.set_target_number(target.number() != 0 ? target.number()
+                                               : static_cast<std::uint32_t>(index + 1));
+    if (target.has_started_at()) *row.mutable_started_at() = target.started_at();
+  }
+  *run->mutable_values() = open.step().produced();
+}
+
+Result<void> add_step_values(const store::Reader& reader, const store::Execution& row,
+                             store::ReportedRun* run) {
+  store::Root root;
+  root.set_uid(row.root_uid());
+  root.set_group(row.root_group() != 0 ? row.root_group() : row.group());
+  DK_ASSIGN(const auto step, read_message<store::PipelineStep>(reader, step_key(root, run->job())));
+  run->set_lacks_values(step.group() != run->group());
+  if (!run->lacks_values()) *run->mutable_values() = step.values();
+  return {};
+}
+
+}  // namespace
+
+Result<store::ReportRunsCommand> FencedReport::next_page() {
+  DK_ASSERT(phase_ != Phase::Finished);
+  store::ReportRunsCommand page;
+  std::size_t bytes = 0;
+  while (phase_ != Phase::Finished && bytes < kPageBytes &&
+         page.launches_size() + page.runs_size() < kReportPageLimit) {
+    if (!launches_.empty()) {
+      bytes += launches_.front().ByteSizeLong();
+      *page.add_launches() = std::move(launches_.front());
+      launches_.pop_front();
+    } else if (!runs_.empty()) {
+      bytes += runs_.front().ByteSizeLong();
+      *page.add_runs() = std::move(runs_.front());
+      runs_.pop_front();
+    } else if (!groups_.empty()) {
+      DK_ASSIGN(auto run, read_run(groups_.extract(groups_.begin()).value()));
+      runs_.push_back(std::move(run));
+    } else {
+      const bool is_by_job = phase_ == Phase::Ledgers || phase_ == Phase::Results;
+      DK_ASSIGN(const bool has_more, is_by_job ? read_next_job() : read_next_index_row());
+      if (has_more) continue;
+      phase_ = static_cast<Phase>(static_cast<int>(phase_) + 1);
+      cursor_.clear();
+    }
+  }
+  page.set_is_last(phase_ == Phase::Finished);
+  return page;
+}
+
+Result<bool> FencedReport::read_next_job() {
+  DK_ASSIGN(auto job, read_at_cursor<store::JobState>(reader_, "s/", &cursor_));
+  if (!job) return false;
+  job_ = std::move(*job);
+  DK_TRY(phase_ == Phase::Ledgers ? read_launches() : read_groups());
+  return true;
+}
+
+// The last launches in the log may never have been committed, or dispatched.
+Result<void> FencedReport::read_launches() {
+  const std::uint64_t uid = job_.uid();
+  DK_ASSIGN(const auto open, list_messages<store::OpenGroup>(reader_, store::keys::groups_of(uid)));
+  std::set<std::int64_t> open_groups;
+  for (const store::OpenGroup& run : open) {
+    const bool has_started = std::ranges::any_of(run.targets(), &store::Target::has_started_at);
+    open_groups.insert(run.group());
+    if (is_unstarted(run)) continue;
+    store::ReportedLaunch launch = launch_of_run(uid, job_.name(), run.group());
+    launch.mutable_run()->set_is_uncertain(!has_started);
+    if (run.has_root()) {
+      *launch.mutable_root() = run.root();
+    } else if (run.has_scheduled_at()) {
+      *launch.mutable_scheduled_at() = run.scheduled_at();
+    }
+    launches_.push_back(std::move(launch));
+  }
+  return scan_prefix<store::LedgerRow>(
+      reader_, store::keys::ledger_of(uid), [&](auto, const store::LedgerRow& row) {
+        if (row.group() == 0 || row.group() < since_ns_ || open_groups.contains(row.group()) ||
+            work_of(row) == Work::NotStarted)
+          return true;
+        auto& launch = launches_.emplace_back(launch_of_run(uid, job_.name(), row.group()));
+        *launch.mutable_scheduled_at() = row.last();
+        launch.mutable_run()->set_is_uncertain(work_of(row) == Work::Unknown);
+        return true;
+      });
+}
+
+Result<bool> FencedReport::read_next_index_row() {
+  DK_ASSIGN(const auto row, read_at_cursor<store::RunSummaries>(reader_, "y/r/", &cursor_));
+  if (!row) return false;
+  // Each series is ordered from new to old.
+  if (run_index_time(cursor_) < since_ns_)
+    cursor_ = store::keys::end_of(cursor_.substr(0, std::string_view("y/r/0").size()));
+  for (const store::RunSummary& run : row->list()) {
+    if (run.nodes().empty() || run.time() < since_ns_) continue;
+    DK_TRY(phase_ == Phase::IndexedLaunches ? add_indexed_launch(run) : add_indexed_success(run));
+  }
+  return true;
+}
+
+// The run index adds the results, and the runs without a ledger row: those of children, of
+// backfills, of trimmed rows, and of one-off jobs that were deleted after their run.
+Result<void> FencedReport::add_indexed_launch(const store::RunSummary& run) {
+  store::ReportedLaunch launch = launch_of_run(run.uid(), run.job(), run.time());
+  if (run.has_pipeline() && run.pipeline().uid() != run.uid()) {
+    *launch.mutable_root() = run.pipeline();
+  } else if (run.scheduled_at() != 0) {
+    const Instant time = Instant::from_unix_nanos(run.scheduled_at());
+    DK_ASSIGN(const auto recorded,
+              read_message<store::LedgerRow>(reader_, store::keys::ledger(run.uid(), time)));
+    const bool has_succeeded = run.outcome() == store::RunSummary::SUCCESS;
+    if (recorded.has_no_start() && !has_succeeded) return {};
+    model::set_time(launch.mutable_scheduled_at(), time);
+    launch.mutable_run()->set_is_uncertain(!has_succeeded && recorded.group() != run.time());
+    launch.mutable_run()->set_result(std::string(result_name(run.outcome())));
+  }
+  launches_.push_back(std::move(launch));
+  return {};
+}
+
+// The cluster must not retry a success whose executions were trimmed, or deleted with their job. A
+// summary does not say which of several nodes needed a retry.
+Result<void> FencedReport::add_indexed_success(const store::RunSummary& summary) {
+  if (summary.outcome() != store::RunSummary::SUCCESS ||
+      (summary.nodes_size() > 1 && summary.attempts() > 1))
+    return {};
+  store::ReportedRun run;
+  run.set_uid(summary.uid());
+  run.set_job(summary.job());
+  run.set_group(summary.time());
+  run.set_lacks_values(true);
+  store::Execution row;
+  row.set_group(summary.time());
+  row.set_attempt(summary.attempts());
+  row.set_success(true);
+  row.set_is_backfill(summary.kind() == store::OpenGroup::BACKFILL);
+  row.set_output_bytes(kUnreportedOutput.size());
+  if (summary.pipeline().uid() != summary.uid()) row.set_root_group(summary.pipeline().group());
+  const Instant launched_at = Instant::from_unix_nanos(summary.time());
+  model::set_time(row.mutable_started_at(), launched_at + Duration(summary.wait_ns()));
+  model::set_time(row.mutable_finished_at(), launched_at + Duration(summary.length_ns()));
+  if (summary.scheduled_at() != 0)
+    model::set_time(row.mutable_scheduled_at(), Instant::from_unix_nanos(summary.scheduled_at()));
+  for (const std::string& node : summary.nodes()) {
+    DK_ASSIGN(const auto kept,
+              reader_.get(store::keys::execution(run.uid(), run.group(), node, row.attempt())));
+    if (kept) continue;
+    row.set_node(node);
+    auto& attempt = *run.add_attempts();
+    *attempt.mutable_row() = row;
+    attempt.set_output(std::string(kUnreportedOutput));
+  }
+  if (!run.attempts().empty()) runs_.push_back(std::move(run));
+  return {};
+}
+
+Result<void> FencedReport::read_groups() {
+  const auto add = [this](std::string_view, const auto& row) {
+    groups_.insert(row.group());
+    return true;
+  };
+  const std::uint64_t uid = job_.uid();
+  DK_TRY(scan_prefix<store::OpenGroup>(reader_, store::keys::groups_of(uid), add));
+  return scan_rows<store::Execution>(reader_, store::keys::executions_from(uid, since_ns_),
+                                     store::keys::end_of(store::keys::executions_of(uid)), add);
+}
+
+Result<store::ReportedRun> FencedReport::read_run(std::int64_t group) const {
+  const std::uint64_t uid = job_.uid();
+  store::ReportedRun run;
+  run.set_uid(uid);
+  run.set_job(job_.name());
+  run.set_group(group);
+  DK_ASSIGN(auto rows, read_attempts(reader_, uid, group));
+  std::ranges::stable_sort(rows, {}, &store::Execution::attempt);
+  std::size_t bytes = 0;
+  for (const store::Execution& row : rows) {
+    if (row.node().empty()) continue;
+    DK_ASSIGN(const auto output,
+              reader_.get(store::keys::output(uid, group, row.node(), row.attempt())));
+    auto& attempt = *run.add_attempts();
+    *attempt.mutable_row() = row;
+    attempt.set_output(output.value_or(""));
+    bytes += attempt.ByteSizeLong();
+    if (bytes <= kPageBytes) continue;
+    attempt.set_output(std::string(kUnreportedOutput));
+    attempt.mutable_row()->clear_inputs();
+  }
+  DK_ASSIGN(const auto open,
+            find_message<store::OpenGroup>(reader_, store::keys::group(uid, group)));
+  DK_ASSIGN(const auto follow_up, reader_.get(store::keys::follow_up(uid, group)));
+  run.set_is_unfinished(open || follow_up);
+  if (open) {
+    add_open_attempts(*open, &run);
+  } else if (!rows.empty() && rows.back().root_uid() != 0) {
+    DK_TRY(add_step_values(reader_, rows.back(), &run));
+  }
+  return run;
+}
+
+}  // namespace dkron::state

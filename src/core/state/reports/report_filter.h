@@ -1,0 +1,31 @@
+// Which parts of a run report the state lacks. Reads the disk: worker threads and the Raft thread.
+#pragma once
+
+#include <string_view>
+
+#include "lib/base/time.h"
+#include "reports.pb.h"
+#include "storage/store/store.h"
+
+namespace dkron::state {
+
+// Launches and runs in one command.
+inline constexpr int kReportPageLimit = 1'000;
+inline constexpr std::string_view kUnreportedOutput =
+    "the output of this run was lost in an outage";
+
+Result<bool> is_new_launch(const store::Reader& reader, const store::ReportedLaunch& launch);
+
+enum class AttemptRecord {
+  Missing,
+  Lost,   // The reported result can replace it.
+  Final,  // The state has the result, or no longer keeps executions of that age.
+};
+Result<AttemptRecord> find_attempt_record(const store::Reader& reader, const store::JobState& job,
+                                          const store::Execution& reported);
+
+// Also removes the runs of other jobs: the uid of a job that a recovery lost may have been reused.
+Result<void> remove_known(const store::Reader& reader, Instant now,
+                          store::ReportRunsCommand* report);
+
+}  // namespace dkron::state

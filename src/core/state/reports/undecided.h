@@ -1,0 +1,42 @@
+// Undecided times: scheduled times that may have run, and that nobody has run again, reported or
+// dismissed. Reads the disk: worker threads only.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "domain/model/jobs/job.h"
+#include "lib/base/time_zone.h"
+#include "reports.pb.h"
+#include "storage/store/store.h"
+
+namespace dkron::state {
+
+// The undecided times of one ledger row.
+struct UndecidedRange {
+  Instant first{};
+  Instant last{};
+  std::uint64_t count = 0;
+};
+
+// Oldest first. A row whose times the job's schedule cannot list, because it has changed or because
+// they are too many, counts only if it is entirely between `from` and `to`.
+Result<std::vector<UndecidedRange>> list_undecided(const store::Reader& reader,
+                                                   const model::Job& job, Instant from, Instant to,
+                                                   const TimeZone& server_zone);
+
+struct UndecidedCensus {
+  static constexpr std::size_t kUndecidedJobsLimit = 20;
+  static constexpr std::size_t kExaminedJobsLimit = 500;
+
+  std::vector<std::string> jobs{};
+  std::uint64_t times = 0;
+  Instant first{};                      // No undecided time of these jobs is older.
+  bool is_partial = false;              // A limit was reached.
+  store::SettleTimesCommand settled{};  // The jobs that no census needs to examine again.
+};
+Result<UndecidedCensus> count_undecided(const store::Reader& reader, Instant now,
+                                        const TimeZone& server_zone);
+
+}  // namespace dkron::state

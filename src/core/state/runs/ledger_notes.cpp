@@ -1,0 +1,56 @@
+#include "core/state/runs/ledger_notes.h"
+
+#include <utility>
+
+#include "core/state/txn.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+
+std::string note_key(std::string_view rows, std::uint64_t uid) {
+  std::string key(rows);
+  store::keys::append_u64(&key, uid);
+  return key;
+}
+
+std::string reported_time_key(std::uint64_t uid, Instant time) {
+  return "y/" + store::keys::ledger(uid, time);
+}
+
+Result<ReportedTimes> list_reported_times(const store::Reader& reader, std::uint64_t uid) {
+  ReportedTimes times;
+  const auto add = [&times](std::string_view key, store::ReportedTime row) {
+    times.emplace(store::keys::ledger_instant(key.substr(store::keys::kKindBytes)), std::move(row));
+    return true;
+  };
+  DK_TRY(scan_prefix<store::ReportedTime>(reader, note_key(kReportedTimeRows, uid), add));
+  return times;
+}
+
+Result<store::LedgerNotes> read_ledger_notes(const store::Reader& reader, std::uint64_t uid) {
+  return read_message<store::LedgerNotes>(reader, note_key(kLedgerNotesRows, uid));
+}
+
+const store::LedgerNotes::Dismissal* find_dismissal(const store::LedgerNotes& notes, Instant first,
+                                                    Instant last) {
+  for (const auto& dismissal : notes.dismissals()) {
+    if (model::get_time(dismissal.first()) <= first && last <= model::get_time(dismissal.last()))
+      return &dismissal;
+  }
+  return nullptr;
+}
+
+Result<void> note_uncertain_times(Txn& txn, std::uint64_t uid, const store::Time& first) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kRunReportsVersion) return {};
+  const std::string key = note_key(kUncertainTimesRows, uid);
+  DK_ASSIGN(auto row, txn.read<store::UncertainTimes>(key));
+  if (!row.has_first() || model::get_time(first) < model::get_time(row.first()))
+    *row.mutable_first() = first;
+  row.set_uid(uid);
+  row.set_revision(txn.index());
+  txn.put(key, row);
+  return {};
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,136 @@
+#include "roles/leader/journal_reports.h"
+
+#include <utility>
+
+#include "core/state/cluster/run_reports.h"
+#include "core/state/features.h"
+#include "core/state/machine.h"
+#include "core/state/reports/journal_report.h"
+#include "core/state/views.h"
+#include "lib/base/log.h"
+#include "lib/base/run_on_worker.h"
+#include "lib/base/try.h"
+
+namespace dkron::leader {
+
+JournalReports::JournalReports(Services services)
+    : services_(std::move(services)), retry_timer_(services_.runner.loop.make_timer()) {}
+
+void JournalReports::start() {
+  stop();
+  is_running_ = true;
+  on_peer_change(services_.own.node.node);
+  for (const auto& [name, peer] : services_.peers.all()) on_peer_change(name);
+}
+
+void JournalReports::stop() {
+  ++term_;
+  is_running_ = false;
+  node_.clear();
+  pages_ = {};
+  pending_.clear();
+  postponed_.clear();
+  retry_timer_->cancel();
+}
+
+void JournalReports::on_peer_change(const std::string& name) {
+  if (!is_running_) return;
+  const Instant recovered_at = services_.own.recovered_at();
+  if (recovered_at.is_zero() ||
+      services_.runner.clock.wall() - recovered_at > state::kLedgerAgeLimit)
+    return;
+  pending_.insert(name);
+  check_next();
+}
+
+template <class Read, class Then>
+void JournalReports::read_state(Read read, Then then) {
+  const bool is_accepted = run_on_worker(
+      services_.runner.workers, services_.runner.loop,
+      [read = std::move(read), &store = services_.runner.store] { return read(*store.snapshot()); },
+      [this, term = term_, then = std::move(then)](auto value) {
+        if (term != term_) return;
+        if (!value) return postpone_node(kRetryPause);
+        then(std::move(*value));
+      });
+  if (is_accepted) return;
+  postponed_.merge(pending_);
+  pending_.clear();
+  postpone_node(kRetryPause);
+}
+
+void JournalReports::check_next() {
+  if (!node_.empty() || pending_.empty()) return;
+  node_ = pending_.extract(pending_.begin()).value();
+  read_state(
+      [node = node_](const store::Reader& reader) -> Result<bool> {
+        DK_ASSIGN(const auto cluster, state::read_cluster(reader));
+        DK_ASSIGN(const bool has_reported, state::has_node_reported(reader, node));
+        return !has_reported && state::cluster_version_of(cluster) >= state::kRunReportsVersion;
+      },
+      [this](bool is_needed) { is_needed ? ask() : finish_node(); });
+}
+
+void JournalReports::ask() {
+  // A run that is only recorded can no longer be continued.
+  if (services_.recall.is_recalling(node_)) return postpone_node(kRetryPause);
+  const Instant since = services_.runner.clock.wall() - state::kLedgerAgeLimit;
+  if (node_ == services_.own.node.node) return on_runs(services_.own.list_runs(since));
+  const cluster::Peer* peer = services_.peers.find(node_);
+  if (peer == nullptr || !peer->is_alive() || !peer->has_journal() || peer->rpc_address.empty())
+    return finish_node();
+  services_.client.list_runs(peer->rpc_address, since,
+                             [this, term = term_](Result<std::vector<model::KnownRun>> runs) {
+                               if (term == term_) on_runs(std::move(runs));
+                             });
+}
+
+void JournalReports::on_runs(Result<std::vector<model::KnownRun>> runs) {
+  if (!runs) {
+    log::debug("dkron: Could not list a node's runs", {{"node", node_}, {"error", runs.error()}});
+    return runs.error().code == ErrorCode::Unsupported ? finish_node() : postpone_node(kRetryPause);
+  }
+  read_state(
+      [node = node_, known = std::move(*runs),
+       now = services_.runner.clock.wall()](const store::Reader& reader) -> Result<Pages> {
+        DK_ASSIGN(const auto report, state::plan_journal_report(reader, node, known, now));
+        Pages pages{.is_complete = !report.empty() && report.back().is_last()};
+        for (const store::ReportRunsCommand& page : report)
+          pages.commands.push_back(state::make_command(state::Kind::ReportRuns, page));
+        return pages;
+      },
+      [this](Pages pages) {
+        pages_ = std::move(pages);
+        propose_next();
+      });
+}
+
+void JournalReports::propose_next() {
+  if (pages_.commands.empty())
+    return pages_.is_complete ? finish_node() : postpone_node(kUnfinishedPause);
+  std::vector page{std::move(pages_.commands.front())};
+  pages_.commands.pop_front();
+  services_.runner.propose(
+      std::move(page),
+      [this, term = term_](const Result<std::vector<raft::Outcome>>& outcomes) {
+        if (term == term_) outcomes ? propose_next() : postpone_node(kRetryPause);
+      },
+      false);
+}
+
+void JournalReports::finish_node() {
+  node_.clear();
+  check_next();
+}
+
+void JournalReports::postpone_node(Duration pause) {
+  const Duration now = services_.runner.clock.steady();
+  if (retry_at_ <= now || now + pause < retry_at_) retry_at_ = now + pause;
+  postponed_.insert(node_);
+  retry_timer_->start(retry_at_ - now, [this] {
+    for (const std::string& name : std::exchange(postponed_, {})) on_peer_change(name);
+  });
+  finish_node();
+}
+
+}  // namespace dkron::leader
