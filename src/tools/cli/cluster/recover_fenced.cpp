@@ -10,6 +10,7 @@
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "tools/cli/cluster/recover_support.h"
+#include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/table.h"
 
@@ -106,7 +107,7 @@ std::string discarded_text(const ApiClient& client, const std::string& server) {
   if (!diff) return "Cannot list what a rejoin discards: " + diff.error().message;
   const DiffRows rows = diff_rows(*diff, true);
   std::string text =
-      "A rejoin discards the executions and audit records that only " + server + " has";
+      "A rejoin discards the audit records and unreported executions that only " + server + " has";
   text +=
       rows.empty() ? ".\n" : ", and its copy of:\n" + format_table({"NAME", "DIFFERENCE"}, rows);
   if (diff_rows(*diff, false).size() > rows.size())
@@ -172,14 +173,47 @@ Result<int> rejoin_stopped(const Flags& flags) {
   }
   const auto report = report_on(data);
   const std::string held = report ? describe_objects(report->outlook) : "";
-  print_line("A rejoin discards the data of this server" + (held.empty() ? "" : " (" + held + ")") +
-             ",\nincluding token revocations that it has not sent to the cluster. A fenced server "
-             "sends them\nwhile it runs, and `dkron recover diff` then lists what only it has.");
+  print_line(
+      "A rejoin discards the data of this server" + (held.empty() ? "" : " (" + held + ")") +
+      ",\nincluding the runs and token revocations that it has not reported. A fenced server "
+      "sends them\nwhile it runs, and `dkron recover diff` then lists what only it has.");
   if (!is_rejoin_confirmed("this server", flags)) return 1;
   const auto backup = recover::reset(data, {}, fence && *fence ? (*fence)->epoch : 0);
   if (!backup) return failed(backup.error());
   print_line("This server was reset. The previous data is kept in " + backup->string() +
              "\nStart the server now.");
+  return 0;
+}
+
+// A misspelled name must not leave the command half done. A fenced server has no such list.
+Result<void> check_rejoining(const std::vector<std::string>& servers, const json::object& status) {
+  const json::array listed = array_in(status, "fenced_servers");
+  for (const std::string& server : servers) {
+    if (server.empty()) return usage_error("a server name must not be empty");
+    if (std::ranges::count(servers, server) > 1) return usage_error(server + " is named twice");
+    const auto is_it = [&server](const json::value& entry) {
+      return entry.is_object() && text_of(entry.get_object(), "name") == server;
+    };
+    if (servers.size() > 1 && !is_true(status, "fenced") && std::ranges::none_of(listed, is_it))
+      return fail(ErrorCode::NotFound,
+                  server + " is not listed as fenced in `dkron status`. Nothing was changed");
+  }
+  return {};
+}
+
+// `is_addressed`: it is the server at --api-addr.
+Result<int> rejoin_server(const ApiClient& client, const std::string& server, bool is_addressed) {
+  const auto accepted =
+      client.call("POST", "/v1/recovery/rejoin", json::serialize(json::object{{"server", server}}));
+  if (!accepted) return failed(accepted.error());
+  print_line("Moving the data of " + server + " to recovery.backup-<time>/ in its data directory.");
+  if (!is_addressed) {
+    print_line(server + " is rejoining the cluster. Follow its progress with `dkron status`.");
+    return 0;
+  }
+  const auto leader = wait_for_leader(client.pinned_to(client.base_url()));
+  if (!leader) return failed(leader.error());
+  print_line(server + " has rejoined the cluster as a voter. The leader is " + *leader + ".");
   return 0;
 }
 
@@ -193,21 +227,21 @@ Result<int> run_rejoin(const Flags& flags) {
   const std::string node = text_of(*status, "node");
   if (flags.positional.empty() && !is_true(*status, "fenced"))
     return usage_error(node + " is not fenced. Name the fenced server; `dkron status` lists them");
-  const std::string server = flags.positional.empty() ? node : flags.positional.front();
-  print_line(discarded_text(client, server));
-  if (!is_rejoin_confirmed(server, flags)) return 1;
-  const auto accepted =
-      client.call("POST", "/v1/recovery/rejoin", json::serialize(json::object{{"server", server}}));
-  if (!accepted) return failed(accepted.error());
-  print_line("Moving the data of " + server + " to recovery.backup-<time>/ in its data directory.");
-  if (server != node || !is_true(*status, "fenced")) {
-    print_line(server + " is rejoining the cluster. Follow its progress with `dkron status`.");
-    return 0;
+  std::vector<std::string> servers =
+      flags.positional.empty() ? std::vector{node} : flags.positional;
+  DK_TRY(check_rejoining(servers, *status));
+  // The server at --api-addr passes on the other requests, so it rejoins last.
+  std::ranges::stable_partition(servers, [&node](const auto& server) { return server != node; });
+  for (const std::string& server : servers) print_line(discarded_text(client, server));
+  if (!is_rejoin_confirmed(joined(servers), flags)) return 1;
+  int exit_status = 0;
+  for (const std::string& server : servers) {
+    auto done = rejoin_server(client, server, server == node && is_true(*status, "fenced"));
+    if (servers.size() == 1) return done;
+    if (!done) print_notes("error: ", {server + ": " + done.error().message});
+    exit_status |= done.value_or(1);
   }
-  const auto leader = wait_for_leader(client.pinned_to(client.base_url()));
-  if (!leader) return failed(leader.error());
-  print_line(server + " has rejoined the cluster as a voter. The leader is " + *leader + ".");
-  return 0;
+  return exit_status;
 }
 
 Result<int> run_forget(const Flags& flags) {
@@ -252,8 +286,8 @@ std::vector<Command> fenced_server_commands() {
       "Moves the data of a fenced server to recovery.backup-<time>/ in its data directory. The\n"
       "server then joins the recovered cluster and copies the state from the leader, without a\n"
       "restart. Without SERVER, it is the server at --api-addr. The command first lists what\n"
-      "the rejoin discards.";
-  rejoin.arguments = "[SERVER]";
+      "the rejoin discards. If one of several servers fails, it continues and exits with 1.";
+  rejoin.arguments = "[SERVER...]";
   rejoin.options = kRejoinOptions;
   rejoin.rules = {{"data-dir", FlagRule::Kind::Excludes, "api-addr"}};
   rejoin.run = run_rejoin;
