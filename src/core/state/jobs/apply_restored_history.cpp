@@ -9,6 +9,7 @@
 #include "core/state/jobs/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject_builder.h"
+#include "reports.pb.h"
 
 namespace dkron::state {
 namespace {
@@ -55,6 +56,7 @@ class HistoryCopier {
   Result<std::string> with_current_uids(std::string_view kind, const std::string& value) const {
     if (kind == "h/") return with_uid(parse_as<store::JobDefinition>(value), to_);
     if (kind == "b/") return with_uid(parse_as<store::Backfill>(value), to_);
+    if (kind == "y/u/") return with_uid(parse_as<store::UncertainTimes>(value), to_);
     if (kind == "y/p/") {
       auto run = parse_as<store::PipelineRun>(value);
       run.mutable_root()->set_uid(to_);

@@ -30,6 +30,9 @@ Result<void> note_lost_record(Txn& txn, std::uint64_t uid, const std::string&,
 
 Result<void> check_reported_times(InvariantCheck& check, const FoundJob& job) {
   if (check.checked_index != 0 && job.state.version() <= check.checked_index) return {};
+  DK_ASSIGN(const auto mark, find_message<store::UncertainTimes>(
+                                 check.reader, note_key(kUncertainTimesRows, job.state.uid())));
+  check.expect(!mark || mark->uid() == job.state.uid(), "its uncertain times name another job");
   DK_ASSIGN(const auto notes, read_ledger_notes(check.reader, job.state.uid()));
   return check.expect_rows(note_key(kReportedTimeRows, job.state.uid()), notes.reported_times(),
                            "reported times");

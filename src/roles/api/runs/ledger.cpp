@@ -243,10 +243,11 @@ std::string explain(const LedgerEntry& entry, const model::Job& job, Instant at,
            (scheduler.has_pause() ? " when the paused scheduler is resumed." : ".");
   }
   if (is_uncertain(entry)) {
-    return std::string(row.reason() == LedgerRow::FAILOVER
-                           ? "It may have run in the lost region, before the standby took over."
-                           : "It may have run before the cluster was restored or recovered with "
-                             "data from before that time.") +
+    return std::string(
+               row.reason() == LedgerRow::FAILOVER
+                   ? "It may have run in the lost region, or on servers that are now fenced."
+                   : "It may have run before the cluster was restored or recovered with "
+                     "data from before that time.") +
            " It is not started again unless you backfill it or run the job.";
   }
   if (row.reason() == LedgerRow::QUEUED) {
