@@ -58,6 +58,7 @@ SettingTexts backup_texts(const config::Config& config) {
   const bool is_default = settings.directory == config.data_dir / "snapshots";
   return {{"snapshot-interval", format_duration(settings.interval)},
           {"snapshot-keep", std::to_string(settings.keep)},
+          {"drill-interval", format_duration(settings.drill_interval)},
           {"snapshot-dir", is_default ? "" : without_userinfo(settings.directory / "")},
           {"snapshot-command", presence_of(settings.command)},
           {"snapshot-continuous", settings.is_continuous ? "true" : ""},
