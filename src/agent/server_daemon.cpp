@@ -87,6 +87,7 @@ class ServerDaemon final : public Daemon {
 
   Result<void> open_replica() {
     const Path& data = config().data_dir;
+    note_backup_location(config());
     auto opened = recover::recover_before_start(starting_server(core_));
     if (opened) opened = recover::read_fence(data).map([this](auto fence) { fence_ = fence; });
     if (opened && !fence_) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "coordination/cluster/survey_targets.h"
+#include "coordination/recover/backup/backup_source.h"
 #include "coordination/recover/full_report.h"
 
 namespace dkron::agent {
@@ -59,9 +60,16 @@ void ping_servers(Core& core, std::vector<std::string> names,
 
 }  // namespace
 
+void note_backup_location(const config::Config& config) {
+  const config::Snapshots& settings = config.snapshots;
+  recover::note_backup_location(config.data_dir,
+                                settings.is_continuous ? settings.directory.string() : "");
+}
+
 recover::OnlineRecovery::Process recovery_process(Core& core, const store::Store& store,
                                                   const DaemonControls& daemon) {
   const Path data = core.config().data_dir;
+  const auto backup = std::make_shared<recover::BackupSource>(recover::find_backup_location(data));
   const auto halt = [&core, daemon] {
     daemon.halt();
     core.own_runs().refuse_new();
@@ -77,8 +85,10 @@ recover::OnlineRecovery::Process recovery_process(Core& core, const store::Store
           .store = store,
           .node_name = core.config().node_name,
           .last_error = core.options().transition_error,
-          .inspect = [&store,
-                      data](Instant now) { return recover::report_on_server(store, data, now); },
+          .inspect =
+              [&store, data, backup](Instant now) {
+                return recover::report_on_server(store, data, now, backup.get());
+              },
           .write_fence = std::bind_front(recover::write_fence, data),
           .is_stopping = daemon.is_stopping,
           .halt = halt,

@@ -14,6 +14,9 @@
 
 namespace dkron::agent {
 
+// For later recoveries. The caller holds the lock of the data directory.
+void note_backup_location(const config::Config& config);
+
 // See recover::OnlineRecovery::Process.
 struct DaemonControls {
   std::function<bool()> is_stopping;

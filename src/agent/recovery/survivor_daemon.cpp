@@ -1,7 +1,9 @@
 #include "agent/recovery/survivor_daemon.h"
 
 #include "agent/api_listener.h"
+#include "agent/recovery/server_recovery.h"
 #include "agent/server_options.h"
+#include "coordination/recover/backup/backup_source.h"
 #include "coordination/recover/ingest.h"
 #include "coordination/recover/online/live_group.h"
 #include "core/state/views.h"
@@ -57,7 +59,10 @@ Result<void> SurvivorDaemon::prepare() {
   if (!checked) return checked;
   log::info("found peers.json file, recovering Raft configuration...",
             {{"file", (order_.data_directory / "raft" / "peers.json").string()}});
-  auto report = recover::prepare(order_, system_clock());
+  note_backup_location(core_.config());
+  recover::Order order = order_;
+  order.backup_location = recover::find_backup_location(order.data_directory);
+  auto report = recover::prepare(order, system_clock());
   if (!report) return fail(report.error());
   report_ = std::move(*report);
   auto store = store::Store::open(recover::prepared_state(order_.data_directory));

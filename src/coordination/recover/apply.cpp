@@ -83,7 +83,12 @@ Result<void> prepare_to_lead(const Plan& plan, const Path& data, const ApplyOpti
   order.is_paused = options.is_paused;
   order.peers = peers_of(plan);
   order.despite_losses = true;  // The plan tells of them, or is not made.
-  if (plan.chosen.kept_index < plan.chosen.last_index) order.up_to = plan.chosen.kept_index;
+  if (const BackupReport& backup = plan.continuous_backup; backup.is_newer()) {
+    order.backup_location = backup.location;
+    order.backup_end = {backup.last_index, backup.history};
+  } else if (plan.chosen.kept_index < plan.chosen.last_index) {
+    order.up_to = plan.chosen.kept_index;
+  }
   auto report = prepare(order, clock);
   if (!report) return fail(report.error());
   applied->state = std::move(*report);

@@ -87,6 +87,8 @@ Result<std::unique_ptr<store::Reader>> catch_up(std::unique_ptr<Scratch> scratch
   return std::make_unique<CopyReader>(std::move(scratch), std::move(copy));
 }
 
+}  // namespace
+
 Result<std::unique_ptr<store::Store>> open_copy(const Path& data, const raft::LogContents& log,
                                                 const Path& target) {
   const auto found = find_state(data, log);
@@ -97,8 +99,6 @@ Result<std::unique_ptr<store::Store>> open_copy(const Path& data, const raft::Lo
   }
   return store::Store::open(target);
 }
-
-}  // namespace
 
 Result<std::unique_ptr<store::Reader>> read_committed_state(const store::Store& live,
                                                             const Path& data, LogExtent extent) {

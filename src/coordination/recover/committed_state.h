@@ -38,6 +38,9 @@ struct StateCopy {
   std::unique_ptr<Scratch> directory;
   std::unique_ptr<store::Store> store;
 };
+// A copy of the state on disk in `target`, to which no entry of the log has been applied.
+Result<std::unique_ptr<store::Store>> open_copy(const Path& data_directory,
+                                                const raft::LogContents& log, const Path& target);
 // No server may be using the data directory. `log` is its log.
 Result<StateCopy> copy_held_state(const Path& data_directory, const raft::LogContents& log);
 

@@ -1,6 +1,7 @@
 // The plan in words (plan.h, describe).
 #include <algorithm>
 
+#include "coordination/recover/backup/backup_plan.h"
 #include "coordination/recover/plan.h"
 #include "lib/base/text/lists.h"
 
@@ -32,7 +33,11 @@ std::string losses_of(const Plan& plan) {
   if (!plan.lost.empty()) {
     text += "  any changes that were committed on " + names_of(plan.lost) +
             " but did not reach a survivor";
-    text += "\n";
+    text += plan.continuous_backup.is_newer() ? " or the backup\n" : "\n";
+  }
+  if (const std::uint64_t replaced = plan.continuous_backup.replaced_entries; replaced > 0) {
+    text += "  " + entries(replaced) + " of " + plan.chosen.node +
+            " (never committed, as the backup shows)\n";
   }
   for (const Plan::Other& other : plan.others) {
     if (other.alone == 0) continue;
@@ -58,13 +63,17 @@ std::string staleness_of(const Plan& plan) {
   const Instant last = plan.chosen.news_at;
   if (last.is_zero()) return "Staleness:     unknown\n";
   const Duration age = std::max(plan.made_at - last, Duration(0));
-  return "Staleness:     up to " + format_duration(age - age % seconds(1) + seconds(1)) + ". " +
-         plan.chosen.node +
-         (plan.outlook.takeover ? " may be missing the changes since "
-                                : " received its last change at ") +
-         format_rfc3339(last.floor_seconds()) +
-         ".\n               If the lost servers kept running after that, check whether a backup "
-         "is newer.\n";
+  const BackupReport& backup = plan.continuous_backup;
+  std::string text =
+      "Staleness:     up to " + format_duration(age - age % seconds(1) + seconds(1)) + ". " +
+      (backup.is_newer() ? "The backup" : plan.chosen.node) +
+      (plan.outlook.takeover ? " may be missing the changes since "
+                             : " received its last change at ") +
+      format_rfc3339(last.floor_seconds()) + ".\n";
+  if (!backup.location.empty() && backup.problem.empty()) return text;
+  return text +
+         "               If the lost servers kept running after that, check whether a backup is "
+         "newer.\n";
 }
 
 std::string steps_of(const Plan& plan, const std::string& file,
@@ -110,6 +119,8 @@ std::string describe_effects(const Plan& plan, bool is_online) {
           "\n";
   text += "Chosen:        " + chosen.node + ", the most up-to-date survivor (term " +
           std::to_string(chosen.last_term) + ", index " + std::to_string(chosen.last_index) + ")\n";
+  if (!plan.continuous_backup.location.empty())
+    text += "Backup:        " + describe(plan.continuous_backup) + "\n";
   text += staleness_of(plan);
   if (!plan.valid_until.is_zero()) {
     text += "Valid until:   " + format_rfc3339(plan.valid_until) + " (for " +
@@ -129,6 +140,7 @@ std::string describe_effects(const Plan& plan, bool is_online) {
           std::to_string(std::min(chosen.certain_index, chosen.kept_index)) +
           ", which are known to be committed\n";
   if (!plan.outlook.objects.empty()) text += "  " + describe_objects(plan.outlook) + "\n";
+  text += describe_additions(plan.continuous_backup);
   if (!plan.forced.empty()) {
     text += "What will be applied but is not known to be committed" +
             std::string(is_online ? "" : " (use --drop-uncertain to discard it)") + ":\n" +

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "coordination/recover/backup/backup_source.h"
 #include "coordination/recover/peers_file.h"
 #include "coordination/recover/recovery.h"
 #include "core/state/views.h"
@@ -112,6 +113,12 @@ void tell_state(const Order& order, const Report& report) {
              {"old_servers", names_and_addresses_of(report.old_configuration)},
              {"new_servers", names_and_addresses_of(order.peers)},
              {"recovery_epoch", report.epoch}});
+  if (const BackupReport& backup = report.continuous_backup; !backup.problem.empty()) {
+    log::warning("recovery: The continuous backup may have changes that were not recovered",
+                 {{"result", describe(backup)}, {"error", backup.problem}});
+  } else if (!backup.location.empty()) {
+    log::info("recovery: Read the continuous backup", {{"result", describe(backup)}});
+  }
   if (report.kept_index > report.certain_index) {
     log::warning("recovery: Applied log entries that were not known to be committed",
                  {{"first", report.certain_index + 1}, {"last", report.kept_index}});
@@ -227,6 +234,7 @@ Result<void> recover_at_start(const Path& data_directory, const std::string& nod
   order.address = address;
   order.way = kWay;
   order.peers = std::move(*peers);
+  order.backup_location = find_backup_location(data_directory);
   auto report = prepare(order, clock);
   if (!report) return failed(report.error(), "");
   if (auto decided = decide(data_directory); !decided) return failed(decided.error(), "");

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "coordination/recover/backup/backup_report.h"
 #include "coordination/recover/outlook.h"
 #include "lib/base/error.h"
 #include "lib/base/file.h"
@@ -85,6 +86,10 @@ struct Inspection {
   Outlook outlook;              // Set by the functions of full_report.h.
   // The IDs of the keys in the server's secrets-key-file, if they are known.
   std::optional<std::vector<std::string>> secret_keys;
+
+  // Set by the functions of full_report.h. This outlook includes what the backup adds.
+  BackupReport continuous_backup;
+  Outlook backup_outlook;
 };
 
 inline constexpr std::size_t kToldEntries = 1'000;

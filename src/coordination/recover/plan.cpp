@@ -5,6 +5,7 @@
 #include <set>
 
 #include "coordination/recover/apart.h"
+#include "coordination/recover/backup/backup_plan.h"
 #include "coordination/recover/json_members.h"
 #include "coordination/recover/witness/witness.h"
 #include "lib/base/checksum.h"
@@ -83,6 +84,20 @@ void prefer_region(const std::string& asked, std::vector<Inspection>* usable) {
   std::ranges::stable_sort(with_best_log(usable), {}, [&asked](const Inspection& report) {
     return std::pair(report.outlook.takeover.has_value(), standby_region_of(report) != asked);
   });
+}
+
+void prefer_backup_reader(std::vector<Inspection>* usable) {
+  // They read at different moments, so a backup that is still growing must not decide.
+  std::ranges::stable_partition(with_best_log(usable), [](const Inspection& report) {
+    return report.continuous_backup.is_newer();
+  });
+}
+
+// From here on, the plan treats the backup's entries as committed entries of the survivor.
+void take_backup(const BackupReport& backup, Inspection* chosen) {
+  chosen->outlook = chosen->backup_outlook;
+  chosen->news_at = backup.until;
+  chosen->uncertain.clear();
 }
 
 std::vector<std::string> warnings_about(const Inspection& chosen) {
@@ -304,9 +319,11 @@ json::object to_object(const Plan& plan) {
 }
 
 std::string id_of(const Plan& plan) {
+  std::string content = json::serialize(to_object(plan));
+  // An earlier release then refuses the plan, instead of applying it without the backup.
+  if (plan.continuous_backup.is_newer()) content += std::to_string(plan.continuous_backup.history);
   char text[17];
-  std::snprintf(text, sizeof text, "%016llx",
-                static_cast<unsigned long long>(checksum64(json::serialize(to_object(plan)))));
+  std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(checksum64(content)));
   return text;
 }
 
@@ -354,19 +371,22 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   }
   const Inspection* asked = find(reports, options.asked_server);
   const std::string asked_region = asked != nullptr ? standby_region_of(*asked) : "";
+  if (!options.ignore_backup) prefer_backup_reader(&sorted->usable);
   prefer_region(asked_region, &sorted->usable);
   prefer_key_holder(&sorted->usable);
   std::ranges::stable_sort(with_best_log(&sorted->usable), {}, &Inspection::is_witness);
-  const Inspection& best = sorted->usable.front();
-  const std::uint64_t certain = certain_of(*sorted);
-  if (certain > best.last_index && !options.up_to) {
+  Inspection& best = sorted->usable.front();
+  const BackupReport backup = plan_backup(best, certain_of(*sorted), options);
+  if (backup.is_newer()) take_backup(backup, &best);
+  const std::uint64_t certain = std::max(certain_of(*sorted), backup.last_index);
+  if (certain > std::max(best.last_index, backup.last_index) && !options.up_to) {
     return no("the log of " + best.node_name + " ends at index " + std::to_string(best.last_index) +
               ", but entries up to " + std::to_string(certain) +
               " are known to be committed, so a Raft log is damaged. Restore it from a copy, or "
               "accept the loss of those entries with --up-to " +
               std::to_string(best.last_index));
   }
-  auto kept = kept_of(best, certain, options);
+  auto kept = backup.is_newer() ? backup.last_index : kept_of(best, certain, options);
   if (!kept) return fail(kept.error());
 
   Plan plan;
@@ -393,13 +413,15 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
     if (entry.index <= certain) continue;
     (entry.index <= *kept ? plan.forced : plan.dropped).push_back(entry);
   }
+  plan.continuous_backup = backup;
   plan.id = id_of(plan);
   plan.outlook = best.outlook;
   plan.valid_until = valid_until(best.outlook, now);
   plan.warnings = warnings_about(best);
   DK_TRY(check_chosen_witness(sorted->usable, &plan.warnings));
   warn_about_regions(*sorted, asked_region, &plan.warnings);
-  if (*kept < best.last_index) {
+  warn_about_backup(sorted->usable, options, &plan);
+  if (*kept < best.last_index && !backup.is_newer()) {
     plan.warnings.emplace_back(
         "The objects and runs in this plan include the effects of the discarded entries. A run "
         "that one of them launched may start again. Apply the plan with --paused to review that.");
@@ -413,6 +435,8 @@ std::string to_json(const Plan& plan) {
   object["id"] = plan.id;
   object["outlook"] = to_value(plan.outlook);
   if (!plan.valid_until.is_zero()) object["valid_until"] = format_rfc3339(plan.valid_until);
+  if (!plan.continuous_backup.location.empty())
+    object["continuous_backup"] = to_value(plan.continuous_backup);
   object["warnings"] = json::value_from(plan.warnings);
   object["overruled_epoch"] = std::to_string(plan.overruled_epoch);
   return json::serialize(object);
@@ -436,6 +460,7 @@ Result<Plan> parse_plan(std::string_view text) {
   plan.lost = read_servers(&members, "lost");
   plan.forced = read_entries(&members, "forced");
   plan.dropped = read_entries(&members, "dropped");
+  DK_ASSIGN(plan.continuous_backup, parse_backup_report(members.value("continuous_backup")));
   plan.id = members.text("id");
   if (!members.value("valid_until").is_null())
     plan.valid_until = parse_rfc3339(members.text("valid_until")).value_or(plan.made_at);

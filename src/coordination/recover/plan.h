@@ -33,6 +33,7 @@ struct PlanOptions {
   bool drop_uncertain = false;         // So are those that nobody knows to be committed.
   bool despite_quorum = false;         // Enough servers are left to go on without a recovery.
   std::string asked_server{};          // Among equal standbys, those of its region are preferred.
+  bool ignore_backup = false;          // Nothing is taken from the continuous backup.
 };
 
 struct Plan {
@@ -66,6 +67,7 @@ struct Plan {
   std::vector<raft::Server> lost;  // Voters of whom there is no report.
   std::vector<ToldEntry> forced;   // Take effect although nobody knows that they were committed.
   std::vector<ToldEntry> dropped;  // Behind kept_index.
+  BackupReport continuous_backup;  // If it is newer, kept_index is its last one.
   // Zero: it does not expire. It is not part of the id, which earlier releases check too.
   Instant valid_until;
 

@@ -63,6 +63,48 @@ TEST(Plan, chooses_a_witness_only_if_it_has_more_and_a_successor_in_its_region) 
   }
 }
 
+Inspection with_backup(Inspection found, std::uint64_t first, std::uint64_t last) {
+  found.continuous_backup = {.location = "/backup",
+                             .entries = last - first + 1,
+                             .first_index = first,
+                             .last_index = last,
+                             .history = 77,
+                             .until = kNow,
+                             .changes = {"token t revoked"},
+                             .changes_total = 1};
+  return parse_report(to_json(found)).value();
+}
+
+TEST(PlanWithBackup, prefers_a_survivor_that_reads_it_and_says_what_it_adds) {
+  const std::vector reports{report("a", {{1, 10}}, 8),
+                            with_backup(report("b", {{1, 10}}, 8), 11, 20)};
+  const Plan plan = parse_plan(to_json(make_plan(reports, despite_quorum(), kNow).value())).value();
+  EXPECT_EQ(plan.chosen.node, "b");
+  EXPECT_EQ(plan.chosen.kept_index, 20U);
+  EXPECT_TRUE(plan.forced.empty());
+  EXPECT_NE(describe_effects(plan, true).find("adds:\n  token t revoked"), std::string::npos);
+}
+
+TEST(PlanWithBackup, fills_in_committed_entries_that_a_damaged_log_lacks) {
+  Inspection damaged = report("a", {{1, 10}}, 10);
+  damaged.missing_up_to = 15;
+  EXPECT_TRUE(make_plan({with_backup(damaged, 11, 15)}, {}, kNow));
+  EXPECT_FALSE(make_plan({with_backup(damaged, 11, 14)}, {}, kNow));
+}
+
+TEST(PlanWithBackup, warns_whenever_it_leaves_newer_changes_out) {
+  const auto expect_unused = [](const std::vector<Inspection>& reports, const PlanOptions& options,
+                                const char* reason) {
+    const Plan plan = make_plan(reports, options, kNow).value();
+    EXPECT_EQ(plan.chosen.kept_index, 10U);
+    EXPECT_NE(plan.warnings.at(0).find(reason), std::string::npos) << plan.warnings.at(0);
+  };
+  const Inspection own = report("a", {{1, 10}}, 8);
+  expect_unused({with_backup(own, 11, 20)}, {.up_to = 10}, "as requested");
+  expect_unused({with_backup(own, 8, 20)}, {}, "contradicts");
+  expect_unused({own, with_backup(report("b", {{1, 9}}, 8), 10, 20)}, despite_quorum(), "b found");
+}
+
 TEST(Plan, chooses_a_standby_only_if_it_has_more_than_the_active_region) {
   for (const std::uint64_t last : {100U, 101U}) {
     std::vector reports{report("a", {{1, last}}, 98), report("b", {{1, 100}}, 98)};

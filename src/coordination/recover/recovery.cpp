@@ -6,6 +6,7 @@
 #include <bit>
 #include <functional>
 
+#include "coordination/recover/backup/backup_replay.h"
 #include "coordination/recover/fence.h"
 #include "coordination/recover/left_behind.h"
 #include "coordination/recover/new_epoch.h"
@@ -16,6 +17,7 @@
 #include "core/state/commands.h"
 #include "core/state/machine.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 #include "lib/base/checksum.h"
 #include "lib/base/random.h"
 #include "lib/base/try.h"
@@ -63,34 +65,25 @@ std::uint64_t rank_of(std::uint64_t index) {
   return (static_cast<std::uint64_t>(shift) << (kExactBits - 1)) + (index >> shift);
 }
 
-// Copies the state that was found, applies the entries up to `kept_index` and the
-// record; gives the snapshot's manifest.
-Result<std::string> make_state(const StateSource& found, const raft::LogContents& log,
-                               const Order& order, const store::Recovery& record, Report* report) {
-  const Path target = prepared_state(order.data_directory);
-  if (!found.database.empty()) {
-    DK_TRY(store::copy_offline(found.database, target / "db"));
-  }
-  auto store = store::Store::open(target);
-  if (!store) return fail(store.error());
-  DK_ASSIGN(auto machine, state::Machine::open(**store, [](state::Changes, std::uint64_t) {}));
-  DK_ASSIGN(const auto replayed, replay(*machine, log, report->kept_index));
-  report->replayed_entries = replayed;
+// Applies the entry that records the recovery, and returns the snapshot's manifest.
+Result<std::string> record_recovery(state::Machine& machine, const store::Reader& rows,
+                                    const Order& order, const store::Recovery& record,
+                                    Report* report) {
   store::RecordRecoveryCommand command;
   *command.mutable_recovery() = record;
   std::vector<raft::Command> commands{state::make_command(state::Kind::RecordRecovery, command)};
   store::RaiseFenceCommand raise;
   *raise.mutable_now() = record.at();
   commands.push_back(state::make_command(state::Kind::RaiseFence, raise));
-  DK_ASSIGN(const auto regions, state::read_regions((*store)->reader()));
+  DK_ASSIGN(const auto regions, state::read_regions(rows));
   report->is_paused = order.is_paused.value_or(state::is_takeover(regions, record));
   if (report->is_paused)
     commands.push_back(state::make_pause_command(model::get_time(record.at()), order.by));
   std::vector<raft::CommandView> views;
   for (const raft::Command& one : commands)
     views.push_back({one.kind, one.version, 0, one.payload});
-  DK_TRY(machine->apply(first_index_of(*report), views));
-  return machine->take_snapshot();
+  DK_TRY(machine.apply(first_index_of(*report), views));
+  return machine.take_snapshot();
 }
 
 Result<std::uint64_t> kept_index(const Order& order, const raft::LogContents& log,
@@ -139,14 +132,30 @@ Result<std::string> carry_over(const Order& order, const raft::LogContents& log,
                                Report* report) {
   DK_ASSIGN(const auto found, find_state(order.data_directory, log));
   const std::uint64_t held = std::max(log.last_index(), found.applied_index);
-  DK_TRY(check_losses(order, log, held));
   DK_TRY(check_log_unchanged(order, held));
-  DK_ASSIGN(const auto kept, kept_index(order, log, found.applied_index));
-  report->kept_index = kept;
-  report->epoch = epoch_after(std::max(report->old_identity.recovery_epoch, order.overruled_epoch),
-                              kept, system_random().next());
-  report->certain_index = std::max(log.certain_index, found.applied_index);
-  return make_state(found, log, order, record_of(order, *report, clock.wall()), report);
+  const Path target = prepared_state(order.data_directory);
+  if (!found.database.empty()) DK_TRY(store::copy_offline(found.database, target / "db"));
+  DK_ASSIGN(const auto store, store::Store::open(target));
+  DK_ASSIGN(auto machine, state::Machine::open(*store, [](state::Changes, std::uint64_t) {}));
+  const raft::Identity& old = report->old_identity;
+  BackupReport& backup = report->continuous_backup;
+  if (BackupSource source(order.backup_location); !source.location().empty()) {
+    DK_ASSERT(!order.up_to);
+    DK_ASSIGN(report->replayed_entries, replay(*machine, log, log.certain_index));
+    const SurvivorCopy survivor{
+        old.node_name, {old.cluster_id, old.recovery_epoch}, log, *machine, store->reader()};
+    DK_ASSIGN(backup, replay_backup(source, survivor, order.backup_end));
+  }
+  DK_TRY(check_losses(order, log, std::max(held, backup.last_index)));
+  DK_ASSIGN(report->kept_index,
+            backup.is_newer() ? backup.last_index : kept_index(order, log, found.applied_index));
+  DK_ASSIGN(const auto replayed, replay(*machine, log, report->kept_index));
+  report->replayed_entries += replayed;
+  report->epoch = epoch_after(std::max(old.recovery_epoch, order.overruled_epoch),
+                              report->kept_index, system_random().next());
+  report->certain_index = std::max({log.certain_index, found.applied_index, backup.last_index});
+  const store::Recovery record = record_of(order, *report, clock.wall());
+  return record_recovery(*machine, store->reader(), order, record, report);
 }
 
 Result<void> make_log(const Order& order, const Report& report, std::string manifest) {

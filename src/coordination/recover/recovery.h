@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "coordination/recover/backup/backup_report.h"
 #include "coordination/recover/join_mark.h"
 #include "coordination/rpc/recovery_calls.h"
 #include "lib/base/clock.h"
@@ -58,6 +59,11 @@ struct Order {
   std::map<std::string, rpc::LogEnd> followers{};
   std::uint64_t overruled_epoch = 0;
   std::vector<raft::Server> overruled_servers{};
+
+  // The continuous backup to take newer entries from; empty: none. Without an end, which only a
+  // plan can set, the recovery takes what it can read.
+  std::string backup_location{};
+  rpc::BackupEnd backup_end{};
 };
 
 struct Report {
@@ -72,6 +78,7 @@ struct Report {
   std::uint64_t kept_index = 0;
   std::uint64_t replayed_entries = 0;  // That the state had not seen yet.
   bool is_paused = false;
+  BackupReport continuous_backup{};
 };
 
 // Tells whether two servers of one group have the same peers.json.

@@ -1,6 +1,7 @@
 #include "coordination/recover/report.h"
 
 #include "coordination/recover/json_members.h"
+#include "lib/base/try.h"
 
 namespace dkron::recover {
 namespace {
@@ -88,6 +89,10 @@ std::string to_json(const Inspection& found) {
   object["digest"] = found.digest;
   object["fenced_by"] = std::to_string(found.fenced_by);
   object["outlook"] = to_value(found.outlook);
+  if (!found.continuous_backup.location.empty()) {
+    object["continuous_backup"] = to_value(found.continuous_backup);
+    object["backup_outlook"] = to_value(found.backup_outlook);
+  }
   if (found.secret_keys) object["secret_keys"] = json::value_from(*found.secret_keys);
   return json::serialize(object);
 }
@@ -129,6 +134,8 @@ Result<Inspection> parse_report(std::string_view text) {
   auto outlook = parse_outlook(members.value("outlook"));
   if (!outlook) return fail(outlook.error());
   found.outlook = std::move(*outlook);
+  DK_ASSIGN(found.continuous_backup, parse_backup_report(members.value("continuous_backup")));
+  DK_ASSIGN(found.backup_outlook, parse_outlook(members.value("backup_outlook")));
   if (auto keys = json::try_value_to<std::vector<std::string>>(members.value("secret_keys")))
     found.secret_keys = std::move(*keys);
   if (auto read = members.result(); !read) return fail(read.error());

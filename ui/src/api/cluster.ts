@@ -21,6 +21,7 @@ export type RecoveryPlan = Pick<
   Plan,
   'id' | 'recovery_epoch' | 'overruled_epoch' | 'stale_seconds' | 'outlook' | 'valid_until' | 'warnings'
 > & {
+  continuous_backup?: Plan['continuous_backup'];
   chosen: Pick<Plan['chosen'], 'node' | 'news_at' | 'mends'>;
   others: Pick<Plan['others'][number], 'node' | 'lacks' | 'alone' | 'damage' | 'recovery_epoch'>[];
   lost: Pick<Plan['lost'][number], 'id'>[];
@@ -71,6 +72,7 @@ export const useJobDiff = (server: string) =>
       get<{
         total: number;
         jobs: JobDifference[];
+        includes_holds?: boolean;
         objects_total?: number;
         objects?: (Pick<JobDifference, 'name' | 'difference'> & { kind: string })[];
       }>(`v1/recovery/diff?server=${encodeURIComponent(server)}`, signal),

@@ -54,7 +54,7 @@ void Coordinator::survey_servers(std::function<void(Survey)> done) {
 
 // ---- Recovery
 
-void Coordinator::plan(SurveyTargets targets, OnPlan done) {
+void Coordinator::plan(SurveyTargets targets, bool ignore_backup, OnPlan done) {
   if (standing().has_leader) targets.members.clear();
   // Lost servers make both the survey and the ping wait, so they run together.
   const auto silent = std::make_shared<std::vector<std::string>>();
@@ -67,15 +67,16 @@ void Coordinator::plan(SurveyTargets targets, OnPlan done) {
     });
   }
   take_survey(services_.client.recovery(), standing(), targets,
-              [this, silent, done = std::move(done)](Survey found) {
+              [this, silent, ignore_backup, done = std::move(done)](Survey found) {
                 found.silent = *silent;
                 const auto survivors = find_survivors(found);
                 if (!survivors) return done(fail(survivors.error()));
-                inspect(std::move(found), *survivors, done);
+                inspect(std::move(found), *survivors, ignore_backup, done);
               });
 }
 
-void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survivors, OnPlan done) {
+void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survivors,
+                          bool ignore_backup, OnPlan done) {
   struct Reports {
     Survey survey;
     OnPlan done;
@@ -86,7 +87,7 @@ void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survi
   const auto reports =
       std::make_shared<Reports>(Reports{std::move(survey), std::move(done), survivors.size()});
   for (const rpc::Standing& server : survivors) {
-    const auto on_report = [this, reports,
+    const auto on_report = [this, reports, ignore_backup,
                             name = server.node_name](const Result<std::string>& text) {
       auto report = text.and_then([](const std::string& json) { return parse_report(json); });
       if (report) {
@@ -96,7 +97,8 @@ void Coordinator::inspect(Survey survey, const std::vector<rpc::Standing>& survi
       }
       if (--reports->open > 0) return;
       if (reports->error) return reports->done(fail(*reports->error));
-      const auto made = make_online_plan(reports->survey, reports->list, services_.clock.wall());
+      const auto made =
+          make_online_plan(reports->survey, reports->list, services_.clock.wall(), ignore_backup);
       if (!made) return reports->done(made);
       check_lost(reports->survey, *made, reports->done);
     };
@@ -130,27 +132,30 @@ void Coordinator::apply(Confirmation confirmation, OnPlan done) {
     std::ranges::move(targets.live_servers, std::back_inserter(targets.other_servers));
     targets.live_servers.clear();
   }
-  plan(std::move(targets), [this, confirmation = std::move(confirmation),
-                            done = std::move(done)](Result<OnlinePlan> made) {
-    if (!made) return done(std::move(made));
-    made->order.is_paused =
-        confirmation.is_paused.value_or(made->plan.outlook.takeover.has_value());
-    if (!confirmation.plan_id.empty()) {
-      const auto confirmed = confirm(confirmation.plan_id, services_.clock.wall(), &*made);
-      if (!confirmed) return done(fail(confirmed.error()));
-    }
-    if (confirmation.plan_id.empty() && made->order.overruled_epoch != 0) {
-      return done(fail(ErrorCode::Conflict,
-                       "recovery refused: this server is fenced, so the plan undoes an earlier "
-                       "recovery. Review it with POST /v1/recovery/plan, and send its id"));
-    }
-    made->order.by = confirmation.by;
-    const auto on_accepted = [made, done](const Result<void>& accepted) {
-      done(accepted ? made : fail(accepted.error()));
-    };
-    if (is_self(made->chosen_address)) return services_.local.recover(made->order, on_accepted);
-    services_.client.recovery().recover(made->chosen_address, made->order, on_accepted);
-  });
+  const bool ignore_backup = confirmation.ignore_backup;
+  plan(
+      std::move(targets), ignore_backup,
+      [this, confirmation = std::move(confirmation),
+       done = std::move(done)](Result<OnlinePlan> made) {
+        if (!made) return done(std::move(made));
+        made->order.is_paused =
+            confirmation.is_paused.value_or(made->plan.outlook.takeover.has_value());
+        if (!confirmation.plan_id.empty()) {
+          const auto confirmed = confirm(confirmation.plan_id, services_.clock.wall(), &*made);
+          if (!confirmed) return done(fail(confirmed.error()));
+        }
+        if (confirmation.plan_id.empty() && made->order.overruled_epoch != 0) {
+          return done(fail(ErrorCode::Conflict,
+                           "recovery refused: this server is fenced, so the plan undoes an earlier "
+                           "recovery. Review it with POST /v1/recovery/plan, and send its id"));
+        }
+        made->order.by = confirmation.by;
+        const auto on_accepted = [made, done](const Result<void>& accepted) {
+          done(accepted ? made : fail(accepted.error()));
+        };
+        if (is_self(made->chosen_address)) return services_.local.recover(made->order, on_accepted);
+        services_.client.recovery().recover(made->chosen_address, made->order, on_accepted);
+      });
 }
 
 // ---- Fenced servers

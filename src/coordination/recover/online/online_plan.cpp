@@ -53,6 +53,10 @@ std::string stable_id(const Plan& plan) {
   std::string text = plan.chosen.node + "\n" + plan.chosen.digest + "\n";
   for (const Plan::Other& other : plan.others) text += other.node + "\n" + other.digest + "\n";
   text += std::to_string(plan.overruled_epoch);
+  // Not its end: a site that is only cut off keeps extending the backup.
+  if (const BackupReport& backup = plan.continuous_backup; backup.is_newer())
+    text +=
+        backup.problem.empty() ? "\nbackup" : "\nbackup to " + std::to_string(backup.last_index);
   std::array<char, 17> id{};
   std::snprintf(id.data(), id.size(), "%016" PRIx64, checksum64(text));
   if (plan.valid_until.is_zero()) return id.data();
@@ -93,8 +97,9 @@ Result<std::vector<rpc::Standing>> find_survivors(const Survey& survey) {
 }
 
 Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Inspection>& reports,
-                                    Instant now) {
+                                    Instant now, bool ignore_backup) {
   PlanOptions options;
+  options.ignore_backup = ignore_backup;
   options.asked_server = survey.reachable.front().node_name;
   auto plan = make_plan(reports, options, now);
   // The request was valid; it is the cluster that does not allow it.
@@ -104,6 +109,8 @@ Result<OnlinePlan> make_online_plan(const Survey& survey, const std::vector<Insp
   rpc::RecoveryOrder& order = online.order;
   order.node_name = online.plan.chosen.node;
   order.recovery_epoch = online.plan.recovery_epoch;
+  const BackupReport& backup = online.plan.continuous_backup;
+  order.backup_end = {backup.last_index, backup.history};
   order.log_end.index = online.plan.chosen.last_index;
   for (const rpc::Standing& server : survey.reachable) {
     if (server.cluster_id != online.plan.cluster_id ||
@@ -126,7 +133,7 @@ Result<void> confirm(const std::string& id, Instant now, OnlinePlan* current) {
   const auto parts = split_at(id, '-');
   const bool expires = parts.size() == 2 && parts[1].size() <= 10 && whole_number(parts[1]);
   if ((expires ? parts[0] : std::string_view(id)) != split_at(current->plan.id, '-')[0]) {
-    return refuse_online("the survivors or their data have changed since plan " + id +
+    return refuse_online("the survivors, their data or the backup have changed since plan " + id +
                          " was made. Make a new plan");
   }
   if (expires && !current->order.is_paused) {

@@ -1,5 +1,6 @@
 #include "coordination/recover/online/transition.h"
 
+#include "coordination/recover/backup/backup_source.h"
 #include "lib/base/log.h"
 #include "lib/base/try.h"
 
@@ -8,12 +9,19 @@ namespace {
 
 Result<void> recover_from_own_data(const rpc::RecoveryOrder& request, const Path& data,
                                    const std::string& rpc_address) {
-  DK_ASSIGN(const auto report, prepare(order_for(request, data, rpc_address), system_clock()));
+  Order order = order_for(request, data, rpc_address);
+  if (order.backup_end.index != 0) {
+    order.backup_location = find_backup_location(data);
+    if (order.backup_location.empty())
+      return fail(ErrorCode::Conflict, "this server has no continuous backup. Make a new plan");
+  }
+  DK_ASSIGN(const auto report, prepare(order, system_clock()));
   DK_TRY(decide(data));
   DK_ASSIGN(const auto backup, finish(data));
   log::warning("recovery: Recovered the cluster from this server's data",
                {{"last_index", report.last_index},
                 {"certain_index", report.certain_index},
+                {"entries_from_backup", report.continuous_backup.entries},
                 {"recovery_epoch", report.epoch},
                 {"backup", backup.string()}});
   return {};
@@ -62,6 +70,7 @@ Order order_for(const rpc::RecoveryOrder& request, const Path& data,
   order.followers = request.followers;
   order.overruled_epoch = request.overruled_epoch;
   order.overruled_servers = request.overruled_servers;
+  order.backup_end = request.backup_end;
   return order;
 }
 

@@ -15,13 +15,15 @@ using recover::Coordinator;
 
 Result<Coordinator::Confirmation> read_confirmation(const Exchange& exchange) {
   DK_TRY(check_no_parameters(exchange));
-  const auto fields = read_fields(exchange, {"id", "paused"});
+  const auto fields = read_fields(exchange, {"id", "paused", "ignore_backup"});
   if (!fields) return fail(fields.error());
   auto id = read_text_field(*fields, "id");
   if (!id) return fail(id.error());
   DK_ASSIGN(const auto is_paused, read_bool_field(*fields, "paused"));
+  DK_ASSIGN(const auto ignore_backup, read_bool_field(*fields, "ignore_backup"));
   return Coordinator::Confirmation{std::move(*id), is_paused,
-                                   state::caller_text(caller_of(exchange))};
+                                   state::caller_text(caller_of(exchange)),
+                                   ignore_backup.value_or(false)};
 }
 
 Result<std::vector<std::string>> read_object_ids(const boost::json::object& fields) {
@@ -53,9 +55,12 @@ Coordinator::OnServer respond_with_server(const ExchangePtr& exchange) {
 }
 
 void post_plan(Coordinator& coordinator, const ExchangePtr& exchange) {
-  if (auto fields = read_fields(*exchange, {}); !fields) return exchange->error(fields.error());
+  const auto fields = read_fields(*exchange, {"ignore_backup"});
+  if (!fields) return exchange->error(fields.error());
+  const auto ignore_backup = read_bool_field(*fields, "ignore_backup");
+  if (!ignore_backup) return exchange->error(ignore_backup.error());
   exchange->audit().set_changed(false);
-  coordinator.plan(respond_with_plan(exchange));
+  coordinator.plan(ignore_backup->value_or(false), respond_with_plan(exchange));
 }
 
 void post_apply(Coordinator& coordinator, const ExchangePtr& exchange) {

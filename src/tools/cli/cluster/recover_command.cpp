@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "coordination/recover/backup/backup_source.h"
+#include "coordination/recover/full_report.h"
 #include "coordination/recover/ingest.h"
 #include "coordination/recover/report.h"
 #include "lib/base/try.h"
@@ -15,7 +17,11 @@ namespace {
 
 constexpr Option kEntries{"entries", Type::String, "",
                           "Describe the log entries in this range, given as FIRST..LAST"};
-constexpr std::array kInspectOptions{kDataDir, kApiAddr, kFormat, kEntries, kSecretsKeyFile};
+constexpr Option kInspectedBackup{
+    "backup", Type::String, "",
+    "Directory or S3 prefix of the continuous backup. Defaults to the one that the server used."};
+constexpr std::array kInspectOptions{kDataDir, kApiAddr,         kFormat,
+                                     kEntries, kInspectedBackup, kSecretsKeyFile};
 
 Result<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::string& text) {
   const auto dots = text.find("..");
@@ -53,12 +59,17 @@ Result<int> show_entries(const Flags& flags) {
   return 0;
 }
 
-Result<recover::Inspection> inspect_directory(const Path& data) {
+Result<recover::Inspection> inspect_directory(const Flags& flags) {
+  DK_ASSIGN(const Path data, data_directory(flags));
   for (const Path& file : recover::find_misplaced_peers_files(data)) {
     std::fprintf(stderr, "warning: the server ignores %s; to recover with it, move it into %s\n",
                  file.c_str(), (data / "raft").c_str());
   }
-  return report_on(data);
+  if (!flags.has("backup")) return report_on(data);
+  const std::string location = flags.get("backup", kInspectOptions);
+  if (location.empty()) return usage_error("--backup must name a directory or an S3 prefix");
+  recover::BackupSource backup(recover::absolute_location(location));
+  return recover::report_on_directory(data, system_clock().wall(), &backup);
 }
 
 Result<int> inspect(const Flags& flags) {
@@ -66,7 +77,7 @@ Result<int> inspect(const Flags& flags) {
   auto as_json = wants_json(flags, kInspectOptions);
   if (!as_json) return fail(as_json.error());
   auto found = flags.has("api-addr") ? read_report(flags.get("api-addr", kInspectOptions), flags)
-                                     : data_directory(flags).and_then(inspect_directory);
+                                     : inspect_directory(flags);
   if (!found) return failed(found.error());
   DK_ASSIGN(const auto keys, read_key_file(flags));
   if (keys) found->secret_keys = keys->ids();
@@ -89,6 +100,8 @@ Command recover_command() {
   look.run = inspect;
   look.takes_api_variable = true;
   look.rules = {{"data-dir", FlagRule::Kind::Excludes, "api-addr"},
+                {"backup", FlagRule::Kind::Excludes, "api-addr"},
+                {"backup", FlagRule::Kind::Excludes, "entries"},
                 {"entries", FlagRule::Kind::Excludes, "api-addr"}};
   Command plan;
   plan.name = "plan";

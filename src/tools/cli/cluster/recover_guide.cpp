@@ -52,6 +52,7 @@ Result<recover::Plan> choose(const std::vector<recover::Inspection>& reports,
                              const std::string& file, const recover::DataDirectories& directories,
                              const Flags& flags) {
   recover::PlanOptions options;
+  options.ignore_backup = flags.is_on("ignore-backup");
   auto plan = recover::make_plan(reports, options, system_clock().wall());
   if (!plan) return plan;
   print_line("\n" + describe(*plan, file, directories));

@@ -14,8 +14,8 @@ constexpr Option kOnlineAddress{"api-addr", Type::String, "",
                                 "Recover running servers, through the HTTP API of any survivor"};
 constexpr Option kOnlineDryRun{"dry-run", Type::Bool, "", "Show the plan, and change nothing"};
 constexpr Option kOnlineYes{"yes", Type::Bool, "", "Apply the plan without asking"};
-constexpr std::array kOnlineOptions{kOnlineAddress, kDataDir, kOnlineDryRun, kRecoverPaused,
-                                    kOnlineYes};
+constexpr std::array kOnlineOptions{kOnlineAddress, kDataDir,      kOnlineDryRun,
+                                    kRecoverPaused, kIgnoreBackup, kOnlineYes};
 
 // Each survivor verifies the checksums of its whole state first.
 constexpr Duration kPlanTimeout = minutes(3);
@@ -32,8 +32,15 @@ std::string last_error_of(const ApiClient& client) {
   return text_of(object_in(client.ask("GET", "/v1/recovery", {}, kPollTimeout)), "last_error");
 }
 
-Result<json::object> request_plan(const ApiClient& client) {
-  auto plan = client.call("POST", "/v1/recovery/plan", {}, kPlanTimeout).and_then(parse);
+// A server of an earlier release refuses the field, so it is sent only if it is set.
+std::string with_backup_choice(json::object body, const Flags& flags) {
+  if (flags.is_on("ignore-backup")) body["ignore_backup"] = true;
+  return json::serialize(body);
+}
+
+Result<json::object> request_plan(const ApiClient& client, const Flags& flags) {
+  auto plan = client.call("POST", "/v1/recovery/plan", with_backup_choice({}, flags), kPlanTimeout)
+                  .and_then(parse);
   if (!plan) return failed(plan.error());
   if (!plan->is_object() || !plan->get_object().contains("chosen") ||
       !plan->at("chosen").is_object())
@@ -46,11 +53,12 @@ bool is_takeover(const json::object& plan) {
   return outlook != nullptr && outlook->is_object() && outlook->get_object().contains("takeover");
 }
 
-Result<int> apply_online(const ApiClient& client, const json::object& plan, bool is_paused) {
+Result<int> apply_online(const ApiClient& client, const json::object& plan, bool is_paused,
+                         const Flags& flags) {
   const std::string chosen = text_of(plan.at("chosen").get_object(), "node");
   const auto accepted =
       client.call("POST", "/v1/recovery/apply?by=" + net::encode_query(recover::operator_name()),
-                  json::serialize(json::object{{"id", text_of(plan, "id")}, {"paused", is_paused}}),
+                  with_backup_choice({{"id", text_of(plan, "id")}, {"paused", is_paused}}, flags),
                   kPlanTimeout);
   if (!accepted) return failed(accepted.error());
   print_line("Recovering from " + chosen + "...");
@@ -109,7 +117,7 @@ Result<std::string> wait_for_leader(const ApiClient& client, bool accepts_witnes
 
 Result<int> recover_online(const Flags& flags) {
   const ApiClient servers = client_of(flags);
-  const auto plan = request_plan(servers);
+  const auto plan = request_plan(servers, flags);
   if (!plan) return fail(plan.error());
   // Which of several servers responds is chance, and must not decide that a recovery is undone.
   if (servers.base_urls().size() > 1 && text_of(*plan, "overruled_epoch") != "0") {
@@ -129,11 +137,11 @@ Result<int> recover_online(const Flags& flags) {
   print_line(
       "\nThe recovery is final. Lost servers that come back with their old data are fenced.");
   if (config::read_bool(flags.get("yes", kOnlineOptions)))
-    return apply_online(client, *plan, is_paused);
+    return apply_online(client, *plan, is_paused, flags);
   if (::isatty(STDIN_FILENO) == 0)
     return failed(
         {ErrorCode::Canceled, "no terminal to confirm on: add --yes. Nothing was changed"});
-  if (says_yes("Recover the cluster now?")) return apply_online(client, *plan, is_paused);
+  if (says_yes("Recover the cluster now?")) return apply_online(client, *plan, is_paused, flags);
   print_line("Nothing was changed.");
   return 1;
 }

@@ -24,7 +24,7 @@ constexpr Option kAddress{"address", Type::String, "",
 constexpr Option kDryRun{"dry-run", Type::Bool, "",
                          "Apply the plan in a temporary directory and show the result"};
 
-constexpr std::array kPlanOptions{kOut, kFormat, kUpTo, kDropUncertain, kForcePlan};
+constexpr std::array kPlanOptions{kOut, kFormat, kUpTo, kDropUncertain, kIgnoreBackup, kForcePlan};
 constexpr Option kDespite{"force", Type::Bool, "",
                           "Apply the plan even if a lost server is reachable"};
 constexpr std::array kApplyOptions{kPlan, kDataDir, kAddress, kDryRun, kDespite, kRecoverPaused};
@@ -33,6 +33,7 @@ Result<recover::PlanOptions> read_plan_options(const Flags& flags) {
   recover::PlanOptions options;
   options.drop_uncertain = config::read_bool(flags.get("drop-uncertain", kPlanOptions));
   options.despite_quorum = config::read_bool(flags.get("force", kPlanOptions));
+  options.ignore_backup = flags.is_on("ignore-backup");
   if (flags.has("up-to")) {
     const std::int64_t index = config::read_int(flags.get("up-to", kPlanOptions));
     if (index < 1) return usage_error("--up-to must be a log index of 1 or higher");

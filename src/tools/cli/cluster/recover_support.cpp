@@ -73,6 +73,10 @@ void add_log(const recover::Inspection& found, Rows* rows) {
                                   count_text(found.jobs, "job") + "): " +
                                   (found.state_problem.empty() ? "intact" : found.state_problem));
   if (!found.outlook.objects.empty()) rows->emplace_back("Holds", describe_objects(found.outlook));
+  if (const recover::BackupReport& backup = found.continuous_backup; !backup.location.empty()) {
+    rows->emplace_back("Backup",
+                       describe(backup) + (backup.problem.empty() ? "" : "; " + backup.problem));
+  }
   const std::string secrets =
       found.secret_keys ? state::describe_undecryptable(found.outlook.secrets, *found.secret_keys)
                         : "";

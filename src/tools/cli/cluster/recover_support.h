@@ -22,6 +22,8 @@ inline constexpr Option kRecoverPaused{
     "paused", Type::Bool, "",
     "Start with the scheduler paused, until `dkron scheduler resume`.\n"
     "This is the default when a standby region takes over."};
+inline constexpr Option kIgnoreBackup{"ignore-backup", Type::Bool, "",
+                                      "Take no newer changes from the continuous backup"};
 
 inline std::optional<bool> paused_flag(const Flags& flags) {
   return flags.has("paused") ? std::optional(flags.is_on("paused")) : std::nullopt;

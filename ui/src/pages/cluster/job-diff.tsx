@@ -86,6 +86,11 @@ export function JobDiff({ server }: { server: string }) {
       {data && !data.objects && (
         <p className="note">Only jobs were compared, because a server runs an older release.</p>
       )}
+      {data?.objects && !data.includes_holds && (
+        <p className="note">
+          Holds, drains and pauses were not compared, because a server runs an older release.
+        </p>
+      )}
       {data?.objects && data.objects.length > 0 && (
         <>
           <p className="note">

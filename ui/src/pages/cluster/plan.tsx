@@ -50,7 +50,8 @@ function Listing({ title, text, items, total }: ListingProps) {
 }
 
 export function Plan({ plan }: { plan: RecoveryPlan }) {
-  const { chosen, others, stale_seconds: stale } = plan;
+  const { chosen, others, stale_seconds: stale, continuous_backup: backup } = plan;
+  const usesBackup = !!backup?.entries;
   const takeover = plan.outlook?.takeover;
   return (
     <>
@@ -82,17 +83,23 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
             <ShortList items={others.map((other) => describeFollower(plan, other))} />
           </Fact>
         )}
+        {backup && (
+          <Fact name="Backup">
+            <code>{backup.location}</code>{' '}
+            {usesBackup ? 'adds newer changes.' : backup.problem ? 'is not used.' : 'has nothing newer.'}
+          </Fact>
+        )}
         <Fact name="Staleness">
           {stale === undefined ? (
             'Unknown.'
           ) : (
             <>
-              <strong>Up to {formatDuration(stale * 1000)}.</strong> {chosen.node}{' '}
+              <strong>Up to {formatDuration(stale * 1000)}.</strong> {usesBackup ? 'The backup' : chosen.node}{' '}
               {takeover ? 'has all changes up to' : 'received its last change at'}{' '}
-              <Moment at={takeover?.synced_at ?? chosen.news_at} />.
+              <Moment at={usesBackup ? backup.until : (takeover?.synced_at ?? chosen.news_at)} />.
             </>
           )}{' '}
-          Changes that did not reach a survivor are lost.
+          Changes that did not reach a survivor{usesBackup && ' or the backup'} are lost.
         </Fact>
         {plan.valid_until && (
           <Fact name="Valid until">
@@ -100,6 +107,12 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
           </Fact>
         )}
       </dl>
+      <Listing
+        title="Changes from the backup"
+        text="No survivor has them. They are recovered, together with the records of runs."
+        items={(backup?.changes ?? []).map((change, index) => `${index + 1}. ${change}`)}
+        total={backup?.changes_total}
+      />
       {takeover ? (
         <Listing
           title={`Jobs that may have run in ${takeover.from}`}

@@ -34,10 +34,12 @@ function NextSteps({ plan, isPaused }: { plan: RecoveryPlan; isPaused: boolean }
 }
 
 export default function RecoveryDialog({ onClose }: { onClose: () => void }) {
+  const [ignoresBackup, setIgnoresBackup] = useState(false);
+  const options = ignoresBackup ? { ignore_backup: true } : undefined;
   // The plan must not change while the operator reads it. The server refuses one that is out of date.
   const planning = useQuery({
-    queryKey: ['recovery-plan'],
-    queryFn: () => post<RecoveryPlan>('v1/recovery/plan'),
+    queryKey: ['recovery-plan', ignoresBackup],
+    queryFn: () => post<RecoveryPlan>('v1/recovery/plan', options),
     staleTime: 'static',
     refetchInterval: false,
     retry: false,
@@ -63,6 +65,11 @@ export default function RecoveryDialog({ onClose }: { onClose: () => void }) {
         {plan && apply.isIdle && (
           <>
             <Plan plan={plan} />
+            {(ignoresBackup || !!plan.continuous_backup?.entries) && (
+              <Check value={ignoresBackup} onChange={setIgnoresBackup}>
+                Leave out the changes from the backup
+              </Check>
+            )}
             <Check value={isPaused} onChange={setPaused}>
               Start with the scheduler paused
             </Check>
@@ -98,7 +105,7 @@ export default function RecoveryDialog({ onClose }: { onClose: () => void }) {
             type="button"
             className="danger"
             disabled={!isConfirmed}
-            onClick={() => apply.mutate({ id: plan.id, paused: isPaused })}
+            onClick={() => apply.mutate({ id: plan.id, paused: isPaused, ...options })}
           >
             {takeover ? `Take over in ${takeover.to}` : `Recover from ${plan.chosen.node}`}
           </button>
