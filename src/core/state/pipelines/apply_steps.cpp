@@ -119,6 +119,10 @@ Result<void> trigger_children(Txn& txn, PipelineEditor* pipeline, const store::J
   for (const std::string& name : state.dependent_jobs()) {
     DK_ASSIGN(const auto child, txn.find<store::JobDefinition>(store::keys::definition(name)));
     if (!child || !follows(*child, has_succeeded)) continue;
+    if (name == state.name()) {  // Its trigger would be taken for the turn of a queued run.
+      DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+      if (version >= kStartRulesVersion) continue;
+    }
     DK_ASSIGN(const bool starts,
               is_triggered(txn, pipeline, *child, state.name(), follow_up.root()));
     if (starts) follow_up.add_children(name);
