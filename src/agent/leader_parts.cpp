@@ -82,7 +82,8 @@ archive::TenureKeeper::Services tenure_services(const LeaderParts::Services& ser
       command.set_key_generation(trust::key_generation(core.managed()->keeper().view()->keys()));
     return command;
   };
-  const auto start_backup = [&parts, &replica](std::uint64_t tenure) {
+  const auto start_backups = [&parts, &replica](std::uint64_t tenure) {
+    parts.snapshots.start();
     const raft::Identity identity = replica.raft().identity();
     if (parts.backup != nullptr)
       parts.backup->start({{identity.cluster_id, identity.recovery_epoch}, tenure});
@@ -90,7 +91,7 @@ archive::TenureKeeper::Services tenure_services(const LeaderParts::Services& ser
   return {core.loop(),     system_clock(),
           system_random(), [&replica] { return replica.cluster_version(); },
           describe,        std::bind_front(propose_one, std::ref(parts.leader)),
-          start_backup};
+          start_backups};
 }
 
 leader::Processing::ProcessorList all_processors(const Core& core,
@@ -155,7 +156,7 @@ LeaderParts::LeaderParts(const Services& services)
   leader.add_duty(leader::Duty::of(version_keeper));
   leader.add_duty(leader::Duty::of(region_keeper));
   leader.add_duty({.stop = [this] { tenure.stop(); }});
-  leader.add_duty(leader::Duty::of(snapshots));
+  leader.add_duty({.stop = [this] { snapshots.stop(); }});
   if (const config::Snapshots& settings = core.config().snapshots; settings.is_continuous) {
     const Path staging = core.config().data_dir / "snapshot-uploads";
     backup = std::make_unique<archive::Uploader>(

@@ -31,6 +31,12 @@ Result<Continuation> follow_timeline(Repository& repository, const Timeline& tim
                                      LogPosition at) {
   Continuation found;
   std::string obstacle = "the next changes are missing";
+  // A rehearsal during the outage continues the survivor's state just as production would have.
+  std::uint64_t copied_after = UINT64_MAX;
+  for (const store::Tenure& tenure : timeline.lineage.tenures().list()) {
+    if (tenure.is_copy() && tenure.first_index() > at.index)
+      copied_after = std::min(copied_after, tenure.first_index() - 1);
+  }
   std::size_t bytes = 0;
   for (const BackupFile& segment : timeline.segments) {
     if (segment.last <= at.index || segment.first > at.index + 1) continue;
@@ -47,6 +53,10 @@ Result<Continuation> follow_timeline(Repository& repository, const Timeline& tim
     if (!fits_history(*entries, at)) {
       if (found.entries.empty()) return found;
       continue;
+    }
+    if (segment.last > copied_after) {
+      obstacle = "a server with a copied or new data directory wrote the next changes";
+      break;
     }
     for (BackupEntry& entry : *entries) {
       if (entry.previous != at.index) continue;

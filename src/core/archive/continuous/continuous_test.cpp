@@ -63,10 +63,13 @@ class ContinuousBackup : public testing::Test {
   }
   WriterId writer() const { return {id_, state::Lineage(tenures_).current().id()}; }
   // From then on, the files have format 2.
-  void elect(std::uint64_t tenure) {
+  void elect(std::uint64_t tenure, bool is_copy = false) {
     tenures_ = state::Lineage(tenures_).tenures();
     tenures_.mutable_list()->rbegin()->set_last_index(head_.index);
-    tenures_.add_list()->set_id(tenure);
+    store::Tenure& added = *tenures_.add_list();
+    added.set_id(tenure);
+    added.set_first_index(head_.index + 1);
+    added.set_is_copy(is_copy);
     for (const std::string& name : {writer().lineage_file(), writer().announcement()})
       ASSERT_TRUE(write_lineage(repository_, name, state::Lineage(tenures_)));
   }
@@ -285,6 +288,9 @@ TEST_F(ContinuousBackup, continues_only_a_state_of_its_own_history) {
   EXPECT_EQ(read_continuation(repository_, id_, survivor).value().entries.size(), 13U);
   EXPECT_TRUE(read_continuation(repository_, id_, head_).value().entries.empty());
   EXPECT_TRUE(read_continuation(repository_, id_, {14, 1}).value().entries.empty());
+  elect(2, true);
+  add_chain();
+  EXPECT_EQ(read_continuation(repository_, id_, survivor).value().entries.size(), 13U);
   std::filesystem::remove(segment(2));
   const Continuation part = read_continuation(repository_, id_, survivor).value();
   EXPECT_EQ(part.entries.size(), 3U);
