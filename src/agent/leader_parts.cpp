@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "agent/backup/directory_id.h"
 #include "agent/credentials/managed_node.h"
 #include "agent/plugins/plugins.h"
 #include "roles/leader/cluster_nodes.h"
@@ -73,16 +74,23 @@ archive::TenureKeeper::Services tenure_services(const LeaderParts::Services& ser
                                                 LeaderParts& parts) {
   Core& core = services.core;
   server::Replica& replica = services.replica;
-  const auto describe = [&core, directory = archive::identify_directory(core.config().data_dir)] {
+  const config::Config& config = core.config();
+  const auto is_copy = std::make_shared<bool>(is_copied_directory(config.data_dir));
+  if (!*is_copy && (config.snapshots.is_continuous || config.snapshots.interval > Duration(0)))
+    claim_directory(config.data_dir);
+  const auto describe = [&core, is_copy] {
     store::RecordTenureCommand command;
     command.mutable_tenure()->set_node(core.config().node_name);
     command.mutable_tenure()->set_address(core.addresses().rpc());
-    command.mutable_tenure()->set_directory(directory);
+    command.mutable_tenure()->set_is_copy(*is_copy);
     if (core.managed() != nullptr)
       command.set_key_generation(trust::key_generation(core.managed()->keeper().view()->keys()));
     return command;
   };
-  const auto start_backups = [&parts, &replica](std::uint64_t tenure) {
+  const auto start_backups = [&core, &parts, &replica, is_copy](std::uint64_t tenure) {
+    // The state now knows of the copy.
+    if (tenure != 0 && *is_copy)
+      *is_copy = !core.workers().try_post(std::bind_front(claim_directory, core.config().data_dir));
     parts.snapshots.start();
     const raft::Identity identity = replica.raft().identity();
     if (parts.backup != nullptr)

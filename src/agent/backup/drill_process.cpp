@@ -19,6 +19,7 @@
 namespace dkron::agent {
 namespace {
 
+constexpr Duration kDrillLagLimit = minutes(10);
 constexpr std::size_t kDrillBaseMemoryMib = 1'024;
 constexpr std::size_t kDrillJobsPerMib = 512;
 constexpr std::uint64_t kDrillStateCopies = 3;
@@ -97,11 +98,15 @@ Result<Instant> run_drill_process(const config::Config& config, const DrillTarge
                                 "--credentials-dir=" + config.credentials.directory.string(),
                                 "--secrets-key-file=" + config.secrets_key_file.string()};
   argv.insert(argv.end(), target.begin(), target.end());
+  const Instant began_at = system_clock().wall();
   DK_ASSIGN(const auto child,
             process::run_captured(
                 argv, {.timeout = archive::DrillSchedule::kTimeLimit, .canceled = &canceled},
                 {"TMPDIR=" + scratch->path().string()}));
-  return read_drill_report(child, memory_mib);
+  DK_ASSIGN(const Instant time, read_drill_report(child, memory_mib));
+  if (!config.snapshots.is_continuous || began_at - time <= kDrillLagLimit) return time;
+  return fail(ErrorCode::Unavailable, "the continuous backup restores, but only up to " +
+                                          format_rfc3339(time.floor_seconds()));
 }
 
 }  // namespace dkron::agent

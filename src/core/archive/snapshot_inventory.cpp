@@ -47,16 +47,15 @@ std::vector<SnapshotFile> SnapshotInventory::expired(std::size_t keep, const Pat
                                                      Instant now) const {
   DK_ASSERT(keep > 0);
   const Instant recently = now - kInheritedFilesTime;
-  // A cluster and its copy have their earlier tenures in common.
-  const bool has_copy = std::ranges::any_of(snapshots_, [&](const StoredSnapshot& snapshot) {
-    return is_rival(snapshot, recently) && snapshot.meta->cluster_id == cluster_id_;
-  });
   const store::Tenure& leader = lineage_.current();
   const bool is_new_leader =
       std::chrono::abs(now - Instant::from_unix_nanos(leader.began_at_ns())) < kNewLeaderTime;
   std::vector<SnapshotFile> files;
   std::size_t count = 1;
+  bool has_copy = false;
   for (const StoredSnapshot& snapshot : snapshots_) {
+    // What earlier leaders saved before this one may be part of the copy's history too.
+    has_copy |= is_rival(snapshot, Instant()) && snapshot.meta->cluster_id == cluster_id_;
     // Others than the saved one may have later times, from a clock that was ahead.
     if (!is_own(snapshot) || snapshot.file.path.filename() == saved || ++count <= keep) continue;
     const bool is_shared = (has_copy || is_new_leader) && snapshot.meta->tenure != leader.id();
@@ -65,6 +64,16 @@ std::vector<SnapshotFile> SnapshotInventory::expired(std::size_t keep, const Pat
   }
   std::ranges::reverse(files);
   return files;
+}
+
+Result<void> SnapshotInventory::check_readable(std::size_t keep) const {
+  for (std::size_t i = keep; i < snapshots_.size(); ++i) {
+    if (snapshots_[i].meta) continue;
+    return fail(ErrorCode::Corrupt,
+                snapshots_[i].file.path.string() +
+                    " cannot be read, so it may be another cluster's; delete it if it is not");
+  }
+  return {};
 }
 
 std::vector<OtherWriter> SnapshotInventory::other_writers(Instant now, Duration interval) const {

@@ -24,6 +24,8 @@ class SnapshotInventory {
   std::optional<SnapshotFile> newest_possibly_own() const;
   // The cluster's own snapshots beyond `keep`, oldest first. `saved` names the latest one.
   std::vector<SnapshotFile> expired(std::size_t keep, const Path& saved, Instant now) const;
+  // Fails if a file beyond `keep` is unreadable, because such a file never expires.
+  Result<void> check_readable(std::size_t keep) const;
   // The latest other cluster that saves snapshots here, if any, assuming that it has the same
   // interval.
   std::vector<OtherWriter> other_writers(Instant now, Duration interval) const;

@@ -1,21 +1,11 @@
 #include "core/archive/tenure_keeper.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-
 #include <utility>
 
 #include "core/state/commands.h"
 #include "lib/base/assert.h"
 
 namespace dkron::archive {
-
-// Not the device, whose number can change with a reboot.
-std::uint64_t identify_directory(const Path& directory) {
-  struct statx status {};
-  if (::statx(AT_FDCWD, directory.c_str(), 0, STATX_INO | STATX_BTIME, &status) != 0) return 0;
-  return status.stx_ino ^ (static_cast<std::uint64_t>(status.stx_btime.tv_sec) << 32U);
-}
 
 TenureKeeper::TenureKeeper(Services services)
     : services_(std::move(services)), timer_(services_.loop.make_timer()) {}

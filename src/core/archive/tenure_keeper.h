@@ -12,15 +12,11 @@
 #include "backup.pb.h"
 #include "core/state/features.h"
 #include "lib/base/clock.h"
-#include "lib/base/file.h"
 #include "lib/base/random.h"
 #include "lib/base/task_loop.h"
 #include "storage/raft/node.h"
 
 namespace dkron::archive {
-
-// Differs between a directory and a file-by-file copy of it. 0 if it cannot be read.
-std::uint64_t identify_directory(const Path& directory);
 
 class TenureKeeper {
  public:

@@ -343,7 +343,7 @@ raft::Command RandomCommands::calendar_command() {
 raft::Command RandomCommands::cluster_command() {
   if (version_ >= kBackupRecordsVersion && one_in(6)) {
     if (one_in(2)) {
-      return from_text(Kind::RecordTenure, "tenure <id: {} node: {} directory: {}>", below(20),
+      return from_text(Kind::RecordTenure, "tenure <id: {} node: {} is_copy: {}>", below(20),
                        name("s", 2), below(2));
     }
     return from_text(Kind::RecordDrill, "number: {} drill <finished_at_ns: {}>", below(3),

@@ -63,7 +63,7 @@ class SnapshotSchedule::Work {
     DK_ASSIGN(const auto inventory, list());
     for (const archive::SnapshotFile& file : inventory.expired(settings_.keep, saved, now))
       DK_TRY(destination_.remove(file));
-    return {};
+    return inventory.check_readable(settings_.keep);
   }
 
   const store::Store& store_;

@@ -74,7 +74,7 @@ archive::TenureKeeper::Services BackedUpCluster::tenure_services() {
           [this] {
             store::RecordTenureCommand command;
             command.mutable_tenure()->set_node("server");
-            command.mutable_tenure()->set_directory(settings_.directory);
+            command.mutable_tenure()->set_is_copy(settings_.knows_it_is_a_copy);
             return command;
           },
           [this](const raft::Command& command, const raft::ProposeCallback& done) {

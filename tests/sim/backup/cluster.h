@@ -56,7 +56,7 @@ class BackedUpCluster {
   struct Settings {
     std::string name;
     archive::TimelineId id;
-    std::uint64_t directory = 0;
+    bool knows_it_is_a_copy = false;
     Duration retention;
     std::size_t keep = 0;
   };

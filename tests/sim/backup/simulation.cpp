@@ -62,9 +62,9 @@ class BackupSimulation {
   void run_copy(const InstantReplica::Rows& rows) {
     ++copies_;
     BackedUpCluster::Settings settings{
-        fmt::format("copy {}", copies_), {7, 0}, copies_, seconds(10), keep_ / 3};
+        fmt::format("copy {}", copies_), {7, 0}, true, seconds(10), keep_ / 3};
     const std::uint64_t kind = world_.random.below(4);
-    if (kind == 0) settings.directory = 0;  // An image of the disk.
+    if (kind == 0) settings.knows_it_is_a_copy = false;  // An image of the disk.
     if (kind == 1) settings.id.epoch = copies_;
     if (kind == 2) settings.id.cluster_id += copies_;
     is_copy_reported_ = false;
@@ -133,7 +133,7 @@ class BackupSimulation {
   const std::size_t keep_ =
       3 * world_.random.below(2);  // Without snapshots, production can be idle.
   archive::Repository reader_{world_.directory->path()};
-  BackedUpCluster production_{world_, {"production", {7, 0}, 0, kRetention, keep_}, {}};
+  BackedUpCluster production_{world_, {"production", {7, 0}, false, kRetention, keep_}, {}};
   std::optional<BackedUpCluster> copy_;
   std::uint64_t edit_permille_ = 500;
   std::uint64_t copies_ = 0;

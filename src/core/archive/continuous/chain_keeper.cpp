@@ -125,9 +125,9 @@ Result<BackupSurvey> ChainKeeper::survey(Repository& repository) {
   for (const WriterId& writer : found.writers) {
     if (writer.tenure != 0 || writer.folder == id_.folder) continue;
     // The folder of another cluster may belong to another user, and must not stop this backup.
-    for (Timeline& other :
-         read_timelines(repository, {writer.folder}).value_or(std::vector<Timeline>()))
-      found.others.push_back(std::move(other));
+    auto others = read_timelines(repository, {writer.folder});
+    if (others) std::ranges::move(*others, std::back_inserter(found.others));
+    found.is_complete &= others.has_value();
   }
   DK_ASSIGN(auto damaged, check_links(repository, &found.own, kSegmentsReadBack, damaged_));
   for (const auto& [name, error] : damaged) {
@@ -162,7 +162,7 @@ void ChainKeeper::record(const BackupSurvey& survey, std::uint64_t uploaded) {
   listed_ = std::move(ranges);
   listed_until_ = uploaded;
   timeline_ = survey.own.name();
-  other_writers_ = std::move(others);
+  if (survey.is_complete || !others.empty()) other_writers_ = std::move(others);
   needs_entry_ |= looks_finished;
   if (new_writer_ && (now - new_writer_->wrote_at >= kWriterSilence ||
                       std::ranges::any_of(other_writers_, &OtherWriter::is_active)))

@@ -55,7 +55,7 @@ Result<Continuation> follow_timeline(Repository& repository, const Timeline& tim
       continue;
     }
     if (segment.last > copied_after) {
-      obstacle = "a server with a copied or new data directory wrote the next changes";
+      obstacle = "a server with a copied data directory wrote the next changes";
       break;
     }
     for (BackupEntry& entry : *entries) {

@@ -102,7 +102,7 @@ Result<ExpiredFiles> find_expired(Repository& repository, const BackupSurvey& su
     }
   }
   const auto is_recent = [careful](const Timeline& other) { return other.end().time > careful; };
-  if (!is_new_leader && std::ranges::none_of(survey.others, is_recent))
+  if (survey.is_complete && !is_new_leader && std::ranges::none_of(survey.others, is_recent))
     add_writers_without_files(survey, careful, &expired.names);
   return expired;
 }

@@ -18,6 +18,7 @@ struct BackupSurvey {
   Timeline own;  // With the lineage of the leader's state.
   std::vector<Timeline> others{};
   std::set<WriterId> writers{};
+  bool is_complete = true;  // False if the folder of another timeline could not be read.
 };
 
 struct ExpiredFiles {

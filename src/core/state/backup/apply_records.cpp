@@ -29,9 +29,6 @@ Result<Outcome> apply_record_tenure(Txn& txn, const store::RecordTenureCommand& 
     DK_ASSIGN(const std::uint64_t end, find_end_of_tenure(txn, *list.rbegin()));
     list.rbegin()->set_last_index(end);
     next.set_first_index(txn.index());
-    for (const store::Tenure& earlier : list) {
-      if (earlier.node() == next.node()) next.set_is_copy(earlier.directory() != next.directory());
-    }
     list.Add(std::move(next));
     if (list.size() > kRememberedTenures) list.erase(list.begin());
   }

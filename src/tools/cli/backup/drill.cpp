@@ -53,9 +53,13 @@ class Drill {
 
   Result<std::string> build() {
     DK_ASSIGN(scratch_, Scratch::make());
-    DK_ASSIGN(const std::string source, fetch_latest());
+    DK_ASSIGN(std::string source, fetch_latest());
     DK_ASSIGN(const auto contents, archive::decode(file_));
     meta_ = contents.meta;
+    // The state of an idle cluster stays current after its last change.
+    meta_->time = std::max(meta_->time, chosen_.end().time);
+    if (const auto& servers = meta_->servers; !servers.empty())
+      source += " (the cluster of " + servers[0].node_name + " at " + servers[0].address + ")";
     for (const auto& [key, count] : contents.secrets) secrets_ += count;
     return fmt::format("index {} of {}, from {} ({})", meta_->index, source,
                        to_seconds_text(meta_->time),
@@ -111,6 +115,8 @@ class Drill {
     const Duration deadline = system_clock().steady() + kDrillHistoryTime;
     std::size_t replayed = 0, left = 0, gaps = 0;
     for (auto timeline = timelines_.rbegin(); timeline != timelines_.rend(); ++timeline) {
+      // What a copy has left behind is no part of this cluster's past.
+      if (chosen_.lineage.find(timeline->writer().tenure) == nullptr) continue;
       if (timeline->bases.empty()) DK_TRY(archive::find_range(*timeline, {}));
       for (std::size_t chain = timeline->bases.size(); chain-- > 0;) {
         if (system_clock().steady() > deadline) {
@@ -141,12 +147,12 @@ class Drill {
     const auto folders = archive::list_folders(repository_);
     if (!input_.timeline.empty() || (folders && !folders->empty())) {
       DK_ASSIGN(timelines_, select_settled_timelines(repository_, input_.timeline));
-      DK_ASSIGN(const auto timeline, archive::choose_timeline(timelines_, {}));
+      DK_ASSIGN(chosen_, archive::choose_timeline(timelines_, {}));
       if (!input_.timeline.empty() || snapshots.empty() || !snapshots.back().meta ||
-          snapshots.back().meta->time < timeline.end().time + kStoppedBackupAge) {
+          snapshots.back().meta->time < chosen_.end().time + kStoppedBackupAge) {
         file_ = scratch_->path() / "snapshot";
-        DK_TRY(save_backup_moment(repository_, timeline, {}, file_));
-        return "timeline " + timeline.name();
+        DK_TRY(save_backup_moment(repository_, chosen_, {}, file_));
+        return "timeline " + chosen_.name();
       }
     }
     if (!snapshots.empty()) {
@@ -194,6 +200,7 @@ class Drill {
   archive::Repository repository_;
   std::unique_ptr<Scratch> scratch_;
   std::vector<archive::Timeline> timelines_;
+  archive::Timeline chosen_;  // Empty without a continuous backup.
   SnapshotLocation fetched_;
   Path file_;
   std::optional<archive::Meta> meta_;
