@@ -91,6 +91,14 @@ void prefer_backup_reader(std::vector<Inspection>* usable) {
   std::ranges::stable_partition(with_best_log(usable), [](const Inspection& report) {
     return report.continuous_backup.is_newer();
   });
+  // A backup that reaches past the best log has all of its committed entries. That log may be a
+  // witness's, which reads no backup.
+  const Inspection& best = usable->front();
+  const auto reader = std::ranges::find_if(*usable, [&best](const Inspection& report) {
+    return report.continuous_backup.last_index > best.last_index &&
+           standby_region_of(report) == standby_region_of(best);
+  });
+  if (reader != usable->end()) std::rotate(usable->begin(), reader, std::next(reader));
 }
 
 // From here on, the plan treats the backup's entries as committed entries of the survivor.
@@ -371,7 +379,7 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
   }
   const Inspection* asked = find(reports, options.asked_server);
   const std::string asked_region = asked != nullptr ? standby_region_of(*asked) : "";
-  if (!options.ignore_backup) prefer_backup_reader(&sorted->usable);
+  if (!options.ignore_backup && !options.up_to) prefer_backup_reader(&sorted->usable);
   prefer_region(asked_region, &sorted->usable);
   prefer_key_holder(&sorted->usable);
   std::ranges::stable_sort(with_best_log(&sorted->usable), {}, &Inspection::is_witness);
@@ -404,6 +412,9 @@ Result<Plan> make_plan(const std::vector<Inspection>& reports, const PlanOptions
                  best.news_at,
                  best.start_problem};
   add_others(best, sorted->usable, &plan.others);
+  for (Plan::Other& other : plan.others) {
+    if (find(reports, other.node)->last_index <= backup.last_index) other.alone = 0;
+  }
   add_others(best, sorted->damaged, &plan.others);
   add_others(best, of_other_times, &plan.others);
   for (const raft::Server& server : group) {

@@ -102,7 +102,18 @@ TEST(PlanWithBackup, warns_whenever_it_leaves_newer_changes_out) {
   const Inspection own = report("a", {{1, 10}}, 8);
   expect_unused({with_backup(own, 11, 20)}, {.up_to = 10}, "as requested");
   expect_unused({with_backup(own, 8, 20)}, {}, "contradicts");
-  expect_unused({own, with_backup(report("b", {{1, 9}}, 8), 10, 20)}, despite_quorum(), "b found");
+  Inspection standby = with_backup(report("b", {{1, 9}}, 8), 10, 20);
+  standby.outlook.takeover.emplace().to = "west";
+  expect_unused({own, standby}, despite_quorum(), "b found");
+}
+
+TEST(PlanWithBackup, prefers_a_shorter_log_whose_backup_reaches_further) {
+  const std::vector reports{report("a", {{1, 10}}, 10),
+                            with_backup(report("b", {{1, 9}}, 8), 10, 20)};
+  const Plan plan = make_plan(reports, despite_quorum(), kNow).value();
+  EXPECT_EQ(plan.chosen.node, "b");
+  EXPECT_EQ(plan.chosen.kept_index, 20U);
+  EXPECT_EQ(plan.others.at(0).alone, 0U);
 }
 
 TEST(Plan, chooses_a_standby_only_if_it_has_more_than_the_active_region) {

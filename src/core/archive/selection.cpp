@@ -90,6 +90,8 @@ class Selector {
   void add_job(const store::JobDefinition& job) {
     jobs_[job.name()] = {job.uid(), model::parents_of(job)};
     selection_.uids.insert(job.uid());
+    if (job.ephemeral() && !present_.contains(store::keys::definition(job.name())))
+      selection_.ephemeral_jobs.insert(job.name());
     const auto need = [this](std::string key) {
       if (!present_.contains(key)) needed_.insert(std::move(key));
     };

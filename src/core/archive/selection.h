@@ -24,6 +24,7 @@ struct Selection {
   std::set<std::uint64_t> uids;           // Of the jobs, in the snapshot.
   std::set<std::uint64_t> root_uids;      // Of the jobs that their executions refer to.
   std::set<std::string> missing_secrets;  // That the jobs use, and the cluster will not have.
+  std::set<std::string> ephemeral_jobs;   // That may have deleted themselves after a success.
 };
 
 // `current` is a snapshot of the cluster. A name is that of a job, or KIND/NAME. Without names, it

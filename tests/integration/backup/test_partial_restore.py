@@ -43,6 +43,14 @@ class PartialRestore(ClusterTest):
         self.assertIn("pause", server.get("/v1/pools/db"))
         self.assertRegex(preview, r"(?s)1 kept paused: db.*holds:\s+1 added: released\s+1 kept: held")
 
+    def test_a_job_that_deleted_itself_returns_with_a_warning(self):
+        server = self.start()
+        server.set_job("once", ephemeral=True)
+        self.dkron("snapshot", "save", self.file)
+        server.run("once", wait=False)
+        eventually(lambda: not server.get("/v1/jobs"), "the job deletes itself")
+        self.assertIn("the ephemeral job once may have", self.restore("--deleted"))
+
     @cases.takes(8)
     def test_a_pipeline_returns_with_its_history_and_what_it_needs(self):
         server = self.start(servers=3)

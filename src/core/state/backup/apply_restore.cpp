@@ -14,6 +14,7 @@
 #include "core/state/pipelines/pipeline_editor.h"
 #include "core/state/pools/rules.h"
 #include "core/state/runs/late_outcome.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/no_start.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
@@ -112,6 +113,15 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
   return pipeline ? pipeline->update_below(definition->name()) : Result<void>();
 }
 
+// A time that was queued in the snapshot may have run since.
+Result<void> note_if_queued(Txn& restored, std::string_view key, std::string_view value) {
+  store::LedgerRow row;
+  if (!key.starts_with("l/") || !parse_into(value, &row) ||
+      row.outcome() != store::LedgerRow::SKIPPED || row.reason() != store::LedgerRow::QUEUED)
+    return {};
+  return note_uncertain_times(restored, keys::read_u64(key.substr(2)), row.first());
+}
+
 // The latest scheduled time that may have run. Outcomes far ahead of `now` had a wrong clock.
 Result<Instant> find_decided_until(Txn& txn, const store::RestoreState& restore, Instant now) {
   Instant latest = now;
@@ -178,6 +188,8 @@ Result<Outcome> apply_restore_rows(Txn& txn, const store::RestoreRowsCommand& co
   }
   store::GenerationBatch beside(txn.batch(), restore.generation());
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  Changes unpublished;
+  Txn restored(beside, txn.index(), unpublished);
   std::string_view rest = command.rows();
   while (!rest.empty()) {
     std::string_view key, value;
@@ -185,6 +197,7 @@ Result<Outcome> apply_restore_rows(Txn& txn, const store::RestoreRowsCommand& co
         !restore_row(txn, version, key, value, &restore, &beside)) {
       return refuse(ErrorCode::InvalidArgument, "a row of the snapshot cannot be restored");
     }
+    DK_TRY(note_if_queued(restored, key, value));
   }
   restore.set_pages(command.page());
   txn.put(keys::kRestore, restore);

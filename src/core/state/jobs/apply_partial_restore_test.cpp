@@ -3,6 +3,7 @@
 #include "core/state/invariants.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/pools/pools.h"
+#include "core/state/reports/undecided.h"
 #include "core/state/test_support.h"
 #include "core/state/views.h"
 #include "storage/store/generations.h"
@@ -175,6 +176,19 @@ TEST_F(RestoredObjects, a_request_restores_all_of_its_jobs_or_none) {
   const auto overtaken = prepare({"a"}, false).value();
   EXPECT_EQ(restore({"a", "b"}), ErrorCode::Ok);
   EXPECT_EQ(bench_.apply(Kind::RestoreObjects, overtaken).code, ErrorCode::Conflict);
+}
+
+TEST_F(RestoredObjects, a_time_that_was_queued_in_the_snapshot_is_undecided) {
+  start();
+  model::Job job = job_named("q");
+  job.concurrency = "queue";
+  bench_.set_job(job);
+  bench_.launch("q", 2);
+  bench_.launch("q", 3);
+  save();
+  restore_all();
+  EXPECT_THAT(count_undecided(store_->reader(), at(kStart + 100), TimeZone::utc()).value().jobs,
+              testing::ElementsAre("q"));
 }
 
 }  // namespace

@@ -169,6 +169,10 @@ Result<RestorePlan> plan_restore(const Path& file, const archive::Contents& cont
   }
   for (const std::string& name : plan.selection->missing_secrets)
     print_line("warning: a job uses secrets/" + name + ", which the cluster does not have");
+  for (const std::string& name : plan.selection->ephemeral_jobs) {
+    print_line("warning: the ephemeral job " + name +
+               " may have deleted itself after it succeeded, and would then run again");
+  }
   return plan;
 }
 
