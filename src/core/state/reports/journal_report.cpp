@@ -1,8 +1,10 @@
 #include "core/state/reports/journal_report.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/state/reports/report_filter.h"
+#include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -56,6 +58,18 @@ store::ReportedRun run_in_journal(const model::KnownRun& known, const std::strin
   return run;
 }
 
+// A recovery can rename a server, which keeps its journal.
+Result<bool> is_recorded_under_other_name(const store::Reader& reader, const model::KnownRun& run,
+                                          const std::string& node) {
+  if (run.finished_at.is_zero()) return false;
+  DK_ASSIGN(const auto attempts, read_attempts(reader, run.key.uid, run.key.group));
+  return std::ranges::any_of(attempts, [&](const store::Execution& row) {
+    return row.node() != node && row.attempt() == run.key.attempt &&
+           model::get_time(row.started_at()) == run.started_at &&
+           model::get_time(row.finished_at()) == run.finished_at;
+  });
+}
+
 }  // namespace
 
 Result<std::vector<store::ReportRunsCommand>> plan_journal_report(
@@ -71,7 +85,8 @@ Result<std::vector<store::ReportRunsCommand>> plan_journal_report(
     DK_ASSIGN(const auto recorded, read_message<store::Execution>(
                                        reader, store::keys::execution(run.key.uid, run.key.group,
                                                                       node, run.key.attempt)));
-    if (recorded.never_started()) continue;
+    DK_ASSIGN(const bool is_renamed, is_recorded_under_other_name(reader, run, node));
+    if (recorded.never_started() || is_renamed) continue;
     *all.add_launches() = launch_in_journal(run, *job);
     if (has_result) *all.add_runs() = run_in_journal(run, *job, node);
     if (!run.started_at.is_zero()) continue;
