@@ -14,6 +14,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -47,6 +48,10 @@ struct Meta {
   std::string region{};  // The active one, if the cluster has ever had a standby.
   std::uint64_t tenure = 0;          // See state::Lineage.
   std::uint64_t key_generation = 0;  // See trust::key_generation().
+  std::string written_by{};          // The leader of that tenure, for people.
+  // The last index of each of the latest tenures before it.
+  static constexpr std::size_t kEarlierTenuresLimit = 100;
+  std::map<std::uint64_t, std::uint64_t> earlier_tenures{};
 };
 
 struct Row {

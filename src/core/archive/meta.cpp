@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/text/numbers.h"
 #include "lib/codec/json_fields.h"
 
 namespace dkron::archive {
@@ -63,6 +64,12 @@ std::string to_json(const Meta& meta) {
        {std::pair("tenure", meta.tenure), std::pair("key_generation", meta.key_generation)}) {
     if (number != 0) body += std::string(",\"") + name + "\":\"" + std::to_string(number) + "\"";
   }
+  if (meta.tenure != 0) {
+    json::object earlier;
+    for (const auto& [id, index] : meta.earlier_tenures) earlier[std::to_string(id)] = index;
+    body += ",\"earlier_tenures\":" + json::serialize(earlier);
+    model::append_json_string(&body.append(",\"written_by\":"), meta.written_by);
+  }
   const std::pair<const char*, std::uint64_t> numbers[] = {{"index", meta.index},
                                                            {"term", meta.term},
                                                            {"jobs", meta.jobs},
@@ -111,6 +118,13 @@ Result<Meta> parse_meta(std::string_view text) {
   meta.region = codec::string_of(object, "region");
   read_number(object, "tenure", &meta.tenure);
   read_number(object, "key_generation", &meta.key_generation);
+  meta.written_by = codec::string_of(object, "written_by");
+  if (const json::object* earlier = codec::find_object(&object, "earlier_tenures")) {
+    for (const auto& tenure : *earlier) {
+      const auto id = leading_number<std::uint64_t>(tenure.key());
+      read_number(*earlier, tenure.key(), &meta.earlier_tenures[id]);
+    }
+  }
   auto servers = read_servers(object);
   if (!servers) return fail(servers.error());
   meta.servers = std::move(*servers);

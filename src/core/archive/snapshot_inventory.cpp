@@ -79,10 +79,8 @@ Result<void> SnapshotInventory::check_readable(std::size_t keep) const {
 std::vector<OtherWriter> SnapshotInventory::other_writers(Instant now, Duration interval) const {
   for (const StoredSnapshot& snapshot : snapshots_) {
     if (!is_rival(snapshot, now - interval - kWriterSilence)) continue;
-    const auto& servers = snapshot.meta->servers;
-    return {OtherWriter{snapshot.file.path.filename(),
-                        servers.empty() ? "" : servers[0].node_name + " at " + servers[0].address,
-                        snapshot.meta->time}};
+    return {
+        OtherWriter{snapshot.file.path.filename(), snapshot.meta->written_by, snapshot.meta->time}};
   }
   return {};
 }

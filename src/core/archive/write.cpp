@@ -4,6 +4,7 @@
 #include "core/archive/meta.h"
 #include "core/archive/sha256.h"
 #include "core/archive/tar.h"
+#include "core/archive/writer_text.h"
 #include "core/state/backup/lineage.h"
 #include "core/state/cluster/regions.h"
 #include "core/state/subject.h"
@@ -38,6 +39,12 @@ Result<std::uint64_t> measure(const store::Reader& state, Meta* meta) {
   DK_ASSIGN(const auto lineage, state::Lineage::read(state));
   meta->tenure = lineage.current().id();
   meta->key_generation = lineage.tenures().key_generation();
+  meta->written_by = describe_writer(lineage.current());
+  const auto& tenures = lineage.tenures().list();
+  for (auto earlier = std::next(tenures.rbegin()); earlier != tenures.rend(); ++earlier) {
+    if (meta->earlier_tenures.size() == Meta::kEarlierTenuresLimit) break;
+    meta->earlier_tenures[earlier->id()] = earlier->last_index();
+  }
   std::uint64_t size = 0;
   meta->jobs = meta->executions = 0;
   auto visited =

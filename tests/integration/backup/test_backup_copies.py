@@ -5,7 +5,7 @@ import shutil
 
 import cases
 from backups import back_up, build, findings, jobs_in, ranges, snapshot, wait_uploaded
-from harness import ServerTest, eventually
+from harness import ServerTest, eventually, run_dkron
 from managed import succeed
 
 SNAPSHOTS = ["--snapshot-interval=1s", "--snapshot-keep=2"]
@@ -76,6 +76,12 @@ class Copies(ServerTest):
         production.start().set_job("new")
         other = self.check_choice(production, {"old", "new"})
         self.assertEqual([file for file in after.keys() - before.keys() if not file.exists()], [])
+        self.assertRegex(succeed(snapshot("list", self.location)), rf"\.snapshot .* {copy.ip}:\d+ from a copied")
+        mixed = production.directory / "snapshots"
+        mixed.mkdir()
+        succeed(snapshot("save", mixed / "dkron-20200101T000000Z-1.snapshot", "--api-addr", production.address))
+        shutil.copy(max(file for file in after if file.suffix == ".snapshot"), mixed)
+        self.assertIn("a cluster and its copy", run_dkron("drill", mixed).stdout)
 
         for file in [*self.location.rglob(f"*{other.split('-')[-1]}*"), *after.keys() - before.keys()]:
             file.unlink(missing_ok=True)

@@ -55,6 +55,8 @@ class Manual(ServerTest):
             file.unlink()
             self.assertEqual("build" in failed_steps(location), file.suffix != ".mark")
             file.write_bytes(good)
+        (location / "dkron-20200101T000000Z-1.snapshot").write_text("damaged")
+        self.assertEqual(list(failed_steps(location)), ["history"])
         self.assertIn("no continuous backup and no automatic snapshot", failed_steps(scratch)["build"])
 
     def test_the_chains_of_all_releases_pass_but_for_their_missing_keys(self):

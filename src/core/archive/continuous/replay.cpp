@@ -16,7 +16,8 @@ namespace {
 
 tl::unexpected<Error> restorable_only_until(std::uint64_t index, const Error& error) {
   return fail(error.code,
-              fmt::format("{}. `--until {}` restores the state before that", error.message, index));
+              fmt::format("{}. `dkron snapshot build --until {}` restores the state before that",
+                          error.message, index));
 }
 
 bool has_moment(const RestorableRange& range, const Moment& moment) {
@@ -143,9 +144,10 @@ Result<RestorableRange> find_range(const Timeline& timeline, const Moment& momen
     return restorable_only_until(range.last_index,
                                  {ErrorCode::NotFound, timeline.explain_gap(range)});
   if (!timeline.head) {
-    return invalid(fmt::format(
-        "{}, so the end of the backup is unknown. `--until {}` restores all that is there",
-        timeline.head.error().message, range.last_index));
+    return invalid(
+        fmt::format("{}, so the end of the backup is unknown. `dkron snapshot build --until {}` "
+                    "restores all that is there",
+                    timeline.head.error().message, range.last_index));
   }
   if (moment.is_latest()) return range;
   return invalid(

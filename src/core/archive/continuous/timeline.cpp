@@ -4,11 +4,12 @@
 
 #include <algorithm>
 
+#include "core/archive/writer_text.h"
+
 namespace dkron::archive {
 
 std::string Timeline::written_by() const {
-  const store::Tenure& tenure = lineage.current();
-  return tenure.node().empty() ? "" : tenure.node() + " at " + tenure.address();
+  return describe_writer(lineage.current());
 }
 
 bool Timeline::includes(const Timeline& other) const {

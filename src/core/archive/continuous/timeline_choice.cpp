@@ -21,7 +21,6 @@ tl::unexpected<Error> ask_for_timeline(std::string text, const std::vector<Timel
                         format_rfc3339(end.time.floor_seconds()), end.index);
     if (timeline.writer().tenure != 0)
       text += ", written by " + escape_control_characters(timeline.written_by());
-    if (timeline.lineage.current().is_copy()) text += " from a copied data directory";
     if (timeline.id.epoch > candidates.front().id.epoch) text += ", after a recovery";
   }
   return invalid(std::move(text));

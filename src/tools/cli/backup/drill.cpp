@@ -28,19 +28,26 @@ constexpr Duration kDrillHistoryTime = minutes(5);
 // A snapshot that is newer by this much shows that the continuous backup has stopped.
 constexpr Duration kStoppedBackupAge = minutes(1);
 
-// Within one history, the term never falls.
+bool is_in_past_of(const archive::Meta& later, const archive::Meta& earlier) {
+  if (earlier.cluster_id != later.cluster_id) return false;
+  if (earlier.tenure == later.tenure) return true;
+  const auto& known = later.earlier_tenures;
+  const auto tenure = known.find(earlier.tenure);
+  if (tenure != known.end()) return earlier.index <= tenure->second;
+  return known.size() == archive::Meta::kEarlierTenuresLimit;
+}
+
 Result<void> check_single_history(const std::vector<archive::StoredSnapshot>& snapshots) {
-  const archive::StoredSnapshot* before = nullptr;
-  for (const archive::StoredSnapshot& snapshot : snapshots) {
-    if (!snapshot.meta) continue;
-    if (before != nullptr && (before->meta->cluster_id != snapshot.meta->cluster_id ||
-                              before->meta->term > snapshot.meta->term)) {
-      return invalid(
-          fmt::format("{} and {} are from different clusters, or from a cluster and its "
-                      "copy. Name the snapshot file to drill",
-                      before->file.path.string(), snapshot.file.path.string()));
-    }
-    before = &snapshot;
+  const archive::StoredSnapshot& newest = snapshots.back();
+  for (auto other = snapshots.rbegin(); newest.meta && other != snapshots.rend(); ++other) {
+    if (!other->meta || is_in_past_of(*newest.meta, *other->meta) ||
+        is_in_past_of(*other->meta, *newest.meta))
+      continue;
+    return invalid(
+        fmt::format("the snapshots are from different clusters, or from a cluster and its "
+                    "copy. Name the file to drill:\n  {}  {}\n  {}  {}",
+                    other->file.path.string(), other->meta->written_by, newest.file.path.string(),
+                    newest.meta->written_by));
   }
   return {};
 }
@@ -58,8 +65,7 @@ class Drill {
     meta_ = contents.meta;
     // The state of an idle cluster stays current after its last change.
     meta_->time = std::max(meta_->time, chosen_.end().time);
-    if (const auto& servers = meta_->servers; !servers.empty())
-      source += " (the cluster of " + servers[0].node_name + " at " + servers[0].address + ")";
+    if (!meta_->written_by.empty()) source += " (written by " + meta_->written_by + ")";
     for (const auto& [key, count] : contents.secrets) secrets_ += count;
     return fmt::format("index {} of {}, from {} ({})", meta_->index, source,
                        to_seconds_text(meta_->time),
@@ -87,8 +93,9 @@ class Drill {
     DK_ASSIGN(const auto problem, check_secrets(file_, keys.secrets));
     if (!problem.empty()) return fail(ErrorCode::Conflict, problem);
     std::string text = "decrypted " + count_text(secrets_, "secret");
+    if (meta_->key_generation == 0)
+      return keys.kit ? text + "; the backup does not record which kit is current" : text;
     if (keys.kit) return text + "; the recovery kit is current";
-    if (meta_->key_generation == 0) return text;
     return text + "; to prove your recovery kit too, add --recovery-kit";
   }
 
@@ -112,6 +119,7 @@ class Drill {
   Result<std::string> replay_history() {
     scratch_.reset();
     if (timelines_.empty()) return "a snapshot has no earlier moments";
+    DK_TRY(check_spare_snapshot());
     const Duration deadline = system_clock().steady() + kDrillHistoryTime;
     std::size_t replayed = 0, left = 0, gaps = 0;
     for (auto timeline = timelines_.rbegin(); timeline != timelines_.rend(); ++timeline) {
@@ -152,6 +160,7 @@ class Drill {
           snapshots.back().meta->time < chosen_.end().time + kStoppedBackupAge) {
         file_ = scratch_->path() / "snapshot";
         DK_TRY(save_backup_moment(repository_, chosen_, {}, file_));
+        if (!snapshots.empty()) spare_snapshot_ = snapshots.back().file.path;
         return "timeline " + chosen_.name();
       }
     }
@@ -173,6 +182,18 @@ class Drill {
     std::error_code error;
     if (!std::filesystem::copy_file(name, file_, error)) return fail_errno(name, error.value());
     return name;
+  }
+
+  // Any other error may only mean that the leader has deleted it since the listing.
+  Result<void> check_spare_snapshot() const {
+    if (spare_snapshot_.empty()) return {};
+    const auto read =
+        SnapshotLocation::fetch(spare_snapshot_).and_then([](const SnapshotLocation& found) {
+          return archive::decode(found.file());
+        });
+    if (read || read.error().code != ErrorCode::Corrupt) return {};
+    return fail(ErrorCode::Corrupt,
+                "the newest automatic snapshot is damaged: " + read.error().message);
   }
 
   Result<void> check_kit(const DrillKeys& keys) const {
@@ -200,7 +221,8 @@ class Drill {
   archive::Repository repository_;
   std::unique_ptr<Scratch> scratch_;
   std::vector<archive::Timeline> timelines_;
-  archive::Timeline chosen_;  // Empty without a continuous backup.
+  archive::Timeline chosen_;    // Empty without a continuous backup.
+  std::string spare_snapshot_;  // The newest one, if the state came from the continuous backup.
   SnapshotLocation fetched_;
   Path file_;
   std::optional<archive::Meta> meta_;
@@ -218,10 +240,11 @@ constexpr auto kDrillSteps = std::to_array<DrillStepKind>({
     {"build", &Drill::build, "the latest state cannot be built", true},
     {"check", &Drill::check, "the state is inconsistent, or has a job that cannot be scheduled",
      true},
-    {"secrets", &Drill::decrypt, "the keys or the recovery kit do not fit the backup", false},
+    {"secrets", &Drill::decrypt, "the keys or the recovery kit are missing, wrong or outdated",
+     false},
     {"restore", &Drill::restore, "the state cannot be restored as a new cluster", true},
     {"schedule", &Drill::schedule, "the restored cluster fails to schedule its jobs", false},
-    {"history", &Drill::replay_history, "a part of the continuous backup is damaged", false},
+    {"history", &Drill::replay_history, "a part of the backup is damaged", false},
 });
 
 }  // namespace

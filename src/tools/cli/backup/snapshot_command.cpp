@@ -3,10 +3,12 @@
 #include <array>
 #include <boost/json.hpp>
 #include <cstdio>
+#include <map>
 #include <set>
 
 #include "coordination/recover/report.h"
 #include "core/archive/s3_files.h"
+#include "core/archive/snapshot_destination.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/subject.h"
 #include "domain/model/jobs/job_json.h"
@@ -107,6 +109,7 @@ std::string to_text(const archive::Contents& contents) {
   };
   line("Cluster", std::to_string(meta.cluster_id));
   line("Taken at", to_seconds_text(meta.time) + " by dkron " + meta.version);
+  if (!meta.written_by.empty()) line("Leader", meta.written_by);
   line("Last entry", "term " + std::to_string(meta.term) + ", index " + std::to_string(meta.index));
   for (const raft::Server& server : meta.servers) {
     line("Server",
@@ -275,17 +278,26 @@ Result<int> list_snapshots(const Flags& flags) {
   if (flags.positional.size() != 1) return usage_error("expected one directory or s3:// prefix");
   const auto files = list_snapshot_location(flags.positional.front());
   if (!files) return fail(files.error());
+  DK_ASSIGN(const auto automatic,
+            archive::SnapshotDestination(flags.positional.front(), {}, nullptr).list());
+  std::map<Path, std::string> writers;
+  for (const auto& [file, meta] : automatic) writers[file.path] = meta ? meta->written_by : "";
   json::array objects;
   std::vector<std::vector<std::string>> rows;
   for (const archive::SnapshotFile& file : *files) {
     const std::string time = to_seconds_text(file.written_at);
-    rows.push_back({file.path.string(), time, std::to_string(file.size_bytes)});
-    objects.emplace_back(json::object{
-        {"file", file.path.string()}, {"written_at", time}, {"bytes", file.size_bytes}});
+    const std::string& writer = writers[file.path];
+    rows.push_back(
+        {file.path.string(), time, std::to_string(file.size_bytes), writer.empty() ? "-" : writer});
+    objects.emplace_back(json::object{{"file", file.path.string()},
+                                      {"written_at", time},
+                                      {"bytes", file.size_bytes},
+                                      {"written_by", writer}});
   }
   DK_ASSIGN(std::string text, list_continuous_backup(flags.positional.front(), &objects));
   if (text.empty() || !rows.empty())
-    text.insert(0, format_table({"FILE", "WRITTEN", "BYTES"}, rows) + (text.empty() ? "" : "\n"));
+    text = format_table({"FILE", "WRITTEN", "BYTES", "WRITER"}, rows) +
+           (text.empty() ? "" : "\n" + text);
   print_line(*as_json ? formatted(flags, json::serialize(objects)) : text);
   return 0;
 }
@@ -378,7 +390,7 @@ Command snapshot_command() {
   calendar.arguments = "FILE NAME";
   Command listing = snapshot_subcommand(
       "list", "List the files in a snapshot directory or S3 prefix",
-      "Lists the files in a directory or under s3://BUCKET/PREFIX, without reading them. Needs no\n"
+      "Lists the files in a directory or under s3://BUCKET/PREFIX, and who wrote them. Needs no\n"
       "running server. The other snapshot commands accept these names as FILE. Also shows the\n"
       "restorable ranges and the gaps of a continuous backup.",
       kSnapshotListOptions, list_snapshots);
