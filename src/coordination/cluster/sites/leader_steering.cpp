@@ -11,7 +11,10 @@ namespace dkron::cluster {
 LeaderSteering::LeaderSteering(Services services)
     : services_(std::move(services)), timer_(services_.loop.make_timer()) {
   DK_ASSERT(services_.election_timeout > Duration(0));
-  services_.hand_over.avoid([this] { return servers_to_avoid(); });
+  services_.hand_over.avoid([this] {
+    observe(services_.raft.status());  // A server may have been promoted since the last tick.
+    return servers_to_avoid();
+  });
 }
 
 void LeaderSteering::start() {
@@ -97,7 +100,7 @@ std::string LeaderSteering::find_successor(Duration current_for) const {
 }
 
 // Non-voters count, because a region switch promotes them just before its transfer. Voters without
-// the keys stay eligible if no other voter can lead.
+// the keys stay eligible if no other voter can lead, but a switch requires one that has them.
 std::set<std::string> LeaderSteering::servers_to_avoid() const {
   const raft::Status status = services_.raft.status();
   Rank best;
@@ -108,7 +111,8 @@ std::set<std::string> LeaderSteering::servers_to_avoid() const {
   std::set<std::string> avoided;
   for (const raft::Server& server : status.configuration) {
     const std::string& name = server.node_name;
-    if (server.is_voter ? rank_of(name) < best : !can_decrypt(name)) avoided.insert(name);
+    const bool needs_keys = !server.is_voter || services_.peers.regions().has_unfinished_switch();
+    if (needs_keys ? !can_decrypt(name) : rank_of(name) < best) avoided.insert(name);
   }
   return avoided;
 }

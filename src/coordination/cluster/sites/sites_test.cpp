@@ -123,6 +123,16 @@ TEST_F(ThreeSites, a_shutdown_prefers_the_priority_and_never_takes_the_witness) 
   EXPECT_THAT(excepted_, testing::ElementsAre("w"));
 }
 
+TEST_F(ThreeSites, a_transfer_just_after_a_promotion_avoids_a_server_without_the_keys) {
+  keyless_ = {"a2"};
+  lead("a1");
+  for (raft::Server& server : raft_.state.configuration) server.is_voter = server.node_name == "a1";
+  pass(seconds(1));
+  for (raft::Server& server : raft_.state.configuration) server.is_voter = true;
+  hand_over_.start("", [](const auto&) {});
+  EXPECT_THAT(excepted_, testing::ElementsAre("a2", "w"));
+}
+
 TEST_F(ThreeSites, agents_are_cut_off_while_all_servers_of_their_site_are_silent) {
   lead("a1");
   peers_.apply(member("agent", {{"dc", "b"}}));
