@@ -52,7 +52,7 @@ class TrialRun {
 
   runner::Services services() {
     const telemetry::Counter unread = metrics_.counter("unread");
-    const auto on_proposal = [this](auto commands, raft::ProposeCallback done, bool) {
+    const auto on_proposal = [this](auto commands, auto done, bool) {
       propose(std::move(commands), std::move(done));
     };
     return {lane_,  loop_,       lane_, store_,  index_,

@@ -180,8 +180,8 @@ TEST_F(RestoredObjects, a_request_restores_all_of_its_jobs_or_none) {
 
 TEST_F(RestoredObjects, a_time_that_was_queued_in_the_snapshot_is_undecided) {
   start();
-  model::Job job = job_named("q");
-  job.concurrency = "queue";
+  store::JobDefinition job = job_named("q");
+  job.set_concurrency("queue");
   bench_.set_job(job);
   bench_.launch("q", 2);
   bench_.launch("q", 3);
