@@ -103,7 +103,7 @@ TEST(PlanWithBackup, warns_whenever_it_leaves_newer_changes_out) {
   expect_unused({with_backup(own, 11, 20)}, {.up_to = 10}, "as requested");
   expect_unused({with_backup(own, 8, 20)}, {}, "contradicts");
   Inspection standby = with_backup(report("b", {{1, 9}}, 8), 10, 20);
-  standby.outlook.takeover.emplace().to = "west";
+  standby.outlook.takeover = Outlook::Takeover{"east", "west", kNow};
   expect_unused({own, standby}, despite_quorum(), "b found");
 }
 
