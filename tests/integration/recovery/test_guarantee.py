@@ -88,6 +88,21 @@ class Guarantee(ClusterTest):
         self.assertEqual(numbers, sorted(set(numbers)))
         self.assertLess(numbers[-1], 2 ** 53)
 
+    def test_a_lost_parent_succeeds_after_it_is_listed_again(self):
+        cluster = self.cluster_with_worker(servers=1, arguments=["--lost-run-timeout=2s"])
+        leader, agent, go = cluster.wait_leader(), cluster["agent1"], cluster.directory / "go"
+        add_job(leader, "parent", f"while ! [ -e {go} ]; do sleep 0.1; done")
+        add_job(leader, "child", "true", parent_job="parent")
+        leader.run("parent", wait=False)
+        eventually(lambda: leader.get("/v1/busy"), "it runs")
+        agent.signal(signal.SIGSTOP)
+        self.assertTrue(leader.wait_finished("parent")[0]["lost"])
+        agent.signal(signal.SIGCONT)
+        eventually(lambda: leader.get("/v1/busy"), "it is listed again")
+        go.touch()
+        self.assertTrue(leader.wait_finished("parent")[0]["success"])
+        self.assertEqual(leader.ledger("child")[0]["reason"], "parent lost")
+
     def test_a_frozen_agent_returns(self):
         cluster = self.cluster_with_worker(servers=1, arguments=["--lost-run-timeout=2s"])
         leader, agent = cluster.wait_leader(), cluster["agent1"]

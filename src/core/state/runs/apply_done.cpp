@@ -177,6 +177,7 @@ Result<Outcome> finish_reopened(Txn& txn, const store::DoneCommand& command,
   txn.result_time() = get_time(command.now());
   store::Execution row = execution_row(command, definition.name(), group);
   row.set_lost(true);
+  if (!command.lost()) row.set_success(false);  // Otherwise there would be nothing to correct.
   *row.mutable_started_at() = target->started_at();
   *row.mutable_finished_at() = target->lost_at();
   DK_TRY(link_attempt(txn, *group, *target, &row));
