@@ -1,12 +1,15 @@
 #include "agent/agent.h"
 
 #include <sys/prctl.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
+#include <initializer_list>
 #include <map>
 #include <optional>
 #include <utility>
@@ -130,26 +133,57 @@ Result<log::Level> read_level(const std::map<std::string, std::string>& values) 
   return log::parse_level(go::trim_space(values.at("log-level")));
 }
 
+// Whether another start would fail too. A name or an interface may appear later, as during a boot.
+bool has_invalid_settings(const config::Sources& sources) {
+  auto loaded = load_checked(sources);
+  if (!loaded || !check_config_and_addresses(loaded->config)) return true;
+  config::Config& config = loaded->config;
+  config.statsd.dog.clear();  // Its check looks up a name.
+  const auto addresses = resolve_addresses(config);
+  return addresses && (!check_tags_fit(config, *addresses) ||
+                       !check_start(config, *addresses, &loaded->warnings));
+}
+
+sigset_t signal_set_of(std::initializer_list<int> signals) {
+  sigset_t set;
+  ::sigemptyset(&set);
+  for (const int signal : signals) ::sigaddset(&set, signal);
+  return set;
+}
+
+// These signals would end a process that has no loop to handle them, so they wait for one.
+void defer_signals(bool is_deferred) {
+  const sigset_t set = signal_set_of({SIGHUP, SIGUSR1});
+  ::pthread_sigmask(is_deferred ? SIG_BLOCK : SIG_UNBLOCK, &set, nullptr);
+}
+
 class Agent {
  public:
-  Agent(const config::Sources& sources, std::vector<std::string> command_line)
-      : sources_(sources), command_line_(std::move(command_line)) {}
+  Agent(const config::Sources& sources, std::vector<std::string> command_line,
+        ServiceManager& service)
+      : sources_(sources), command_line_(std::move(command_line)), service_(service) {}
+  ~Agent() { close_loop(); }
 
   Result<int> run();
 
  private:
   Result<int> begin_anew(const rlimit& open_files);
   std::unique_ptr<net::Loop> make_loop();
+  void close_loop();
+  void on_waiting_to_join(const Error& reason);
   // One daemon's life.
   Result<void> run_daemon(const config::Config& config);
   void on_signal(int signal);
   void stop(Daemon::Stop how);
   void reload();
+  Result<void> apply_settings();
   // By their names only: there are secrets among them.
   void tell_changes(std::map<std::string, std::string> values);
 
   const config::Sources& sources_;
   std::vector<std::string> command_line_;
+  ServiceManager& service_;
+  Duration drain_timeout_{};
   std::map<std::string, std::string> values_;  // Of the settings in use.
   Path config_file_;
   std::optional<process::Reaper> reaper_;      // Runs of one daemon may go on under the next.
@@ -195,14 +229,16 @@ Result<int> Agent::run() {
   const rlimit open_files = raise_open_files_limit();
   reaper_ = std::move(*reaper);
   if (config.credentials.is_on()) {
-    DK_TRY(obtain_credentials(config));
+    DK_TRY(obtain_credentials(config, [this](const Error& why) { on_waiting_to_join(why); }));
     DK_ASSIGN(config::Loaded joined, load_checked(sources_));
     joined.config.data_dir = config.data_dir;
     loaded->config = std::move(joined.config);
     values_ = std::move(joined.values);
   }
   start_heap_decay();
+  drain_timeout_ = config.drain_timeout;
   loop_ = make_loop();
+  defer_signals(false);
   do {
     is_replaced_ = false;
     if (auto ran = run_daemon(config); !ran) return fail(ran.error());
@@ -215,7 +251,8 @@ Result<int> Agent::run() {
 // pipes, and how they end only their parent would have heard.
 Result<int> Agent::begin_anew(const rlimit& open_files) {
   log::error("agent: The reaper process was killed; restarting this node");
-  loop_.reset();
+  close_loop();
+  service_.restore_environment();
   std::vector<char*> arguments{program_invocation_name};
   for (std::string& argument : command_line_) arguments.push_back(argument.data());
   arguments.push_back(nullptr);
@@ -233,9 +270,24 @@ std::unique_ptr<net::Loop> Agent::make_loop() {
   return loop;
 }
 
+// Closing it restores the default actions, and threads of libraries may still receive signals.
+void Agent::close_loop() {
+  defer_signals(true);
+  loop_.reset();
+  for (const int signal : {SIGHUP, SIGUSR1}) std::signal(signal, SIG_IGN);
+}
+
+// Neither `systemctl start` nor `systemctl reload` may wait for other machines.
+void Agent::on_waiting_to_join(const Error& reason) {
+  const sigset_t hangup = signal_set_of({SIGHUP});
+  if (const timespec no_wait{}; ::sigtimedwait(&hangup, nullptr, &no_wait) == SIGHUP) reload();
+  service_.ready("Waiting to join; " + reason.message);
+}
+
 Result<void> Agent::run_daemon(const config::Config& config) {
   const auto on_fatal = [this](const Error& error) {
     log::fatal("agent: Shutting down after a fatal error", {{"error", error}});
+    service_.failed(error);
     exit_status_ = 1;
     loop_->stop();
   };
@@ -253,7 +305,7 @@ Result<void> Agent::run_daemon(const config::Config& config) {
     stop(Daemon::Stop::Pause);
   };
   auto daemon = Daemon::start(
-      *loop_, {config, &*reaper_, command_line_, on_fatal, on_reaper_lost, on_replaced,
+      *loop_, {config, &*reaper_, &service_, command_line_, on_fatal, on_reaper_lost, on_replaced,
                [this] { stop(Daemon::Stop::Leave); }, [] { return was_signaled_in_leave.load(); },
                [this] { return values_; }, std::exchange(transition_, {}), ports_, "", config_file_,
                on_removed});
@@ -262,7 +314,11 @@ Result<void> Agent::run_daemon(const config::Config& config) {
   if (auto applied = reloaded_ ? daemon_->reload(*reloaded_) : Result<void>(); !applied)
     log::error("agent: Could not apply the reloaded configuration", {{"error", applied.error()}});
   log::info("agent: Listen for events");
+  service_.attach(*loop_, [this] { return daemon_->status(); });
   loop_->run();
+  service_.detach();
+  if (is_replaced_ || begins_anew_)
+    service_.suspend_watchdog(is_replaced_ ? "Recovering" : "Restarting");
   // Made first, so that it receives the signals that arrive while this daemon is torn down.
   std::unique_ptr<net::Loop> next = is_replaced_ && !is_stopping_ ? make_loop() : nullptr;
   daemon_.reset();
@@ -286,6 +342,7 @@ void Agent::stop(Daemon::Stop how) {
   const auto on_next = how == Daemon::Stop::Leave ? expect_another : exit_at_once;
   for (const int signal : {SIGTERM, SIGINT}) std::signal(signal, on_next);
   log::info("agent: Gracefully shutting down agent...");
+  service_.stopping(drain_timeout_);
   is_stopping_ = true;
   has_left_ |= how == Daemon::Stop::Leave;
   daemon_->stop(how, [this](std::size_t) { loop_->stop(); });
@@ -293,17 +350,24 @@ void Agent::stop(Daemon::Stop how) {
 
 void Agent::reload() {
   log::info("Reloading configuration...");
-  auto loaded = load_checked(sources_);
-  const auto reloaded = loaded ? daemon_->reload(loaded->config) : fail(loaded.error());
-  if (!reloaded) {
+  service_.reloading();
+  if (const auto applied = apply_settings(); !applied) {
     log::error("agent: The new configuration is invalid; keeping the current one",
-               {{"error", reloaded.error()}});
-    return;
+               {{"error", applied.error()}});
+    service_.reject_reload(applied.error());
   }
-  log::set_level(loaded->config.log_level);
-  for (const std::string& warning : loaded->warnings) log::warning("config: " + warning);
-  tell_changes(loaded->values);
-  reloaded_ = std::move(loaded->config);
+  service_.reloaded();
+}
+
+Result<void> Agent::apply_settings() {
+  DK_ASSIGN(config::Loaded loaded, load_checked(sources_));
+  if (daemon_ != nullptr) DK_TRY(daemon_->reload(loaded.config));
+  log::set_level(loaded.config.log_level);
+  for (const std::string& warning : loaded.warnings) log::warning("config: " + warning);
+  tell_changes(loaded.values);
+  // A node that waits to join reads its settings again afterwards.
+  if (daemon_ != nullptr) reloaded_ = std::move(loaded.config);
+  return {};
 }
 
 void Agent::tell_changes(std::map<std::string, std::string> values) {
@@ -355,7 +419,20 @@ Result<std::vector<std::string>> check_settings(const config::Sources& sources) 
 }
 
 Result<int> run_agent(const config::Sources& sources, std::vector<std::string> command_line) {
-  return Agent(sources, std::move(command_line)).run();
+  defer_signals(true);
+  ServiceManager service;
+  service.starting();
+  auto status = Agent(sources, std::move(command_line), service).run();
+  if (status || !service.is_present()) return status;
+  if (!status.error().message.empty())
+    log::fatal("agent: Could not start", {{"error", status.error()}});
+  service.failed(status.error());
+  return has_invalid_settings(sources) ? EX_CONFIG : 1;
+}
+
+int invalid_settings_status() {
+  const char* socket = std::getenv("NOTIFY_SOCKET");
+  return socket != nullptr && *socket != '\0' ? EX_CONFIG : 1;
 }
 
 }  // namespace dkron::agent

@@ -17,6 +17,10 @@ namespace dkron::agent {
 // or 1 after a failure that the log explains.
 Result<int> run_agent(const config::Sources& sources, std::vector<std::string> command_line);
 
+// The exit status for invalid flags and settings: 1, or 78 (EX_CONFIG) in a unit of Type=notify,
+// which then need not restart the node. In such a unit, run_agent() logs its errors itself.
+int invalid_settings_status();
+
 // What a start with these settings would use, and what it would warn of, a line each. Starts
 // nothing. Error: the node would not start.
 Result<std::vector<std::string>> check_settings(const config::Sources& sources);

@@ -83,6 +83,10 @@ std::map<std::string, std::string> AgentDaemon::tags() const {
   return tags;
 }
 
+std::string AgentDaemon::status() const {
+  return core_.peers().alive_servers().empty() ? "Agent; no server is reachable" : "Agent";
+}
+
 void AgentDaemon::stop(Stop how, std::function<void(std::size_t)> stopped) {
   if (std::exchange(is_stopping_, true)) return;
   alone_timer_->cancel();

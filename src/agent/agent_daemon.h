@@ -23,6 +23,7 @@ class AgentDaemon final : public Daemon {
   Result<void> open();
   void stop(Stop how, std::function<void(std::size_t)> stopped) override;
   Result<void> reload(const config::Config& config) override { return core_.reload(config); }
+  std::string status() const override;
   void dump_metrics() override { core_.dump_metrics(); }
 
  private:

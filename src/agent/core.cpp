@@ -193,9 +193,11 @@ void Core::note_expiry() {
 
 Result<void> Core::reload_tls() {
   if (http_tls_ != nullptr && http_tls_ != tls_) {
-    if (const auto reloaded = http_tls_->reload(); !reloaded)
+    if (const auto reloaded = http_tls_->reload(); !reloaded) {
       log::error("agent: The new http-cert-file is invalid; keeping the current one",
                  {{"error", reloaded.error()}});
+      options_.service->reject_reload(reloaded.error());
+    }
   }
   if (tls_ != nullptr) {
     DK_TRY(tls_->reload());
@@ -440,6 +442,7 @@ Result<void> Core::reload(const config::Config& config) {
   if (!reloaded) {
     log::error("agent: The new certificates are invalid; keeping the current ones",
                {{"error", reloaded.error()}});
+    options_.service->reject_reload(reloaded.error());
   }
   return {};
 }

@@ -8,6 +8,7 @@
 #include "coordination/recover/formats.h"
 #include "coordination/recover/ingest.h"
 #include "coordination/recover/recovery.h"
+#include "lib/base/assert.h"
 #include "lib/base/log.h"
 
 namespace dkron::agent {
@@ -60,6 +61,7 @@ std::string_view version() {
 }
 
 Result<std::unique_ptr<Daemon>> Daemon::start(net::Loop& loop, DaemonOptions options) {
+  DK_ASSERT(options.service != nullptr);
   if (auto known = recover::check_formats(options.config.data_dir); !known)
     return fail(known.error());
   auto addresses = resolve_addresses(options.config);

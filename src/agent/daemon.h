@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/service_manager.h"
 #include "coordination/cluster/stop.h"
 #include "coordination/recover/online/transition.h"
 #include "domain/config/config.h"
@@ -30,6 +31,7 @@ struct ChosenPorts {
 struct DaemonOptions {
   config::Config config;
   const process::Reaper* reaper = nullptr;  // Outlives the daemon.
+  ServiceManager* service = nullptr;        // Outlives the daemon.
   std::vector<std::string> command_line;    // Shown in /debug/vars, secrets masked.
   std::function<void(Error)> on_fatal;      // The node can no longer work; called on the loop.
   // The parent of all runs is gone, see process/reaper.h: this program has to begin anew.
@@ -63,6 +65,8 @@ class Daemon {
   virtual void stop(Stop how, std::function<void(std::size_t runs_left)> stopped) = 0;
   // Writes the metrics of the moment, in Prometheus' text form, to the log's stream.
   virtual void dump_metrics() = 0;
+  // One line for `systemctl status`.
+  virtual std::string status() const = 0;
   // Takes over the settings that may change while running (tags, certificates). After an error all
   // are as they were.
   virtual Result<void> reload(const config::Config& config) = 0;

@@ -66,6 +66,12 @@ class ServerDaemon final : public Daemon {
     if (reloaded) health_->reload(config);
     return reloaded;
   }
+  std::string status() const override {
+    const raft::Status current = replica_->raft().status();
+    if (current.role == raft::Status::Role::Leader) return "Leader";
+    if (!current.has_leader) return "Server; " + leaderless_->why();
+    return "Server; the leader is " + current.leader_name;
+  }
   void dump_metrics() override { core_.dump_metrics(); }
   const std::optional<recover::Fence>& fence() const { return fence_; }
 
@@ -154,6 +160,7 @@ class ServerDaemon final : public Daemon {
   }
 
   void halt() {
+    core_.options().service->suspend_watchdog("Recovering");
     founder_->stop();
     parts_->leader.control().refuse_new();
     parts_->leader.stop_launching();
@@ -262,6 +269,10 @@ class ServerDaemon final : public Daemon {
     leader::Leader& leader = parts_->leader;
     leader.add_duty({[this] { shutdown_->on_leadership_established(); }});
     replica_->subscribe(Stage::BeforeIndex, [this](const auto& c) { state::notify(*metrics_, c); });
+    replica_->subscribe(Stage::BeforeIndex, [this](const state::Change& change) {
+      if (std::holds_alternative<state::StateReplaced>(change))
+        core_.options().service->suspend_watchdog("Loading a snapshot");
+    });
     replica_->subscribe(Stage::AfterIndex, [this, &leader](const state::Change& change) {
       state::notify(recovery_->guard, change);
       leader.on_applied(change);

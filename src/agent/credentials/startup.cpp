@@ -64,7 +64,8 @@ Result<trust::Credentials> sync_at_startup(const trust::CredentialStore& store,
   });
 }
 
-Result<trust::Credentials> join_at_startup(const config::Config& config) {
+Result<trust::Credentials> join_at_startup(const config::Config& config,
+                                           const OnWaiting& on_waiting) {
   DK_TRY(check_has_source(config));
   for (net::LogLimit log_limit;; ::poll(nullptr, 0, kJoinRetryMs)) {
     auto joined = trust::read_configured_token(config).and_then(
@@ -77,6 +78,7 @@ Result<trust::Credentials> join_at_startup(const config::Config& config) {
     if (joined || (joined.error().code != ErrorCode::Unavailable &&
                    joined.error().code != ErrorCode::NotFound))
       return joined;
+    on_waiting(joined.error());
     if (log_limit.admits(joined.error().message))
       log::warning("credentials: Waiting to join", {{"error", joined.error()}});
   }
@@ -88,12 +90,12 @@ trust::CredentialStore credential_store_of(const config::Config& config) {
   return trust::CredentialStore(config.credentials.directory, config.secrets_key_file);
 }
 
-Result<void> obtain_credentials(const config::Config& config) {
+Result<void> obtain_credentials(const config::Config& config, const OnWaiting& on_waiting) {
   const trust::CredentialStore store = credential_store_of(config);
   DK_ASSIGN(const auto credentials,
             has_manual_credentials(config) || store.has_joined()
                 ? store.update(std::bind_front(trust::adopt, std::cref(config)))
-                : join_at_startup(config));
+                : join_at_startup(config, on_waiting));
   DK_ASSIGN(const auto synced, sync_at_startup(store, credentials));
   return check_usable(config, synced);
 }

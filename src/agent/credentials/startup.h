@@ -11,7 +11,9 @@ namespace dkron::agent {
 trust::CredentialStore credential_store_of(const config::Config& config);
 
 // Adopts manual credentials, or joins with the token, for which it waits as long as it takes.
-Result<void> obtain_credentials(const config::Config& config);
+// `on_waiting` gets the reason about once a second.
+using OnWaiting = std::function<void(const Error&)>;
+Result<void> obtain_credentials(const config::Config& config, const OnWaiting& on_waiting);
 
 // Loads the settings, with the name, the role and the servers that the credentials know.
 using LoadSettings = std::function<Result<config::Loaded>(const config::Sources&)>;

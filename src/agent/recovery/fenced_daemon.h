@@ -30,6 +30,7 @@ class FencedDaemon final : public Daemon, private api::MetricsBackend {
   Result<void> open();
   void stop(Stop how, std::function<void(std::size_t)> stopped) override;
   Result<void> reload(const config::Config& config) override { return core_.reload(config); }
+  std::string status() const override { return "Fenced; " + describe(role_->fence()); }
   void dump_metrics() override;
 
  private:

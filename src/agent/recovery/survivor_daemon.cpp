@@ -150,6 +150,7 @@ void SurvivorDaemon::close(std::function<void()> closed) {
   if (std::exchange(is_closing_, true)) return;
   ask_timer_->cancel();
   http_->stop([this, closed = std::move(closed)] {
+    core_.options().service->suspend_watchdog("Recovering");
     core_.stop_network();
     core_.stop_workers();
     store_.reset();

@@ -35,6 +35,7 @@ class SurvivorDaemon final : public Daemon {
   Result<void> open();
   void stop(Stop how, std::function<void(std::size_t)> stopped) override;
   Result<void> reload(const config::Config& config) override { return core_.reload(config); }
+  std::string status() const override { return "Recovering; " + survivors_->waits_for(); }
   void dump_metrics() override {}  // Of a server that does nothing.
 
  private:

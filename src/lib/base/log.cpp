@@ -1,11 +1,13 @@
 #include "lib/base/log.h"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <climits>
+#include <cstdlib>
 #include <mutex>
 #include <optional>
 #include <utility>
@@ -19,7 +21,16 @@
 namespace dkron::log {
 namespace {
 
+// The variable alone is not enough, because a process with another stderr can inherit it.
+bool is_stderr_the_journal() {
+  const char* stream = std::getenv("JOURNAL_STREAM");
+  struct stat status {};
+  return stream != nullptr && ::fstat(STDERR_FILENO, &status) == 0 &&
+         stream == std::to_string(status.st_dev) + ":" + std::to_string(status.st_ino);
+}
+
 struct State {
+  const bool is_journal = is_stderr_the_journal();
   std::atomic<Level> level{Level::Info};
   std::mutex mutex;
   Format format = Format::Text;
@@ -38,6 +49,13 @@ std::string_view level_name(Level level) {
   static constexpr std::string_view kNames[] = {"trace", "debug", "info", "warning",
                                                 "error", "fatal", "panic"};
   return kNames[static_cast<int>(level)];
+}
+
+// The journal removes this prefix, and keeps it as the line's syslog priority.
+std::string with_priority(Level level, std::string line) {
+  static constexpr std::string_view kPrefixes[] = {"<7>", "<7>", "<6>", "<4>", "<3>", "<2>", "<2>"};
+  if (state().is_journal) line.insert(0, kPrefixes[static_cast<int>(level)]);
+  return line;
 }
 
 bool is_plain(std::string_view value) {
@@ -211,9 +229,8 @@ void write(Level level, std::string_view message, std::initializer_list<Field> f
   }
   std::stable_sort(sorted.begin(), sorted.end(),
                    [](const Field* a, const Field* b) { return a->key < b->key; });
-  const std::string line = s.format == Format::Json ? json_line(level, message, sorted)
-                           : s.colours              ? terminal_line(level, message, sorted)
-                                                    : text_line(level, message, sorted);
+  const auto format = s.format == Format::Json ? json_line : s.colours ? terminal_line : text_line;
+  const std::string line = with_priority(level, format(level, message, sorted));
   if (batched.depth == 0) return write_whole(line);
   // A longer write to a pipe could be interleaved with those of other processes.
   if (batched.lines.size() + line.size() > PIPE_BUF) write_batched();
@@ -230,12 +247,12 @@ void write_lines(std::string_view text) {
     // Nobody waits for more than one line.
     std::lock_guard lock(s.mutex);
     if (s.format != Format::Json) {
-      write_whole(std::string(content) + '\n');
+      write_whole(with_priority(Level::Info, std::string(content) + '\n'));
       continue;
     }
     const Field node("node", s.node);
-    write_whole(json_line(Level::Info, content,
-                          s.node.empty() ? std::vector<const Field*>{} : std::vector{&node}));
+    const auto fields = s.node.empty() ? std::vector<const Field*>{} : std::vector{&node};
+    write_whole(with_priority(Level::Info, json_line(Level::Info, content, fields)));
   }
 }
 

@@ -50,6 +50,7 @@ Command agent_command(std::vector<std::string> command_line) {
       "cluster state, serves the HTTP API and the web UI, and schedules jobs when it is the\n"
       "leader.";
   command.options = config::agent_options();
+  command.error_status = agent::invalid_settings_status();
   // Refusing a stray argument would keep an installed service from starting after an upgrade.
   command.takes = Command::Arguments::Any;
   command.run = [command_line =

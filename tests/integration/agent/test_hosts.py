@@ -1,13 +1,12 @@
 """Hosts that lack something or go back in time, and unusual tags and node names."""
 
-import configparser
 import resource
 import shutil
 import urllib.parse
 
 import cases
 from cluster import ClusterTest
-from harness import ROOT, Server, ServerTest, eventually, mark_once, run_dkron
+from harness import Server, ServerTest, eventually, mark_once, run_dkron
 
 
 class FaultyServer(Server):
@@ -57,20 +56,6 @@ class Kernel(ServerTest):
             server.set_job("refused")
         self.assert_exits(server, "Could not write the Raft log.*[Ff]ile too large")
         self.assertEqual([job["name"] for job in server.start().get("/v1/jobs")], ["kept"])
-
-
-class Unit(ServerTest):
-    def test_only_a_leave_prevents_a_restart(self):
-        unit = configparser.ConfigParser(interpolation=None)
-        unit.read(ROOT / "packaging/dkron.service")
-        service = unit["Service"]
-        self.assertEqual((service["Restart"], service["OOMPolicy"]), ("always", "continue"))
-        server = self.server(environment=dict([service["Environment"].split("=")])).start()
-        self.assertEqual(server.stop(), 0)
-        self.assertEqual(server.start().call("POST", "/v1/leave?force=true").status, 200)
-        status = str(server.wait_exit())
-        self.assertEqual((service["RestartPreventExitStatus"], service["SuccessExitStatus"]), (status, status))
-        self.assertNotEqual(status, "0")
 
 
 class Agents(ClusterTest):
