@@ -1,7 +1,9 @@
 # The Debian package: `./dev package`.
 install(TARGETS dkron RUNTIME DESTINATION bin)
 install(FILES dkron.service DESTINATION lib/systemd/system)
-install(FILES dkron.yml DESTINATION /etc/dkron PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ)
+install(FILES dkron.yml DESTINATION share/dkron)
+install(PROGRAMS package-hook DESTINATION share/dkron)
+install(DIRECTORY DESTINATION /etc/dkron)
 set(CPACK_PACKAGE_CONTACT "the dkron authors <dkron@example.invalid>")
 string(TIMESTAMP build_date "%a, %d %b %Y %H:%M:%S +0000" UTC)
 configure_file(debian/changelog.in changelog @ONLY)
@@ -32,8 +34,8 @@ set(CPACK_DEBIAN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS adduser)
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS tzdata)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/preinst
+set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
   ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm
-  ${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm ${CMAKE_CURRENT_SOURCE_DIR}/debian/conffiles)
+  ${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 include(CPack)

@@ -24,33 +24,31 @@ cp -a "%{dkron_bundle}" "%{buildroot}/usr"
 mv "%{buildroot}/usr/share/zsh/vendor-completions" "%{buildroot}/usr/share/zsh/site-functions"
 install -D -m 644 "%{dkron_packaging}/dkron.service" "%{buildroot}/usr/lib/systemd/system/dkron.service"
 install -D -m 640 "%{dkron_packaging}/dkron.yml" "%{buildroot}/etc/dkron/dkron.yml"
+install -m 644 "%{dkron_packaging}/dkron.yml" "%{buildroot}/usr/share/dkron"
+install -m 755 "%{dkron_packaging}/package-hook" "%{buildroot}/usr/share/dkron"
 
 %pre
 getent passwd dkron >/dev/null ||
-  /usr/sbin/useradd --system --user-group --home-dir /var/lib/dkron --shell /sbin/nologin dkron
+  /usr/sbin/useradd --system --user-group --home-dir /var/lib/dkron-jobs --shell /sbin/nologin dkron
 
-# A first installation starts nothing, for the reasons in debian/postinst.
 %post
-if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi
-if [ "$1" = 1 ]; then
-  echo "dkron: Create a secured cluster with 'dkron init', or join one with 'dkron join TOKEN'."
-  echo "dkron: Or configure this node in /etc/dkron/dkron.yml, then start it: systemctl enable --now dkron"
-fi
+if [ "$1" = 1 ]; then /usr/share/dkron/package-hook install; fi
 
 %preun
-if [ "$1" = 0 ] && [ -d /run/systemd/system ]; then systemctl disable --now dkron.service; fi
+if [ "$1" = 0 ]; then /usr/share/dkron/package-hook remove; fi
 
+# In an upgrade, this script of the old package runs last. The hook is missing after a downgrade to 1.1.0.
 %postun
-if [ -d /run/systemd/system ]; then
+if [ "$1" != 0 ] && [ -x /usr/share/dkron/package-hook ]; then
+  /usr/share/dkron/package-hook upgrade
+elif [ -d /run/systemd/system ]; then
   systemctl daemon-reload
   if [ "$1" != 0 ]; then systemctl try-restart dkron.service; fi
 fi
 
 # Started in place of Dkron 4, the service would form an empty cluster.
 %triggerun -- dkron < 1:0
-if [ -d /run/systemd/system ]; then systemctl disable --now dkron.service; fi
-echo "dkron: This package replaces Dkron 4, and the service is stopped and disabled. Set data-dir in"
-echo "/etc/dkron/dkron.yml to /var/lib/dkron, start every server, and run: dkron import /dkron.data"
+/usr/share/dkron/package-hook replace-dkron4
 
 %files
 /usr/bin/dkron
@@ -63,5 +61,6 @@ echo "/etc/dkron/dkron.yml to /var/lib/dkron, start every server, and run: dkron
 /usr/share/fish/vendor_completions.d/dkron.fish
 /usr/share/zsh/site-functions/_dkron
 %dir /etc/dkron
-%config(noreplace) %attr(640, root, dkron) /etc/dkron/dkron.yml
-%dir %attr(750, dkron, dkron) /var/lib/dkron
+# As ghosts, these keep their contents and their owner in an upgrade.
+%ghost %config(noreplace) %verify(not user group mode) /etc/dkron/dkron.yml
+%ghost %dir %verify(not user group mode) /var/lib/dkron

@@ -3,6 +3,9 @@
 
 data-dir: /var/lib/dkron
 
+# Shell jobs start in this directory, and have it as their home. Keep it apart from the data and the credentials.
+job-dir: /var/lib/dkron-jobs
+
 # A server stores the cluster state and serves the API. Set this to false for an agent, which only runs jobs.
 server: true
 

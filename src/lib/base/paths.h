@@ -14,4 +14,9 @@ inline bool is_inside_directory(const Path& file, const Path& directory) {
   return !directory.empty() && !error && !relative.empty() && *relative.begin() != "..";
 }
 
+// Neither has to exist.
+inline bool is_same_path(const Path& one, const Path& other) {
+  return is_inside_directory(one, other) && is_inside_directory(other, one);
+}
+
 }  // namespace dkron

@@ -12,6 +12,7 @@ from harness import BINARY, ROOT, Server, ServerTest, eventually, run_dkron
 
 # Runs a command with the directories below $0 in place of the system's, and a systemctl that only prints.
 OWN_SYSTEM = 'for d in etc var/lib run; do mount -n --bind "$0/$d" "/$d" || exit; done; PATH=$0/bin exec "$@"'
+SYSTEMCTL = '#!/bin/sh\ncase $* in *=User*) echo batch ;; *=Group*) echo ;; *) echo "$@" ;; esac\n'
 SERVICE_UID = 54321
 
 
@@ -194,9 +195,10 @@ class Setup(ServerTest):
         root = machine.directory
         for directory in ("etc/systemd/system", "var/lib", "run/systemd/system", "bin"):
             (root / directory).mkdir(parents=True)
-        (root / "etc/passwd").write_text(f"dkron:x:{SERVICE_UID}:{SERVICE_UID}::/var/lib/dkron:/bin/false\n")
+        (root / "etc/passwd").write_text(f"dkron:x:9:9::/:\nbatch:x:{SERVICE_UID}:{SERVICE_UID}::/:\n")
         (root / "etc/systemd/system/dkron.service").touch()
-        (root / "bin/systemctl").symlink_to(shutil.which("echo"))
+        (root / "bin/systemctl").write_text(SYSTEMCTL)
+        (root / "bin/systemctl").chmod(0o755)
         machine.prefix = ["unshare", "--mount", "sh", "-c", OWN_SYSTEM, str(root)]
         machine.flags[:2] = ["--config-dir=/etc/dkron", "--data-dir=/var/lib/dkron"]
         if os.geteuid() != 0 or machine.run("version").returncode != 0:
@@ -210,7 +212,7 @@ class Setup(ServerTest):
         target.mkdir()
         link.parent.mkdir()
         link.symlink_to("../target")
-        agent.refuses("for the user dkron", "join", token)
+        agent.refuses("for the user batch", "join", token)
         self.assertEqual((target.stat().st_uid, list(target.iterdir())), (0, []))
         link.unlink()
         self.assertIn("restart dkron.service", agent.ok("join", token))
@@ -220,11 +222,35 @@ class Setup(ServerTest):
         self.assertIn("systemctl enable --now dkron",
                       new.ok("init", "--no-start", "--restore", snapshot, "--recovery-kit", server.kit))
         self.assertIn("RECOVERY KIT", new.ok("recovery-kit", "save", "-"))
+        agent.ok("snapshot", "restore", snapshot, "--as-new-cluster", "--data-dir=/var/lib/dkron", "--node-name=a")
         for machine in (agent, new):
+            self.assertIn("job-dir: /var/lib/dkron-jobs\n", (machine.etc / "dkron/dkron.yml").read_text())
             files = [*machine.etc.glob("dkron/credentials/*"), *machine.directory.glob("var/lib/**/*")]
             self.assertEqual({path.stat().st_uid for path in files}, {SERVICE_UID})
             config = (machine.etc / "dkron/dkron.yml").stat()
             self.assertEqual((config.st_uid, config.st_gid, config.st_mode & 0o777), (0, SERVICE_UID, 0o640))
+
+    def test_jobs_get_a_directory_of_their_own(self):
+        server = self.machine()
+        for directory in (server.data, server.data / "jobs", server.directory, server.etc):
+            server.refuses("--job-dir must neither contain nor be inside", "init", "--job-dir", directory)
+        server.ok("init")
+        self.assertIn(f"job-dir: {server.data}-jobs\n", server.config.read_text())
+
+    def test_offline_commands_find_the_secrets_key_of_the_node(self):
+        server = self.running()
+        snapshot, moved = server.directory / "snapshot", server.directory / "moved"
+        config = f"--config={server.config}"
+        server.ok("secret", "set", "password", stdin="correct horse")
+        server.ok("snapshot", "save", snapshot)
+        server.kill()
+        self.assertEqual(len(server.read("recover", "inspect", "--data-dir", server.data, config)["secret_keys"]), 1)
+        plan = ("recover", "plan", "--force", "--out", server.directory / "plan", config)
+        self.assertNotIn("decrypt", server.ok(*plan, server.data))
+        server.data.rename(moved)  # Another directory may be that of another server.
+        self.assertIn("may be unable to decrypt", server.ok(*plan, moved))
+        self.assertNotIn("decrypt", server.ok("snapshot", "restore", snapshot, "--as-new-cluster", config,
+                                              "--data-dir", server.data, "--node-name=server1"))
 
     def test_a_separate_api_certificate_stays_trusted(self):
         server, public = self.machine(), self.running()

@@ -1,4 +1,4 @@
-"""What packaging/install-deps and packaging/image do with their input. Nothing is installed or built."""
+"""What the scripts in packaging/ do with their input. Nothing is installed or built."""
 
 import os
 import pathlib
@@ -11,6 +11,16 @@ from network import own_namespace
 
 # Without a PATH to any program, the script could not install anything even if it accepted the system.
 WITH_OWN_ETC = 'mount --bind "$0" /etc && PATH=$0 exec "$1"'
+# Runs the package's hook with the directories below $0 in place of the system's.
+WITH_OWN_SYSTEM = 'for d in etc var/lib run usr/share; do mount -n --bind "$0/$d" "/$d" || exit; done; exec "$@"'
+SYSTEMCTL = """#!/bin/sh
+case $* in
+  show*) echo batch ;;
+  enable*) touch /run/enabled ;;
+  disable*) rm -f /run/enabled ;;
+  *is-*) test -e /run/enabled ;;
+esac
+"""
 
 
 class Scripts(unittest.TestCase):
@@ -34,6 +44,36 @@ class Scripts(unittest.TestCase):
                 self.assertEqual(result.returncode, 1, result.stderr)
                 self.assertIn(f"needs Debian 12 or 13, and this is {name}.", result.stderr)
                 self.assertIn("./dev image", result.stderr)
+
+    def test_the_package_keeps_the_configuration_the_user_and_the_service(self):
+        root = self.directory
+        for directory in ("etc", "var/lib", "run/systemd/system", "usr/share/dkron"):
+            (root / directory).mkdir(parents=True)
+        # There is no user dkron. A user namespace has only the ID 0.
+        for name, text in {"etc/passwd": "batch:x:0:0::/:\n", "etc/group": "batch:x:0:\n", "systemctl": SYSTEMCTL,
+                           "usr/share/dkron/dkron.yml": (ROOT / "packaging/dkron.yml").read_text()}.items():
+            (root / name).write_text(text)
+        (root / "systemctl").chmod(0o755)
+        config, enabled = root / "etc/dkron/dkron.yml", root / "run/enabled"
+
+        def hook(verb):
+            result = self.execute("unshare", "--mount", "sh", "-c", WITH_OWN_SYSTEM, root,
+                                  ROOT / "packaging/package-hook", verb)
+            self.assertEqual(result.returncode, 0, result.stderr)
+            return result.stdout
+
+        self.assertIn("dkron init", hook("install"))
+        self.assertIn("job-dir: /var/lib/dkron-jobs\n", config.read_text())
+        self.assertTrue((root / "var/lib/dkron-jobs").is_dir())
+        config.write_text("server: true\n")
+        config.chmod(0o600)
+        self.assertIn("The service is disabled", hook("upgrade"))
+        self.assertEqual((config.read_text(), config.stat().st_mode & 0o777), ("server: true\n", 0o600))
+        enabled.touch()
+        hook("remove")
+        self.assertFalse(enabled.exists())
+        self.assertIn("started again", hook("upgrade"))
+        self.assertTrue(enabled.exists())
 
     def test_the_image_has_separate_bases_for_building_and_running(self):
         (self.directory / "buildah").symlink_to("/bin/echo")

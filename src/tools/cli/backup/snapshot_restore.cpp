@@ -26,6 +26,8 @@
 #include "tools/cli/backup/snapshot_location.h"
 #include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/backup/snapshot_support.h"
+#include "tools/cli/setup/node_keys.h"
+#include "tools/cli/setup/service.h"
 
 namespace dkron::cli {
 namespace {
@@ -225,7 +227,6 @@ Result<std::uint64_t> fill_directory(const Path& file, const Path& data,
         ErrorCode::Conflict,
         data.string() + " is not empty: a new cluster requires a new or empty data directory");
   }
-  DK_TRY(make_directories(data));
   DK_TRY(recover::give_up(data));
   auto cluster =
       archive::make_cluster(file, recover::preparation(data), node_name, system_clock(), jobs,
@@ -244,13 +245,20 @@ Result<int> make_new_cluster(const Path& file, const Flags& flags) {
     return usage_error("--as-new-cluster requires --data-dir and --node-name");
   const bool is_disabled = config::read_bool(flags.get("disable-jobs", kRestoreOptions));
   const bool is_paused = config::read_bool(flags.get("paused", kRestoreOptions));
-  DK_ASSIGN(const auto keys, read_key_file(flags));
+  DK_ASSIGN(auto keys, read_key_file(flags));
   DK_ASSIGN(const auto contents, check(file));
+  if (!keys && !contents.secrets.empty()) keys = find_own_keys(directory, flags);
   DK_TRY(warn_about_secrets(file, contents, keys, nullptr));
-  DK_ASSIGN(
-      const auto cluster,
-      fill_directory(file, directory, node_name,
-                     is_disabled ? archive::Jobs::Disabled : archive::Jobs::AsTheyWere, is_paused));
+  DK_ASSIGN(const NodeUser user, NodeUser::of_data(directory));
+  std::unique_ptr<Scratch> scratch;
+  DK_ASSIGN(const Path readable, user.readable_copy(file, &scratch));
+  DK_TRY(user.make_directory(directory));
+  const auto jobs = is_disabled ? archive::Jobs::Disabled : archive::Jobs::AsTheyWere;
+  std::uint64_t cluster = 0;
+  DK_TRY(user.run([&]() -> Result<void> {
+    DK_ASSIGN(cluster, fill_directory(readable, directory, node_name, jobs, is_paused));
+    return {};
+  }));
   print_line("created data directory " + directory + " for server " + node_name +
              " in new cluster " + std::to_string(cluster));
   // A snapshot does not show whether certificates or single sign-on protected its cluster, so the

@@ -4,7 +4,6 @@
 #include <cstdio>
 
 #include "coordination/recover/backup/backup_source.h"
-#include "coordination/recover/full_report.h"
 #include "coordination/recover/ingest.h"
 #include "coordination/recover/report.h"
 #include "lib/base/try.h"
@@ -65,11 +64,11 @@ Result<recover::Inspection> inspect_directory(const Flags& flags) {
     std::fprintf(stderr, "warning: the server ignores %s; to recover with it, move it into %s\n",
                  file.c_str(), (data / "raft").c_str());
   }
-  if (!flags.has("backup")) return report_on(data);
+  if (!flags.has("backup")) return report_on(data, flags);
   const std::string location = flags.get("backup", kInspectOptions);
   if (location.empty()) return usage_error("--backup must name a directory or an S3 prefix");
   recover::BackupSource backup(recover::absolute_location(location));
-  return recover::report_on_directory(data, system_clock().wall(), &backup);
+  return report_on(data, flags, &backup);
 }
 
 Result<int> inspect(const Flags& flags) {

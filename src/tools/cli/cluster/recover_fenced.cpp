@@ -171,7 +171,7 @@ Result<int> rejoin_stopped(const Flags& flags) {
     return fail(ErrorCode::Conflict,
                 "an earlier change was interrupted. Start the server to complete it");
   }
-  const auto report = report_on(data);
+  const auto report = report_on(data, flags);
   const std::string held = report ? describe_objects(report->outlook) : "";
   print_line(
       "A rejoin discards the data of this server" + (held.empty() ? "" : " (" + held + ")") +

@@ -101,11 +101,13 @@ Result<int> guide_recovery(const Flags& flags) {
   const auto directory = data_directory(flags);
   if (!directory) return fail(directory.error());
   const Path& data = *directory;
-  auto own = report_on(data);
+  auto own = report_on(data, flags);
   if (!own) return failed({own.error().code, own.error().message + " (see --data-dir)"});
   print_line("Server data in " + data.string() + ":\n\n" + describe(*own));
   if (!is_usable(*own)) return 1;
-  if (const auto lock = lock_file(data / "LOCK", Duration(0)); !lock)
+  // If root created this file, the server could not open it.
+  const bool has_lock = ::access((data / "LOCK").c_str(), F_OK) == 0;
+  if (const auto lock = has_lock ? lock_file(data / "LOCK", Duration(0)) : UniqueFd(); !lock)
     return failed({lock.error().code, "stop the server first: " + lock.error().message +
                                           ". To recover running servers, use --api-addr"});
   recover::ApplyOptions options;

@@ -6,14 +6,14 @@
 
 #include <cerrno>
 
-#include "agent/recovery/stored_node.h"
 #include "coordination/recover/formats.h"
 #include "coordination/recover/full_report.h"
 #include "coordination/recover/report.h"
+#include "lib/base/try.h"
 #include "lib/net/port.h"
 #include "lib/net/worker_pool.h"
 #include "tools/cli/rpc_call.h"
-#include "tools/cli/settings.h"
+#include "tools/cli/setup/node_keys.h"
 
 namespace dkron::cli {
 namespace {
@@ -96,27 +96,25 @@ Result<Path> with_known_formats(const Path& data) {
 
 Result<Path> data_directory(const Flags& flags) {
   if (flags.has("data-dir")) return with_known_formats(flags.get("data-dir", kRecoverOptions));
-  auto sources = process_settings();
-  if (!sources) return fail(sources.error());
-  if (const auto file = flags.given.find("config"); file != flags.given.end())
-    sources->flags.given.insert(*file);
-  sources->flags.given["server"] = {"true"};  // The service may get this as a flag.
-  const auto loaded =
-      agent::load_node_settings(*sources, [](const config::Config&) { return Result<void>(); });
+  const auto loaded = load_server_settings(flags);
   if (!loaded)
     return fail(loaded.error().code,
                 loaded.error().message + " (to skip the configuration, use --data-dir)");
   return with_known_formats(loaded->config.data_dir);
 }
 
-Result<recover::Inspection> report_on(const Path& data) {
-  return recover::report_on_directory(data, system_clock().wall());
+Result<recover::Inspection> report_on(const Path& data, const Flags& flags,
+                                      recover::BackupSource* backup) {
+  DK_ASSIGN(auto report, recover::report_on_directory(data, system_clock().wall(), backup));
+  if (flags.has("secrets-key-file")) return report;
+  if (const auto keys = find_own_keys(data, flags)) report.secret_keys = keys->ids();
+  return report;
 }
 
 Result<recover::Inspection> read_report(const std::string& where, const Flags& flags) {
   std::error_code error;
   if (std::filesystem::is_directory(where, error))
-    return with_known_formats(where).and_then(report_on);
+    return with_known_formats(where).and_then([&](const Path& d) { return report_on(d, flags); });
   Result<std::string> text;
   if (std::filesystem::exists(where, error)) {
     text = read_file(where, recover::kReportLimitBytes);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "coordination/recover/apply.h"
+#include "coordination/recover/backup/backup_source.h"
 #include "coordination/recover/inspect.h"
 #include "coordination/recover/plan.h"
 #include "tools/cli/api_command.h"
@@ -32,7 +33,9 @@ inline std::optional<bool> paused_flag(const Flags& flags) {
 // From --data-dir, else as `dkron agent` with the same --config would have it.
 Result<Path> data_directory(const Flags& flags);
 
-Result<recover::Inspection> report_on(const Path& data_directory);
+// The report on this machine's own server also lists its secrets keys.
+Result<recover::Inspection> report_on(const Path& data_directory, const Flags& flags,
+                                      recover::BackupSource* backup = nullptr);
 // `where` is a report (a file), a data directory, or the API address of a server that runs.
 Result<recover::Inspection> read_report(const std::string& where, const Flags& flags);
 

@@ -56,14 +56,7 @@ Result<RestoreSource> open_restore_source(const Flags& flags, const NodeUser& us
                 "cluster, or from before a rotation of the secrets key");
   }
   DK_ASSIGN(source.lacks_authority, lacks_authority(source.snapshot, source.kit.keys()));
-  if (!user.is_service()) return source;
-  DK_ASSIGN(source.scratch, Scratch::make());
-  source.snapshot = source.scratch->path() / "snapshot";
-  std::error_code error;
-  std::filesystem::copy_file(source.location.file(), source.snapshot, error);
-  if (error) return fail_errno(source.snapshot.string(), error.value());
-  DK_TRY(user.share(source.snapshot));
-  DK_TRY(user.share(source.scratch->path()));
+  DK_ASSIGN(source.snapshot, user.readable_copy(source.location.file(), &source.scratch));
   return source;
 }
 
@@ -313,7 +306,7 @@ Command init_command() {
   command.is_ours = true;
   command.rules = {{"restore", FlagRule::Kind::Requires, "recovery-kit"},
                    {"paused", FlagRule::Kind::Requires, "restore"}};
-  command.target_flags = {"config-dir", "data-dir", "restore", "recovery-kit"};
+  command.target_flags = {"config-dir", "data-dir", "job-dir", "restore", "recovery-kit"};
   command.run = [](const Flags& flags) -> Result<int> {
     DK_ASSIGN(NodeFiles files, NodeFiles::from(flags));
     return ClusterInit(flags, std::move(files)).run();

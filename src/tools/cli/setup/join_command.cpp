@@ -107,6 +107,7 @@ Result<void> join_again(const NodeFiles& files, const Flags& flags, const trust:
   for (const char* flag : kCopiedSettings)
     warn_if(flag, given_value(flags, flag) != loaded.values[flag]);
   warn_if("data-dir", files.data_dir != settings.data_dir);
+  warn_if("job-dir", files.job_dir != loaded.values["job-dir"]);
   warn_if("http-allowed-hosts",
           list_values(flags, "http-allowed-hosts") != settings.security.allowed_hosts);
   DK_ASSIGN(const UniqueFd lock, files.lock());
@@ -188,7 +189,7 @@ Command join_command() {
   command.takes = Command::Arguments::Any;  // The usual error would quote a token.
   command.options = kOptions;
   command.is_ours = true;
-  command.target_flags = {"config-dir", "data-dir"};
+  command.target_flags = {"config-dir", "data-dir", "job-dir"};
   command.run = join_cluster;
   return command;
 }

@@ -12,6 +12,7 @@
 #include "agent/addresses.h"
 #include "agent/start_checks.h"
 #include "domain/config/file.h"
+#include "lib/base/paths.h"
 #include "lib/base/scratch.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
@@ -22,9 +23,10 @@
 namespace dkron::cli {
 namespace {
 
-// The SHA-256 of packaging/dkron.yml. test_init.py fails if they differ.
-constexpr std::string_view kPackagedConfigHash =
-    "53423c4a1477c04f35b2aa4ad01edd061699c4025fe3d5f8dd64a66da341c1e4";
+// The SHA-256 of packaging/dkron.yml, which test_init.py checks, and of that of 1.0.0 and 1.1.0.
+constexpr std::array<std::string_view, 2> kPackagedConfigHashes{
+    "986f717ae6aa6417ee6977a4ace65c7b825df340e021fddfed42a26d18948de9",
+    "53423c4a1477c04f35b2aa4ad01edd061699c4025fe3d5f8dd64a66da341c1e4"};
 
 Result<Path> chosen_directory(const Flags& flags, const std::string& flag, const Path& standard) {
   const Path given = flags.has(flag) ? Path(given_value(flags, flag)) : standard;
@@ -33,6 +35,21 @@ Result<Path> chosen_directory(const Flags& flags, const std::string& flag, const
   const Path path = std::filesystem::absolute(given, error);
   if (error) return fail_errno(given.string(), error.value());
   return (path / "").lexically_normal().parent_path();
+}
+
+bool can_create_directory(Path path) {
+  while (!is_present(path) && path.has_relative_path()) path = path.parent_path();
+  return ::access(path.c_str(), W_OK) == 0;
+}
+
+Result<Path> choose_job_dir(const Flags& flags, const NodeFiles& files) {
+  const Path standard = files.user.is_service() ? kSystemJobDir : files.data_dir.string() + "-jobs";
+  DK_ASSIGN(Path jobs, chosen_directory(flags, "job-dir", standard));
+  for (const Path& kept : {files.data_dir, files.credentials_dir()}) {
+    if (is_inside_directory(jobs, kept) || is_inside_directory(kept, jobs))
+      return usage_error("--job-dir must neither contain nor be inside " + kept.string());
+  }
+  return flags.has("job-dir") || can_create_directory(jobs) ? jobs : Path();
 }
 
 std::string yaml_scalar(const std::string& value) {
@@ -79,6 +96,9 @@ std::vector<Option> setup_options(std::vector<Option> own) {
        {"data-dir", Type::String, "",
         "Directory for the node's data.\n"
         "Defaults to /var/lib/dkron for root, and otherwise to ~/.local/share/dkron."},
+       {"job-dir", Type::String, "",
+        "Working directory and home of shell jobs. Defaults to /var/lib/dkron-jobs\n"
+        "for the service, and otherwise to --data-dir with the suffix -jobs."},
        {"no-start", Type::Bool, "", "Do not start the systemd service"},
        {"node-name", Type::String, "", "Unique name of this node. Defaults to the host name."}});
   for (const Option& option : config::agent_options()) {
@@ -114,13 +134,15 @@ Result<NodeFiles> NodeFiles::from(const Flags& flags) {
   if ((files.config_dir / "").string().starts_with((files.data_dir / "").string()))
     return usage_error(
         "--config-dir must be outside --data-dir, to keep the keys apart from the data");
-  files.user = NodeUser::of(files.config_dir);
+  DK_ASSIGN(files.user, NodeUser::of(files.config_dir));
+  DK_ASSIGN(files.job_dir, choose_job_dir(flags, files));
   return files;
 }
 
 bool NodeFiles::has_config() const {
   const auto text = read_file(config_file(), config::kFileLimitBytes);
-  return text ? net::sha256_hex(*text) != kPackagedConfigHash : is_present(config_file());
+  if (!text) return is_present(config_file());
+  return std::ranges::count(kPackagedConfigHashes, net::sha256_hex(*text)) == 0;
 }
 
 Result<UniqueFd> NodeFiles::lock() const {
@@ -139,7 +161,11 @@ Result<void> NodeFiles::make_node_directories() const {
     if (::access(directory.c_str(), W_OK) != 0)
       return fail_errno("cannot write to " + directory.string(), errno);
   }
-  return user.make_directory(credentials_dir());
+  DK_TRY(user.make_directory(credentials_dir()));
+  if (!job_dir.empty()) return user.make_directory(job_dir);
+  std::fprintf(stderr, "warning: cannot create a directory for jobs beside %s; set job-dir in %s\n",
+               data_dir.c_str(), config_file().c_str());
+  return {};
 }
 
 Result<void> NodeFiles::write_draft(const Path& draft, const std::string& text) const {
@@ -155,7 +181,7 @@ Result<void> NodeFiles::install_draft(const Path& draft) const {
 
 std::string NodeFiles::start_command() const {
   if (user.is_service() && has_service()) return "systemctl enable --now dkron";
-  return std::string(user.is_service() ? "runuser -u dkron -- " : "") + "dkron agent --config " +
+  return (user.is_service() ? "runuser -u " + user.name() + " -- " : "") + "dkron agent --config " +
          yaml_scalar(config_file());
 }
 
@@ -195,6 +221,7 @@ Result<std::string> make_config(const NodeFiles& files, const Flags& flags, cons
   text += is_server ? "server: true\n" : "server: false\n";
   if (is_witness) text += "witness: true\n";
   set("data-dir", files.data_dir);
+  set("job-dir", files.job_dir);
   set("advertise-addr", loopback_to_advertise(flags));
   for (const char* key : kCopiedSettings) set(key, given_value(flags, key));
   text += list_setting("http-allowed-hosts", list_values(flags, "http-allowed-hosts"));

@@ -29,6 +29,7 @@ struct NodeFiles {
 
   Path config_dir{};
   Path data_dir{};
+  Path job_dir{};  // Empty: the caller cannot create the default one.
   NodeUser user{};
 
   Path config_file() const { return config_dir / "dkron.yml"; }
