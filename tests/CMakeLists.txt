@@ -117,6 +117,7 @@ dkron_integration_test(backup_copies TIMEOUT 300 CORES 0.2 SECONDS 25)
 dkron_integration_test(backup_drill TIMEOUT 300 CORES 0.4 SECONDS 30)
 dkron_integration_test(continuous TIMEOUT 300 CORES 0.3 SECONDS 35)
 dkron_integration_test(disk TIMEOUT 180 CORES 0.6 SECONDS 40)
+dkron_integration_test(systemd TIMEOUT 180 CORES 0.5 SECONDS 6)
 dkron_integration_test(hosts TIMEOUT 180 CORES 0.4 SECONDS 20)
 dkron_integration_test(partition TIMEOUT 600 CORES 0.5 SECONDS 150)
 dkron_integration_test(replication TIMEOUT 300 CORES 0.4 SECONDS 30)
@@ -204,15 +205,13 @@ dkron_soak_test(sites.failover.losses site_failover ARGUMENTS Losses ENVIRONMENT
 dkron_soak_test(sites.failover.cuts site_failover ARGUMENTS OneWayCuts ENVIRONMENT ROUNDS=20)
 set_tests_properties(soak.sites.rates soak.sites.lag soak.sites.switches soak.sites.losses
   soak.sites.failover.losses soak.sites.failover.cuts PROPERTIES RUN_SERIAL TRUE)
-# Installs the package on three systems with their own systemd; needs root, debootstrap and a Debian mirror.
-dkron_soak_test(package package ENVIRONMENT DKRON_BUILD=${CMAKE_BINARY_DIR})
 dkron_soak_test(removals removals ENVIRONMENT ROUNDS=20)
 dkron_soak_test(bulk bulk ENVIRONMENT DKRON_BULK_JOBS=100000)
 dkron_soak_test(pools pools ENVIRONMENT BURST=50000)
 dkron_soak_test(portable portable)
 dkron_soak_test(stalls stalls ENVIRONMENT STALL_PATTERNS=all)
 dkron_soak_test(image image)  # Also needs buildah and podman.
-set_tests_properties(soak.starts soak.serf_peer soak.package soak.image PROPERTIES RUN_SERIAL TRUE)
+set_tests_properties(soak.starts soak.serf_peer soak.image PROPERTIES RUN_SERIAL TRUE)
 foreach(name backup helm kubernetes)
   add_test(NAME soak.${name} CONFIGURATIONS soak
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/peers/run ${CMAKE_CURRENT_SOURCE_DIR}/peers/soak_${name}.py)

@@ -9,6 +9,7 @@ import os
 import pathlib
 import re
 import shutil
+import subprocess
 
 from harness import ROOT
 from systems import own_mirror, run
@@ -23,6 +24,14 @@ def package(variable="DKRON_DEB"):
     """The file that tests/hosts/run has named in this environment variable."""
     assert os.environ.get(variable), f"{variable} is not set: run these tests with ./dev test hosts"
     return pathlib.Path(os.environ[variable]).resolve(strict=True)
+
+
+def released_package(version):
+    """Builds it once, unless a variable such as DKRON_DEB_1_1_0 names it."""
+    CACHE.mkdir(parents=True, exist_ok=True)
+    with (CACHE / "released.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        return subprocess.check_output([ROOT / "tests/upgrade/released", "--deb", version], text=True).strip()
 
 
 def minimal_system():

@@ -21,6 +21,7 @@ from harness import BINARY, DEADLINE_S, ROOT
 
 BLOCK = re.compile(r"^<!-- test: (?P<event>[^\n]*) -->$|^```(?P<kind>\w+) ?(?P<names>[^\n]*)\n(?P<body>.*?)^```$",
                    re.MULTILINE | re.DOTALL)
+COMMAND = re.compile(r"^\$ (.*)\n((?:(?!\$ ).*\n)*)", re.MULTILINE)  # With the output that is shown.
 SYSTEMCTL = re.compile(r"sudo systemctl (start|enable --now|stop|restart|reload) dkron")
 
 
@@ -89,7 +90,7 @@ class PageTest(ClusterTest):
                        if not name.startswith("DKRON_") and not name.lower().endswith("_proxy")}
         environment["PATH"] = os.path.dirname(os.path.abspath(BINARY)) + os.pathsep + environment["PATH"]
         environment["DKRON_API_ADDR"] = f"http://{node.ip}:8080"
-        for command, shown in re.findall(r"^\$ (.*)\n((?:(?!\$ ).*\n)*)", body, re.MULTILINE):
+        for command, shown in COMMAND.findall(body):
             if service := SYSTEMCTL.fullmatch(command):
                 systemctl(service[1], node)
                 continue
