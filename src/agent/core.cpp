@@ -4,6 +4,7 @@
 
 #include "agent/credentials/managed_node.h"
 #include "agent/executors.h"
+#include "agent/metrics/load_meter.h"
 #include "agent/metrics/node_gauges.h"
 #include "agent/node_credentials.h"
 #include "agent/node_security.h"
@@ -50,7 +51,8 @@ Core::Core(net::Loop& loop, DaemonOptions options, Addresses addresses)
       plugins_(find_plugins_at_startup(config())),
       peers_(system_clock(), config().region),
       disk_(loop, *workers_, std::bind_front(read_disk_space, config().data_dir)),
-      load_(loop, *workers_, read_machine_load),
+      load_(loop, *workers_,
+            std::bind_front(&LoadMeter::sample, std::make_shared<LoadMeter>(system_clock()))),
       drain_timer_(loop.make_timer()) {
   telemetry::add_process_metrics(metrics_);
   add_node_gauges(metrics_, config());

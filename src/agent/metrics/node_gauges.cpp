@@ -1,12 +1,8 @@
 #include "agent/metrics/node_gauges.h"
 
 #include <algorithm>
-#include <cmath>
-#include <cstdlib>
 #include <filesystem>
 
-#include "lib/base/text/go_text.h"
-#include "lib/base/text/numbers.h"
 #include "lib/net/tls/certificate_check.h"
 #include "storage/raft/log/disk_watch.h"
 
@@ -73,19 +69,6 @@ void show_findings(telemetry::Metrics& metrics, const cluster::Findings& finding
                {{"code", code}, {"severity", severity_name(kind.severity)}})
         .set(static_cast<double>(std::ranges::count(findings, code, &cluster::Finding::code)));
   }
-}
-
-cluster::MachineLoad read_machine_load() {
-  cluster::MachineLoad load;
-  if (double average = 0; ::getloadavg(&average, 1) == 1)
-    load.load_hundredths = static_cast<std::uint32_t>(std::lround(average * 100));
-  constexpr std::string_view kField = "MemAvailable:";
-  const std::string text = read_file("/proc/meminfo", std::size_t{64} * 1024).value_or("");
-  if (const std::size_t at = text.find(kField); at != text.npos) {
-    const std::string_view rest = std::string_view(text).substr(at + kField.size());
-    load.free_memory_bytes = leading_number<std::uint64_t>(go::trim_space(rest)) * 1024;
-  }
-  return load;
 }
 
 }  // namespace dkron::agent

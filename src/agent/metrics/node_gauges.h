@@ -4,7 +4,6 @@
 #include <optional>
 
 #include "coordination/cluster/health/checks.h"
-#include "coordination/cluster/health/machine_load.h"
 #include "domain/config/config.h"
 #include "lib/net/tls/tls.h"
 #include "lib/telemetry/metrics.h"
@@ -20,8 +19,6 @@ std::optional<Instant> show_certificate_expiry(telemetry::Metrics& metrics, cons
 
 // Nullopt if the file system does not report its size. May block.
 std::optional<cluster::DiskSpace> read_disk_space(const Path& directory);
-// May block.
-cluster::MachineLoad read_machine_load();
 
 void show_findings(telemetry::Metrics& metrics, const cluster::Findings& findings);
 
