@@ -1,6 +1,6 @@
 # The Debian package: `./dev package`.
 install(TARGETS dkron RUNTIME DESTINATION bin)
-install(FILES dkron.service DESTINATION lib/systemd/system)
+install(FILES dkron.service dkron-jobs.service DESTINATION lib/systemd/system)
 install(FILES dkron.yml DESTINATION share/dkron)
 install(PROGRAMS package-hook DESTINATION share/dkron)
 install(DIRECTORY DESTINATION /etc/dkron)

@@ -23,6 +23,7 @@ mkdir -p "%{buildroot}/var/lib/dkron"
 cp -a "%{dkron_bundle}" "%{buildroot}/usr"
 mv "%{buildroot}/usr/share/zsh/vendor-completions" "%{buildroot}/usr/share/zsh/site-functions"
 install -D -m 644 "%{dkron_packaging}/dkron.service" "%{buildroot}/usr/lib/systemd/system/dkron.service"
+install -m 644 "%{dkron_packaging}/dkron-jobs.service" "%{buildroot}/usr/lib/systemd/system/dkron-jobs.service"
 install -D -m 640 "%{dkron_packaging}/dkron.yml" "%{buildroot}/etc/dkron/dkron.yml"
 install -m 644 "%{dkron_packaging}/dkron.yml" "%{buildroot}/usr/share/dkron"
 install -m 755 "%{dkron_packaging}/package-hook" "%{buildroot}/usr/share/dkron"
@@ -54,6 +55,7 @@ fi
 /usr/bin/dkron
 /usr/lib/dkron
 /usr/lib/systemd/system/dkron.service
+/usr/lib/systemd/system/dkron-jobs.service
 /usr/share/dkron
 /usr/share/doc/dkron
 /usr/share/man/man1/*

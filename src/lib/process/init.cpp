@@ -5,6 +5,8 @@
 
 #include <csignal>
 
+#include "lib/process/shutdown/stop_jobs.h"
+
 namespace dkron::process {
 namespace {
 
@@ -14,6 +16,15 @@ void take_terminal() {
   ::signal(SIGTTOU, SIG_IGN);
   ::tcsetpgrp(STDIN_FILENO, ::getpgrp());
   ::signal(SIGTTOU, SIG_DFL);
+}
+
+// The kernel kills all other processes when this one exits, so the jobs are ended in order first.
+[[noreturn]] void exit_like_program(int status) {
+  ::signal(SIGCHLD, SIG_IGN);  // From now on the kernel collects orphans.
+  while (::waitpid(-1, nullptr, WNOHANG) > 0) {
+  }
+  stop_jobs_of_container();
+  ::_exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
 }
 
 [[noreturn]] void collect_until_end_of(pid_t program, const sigset_t& signals) {
@@ -27,7 +38,7 @@ void take_terminal() {
     int status = 0;
     for (pid_t pid = ::waitpid(-1, &status, WNOHANG); pid > 0;
          pid = ::waitpid(-1, &status, WNOHANG)) {
-      if (pid == program) ::_exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
+      if (pid == program) exit_like_program(status);
     }
   }
 }

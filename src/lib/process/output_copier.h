@@ -33,6 +33,7 @@ class OutputCopier {
   // For `spare` see use_spare(). Any thread.
   Result<UniqueFd> open(const Path& path, const Path& spare,
                         const std::vector<std::string>& mask_patterns);
+  bool is_copying() const { return open_ > 0; }
 
  private:
   void run();

@@ -40,6 +40,7 @@ struct Command {
   bool discard_stderr = false;           // stderr goes to /dev/null instead
   std::vector<std::string> mask_patterns{};  // Never written to the output file, see Masker
   bool has_values_file = false;              // See ValuesFile
+  Duration shutdown_grace{0};                // Between SIGTERM and SIGKILL, see Interrupter
 };
 
 struct ExitStatus {
@@ -51,9 +52,14 @@ struct ExitStatus {
 // Go's words: "", "exit status 3", "signal: killed", "signal: segmentation fault (core dumped)".
 std::string describe(const ExitStatus& status);
 
+// Why a process was told to stop from outside (interruption.h). The numbers are stored.
+enum class Interruption : std::uint32_t { None, Shutdown, ServiceStop };
+std::string describe(Interruption cause);
+
 struct Exit {
   ExitStatus status;
   Instant at;
+  Interruption interruption = Interruption::None;
 };
 
 class Child {
@@ -94,6 +100,8 @@ class Spawner {
   std::uint64_t spawn(Command command, Callbacks callbacks);
   // For a start that hangs: `started` is called soon, with an error unless the process came first.
   void abort(std::uint64_t token);
+  // For an adopted process: if its own reaper is too old to handle a shutdown, ours does that.
+  void watch_for_shutdown(ProcessId id, const Path& output_path, Duration grace);
 
  private:
   struct Impl;
@@ -114,6 +122,9 @@ std::unique_ptr<Child> adopt(net::Loop& loop, ProcessId id, const Path& output_p
 std::optional<Exit> read_exit(const Path& output_path);
 std::optional<ProcessId> read_process(const Path& output_path);
 Path exit_path(const Path& output_path);
+// Known even if the exit is not, or if an older reaper has stored it.
+Interruption read_interruption(const Path& output_path);
+Path interruption_path(const Path& output_path);
 
 // Whether a reaper may still copy something into the file.
 bool has_writer(const Path& output_path);

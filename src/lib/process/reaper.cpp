@@ -35,7 +35,7 @@ bool has_one_thread() {
 
 // Where `ps` looks for the command line are the arguments that this program was started with.
 void take_title() {
-  ::prctl(PR_SET_NAME, "dkron-reaper");
+  ::prctl(PR_SET_NAME, Reaper::kProcessName);
   const auto line = read_file("/proc/self/cmdline", kCommandLineLimitBytes);
   char* const start = program_invocation_name;
   if (!line || !line->starts_with(start)) return;

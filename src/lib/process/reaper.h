@@ -13,7 +13,7 @@
 //
 // It has no descriptor of its parent, leads its own session, and ignores the signals that end an
 // agent. It ends by itself with the connections closed, no child left, and nobody left who writes
-// to the output of one. `ps` shows it as "dkron reaper".
+// to the output of one. `ps` shows it as "dkron reaper". For shutdowns, see interruption.h.
 #pragma once
 
 #include <utility>
@@ -28,6 +28,7 @@ class Reaper {
  public:
   // Behind the end of a connection; what has not been started by then is aborted.
   static constexpr Duration kGuardLimit = seconds(2);
+  static constexpr const char* kProcessName = "dkron-reaper";
 
   // Only while this program has one thread. The reaper has its working directory, environment and
   // limits.

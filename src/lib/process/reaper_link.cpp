@@ -59,11 +59,14 @@ reaper::Exit to_message(const Exit& exit) {
   message.set_code(exit.status.code);
   message.set_signal(exit.status.signal);
   message.set_core_dumped(exit.status.core_dumped);
+  message.set_interruption(static_cast<std::uint32_t>(exit.interruption));
   return message;
 }
 
 Exit from_message(const reaper::Exit& exit) {
-  return {{exit.code(), exit.signal(), exit.core_dumped()}, Instant::from_unix_nanos(exit.at_ns())};
+  return {{exit.code(), exit.signal(), exit.core_dumped()},
+          Instant::from_unix_nanos(exit.at_ns()),
+          static_cast<Interruption>(exit.interruption())};
 }
 
 Result<void> write_exit(const Path& output_path, const reaper::Exit& exit) {
@@ -71,6 +74,10 @@ Result<void> write_exit(const Path& output_path, const reaper::Exit& exit) {
   const Path path = exit_path(output_path);
   auto file = open_file(path, O_WRONLY | O_CREAT | O_TRUNC);
   return file ? write_all(file->get(), exit.SerializeAsString(), path) : fail(file.error());
+}
+
+bool reaper_handles_shutdown(const Path& output_path) {
+  return read_left(output_path).handles_shutdown();
 }
 
 Path exit_path(const Path& output_path) {

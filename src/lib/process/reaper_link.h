@@ -54,5 +54,7 @@ reaper::Exit to_message(const Exit& exit);
 Exit from_message(const reaper::Exit& exit);
 // NotFound: the output is gone, so nobody will ask how the process ended.
 Result<void> write_exit(const Path& output_path, const reaper::Exit& exit);
+// Whether the reaper that owns the running process has said so in that file.
+bool reaper_handles_shutdown(const Path& output_path);
 
 }  // namespace dkron::process

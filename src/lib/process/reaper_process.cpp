@@ -1,8 +1,12 @@
 #include "lib/process/reaper_process.h"
 
+#include <fcntl.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <array>
 #include <cerrno>
@@ -18,6 +22,7 @@
 #include "lib/process/output_copier.h"
 #include "lib/process/reaper.h"
 #include "lib/process/reaper_link.h"
+#include "lib/process/shutdown/interruption.h"
 #include "lib/process/starters.h"
 
 namespace dkron::process {
@@ -26,6 +31,7 @@ namespace {
 // How often it is looked at what nothing tells of: exits that could not be written to their files
 // (a full disk), and starts that outlast their connection.
 constexpr int kLookEveryMs = 250;
+constexpr int kShutdownPollMs = 20;
 constexpr int kEvents = 64;
 constexpr std::size_t kPassedFds = 2;
 
@@ -34,13 +40,14 @@ constexpr std::size_t kPassedFds = 2;
 constexpr std::uint64_t kControlTag = 0;
 constexpr std::uint64_t kConnectionBit = std::uint64_t{1} << 63;
 constexpr std::uint64_t kStartersTag = ~std::uint64_t{0};
+constexpr std::uint64_t kSignalsTag = kStartersTag - 1;
 
 struct Connection {
   UniqueFd socket;
   UniqueFd guard;
   Inbox inbox;
-  std::set<std::uint64_t> starting;  // Tokens.
-  Duration over_since{0};            // Steady time.
+  std::map<std::uint64_t, Duration> starting;  // Tokens, each with its shutdown grace.
+  Duration over_since{0};                      // Steady time.
   bool is_over = false;  // Nobody is at the other end; it stays for what is being started.
 };
 
@@ -48,10 +55,22 @@ struct OwnedChild {
   std::uint64_t connection = 0;
   ProcessId id;
   UniqueFd pidfd;
-  Path output_path;
+  Interrupter::Job job;
   std::optional<reaper::Exit> exit;
   std::unique_ptr<ValuesFile> values;
+  UniqueFd output{};  // Keeps the file system mounted until the exit is stored on it.
 };
+
+// See reaper::Watch.
+struct WatchedProcess {
+  UniqueFd pidfd;
+  Interrupter::Job job;
+};
+
+bool is_exit_pending(const UniqueFd& pidfd) {
+  pollfd item{pidfd.get(), POLLIN, 0};
+  return ::poll(&item, 1, 0) > 0;
+}
 
 Command to_command(reaper::Start* start) {
   Command command;
@@ -75,22 +94,42 @@ class ReaperProcess {
       : control_(std::move(control)), starters_(outputs_, raise_open_files_limit()) {
     watch(control_.get(), kControlTag);
     watch(starters_.fd(), kStartersTag);
+    watch(interrupter_.fd(), kSignalsTag);
   }
 
   void run() {
     std::array<epoll_event, kEvents> events;
-    while (control_.is_open() || !connections_.empty() || !children_.empty()) {
+    while (has_work()) {
       const bool must_look = abort_orphans() || !unwritten_.empty();
-      const int count =
-          ::epoll_wait(epoll_.get(), events.data(), kEvents, must_look ? kLookEveryMs : -1);
+      const int timeout_ms = is_shutting_down_ ? kShutdownPollMs : must_look ? kLookEveryMs : -1;
+      const int count = ::epoll_wait(epoll_.get(), events.data(), kEvents, timeout_ms);
       // It hears of nothing any more; who ordered the runs notices that it is gone.
       if (count < 0 && errno != EINTR) return;
       for (int i = 0; i < count; ++i) handle(events[static_cast<std::size_t>(i)].data.u64);
       for (const std::uint64_t token : std::exchange(unwritten_, {})) leave_behind(token);
     }
+    await_outputs();
+    if (!is_shutting_down_) return;
+    interrupter_.sync();
+    ::_exit(0);  // Processes that finished jobs left behind may still have their outputs open.
   }
 
  private:
+  bool has_work() {
+    const bool has_node = control_.is_open() || !connections_.empty();
+    if (!is_shutting_down_) return has_node || !children_.empty() || !watched_.empty();
+    if (interrupter_.continue_shutdown()) return true;
+    is_shutting_down_ = !control_.is_open();  // A node that keeps running starts further jobs.
+    return has_node;
+  }
+
+  void await_outputs() {
+    pollfd signals{interrupter_.fd(), POLLIN, 0};
+    while (!is_shutting_down_ && outputs_.is_copying()) {
+      if (::poll(&signals, 1, kLookEveryMs) > 0) on_signals();
+    }
+  }
+
   void watch(int fd, std::uint64_t tag) {
     epoll_event event{};
     event.events = EPOLLIN;
@@ -101,12 +140,18 @@ class ReaperProcess {
   void handle(std::uint64_t tag) {
     if (tag == kControlTag) return accept();
     if (tag == kStartersTag) return on_started();
+    if (tag == kSignalsTag) return on_signals();
     if ((tag & kConnectionBit) != 0) return read(tag);
+    on_signals();  // The signal that caused this exit may be later in the list of events.
+    if (const auto ended = watched_.extract(tag))
+      ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, ended.mapped().pidfd.get(), nullptr);
     on_exit(tag);
   }
 
   void accept();
   void read(std::uint64_t number);
+  void add_watched(const reaper::Watch& order);
+  void on_signals();
   void on_started();
   void on_started(Starters::Outcome outcome);
   bool is_heard(const OwnedChild& child) const;
@@ -116,16 +161,19 @@ class ReaperProcess {
   void on_exit(std::uint64_t token);
   void collect(std::uint64_t token);
   void leave_behind(std::uint64_t token);
-  void leave_id(const OwnedChild& child);
+  void leave_id(OwnedChild& child);
 
   UniqueFd epoll_{::epoll_create1(EPOLL_CLOEXEC)};
   UniqueFd control_;
+  Interrupter interrupter_;
   OutputCopier outputs_;  // Ends last: a process that outlives its run may go on writing.
   Starters starters_;
   std::uint64_t last_connection_ = kConnectionBit;
   std::map<std::uint64_t, Connection> connections_;
   std::map<std::uint64_t, OwnedChild> children_;  // By token.
+  std::map<std::uint64_t, WatchedProcess> watched_;
   std::set<std::uint64_t> unwritten_;
+  bool is_shutting_down_ = false;
 };
 
 void ReaperProcess::accept() {
@@ -159,15 +207,41 @@ void ReaperProcess::read(std::uint64_t number) {
   reaper::Order order;
   while (connection.inbox.take(&order)) {
     if (order.has_start()) {
-      connection.starting.insert(order.start().token());
+      connection.starting[order.start().token()] = Duration(order.start().shutdown_grace_ns());
       starters_.put({number, order.start().token(), to_command(order.mutable_start())});
     } else if (order.has_abort()) {
       starters_.abort(order.abort());
+    } else if (order.has_watch()) {
+      add_watched(order.watch());
     } else {
       collect(order.release());
     }
   }
   if (!is_open) close(number);
+}
+
+void ReaperProcess::add_watched(const reaper::Watch& order) {
+  UniqueFd pidfd(static_cast<int>(::syscall(SYS_pidfd_open, order.pid(), 0)));
+  if (!pidfd.is_open() || read_start_time_ticks(order.pid()) != order.start_time_ticks()) return;
+  watch(pidfd.get(), order.token());
+  watched_[order.token()] = {
+      std::move(pidfd), {order.pid(), order.output_path(), Duration(order.shutdown_grace_ns())}};
+}
+
+void ReaperProcess::on_signals() {
+  const Interruption cause = interrupter_.take_signals();
+  if (cause == Interruption::None) return;
+  on_started();
+  // The service manager's signal may already have ended a job. Before ours, it has ended by itself.
+  const bool is_shutdown = cause == Interruption::Shutdown;
+  is_shutting_down_ |= is_shutdown;
+  for (auto& [token, child] : children_) {
+    if (is_shutdown) on_exit(token);
+    if (!child.exit) interrupter_.interrupt(cause, &child.job);
+  }
+  for (auto& [token, other] : watched_) {
+    if (!is_shutdown || !is_exit_pending(other.pidfd)) interrupter_.interrupt(cause, &other.job);
+  }
 }
 
 void ReaperProcess::on_started() {
@@ -183,9 +257,13 @@ void ReaperProcess::on_started(Starters::Outcome outcome) {
     news.mutable_started()->set_pid(id.pid);
     news.mutable_started()->set_start_time_ticks(id.start_time_ticks);
     OwnedChild& child = children_[outcome.token];
-    child = {outcome.connection,    id,
-             started->take_pidfd(), std::move(outcome.output_path),
-             std::nullopt,          std::move(outcome.values)};
+    child = {outcome.connection,
+             id,
+             started->take_pidfd(),
+             {id.pid, std::move(outcome.output_path), connection.starting.at(outcome.token)},
+             std::nullopt,
+             std::move(outcome.values)};
+    if (is_shutting_down_) interrupter_.interrupt(Interruption::Shutdown, &child.job);
     watch(child.pidfd.get(), outcome.token);
     if (connection.is_over) leave_id(child);
   } else {
@@ -210,7 +288,7 @@ void ReaperProcess::close(std::uint64_t number) {
   connection.over_since = system_clock().steady();
   ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, connection.socket.get(), nullptr);
   std::set<std::uint64_t> over;
-  for (const auto& [token, child] : children_) {
+  for (auto& [token, child] : children_) {
     if (child.connection != number) continue;
     child.exit ? static_cast<void>(over.insert(token)) : leave_id(child);
   }
@@ -225,7 +303,7 @@ bool ReaperProcess::abort_orphans() {
     if (!connection.is_over) continue;
     has_orphans = true;
     if (system_clock().steady() - connection.over_since < Reaper::kGuardLimit) continue;
-    for (const std::uint64_t token : connection.starting) starters_.abort(token);
+    for (const auto& [token, grace] : connection.starting) starters_.abort(token);
   }
   return has_orphans;
 }
@@ -244,7 +322,7 @@ void ReaperProcess::on_exit(std::uint64_t token) {
   const auto pidfd = static_cast<id_t>(child.pidfd.get());
   if (::waitid(P_PIDFD, pidfd, &info, flags) != 0 || info.si_pid == 0) return;
   ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, child.pidfd.get(), nullptr);
-  child.exit = to_message({to_exit_status(info), system_clock().wall()});
+  child.exit = to_message({to_exit_status(info), system_clock().wall(), child.job.interruption});
   if (const auto values = std::exchange(child.values, nullptr)) values->save();
   if (!is_heard(child)) {
     unwritten_.insert(token);
@@ -269,7 +347,7 @@ void ReaperProcess::collect(std::uint64_t token) {
 // The file first: who finds the process gone looks for it.
 void ReaperProcess::leave_behind(std::uint64_t token) {
   const OwnedChild& child = children_.at(token);
-  const auto written = write_exit(child.output_path, *child.exit);
+  const auto written = write_exit(child.job.output_path, *child.exit);
   if (written || written.error().code == ErrorCode::NotFound) {
     collect(token);
   } else {
@@ -278,11 +356,13 @@ void ReaperProcess::leave_behind(std::uint64_t token) {
 }
 
 // Who has ordered it may have died before it wrote down which process it is.
-void ReaperProcess::leave_id(const OwnedChild& child) {
+void ReaperProcess::leave_id(OwnedChild& child) {
   reaper::Exit left;
   left.set_pid(child.id.pid);
   left.set_start_time_ticks(child.id.start_time_ticks);
-  static_cast<void>(write_exit(child.output_path, left));  // On a full disk that run is lost.
+  left.set_handles_shutdown(true);
+  if (auto output = open_file(child.job.output_path, O_PATH)) child.output = std::move(*output);
+  static_cast<void>(write_exit(child.job.output_path, left));  // On a full disk that run is lost.
 }
 
 }  // namespace

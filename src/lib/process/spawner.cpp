@@ -33,7 +33,7 @@ struct Release {
 struct Abort {
   std::uint64_t token = 0;
 };
-using Order = std::variant<Start, Release, Abort>;
+using Order = std::variant<Start, Release, Abort, reaper::Watch>;
 
 void fill(Command command, reaper::Start* start) {
   for (std::string& argument : command.argv) start->add_argv(std::move(argument));
@@ -45,6 +45,7 @@ void fill(Command command, reaper::Start* start) {
   start->set_spare_path(command.spare_path.string());
   start->set_discard_stderr(command.discard_stderr);
   start->set_has_values_file(command.has_values_file);
+  start->set_shutdown_grace_ns(command.shutdown_grace.count());
   for (std::string& pattern : command.mask_patterns) start->add_mask_patterns(std::move(pattern));
 }
 
@@ -55,6 +56,8 @@ reaper::Order order_message(Order order) {
     fill(std::move(start->command), message.mutable_start());
   } else if (const auto* abort = std::get_if<Abort>(&order)) {
     message.set_abort(abort->token);
+  } else if (auto* watch = std::get_if<reaper::Watch>(&order)) {
+    *message.mutable_watch() = std::move(*watch);
   } else {
     message.set_release(std::get<Release>(order).token);
   }
@@ -217,6 +220,17 @@ std::uint64_t Spawner::spawn(Command command, Callbacks callbacks) {
 
 void Spawner::abort(std::uint64_t token) {
   impl_->sender->put(Abort{token});
+}
+
+void Spawner::watch_for_shutdown(ProcessId id, const Path& output_path, Duration grace) {
+  if (reaper_handles_shutdown(output_path)) return;
+  reaper::Watch watch;
+  watch.set_token(next_token());
+  watch.set_pid(id.pid);
+  watch.set_start_time_ticks(id.start_time_ticks);
+  watch.set_output_path(output_path.string());
+  watch.set_shutdown_grace_ns(grace.count());
+  impl_->sender->put(std::move(watch));
 }
 
 }  // namespace dkron::process

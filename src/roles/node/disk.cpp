@@ -64,7 +64,10 @@ class Directory final : public Disk {
 
   void remove(const RunKey& key, Remains remains) override {
     Path file = spool_path(key);
-    if (remains.is_taken_up) keeper_.remove({process::exit_path(file)});
+    if (remains.is_taken_up) {
+      keeper_.remove({process::exit_path(file)});
+      keeper_.remove({process::interruption_path(file)});
+    }
     if (remains.may_have_values) {
       for (Path& values : process::values_paths(file)) keeper_.remove({std::move(values)});
     }
@@ -76,6 +79,7 @@ class Directory final : public Disk {
     for (const RunKey& key : keys) {
       known.insert(spool_path(key));
       known.insert(process::exit_path(spool_path(key)));
+      known.insert(process::interruption_path(spool_path(key)));
       for (Path& values : process::values_paths(spool_path(key))) known.insert(std::move(values));
     }
     std::error_code error;

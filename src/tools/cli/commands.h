@@ -27,6 +27,7 @@ Command job_command();
 Command join_command();
 Command join_token_command();
 Command keygen_command();
+Command stop_jobs_command();
 Command keys_command();
 Command leave_command();
 Command login_command();

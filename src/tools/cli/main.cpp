@@ -49,6 +49,7 @@ int main(int argc, char** argv) {
                    dkron::cli::simulate_command(),
                    dkron::cli::snapshot_command(),
                    dkron::cli::status_command(),
+                   dkron::cli::stop_jobs_command(),
                    dkron::cli::tls_command(),
                    dkron::cli::version_command(),
                    dkron::cli::http_command(),

@@ -21,6 +21,8 @@ constexpr Duration kGroupCheckInterval = milliseconds(20);
 // How often a start that takes long is looked at. One that does not is never aborted, so that its
 // process ends as any other, with its grace and its status.
 constexpr Duration kStartCheckInterval = seconds(1);
+// So that retry_on can name an interruption, however the job handles the signal.
+constexpr int kInterruptedCode = 128 + SIGTERM;
 
 // Behind `sh -c text` the first argument is $0.
 void take_inputs(const model::RunInputs& inputs, ShellPlan* plan) {
@@ -43,6 +45,7 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
   void start(process::Spawner& spawner, ShellPlan plan, process::Command command,
              Duration start_limit) {
     plan_ = std::move(plan);
+    command.shutdown_grace = stop_grace();
     const std::weak_ptr<ShellProcess> weak = weak_from_this();
     const std::uint64_t token =
         spawner.spawn(std::move(command), {[weak](Result<std::unique_ptr<process::Child>> started) {
@@ -61,16 +64,21 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
     watch_start([&spawner, token] { spawner.abort(token); }, start_limit);
   }
 
-  void adopt(ShellPlan plan, process::ProcessId id, const Path& output_path) {
+  void adopt(process::Spawner& spawner, ShellPlan plan, process::ProcessId id,
+             const Path& output_path) {
     plan_ = std::move(plan);
     const std::weak_ptr<ShellProcess> weak = weak_from_this();
-    child_ = process::adopt(loop_, id, output_path, [weak](const auto& exit) {
-      if (const auto self = weak.lock()) self->on_adopted_end(exit);
+    child_ = process::adopt(loop_, id, output_path, [weak, output_path](const auto& exit) {
+      if (const auto self = weak.lock()) self->on_adopted_end(exit, output_path);
     });
-    if (child_ != nullptr) return watch_limits(process::age_of(id));
+    if (child_ != nullptr) {
+      spawner.watch_for_shutdown(id, output_path, stop_grace());
+      return watch_limits(process::age_of(id));
+    }
     has_exited_ = true;
     loop_.post([weak, output_path] {
-      if (const auto self = weak.lock()) self->on_adopted_end(process::read_exit(output_path));
+      if (const auto self = weak.lock())
+        self->on_adopted_end(process::read_exit(output_path), output_path);
     });
   }
 
@@ -89,11 +97,14 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
     if (ending_ != Ending::None || has_exited_ || is_finished_) return;
     ending_ = Ending::Canceled;
     cancel_reason_ = reason;
-    if (child_ != nullptr) end_group(plan_.kill_grace.value_or(kCancelGrace));
+    if (child_ != nullptr) end_group(stop_grace());
   }
 
  private:
   enum class Ending { None, TimedOut, OverMemory, Canceled };
+
+  Duration stop_grace() const { return plan_.kill_grace.value_or(kCancelGrace); }
+  bool is_interrupted() const { return interruption_ != process::Interruption::None; }
 
   void watch_start(const Task& abort, Duration limit) {
     timer_->start(kStartCheckInterval, [this, abort, limit] {
@@ -124,7 +135,7 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
     child_ = std::move(*started);
     events_.started({child_->id()});
     if (ending_ == Ending::Canceled) {
-      end_group(plan_.kill_grace.value_or(kCancelGrace));
+      end_group(stop_grace());
       return;
     }
     watch_limits(Duration(0));
@@ -179,9 +190,12 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
     });
   }
 
-  void on_adopted_end(const std::optional<process::Exit>& exit) {
+  void on_adopted_end(const std::optional<process::Exit>& exit, const Path& output_path) {
     if (is_finished_) return;
+    interruption_ = process::read_interruption(output_path);
     if (exit) return on_exited(*exit);
+    if (is_interrupted() && ending_ != Ending::Canceled)
+      return finish({false, process::describe(interruption_), {}, false, {}, kInterruptedCode});
     RunResult result;
     result.error = ending_ == Ending::Canceled ? "canceled: " + cancel_reason_ : kLostText;
     result.lost = true;
@@ -193,6 +207,7 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
     has_exited_ = true;
     status_ = exit.status;
     exited_at_ = exit.at;
+    if (!is_interrupted()) interruption_ = exit.interruption;
     const bool in_grace = ending_ != Ending::None && !is_killed_;
     if (in_grace) {
       child_
@@ -225,10 +240,14 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
     result.exit_code = status_.signal != 0 ? 128 + status_.signal : status_.code;
     result.timed_out = ending_ == Ending::TimedOut;
     const bool is_accepted = status_.signal == 0 && plan_.success_codes.contains(status_.code);
-    result.success = is_accepted && ending_ == Ending::None;
+    result.success = is_accepted && ending_ == Ending::None && !is_interrupted();
     if (!result.success) {
       result.error = process::describe(status_);
       if (result.error.empty()) result.error = "exit status 0";
+    }
+    if (is_interrupted()) {
+      result.error = process::describe(interruption_) + " (" + result.error + ")";
+      result.exit_code = kInterruptedCode;
     }
     if (ending_ == Ending::Canceled) result.error = "canceled: " + cancel_reason_;
     const char* what_became = was_signaled_
@@ -274,6 +293,7 @@ class ShellProcess : public std::enable_shared_from_this<ShellProcess> {
   Ending ending_ = Ending::None;
   std::string cancel_reason_;
   process::ExitStatus status_;
+  process::Interruption interruption_ = process::Interruption::None;
   std::optional<Instant> exited_at_;
   Duration start_took_{0};   // In whole kStartCheckInterval.
   bool is_aborted_ = false;  // The start.
@@ -319,7 +339,7 @@ class ShellExecutor final : public Executor {
     auto process = std::make_shared<ShellProcess>(loop_, memory_, options_.kill_patience,
                                                   std::move(text), std::move(events));
     // It was read before, when the run was started.
-    process->adopt(plan_begun(context.config).value_or(ShellPlan()), handle.process,
+    process->adopt(spawner_, plan_begun(context.config).value_or(ShellPlan()), handle.process,
                    context.spool_path);
     return std::make_unique<ShellRun>(std::move(process));
   }
