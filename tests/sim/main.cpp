@@ -27,6 +27,7 @@
 #include "bootstrap_simulation.h"
 #include "fencing_simulation.h"
 #include "lib/base/log.h"
+#include "mixed/simulation.h"
 #include "random_job.h"
 #include "recovery/cut_link.h"
 #include "recovery/simulation.h"
@@ -49,6 +50,7 @@ struct Wish {
   bool backup = false;
   bool fencing = false;
   bool recovery = false;
+  bool mixed = false;
   bool regions = false;
   bool sites = false;
   bool all = false;
@@ -82,6 +84,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->fencing = true;
     } else if (std::strcmp(argv[i], "--recovery") == 0) {
       wish->recovery = true;
+    } else if (std::strcmp(argv[i], "--mixed") == 0) {
+      wish->mixed = true;
     } else if (std::strcmp(argv[i], "--regions") == 0) {
       wish->regions = true;
     } else if (std::strcmp(argv[i], "--sites") == 0) {
@@ -101,7 +105,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       std::fprintf(stderr,
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
                    "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--sites] "
-                   "[--backup] [--all] [--promise=NAME] [--job=NAME] [--raft] [--verbose]\n");
+                   "[--backup] [--mixed] [--all] [--promise=NAME] [--job=NAME] [--raft] "
+                   "[--verbose]\n");
       return false;
     }
   }
@@ -121,8 +126,8 @@ Summary simulate(std::uint64_t seed, const Wish& wish, Layout layout) {
 }
 
 bool runs_default(const Wish& wish) {
-  return wish.all ||
-         (!wish.backup && !wish.replication && !wish.bootstrap && !wish.fencing && !wish.recovery);
+  return wish.all || (!wish.backup && !wish.replication && !wish.bootstrap && !wish.fencing &&
+                      !wish.recovery && !wish.mixed);
 }
 
 void announce(std::uint64_t seed, const std::string& flags) {
@@ -161,6 +166,7 @@ void run(std::uint64_t seed, const Wish& wish, Summary* total) {
   if (wish.fencing || wish.all) run_scenario(seed, wish, "--fencing", simulate_fencing);
   if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_recovery);
   if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_cut_link);
+  if (wish.mixed || wish.all) run_scenario(seed, wish, "--mixed", simulate_mixed_nodes);
   if (!runs_default(wish)) return;
   if ((!wish.regions && !wish.sites) || wish.all) run_cluster(seed, wish, Layout::OneSite, total);
   if (wish.regions || wish.all) run_cluster(seed, wish, Layout::TwoRegions, total);

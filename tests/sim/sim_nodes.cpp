@@ -46,8 +46,9 @@ std::unique_ptr<runner::Nodes> SimNodes::attach(leader::RemoteRuns& remote) {
    public:
     explicit View(SimNodes& nodes) : nodes_(nodes) {}
     std::vector<state::RunTarget> select(const model::Job&,
-                                         const std::optional<model::StringMap>& tags) override {
-      return nodes_.select(tags);
+                                         const std::optional<model::StringMap>& tags,
+                                         const needs::Needs& needs) override {
+      return nodes_.select(tags, needs);
     }
     bool is_alive(const std::string& node) const override { return nodes_.is_alive(node); }
     bool is_drained(const std::string& node) const override {
@@ -84,9 +85,16 @@ void SimNodes::watch(const std::string& node) {
   });
 }
 
+needs::Program SimNodes::program_of(const std::string& node) const {
+  return sites_.programs.contains(node) ? sites_.programs.at(node)
+                                        : needs::Program{false, state::kMaxClusterVersion};
+}
+
 void SimNodes::believe(const std::string& node, bool alive) {
   // Only a node that is heard of tells of a new journal.
-  const std::uint64_t journal = alive ? world_.fleet.journal_of(node) : journal_of(node);
+  const needs::Program program = program_of(node);
+  const std::uint64_t journal =
+      alive && !program.is_dkron4 ? world_.fleet.journal_of(node) : journal_of(node);
   if (alive == is_alive(node) && journal == journal_of(node)) return;
   gossip::Member member;
   member.name = node;
@@ -97,17 +105,18 @@ void SimNodes::believe(const std::string& node, bool alive) {
        {"rpc_addr", node},
        {"pool", "main"},
        {"host", sites_.host_tag(node)},
-       {std::string(cluster::kMaxVersionTag), std::to_string(state::kMaxClusterVersion)},
+       {std::string(cluster::kMaxVersionTag), std::to_string(program.version)},
        {std::string(cluster::kLedgerTag), std::to_string(journal)}});
   peers_.apply(member);
   remote_->on_peer_change(node);
 }
 
-std::vector<state::RunTarget> SimNodes::select(const std::optional<model::StringMap>& tags) {
+std::vector<state::RunTarget> SimNodes::select(const std::optional<model::StringMap>& tags,
+                                               const needs::Needs& needs) {
   std::vector<state::RunTarget> targets;
   model::StringMap wanted = tags.value_or(model::StringMap());
   wanted.try_emplace("pool", "main");  // Simulated servers run no jobs.
-  for (const std::string& node : peers_.select(wanted, world_.random))
+  for (const std::string& node : peers_.select(wanted, world_.random, nullptr, needs))
     targets.push_back({node, journal_of(node)});
   return targets;
 }

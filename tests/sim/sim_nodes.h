@@ -39,7 +39,8 @@ class SimNodes {
   void on_change(const state::DrainChanged& change);
   void on_change(const state::RegionsChanged& change) { peers_.set_regions(change.regions); }
 
-  std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags);
+  std::vector<state::RunTarget> select(const std::optional<model::StringMap>& tags,
+                                       const needs::Needs& needs);
   std::uint64_t journal_of(const std::string& node) const;
   bool is_alive(const std::string& node) const { return peers_.is_alive(node); }
   void dispatch(const state::AttemptOpened& attempt);
@@ -54,6 +55,7 @@ class SimNodes {
   void stop();  // Leadership is over.
 
  private:
+  needs::Program program_of(const std::string& node) const;
   void add_server(const std::string& name);
   void watch(const std::string& node);
   void believe(const std::string& node, bool alive);

@@ -3,8 +3,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
+
+#include "core/needs/needs.h"
 
 namespace dkron::sim {
 
@@ -15,6 +18,7 @@ struct Sites {
   std::size_t east_servers = 0;
   std::size_t east_nodes = 0;
   Layout layout = Layout::OneSite;
+  std::map<std::string, needs::Program> programs{};  // Of the nodes that run an older one.
 
   bool has_standby() const { return layout == Layout::TwoRegions; }
   bool has_three_sites() const { return layout == Layout::ThreeSites; }

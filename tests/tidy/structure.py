@@ -10,7 +10,7 @@ GROUPS = {
     "agent": "agent",
     "roles": "server api leader node",
     "coordination": "trust cluster recover rpc gossip",
-    "core": "archive runner scheduler state",
+    "core": "archive runner scheduler needs state",
     "extensions": "executor processor notify plugin discovery oidc",
     "storage": "raft store",
     "domain": "auth secrets config model",

@@ -14,7 +14,7 @@
 #include "lib/base/paths.h"
 #include "lib/base/text/lists.h"
 #include "node_report.pb.h"
-#include "roles/leader/run_requirement.h"
+#include "roles/leader/executor_need.h"
 
 namespace dkron::agent {
 namespace {
@@ -102,9 +102,9 @@ ServerHealth::ServerHealth(const Services& services)
       coverage_(
           {services.core.loop(), system_clock(), services.core.request_workers(),
            services.replica.store(), services.core.peers(),
-           [&core = services.core](const model::Job& job, state::ClusterVersion version) {
+           [&core = services.core](const model::Job& job, const needs::Needs& needs) {
              const auto need = leader::executor_need(job, core.executors(), core.peers());
-             return !core.peers().select(job.tags, system_random(), nullptr, version, need).empty();
+             return !core.peers().select(job.tags, system_random(), nullptr, needs, need).empty();
            }}),
       regions_({services.core.loop(), system_clock(), services.core.request_workers(),
                 services.replica.store(), services.replica.raft(), services.core.peers(),

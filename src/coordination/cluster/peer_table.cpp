@@ -83,8 +83,13 @@ bool takes_runs(const Peer& peer) {
   return peer.is_alive() && !peer.is_draining && !peer.rpc_address.empty();
 }
 
-bool supports(const Peer& peer, state::ClusterVersion version, const ExecutorNeed& executor) {
-  return peer.max_version >= version && peer.allows(executor.name) && peer.may_have(executor);
+bool supports(const Peer& peer, const needs::Needs& needs, const ExecutorNeed& executor) {
+  return needs::are_met(needs, needs::Strength::Required, peer.program()) &&
+         peer.allows(executor.name) && peer.may_have(executor);
+}
+
+bool is_older(const Peer& peer) {
+  return peer.has_journal() ? peer.max_version < state::kMaxClusterVersion : !peer.is_server;
 }
 
 bool is_listed(const std::string& list, std::string_view name) {
@@ -92,7 +97,7 @@ bool is_listed(const std::string& list, std::string_view name) {
 }
 
 std::string why_excluded(const Peer& peer, const Wish& wish, bool is_drained,
-                         const ExecutorNeed& executor) {
+                         const ExecutorNeed& executor, const needs::Needs& needs) {
   if (peer.is_unregistered) return "is not registered";
   if (peer.is_witness) return "is a witness";
   if (peer.is_standby) return "is in region " + go::quote(peer.region) + ", which is not active";
@@ -113,6 +118,7 @@ std::string why_excluded(const Peer& peer, const Wish& wish, bool is_drained,
   if (peer.is_draining) return "is shutting down";
   if (is_drained) return "is drained";
   if (peer.rpc_address.empty()) return "has no RPC address";
+  if (std::string why = needs::why_unfit(needs, peer.program()); !why.empty()) return why;
   return peer.has_journal() ? "needs a newer dkron for this job" : "belongs to a Dkron 4 cluster";
 }
 
@@ -181,13 +187,16 @@ bool PeerTable::has_plugin(const model::StringMap& tags, std::string_view name) 
   });
 }
 
-std::string PeerTable::find_dkron4_agent(const model::StringMap& tags) const {
+std::map<needs::Program, std::string> PeerTable::find_older_nodes(
+    const model::StringMap& tags) const {
   const Wish wish = read_wish(tags);
+  std::map<needs::Program, std::string> nodes;
   const std::lock_guard lock(hosts_mutex_);
   for (const auto& [name, peer] : plugin_hosts_) {
-    if (!peer.has_journal() && peer.is_alive() && matches(peer, wish)) return name;
+    if (is_older(peer) && peer.is_alive() && matches(peer, wish))
+      nodes.try_emplace(peer.program(), name);
   }
-  return {};
+  return nodes;
 }
 
 void PeerTable::apply(const gossip::MemberEvent& event) {
@@ -245,7 +254,7 @@ void PeerTable::apply(const gossip::Member& member) {
   {
     const std::lock_guard lock(hosts_mutex_);
     plugin_hosts_.erase(member.name);
-    if (peer.has_journal() ? peer.tags.contains(std::string(kPluginsTag)) : !peer.is_server)
+    if (is_older(peer) || peer.tags.contains(std::string(kPluginsTag)))
       plugin_hosts_[member.name] = peer;
   }
   peers_[member.name] = std::move(peer);
@@ -277,12 +286,12 @@ bool PeerTable::set_regions(const store::Regions& regions) {
 }
 
 bool PeerTable::can_run_in(const std::string& region, const model::StringMap& tags,
-                           state::ClusterVersion min_version, const ExecutorNeed& executor) const {
+                           const needs::Needs& needs, const ExecutorNeed& executor) const {
   const Wish wish = read_wish(tags);
   return wish.count > 0 && std::ranges::any_of(peers_, [&](const auto& entry) {
            const Peer& peer = entry.second;
            return peer.region == region && takes_runs(peer) && has_tags(peer, wish) &&
-                  !is_drained(peer.name) && supports(peer, min_version, executor);
+                  !is_drained(peer.name) && supports(peer, needs, executor);
          });
 }
 
@@ -296,14 +305,15 @@ bool PeerTable::matches_drained_node(const std::optional<model::StringMap>& tags
 }
 
 const std::string& PeerTable::explain_no_match(const model::StringMap& tags,
-                                               const ExecutorNeed& executor) const {
-  std::string& explanation = match_of(tags).explanations[std::string(executor.name)];
+                                               const ExecutorNeed& executor,
+                                               const needs::Needs& needs) const {
+  std::string& explanation = match_of(tags).explanations[{std::string(executor.name), needs}];
   if (!explanation.empty()) return explanation;
   const Wish wish = read_wish(tags);
   if (wish.count == 0) return explanation = "a tag of the job asks for 0 nodes";
   std::map<std::string, std::vector<std::string>> nodes;
   for (const auto& [name, peer] : peers_)
-    nodes[why_excluded(peer, wish, is_drained(name), executor)].push_back(name);
+    nodes[why_excluded(peer, wish, is_drained(name), executor, needs)].push_back(name);
   for (const auto& [name, reason] : outsiders_) nodes[reason].push_back(name);
   return explanation = list_by_reason(nodes);
 }
@@ -390,12 +400,13 @@ PeerTable::Match& PeerTable::match_of(const model::StringMap& tags) const {
 }
 
 std::vector<const Peer*> PeerTable::select_absent(const model::StringMap& tags,
+                                                  const needs::Needs& needs,
                                                   const ExecutorNeed& executor) const {
   const Wish wish = read_wish(tags);
   std::vector<const Peer*> absent;
   for (const auto& [name, peer] : peers_) {
     if (!peer.is_alive() && peer.has_journal() && !is_drained(name) && matches(peer, wish) &&
-        peer.allows(executor.name) && peer.may_have(executor))
+        supports(peer, needs, executor))
       absent.push_back(&peer);
   }
   std::ranges::stable_sort(absent, std::greater<>(), &Peer::gone_since);
@@ -406,14 +417,16 @@ std::vector<const Peer*> PeerTable::select_absent(const model::StringMap& tags,
 // Fisher and Yates' shuffle, broken off when it has brought up enough that are ready.
 std::vector<std::string> PeerTable::select(
     const std::optional<model::StringMap>& tags, Random& random,
-    const std::function<Fitness(const std::string&)>& fitness_of, state::ClusterVersion min_version,
+    const std::function<Fitness(const std::string&)>& fitness_of, const needs::Needs& needs,
     const ExecutorNeed& executor) const {
   auto& [peers, count, has_drained, explanations] = tags ? match_of(*tags) : match_of({});
   std::map<Fitness, std::vector<const Peer*>> drawn;
   for (std::size_t i = 0; i < peers.size() && drawn[Fitness::Ready].size() < count; ++i) {
     if (count < peers.size()) std::swap(peers[i], peers[i + random.below(peers.size() - i)]);
-    if (!supports(*peers[i], min_version, executor)) continue;
-    const Fitness fitness = fitness_of ? fitness_of(peers[i]->name) : Fitness::Ready;
+    if (!supports(*peers[i], needs, executor)) continue;
+    Fitness fitness = fitness_of ? fitness_of(peers[i]->name) : Fitness::Ready;
+    if (!needs::are_met(needs, needs::Strength::Preferred, peers[i]->program()))
+      fitness = std::max(fitness, Fitness::Behind);
     drawn[peers[i]->is_stalled ? Fitness::Stuck : fitness].push_back(peers[i]);
   }
   std::vector<std::string> names;

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "coordination/gossip/serf/member.h"
+#include "core/needs/needs.h"
 #include "core/state/features.h"
 #include "domain/model/jobs/job.h"
 #include "lib/base/clock.h"
@@ -103,6 +104,7 @@ struct Peer {
   // A Dkron 4 node does not report its plugins, so it may have any executor.
   bool may_have(const ExecutorNeed& executor) const;
   bool has_journal() const { return journal != 0; }
+  needs::Program program() const { return {!has_journal(), max_version}; }
   bool is_alive() const { return status == gossip::MemberStatus::Alive; }
 };
 
@@ -144,7 +146,7 @@ class PeerTable {
   }
   // Whether select() would find a node if that region were active.
   bool can_run_in(const std::string& region, const model::StringMap& tags,
-                  state::ClusterVersion min_version, const ExecutorNeed& executor) const;
+                  const needs::Needs& needs, const ExecutorNeed& executor) const;
 
   // The nodes that an operator has drained, from the replicated state. They need not be members.
   void set_drained(std::set<std::string> names);
@@ -155,7 +157,8 @@ class PeerTable {
 
   // What keeps each member from running a job with these tags, for a select() that found none.
   const std::string& explain_no_match(const model::StringMap& tags,
-                                      const ExecutorNeed& executor = {}) const;
+                                      const ExecutorNeed& executor = {},
+                                      const needs::Needs& needs = {}) const;
 
   // Grows with each change, for who keeps what follows from the table.
   std::uint64_t revision() const { return revision_; }
@@ -181,15 +184,15 @@ class PeerTable {
   // The rule of spec engine 5.3: alive nodes (that do not drain) that carry all tags, of them as
   // many as the smallest count says, drawn at random. They are drawn from the fittest; one that is
   // stalled is Stuck, whatever `fitness_of` says of its name. The same tags again cost no walk over
-  // all nodes. Nodes that do not support `min_version` or cannot run `executor` are never drawn.
+  // all nodes. Nodes that lack a required need or cannot run `executor` are never drawn, and those
+  // that lack a preferred one count as Behind at best.
   std::vector<std::string> select(
       const std::optional<model::StringMap>& tags, Random& random,
       const std::function<Fitness(const std::string&)>& fitness_of = nullptr,
-      state::ClusterVersion min_version = state::kFirstClusterVersion,
-      const ExecutorNeed& executor = {}) const;
+      const needs::Needs& needs = {}, const ExecutorNeed& executor = {}) const;
   // For a run that can wait: the matching members that have failed or shut down, most recent first,
   // as many as the smallest count says. Dkron 4 agents and drained nodes are left out.
-  std::vector<const Peer*> select_absent(const model::StringMap& tags,
+  std::vector<const Peer*> select_absent(const model::StringMap& tags, const needs::Needs& needs,
                                          const ExecutorNeed& executor) const;
 
   // These three are thread-safe, unlike the rest.
@@ -197,8 +200,8 @@ class PeerTable {
   bool knows_plugin(std::string_view name) const;
   // Whether a live member with these tags has the plugin, or may have it without reporting it.
   bool has_plugin(const model::StringMap& tags, std::string_view name) const;
-  // A live Dkron 4 agent with these tags; empty if there is none.
-  std::string find_dkron4_agent(const model::StringMap& tags) const;
+  // One live node with these tags for each program that is older than this one.
+  std::map<needs::Program, std::string> find_older_nodes(const model::StringMap& tags) const;
 
  private:
   static constexpr std::size_t kKeptMatches = 4'096;
@@ -207,7 +210,8 @@ class PeerTable {
     std::vector<const Peer*> peers;
     std::size_t count = 0;  // How many of them a run takes.
     bool has_drained = false;
-    std::map<std::string, std::string> explanations;  // By executor, once requested.
+    // By executor and needs, once requested.
+    std::map<std::pair<std::string, needs::Needs>, std::string> explanations;
   };
 
   // The members of one pool that is merged into ours all appear within this time.
@@ -229,7 +233,7 @@ class PeerTable {
   std::map<std::string, std::string> outsiders_;  // Members that are not peers, with the reason.
   std::map<std::string, Peer> empty_servers_;
   mutable std::mutex hosts_mutex_;
-  std::map<std::string, Peer> plugin_hosts_;  // Copies of the peers that may have plugins.
+  std::map<std::string, Peer> plugin_hosts_;  // Copies of peers with plugins, and of older ones.
   std::set<std::string> drained_;
   std::uint64_t revision_ = 0;
   mutable std::map<model::StringMap, Match> matches_;  // By a job's tags, since the last change.

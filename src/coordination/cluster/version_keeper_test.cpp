@@ -91,7 +91,7 @@ TEST_F(ClusterVersionTest, a_server_that_is_too_old_is_not_added) {
 TEST_F(ClusterVersionTest, a_run_that_needs_a_newer_node_is_not_given_to_an_older_one) {
   peers_.apply(testing_support::member("old-agent"));
   EXPECT_EQ(peers_.select(std::nullopt, system_random()).size(), 4U);
-  EXPECT_EQ(peers_.select(std::nullopt, system_random(), nullptr, 2),
+  EXPECT_EQ(peers_.select(std::nullopt, system_random(), nullptr, {{.what = "x", .since = 2}}),
             (std::vector<std::string>{"s1", "s2", "s3"}));
 }
 

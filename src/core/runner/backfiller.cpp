@@ -116,9 +116,10 @@ void Backfiller::propose(std::uint64_t uid, const Result<Next>& next) {
   }
   std::vector<raft::Command> commands;
   std::size_t runs = 0;
+  const needs::Needs needs = needs::of_run(next->job, {needs::RunTraits::Time::Past});
   for (const Instant time : next->times) {
     if (services_.nodes.waiting() + proposed_runs_ + runs >= kWaitingRunsLimit) break;
-    const auto targets = services_.nodes.select(next->job, next->job.tags);
+    const auto targets = services_.nodes.select(next->job, next->job.tags, needs);
     if (targets.empty()) break;
     store::BackfillRunCommand command;
     command.set_uid(uid);

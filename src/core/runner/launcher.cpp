@@ -309,7 +309,9 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   const auto limit = last.is_launch ? catch_up_.wait_limit(*planned.job, last, now) : std::nullopt;
   if (limit && waits_for_conflicts(summary, planned, last.first, *limit, now)) return;
   Admission::Targets targets;
-  if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags);
+  using Time = needs::RunTraits::Time;
+  const needs::Needs needs = needs::of_run(*planned.job, {last.late ? Time::Late : Time::Current});
+  if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags, needs);
   const bool is_skipped = summary.is_held && (summary.hold_end_ns == 0 ||
                                               last.first.unix_nanos() < summary.hold_end_ns);
   const bool is_paced = !summary.has_pool && !is_skipped;  // A pool sets its own pace.
@@ -329,7 +331,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
       store::LaunchCommand command = launch_command(summary, step, now, groups_.next());
       command.set_was_paused(step.late && state::find_pause(pauses_, step.first) != nullptr);
       command.set_waits_for_conflicts(limit.has_value());
-      add_nodes(services_.nodes, services_.random, *planned.job, targets, &command);
+      add_nodes(services_.nodes, services_.random, *planned.job, needs, targets, &command);
       commands->push_back(state::make_command(state::Kind::Launch, command));
       admission_.reserve(targets);
       entry.targets = targets;
@@ -363,7 +365,7 @@ bool Launcher::is_blocked(const model::Job& job, const state::StartFacts& facts,
   state::StartRequest request{state::RunKind::Scheduled, time, services_.clock.wall()};
   request.is_catching_up = true;
   if (!facts.rivals.taken.nodes.empty()) {
-    auto matching = other_nodes(services_.nodes, services_.random, job);
+    auto matching = other_nodes(services_.nodes, services_.random, job, needs::of_run(job));
     request.node_holder = state::avoid_taken_nodes(facts.rivals.taken, {}, &matching);
   }
   return state::may_start(facts, request).action == state::Verdict::Action::Wait;
@@ -401,10 +403,12 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
   const model::MissedRuns missed = state::missed_runs_at(job, backlog_.record(), now);
   const scheduler::PlanInput input{planned.schedule, missed,    summary.next, now,
                                    job.expires_at,   has_waited};
+  const auto has_node = [&] {
+    return !services_.nodes.select(job, job.tags, needs::of_run(job)).empty();
+  };
   auto steps = job.wait_for_node == Duration(0)
                    ? std::optional(scheduler::plan(input))
-                   : plan_with_node_wait(input, job.wait_for_node,
-                                         !services_.nodes.select(job, job.tags).empty());
+                   : plan_with_node_wait(input, job.wait_for_node, has_node());
   if (!steps) return std::nullopt;
   return attribute_to_pauses(std::move(*steps), job, planned.schedule, pauses_, now);
 }

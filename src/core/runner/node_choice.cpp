@@ -16,8 +16,9 @@ std::optional<model::StringMap> tags_without_counts(const model::Job& job) {
   return tags;
 }
 
-std::vector<state::RunTarget> other_nodes(Nodes& nodes, Random& random, const model::Job& job) {
-  std::vector<state::RunTarget> others = nodes.select(job, tags_without_counts(job));
+std::vector<state::RunTarget> other_nodes(Nodes& nodes, Random& random, const model::Job& job,
+                                          const needs::Needs& needs) {
+  std::vector<state::RunTarget> others = nodes.select(job, tags_without_counts(job), needs);
   const std::size_t count = std::min(others.size(), kOtherNodes);
   for (std::size_t i = 0; i < count; ++i)
     std::swap(others[i], others[i + random.below(others.size() - i)]);

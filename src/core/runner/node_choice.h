@@ -28,26 +28,29 @@ bool has_limited_node(const Nodes& nodes, const Names& names) {
 
 // Those that match the job's tags, whatever number of them a run takes; by chance, so that runs
 // do not gather on one node.
-std::vector<state::RunTarget> other_nodes(Nodes& nodes, Random& random, const model::Job& job);
+std::vector<state::RunTarget> other_nodes(Nodes& nodes, Random& random, const model::Job& job,
+                                          const needs::Needs& needs);
 
 // Fills in the targets; for a job whose concurrency counts for each node, also who may take the
 // place of those that are taken.
 template <class Command>
-void add_nodes(Nodes& nodes, Random& random, const model::Job& job,
+void add_nodes(Nodes& nodes, Random& random, const model::Job& job, const needs::Needs& needs,
                const std::vector<state::RunTarget>& targets, Command* command) {
   state::add_targets(command, targets);
   if constexpr (requires { command->set_is_drained(true); }) {
     command->set_is_drained(targets.empty() && nodes.matches_drained_node(job));
-    if (targets.empty()) command->set_why_no_target(nodes.explain_no_match(job));
+    if (targets.empty()) command->set_why_no_target(nodes.explain_no_match(job, needs));
   }
-  if (job.concurrency_scope == "node") state::add_others(command, other_nodes(nodes, random, job));
+  if (job.concurrency_scope == "node")
+    state::add_others(command, other_nodes(nodes, random, job, needs));
   command->set_has_limited_node(has_limited_node(nodes, command->targets()) ||
                                 has_limited_node(nodes, command->others()));
 }
 
 template <class Command>
-void add_nodes(Nodes& nodes, Random& random, const model::Job& job, Command* command) {
-  add_nodes(nodes, random, job, nodes.select(job, job.tags), command);
+void add_nodes(Nodes& nodes, Random& random, const model::Job& job, const needs::Needs& needs,
+               Command* command) {
+  add_nodes(nodes, random, job, needs, nodes.select(job, job.tags, needs), command);
 }
 
 }  // namespace dkron::runner

@@ -7,6 +7,7 @@
 #include "core/runner/report.h"
 #include "core/state/commands.h"
 #include "core/state/runs/open_run.h"
+#include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
 #include "domain/model/twin_messages.h"
@@ -272,10 +273,13 @@ void Runner::propose_retry(const Retry& retry) {
   const bool accepted = services_.workers.try_post(
       [this, retry, reader = &services_.store.reader(), post = services_.loop.poster()] {
         auto job = state::find_job(*reader, retry.uid);
-        if (!job) return post([this, retry] { propose_retry_later(retry); });
-        post([this, retry, job = std::move(*job)] {
+        const auto run = state::read_message<store::OpenGroup>(
+            *reader, store::keys::group(retry.uid, retry.group));
+        if (!job || !run) return post([this, retry] { propose_retry_later(retry); });
+        auto needs = *job ? needs::of_run(**job, needs::traits_of(*run)) : needs::Needs();
+        post([this, retry, job = std::move(*job), needs = std::move(needs)] {
           // Without its job the retry is refused, whatever is proposed.
-          propose_retry(retry, job ? other_nodes(services_.nodes, services_.random, *job)
+          propose_retry(retry, job ? other_nodes(services_.nodes, services_.random, *job, needs)
                                    : std::vector<state::RunTarget>());
         });
       });
@@ -299,7 +303,8 @@ store::RetryCommand Runner::retry_command(const Retry& retry,
 
 void Runner::move(const state::AttemptOpened& attempt, Task stays) {
   const std::vector<state::RunTarget> others =
-      other_nodes(services_.nodes, services_.random, *attempt.job);
+      other_nodes(services_.nodes, services_.random, *attempt.job,
+                  needs::of_run(*attempt.job, needs::traits_of(attempt)));
   if (!running_ || awaits_reports() || are_retries_paused() || others.empty()) return stays();
   auto command =
       retry_command({attempt.job->uid, attempt.group, attempt.node, attempt.attempt}, others);

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "core/needs/needs.h"
 #include "core/state/changes.h"
 #include "core/state/index/job_index.h"
 #include "domain/model/jobs/job.h"
@@ -35,15 +36,16 @@ class Nodes {
  public:
   virtual ~Nodes() = default;
   // The nodes that a job with these tags runs on now (spec engine 5.3); empty when none matches.
-  // Only nodes that are new enough for `job` are considered.
+  // Only nodes that have the job's executor and meet the run's required needs are considered.
   virtual std::vector<state::RunTarget> select(const model::Job& job,
-                                               const std::optional<model::StringMap>& tags) = 0;
+                                               const std::optional<model::StringMap>& tags,
+                                               const needs::Needs& needs) = 0;
   virtual bool is_alive(const std::string& node) const = 0;
   // select() leaves out drained nodes. Those of a standby region count as drained.
   virtual bool is_drained(const std::string& /*node*/) const { return false; }
   virtual bool matches_drained_node(const model::Job&) const { return false; }
   // What excludes each node, for a job for which select() finds none.
-  virtual std::string explain_no_match(const model::Job&) const { return ""; }
+  virtual std::string explain_no_match(const model::Job&, const needs::Needs&) const { return ""; }
   // The node's max-running-jobs; 0: it has none.
   virtual std::uint32_t limit_of(const std::string& /*node*/) const { return 0; }
   // Of the node now, for its next attempt.

@@ -102,7 +102,8 @@ class ManualWorkers final : public Workers {
 class RecordingNodes final : public Nodes {
  public:
   std::vector<state::RunTarget> select(const model::Job&,
-                                       const std::optional<model::StringMap>& tags) override {
+                                       const std::optional<model::StringMap>& tags,
+                                       const needs::Needs&) override {
     wanted = tags;
     if (tags && tags->contains("fleet") && tags->at("fleet") == "all") {
       std::vector<state::RunTarget> all{{"n1", journal}, {"n2", journal}, {"n3", journal}};

@@ -73,6 +73,11 @@ Result<void> Triggers::read(const store::Reader& reader, Instant now, Pending* t
     trigger->job = model::to_job(job->definition, job->state);
     trigger->kind = asked.request.kind;
     trigger->verdict = state::may_start(facts, asked.request);
+    DK_ASSIGN(const auto step, state::preview_step(reader, asked, job->definition));
+    needs::RunTraits traits = needs::traits_of(step);
+    if (trigger->kind == state::RunKind::Queued) traits.time = needs::RunTraits::Time::Late;
+    if (trigger->kind == state::RunKind::BackfillStep) traits.time = needs::RunTraits::Time::Past;
+    trigger->needs = needs::of_run(*trigger->job, traits);
   }
   trigger->is_read = true;
   return {};
@@ -135,7 +140,7 @@ bool Triggers::waits_for_node(const Pending& trigger) {
   const bool may_run = trigger.verdict.action != Action::Skip ||
                        trigger.verdict.reason == store::LedgerRow::CONCURRENCY;
   if (may_run && waits.size() <= kNodeWaitsLimit && now - since < job.wait_for_node &&
-      services_.nodes.select(job, job.tags).empty())
+      services_.nodes.select(job, job.tags, trigger.needs).empty())
     return true;
   waits.erase(key);
   if (waits.empty()) without_node_since_.erase(job.uid);
@@ -148,7 +153,8 @@ void Triggers::propose(const std::shared_ptr<Round>& round, const Pending& trigg
   command.set_parent_uid(trigger.follow_up.uid());
   command.set_parent_group(trigger.follow_up.group());
   command.set_group(groups_.next());
-  if (trigger.job) add_nodes(services_.nodes, services_.random, *trigger.job, &command);
+  if (trigger.job)
+    add_nodes(services_.nodes, services_.random, *trigger.job, trigger.needs, &command);
   model::set_time(command.mutable_now(), services_.clock.wall());
   ++round->unanswered;
   const auto on_outcome = [this, round, follow_up = trigger.follow_up,

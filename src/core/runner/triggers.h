@@ -46,6 +46,7 @@ class Triggers {
     std::optional<model::Job> job{};  // Nullopt if it was deleted.
     state::RunKind kind = state::RunKind::Dependent;
     state::Verdict verdict{};
+    needs::Needs needs{};
     bool is_read = false;
   };
   struct Deferred {

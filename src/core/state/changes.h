@@ -117,7 +117,7 @@ AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::Ope
 // An attempt waits for a slot. Published again when its job is edited.
 struct AttemptWaiting {
   std::shared_ptr<const model::Job> job;
-  std::shared_ptr<const store::OpenGroup> run;  // Without its inputs.
+  std::shared_ptr<const store::OpenGroup> run;  // Its inputs are emptied.
   int index = 0;                                // Among the run's targets.
   std::vector<std::string> taken_nodes{};       // By runs that its concurrency policy excludes.
   JobFacts facts{};

@@ -6,7 +6,6 @@
 #include "lib/base/text/go_text.h"
 
 namespace dkron::state {
-namespace {
 
 Requirement requirement_of_field(const JobField& field) {
   if (field.name == "is_confined") return {field.since, "a file setting in a confined token's job"};
@@ -25,8 +24,6 @@ Requirement requirement_of_http(const model::Job& job) {
   if (!is_literal && !job.secrets.config.contains(key)) return {};
   return {9, "the http setting \"signingSecret\""};
 }
-
-}  // namespace
 
 Result<void> check_supported(ClusterVersion version) {
   if (version <= kMaxClusterVersion) return {};
@@ -58,14 +55,6 @@ Requirement requirement_to_save(const model::Job& job, std::span<const JobField>
   highest.raise_to(requirement_of_http(job));
   for (const JobField& field : fields) {
     if (field.is_set(job)) highest.raise_to(requirement_of_field(field));
-  }
-  return highest;
-}
-
-Requirement requirement_to_run(const model::Job& job, std::span<const JobField> fields) {
-  Requirement highest = requirement_of_http(job);
-  for (const JobField& field : fields) {
-    if (field.is_read_by_nodes && field.is_set(job)) highest.raise_to(requirement_of_field(field));
   }
   return highest;
 }

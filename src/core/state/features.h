@@ -79,8 +79,8 @@ std::span<const JobField> added_job_fields();
 // What saving the job needs of the cluster.
 Requirement requirement_to_save(const model::Job& job,
                                 std::span<const JobField> fields = added_job_fields());
-// What the job's fields need of the node that runs it.
-Requirement requirement_to_run(const model::Job& job,
-                               std::span<const JobField> fields = added_job_fields());
+// The parts of that which also concern the node of a run (core/needs).
+Requirement requirement_of_field(const JobField& field);
+Requirement requirement_of_http(const model::Job& job);
 
 }  // namespace dkron::state

@@ -60,7 +60,6 @@ TEST(ClusterVersion, a_job_needs_the_version_of_the_newest_field_that_it_sets) {
   job.disabled = true;
   EXPECT_EQ(requirement_to_save(job, fields).version, 3U);
   EXPECT_EQ(requirement_to_save(job, fields).feature, "the job field \"owner\"");
-  EXPECT_EQ(requirement_to_run(job, fields).version, 2U);
 }
 
 TEST(CommandTable, lets_no_payload_into_the_log_that_a_server_could_misread) {

@@ -71,6 +71,16 @@ bool CodeSet::is_possible(std::int64_t low, std::int64_t high) const {
       ranges_, [=](const auto& range) { return range.first <= high && range.second >= low; });
 }
 
+std::vector<std::int64_t> CodeSet::members(std::int64_t low, std::int64_t high) const {
+  auto ranges = ranges_;
+  std::ranges::sort(ranges);
+  std::vector<std::int64_t> codes;
+  for (const auto& [first, last] : ranges) {
+    for (low = std::max(low, first); low <= std::min(last, high); ++low) codes.push_back(low);
+  }
+  return codes;
+}
+
 bool CodeSet::contains(std::int64_t code) const {
   return std::any_of(ranges_.begin(), ranges_.end(), [code](const auto& range) {
     return range.first <= code && code <= range.second;

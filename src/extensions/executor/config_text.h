@@ -28,6 +28,8 @@ class CodeSet {
  public:
   static Result<CodeSet> parse(std::string_view text, bool with_classes);
   bool contains(std::int64_t code) const;
+  // Those from `low` to `high`, in ascending order. The distance must be small.
+  std::vector<std::int64_t> members(std::int64_t low, std::int64_t high) const;
   // Whether each item includes a number from `low` to `high`.
   bool is_possible(std::int64_t low, std::int64_t high) const;
 

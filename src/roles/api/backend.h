@@ -14,6 +14,7 @@
 #include "coordination/cluster/health/assessment.h"
 #include "coordination/gossip/serf/key_queries.h"
 #include "core/archive/archive.h"
+#include "core/needs/needs.h"
 #include "domain/model/cluster_version.h"
 #include "domain/model/execution.h"
 #include "domain/model/jobs/job.h"
@@ -82,6 +83,10 @@ class JobBackend {
   // Why a run that started now would find no node, or would fail on any node.
   virtual std::optional<std::string> find_run_obstacle(const model::Job& job,
                                                        const model::JobReview& review) const = 0;
+  // What the older nodes with the job's tags lack for such a run. Any thread.
+  virtual std::vector<std::string> unmet_needs(const model::Job&, const needs::RunTraits&) const {
+    return {};
+  }
   // Whether job submissions are paused.
   virtual bool is_paused() const = 0;
 };

@@ -16,7 +16,7 @@
 #include "domain/secrets/vault.h"
 #include "lib/base/random.h"
 #include "roles/leader/remote_runs.h"
-#include "roles/leader/run_requirement.h"
+#include "roles/leader/executor_need.h"
 #include "roles/node/own_runs.h"
 
 namespace dkron::leader {
@@ -39,7 +39,8 @@ class ClusterNodes final : public runner::Nodes {
         sites_(std::move(sites)) {}
 
   std::vector<state::RunTarget> select(const model::Job& job,
-                                       const std::optional<model::StringMap>& tags) override {
+                                       const std::optional<model::StringMap>& tags,
+                                       const needs::Needs& needs) override {
     const auto fitness_of = [this](const std::string& node) {
       const runner::Backlog waits = backlog(node);
       if (waits.is_unresponsive) return cluster::Fitness::Stuck;
@@ -47,8 +48,7 @@ class ClusterNodes final : public runner::Nodes {
     };
     std::vector<state::RunTarget> targets;
     for (std::string& node :
-         peers_.select(tags, random_, fitness_of, state::requirement_to_run(job).version,
-                       executor_need(job, executors_, peers_))) {
+         peers_.select(tags, random_, fitness_of, needs, executor_need(job, executors_, peers_))) {
       const std::uint64_t journal = journal_of(node);
       targets.push_back({std::move(node), journal});
     }
@@ -61,9 +61,9 @@ class ClusterNodes final : public runner::Nodes {
   bool matches_drained_node(const model::Job& job) const override {
     return peers_.matches_drained_node(job.tags);
   }
-  std::string explain_no_match(const model::Job& job) const override {
+  std::string explain_no_match(const model::Job& job, const needs::Needs& needs) const override {
     return peers_.explain_no_match(job.tags.value_or(model::StringMap()),
-                                   executor_need(job, executors_, peers_));
+                                   executor_need(job, executors_, peers_), needs);
   }
   std::uint32_t limit_of(const std::string& node) const override { return peers_.limit_of(node); }
   std::uint64_t journal_of(const std::string& node) const override {

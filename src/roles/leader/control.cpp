@@ -10,7 +10,7 @@
 #include "domain/model/twin_messages.h"
 #include "lib/base/try.h"
 #include "roles/leader/cancellation.h"
-#include "roles/leader/run_requirement.h"
+#include "roles/leader/executor_need.h"
 #include "storage/store/keys.h"
 
 namespace dkron::leader {
@@ -260,11 +260,15 @@ void LeaderControl::run_job(model::Job job, const state::RunJob& request, OnRun 
   store::ManualRunCommand command;
   command.set_name(job.name);
   command.set_group(services_.groups.next());
-  runner::add_nodes(services_.runner.nodes, services_.runner.random, job, &command);
+  using Time = needs::RunTraits::Time;
+  const needs::Needs needs =
+      needs::of_run(job, {.time = request.scheduled_at.is_zero() ? Time::Current : Time::Past,
+                          .has_inputs = request.inputs != nullptr && !request.inputs->is_empty()});
+  runner::add_nodes(services_.runner.nodes, services_.runner.random, job, needs, &command);
   // The run is committed for a node that is away, and is dispatched when it returns.
   if (command.targets().empty() && job.wait_for_node > Duration(0)) {
     for (const cluster::Peer* peer :
-         services_.peers.select_absent(job.tags.value_or(model::StringMap()),
+         services_.peers.select_absent(job.tags.value_or(model::StringMap()), needs,
                                        executor_need(job, services_.executors, services_.peers)))
       state::add_targets(&command, {{peer->name, peer->journal}});
     command.set_has_limited_node(
@@ -285,7 +289,7 @@ void LeaderControl::run_job(model::Job job, const state::RunJob& request, OnRun 
     done = nullptr;
   }
   const std::string why_no_target =
-      command.targets().empty() ? services_.runner.nodes.explain_no_match(run.job) : "";
+      command.targets().empty() ? services_.runner.nodes.explain_no_match(run.job, needs) : "";
   propose(std::move(proposal),
           [this, run, done, why_no_target, &waiters](const Result<std::string>& outcome) {
             if (!outcome) {

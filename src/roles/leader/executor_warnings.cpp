@@ -1,63 +1,17 @@
 #include "roles/leader/executor_warnings.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
-#include <string_view>
-#include <utility>
+#include <iterator>
 
-#include "core/state/features.h"
-#include "extensions/executor/config_text.h"
 #include "extensions/executor/config_warnings.h"
 #include "extensions/executor/secret_settings.h"
 #include "lib/base/text/go_text.h"
-#include "roles/leader/run_requirement.h"
+#include "roles/leader/executor_need.h"
 
 namespace dkron::leader {
 namespace {
-
-// The settings that the executors of Dkron 4 read.
-constexpr auto kDkron4Settings = std::to_array<std::pair<std::string_view, std::string_view>>(
-    {{"shell", "command shell env cwd payload timeout mem_limit su"},
-     {"http",
-      "url method headers body timeout expectCode expectBody debug tlsNoVerifyPeer "
-      "tlsCertificateFile tlsCertificateKeyFile tlsRootCAsFile"},
-     {"grpc", "url body headers timeout expectCode"},
-     {"kafka",
-      "brokerAddress topic key message tlsEnable tlsInsecureSkipVerify saslUsername saslPassword "
-      "saslMechanism debug"},
-     {"gcppubsub", "project topic data attributes"},
-     {"nats", "url subject message userName password debug"},
-     {"rabbitmq",
-      "url queue.name queue.create queue.durable queue.auto_delete queue.exclusive exchange "
-      "message.content_type message.delivery_mode message.messageId message.body "
-      "message.base64Body"}});
-
-std::vector<std::string> ignored_by_dkron4(const model::Job& job,
-                                           const executor::Descriptor* descriptor) {
-  std::vector<std::string> ignored;
-  const executor::Config config = job.executor_config.value_or(executor::Config());
-  const auto* const row =
-      std::ranges::find(kDkron4Settings, job.executor, [](const auto& one) { return one.first; });
-  if (descriptor != nullptr && row != kDkron4Settings.end()) {
-    const auto known = go::fields(row->second);
-    for (const executor::Setting& setting : descriptor->settings) {
-      const std::string_view value = executor::find_value(config, setting.name);
-      // Dkron 4 behaves as the default says, and strict is checked when the job is saved.
-      if (value.empty() || value == setting.default_value || setting.name == "strict") continue;
-      if (std::ranges::count(known, setting.name) == 0) ignored.emplace_back(setting.name);
-    }
-  }
-  if (job.executor == "shell" &&
-      go::trim_space(executor::find_value(config, "env")).starts_with('{'))
-    ignored.emplace_back("env as JSON");
-  // Both would have to stop a run.
-  if (job.concurrency == "replace") ignored.emplace_back("concurrency replace");
-  if (job.max_run_time > Duration(0)) ignored.emplace_back("max_run_time");
-  return ignored;
-}
 
 enum class ExecutorPresence {
   Described,        // This server has its descriptor, or knows that no node has it.
@@ -97,10 +51,10 @@ std::optional<std::string> find_run_obstacle(const model::Job& job, const model:
   if (presence == ExecutorPresence::Described && review.executor_failure)
     return review.executor_failure;
   const cluster::ExecutorNeed need = executor_need(job, executors, peers);
-  const state::ClusterVersion version = state::requirement_to_run(job).version;
-  if (!peers.select(job.tags, system_random(), nullptr, version, need).empty()) return std::nullopt;
+  const needs::Needs needs = needs::of_run(job);
+  if (!peers.select(job.tags, system_random(), nullptr, needs, need).empty()) return std::nullopt;
   return "no live node can run the job: " +
-         peers.explain_no_match(job.tags.value_or(model::StringMap()), need);
+         peers.explain_no_match(job.tags.value_or(model::StringMap()), need, needs);
 }
 
 std::vector<std::string> executor_warnings(const model::Job& job, const model::JobReview& review,
@@ -114,15 +68,30 @@ std::vector<std::string> executor_warnings(const model::Job& job, const model::J
     warnings = review.executor_warnings;
     if (review.executor_failure) warnings.insert(warnings.begin(), *review.executor_failure);
   }
-  // A job that needs a newer node is never sent to Dkron 4.
-  if (state::requirement_to_run(job).version > state::kFirstClusterVersion) return warnings;
-  const std::string agent = peers.find_dkron4_agent(job.tags.value_or(model::StringMap()));
-  if (agent.empty()) return warnings;
-  if (const auto ignored = ignored_by_dkron4(job, executors.find(job.executor)); !ignored.empty()) {
-    warnings.push_back(fmt::format("the job can run on {}, a Dkron 4 agent, which ignores {}",
-                                   go::quote(agent), fmt::join(ignored, ", ")));
-  }
+  std::ranges::move(describe_unmet_needs(job, {.has_inputs = !job.inputs.empty()}, peers),
+                    std::back_inserter(warnings));
   return warnings;
+}
+
+std::vector<std::string> describe_unmet_needs(const model::Job& job, const needs::RunTraits& run,
+                                              const cluster::PeerTable& peers) {
+  const auto older = peers.find_older_nodes(job.tags.value_or(model::StringMap()));
+  if (older.empty()) return {};
+  const needs::Needs all = needs::of_run(job, run);
+  std::vector<std::string> texts;
+  for (const auto& [program, name] : older) {
+    const std::string node =
+        go::quote(name) + (program.is_dkron4 ? ", a Dkron 4 agent" : ", an older dkron node");
+    const std::string required = needs::list_unmet(all, needs::Strength::Required, program);
+    const std::string preferred = needs::list_unmet(all, needs::Strength::Preferred, program);
+    if (!required.empty()) {
+      texts.push_back(fmt::format("runs that depend on {} do not go to {}", required, node));
+    } else if (!preferred.empty()) {
+      texts.push_back(
+          fmt::format("the job can run on {}, which does not support {}", node, preferred));
+    }
+  }
+  return texts;
 }
 
 }  // namespace dkron::leader

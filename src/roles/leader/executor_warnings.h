@@ -21,6 +21,10 @@ std::vector<std::string> executor_warnings(const model::Job& job, const model::J
                                            const executor::Registry& executors,
                                            const cluster::PeerTable& peers);
 
+// What the older nodes with the job's tags lack for such a run. Thread-safe.
+std::vector<std::string> describe_unmet_needs(const model::Job& job, const needs::RunTraits& run,
+                                              const cluster::PeerTable& peers);
+
 // Why a run that started now would find no node, or would fail on any node. If executor_warnings()
 // reports the same cause, the texts are equal. Main loop's thread.
 std::optional<std::string> find_run_obstacle(const model::Job& job, const model::JobReview& review,

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "coordination/cluster/test_support.h"
-#include "roles/leader/run_requirement.h"
+#include "roles/leader/executor_need.h"
 
 namespace dkron::leader {
 namespace {
@@ -33,7 +33,7 @@ class MixedNodesTest : public testing::Test {
   }
   Names nodes_for(const std::string& executor) {
     job_.executor = executor;
-    Names names = peers_.select(job_.tags, system_random(), nullptr, 1,
+    Names names = peers_.select(job_.tags, system_random(), nullptr, needs::of_run(job_),
                                 executor_need(job_, executors_, peers_));
     std::ranges::sort(names);
     return names;
@@ -72,7 +72,9 @@ TEST_F(MixedNodesTest, a_dkron4_agent_may_have_any_executor) {
   EXPECT_THAT(warnings_for("thing"), testing::ElementsAre(testing::HasSubstr("will fail")));
   add_dkron4_agent();
   EXPECT_EQ(nodes_for("kafka"), (Names{"go", "host", "new"}));
-  EXPECT_EQ(run_requirement(job_, executors_, *peers_.find("go")).version, 1U);
+  state::AttemptOpened attempt;
+  attempt.job = std::make_shared<model::Job>(job_);
+  EXPECT_EQ(needs::why_unfit(needs_of_attempt(attempt, executors_), {.is_dkron4 = true}), "");
   EXPECT_EQ(nodes_for("thing"), Names{"go"});
   EXPECT_EQ(warnings_for("thing"), Names{});
   job_.tags = model::StringMap{{"kind", "other"}};
@@ -95,14 +97,23 @@ TEST_F(MixedNodesTest, the_obstacle_to_a_run_follows_from_the_executor_and_the_n
   EXPECT_THAT(obstacle_for("kafka"), testing::HasSubstr("small needs a newer dkron"));
 }
 
-TEST_F(MixedNodesTest, warns_of_settings_that_a_matching_dkron4_agent_ignores) {
-  job_.executor_config = {{"command", "x"}, {"env", " {}"}, {"success_codes", "0,3"}};
+TEST_F(MixedNodesTest, warns_of_what_a_matching_dkron4_agent_lacks_and_avoids_it) {
+  job_.executor_config = {{"command", "x"}, {"env", "{}"}, {"success_codes", "0,3"}};
   job_.concurrency = "replace";
   EXPECT_EQ(warnings_for("shell"), Names{});
   add_dkron4_agent();
   EXPECT_EQ(warnings_for("shell"),
-            Names{"the job can run on \"go\", a Dkron 4 agent, which ignores success_codes, env as "
-                  "JSON, concurrency replace"});
+            Names{"the job can run on \"go\", a Dkron 4 agent, which does not support "
+                  "concurrency replace"});
+  job_.tags = model::StringMap{{"role", "dkron:3"}};
+  EXPECT_EQ(nodes_for("shell"), (Names{"host", "new", "old"}));
+  job_.tags = model::StringMap{{"kind", "go:1"}};
+  EXPECT_EQ(nodes_for("shell"), Names{"go"});
+  (*job_.executor_config)["env"] = R"({"A": "1,2"})";
+  EXPECT_EQ(nodes_for("shell"), Names{});
+  EXPECT_EQ(
+      warnings_for("shell"),
+      Names{"runs that depend on a comma in a value of env do not go to \"go\", a Dkron 4 agent"});
   job_.tags = model::StringMap{{"kind", "other"}};
   EXPECT_EQ(warnings_for("shell"), Names{});
 }

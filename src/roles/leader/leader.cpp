@@ -5,7 +5,7 @@
 
 #include "core/state/cluster/regions.h"
 #include "lib/base/log.h"
-#include "roles/leader/run_requirement.h"
+#include "roles/leader/executor_need.h"
 
 namespace dkron::leader {
 
@@ -36,7 +36,7 @@ Leader::Leader(Services services)
                 [this] { return is_established() && !services_.is_stalled(); },
                 [this] { return services_.raft.status().leader_name; }, services_.check_processor,
                 services_.check_workers}),
-      results_(runner_services_, services_.node_name, services_.process_output),
+      results_(runner_services_, services_.peers, services_.node_name, services_.process_output),
       members_timer_(services_.loop.make_timer()) {}
 
 RemoteRuns::Services Leader::remote_services() {
@@ -55,9 +55,9 @@ RemoteRuns::Services Leader::remote_services() {
               },
           .on_unbegun = std::bind_front(&runner::Runner::move, &runner_),
           .offers = services_.dispatch_retries,
-          .requirement =
-              [this](const model::Job& job, const cluster::Peer& node) {
-                return run_requirement(job, services_.executors, node);
+          .needs =
+              [this](const state::AttemptOpened& attempt) {
+                return needs_of_attempt(attempt, services_.executors);
               },
           .adapt =
               [this](model::Job* job, state::ClusterVersion node_version) {

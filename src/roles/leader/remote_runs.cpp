@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/needs/dkron4_settings.h"
 #include "core/runner/admission.h"
 #include "domain/secrets/vault.h"
 #include "lib/base/assert.h"
@@ -42,6 +43,7 @@ struct RemoteRuns::Attempt {
   bool may_run = false;      // Its node has answered once: it may have started.
   bool was_away = false;     // Its node, since `ordered_at`.
   bool has_expired = false;  // See rpc::kDispatchExpired.
+  bool was_unfit = false;    // Its node lacked a need, so it was offered to others.
   model::Execution last;     // What the node told last.
   Duration ordered_at{0};
   std::string stop_because;   // Not empty: the node is to end it.
@@ -127,22 +129,22 @@ void RemoteRuns::order(Attempt& attempt) {
   const std::string node = attempt.opened.node;
   const cluster::Peer* peer = services_.peers.find(node);
   if (peer == nullptr || !peer->is_alive() || peer->rpc_address.empty()) return;
-  if (!peer->has_journal() && !may_order_original(attempt)) return;
+  if (!peer->has_journal() && attempt.may_run) return await_dkron4_result(attempt);
   if (attempt.opened.journal != 0 && peer->has_journal() &&
       attempt.opened.journal != peer->journal) {
     give_up(attempt, std::string(node::kJournalLost));
     return;
   }
-  // The job was edited or the node was rolled back after the node had been chosen.
-  state::Requirement needed = services_.requirement(*attempt.opened.job, *peer);
-  needed.raise_to(requirement_of_values(attempt.opened));
-  if (peer->max_version < needed.version) {
-    const std::string why = needed.feature + " needs a newer dkron on this node; upgrade it";
-    return attempt.may_run ? give_up(attempt, why) : fail_unbegun(attempt, why);
-  }
+  // A run that has started only has to be followed to its end.
+  const bool has_started =
+      !attempt.opened.started_at.is_zero() || !attempt.last.started_at.is_zero();
+  const needs::Needs needs = has_started ? needs::Needs() : services_.needs(attempt.opened);
+  if (const std::string why = needs::why_unfit(needs, peer->program()); !why.empty())
+    return leave_unfit_node(attempt, "node " + node + " " + why + "; upgrade it");
   rpc::RunRequest request = make_run_request(attempt.opened, attempt.last, services_.identity());
   services_.adapt(&request.job, peer->max_version);
-  request.launch->required_version = needed.version;
+  if (!peer->has_journal()) needs::translate_for_dkron4(attempt.opened, &request.job);
+  request.launch->required_version = needs::required_version(needs);
   if (!std::exchange(attempt.has_expired, false) && attempt.is_waiting())
     request.launch->start_by = start_deadline(request.job, attempt.ordered_at);
   request.uses_dispatch_stream = peer->max_version >= state::kDispatchStreamVersion;
@@ -171,24 +173,22 @@ Instant RemoteRuns::start_deadline(const model::Job& job, std::optional<Duration
   return services_.clock.wall() + (since ? *since + limit - services_.clock.steady() : limit);
 }
 
-// It starts whatever it is given, however often, and knows no inputs.
-bool RemoteRuns::may_order_original(Attempt& attempt) {
-  if (attempt.may_run) {
-    answered(attempt);  // No answer will come.
-    if (attempt.trouble.empty())
-      attempt.trouble =
-          "the leader changed, and a Dkron 4 agent cannot report on an earlier run; it may still "
-          "be running";
-    if (!attempt.troubled_since) attempt.troubled_since = services_.clock.steady();
-    return false;
-  }
-  if (!attempt.opened.job->secrets.empty()) {
-    fail_unbegun(attempt, "a Dkron 4 agent cannot pass secrets to a run; upgrade the agent");
-    return false;
-  }
-  if (attempt.opened.inputs == nullptr) return true;
-  fail_unbegun(attempt, "a Dkron 4 agent cannot pass inputs to a run; upgrade the agent");
-  return false;
+// A Dkron 4 agent starts whatever it is given, however often.
+void RemoteRuns::await_dkron4_result(Attempt& attempt) {
+  answered(attempt);  // No answer will come.
+  if (attempt.trouble.empty())
+    attempt.trouble =
+        "the leader changed, and a Dkron 4 agent cannot report on an earlier run; it may still "
+        "be running";
+  if (!attempt.troubled_since) attempt.troubled_since = services_.clock.steady();
+}
+
+// The job was edited or the node was rolled back after the node had been chosen.
+void RemoteRuns::leave_unfit_node(Attempt& attempt, const std::string& why) {
+  if (attempt.may_run) return give_up(attempt, why);
+  if (std::exchange(attempt.was_unfit, true) || !attempt.stop_because.empty())
+    return fail_unbegun(attempt, why);
+  offer_elsewhere(attempt);
 }
 
 void RemoteRuns::on_message(const std::string& node, const node::RunKey& key,

@@ -72,8 +72,8 @@ class RemoteRuns {
     // that it was not moved; only then is it offered again, or ordered.
     std::function<void(const state::AttemptOpened&, Task stays)> on_unbegun;
     config::RunOffers offers{};
-    std::function<state::Requirement(const model::Job&, const cluster::Peer&)> requirement =
-        [](const model::Job&, const cluster::Peer&) { return state::Requirement(); };
+    std::function<needs::Needs(const state::AttemptOpened&)> needs =
+        [](const state::AttemptOpened&) { return needs::Needs(); };
     std::function<void(model::Job*, state::ClusterVersion)> adapt = [](model::Job*,
                                                                        state::ClusterVersion) {};
     // Null: runs get no secrets, so those that need some fail.
@@ -124,7 +124,8 @@ class RemoteRuns {
 
   void order_next();
   void order(Attempt& attempt);
-  bool may_order_original(Attempt& attempt);
+  void await_dkron4_result(Attempt& attempt);
+  void leave_unfit_node(Attempt& attempt, const std::string& why);
   void on_message(const std::string& node, const node::RunKey& key, model::Execution execution);
   void on_result(const std::string& node, const node::RunKey& key, model::Execution result,
                  rpc::OnDone done);

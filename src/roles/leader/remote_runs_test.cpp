@@ -62,7 +62,7 @@ class RemoteRunsTest : public testing::Test {
   std::vector<std::int64_t> unbegun_;
   Task stays_;
   int begun_ = 0;
-  state::Requirement needed_;
+  needs::Needs needed_;
   RemoteRuns runs_{{loop_, clock_, peers_, client_,
                     [] {
                       return raft::Identity{"a", 7, 0};
@@ -78,7 +78,10 @@ class RemoteRunsTest : public testing::Test {
                       unbegun_.push_back(a.group);
                       stays_ = std::move(stays);
                     },
-                    config::RunOffers{}, [this](const auto&, const auto&) { return needed_; }}};
+                    config::RunOffers{},
+                    [this](const state::AttemptOpened& a) {
+                      return needed_.empty() ? needs::of_run(*a.job, needs::traits_of(a)) : needed_;
+                    }}};
 };
 
 TEST_F(RemoteRunsTest, orders_a_run_once_and_forgets_it_when_its_end_is_committed) {
@@ -101,15 +104,17 @@ TEST_F(RemoteRunsTest, orders_a_run_once_and_forgets_it_when_its_end_is_committe
 }
 
 TEST_F(RemoteRunsTest, does_not_dispatch_a_run_to_a_node_that_is_too_old_for_it) {
-  needed_ = {2, "the sample executor"};
+  needed_ = {{.what = "the sample executor", .since = 2}};
   runs_.dispatch(first_order(100));
+  ASSERT_EQ(unbegun_.size(), 1U);
+  stays_();  // No other node takes it.
   runs_.dispatch(attempt(101));  // From an earlier leader, so it may have started.
   EXPECT_TRUE(client_.runs.empty());
   ASSERT_EQ(results_.size(), 2U);
   for (const Report& report : results_) {
     EXPECT_FALSE(report.execution.success);
     EXPECT_EQ(report.execution.output,
-              "the sample executor needs a newer dkron on this node; upgrade it");
+              "node n1 needs a newer dkron for the sample executor; upgrade it");
   }
   EXPECT_FALSE(results_[0].execution.lost);
   EXPECT_TRUE(results_[1].execution.lost);
@@ -118,6 +123,9 @@ TEST_F(RemoteRunsTest, does_not_dispatch_a_run_to_a_node_that_is_too_old_for_it)
   runs_.dispatch(first_order(102));
   ASSERT_EQ(client_.runs.size(), 1U);
   EXPECT_EQ(last_run().request.launch->required_version, 2U);
+  needed_[0].since = 3;
+  runs_.dispatch({job_, 103, "n1", 1, 9, {}, 0, {}, false, false, clock_.wall()});
+  EXPECT_EQ(client_.runs.size(), 2U) << "a run that has started is followed to its end";
 }
 
 TEST_F(RemoteRunsTest, uses_the_dispatch_stream_from_version_8_and_binds_results_to_their_run) {
@@ -271,6 +279,7 @@ TEST_F(RemoteRunsTest, what_a_node_without_a_journal_cannot_do_ends_the_run_and_
   state::AttemptOpened opened = first_order(1);
   opened.inputs = std::make_shared<const model::RunInputs>();
   runs_.dispatch(opened);
+  stays_();
   EXPECT_TRUE(client_.runs.empty());
   ASSERT_EQ(results_.size(), 1U);
   EXPECT_NE(results_[0].execution.output.find("inputs"), std::string::npos);

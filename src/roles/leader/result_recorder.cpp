@@ -2,7 +2,10 @@
 
 #include <vector>
 
+#include "core/needs/dkron4_result.h"
 #include "core/runner/report.h"
+#include "core/state/views.h"
+#include "lib/base/run_on_worker.h"
 
 namespace dkron::leader {
 
@@ -31,12 +34,37 @@ void ResultRecorder::record_start(const model::Execution& execution, rpc::OnDone
 void ResultRecorder::record_result(rpc::RunResult result, OnRecorded done) {
   const auto uid = result.uid != 0 ? result.uid : find_uid(result.execution.job_name);
   if (!uid) return done(fail(uid.error()));
+  const cluster::Peer* node = peers_.find(result.execution.node_name);
+  if (node != nullptr && node->program().is_dkron4)
+    return translate_result(*uid, std::move(result.execution), done);
+  process_result(*uid, std::move(result.execution), std::move(done));
+}
+
+// The job is read, because the result can arrive at another leader after its attempt was closed.
+void ResultRecorder::translate_result(std::uint64_t uid, model::Execution execution,
+                                      const OnRecorded& done) {
+  const auto read = [&reader = services_.store.reader(), uid] {
+    return state::find_job(reader, uid);
+  };
+  const auto on_job =
+      [this, uid, done,
+       result = std::make_shared<model::Execution>(std::move(execution))](const auto& job) {
+        if (!job) return done(fail(job.error()));
+        if (*job) needs::translate_dkron4_result(**job, result.get());
+        process_result(uid, std::move(*result), done);
+      };
+  if (!run_on_worker(services_.workers, services_.loop, read, on_job))
+    done(fail(ErrorCode::Overloaded, "all worker threads are busy"));
+}
+
+void ResultRecorder::process_result(std::uint64_t uid, model::Execution execution,
+                                    OnRecorded done) {
   state::JobSummary job;
-  if (!services_.index.find(*uid, &job) || !job.has_processors)
-    return propose_result(*uid, std::move(result.execution), std::move(done));
-  process_(*uid, std::move(result.execution),
-           [this, uid = *uid, done = std::move(done)](model::Execution execution) {
-             propose_result(uid, std::move(execution), done);
+  if (!services_.index.find(uid, &job) || !job.has_processors)
+    return propose_result(uid, std::move(execution), std::move(done));
+  process_(uid, std::move(execution),
+           [this, uid, done = std::move(done)](model::Execution processed) {
+             propose_result(uid, std::move(processed), done);
            });
 }
 

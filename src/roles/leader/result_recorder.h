@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "coordination/cluster/peer_table.h"
 #include "coordination/rpc/calls.h"
 #include "core/runner/services.h"
 
@@ -21,8 +22,10 @@ class ResultRecorder {
   using Process = std::function<void(std::uint64_t uid, model::Execution,
                                      std::function<void(model::Execution)> done)>;
 
-  ResultRecorder(runner::Services services, std::string node_name, Process process)
+  ResultRecorder(runner::Services services, const cluster::PeerTable& peers, std::string node_name,
+                 Process process)
       : services_(std::move(services)),
+        peers_(peers),
         node_name_(std::move(node_name)),
         process_(std::move(process)) {}
 
@@ -35,9 +38,12 @@ class ResultRecorder {
 
  private:
   Result<std::uint64_t> find_uid(const std::string& job_name) const;
+  void translate_result(std::uint64_t uid, model::Execution execution, const OnRecorded& done);
+  void process_result(std::uint64_t uid, model::Execution execution, OnRecorded done);
   void propose_result(std::uint64_t uid, model::Execution execution, OnRecorded done);
 
   runner::Services services_;
+  const cluster::PeerTable& peers_;
   const std::string node_name_;
   const Process process_;
 };

@@ -1,8 +1,6 @@
 // Builds the dispatch of an attempt to another node.
 #pragma once
 
-#include <algorithm>
-
 #include "coordination/rpc/calls.h"
 
 namespace dkron::leader {
@@ -16,18 +14,6 @@ inline model::Execution unstarted_execution(const state::AttemptOpened& attempt)
   execution.attempt = attempt.attempt;
   execution.scheduled_at = attempt.scheduled_at;
   return execution;
-}
-
-// An older node would drop values. Pipelines that use none keep running on it.
-inline state::Requirement requirement_of_values(const state::AttemptOpened& attempt) {
-  if (attempt.pipeline == nullptr) return {};
-  const auto& config = attempt.job->executor_config;
-  const bool writes = attempt.pipeline->has_children && config &&
-                      std::ranges::any_of(*config, [](const auto& setting) {
-                        return setting.second.find("DKRON_OUTPUT") != setting.second.npos;
-                      });
-  if (!writes && attempt.pipeline->values.empty()) return {};
-  return {9, "passing values between jobs"};
 }
 
 // `last` is the node's last report.

@@ -5,6 +5,7 @@
 
 #include "core/state/cluster/regions.h"
 #include "domain/config/secrets.h"
+#include "roles/leader/executor_warnings.h"
 #include "roles/server/process_variables.h"
 #include "roles/server/streamed_output.h"
 
@@ -78,6 +79,11 @@ std::vector<std::string> ApiBackend::warnings(const model::Job& job,
 std::optional<std::string> ApiBackend::find_run_obstacle(const model::Job& job,
                                                          const model::JobReview& review) const {
   return services_.leader.control().find_run_obstacle(job, review);
+}
+
+std::vector<std::string> ApiBackend::unmet_needs(const model::Job& job,
+                                                 const needs::RunTraits& run) const {
+  return leader::describe_unmet_needs(job, run, services_.peers);
 }
 
 // The leader follows all runs of the cluster. Without it, a server knows only its own.

@@ -33,7 +33,8 @@ void VirtualNodes::find_leader() {
 }
 
 std::vector<state::RunTarget> VirtualNodes::select(const model::Job&,
-                                                   const std::optional<model::StringMap>& tags) {
+                                                   const std::optional<model::StringMap>& tags,
+                                                   const needs::Needs&) {
   if (nodes_.empty()) return {{"virtual"}};
   std::vector<state::RunTarget> targets;
   targets.reserve(nodes_.size());

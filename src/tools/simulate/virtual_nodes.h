@@ -41,7 +41,8 @@ class VirtualNodes final : public runner::Nodes {
   const NodeReports& reports() const { return reports_; }
 
   std::vector<state::RunTarget> select(const model::Job&,
-                                       const std::optional<model::StringMap>& tags) override;
+                                       const std::optional<model::StringMap>& tags,
+                                       const needs::Needs&) override;
   std::uint32_t limit_of(const std::string& node) const override;
   bool is_alive(const std::string&) const override { return true; }
   std::uint64_t journal_of(const std::string&) const override { return 0; }

@@ -6,9 +6,10 @@ namespace dkron::sim {
 
 LoneLeader::LoneLeader(World world, const std::vector<raft::Command>& offline)
     : world_(std::move(world)),
-      nodes_(loop_, world_.clock, world_.faults,
-             {world_.time, world_.random, world_.network, world_.fleet, name_, loop_.poster()},
-             runner::Admission::kPlaces, [](const auto&) {}) {
+      nodes_(
+          loop_, world_.clock, world_.faults,
+          {world_.time, world_.random, world_.network, world_.fleet, name_, loop_.poster()},
+          runner::Admission::kPlaces, [](const auto&) {}, world_.sites) {
   machine_ = must(state::Machine::open(world_.store, [this](const state::Changes& changes, auto) {
     if (leader_ == nullptr) return;
     for (const state::Change& change : changes) {
@@ -37,7 +38,7 @@ leader::Leader::Services LoneLeader::leader_services() {
           .raft = *this,
           .propose = std::bind_front(&LoneLeader::propose, this),
           .peers = nodes_.peers(),
-          .client = nodes_.client(),
+          .client = world_.client != nullptr ? *world_.client : nodes_.client(),
           .make_nodes = std::bind_front(&SimNodes::attach, &nodes_),
           .executors = executors_,
           .lost_run_timeout = SimNodes::kLostAfter,

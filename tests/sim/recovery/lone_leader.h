@@ -27,6 +27,8 @@ class LoneLeader final : public Headquarters, private raft::Node {
     store::Store& store;
     Instant recovered_at;
     std::function<void(const state::Change&)> on_change;
+    Sites sites{};
+    rpc::RunClient* client = nullptr;  // Takes the place of the fleet's nodes.
   };
   // Applies `offline` before it leads.
   LoneLeader(World world, const std::vector<raft::Command>& offline);

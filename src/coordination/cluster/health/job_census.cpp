@@ -56,8 +56,11 @@ Result<void> count_job(const store::Reader& reader, const store::JobDefinition& 
               state::read_message<store::JobState>(reader, store::keys::state(definition.uid())));
     if (model::get_time(stored.next()).is_zero()) return {};
   }
+  needs::Needs required = needs::of_run(job);
+  std::erase_if(required,
+                [](const auto& one) { return one.strength != needs::Strength::Required; });
   const Placement placement{job.tags.value_or(model::StringMap()), job.executor,
-                            state::requirement_to_run(job).version};
+                            std::move(required)};
   if (census->size() == kMaxPlacements && !census->contains(placement)) return {};
   JobSample& jobs = (*census)[placement];
   if (++jobs.count <= kExamplesPerPlacement) jobs.examples.push_back(job.name);

@@ -7,7 +7,7 @@
 #include <tuple>
 #include <vector>
 
-#include "core/state/features.h"
+#include "core/needs/needs.h"
 #include "domain/model/jobs/job.h"
 #include "lib/base/run_on_worker.h"
 #include "storage/store/store.h"
@@ -15,8 +15,7 @@
 
 namespace dkron::cluster {
 
-using Placement =
-    std::tuple<model::StringMap, std::string, state::ClusterVersion>;  // Tags, executor.
+using Placement = std::tuple<model::StringMap, std::string, needs::Needs>;  // Tags, executor.
 
 struct JobSample {
   std::size_t count = 0;

@@ -18,6 +18,16 @@ constexpr int kRestPerScan = 9;
 // one scan would call for the next.
 constexpr std::size_t kSavedJobsLimit = 100'000;
 
+std::string name_unfit_node(const PeerTable& peers, const Placement& placement) {
+  const auto& [tags, executor, required] = placement;
+  if (required.empty()) return {};
+  for (const auto& [program, name] : peers.find_older_nodes(tags)) {
+    if (const std::string why = needs::why_unfit(required, program); !why.empty())
+      return std::string("; ").append(name).append(" ").append(why);
+  }
+  return {};
+}
+
 }  // namespace
 
 JobCoverage::JobCoverage(Services services)
@@ -65,7 +75,7 @@ void JobCoverage::check_placements() {
   for (auto* entry : outdated) {
     Verdict& verdict = entry->second;
     verdict.peers_revision = revision;
-    if (services_.has_node(job_of(entry->first), std::get<state::ClusterVersion>(entry->first))) {
+    if (services_.has_node(job_of(entry->first), std::get<needs::Needs>(entry->first))) {
       verdict.without_node_since.reset();
     } else if (!verdict.without_node_since) {
       verdict.without_node_since = services_.clock.steady();
@@ -118,16 +128,19 @@ void JobCoverage::scan(Duration started_at) {
 
 Findings JobCoverage::findings() const {
   JobSample all;
+  std::string too_old;  // One example.
   for (const auto& [placement, verdict] : verdicts_) {
     const std::optional<Duration>& since = verdict.without_node_since;
     if (!since || *since > scanned_at_ || services_.clock.steady() - *since < kGrace) continue;
     const auto jobs = census_.find(placement);
-    if (jobs != census_.end()) all.add(jobs->second, kExampleJobs);
+    if (jobs == census_.end()) continue;
+    all.add(jobs->second, kExampleJobs);
+    if (too_old.empty()) too_old = name_unfit_node(services_.peers, placement);
   }
   if (all.count == 0) return {};
   Finding finding = make_finding("jobs_without_node", "",
                                  "no live node can run " + std::to_string(all.count) +
-                                     (all.count == 1 ? " enabled job" : " enabled jobs"));
+                                     (all.count == 1 ? " enabled job" : " enabled jobs") + too_old);
   finding.jobs = std::move(all.examples);
   return {finding};
 }

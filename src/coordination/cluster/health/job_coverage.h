@@ -1,6 +1,6 @@
 // JobCoverage: finds the enabled jobs that no live node can run.
 //
-// Jobs with the same tags, executor and required node version share a placement, and only
+// Jobs with the same tags, executor and required needs share a placement, and only
 // placements are compared with the members. The store is scanned once; after that, only changed
 // jobs are read. The placements can therefore include unused ones, so another scan confirms and
 // counts the jobs before they are reported. Main loop's thread; reads run on a worker.
@@ -38,7 +38,7 @@ class JobCoverage {
     const store::Store& store;
     const PeerTable& peers;
     // The job has only its tags and its executor.
-    std::function<bool(const model::Job&, state::ClusterVersion)> has_node;
+    std::function<bool(const model::Job&, const needs::Needs&)> has_node;
   };
   explicit JobCoverage(Services services);
 

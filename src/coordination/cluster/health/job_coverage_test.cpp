@@ -36,7 +36,7 @@ class JobCoverageTest : public testing::Test {
   const gossip::Member web_ = testing_support::member("a1", {{"pool", "web"}});
   int reads_ = 0;
   JobCoverage coverage_{{loop_, clock_, workers_, bench_.store, peers_,
-                         [this](const model::Job& job, state::ClusterVersion) {
+                         [this](const model::Job& job, const needs::Needs&) {
                            return !peers_.select(job.tags, system_random()).empty();
                          }}};
 };

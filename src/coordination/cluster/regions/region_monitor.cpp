@@ -63,8 +63,8 @@ void RegionMonitor::place_jobs() {
     if (without_node_.contains(server.region())) continue;
     JobSample& unplaced = without_node_[server.region()];
     for (const auto& [placement, jobs] : *census_) {
-      const auto& [tags, executor, version] = placement;
-      if (!peers.can_run_in(server.region(), tags, version,
+      const auto& [tags, executor, required] = placement;
+      if (!peers.can_run_in(server.region(), tags, required,
                             services_.executor_need(job_of(placement))))
         unplaced.add(jobs, kExampleJobs);
     }

@@ -154,8 +154,8 @@ TEST_F(RegionsTest, a_switch_needs_a_ready_majority_and_only_warns_of_jobs) {
 TEST_F(RegionsTest, standby_nodes_are_reachable_but_get_no_runs) {
   SeededRandom random(1);
   EXPECT_THAT(peers_.select(std::nullopt, random), testing::ElementsAre("e1", "e2", "e3"));
-  EXPECT_TRUE(peers_.can_run_in("west", {}, 1, {}));
-  EXPECT_FALSE(peers_.can_run_in("west", {{"region", "east"}}, 1, {}));
+  EXPECT_TRUE(peers_.can_run_in("west", {}, {}, {}));
+  EXPECT_FALSE(peers_.can_run_in("west", {{"region", "east"}}, {}, {}));
   regions_.set_active("west");
   peers_.set_regions(regions_);
   EXPECT_THAT(peers_.select(std::nullopt, random), testing::ElementsAre("w1", "w2", "w3"));

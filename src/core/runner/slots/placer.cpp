@@ -7,7 +7,7 @@ namespace dkron::runner {
 const Placer::Names& Placer::matching(const model::Job& job, const NodeNeeds& needs) {
   const auto [entry, is_new] = matching_.try_emplace(needs);
   if (!is_new) return entry->second;
-  for (state::RunTarget& target : services_.nodes.select(job, needs.tags))
+  for (state::RunTarget& target : services_.nodes.select(job, needs.tags, needs.of_run))
     entry->second.insert(std::move(target.node));
   return entry->second;
 }

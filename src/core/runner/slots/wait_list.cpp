@@ -39,8 +39,7 @@ Waiter& WaitList::add(const state::AttemptWaiting& attempt) {
   remove(key);
   // The Retry command has already chosen the node of a retry.
   WaitLine::Key shared{
-      {tags_without_counts(job), job.executor, state::requirement_to_run(job).version},
-
+      {tags_without_counts(job), job.executor, needs::of_run(job, needs::traits_of(*attempt.run))},
       !model::has_node_count(job) || target.attempt() > 1};
   if (shared.keeps_node || attempt.run->targets_size() > 1 || !attempt.taken_nodes.empty())
     shared.node = target.node();

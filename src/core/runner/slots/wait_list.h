@@ -13,16 +13,17 @@
 #include <utility>
 #include <vector>
 
+#include "core/needs/needs.h"
 #include "core/runner/slots/slot_table.h"
 #include "core/state/changes.h"
 
 namespace dkron::runner {
 
-// What decides which nodes match a job.
+// What decides which nodes match a run.
 struct NodeNeeds {
   std::optional<model::StringMap> tags;
   std::string executor;
-  std::uint64_t version = 0;
+  needs::Needs of_run;
   auto operator<=>(const NodeNeeds&) const = default;
 };
 

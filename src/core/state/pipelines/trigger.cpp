@@ -2,6 +2,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 
@@ -29,6 +30,23 @@ Result<Trigger> read_trigger(const store::Reader& reader, const store::FollowUp&
   if (pipeline->backfill_id() != 0 && backfill && backfill->status() == store::Backfill::CANCELED)
     request.withdrawal = Withdrawal::BackfillCanceled;
   return trigger;
+}
+
+Result<store::OpenGroup> preview_step(const store::Reader& reader, const Trigger& trigger,
+                                      const store::JobDefinition& definition) {
+  store::OpenGroup run;
+  if (!trigger.root) return run;
+  DK_ASSIGN(const auto pipeline, find_pipeline(reader, *trigger.root));
+  if (!pipeline) return run;
+  if (trigger.root->uid() == definition.uid() && pipeline->has_inputs())
+    *run.mutable_inputs() = pipeline->inputs();
+  for (const std::string& name : model::parents_of(definition)) {
+    DK_ASSIGN(const auto parent,
+              read_message<store::PipelineStep>(reader, step_key(*trigger.root, name)));
+    for (const auto& [key, value] : parent.values())
+      (*run.mutable_step()->mutable_received())[key] = value;
+  }
+  return run;
 }
 
 }  // namespace dkron::state

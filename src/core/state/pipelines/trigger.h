@@ -17,4 +17,8 @@ struct Trigger {
 Result<Trigger> read_trigger(const store::Reader& reader, const store::FollowUp& follow_up,
                              const std::string& job, Instant now);
 
+// The inputs and values that the triggered run would get now, in an otherwise empty row.
+Result<store::OpenGroup> preview_step(const store::Reader& reader, const Trigger& trigger,
+                                      const store::JobDefinition& definition);
+
 }  // namespace dkron::state

@@ -106,7 +106,7 @@ std::vector<AttemptWaiting> waiting_attempts(const std::shared_ptr<const model::
   for (int index = 0; index < run.targets_size(); ++index) {
     if (run.targets(index).phase() != store::Target::WAITING) continue;
     if (shared == nullptr) shared = std::make_shared<store::OpenGroup>(run);
-    shared->clear_inputs();
+    if (shared->has_inputs()) *shared->mutable_inputs() = store::RunInputs();
     attempts.push_back({job, shared, index, {}, facts});
   }
   return attempts;

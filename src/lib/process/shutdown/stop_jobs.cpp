@@ -12,8 +12,8 @@
 #include "lib/base/clock.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/numbers.h"
-#include "lib/process/shutdown/interruption.h"
 #include "lib/process/reaper.h"
+#include "lib/process/shutdown/interruption.h"
 
 namespace dkron::process {
 namespace {

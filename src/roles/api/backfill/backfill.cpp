@@ -134,7 +134,16 @@ std::string backfill_json_head(const std::string& job, const store::BackfillRequ
   return body;
 }
 
-Result<std::string> backfill_preview_json(const store::Reader& reader, const std::string& name,
+template <class Texts>
+void append_backfill_warnings(const JobBackend& jobs, const model::Job& job, const Texts& planned,
+                              std::string* body) {
+  std::vector<std::string> warnings = jobs.unmet_needs(job, {needs::RunTraits::Time::Past});
+  warnings.insert(warnings.begin(), planned.begin(), planned.end());
+  model::append_texts(&body->append(R"(,"warnings":)"), warnings);
+}
+
+Result<std::string> backfill_preview_json(const JobBackend& jobs, const store::Reader& reader,
+                                          const std::string& name,
                                           const store::BackfillRequest& request, Instant now) {
   DK_ASSIGN(const auto job, state::require_job(reader, name));
   DK_ASSIGN(const auto plan, state::plan_backfill(reader, job, request, TimeZone::local(), now));
@@ -143,7 +152,7 @@ Result<std::string> backfill_preview_json(const store::Reader& reader, const std
   for (const Instant time : plan.times) times.push_back(format_rfc3339(time));
   std::string body = backfill_json_head(name, request, times.size());
   model::append_texts(&body.append(R"(,"times":)"), times);
-  model::append_texts(&body.append(R"(,"warnings":)"), plan.warnings);
+  append_backfill_warnings(jobs, job, plan.warnings, &body);
   return body + "}";
 }
 
@@ -158,8 +167,8 @@ Result<std::string> backfill_waits_for(const store::Reader& reader, const model:
                                                  : "";
 }
 
-Result<std::string> backfill_json(const store::Reader& reader, const std::string& name,
-                                  Instant now) {
+Result<std::string> backfill_json(const JobBackend& jobs, const store::Reader& reader,
+                                  const std::string& name, Instant now) {
   DK_ASSIGN(const auto job, state::require_job(reader, name));
   DK_ASSIGN(const auto found, state::find_backfill(reader, job.uid));
   if (!found) return fail(ErrorCode::NotFound, "job " + name + " has no backfill");
@@ -190,13 +199,14 @@ Result<std::string> backfill_json(const store::Reader& reader, const std::string
   }
   model::append_json_member(&body, "cancelled_by", backfill.canceled_by());
   model::append_json_member(&body, "waiting_for", waits_for);
-  model::append_texts(&body.append(R"(,"warnings":)"), backfill.warnings());
+  append_backfill_warnings(jobs, job, backfill.warnings(), &body);
   return body + "}";
 }
 
 void answer_backfill(const Services& services, const ExchangePtr& exchange, int status) {
   on_worker(services, exchange, [&services, status](const ExchangePtr& e) {
-    auto body = backfill_json(*services.store.snapshot(), e->parameter(0), services.clock.wall());
+    auto body = backfill_json(services.jobs, *services.store.snapshot(), e->parameter(0),
+                              services.clock.wall());
     if (!body) return e->error(body.error());
     e->json(status, std::move(*body));
   });
@@ -238,7 +248,8 @@ void start_backfill(const Services& services, const ExchangePtr& exchange) {
           [&services, e, request] { submit_backfill(services, e, *request); });
     e->audit().detail = "dry run " + describe_range(*request);
     e->audit().set_changed(false);
-    auto preview = backfill_preview_json(*services.store.snapshot(), job->name, *request, now);
+    auto preview =
+        backfill_preview_json(services.jobs, *services.store.snapshot(), job->name, *request, now);
     if (!preview) return e->error(preview.error());
     e->json(200, std::move(*preview));
   });

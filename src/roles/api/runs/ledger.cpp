@@ -341,8 +341,9 @@ void hide_blocker(const auth::Principal& caller, LedgerRow* row) {
     row->set_blocked_by_job("(hidden)");
 }
 
-Result<std::string> explanation_json(const store::Reader& reader, const auth::Principal& caller,
-                                     const model::Job& job, Instant at, Instant now) {
+Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader& reader,
+                                     const auth::Principal& caller, const model::Job& job,
+                                     Instant at, Instant now) {
   DK_ASSIGN(auto found, find_ledger_entry(reader, job, at, now));
   DK_ASSIGN(const auto scheduler, state::read_scheduler(reader));
   std::optional<LedgerEntry>& entry = found;
@@ -368,6 +369,7 @@ Result<std::string> explanation_json(const store::Reader& reader, const auth::Pr
     const auto kind = is_queued ? state::RunKind::Queued : state::RunKind::Scheduled;
     DK_ASSIGN(const auto prediction, explain_coming_skip(reader, job.uid, kind, at, now));
     *text += prediction;
+    for (const std::string& unmet : jobs.unmet_needs(job, {})) *text += " Note: " + unmet + ".";
   }
   if (backfilled) {
     const std::string original = *text;
@@ -428,7 +430,8 @@ void get_explanation(const Services& services, const ExchangePtr& exchange) {
     const auto reader = services.store.snapshot();
     const auto job = state::require_job(*reader, e->parameter(0));
     if (!job) return e->error(job.error());
-    auto body = explanation_json(*reader, e->grant().principal(), *job, at, services.clock.wall());
+    auto body = explanation_json(services.jobs, *reader, e->grant().principal(), *job, at,
+                                 services.clock.wall());
     if (!body) return e->error(body.error());
     e->json(200, std::move(*body));
   });

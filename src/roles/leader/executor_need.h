@@ -1,4 +1,4 @@
-// What a job needs of the node that runs it: the newest of its fields and its executor.
+// What follows for the node of a run from its executor's descriptor.
 #pragma once
 
 #include "coordination/cluster/peer_table.h"
@@ -7,15 +7,15 @@
 
 namespace dkron::leader {
 
-inline state::Requirement run_requirement(const model::Job& job,
-                                          const executor::Registry& executors,
-                                          const cluster::Peer& node) {
-  state::Requirement highest = state::requirement_to_run(job);
-  if (!node.has_journal()) return highest;  // Dkron 4 has these executors as plugins.
-  const executor::Descriptor* executor = executors.find(job.executor);
-  if (executor != nullptr && executor->since > highest.version)
-    highest = {executor->since, "the " + executor->name + " executor"};
-  return highest;
+inline needs::Needs needs_of_attempt(const state::AttemptOpened& attempt,
+                                     const executor::Registry& executors) {
+  needs::Needs all = needs::of_run(*attempt.job, needs::traits_of(attempt));
+  const executor::Descriptor* executor = executors.find(attempt.job->executor);
+  // Dkron 4 has these executors as plugins.
+  if (executor != nullptr && executor->since > state::kFirstClusterVersion)
+    all.push_back(
+        {"the " + executor->name + " executor", needs::Strength::Required, executor->since, true});
+  return all;
 }
 
 // An executor that no member has is no reason to pass over a node: the run then fails on the node

@@ -1,0 +1,189 @@
+#include "core/needs/needs.h"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <optional>
+#include <string_view>
+
+#include "core/needs/dkron4_settings.h"
+#include "extensions/executor/config_text.h"
+#include "lib/base/text/go_text.h"
+
+namespace dkron::needs {
+namespace {
+
+using enum Strength;
+using executor::Config;
+using executor::find_value;
+
+constexpr state::ClusterVersion kEnvListVersion = 8;
+// Values, the run ID and the headers that identify a run.
+constexpr state::ClusterVersion kRunContextVersion = 9;
+
+struct Variable {
+  std::string_view name;
+  state::ClusterVersion since = state::kFirstClusterVersion;
+  bool is_translated = false;  // For the shell executor of Dkron 4.
+};
+
+constexpr auto kVariables = std::to_array<Variable>({
+    {"DKRON_JOB_NAME", 1, true},
+    {"DKRON_NODE_NAME", 1, true},
+    {"DKRON_ATTEMPT", 1, true},
+    {"DKRON_EXECUTION_GROUP", 1, true},
+    {"DKRON_SCHEDULED_AT", 1, true},
+    {"DKRON_PIPELINE_SCHEDULED_AT", kRunContextVersion, true},
+    {"DKRON_EXECUTION_ID"},
+    {"DKRON_FENCE"},
+    {"DKRON_RUN_ID", kRunContextVersion},
+    {"DKRON_OUTPUT", kRunContextVersion},
+});
+
+bool has_environment(const model::Job& job) {
+  return job.executor == "shell" || job.executor == "docker" || job.executor == "kubernetes" ||
+         job.executor == "ecs";
+}
+
+bool continues_name(std::string_view rest) {
+  return !rest.empty() &&
+         (rest[0] == '_' || std::isalnum(static_cast<unsigned char>(rest[0])) != 0);
+}
+
+// A job can do without a variable that has a default, as in ${NAME:-0}, or that it sets itself.
+std::optional<Strength> find_use(const Config& config, std::string_view name) {
+  std::optional<Strength> use;
+  for (const auto& [key, value] : config) {
+    for (std::size_t at = value.find(name); at != value.npos; at = value.find(name, at + 1)) {
+      std::string_view rest = std::string_view(value).substr(at + name.size());
+      if (continues_name(rest)) continue;
+      if (key == "env") return std::nullopt;
+      if (rest.starts_with(':')) rest.remove_prefix(1);
+      const bool has_default = at > 0 && value[at - 1] == '{' && !rest.empty() &&
+                               (rest[0] == '-' || rest[0] == '=' || rest[0] == '+');
+      if (use != Required) use = has_default ? Preferred : Required;
+    }
+  }
+  return use;
+}
+
+void add_variable_needs(const model::Job& job, const Config& config, const RunTraits& run,
+                        Needs* needs) {
+  if (std::ranges::none_of(config, [](const auto& setting) {
+        return setting.second.find("DKRON_") != std::string::npos;
+      }))
+    return;
+  const bool has_children = run.has_children || !job.dependent_jobs.empty();
+  for (const Variable& variable : kVariables) {
+    auto use = find_use(config, variable.name);
+    if (!use) continue;
+    if (variable.name == "DKRON_OUTPUT" && has_children) use = Required;
+    needs->push_back({"the variable " + std::string(variable.name), *use, variable.since,
+                      variable.is_translated && job.executor == "shell"});
+  }
+}
+
+void add_needs_of_kind(const model::Job& job, const Config& config, const RunTraits& run,
+                       Needs* needs) {
+  if (run.has_inputs || std::ranges::any_of(job.inputs, [](const auto& input) {
+        return input.second.is_required || input.second.default_value;
+      }))
+    needs->push_back({"inputs"});
+  const bool has_headers =
+      job.executor == "http" && (find_value(config, "runHeaders").empty() ||
+                                 go::parse_bool(config.at("runHeaders")).value_or(true));
+  // The other executors pass on neither values nor the time, on any node.
+  if (!has_headers && !has_environment(job)) return;
+  if (run.has_values)
+    needs->push_back({"passing values between jobs", Required, kRunContextVersion});
+  if (run.time == RunTraits::Time::Current || job.executor == "shell") return;
+  needs->push_back({"passing the scheduled time",
+                    run.time == RunTraits::Time::Past ? Required : Preferred,
+                    has_headers ? kRunContextVersion : state::kFirstClusterVersion});
+}
+
+// The leader alone carries out all other options.
+void add_option_needs(const model::Job& job, Needs* needs) {
+  for (const state::JobField& field : state::added_job_fields()) {
+    if (field.is_read_by_nodes && field.is_set(job))
+      needs->push_back({state::requirement_of_field(field).feature, Required, field.since});
+  }
+  // Both have to stop a run.
+  if (job.concurrency == "replace") needs->push_back({"concurrency replace", Preferred});
+  if (job.max_run_time > Duration(0)) needs->push_back({"max_run_time", Preferred});
+  // dkron4_result.h knows how these two executors word their failures.
+  if (job.retries == 0 || job.executor == "shell" || job.executor == "http") return;
+  if (std::ranges::any_of(job.retry_on, [](const std::string& end) { return end != "lost"; }))
+    needs->push_back({"retry_on", Preferred});
+}
+
+}  // namespace
+
+RunTraits traits_of(const store::OpenGroup& run) {
+  RunTraits traits{.has_inputs = run.has_inputs(),
+                   .has_values = !run.step().received().empty(),
+                   .has_children = run.step().has_children()};
+  if (run.kind() == store::OpenGroup::LATE) traits.time = RunTraits::Time::Late;
+  if (run.kind() == store::OpenGroup::BACKFILL ||
+      (run.kind() == store::OpenGroup::MANUAL && run.has_scheduled_at()))
+    traits.time = RunTraits::Time::Past;
+  return traits;
+}
+
+// Lateness is left out, because it makes nothing required.
+RunTraits traits_of(const state::AttemptOpened& attempt) {
+  using Cause = model::RunOrigin::Cause;
+  const Cause cause = attempt.origin.cause;
+  const bool is_replay = (cause == Cause::Manual || cause == Cause::ManualWithInputs) &&
+                         !attempt.scheduled_at.is_zero();
+  return {cause == Cause::Backfill || is_replay ? RunTraits::Time::Past : RunTraits::Time::Current,
+          attempt.inputs != nullptr, attempt.pipeline && !attempt.pipeline->values.empty(),
+          attempt.pipeline && attempt.pipeline->has_children};
+}
+
+Needs of_run(const model::Job& job, const RunTraits& run) {
+  static const Config kNoSettings;
+  const Config& config = job.executor_config ? *job.executor_config : kNoSettings;
+  Needs needs = find_untranslatable(job.executor, config);
+  if (auto http = state::requirement_of_http(job); !http.feature.empty())
+    needs.push_back({std::move(http.feature), Required, http.version});
+  if (job.executor == "shell" && find_value(config, "env").starts_with('['))
+    needs.push_back({"env as a JSON list", Required, kEnvListVersion, true});
+  if (has_environment(job)) add_variable_needs(job, config, run, &needs);
+  add_needs_of_kind(job, config, run, &needs);
+  add_option_needs(job, &needs);
+  return needs;
+}
+
+bool are_met(const Needs& needs, Strength strength, Program program) {
+  return std::ranges::all_of(needs, [=](const Need& need) {
+    return need.strength != strength || need.is_met_by(program);
+  });
+}
+
+std::string list_unmet(const Needs& needs, Strength strength, Program program) {
+  std::string list;
+  for (const Need& need : needs) {
+    if (need.strength == strength && !need.is_met_by(program))
+      list.append(list.empty() ? "" : ", ").append(need.what);
+  }
+  return list;
+}
+
+std::string why_unfit(const Needs& needs, Program program) {
+  const std::string unmet = list_unmet(needs, Required, program);
+  if (unmet.empty()) return {};
+  return (program.is_dkron4 ? "is a Dkron 4 agent, which does not support "
+                            : "needs a newer dkron for ") +
+         unmet;
+}
+
+state::ClusterVersion required_version(const Needs& needs) {
+  state::ClusterVersion version = state::kFirstClusterVersion;
+  for (const Need& need : needs) {
+    if (need.strength == Required) version = std::max(version, need.since);
+  }
+  return version;
+}
+
+}  // namespace dkron::needs
