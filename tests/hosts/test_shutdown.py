@@ -85,6 +85,14 @@ class Shutdown(HostTest):
         host.reboot()
         self.assert_interrupted("traps")
 
+    def test_such_a_job_is_lost_if_no_newer_node_has_started_before_the_reboot(self):
+        host = self.start(package("DKRON_DEB_1_1_0"))
+        self.start_job("traps", "trap 'exit 0' TERM")
+        host.run("systemctl stop dkron")
+        host.install()
+        host.reboot()
+        self.assertTrue(self.result("traps").get("lost"))
+
     def test_systemctl_kill_and_the_default_kill_mode_interrupt_jobs(self):
         host = self.start(service="KillMode=control-group\nTimeoutStopSec=6")
         self.start_job("killed", "trap 'echo cleaned; exit 0' TERM")
