@@ -29,7 +29,7 @@ class LoadMeterTest : public testing::Test {
   }
 
   dkron::testing_support::TemporaryDirectory root_;
-  ManualClock clock_;
+  ManualClock clock_{Instant::from_unix(1)};
   LoadMeter meter_{clock_, root_.path()};
 };
 
