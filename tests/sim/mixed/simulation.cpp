@@ -5,6 +5,7 @@
 #include <map>
 #include <tuple>
 
+#include "backfill.pb.h"
 #include "domain/model/rows.h"
 #include "recovery/lone_leader.h"
 #include "report.h"
