@@ -34,6 +34,7 @@ class Exchange {
   bool flag(std::string_view name) const;
   std::string_view query(std::string_view name) const;  // "" when absent.
   bool has_query(std::string_view name) const { return request_.find_query(name) != nullptr; }
+  void add_query(net::QueryParameter parameter) { request_.query.push_back(std::move(parameter)); }
 
   // Called right before the answer goes out, on the thread that sends it.
   void set_on_answer(std::function<void(net::Response&)> on_answer) {

@@ -5,6 +5,7 @@
 #include "domain/model/unicode.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/lists.h"
+#include "roles/api/warnings.h"
 
 namespace dkron::api {
 namespace {
@@ -93,6 +94,7 @@ void Router::add(net::Method method, const std::string& pattern, auth::Rule rule
                  RouteHandler handler, RouteOptions options) {
   Route route{method, pattern, {}, false, rule, std::move(handler), options};
   for (const std::string_view segment : split(pattern)) route.segments.emplace_back(segment);
+  route.body = find_body_rule(method, pattern);
   routes_.push_back(std::move(route));
 }
 
@@ -298,6 +300,12 @@ ExchangePtr Router::start_exchange(net::Request request, net::Responder responde
 
 void Router::dispatch(const Route& route, ExchangePtr exchange) const {
   const bool is_read = route.method == net::Method::Get;
+  if (!is_read && !route.body.is_read && !exchange->request().body.empty()) {
+    const auto body = check_unread_body(route.body, exchange->request());
+    if (!body) return exchange->error(body.error());
+    for (const net::QueryParameter& parameter : body->parameters) exchange->add_query(parameter);
+    add_warning_header(exchange, body->warnings);
+  }
   if (!is_read || !catch_up_ || !exchange->flag("consistent") ||
       (route.rule.kind == auth::Rule::Kind::Open && !exchange->grant().principal().is_admin)) {
     if (is_read && read_check_) {

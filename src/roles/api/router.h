@@ -6,7 +6,8 @@
 // escapes; it sets X-Whom and the CORS headers. Each route declares who may call it, which the
 // Guard enforces. Built once, then only read; main loop's thread.
 //
-// A last segment ":secret" takes the rest of the path, including its slashes.
+// A last segment ":secret" takes the rest of the path, including its slashes. No write ignores a
+// body silently: see request_body.h.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +20,7 @@
 
 #include "roles/api/exchange.h"
 #include "roles/api/guard.h"
+#include "roles/api/request_body.h"
 
 namespace dkron::api {
 
@@ -99,6 +101,7 @@ class Router {
     auth::Rule rule;
     RouteHandler handler;
     RouteOptions options;
+    BodyRule body{};
   };
   struct Match {
     const Route* route = nullptr;            // Path and method.

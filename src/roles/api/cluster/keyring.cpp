@@ -9,6 +9,8 @@
 #include "domain/model/jobs/job_json.h"
 #include "roles/api/cluster/gossip_key.h"
 #include "roles/api/cluster/routes.h"
+#include "roles/api/json_fields.h"
+#include "roles/api/warnings.h"
 
 namespace dkron::api {
 namespace {
@@ -64,6 +66,8 @@ void add_keyring_routes(Router& router, const Services& services) {
           if (action != KeyAction::List) {
             auto read = read_gossip_key(exchange->request().body);
             if (!read) return exchange->error(read.error());
+            if (!read_json_fields(exchange->request().body, {"key"}))
+              add_warning_header(exchange, {"the request body is ignored, except for its key"});
             key = std::move(*read);
             exchange->audit().target = "key " + fingerprint_of(key);
           }

@@ -74,6 +74,7 @@ void rotate_cluster_key(const Services& services, const ExchangePtr& exchange) {
   for (const auto kind : trust::kKeyKinds) {
     if (exchange->parameter(0) != trust::kKindNames.at(kind)) continue;
     const auto stage = exchange->flag("prepare") ? trust::Key::PREPARED : trust::Key::INSTALLED;
+    exchange->audit().detail = stage == trust::Key::PREPARED ? "prepare only" : "full rotation";
     return services.authority->rotate(kind, stage, show_credentials_when_done(services, exchange));
   }
   exchange->error(400, "the key to rotate must be ca, gossip-key or secrets-key");
