@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "extensions/executor/kubernetes/job_status.h"
+#include "extensions/executor/kubernetes/pod_events.h"
 #include "extensions/executor/kubernetes/pod_logs.h"
 #include "lib/base/clock.h"
+#include "lib/base/try.h"
 
 namespace dkron::executor {
 namespace {
@@ -17,6 +19,7 @@ constexpr Duration kPodlessCheckInterval = seconds(30);
 constexpr Duration kFirstEventCheck = milliseconds(500);
 // In a burst of pods, the kubelet reports errors that pass, such as "pull QPS exceeded".
 constexpr Duration kPodStartErrorLimit = minutes(1);
+constexpr Duration kPodObstacleTimeout = seconds(5);
 constexpr Duration kPodDeletionMargin = minutes(1);
 // For a refused connection or token: the API server may be restarting, or the token rotating.
 constexpr int kKubeAccessTries = 4;
@@ -67,7 +70,7 @@ class KubeJob final : public RemoteWork {
     if (!pod.deletion_deadline.is_zero() &&
         system_clock().wall() > pod.deletion_deadline + kPodDeletionMargin)
       return fail(ErrorCode::Unavailable, "the pod was deleted, but its node does not respond");
-    if (const auto reason = find_start_failure(pod)) {
+    if (const auto reason = find_start_failure(call, pod)) {
       static_cast<void>(logs_.finish(call, watch_->target(), pod, true));
       return abandon(call, *reason);
     }
@@ -85,6 +88,8 @@ class KubeJob final : public RemoteWork {
     if (pod && *pod && (*pod)->exit) return {};
     auto removed = remove(call);
     if (removed || removed.error().code == ErrorCode::OutcomeUnknown) has_sent_stop_ = true;
+    if (removed && pod && *pod && (*pod)->is_starting)
+      call.warn("the pod had not started" + explain_wait(call, **pod));
     return removed;
   }
 
@@ -130,7 +135,7 @@ class KubeJob final : public RemoteWork {
     return RemoteExit{.reason = std::move(reason)};
   }
 
-  std::optional<std::string> find_start_failure(const PodState& pod) {
+  std::optional<std::string> find_start_failure(RemoteCall& call, const PodState& pod) {
     const Duration now = system_clock().steady();
     if (!pod.has_start_error) {
       start_error_.clear();
@@ -144,7 +149,48 @@ class KubeJob final : public RemoteWork {
       return "the pod cannot start: " + start_error_;
     if (!is_overdue) return std::nullopt;
     return "the pod did not start within " + format_duration(identity_.start_timeout) +
-           (pod.waiting_reason.empty() ? "" : ": ") + pod.waiting_reason;
+           explain_wait(call, pod);
+  }
+
+  static KubeRequest events_request(const PodState& pod) {
+    return {"cannot list the pod's events", "GET", "/api/v1", pod_events_path(pod)};
+  }
+
+  // ": REASON", if there is one. The run fails in any case, so the events get one short try.
+  std::string explain_wait(const RemoteCall& call, const PodState& pod) const {
+    const std::string& reason = pod.waiting_reason;
+    if (reason != "ContainerCreating" && reason != "PodInitializing")
+      return reason.empty() ? "" : ": " + reason;
+    KubeRequest request = events_request(pod);
+    request.timeout = kPodObstacleTimeout;
+    cloud::Backoff backoff;
+    const auto events = send_to_kube(watch_->target(), request, call.interrupted(), &backoff);
+    if (!events)
+      return ": " + reason + "; a volume may be missing (" + events.error().message + ")";
+    const std::string obstacle = read_pod_events(*events, pod).obstacle;
+    return ": " + (obstacle.empty() ? reason : obstacle);
+  }
+
+  // A program that handles SIGTERM can exit with 0 before its work is done.
+  Result<void> note_kubelet_kill(RemoteCall& call, const PodState& pod, RemoteExit* exit) {
+    const bool has_cause =
+        exit->has_failed && (!pod.disruption.empty() || !pod.deletion_deadline.is_zero());
+    if (!exit->code || exit->was_stopped || has_cause ||
+        std::ranges::none_of(pod.containers, &PodContainer::may_be_killed))
+      return {};
+    const auto listed = send(call, events_request(pod));
+    if (!listed && listed.error().code != ErrorCode::Forbidden &&
+        listed.error().code != ErrorCode::NotFound)
+      return fail(listed.error());
+    const PodEvents events = read_pod_events(listed.value_or(""), pod);
+    if (!events.kill.empty()) {
+      exit->has_failed = true;
+      exit->reason = events.kill + (exit->reason.empty() ? "" : "; ") + exit->reason;
+    } else if (!events.has_container_events) {
+      call.warn("it is unknown whether a probe or a hook stopped the container: " +
+                (listed ? "Kubernetes has no events of it" : listed.error().message));
+    }
+    return {};
   }
 
   Result<std::optional<RemoteExit>> follow_without_pod(RemoteCall& call) {
@@ -197,6 +243,7 @@ class KubeJob final : public RemoteWork {
       if (!job && job.error().code != ErrorCode::NotFound) return fail(job.error());
       if (job && job->failure) exit = {.reason = "the pod was deleted, and " + *job->failure};
     }
+    DK_TRY(note_kubelet_kill(call, pod, &exit));
     const auto copied = logs_.finish(call, watch_->target(), pod, is_ending_);
     if (call.interrupted()) return std::nullopt;
     if (!copied && !has_sent_stop_)

@@ -141,6 +141,19 @@ class KubeTest : public cloud::test::CloudTest {
   void refuse_pod(const std::string& message) {
     on("GET /api/v1/namespaces/ns/events", R"({"items": [{"message": ")" + message + R"("}]})");
   }
+  // The tests give it the texts of kubelet 1.34.
+  static std::string event(const std::string& type, const std::string& reason,
+                           const std::string& message, const std::string& container = "") {
+    const std::string path = container.empty() ? "" : "spec.containers{" + container + "}";
+    return boost::json::serialize(
+        boost::json::object{{"type", type},
+                            {"reason", reason},
+                            {"message", message},
+                            {"involvedObject", boost::json::object{{"fieldPath", path}}}});
+  }
+  void list_events(const std::string& items, int status = 200) {
+    on("GET /api/v1/namespaces/ns/events", R"({"items": [)" + items + "]}", status);
+  }
 
   using Script = std::map<std::string, std::deque<std::pair<int, std::string>>>;
   std::shared_ptr<Script> script_ = std::make_shared<Script>();
@@ -161,6 +174,49 @@ TEST_F(KubeTest, a_pod_that_the_kubelet_stops_has_failed_whatever_its_exit_code)
   EXPECT_EQ(
       run_with(pod(phase("Failed", ended("a", 143)) + R"(, "reason": "Evicted")"), lenient).error,
       "exit status 143: Evicted");
+}
+
+TEST_F(KubeTest, a_container_that_a_probe_stops_has_failed_whatever_its_exit_code) {
+  const std::string spec = R"("containers": [{"name": "a", "livenessProbe": {}}])";
+  const std::string clean = pod(phase("Succeeded", ended("a", 0, "Completed")), spec);
+  const std::string unhealthy = event("Warning", "Unhealthy", "Liveness probe failed: no\n", "a");
+  const std::string killing = event("Normal", "Killing", "Stopping container a", "a");
+  list_events(unhealthy + "," + killing);
+  EXPECT_EQ(run_with(clean).error,
+            "kubernetes: the container a was stopped because its liveness probe failed: no");
+  list_events(killing);
+  EXPECT_EQ(run_with(pod(phase("Failed", ended("a", 143)), spec), {{"success_codes", "143"}}).error,
+            "exit status 143: the container a was stopped by the kubelet while it ran");
+  list_events(unhealthy + "," + event("Normal", "Killing", "Stopping container proxy", "proxy"));
+  EXPECT_TRUE(run_with(clean).success);
+  EXPECT_EQ(run_with(clean).trailer, "");
+  for (const int status : {200, 403}) {
+    list_events("", status);
+    const RunResult result = run_with(clean);
+    EXPECT_TRUE(result.success);
+    EXPECT_THAT(result.trailer, testing::HasSubstr("Warning: it is unknown whether a probe"));
+  }
+}
+
+TEST_F(KubeTest, a_program_that_never_started_has_no_exit_code) {
+  const RunResult result =
+      run_with(pod(phase("Failed", ended("a", 128, "StartError"))), {{"success_codes", "0,128"}});
+  EXPECT_EQ(result.error, "kubernetes: the container a could not start: StartError");
+  EXPECT_FALSE(result.exit_code);
+}
+
+TEST_F(KubeTest, a_missing_volume_is_named_until_it_is_mounted) {
+  list_pods(pod(
+      phase("Pending", R"({"name": "a", "state": {"waiting": {"reason": "ContainerCreating"}}})")));
+  const std::string cause = R"(MountVolume.SetUp failed for volume "v" : secret "s" not found)";
+  const std::string mount = event("Warning", "FailedMount", cause);
+  list_events(mount + "," + event("Warning", "MissingClusterDNS", "Falling back"));
+  EXPECT_EQ(error_of_run("1ms"),
+            "kubernetes: the pod did not start within 1ms: FailedMount: " + cause);
+  list_events(mount + "," + event("Normal", "Created", "Created container: a", "a"));
+  EXPECT_THAT(error_of_run("1ms"), testing::EndsWith("1ms: ContainerCreating"));
+  list_events("", 403);
+  EXPECT_THAT(error_of_run("1ms"), testing::HasSubstr("a volume may be missing (cannot list"));
 }
 
 TEST_F(KubeTest, a_pod_that_is_deleted_before_its_end_has_failed) {

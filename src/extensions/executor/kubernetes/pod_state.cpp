@@ -83,6 +83,12 @@ void read_container_stage(const boost::json::object* status, PodContainer* conta
                        codec::find_text(terminated, "reason") != kUnknownContainer;
 }
 
+bool has_fatal_check(const boost::json::object* container) {
+  return codec::find_object(container, "livenessProbe") != nullptr ||
+         codec::find_object(container, "startupProbe") != nullptr ||
+         codec::find_object(codec::find_object(container, "lifecycle"), "postStart") != nullptr;
+}
+
 std::vector<PodContainer> read_pod_containers(const boost::json::object* pod) {
   using enum PodContainer::Kind;
   std::vector<PodContainer> containers;
@@ -96,6 +102,7 @@ std::vector<PodContainer> read_pod_containers(const boost::json::object* pod) {
       if (is_init)
         container.kind =
             codec::find_text(entry.if_object(), "restartPolicy") == "Always" ? Sidecar : Init;
+      container.may_be_killed = container.kind != Sidecar && has_fatal_check(entry.if_object());
       read_container_stage(codec::find_object(pod, "status"), &container);
     }
   }
@@ -112,13 +119,20 @@ void add_container_exit(const PodContainer& container, bool is_main,
                         const boost::json::object* terminated, RemoteExit* exit) {
   if (const auto at = parse_rfc3339(codec::find_text(terminated, "finishedAt")))
     exit->at = std::max(exit->at.value_or(*at), *at);
+  const std::string_view reason = codec::find_text(terminated, "reason");
+  // The runtime makes up an exit code for a program that it could not start.
+  if (reason == "StartError" || reason == "ContainerCannotRun") {
+    exit->has_failed = true;
+    return add_pod_reason(fmt::format("the container {} could not start: {}", container.name,
+                                      explain_pod_state(terminated)),
+                          exit);
+  }
   const auto number = codec::find_number(terminated, "exitCode");
   if (!number) return;
   const auto code = static_cast<std::int32_t>(std::clamp(*number, -2e9, 2e9));
   const bool is_init = container.kind == PodContainer::Kind::Init;
   if (!is_init && exit->code.value_or(0) == 0) exit->code = code;
   if (code == 0) return;
-  const std::string_view reason = codec::find_text(terminated, "reason");
   const std::string details = reason == "Error" ? "" : explain_pod_state(terminated);
   if (!is_main || reason == kUnknownContainer) exit->has_failed = true;
   add_pod_reason(

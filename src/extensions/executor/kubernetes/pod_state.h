@@ -26,6 +26,7 @@ struct PodContainer {
   Kind kind = Kind::Regular;
   Stage stage = Stage::Waiting;
   bool has_log = false;
+  bool may_be_killed = false;  // By a probe or a hook of its own. False for a sidecar.
 };
 
 struct PodState {
