@@ -2,6 +2,7 @@
 
 #include <poll.h>
 
+#include "coordination/trust/enroll_client.h"
 #include "coordination/trust/setup.h"
 #include "coordination/trust/syncer.h"
 #include "lib/base/clock.h"
@@ -111,7 +112,7 @@ Result<config::Loaded> load_with_credentials(const config::Sources& sources,
       (config.server && !identity.is_server()) || (config.is_witness && !identity.is_witness())) {
     return invalid("config: the credentials in " + config.credentials.directory.string() +
                    " are for the " + state::role_of(identity) + " " + go::quote(identity.name()) +
-                   ". A node cannot change its name or role; remove it, and join with a new token");
+                   ". " + trust::kNewIdentityAdvice);
   }
   config::Sources pinned = sources;
   pinned.flags.given["node-name"] = {identity.name()};

@@ -122,10 +122,12 @@ Result<std::unique_ptr<Membership>> Membership::start(net::Loop& loop, net::Work
   options.join.remembered = self->memory_->remembered(options.lost);
   self->others_before_ = options.join.remembered.size();
   events.on_name_lost = [self](const gossip::Endpoint& rival) {
-    self->handlers_.on_fatal({ErrorCode::Conflict, "another node is already using the name \"" +
-                                                       self->serf().local().name + "\" at " +
-                                                       rival.to_string() +
-                                                       ". Give each node a unique --node-name"});
+    self->handlers_.on_fatal(
+        {ErrorCode::Conflict,
+         "another node is already using the name \"" + self->serf().local().name + "\" at " +
+             rival.to_string() +
+             ". Give each node a unique --node-name. A copy of a machine also needs an empty "
+             "data-dir, and credentials of its own"});
   };
   auto service = gossip::Service::start(loop, clock, std::move(options.gossip), std::move(events));
   if (!service) return fail(service.error());

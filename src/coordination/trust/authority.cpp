@@ -75,9 +75,10 @@ Result<JoinToken> Authority::make_token(std::vector<std::string> addresses,
         addresses.push_back(server->rpc_address);
     }
   }
-  const JoinToken token{row->grant().is_server(), authority.id(),
-                        net::sha256_hex(random_bytes(32)).substr(0, 40), std::move(addresses),
-                        row->grant().is_witness()};
+  JoinToken token{row->grant().is_server(), authority.id(),
+                  net::sha256_hex(random_bytes(32)).substr(0, 40), std::move(addresses),
+                  row->grant().is_witness()};
+  token.add_checksums();
   if (!parse_join_token(token.text()))
     return invalid("a join token needs 1 to 16 addresses of the form HOST:PORT");
   row->set_secret_hash(net::sha256_hex(token.secret));

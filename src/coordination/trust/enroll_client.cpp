@@ -24,6 +24,22 @@ Result<void> check_not_witness(const std::string& certificate) {
   return {};
 }
 
+// For a failure that a damaged token can cause.
+std::string with_token_advice(const JoinToken& token, const std::string& failure) {
+  if (token.has_altered_addresses()) return kAlteredAddressesText + (" (" + failure + ")");
+  if (token.has_checksums()) return failure;
+  return failure + ". Also check that the join token is not truncated or mistyped";
+}
+
+// These reasons are outcomes of apply rules, whose texts cannot change.
+std::string explain_join_refusal(const JoinToken& token, const std::string& name,
+                                 const std::string& reason) {
+  if (reason == state::name_taken_text(name))
+    return reason + ". That shuts the other node down, so give a copy of a machine another name";
+  return reason.starts_with("the join token is invalid") ? with_token_advice(token, reason)
+                                                         : reason;
+}
+
 }  // namespace
 
 Result<Response> call_server(const std::string& address, const Credentials& own,
@@ -141,7 +157,7 @@ Result<Credentials> join(const CredentialStore& store, const JoinToken& token,
   if (own.has_joined() &&
       (identity.name() != name || !state::has_same_role(identity, token.role()))) {
     return invalid(std::string("this node has joined as the ") + state::role_of(identity) + " " +
-                   identity.name() + ". To change its name or role, first run `dkron node remove`");
+                   identity.name() + ". " + kNewIdentityAdvice);
   }
   store::EnrollRequest request;
   request.set_token_secret(token.secret);
@@ -156,7 +172,7 @@ Result<Credentials> join(const CredentialStore& store, const JoinToken& token,
     }
     if (response->refusal() == Response::REMOVED) return fail(removed);
     if (response->refusal() != Response::NONE)
-      return fail(ErrorCode::Forbidden, response->reason());
+      return fail(ErrorCode::Forbidden, explain_join_refusal(token, name, response->reason()));
     if (token.is_witness && !response->identity().is_witness())
       return invalid("the server does not support witnesses; upgrade all servers");
     return store.update([&response](Credentials* credentials) {
@@ -170,9 +186,9 @@ Result<Credentials> join(const CredentialStore& store, const JoinToken& token,
   }
   const bool is_foreign = std::ranges::all_of(
       errors, [](const Error& error) { return error.code == ErrorCode::Unauthenticated; });
-  return fail(
-      is_foreign ? ErrorCode::Unauthenticated : ErrorCode::Unavailable,
-      "cannot join through any server of the token: " + joined(errors, "; ", &Error::message));
+  return fail(is_foreign ? ErrorCode::Unauthenticated : ErrorCode::Unavailable,
+              with_token_advice(token, "cannot join through any server of the token: " +
+                                           joined(errors, "; ", &Error::message)));
 }
 
 }  // namespace dkron::trust

@@ -31,6 +31,13 @@ void take_response(const store::EnrollResponse& response, Credentials* own);
 // Adds or updates a known server, and drops those that were removed.
 void remember_server(const store::ServerAddress& server, store::NodeCredentials* own);
 
+// For a machine that has the credentials of one node, and is to become another.
+inline constexpr const char* kNewIdentityAdvice =
+    "A node cannot change its name or role. To make this machine a new node, stop dkron here, move "
+    "its dkron.yml, credentials-dir and data-dir away, and join with a new token and a name of its "
+    "own. If this machine is a copy of another, do not remove the old node from the cluster: that "
+    "shuts down the original";
+
 // Joins, or joins again with the same key, through the first of the token's servers that responds.
 // It can be repeated after any interruption. Unavailable: try again. Conflict: the node was
 // removed, and needs CredentialStore::forget() first.

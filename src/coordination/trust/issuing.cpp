@@ -69,8 +69,7 @@ bool is_due(const store::NodeCredentials& server, const Issue& request) {
   const Key* issuer = find_issuer(server.keys(), request.key_holder);
   if (!info || issuer == nullptr || is_newer(primary_key(server.keys(), Key::CA), *issuer))
     return true;
-  return request.now >= renewal_time(*info) ||
-         request.now < info->issued_at - net::kCertificateBackdating / 2 ||
+  return has_renewal_time_come(*info, request.now) ||
          info->expires_at - info->issued_at > seconds(server.lifetime_s()) ||
          info->hosts != request.hosts || info->attributes != state::to_row_bytes(request.identity);
 }
@@ -110,7 +109,8 @@ Result<store::NodeIdentity> identify(const store::NodeCredentials& server,
   if (!is_server && info.holder.role != net::CertificateRole::Agent)
     return deny("the certificate is not that of a server or an agent");
   if (!is_server && info.expires_at <= now && !is_forgiven(server, info.expires_at, now))
-    return deny("the node's certificate expired at " + format_rfc3339(info.expires_at));
+    return deny("the node's certificate expired at " + format_rfc3339(info.expires_at) +
+                ", unless the server's clock is ahead");
 
   const store::RegisteredNode* registered = registry.find(name);
   if (registered != nullptr && !registered->identity().is_witness() &&

@@ -16,6 +16,12 @@ inline Instant renewal_time(const net::CertificateInfo& certificate) {
   return certificate.issued_at + (certificate.expires_at - certificate.issued_at) / 2;
 }
 
+// It also has if the certificate was issued by a clock that was ahead.
+inline bool has_renewal_time_come(const net::CertificateInfo& certificate, Instant now) {
+  return now >= renewal_time(certificate) ||
+         now < certificate.issued_at - net::kCertificateBackdating / 2;
+}
+
 // Null if no CA of the set has signed it.
 const Key* find_issuer(const KeySet& keys, const std::string& certificate);
 

@@ -12,11 +12,35 @@
 #include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
+#include "lib/net/tls/certificate_info.h"
 
 namespace dkron::trust {
 namespace {
 
 constexpr std::size_t kTokenTagsLimitBytes = 180;
+constexpr std::string_view kChecksumMark = "xsumx";
+constexpr std::size_t kChecksumDigits = 8;
+
+std::string token_checksum(const std::string& text) {
+  return net::sha256_hex(text).substr(0, kChecksumDigits);
+}
+
+bool ends_with_address_checksum(const JoinToken& token) {
+  return token.secret.ends_with(token_checksum(joined(token.addresses, ",")));
+}
+
+bool has_intact_secret(const JoinToken& token) {
+  const std::size_t end = token.secret.size() - 2 * kChecksumDigits;
+  return token.secret.substr(end, kChecksumDigits) ==
+         token_checksum(token.authority + token.secret.substr(0, end));
+}
+
+tl::unexpected<Error> damaged_token(std::string_view sign) {
+  return invalid(
+      fmt::format("the join token is truncated or mistyped ({}); copy the whole output of `dkron "
+                  "join-token create`",
+                  sign));
+}
 
 Result<store::NodeIdentity> read_grant(const std::vector<std::string>& words, std::string* secret) {
   DK_ASSIGN(const JoinToken token, parse_join_token(words.front()));
@@ -36,6 +60,21 @@ Result<store::NodeIdentity> read_grant(const std::vector<std::string>& words, st
 std::string JoinToken::text() const {
   return fmt::format("dkron1.{}.{}.{}@{}", state::role_of(role()), authority, secret,
                      joined(addresses, ","));
+}
+
+void JoinToken::add_checksums() {
+  secret += kChecksumMark;
+  secret += token_checksum(authority + secret);
+  secret += token_checksum(joined(addresses, ","));
+}
+
+// The mark itself may be mistyped.
+bool JoinToken::has_checksums() const {
+  return secret.find(kChecksumMark) != std::string::npos || ends_with_address_checksum(*this);
+}
+
+bool JoinToken::has_altered_addresses() const {
+  return has_checksums() && !ends_with_address_checksum(*this);
 }
 
 store::NodeIdentity JoinToken::role() const {
@@ -64,8 +103,7 @@ Result<JoinToken> parse_join_token(std::string saved) {
   std::string role;
   std::string addresses;
   if (!RE2::FullMatch(text, kToken, &role, &token.authority, &token.secret, &addresses))
-    return invalid(
-        "the join token is malformed; copy the whole output of `dkron join-token create`");
+    return damaged_token("it is malformed");
   token.is_server = role != "agent";
   token.is_witness = role == "witness";
   token.addresses = split_nonempty(addresses, ',');
@@ -75,7 +113,9 @@ Result<JoinToken> parse_join_token(std::string saved) {
   };
   if (token.addresses.empty() || token.addresses.size() > JoinToken::kAddressesLimit ||
       !std::ranges::all_of(token.addresses, is_address))
-    return invalid("a join token must have 1 to 16 addresses of the form HOST:PORT");
+    return damaged_token("it must have 1 to 16 addresses of the form HOST:PORT");
+  if (token.has_checksums() && !has_intact_secret(token))
+    return damaged_token("its checksum is wrong");
   return token;
 }
 

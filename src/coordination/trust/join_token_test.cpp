@@ -35,6 +35,26 @@ TEST(JoinTokenText, RejectsMalformedTextWithoutQuotingIt) {
   }
 }
 
+TEST(JoinTokenText, RecognizesEveryTruncationAndTypingError) {
+  JoinToken token = sample_token();
+  EXPECT_FALSE(token.has_altered_addresses());
+  token.add_checksums();
+  const std::string text = token.text();
+  EXPECT_FALSE(parse_join_token(text).value().has_altered_addresses());
+  // What release 1.1.0 accepts.
+  EXPECT_THAT(token.secret, testing::MatchesRegex("[[:alnum:]]{32,128}"));
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    for (const std::string& damaged :
+         {text.substr(0, i), std::string(text).erase(i, 1), std::string(text).insert(i, "1"),
+          std::string(text).replace(i, 1, text[i] == '1' ? "2" : "1")}) {
+      const auto parsed = parse_join_token(damaged);
+      EXPECT_TRUE(parsed ? parsed->has_altered_addresses()
+                         : parsed.error().message.starts_with("the join token is truncated or"))
+          << damaged;
+    }
+  }
+}
+
 TEST(PresharedTokens, GrantTheTagsOfTheirOwnLine) {
   const std::string file = "# Teams\r\n" + sample_token('a').text() + "\tteam=a\r\n\r\n" +
                            sample_token('b').text() + " team=b";

@@ -43,7 +43,8 @@ void Keeper::tick() {
   timer_->start(milliseconds(500), [this] {
     const Instant now = system_clock().wall();
     const Duration silence = std::chrono::abs(now - Instant::nearest(view_->state.running_at(), 0));
-    const bool is_due = view_->certificate.attributes && now >= renewal_time(view_->certificate);
+    const bool is_due =
+        view_->certificate.attributes && has_renewal_time_come(view_->certificate, now);
     if (!is_due && silence < heartbeat_interval(view_->state) && error_.empty()) return tick();
     update(nullptr, [this](const Result<void>&) { tick(); });
   });

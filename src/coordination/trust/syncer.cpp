@@ -119,7 +119,8 @@ bool Syncer::is_in_sync(const cluster::Peer* server) const {
 bool Syncer::is_urgent(const std::vector<const cluster::Peer*>& servers) const {
   const View& view = *services_.keeper.view();
   if (!is_registered_ || servers.empty() || !error_.empty() || wants_tags()) return true;
-  if (!view.holds_keys() && system_clock().wall() >= renewal_time(view.certificate)) return true;
+  if (!view.holds_keys() && has_renewal_time_come(view.certificate, system_clock().wall()))
+    return true;
   return !std::ranges::all_of(servers, std::bind_front(&Syncer::is_in_sync, this));
 }
 

@@ -193,15 +193,9 @@ Result<void> read_times(const Settings& settings, Config* config,
     if (!time) return undecodable(name, why_bad(Type::Duration, time.error()));
     if (*time < Duration(0)) return undecodable(name, "must not be negative");
     *target = *time;
-    if (is_bare_number(text) && *time != Duration(0)) {
-      const auto as_seconds = parse_duration(text + "s");
-      const bool is_seconds = as_seconds == *time;
-      warnings->push_back(
-          fmt::format("'{}' has no unit, so {} is read as {}; add a unit, as in {}{}", name, text,
-                      is_seconds ? "seconds" : "nanoseconds", format_duration(*time),
-                      is_seconds || !as_seconds ? "" : ", or " + text + "s if you mean seconds"));
-    }
+    warn_of_missing_unit(name, text, warnings);
   }
+  warn_of_missing_unit("session-ttl", settings.at("session-ttl").back(), warnings);
   if (config->snapshots.retention < seconds(10) || config->snapshots.retention > hours(840))
     return undecodable("snapshot-retention", "must be from 10s to 840h");
   if (const Duration drills = config->snapshots.drill_interval;

@@ -113,6 +113,18 @@ void warn_of_unknown_keys(const FileValues& file, std::vector<std::string>* warn
     warnings->push_back(fmt::format("{} more keys are unknown", count - kUnknownKeysReported));
 }
 
+void warn_of_missing_unit(std::string_view name, const std::string& text,
+                          std::vector<std::string>* warnings) {
+  const Duration time = read_duration(text).value_or(Duration(0));
+  if (!is_bare_number(text) || time == Duration(0)) return;
+  const auto as_seconds = parse_duration(text + "s");
+  const bool is_seconds = as_seconds == time;
+  warnings->push_back(
+      fmt::format("'{}' has no unit, so {} is read as {}; add a unit, as in {}{}", name, text,
+                  is_seconds ? "seconds" : "nanoseconds", format_duration(time),
+                  is_seconds || !as_seconds ? "" : ", or " + text + "s if you mean seconds"));
+}
+
 void warn_of_literal_values(const Settings& settings, std::vector<std::string>* warnings) {
   for (const std::string_view name : {"node-name", "datacenter", "region", "data-dir"}) {
     const std::string& value = settings.at(name).back();

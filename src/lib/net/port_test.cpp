@@ -271,7 +271,7 @@ TEST_F(TlsPortTest, refuses_servers_that_it_does_not_trust) {
   const TlsPtr client = open("client", authority_.issue());
   const test::Authority other("another CA");
   const std::pair<TlsPtr, std::string> cases[] = {
-      {open("expired", authority_.issue("IP:127.0.0.1", -60)), "certificate has expired"},
+      {open("expired", authority_.issue("IP:127.0.0.1", -60)), "has expired by the clock of"},
       {open("elsewhere", authority_.issue("IP:10.1.2.3")), "IP address mismatch"},
       {open("foreign", other.issue()), "unable to get local issuer certificate"},
   };

@@ -1,7 +1,10 @@
 #include "tools/cli/api_client.h"
 
+#include "lib/base/clock.h"
+#include "lib/base/file.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/unknown_outcome.h"
+#include "lib/net/tls/certificate_check.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/credentials.h"
 
@@ -26,11 +29,28 @@ std::string describe_failure(const std::string& base_url, const Error& cause) {
          " was used; dkron listens on 8080 by default)";
 }
 
-// Empty unless the failure suggests that the TLS settings of client and server differ.
-std::string_view tls_advice(const std::string& base_url, const Error& cause) {
+std::string clock_advice(const std::string& certificate_file, const char* otherwise) {
+  constexpr std::size_t kCertificateFileLimitBytes = 16'384;  // Not a bundle of unrelated CAs.
+  const auto fault = net::find_validity_fault(
+      read_file(certificate_file, kCertificateFileLimitBytes).value_or(""));
+  return "This machine's clock reads " +
+         format_rfc3339(Instant::nearest(system_clock().wall().unix_seconds(), 0)) + ". " +
+         (fault ? "In " + certificate_file + ", " + *fault : otherwise);
+}
+
+// Empty unless the failure suggests that the TLS settings or clocks of client and server differ.
+std::string tls_advice(const std::string& base_url, const ApiClient::TlsFiles& tls,
+                       const Error& cause) {
   const auto mentions = [&cause](std::string_view text) {
     return cause.message.find(text) != std::string::npos;
   };
+  if (mentions("expired or is not yet valid")) {
+    return clock_advice(tls.trusted,
+                        "Correct the clock here or on the server. A server with managed "
+                        "credentials then renews its certificate; any other may need a new one");
+  }
+  if (mentions("alert certificate expired") || mentions("alert bad certificate"))
+    return clock_advice(tls.certificate, "Check the server's clock, and the client certificate");
   if (mentions("unknown authority"))
     return "Set --trusted-ca-file or DKRON_TRUSTED_CA_FILE to the certificate of the server's CA";
   if (base_url.starts_with("http://") && (mentions("connection reset") || mentions("EOF")))
@@ -64,11 +84,14 @@ class ApiClient::Failover {
     const std::optional<std::size_t> previous = std::exchange(client_.current_, std::nullopt);
     if (previous && attempt(*previous)) return std::move(outcome_);
     std::vector<std::size_t> not_ready;
+    std::string advice;
     for (std::size_t server = 0; server < client_.base_urls_.size(); ++server) {
       if (server == previous) continue;
       const Response readiness = probe(server);
       if (!readiness) {
         note(describe_failure(client_.base_urls_[server], readiness.error()));
+        if (advice.empty())
+          advice = tls_advice(client_.base_urls_[server], client_.tls_, readiness.error());
       } else if (!is_success(*readiness)) {
         not_ready.push_back(server);
       } else if (attempt(server)) {
@@ -80,7 +103,7 @@ class ApiClient::Failover {
     }
     const std::string text = "no server could handle the request:" + failures_;
     if (was_refused_) return net::FetchResult{kServiceUnavailable, {}, text};
-    return fail(ErrorCode::Unavailable, text + "\n" + client_.advice_);
+    return fail(ErrorCode::Unavailable, text + "\n" + (advice.empty() ? client_.advice_ : advice));
   }
 
  private:
@@ -232,7 +255,7 @@ Response ApiClient::send_to_any(net::FetchOptions request) const {
   if (request.method != "GET") request.on_connected = [&] { may_have_effect = true; };
   Response response = send_to(0, std::move(request));
   if (response) return response;
-  const std::string advice(tls_advice(base_url(), response.error()));
+  const std::string advice = tls_advice(base_url(), tls_, response.error());
   const std::string text =
       describe_failure(base_url(), response.error()) + ". " + (advice.empty() ? advice_ : advice);
   return fail(ErrorCode::Unavailable, may_have_effect ? as_unknown_outcome(text) : text);

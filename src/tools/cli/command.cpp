@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "domain/config/mistakes.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/cli/api_addresses.h"
@@ -132,6 +133,18 @@ Result<void> add_api_variable(const Command& command, config::Flags* flags) {
   });
 }
 
+void warn_of_missing_units(const Found& found, const config::Flags& flags) {
+  // A node logs these warnings itself, with those about its other sources of settings.
+  if (found.command->options.data() == config::agent_options().data()) return;
+  std::vector<std::string> warnings;
+  for (const config::Option& option : found.options()) {
+    if (option.type != config::Type::Duration || !flags.has(option.name)) continue;
+    config::warn_of_missing_unit(std::string("--").append(option.name), flags.get(option.name, {}),
+                                 &warnings);
+  }
+  for (const std::string& warning : warnings) print_to(stderr, "warning: " + warning + "\n");
+}
+
 int run_command(const Found& found, std::vector<std::string> arguments) {
   auto flags = read_flags(found, std::move(arguments));
   if (!flags) return report(found, flags.error(), true);
@@ -148,6 +161,7 @@ int run_command(const Found& found, std::vector<std::string> arguments) {
   // Refusing it would break wrappers that pass --config to every command.
   if (flags->has("config") && !found.command->reads_config)
     print_to(stderr, "warning: ignoring --config: `" + found.path + "` reads no settings\n");
+  warn_of_missing_units(found, *flags);
   const auto status = found.command->run(*flags);
   return status ? *status : report(found, status.error(), false);
 }

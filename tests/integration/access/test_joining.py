@@ -66,7 +66,9 @@ class Tokens(ManagedTest):
             self.assert_refused(node, token, reason)
             eventually(lambda: any(reason in record["detail"] for record in
                                    server.get("/v1/audit?result=denied&target=new")), f"a record with {reason!r}")
-        self.assert_refused(node, valid.replace(valid.split(".")[2], "0" * 64), "fingerprint")
+        # The reversed secret has no checksums, like that of a token from release 1.1.0.
+        for token, reason in ((valid, "checksum is wrong"), (altered, "fingerprint.*truncated or mistyped")):
+            self.assert_refused(node, token.replace(token.split(".")[2], "0" * 64), reason)
         self.assert_refused(node, valid[:50], "malformed")
         # Beyond the limit, the server tells the client to try again later.
         self.assertTrue(any("Waiting" in node.set_up("join", altered).stderr for _ in range(100)))

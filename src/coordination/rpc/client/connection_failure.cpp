@@ -16,7 +16,8 @@ std::string explain_closed_connection(const Client::Options::Tls& tls) {
   if (tls.certificate.empty()) return closed + "; it may require a client certificate";
   if (const auto own = net::verify_chain(tls.certificate, tls.trusted); !own)
     return closed + ", and the caller's own certificate is invalid: " + own.error().message;
-  return closed + "; it may have revoked the caller's certificate, or trust another CA";
+  return closed +
+         "; it may have revoked the caller's certificate, trust another CA, or have a wrong clock";
 }
 
 }  // namespace

@@ -9,7 +9,17 @@
 
 #include "lib/net/tls/tls.h"
 
+struct stack_st_X509;
+
 namespace dkron::net {
+
+// OpenSSL's text for a verification error. If the cause is a period of validity, it adds the date
+// from `chain`, which may be null, and what to do. It omits the current time, so that a repeated
+// failure has the same text.
+std::string explain_verify_error(long error, const stack_st_X509* chain);
+
+// The same text if a certificate in this PEM text is not valid now.
+std::optional<std::string> find_validity_fault(const std::string& pem);
 
 // A warning if the certificate does not verify against the trusted ones, for example because it
 // has expired or another authority signed it.

@@ -20,6 +20,15 @@ TEST(CertificateCheck, finds_expired_and_foreign_certificates) {
   EXPECT_THAT(fault_of(test::Authority("other").issue()), testing::HasSubstr("issuer"));
 }
 
+TEST(CertificateCheck, a_date_that_has_passed_is_named_with_the_clock) {
+  const test::Authority authority;
+  const std::string expired = authority.issue("IP:127.0.0.1", -60).certificate;
+  const std::string message = verify_chain(expired, authority.pem()).error().message;
+  EXPECT_THAT(message, testing::ContainsRegex("by the clock of .* until 2.*Correct the clock"));
+  EXPECT_EQ(find_validity_fault(expired), message);
+  EXPECT_FALSE(find_validity_fault(authority.pem()));
+}
+
 TEST(CertificateCheck, expiry_is_the_earliest_in_the_chain) {
   const std::int64_t before = std::time(nullptr);
   const test::Authority authority;  // Valid for an hour.

@@ -21,6 +21,7 @@ namespace dkron::net {
 namespace {
 
 constexpr long kBackdateSeconds = kCertificateBackdating.count();
+constexpr std::int64_t kAuthorityStartUnixSeconds = 946'684'800;  // The year 2000.
 constexpr std::size_t kDnsNameLimitBytes = 253;
 
 using Extensions = std::vector<std::pair<int, std::string>>;
@@ -72,8 +73,13 @@ Result<KeyPair> sign_new_key(const std::string& name, std::int64_t days, Extensi
     return invalid("the number of days must be between 1 and 36500");
   DK_ASSIGN(std::string key, create_private_key());
   const Instant now = system_clock().wall();
+  // A CA cannot be renewed, so it must stay valid when a clock that was ahead is corrected.
+  const Instant start =
+      signer.certificate == nullptr
+          ? std::min(now, Instant::nearest(kAuthorityStartUnixSeconds + kBackdateSeconds, 0))
+          : now;
   DK_ASSIGN(std::string certificate,
-            sign_key(pem::read_key(key).get(), name, now, now + hours(24 * days),
+            sign_key(pem::read_key(key).get(), name, start, now + hours(24 * days),
                      std::move(extensions), signer));
   return KeyPair{std::move(certificate), std::move(key)};
 }
@@ -141,7 +147,10 @@ Result<void> check_signer(const Signer& signer, std::int64_t days) {
   int seconds_left = 0;
   ::ASN1_TIME_diff(&days_left, &seconds_left, nullptr, ::X509_get0_notAfter(signer.certificate));
   if (days <= days_left || days > kCertificateDaysLimit) return {};
-  if (days_left < 1) return invalid("the CA has expired or expires within a day; create a new one");
+  if (days_left < 1)
+    return invalid(
+        "the CA has expired or expires within a day; create a new one, unless this machine's clock "
+        "is wrong");
   return invalid("the CA expires in " + std::to_string(days_left) +
                  " days, before the certificate would; request fewer days, or create a new CA");
 }

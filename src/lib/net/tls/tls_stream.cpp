@@ -17,6 +17,7 @@
 #include <cstddef>
 
 #include "lib/base/random.h"
+#include "lib/net/tls/certificate_check.h"
 #include "lib/net/tls/certificate_info.h"
 #include "lib/net/tls/enrollment.h"
 
@@ -300,9 +301,14 @@ void TlsStream::fail_handshake() {
   const unsigned long code = ::ERR_peek_last_error();
   const char* reason = code == 0 ? nullptr : ::ERR_reason_error_string(code);
   if (verified != X509_V_OK) {
-    cause = std::string("certificate rejected: ") + ::X509_verify_cert_error_string(verified);
+    cause = "certificate rejected: " +
+            explain_verify_error(verified, ::SSL_get0_verified_chain(session()));
   } else if (reason != nullptr) {
     cause = reason;
+    // The second alert is also sent for a certificate that is not yet valid.
+    if (ERR_GET_REASON(code) == SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED ||
+        ERR_GET_REASON(code) == SSL_R_SSLV3_ALERT_BAD_CERTIFICATE)
+      cause += "; check this node's certificate, and the clock on both sides";
   } else if (has_heard_) {
     cause = "the connection was closed during the handshake";
   }

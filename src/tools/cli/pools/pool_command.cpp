@@ -121,7 +121,10 @@ Result<int> apply_pool(const Flags& flags) {
       return usage_error("--max-starts-per-second must be a number, such as 20 or 0.5");
     pool["max_starts_per_second"] = *rate;
   }
-  if (flags.has("max-wait")) pool["max_wait"] = flags.get("max-wait", kPoolApplyOptions);
+  if (flags.has("max-wait")) {
+    DK_ASSIGN(const Duration wait, config::read_duration(flags.get("max-wait", kPoolApplyOptions)));
+    pool["max_wait"] = format_duration(wait);
+  }
 
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto stored, client.ask("GET", pool_path(name) + "?consistent=true"));

@@ -99,7 +99,8 @@ Result<void> join_again(const NodeFiles& files, const Flags& flags, const trust:
   const std::string name =
       loaded.has_explicit_name ? settings.node_name : joining_name(store, settings.node_name);
   if (flags.has("node-name") && given_value(flags, "node-name") != name)
-    return fail(ErrorCode::Conflict, file + " already belongs to the node " + name);
+    return fail(ErrorCode::Conflict,
+                file + " already belongs to the node " + name + ". " + trust::kNewIdentityAdvice);
   const auto warn_if = [&](const char* flag, bool differs) {
     if (flags.has(flag) && differs)
       std::fprintf(stderr, "warning: ignoring --%s: change it in %s\n", flag, file.c_str());
@@ -162,6 +163,8 @@ Result<int> join_cluster(const Flags& flags) {
   const std::string& argument = flags.positional.front();
   DK_ASSIGN(std::string text, argument == "-" ? read_input(argument) : argument);
   DK_ASSIGN(auto token, trust::parse_join_token(std::move(text)));
+  if (token.has_altered_addresses())
+    std::fprintf(stderr, "warning: %s\n", trust::kAlteredAddressesText);
   if (flags.is_on("witness")) DK_TRY(token.restrict_to_witness());
   DK_ASSIGN(const NodeFiles files, NodeFiles::from(flags));
   DK_TRY(files.has_config() ? join_again(files, flags, token) : join_first(files, flags, token));
