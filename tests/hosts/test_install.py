@@ -11,10 +11,14 @@ IDENTITY = 'echo "$(id -un) $PWD $HOME"'
 JOBS = "/var/lib/dkron-jobs"
 
 
+def wait_ready(server):
+    server.wait_until(f"curl -sSf --cacert /etc/dkron/credentials/ca.pem https://{server.address}:8080/health/ready")
+
+
 class Install(HostTest):
-    def wait_voters(self, count=3):
+    def wait_voters(self, count, address="10.0.0.1"):
         self.hosts["server1"].wait_until(
-            f"[ $(dkron raft list-peers --api-addr https://10.0.0.1:8080 | grep -c true) = {count} ]")
+            f"[ $(dkron raft list-peers --api-addr https://{address}:8080 | grep -c true) = {count} ]")
 
     def wait_runs(self):
         self.hosts["server1"].wait_until("dkron job run probe --wait")
@@ -28,7 +32,7 @@ class Install(HostTest):
         change_user(third)
         created = follow(INSTALL, self.hosts, {
             "server1 starts": lambda: self.assertEqual(first.unit("ActiveState"), "active"),
-            "the cluster forms": self.wait_voters,
+            "the cluster forms": lambda: self.wait_voters(3, "127.0.0.1"),  # The context has only this one yet.
             "the agent joins": lambda: first.wait_until("dkron members | grep 'agent1.*alive'")})
         agent.write("token.txt", re.search(r"Secret.*?([0-9a-f-]{36})", created)[1])
         agent.run("cp /etc/dkron/credentials/ca.pem .\n" + example(INSTALL, "context add prod") + "dkron job list")
@@ -40,7 +44,7 @@ class Install(HostTest):
         self.assertEqual(output_of(first, "touch file; " + IDENTITY), f"batch {JOBS} {JOBS}")
 
         second.reboot()
-        second.wait_until("curl -sf --cacert /etc/dkron/credentials/ca.pem https://10.0.0.2:8080/health/ready")
+        wait_ready(second)
 
         for host in hosts:
             host.cut_power()
@@ -52,8 +56,9 @@ class Install(HostTest):
         self.wait_runs()
 
         # A node that has left stays out, also after a reinstallation.
-        first.wait_until("[ $(dkron members | grep -c alive) = 4 ]")
-        first.wait_until("dkron leave --node server3 --api-addr https://10.0.0.1:8080")
+        for host in (first, second, third):
+            wait_ready(host)
+        third.run("dkron leave --config /etc/dkron/dkron.yml --rpc-addr 10.0.0.3:6868")
         third.wait_until("[ $(systemctl is-active dkron) = inactive ]")
         self.wait_voters(2)
         third.run("apt-get remove -y dkron")
