@@ -27,7 +27,11 @@ add_dependencies(ui ui_packages)
 
 if(DKRON_TESTS)
   add_test(NAME ui.unit COMMAND ${DKRON_NPM} test --silent WORKING_DIRECTORY ${source})
-  add_test(NAME ui.browser COMMAND ${DKRON_NPM} run --silent test:browser WORKING_DIRECTORY ${source})
+  add_test(NAME ui.browser COMMAND ${DKRON_NPM} run --silent test:browser -- --exclude browser/first-paint.test.ts
+    WORKING_DIRECTORY ${source})
+  add_test(NAME ui.first_paint COMMAND ${DKRON_NPM} run --silent test:browser -- first-paint WORKING_DIRECTORY ${source})
+  set_tests_properties(ui.first_paint PROPERTIES
+    TIMEOUT 180 LABELS ui RUN_SERIAL TRUE ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
   set_tests_properties(ui.unit PROPERTIES TIMEOUT 300 LABELS ui COST 30)
   set_tests_properties(ui.browser PROPERTIES
     TIMEOUT 1500 LABELS "ui;cores=1.2" COST 200

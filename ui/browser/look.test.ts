@@ -94,22 +94,6 @@ test.each([
   180_000,
 );
 
-test('there is something to see within half a second, before the script has begun', async () => {
-  const seen = await open('/');
-  const { page } = seen;
-  const firstPaint = async () => {
-    await page.reload();
-    await page.getByText('Dkron', { exact: true }).waitFor();
-    const read = () => performance.getEntriesByName('first-contentful-paint')[0]?.startTime;
-    await expect.poll(() => page.evaluate(read)).toBeDefined();
-    return (await page.evaluate(read))!;
-  };
-  await expect.poll(firstPaint).toBeLessThanOrEqual(500); // Other programs may take the machine for a moment.
-  await page.route('**/*.js', (route) => route.abort());
-  await firstPaint();
-  await seen.close();
-});
-
 test('what lies above the pages', async () => {
   const seen = await open('/jobs/send-invoices/show');
   const { page } = seen;
