@@ -10,6 +10,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:--param=ggc-min-heapsize=1048576>)
 endif()
 
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  # Servers of both architectures apply one log, so they must agree on the value of a char and on rounding.
+  add_compile_options(-fsigned-char -ffp-contract=off -Wno-psabi)
+endif()
+
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # As its manual asks for where there are precompiled headers (dkron_targets.cmake).
@@ -24,9 +29,10 @@ if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   endif()
 endif()
 find_program(MOLD mold)
-if(MOLD)
-  add_link_options(-fuse-ld=mold LINKER:--gc-sections)
+if(MOLD AND NOT CMAKE_CROSSCOMPILING)
+  add_link_options(-fuse-ld=mold)
 endif()
+add_link_options(LINKER:--gc-sections)
 
 # NDEBUG concerns the headers of libraries; DK_ASSERT stays on.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -ffunction-sections")

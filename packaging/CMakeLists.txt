@@ -27,6 +27,9 @@ set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
 # Without the epoch: apt takes a file with a colon in its name for none, and installs nothing.
 execute_process(COMMAND dpkg --print-architecture OUTPUT_VARIABLE debian_architecture OUTPUT_STRIP_TRAILING_WHITESPACE)
+if(CMAKE_CROSSCOMPILING)
+  set(debian_architecture ${CPACK_DEBIAN_PACKAGE_ARCHITECTURE})
+endif()
 set(CPACK_DEBIAN_FILE_NAME "dkron_${PROJECT_VERSION}_${debian_architecture}.deb")
 # Above the versions of the original, which has a package of the same name.
 set(CPACK_DEBIAN_PACKAGE_EPOCH 1)

@@ -1,6 +1,7 @@
 """documents.py PROGRAM SHARE: writes manual pages and shell completions, made by the program, below SHARE."""
 
 import gzip
+import os
 import pathlib
 import re
 import subprocess
@@ -13,7 +14,8 @@ HEADINGS = {"Usage:": "SYNOPSIS", "Available Commands:": "COMMANDS", "Flags:": "
 
 
 def ask(program: str, *arguments: str) -> str:
-    return subprocess.run([program, *arguments], check=True, stdout=subprocess.PIPE, text=True).stdout
+    emulator = os.environ.get("DKRON_EMULATOR", "").split()  # See packaging/target.
+    return subprocess.run([*emulator, program, *arguments], check=True, stdout=subprocess.PIPE, text=True).stdout
 
 
 def escape(text: str) -> str:

@@ -25,7 +25,7 @@ target_link_libraries(dkron PRIVATE dkron_cli dkron_warnings)
 if(NOT DKRON_SANITIZE AND NOT DKRON_FUZZ)  # Those bring an allocator of their own.
   target_link_libraries(dkron PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${DKRON_JEMALLOC_ARCHIVE}>")
 endif()
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   # A megabyte less to read at each start. The C library refuses what Debian 12's mold makes of it.
   target_link_options(dkron PRIVATE -fuse-ld=bfd LINKER:-z,pack-relative-relocs)
 endif()
