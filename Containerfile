@@ -29,6 +29,8 @@ LABEL org.opencontainers.image.title=dkron org.opencontainers.image.licenses=Apa
 USER 65532:65532
 # The default data directory is dkron.data in the working directory.
 WORKDIR /
+# Below /tmp, which is writable also when the root file system is not.
+ENV DKRON_INITIAL_JOB_DIR=/tmp/jobs
 VOLUME /dkron.data
 EXPOSE 8080 8946 8946/udp 6868
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["/usr/local/bin/dkron-healthcheck"]

@@ -11,6 +11,10 @@ Result<void> AgentDaemon::open() {
       {[this](rpc::RunResult result, auto done) { deliver(std::move(result), std::move(done)); },
        nullptr, nullptr, nullptr});
   if (!opened) return opened;
+  // Only this process still knows its runs, so it delivers their results first.
+  core_.set_data_loss_handler([this](const Error& error) {
+    stop(Stop::Pause, [this, error](std::size_t) { core_.options().on_fatal(error); });
+  });
   calls_ = std::make_unique<node::NodeCalls>(core_.own_runs(), [this](bool, rpc::OnDone done) {
     log::info("agent: Called member stop, now stopping");
     core_.loop().post([this] { core_.options().on_leave(); });

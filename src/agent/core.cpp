@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/credentials/managed_node.h"
+#include "agent/directories/job_directory.h"
 #include "agent/executors.h"
 #include "agent/metrics/load_meter.h"
 #include "agent/metrics/node_gauges.h"
@@ -14,7 +15,10 @@
 #include "coordination/cluster/server_tags.h"
 #include "coordination/recover/online/survey.h"
 #include "lib/base/log.h"
+#include "lib/base/paths.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/try.h"
+#include "lib/cloud/cloud.h"
 #include "lib/net/tls/certificate_check.h"
 
 namespace dkron::agent {
@@ -131,7 +135,24 @@ Result<void> Core::open_local(RunHooks hooks) {
        std::bind_front(&Core::observe_delivery, this)});
   if (!own) return fail(own.error());
   own_runs_ = std::move(*own);
+  job_directory_findings_ = check_job_defaults(config(), absolute_path(".").parent_path(),
+                                               cloud::process_environment("HOME"));
+  data_watch_.emplace(loop_, config().data_dir, std::bind_front(&Core::on_data_loss, this));
+  data_watch_->add({{"LOCK"}, {"runs"}, {"runs/journal", true}});
   return {};
+}
+
+void Core::on_data_loss(const std::string& cause) {
+  constexpr std::size_t kJobsShown = 10;
+  own_runs_->refuse_new();
+  std::set<std::string> jobs;
+  for (const model::Execution& run : own_runs_->runs().running()) {
+    if (jobs.size() < kJobsShown) jobs.insert(run.job_name);
+  }
+  log::error("agent: The data directory is lost; this node accepts no more work",
+             {{"cause", cause}, {"running_jobs", joined(jobs)}});
+  const Error error{ErrorCode::Io, "the data directory is lost: " + cause};
+  data_loss_handler_ ? data_loss_handler_(error) : options_.on_fatal(error);
 }
 
 // While runs may be started for this daemon, nobody else gets the data directory.
@@ -325,6 +346,7 @@ cluster::Findings Core::own_findings() {
       cluster::check_node({config().node_name, certificate_expiry_, disk_.value(), is_stalled_,
                            security_.secrets().count_undecryptable(), security_.warnings(peers_)},
                           system_clock().wall());
+  add_findings(&found, job_directory_findings_);
   if (managed_ != nullptr) add_findings(&found, managed_->findings());
   return found;
 }

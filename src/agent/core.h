@@ -17,6 +17,7 @@
 
 #include "agent/addresses.h"
 #include "agent/daemon.h"
+#include "agent/directories/data_watch.h"
 #include "agent/health/sampled.h"
 #include "agent/metrics/gossip_instruments.h"
 #include "agent/metrics/job_instruments.h"
@@ -95,6 +96,11 @@ class Core {
   // most config.drain_timeout; `drained` tells how many are left.
   void drain(std::function<void(std::size_t runs_left)> drained);
 
+  // After open_local(). The handler must end the node; by default, a loss is a fatal error.
+  DataWatch& data_watch() { return *data_watch_; }
+  using DataLossHandler = std::function<void(const Error&)>;
+  void set_data_loss_handler(DataLossHandler handler) { data_loss_handler_ = std::move(handler); }
+
   net::Loop& loop() { return loop_; }
   const config::Config& config() const { return options_.config; }
   const DaemonOptions& options() const { return options_; }
@@ -147,6 +153,7 @@ class Core {
   std::map<std::string, std::string> tags() const;
   Result<void> start_push();
   void on_member_event(const gossip::MemberEvent& event);
+  void on_data_loss(const std::string& cause);
   void keep_draining();
 
   net::Loop& loop_;
@@ -181,6 +188,10 @@ class Core {
   std::unique_ptr<net::Port> port_;
   std::unique_ptr<cluster::Membership> membership_;
   std::unique_ptr<MetricsPush> push_;
+
+  cluster::Findings job_directory_findings_;
+  DataLossHandler data_loss_handler_;
+  std::optional<DataWatch> data_watch_;
 
   bool has_dkron4_servers_ = false;
   bool is_draining_ = false;  // Shown in the tags.

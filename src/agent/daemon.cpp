@@ -1,6 +1,7 @@
 #include "agent/daemon.h"
 
 #include "agent/agent_daemon.h"
+#include "agent/directories/job_directory.h"
 #include "agent/node_security.h"
 #include "agent/recovery/fenced_daemon.h"
 #include "agent/recovery/survivor_daemon.h"
@@ -10,6 +11,7 @@
 #include "coordination/recover/recovery.h"
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 
 namespace dkron::agent {
 namespace {
@@ -73,6 +75,7 @@ Result<std::unique_ptr<Daemon>> Daemon::start(net::Loop& loop, DaemonOptions opt
   const config::Config& config = options.config;
   if (auto fit = check_tags_fit(config, *addresses); !fit) return fail(fit.error());
   if (auto safe = check_node_security(config, *addresses); !safe) return fail(safe.error());
+  DK_ASSIGN(options.config.job_dir, open_job_directory(config));
   if (!config.server) return open<AgentDaemon>(loop, std::move(options), std::move(*addresses));
   return open_server(loop, std::move(options), std::move(*addresses));
 }

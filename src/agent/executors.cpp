@@ -27,7 +27,9 @@ struct BuiltinExecutor {
 executor::Descriptor describe_shell(const BuiltinNeeds& needs) {
   const auto& shell = needs.config.shell;
   return executor::shell_descriptor(needs.loop, needs.spawner,
-                                    {shell.words_of_4_0, shell.env_allow});
+                                    {.words_of_4_0 = shell.words_of_4_0,
+                                     .env_allow = shell.env_allow,
+                                     .job_directory = needs.config.job_dir});
 }
 
 executor::Descriptor describe_docker(const BuiltinNeeds& needs) {

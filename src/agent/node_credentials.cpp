@@ -1,5 +1,6 @@
 #include "agent/node_credentials.h"
 
+#include "agent/directories/rescue_directory.h"
 #include "lib/base/text/lists.h"
 #include "lib/cloud/cloud.h"
 
@@ -26,6 +27,7 @@ std::vector<node::CredentialFile> list_credential_files(const config::Config& co
       {config.security.audit_file, "audit file"},
       {"/var/run/secrets/kubernetes.io/serviceaccount/token", "service account token"},
       {"/var/run/docker.sock", "container engine socket"}};
+  for (const Path& path : rescue_paths(config)) files.push_back({path, "rescue directory"});
   for (const char* variable :
        {"KUBECONFIG", "GOOGLE_APPLICATION_CREDENTIALS", "CLOUDSDK_CONFIG",
         "AWS_SHARED_CREDENTIALS_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE",

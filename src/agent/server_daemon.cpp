@@ -5,6 +5,7 @@
 
 #include "agent/api_listener.h"
 #include "agent/credentials/managed_server.h"
+#include "agent/directories/server_rescue.h"
 #include "agent/health/server_health.h"
 #include "agent/leader_parts.h"
 #include "agent/metrics/http_watch.h"
@@ -33,7 +34,10 @@ class ServerDaemon final : public Daemon {
       : core_(loop, std::move(options), std::move(addresses)),
         instruments_(core_.metrics(), std::string(version())) {}
   ~ServerDaemon() override {
-    if (replica_ != nullptr) replica_->close();
+    if (replica_ != nullptr) {
+      core_.data_watch().check_now();  // A failed write may have ended the loop first.
+      replica_->close();
+    }
     core_.stop_workers();
   }
 
@@ -98,12 +102,15 @@ class ServerDaemon final : public Daemon {
     if (opened) opened = recover::read_fence(data).map([this](auto fence) { fence_ = fence; });
     if (opened && !fence_) {
       joins_only_ = recover::joins_only(data);
+      rescue_.emplace(core_);
+      if (!joins_only_) rescue_->check_empty_start();
       state::Machine::Tap tap;
       if (config().snapshots.is_continuous)
         tap = std::bind_front(&archive::EntryBuffer::add, backup_entries_);
       opened = server::Replica::open(core_.loop(), data / "store",
                                      raft_options(core_, instruments_.raft(), joins_only_), tap)
                    .map([this](auto replica) { replica_ = std::move(replica); });
+      if (opened) rescue_->guard(*replica_);
     }
     if (opened) return {};
     log::fatal("agent: Raft layer failed to start", {{"error", opened.error()}});
@@ -137,7 +144,7 @@ class ServerDaemon final : public Daemon {
     drills_.emplace(core_, *replica_, submit);
     health_.emplace(ServerHealth::Services{
         core_, *replica_, *parts_, *leaderless_, recovery_->online.coordinator(),
-        [this] { return managed_ ? managed_->findings() : cluster::Findings(); }, *drills_});
+        [this] { return managed_ ? managed_->findings() : cluster::Findings(); }, *drills_, *rescue_});
     locator_.emplace(
         server::LeaderLocator::Services{system_clock(), raft, core_.peers(), core_.client(), name,
                                         [this] { return parts_->leader.is_established(); },
@@ -314,6 +321,7 @@ class ServerDaemon final : public Daemon {
   const std::shared_ptr<archive::EntryBuffer> backup_entries_ =
       std::make_shared<archive::EntryBuffer>(system_clock());
   std::unique_ptr<server::Replica> replica_;
+  std::optional<ServerRescue> rescue_;
   std::optional<cluster::VersionGate> version_gate_;
   std::optional<ServerRecovery> recovery_;
   std::optional<LeaderParts> parts_;

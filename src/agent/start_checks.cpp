@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "agent/credentials/startup.h"
+#include "agent/directories/job_directory.h"
 #include "agent/node_security.h"
 #include "agent/recovery/stored_node.h"
 #include "agent/secret_store.h"
@@ -120,6 +121,7 @@ Result<void> check_start(const config::Config& config, const Addresses& addresse
   if (checked) checked = read_secrets_keys(config, warnings).map([](const auto&) {});
   if (checked && config.server) checked = check_security_files(config);
   if (checked) checked = check_data_path(config.data_dir);
+  if (checked) checked = check_job_directory(config);
   if (checked) checked = check_stored_node(config, warnings);
   if (checked) checked = check_listener_ports(config, addresses);
   if (checked) checked = check_telemetry_targets(config);

@@ -22,7 +22,7 @@ Result<void> make_writable_directory(const Path& path) {
 }
 
 // The name is predictable, so another user may have created it first.
-Result<UniqueFd> open_private_directory(const Path& path) {
+Result<UniqueFd> lock_private_directory(const Path& path) {
   if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) {
     const int reason = errno;
     return fail_errno(path.string(), reason);
@@ -40,17 +40,23 @@ Result<UniqueFd> open_private_directory(const Path& path) {
 
 }  // namespace
 
-Result<TemporaryDataDir> open_temporary_data_dir(const std::vector<Path>& parents,
-                                                 const std::string& identity) {
-  const std::string name =
-      "dkron-agent-" + std::to_string(::geteuid()) + "-" + std::to_string(checksum64(identity));
+Result<PrivateDirectory> open_private_directory(const std::vector<Path>& candidates) {
   std::string reasons;
-  for (const Path& parent : parents) {
-    auto lock = open_private_directory(parent / name);
-    if (lock) return TemporaryDataDir{parent / name, std::move(*lock)};
+  for (const Path& path : candidates) {
+    auto lock = lock_private_directory(path);
+    if (lock) return PrivateDirectory{path, std::move(*lock)};
     reasons.append(reasons.empty() ? "" : "; ").append(lock.error().message);
   }
   return fail(ErrorCode::Io, reasons);
+}
+
+Result<PrivateDirectory> open_temporary_data_dir(const std::vector<Path>& parents,
+                                                 const std::string& identity) {
+  std::vector<Path> candidates = parents;
+  for (Path& path : candidates)
+    path /=
+        "dkron-agent-" + std::to_string(::geteuid()) + "-" + std::to_string(checksum64(identity));
+  return open_private_directory(candidates);
 }
 
 Result<UniqueFd> replace_unwritable_data_dir(const config::Sources& sources,

@@ -14,13 +14,15 @@
 
 namespace dkron::agent {
 
-struct TemporaryDataDir {
+struct PrivateDirectory {
   Path path;
   UniqueFd lock;  // While it is open, systemd-tmpfiles does not clean the directory.
 };
 
+// Creates or opens the first of them that only this user can access.
+Result<PrivateDirectory> open_private_directory(const std::vector<Path>& candidates);
 // In the first of `parents` where that works. `identity` tells the agents of a user apart.
-Result<TemporaryDataDir> open_temporary_data_dir(const std::vector<Path>& parents,
+Result<PrivateDirectory> open_temporary_data_dir(const std::vector<Path>& parents,
                                                  const std::string& identity);
 
 // Changes data-dir, with a warning, if it is the default of an agent and cannot be written. Returns

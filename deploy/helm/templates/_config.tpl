@@ -39,6 +39,12 @@
   {{- end -}}
   {{- $_ := set $config $key $value -}}
 {{- end -}}
+{{- /* The jobs of a release that was installed without job-dir may rely on their directory and their home. */ -}}
+{{- $installed := lookup "v1" "ConfigMap" $root.Release.Namespace (printf "%s-%s" (include "dkron.name" $root) $role) -}}
+{{- $takesJobDir := or (not $installed) (get ($installed | dig "data" "dkron.json" "{}" | fromJson) "job-dir") -}}
+{{- if and $takesJobDir (not (hasKey $config "job-dir")) -}}
+  {{- $_ := set $config "job-dir" "/tmp/jobs" -}}
+{{- end -}}
 {{- if include "dkron.usesJoinTokens" $root -}}
   {{- $_ := set $config "credentials-dir" "/dkron.data/credentials" -}}
   {{- $_ := set $config "join-token-file" "/run/dkron/join/token" -}}

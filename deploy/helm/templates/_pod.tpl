@@ -212,6 +212,8 @@ imagePullSecrets:
 {{- $role := last . -}}
 {{- $joins := include "dkron.usesJoinTokens" $root -}}
 {{- include "dkron.podVariables" . }}
+{{- /* The configuration decides; the image would take every pod without a persistent volume for a new node. */}}
+- {name: DKRON_INITIAL_JOB_DIR, value: ""}
 {{- if $joins }}
 - {name: DKRON_TRUSTED_CA_FILE, value: /dkron.data/credentials/ca.pem}
 {{- else if $root.Values.tls.enabled }}

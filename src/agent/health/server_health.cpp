@@ -170,6 +170,7 @@ cluster::Findings ServerHealth::own_findings() const {
   if (services_.replica.store().is_out_of_space())
     found.push_back(cluster::make_finding("disk_full", name, "the disk of " + name + " is full"));
   add_findings(&found, services_.drills.findings());
+  add_findings(&found, services_.rescue.findings());
   if (backup_) add_findings(&found, backup_->findings(services_.replica.raft().status()));
   if (!services_.parts.leader.is_established()) return found;
   add_findings(&found, services_.credential_findings());

@@ -13,6 +13,7 @@
 
 #include "agent/backup/server_drills.h"
 #include "agent/core.h"
+#include "agent/directories/server_rescue.h"
 #include "agent/health/backup_health.h"
 #include "agent/health/undecided_times.h"
 #include "agent/leader_parts.h"
@@ -37,6 +38,7 @@ class ServerHealth {
     const recover::Coordinator& recovery;
     std::function<cluster::Findings()> credential_findings;
     const ServerDrills& drills;
+    const ServerRescue& rescue;
   };
   explicit ServerHealth(const Services& services);
 

@@ -69,6 +69,9 @@ std::vector<plugin::PluginFile> find_plugins_at_startup(const config::Config& co
   std::vector<std::string> warnings;
   auto files = find_plugins(config, &warnings);
   for (const std::string& warning : warnings) log::warning("plugin: " + warning);
+  for (plugin::PluginFile& file : files) {
+    if (file.kind == plugin::Kind::Executor) file.working_directory = config.job_dir;
+  }
   return files;
 }
 

@@ -109,6 +109,12 @@ constexpr std::array kOptions = {
     Option{"http-cert-file", Type::String, "",
            "Certificate (PEM) for the API port, instead of the node's own"},
     Option{"http-key-file", Type::String, "", "Private key (PEM) for http-cert-file"},
+    Option{"initial-job-dir", Type::String, "",
+           "Default of job-dir for a new node. A node whose data directory was first used\n"
+           "without this setting ignores it. For images that also upgrade existing nodes."},
+    Option{"job-dir", Type::String, "",
+           "Working directory and HOME of shell jobs, outside data-dir and credentials-dir.\n"
+           "By default, jobs inherit those of the node."},
     Option{"join", Type::Strings, "",
            "Address of a node to join at startup, without retrying.\n"
            "Can be repeated. Ignored if retry-join is set."},
@@ -205,6 +211,9 @@ constexpr std::array kOptions = {
            "0 selects the default."},
     Option{"region", Type::String, "global",
            "Region of this node. Jobs run only on nodes in the active region."},
+    Option{"rescue-dir", Type::String, "",
+           "Directory in which a server saves its state if data-dir is removed or unmounted.\n"
+           "The default is /var/tmp/dkron-rescue-UID."},
     Option{"retry-interval", Type::String, "30s",
            "Maximum time between attempts to join the retry-join addresses"},
     Option{"retry-join", Type::Strings, "",

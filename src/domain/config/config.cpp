@@ -363,6 +363,9 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
       find_setting(sources, file, *std::ranges::find(agent_options(), "node-name", &Option::name));
   loaded.has_explicit_name = name && name->has_value();
   config.data_dir = text("data-dir");
+  config.job_dir = text("job-dir");
+  config.initial_job_dir = text("initial-job-dir");
+  config.rescue_dir = text("rescue-dir");
   const auto directory =
       find_setting(sources, file, *std::ranges::find(agent_options(), "data-dir", &Option::name));
   loaded.has_explicit_data_dir = directory && directory->has_value();

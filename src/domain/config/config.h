@@ -126,6 +126,9 @@ struct Config {
   bool bootstrap = false;
   bool devmode = false;
   Path data_dir;
+  Path job_dir;          // Empty: none.
+  Path initial_job_dir;  // Empty: none.
+  Path rescue_dir;       // Empty: the default.
   std::string datacenter;
   std::string region;
   bool is_passive = false;  // The server never bootstraps, and may join another region's cluster.

@@ -126,7 +126,8 @@ void warn_of_missing_unit(std::string_view name, const std::string& text,
 }
 
 void warn_of_literal_values(const Settings& settings, std::vector<std::string>* warnings) {
-  for (const std::string_view name : {"node-name", "datacenter", "region", "data-dir"}) {
+  for (const std::string_view name :
+       {"node-name", "datacenter", "region", "data-dir", "job-dir", "rescue-dir"}) {
     const std::string& value = settings.at(name).back();
     if (go::trim_space(value) != value)
       warnings->push_back(

@@ -25,6 +25,7 @@ struct ShellOptions {
   Duration kill_patience = seconds(60);
   // A run fails whose process has not been started after this time, or after its `timeout`.
   Duration start_limit = seconds(60);
+  std::string job_directory{};  // The agent option job-dir, as an absolute path.
 };
 
 // A canceled run is given this long between TERM and KILL when its job names no `kill_grace`.

@@ -45,7 +45,7 @@ std::vector<std::string> plugin_environment(const Path& socket_directory) {
 Child::Child(net::Loop& loop, LogForwarder& log, Events events)
     : loop_(loop), log_(log), events_(std::move(events)) {}
 
-Result<void> Child::start(const Path& program) {
+Result<void> Child::start(const Path& program, const Path& working_directory) {
   auto directory = Scratch::make();
   if (!directory) {
     return fail(ErrorCode::Io,
@@ -59,6 +59,7 @@ Result<void> Child::start(const Path& program) {
   prepared.path = program.string();
   prepared.command.argv = {prepared.path};
   prepared.command.environment = plugin_environment(directory_->path());
+  prepared.command.working_directory = working_directory;
   prepared.ends_with_thread = true;
   auto started = process::Launcher().start(prepared, output->writer.get(), errors->writer.get());
   if (!started) return fail(started.error());

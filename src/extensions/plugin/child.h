@@ -26,7 +26,7 @@ class Child {
     std::function<void(const std::string& status)> on_exit;
   };
   Child(net::Loop& loop, LogForwarder& log, Events events);
-  Result<void> start(const Path& program);
+  Result<void> start(const Path& program, const Path& working_directory);
 
   int pid() const { return process_->id().pid; }
   const Path& directory() const { return directory_->path(); }

@@ -18,6 +18,7 @@ struct PluginFile {
   Kind kind = Kind::Executor;
   std::string name;
   Path path;  // Absolute.
+  Path working_directory{};  // Empty: the node's.
 
   // Such as "executor-kafka", which is how Dkron 4 names a plugin in /health.
   std::string id() const;

@@ -68,7 +68,7 @@ void Supervisor::start_process() {
   child_.emplace(loop_, log_,
                  Child::Events{std::bind_front(&Supervisor::on_first_line, this),
                                std::bind_front(&Supervisor::on_exit, this)});
-  if (const auto started = child_->start(file_.path); !started)
+  if (const auto started = child_->start(file_.path, file_.working_directory); !started)
     return end_after(Duration(0), "could not start: " + started.error().message);
   status_.pid = child_->pid();
   set_state(status_.state == Status::State::Down ? status_.state : Status::State::Starting);

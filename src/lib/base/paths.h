@@ -8,6 +8,18 @@
 
 namespace dkron {
 
+inline bool path_exists(const Path& path) {
+  std::error_code error;
+  return std::filesystem::exists(path, error);
+}
+
+// An empty path stays empty.
+inline Path absolute_path(const Path& path) {
+  std::error_code error;
+  const Path absolute = std::filesystem::absolute(path, error);
+  return error ? path : absolute;
+}
+
 inline bool is_inside_directory(const Path& file, const Path& directory) {
   std::error_code error;
   const Path relative = std::filesystem::relative(file, directory, error);

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -87,6 +88,12 @@ Result<Prepared> prepare(Command command) {
     if (!input) return fail(input.error());
     prepared.input = std::move(*input);
   }
+  std::string& directory = command.working_directory;
+  prepared.has_default_directory = directory.empty();
+  if (const Path base = command.job_directory; !base.empty()) {
+    ::mkdir(base.c_str(), 0700);  // An earlier job may have removed it.
+    directory = directory.empty() ? base : base / directory;
+  }
   prepared.path = std::move(*path);
   prepared.command = std::move(command);
   return prepared;
@@ -104,6 +111,8 @@ Result<Started> Launcher::start(const Prepared& prepared, int output, int errors
   plan.files = {prepared.input.is_open() ? prepared.input.get() : null_.get(), output,
                 prepared.command.discard_stderr ? null_.get() : errors};
   if (prepared.identity) plan.identity = &*prepared.identity;
+  if (prepared.identity && prepared.has_default_directory)
+    plan.fallback_directory = prepared.identity->home.c_str();
   if (open_files_) plan.open_files = &*open_files_;
   if (prepared.ends_with_thread) plan.ends_with = ::getpid();
   pid_t pid = 0;

@@ -38,6 +38,7 @@ struct Prepared {
   std::string path;
   std::optional<Identity> identity{};  // Nothing: that of this process.
   UniqueFd input{};
+  bool has_default_directory = false;  // The job has named none.
   bool ends_with_thread = false;  // The kernel kills it when the thread that started it ends.
 };
 // Looks up the program and the user. Both may hang: a directory of PATH may be a network's, and so

@@ -41,6 +41,7 @@ struct Command {
   std::vector<std::string> mask_patterns{};  // Never written to the output file, see Masker
   bool has_values_file = false;              // See ValuesFile
   Duration shutdown_grace{0};                // Between SIGTERM and SIGKILL, see Interrupter
+  std::string job_directory{};  // Replaces the agent's as the base of `working_directory`
 };
 
 struct ExitStatus {

@@ -44,6 +44,14 @@ void reset_signals() {
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
 }
 
+// The root is the last resort, for users such as nobody, whose home does not exist.
+bool enter_directory(const StartPlan& plan) {
+  const bool has_entered = plan.directory == nullptr || ::chdir(plan.directory) == 0;
+  if (plan.fallback_directory == nullptr) return has_entered;
+  return (has_entered && ::access(".", R_OK | X_OK) == 0) ||
+         ::chdir(plan.fallback_directory) == 0 || ::chdir("/") == 0;
+}
+
 [[noreturn]] void run_child(const StartPlan& plan, Handshake::Shared* shared) {
   // In the opposite order of abort(), so that one of the two sees the other.
   shared->pid = ::setsid();
@@ -64,7 +72,7 @@ void reset_signals() {
   if (is_ready) shared->step = StartStep::SwitchUser;
   is_ready = is_ready && (plan.identity == nullptr || become(*plan.identity));
   if (is_ready) shared->step = StartStep::EnterDirectory;
-  is_ready = is_ready && (plan.directory == nullptr || ::chdir(plan.directory) == 0);
+  is_ready = is_ready && enter_directory(plan);
   if (is_ready && plan.ends_with != 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (::getppid() != plan.ends_with) ::_exit(kFailed);  // The parent has already died.

@@ -7,6 +7,7 @@
 #include <array>
 #include <atomic>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace dkron::process {
@@ -15,6 +16,7 @@ struct Identity {
   uid_t uid = 0;
   gid_t gid = 0;
   std::vector<gid_t> groups;
+  std::string home{};
 };
 
 // Everything that the new process needs: until its exec it only makes system calls.
@@ -23,6 +25,7 @@ struct StartPlan {
   char* const* argv = nullptr;
   char* const* environment = nullptr;
   const char* directory = nullptr;  // Null: that of this process.
+  const char* fallback_directory = nullptr;  // If the user cannot read `directory`. Null: none.
   std::array<int, 3> files{};       // For its descriptors 0 to 2.
   const Identity* identity = nullptr;
   const rlimit* open_files = nullptr;

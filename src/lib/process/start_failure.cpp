@@ -127,9 +127,10 @@ std::string explain_program(const Prepared& prepared, int errno_value) {
 std::string explain_directory(const Prepared& prepared, int errno_value) {
   const std::string& directory = prepared.command.working_directory;
   std::string text = "chdir " + directory + ": " + go_error_text(errno_value) +
-                     ": the working directory (cwd) " +
+                     ": the working directory " +
+                     (prepared.has_default_directory ? "(job-dir) " : "(cwd) ") +
                      find_directory_fault(prepared, directory, errno_value);
-  if (directory.starts_with('~') || directory.find('$') != std::string::npos)
+  if (directory.find_first_of("~$") != std::string::npos)
     return text + "; ~ and variables are not expanded in it";
   if (directory.starts_with('/')) return text;
   std::error_code ignored;

@@ -81,7 +81,7 @@ Result<std::optional<Identity>> become_user(Command* command) {
   set_variable(&command->environment, "LOGNAME", user->name);
   set_variable(&command->environment, "SHELL", user->shell);
   if (user->uid == ::geteuid() && user->gid == ::getegid()) return std::nullopt;
-  return Identity{user->uid, user->gid, groups_of(*user)};
+  return Identity{user->uid, user->gid, groups_of(*user), user->home};
 }
 
 }  // namespace dkron::process

@@ -1,6 +1,7 @@
 #include "storage/raft/node.h"
 
 #include <signal.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <mutex>
@@ -28,6 +29,11 @@ class NodeImpl final : public CoreNode {
 
   void accept(UniqueFd connection) override;
   void close() override { stop(Core::Stop::Orderly); }
+  void freeze() override {
+    thread_->post([](Engine&) {
+      while (true) ::pause();
+    });
+  }
 
  private:
   bool post_to_core(std::function<void(Core&)> task) override {

@@ -312,6 +312,9 @@ class Node {
   // at most 5 s; when the thread hangs until then (a dead disk), the process ends with status 1,
   // since that thread goes on using the state machine. Idempotent; the destructor does the same.
   virtual void close() = 0;
+  // Stops Raft as a crash would: it sends nothing more and finishes no file. Does not wait. The
+  // process must then exit without close().
+  virtual void freeze() {}
 
   static constexpr std::size_t kEntryLimitBytes = std::size_t{1024} * 1024;
   // What comes meanwhile travels together in the next one.

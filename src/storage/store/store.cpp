@@ -253,7 +253,9 @@ rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
   options.write_buffer_size = kWriteBufferBytes;
   options.max_write_buffer_number = kWriteBuffers;
   options.max_background_jobs = 2;
-  options.max_open_files = 256;
+  // All tables stay open, so that the state can still be saved after they were deleted.
+  options.max_open_files = -1;
+  options.max_file_opening_threads = 1;
   options.stats_dump_period_sec = 0;
   options.info_log = std::make_shared<DatabaseLog>();
   options.listeners.push_back(std::make_shared<ManualRecovery>());

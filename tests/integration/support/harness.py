@@ -152,6 +152,7 @@ class Server:
         environment = {k: v for k, v in os.environ.items() if not k.startswith("DKRON_")}
         # Never the machine's own container engine or Kubernetes cluster.
         environment.update(DOCKER_HOST=f"unix://{self.directory}/none", KUBECONFIG=f"{self.directory}/none")
+        environment["DKRON_RESCUE_DIR"] = str(self.directory / "rescue")
         environment.update(self.environment)
         self.process = subprocess.Popen(self.command(), stderr=subprocess.PIPE, stdout=subprocess.DEVNULL,
                                         cwd=self.directory, env=environment, start_new_session=True)

@@ -313,6 +313,16 @@ std::vector<std::string> without_user_variables(std::vector<std::string> entries
   return entries;
 }
 
+std::vector<std::string> base_environment(const ShellOptions& options) {
+  std::vector<std::string> entries = inherited_environment(environ, options.env_allow);
+  if (options.job_directory.empty()) return entries;
+  std::erase_if(entries, [](const std::string& entry) {
+    return entry.starts_with("HOME=") || entry.starts_with("PWD=") || entry.starts_with("OLDPWD=");
+  });
+  entries.push_back("HOME=" + options.job_directory);
+  return entries;
+}
+
 class ShellRun final : public Run {
  public:
   explicit ShellRun(std::shared_ptr<ShellProcess> process) : process_(std::move(process)) {}
@@ -328,7 +338,7 @@ class ShellExecutor final : public Executor {
       : loop_(loop),
         spawner_(spawner),
         options_(std::move(options)),
-        inherited_(inherited_environment(environ, options_.env_allow)) {}
+        inherited_(base_environment(options_)) {}
 
   Config config_to_keep(const Config& config) const override {
     return config_of_begun(config, options_);
@@ -372,6 +382,7 @@ class ShellExecutor final : public Executor {
       if (!command.has_values_file) command.environment.emplace_back("DKRON_OUTPUT=/dev/null");
     }
     command.working_directory = std::move(plan->working_directory);
+    command.job_directory = options_.job_directory;
     command.user = std::move(plan->user);
     command.input = std::move(plan->input);
     command.output_path = std::move(context.spool_path);

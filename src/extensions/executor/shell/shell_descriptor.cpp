@@ -20,7 +20,7 @@ std::vector<Setting> shell_settings() {
       {"env", "Environment", Text, Rare,
        "Extra variables, as A=1,B=2. If a value contains a comma, use a JSON object.", "", false,
        "environment"},
-      {"cwd", "Working directory", Text, Rare, "The working directory. The default is the node's.",
+      {"cwd", "Working directory", Text, Rare, "The working directory. The default is job-dir.",
        "", false, "dir workdir working_dir working_directory"},
       {"su", "Run as", Text, Rare, "Run as user or user:group. The node must run as root.", "",
        false, "user run_as"},
