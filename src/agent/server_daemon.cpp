@@ -144,7 +144,8 @@ class ServerDaemon final : public Daemon {
     drills_.emplace(core_, *replica_, submit);
     health_.emplace(ServerHealth::Services{
         core_, *replica_, *parts_, *leaderless_, recovery_->online.coordinator(),
-        [this] { return managed_ ? managed_->findings() : cluster::Findings(); }, *drills_, *rescue_});
+        [this] { return managed_ ? managed_->findings() : cluster::Findings(); }, *drills_,
+        *rescue_});
     locator_.emplace(
         server::LeaderLocator::Services{system_clock(), raft, core_.peers(), core_.client(), name,
                                         [this] { return parts_->leader.is_established(); },

@@ -202,6 +202,7 @@ void ServerShutdown::finish() {
   phase_ = Phase::Stopped;
   phase_timer_->cancel();
   services_.core.stop_network();
+  services_.core.data_watch().check_now();
   services_.replica.close();
   std::exchange(stopped_, nullptr)(runs_left_);
 }

@@ -88,7 +88,8 @@ Result<Path> open_job_directory(const config::Config& config) {
 cluster::Findings check_job_defaults(const config::Config& config, const Path& working_directory,
                                      const Path& home) {
   const auto& allowed = config.allowed_executors;
-  if (!config.job_dir.empty() || (allowed && std::ranges::count(*allowed, "shell") == 0)) return {};
+  const bool allows_shell = !allowed || std::ranges::count(*allowed, "shell") > 0;
+  if (!config.job_dir.empty() || config.is_witness || !allows_shell) return {};
   for (const auto& [use, directory] :
        {std::pair("start in", working_directory), std::pair("have the home", home)}) {
     const std::string overlap = find_overlap(config, directory);

@@ -118,6 +118,7 @@ cluster::Findings ServerRescue::findings() const {
 
 void ServerRescue::save_and_exit(server::Replica& replica) const {
   replica.raft().freeze();
+  core_.options().service->suspend_watchdog("The data directory is lost; saving the state");
   const auto state = replica.store().snapshot();
   const archive::Meta meta = replica.describe(version());
   const bool has_jobs = replica.index().size() > 0;

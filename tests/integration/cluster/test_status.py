@@ -22,7 +22,7 @@ class Status(ClusterTest):
         self.assertRegex(text, rf"(?m)^dkron_cluster_failure_tolerance(\{{.*\}})? {tolerance}$")
 
     def test_the_exit_status_follows_the_loss_of_servers(self):
-        cluster = self.cluster(servers=3, arguments=["--enable-prometheus"]).start()
+        cluster = self.cluster(servers=3, arguments=["--enable-prometheus", "--job-dir=jobs"]).start()
         leader, first = cluster.wait_leader(), cluster.followers()[0]
         eventually(lambda: health(first)["status"] == "healthy", "the cluster is healthy")
         result = status(first, "--format=json")
