@@ -133,15 +133,15 @@ Result<log::Level> read_level(const std::map<std::string, std::string>& values) 
   return log::parse_level(go::trim_space(values.at("log-level")));
 }
 
-// Whether another start would fail too. A name or an interface may appear later, as during a boot.
+// Whether another start would fail too. During a boot, a name, interface or file may appear later.
 bool has_invalid_settings(const config::Sources& sources) {
   auto loaded = load_checked(sources);
   if (!loaded || !check_config_and_addresses(loaded->config)) return true;
   config::Config& config = loaded->config;
   config.statsd.dog.clear();  // Its check looks up a name.
   const auto addresses = resolve_addresses(config);
-  return addresses && (!check_tags_fit(config, *addresses) ||
-                       !check_start(config, *addresses, &loaded->warnings));
+  if (!addresses || !has_usable_files(config)) return false;
+  return !check_tags_fit(config, *addresses) || !check_start(config, *addresses, &loaded->warnings);
 }
 
 sigset_t signal_set_of(std::initializer_list<int> signals) {

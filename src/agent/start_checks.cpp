@@ -112,6 +112,12 @@ Result<void> check_telemetry_targets(const config::Config& config) {
 
 }  // namespace
 
+bool has_usable_files(const config::Config& config) {
+  std::vector<std::string> warnings;
+  return check_certificate_files(config, &warnings) && read_secrets_keys(config, &warnings) &&
+         (!config.server || check_security_files(config)) && check_data_path(config.data_dir);
+}
+
 Result<void> check_start(const config::Config& config, const Addresses& addresses,
                          std::vector<std::string>* warnings) {
   check_listener_host("bind-addr", addresses.bind.host, warnings);

@@ -11,6 +11,9 @@
 
 namespace dkron::agent {
 
+// Whether the files and directories that the settings name pass their checks.
+bool has_usable_files(const config::Config& config);
+
 // Fails where a start would.
 Result<void> check_start(const config::Config& config, const Addresses& addresses,
                          std::vector<std::string>* warnings);

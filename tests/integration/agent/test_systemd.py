@@ -87,9 +87,10 @@ class Service(ServerTest):
         self.assertNotEqual(left, "0")
         self.assertEqual(unit_values("SuccessExitStatus"), [left])
         self.assertEqual(unit_values("RestartPreventExitStatus"), ["78", left])
-        for settings in ("[", "profile: none", "secrets-key-file: /missing"):
+        for settings, status in (("[", 78), ("profile: none", 78), ("job-dir: data", 78),
+                                 ("secrets-key-file: /not-yet-mounted", 1)):
             manager.config.write_text(settings)
-            self.assertEqual(server.launch().wait_exit(), 78, settings)
+            self.assertEqual(server.launch().wait_exit(), status, settings)
             manager.expect("STATUS=Failed: .+")
         manager.config.write_text("")
         with socket.create_server((server.ip, 0)) as taken:
