@@ -56,11 +56,16 @@ std::optional<Strength> find_use(const Config& config, std::string_view name) {
   for (const auto& [key, value] : config) {
     for (std::size_t at = value.find(name); at != value.npos; at = value.find(name, at + 1)) {
       std::string_view rest = std::string_view(value).substr(at + name.size());
-      if (continues_name(rest)) continue;
+      const std::string_view before = at == 0 ? "" : std::string_view(value).substr(at - 1, 1);
+      if (continues_name(rest) || continues_name(before)) continue;
       if (key == "env") return std::nullopt;
+      // An assignment sets it, unless it passes the variable on, as in NAME=$NAME.
+      if (rest.starts_with('=') && before != "$" && before != "{" && !use &&
+          rest.substr(0, rest.find_first_of(" ;\n")).find(name) == rest.npos)
+        return std::nullopt;
       if (rest.starts_with(':')) rest.remove_prefix(1);
-      const bool has_default = at > 0 && value[at - 1] == '{' && !rest.empty() &&
-                               (rest[0] == '-' || rest[0] == '=' || rest[0] == '+');
+      const bool has_default =
+          before == "{" && !rest.empty() && (rest[0] == '-' || rest[0] == '=' || rest[0] == '+');
       if (use != Required) use = has_default ? Preferred : Required;
     }
   }
