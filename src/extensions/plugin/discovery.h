@@ -17,7 +17,7 @@ std::string_view to_string(Kind kind);
 struct PluginFile {
   Kind kind = Kind::Executor;
   std::string name;
-  Path path;  // Absolute.
+  Path path;                 // Absolute.
   Path working_directory{};  // Empty: the node's.
 
   // Such as "executor-kafka", which is how Dkron 4 names a plugin in /health.

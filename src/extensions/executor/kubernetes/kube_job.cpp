@@ -186,6 +186,10 @@ class KubeJob final : public RemoteWork {
     if (!events.kill.empty()) {
       exit->has_failed = true;
       exit->reason = events.kill + (exit->reason.empty() ? "" : "; ") + exit->reason;
+    } else if (events.has_failed_probe) {
+      call.warn(
+          "a probe of the container failed. No event says that it was stopped, but Kubernetes can "
+          "drop events");
     } else if (!events.has_container_events) {
       call.warn("it is unknown whether a probe or a hook stopped the container: " +
                 (listed ? "Kubernetes has no events of it" : listed.error().message));

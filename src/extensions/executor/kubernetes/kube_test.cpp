@@ -189,6 +189,8 @@ TEST_F(KubeTest, a_container_that_a_probe_stops_has_failed_whatever_its_exit_cod
             "exit status 143: the container a was stopped by the kubelet while it ran");
   list_events(unhealthy + "," + event("Normal", "Killing", "Stopping container proxy", "proxy"));
   EXPECT_TRUE(run_with(clean).success);
+  EXPECT_THAT(run_with(clean).trailer, testing::HasSubstr("a probe of the container failed"));
+  list_events(event("Normal", "Started", "Started container a", "a"));
   EXPECT_EQ(run_with(clean).trailer, "");
   for (const int status : {200, 403}) {
     list_events("", status);

@@ -31,7 +31,8 @@ PodEvent read_pod_event(const boost::json::object* event) {
 }
 
 // "Killing" does not say why, and a probe can fail without being fatal, so the cause takes both.
-std::string explain_container_kill(const std::string& name, const std::vector<PodEvent>& events) {
+void find_container_kill(const std::string& name, const std::vector<PodEvent>& events,
+                         PodEvents* found) {
   static const RE2 kProbeFailure("(?s)(Liveness|Startup) probe failed:? ?(.*)");
   const std::string path_end = "{" + name + "}";
   bool was_killed = false;
@@ -44,11 +45,12 @@ std::string explain_container_kill(const std::string& name, const std::vector<Po
     std::string output;
     if (event.reason == "Unhealthy" &&
         RE2::PartialMatch(std::string(event.message), kProbeFailure, &kind, &output)) {
+      found->has_failed_probe = true;
       cause = fmt::format("because its {} probe failed{}{}", ascii_lower(kind),
                           output.empty() ? "" : ": ", output);
     }
   }
-  return was_killed ? fmt::format("the container {} was stopped {}", name, cause) : "";
+  if (was_killed) found->kill = fmt::format("the container {} was stopped {}", name, cause);
 }
 
 std::string explain_pod_obstacle(const std::vector<PodEvent>& events) {
@@ -86,7 +88,7 @@ PodEvents read_pod_events(std::string_view events_json, const PodState& pod) {
   }
   for (const PodContainer& container : pod.containers) {
     if (container.may_be_killed && found.kill.empty())
-      found.kill = explain_container_kill(container.name, events);
+      find_container_kill(container.name, events, &found);
   }
   // The kubelet turns to the containers only once the volumes and the network are ready.
   if (!found.has_container_events) found.obstacle = explain_pod_obstacle(events);

@@ -13,6 +13,7 @@ namespace dkron::executor {
 struct PodEvents {
   bool has_container_events = false;  // False if they have expired, or no container was created.
   std::string kill;                   // Why the kubelet stopped a container that is not a sidecar.
+  bool has_failed_probe = false;      // Of a kind that can stop such a container.
   std::string obstacle;               // Why the first container cannot be created.
 };
 
