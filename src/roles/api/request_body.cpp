@@ -100,7 +100,12 @@ Result<UnreadBody> check_unread_body(const BodyRule& rule, const net::Request& r
   const auto is_of_job = [](const UnreadField& field) {
     return field.name == "schedule" || field.name == "executor_config";
   };
-  if (std::ranges::any_of(fields, is_of_job)) return UnreadBody{.warnings = {kIgnoredBodyText}};
+  const auto is_request = [&rule](const UnreadField& field) {
+    return field.name == kDryRunField ||
+           (field.name != "disabled" && std::ranges::count(rule.switches, field.name) > 0);
+  };
+  if (std::ranges::any_of(fields, is_of_job) && std::ranges::none_of(fields, is_request))
+    return UnreadBody{.warnings = {kIgnoredBodyText}};
 
   UnreadBody body;
   std::vector<std::string> ignored;

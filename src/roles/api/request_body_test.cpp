@@ -71,6 +71,8 @@ TEST_F(RequestBody, sets_a_switch_or_is_refused_if_it_fails_to) {
   EXPECT_EQ(outcome(rotate, R"({"Prepare": "false", "ticket": 7})"), "prepare=false!");
   EXPECT_EQ(outcome(rotate, R"({"prepare": true})", "?prepare"), "");
   EXPECT_EQ(outcome(rotate, R"({"prepare": true})", "?prepare=0"), "refused");
+  EXPECT_EQ(outcome(rotate, R"({"prepare": true, "schedule": null})"), "prepare=true");
+  EXPECT_EQ(outcome(rotate, R"({"dry_run": true, "schedule": "@daily"})"), "refused");
   EXPECT_EQ(outcome(rotate, " \n"), "");
   for (const char* body :
        {"prepare=true", "{prepare: true}", R"({"prepared": true})", R"({"prepare": "yes"})",
