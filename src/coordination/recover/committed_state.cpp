@@ -7,6 +7,7 @@
 #include "coordination/recover/replay.h"
 #include "coordination/recover/state_source.h"
 #include "lib/base/scratch.h"
+#include "lib/base/try.h"
 #include "storage/store/generations.h"
 #include "storage/store/keys.h"
 #include "storage/store/offline.h"
@@ -58,6 +59,10 @@ Result<void> check_not_half_restored(const store::Reader& state) {
 }
 
 Result<void> copy(const store::Reader& from, store::Store* to) {
+  // The rows must stay in their generation, because the log may erase an earlier one.
+  DK_ASSIGN(const auto generation, from.get(store::kGenerationKey));
+  if (generation) to->batch().put(store::kGenerationKey, *generation);
+  DK_TRY(to->commit());
   Result<void> written;
   std::size_t size_bytes = 0;
   auto scanned = from.scan("", store::kGenerationKey, [&](auto key, auto value) {

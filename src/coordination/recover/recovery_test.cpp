@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "coordination/recover/committed_state.h"
 #include "coordination/recover/full_report.h"
 #include "coordination/recover/inspect.h"
 #include "coordination/recover/outdated_mark.h"
@@ -11,6 +12,7 @@
 #include "domain/model/rows.h"
 #include "storage/raft/log/log_files.h"
 #include "storage/raft/test_support.h"
+#include "storage/store/generations.h"
 #include "storage/store/keys.h"
 
 namespace dkron::recover {
@@ -58,9 +60,12 @@ class TestServer {
     store::SetJobCommand command;
     command.mutable_definition()->set_name(name);
     command.mutable_definition()->set_schedule("@manually");
+    return propose(state::make_command(state::Kind::SetJob, command));
+  }
+  Result<void> propose(const raft::Command& command) {
     std::optional<Result<std::vector<raft::Outcome>>> answer;
     node_->propose(
-        {state::make_command(state::Kind::SetJob, command)},
+        {command},
         [&answer](Result<std::vector<raft::Outcome>> outcomes) { answer = std::move(outcomes); });
     if (!loop_.run_until([&] { return answer.has_value(); })) {
       return fail(ErrorCode::Unavailable, "no answer");
@@ -145,6 +150,33 @@ class RecoveryTest : public testing::Test {
   ManualClock clock_{Instant::from_unix(1'780'000'000)};
   Order order_;
 };
+
+TEST_F(RecoveryTest, the_committed_state_survives_the_erasure_that_follows_a_restore) {
+  TestServer server(data_);
+  ASSERT_TRUE(server.start());
+  const auto restore_step = [&server](state::Kind kind, auto command) {
+    command.set_id(1);
+    ASSERT_TRUE(server.propose(state::make_command(kind, command)));
+  };
+  restore_step(state::Kind::BeginRestore, store::BeginRestoreCommand());
+  restore_step(state::Kind::SettleRestore, store::SettleRestoreCommand());
+  restore_step(state::Kind::FinishRestore, store::FinishRestoreCommand());
+  ASSERT_TRUE(server.set_job("kept"));
+  server.stop();
+  const Path behind = data_.parent_path() / "behind";
+  std::filesystem::copy(data_ / "store", behind, std::filesystem::copy_options::recursive);
+  ASSERT_TRUE(server.start());
+  ASSERT_TRUE(
+      server.propose(state::make_command(state::Kind::EraseRows, store::EraseRowsCommand())));
+  server.stop();
+
+  const auto live = store::Store::open(behind).value();
+  ASSERT_EQ(store::read_generation(live->reader()).value(), 1U);
+  const auto committed = read_committed_state(*live, data_, LogExtent::Whole).value();
+  std::size_t jobs = 0;
+  ASSERT_TRUE(state::visit_jobs(*committed, [&jobs](const model::Job&) { return ++jobs > 0; }));
+  EXPECT_EQ(jobs, 1U);
+}
 
 TEST_F(RecoveryTest, keeps_everything_and_begins_a_new_time) {
   write({"one", "two", "three"});
