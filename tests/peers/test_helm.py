@@ -116,6 +116,16 @@ class Release(ReleaseTest):
                                               "stringData": {"dkron-processor-slack.yml": "ops: {bot_name: b}"}})
         return "plugins.image=own", "server.processorSecret=files", "server.processors.email.ops.host=mail"
 
+    def test_only_a_new_release_gets_a_directory_for_jobs(self):
+        def job_directories(*settings):
+            self.deploy(*settings)
+            path = f"/api/v1/namespaces/{NAMESPACE}/configmaps/dkron-"
+            return [json.loads(self.cluster.request("GET", path + role).json["data"]["dkron.json"]).get("job-dir")
+                    for role in ("server", "agent")]
+
+        self.assertEqual(job_directories("agent.config.job-dir="), ["/tmp/jobs", ""])
+        self.assertEqual(job_directories(), ["/tmp/jobs", None])
+
     def test_the_defaults_form_a_secured_cluster_that_an_upgrade_keeps(self):
         tags = "agent.config.tags.Team=a"
         self.deploy(tags, *self.make_extensions())
