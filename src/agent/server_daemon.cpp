@@ -71,6 +71,9 @@ class ServerDaemon final : public Daemon {
     return reloaded;
   }
   std::string status() const override {
+    for (const cluster::Finding& finding : rescue_->findings()) {
+      if (finding.is("started_empty")) return finding.text();
+    }
     const raft::Status current = replica_->raft().status();
     if (current.role == raft::Status::Role::Leader) return "Leader";
     if (!current.has_leader) return "Server; " + leaderless_->why();

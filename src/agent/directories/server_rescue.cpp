@@ -102,8 +102,9 @@ cluster::Findings ServerRescue::findings() const {
         "started_empty", name,
         fmt::format("{} started with an empty data directory, which had the jobs of cluster {}",
                     name, *lost_cluster_),
-        "Mount its volume and restart it, let it rejoin that cluster, or restore a snapshot. If "
-        "you emptied it on purpose, delete " +
+        "Mount its volume and restart it, let it rejoin that cluster, or restore a snapshot; see "
+        "docs/operations/outage-recovery.md#a-lost-data-directory. If you emptied it on purpose, "
+        "delete " +
             empty_mark_.string()));
   }
   for (const Path& snapshot : snapshots_) {
@@ -130,8 +131,10 @@ void ServerRescue::save_and_exit(server::Replica& replica) const {
       log::error("agent: Could not save the state", {{"error", saved.error()}});
       continue;
     }
-    log::error("agent: Saved the state. If no other server has it, restore this snapshot",
-               {{"file", saved->string()}});
+    log::error(
+        "agent: Saved the state. If no other server has it, stop this one and use `dkron snapshot "
+        "restore --as-new-cluster`",
+        {{"file", saved->string()}});
     if (!directory.is_in_memory()) break;
   }
   log::fatal("agent: Exiting, because the data directory is lost");

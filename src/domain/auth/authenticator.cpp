@@ -64,8 +64,10 @@ void Authenticator::check_token(const std::string& secret, const std::string& ad
       check_token(secret, address, false, done);
     });
   }
-  done(fail(count_failure(
-      address, {ErrorCode::Unauthenticated, "the token is not valid: it is unknown or revoked"})));
+  std::string text = "the token is not valid: it is unknown or revoked";
+  if (table_.bootstraps() == 0 && table_.tokens().empty())
+    text += ". This server has no tokens at all; its log says whether it has lost its data";
+  done(fail(count_failure(address, {ErrorCode::Unauthenticated, std::move(text)})));
 }
 
 void Authenticator::check_jwt(const std::string& jwt, const std::string& address,

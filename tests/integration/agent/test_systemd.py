@@ -99,6 +99,18 @@ class Service(ServerTest):
         server.arguments = ["--no-such-flag"]
         self.assertEqual(server.launch().wait_exit(), 78)
 
+    def test_a_server_that_lost_its_data_says_so_also_where_no_token_works(self):
+        server = self.server().start()
+        server.set_job("gone")
+        (server.directory / "data").rename(server.directory / "aside")
+        self.assertEqual(server.wait_exit(), 1)
+        server.arguments.append("--acl-enabled")
+        manager = Manager(self, server)
+        server.start()
+        manager.expect("STATUS=node1 started with an empty data directory.*")
+        answer = server.call("GET", "/v1/cluster/health", headers={"Authorization": "Bearer earlier"})
+        self.assertIn("whether it has lost its data", answer.text)
+
     def test_a_reload_during_the_start_waits_for_it(self):
         server = self.server(arguments=["--config=pipe.yml"])
         config = server.directory / "pipe.yml"
