@@ -187,6 +187,12 @@ bool PeerTable::has_plugin(const model::StringMap& tags, std::string_view name) 
   });
 }
 
+needs::Program Peer::program() const {
+  if (max_version >= state::kMaxClusterVersion || !has_journal())
+    return {!has_journal(), max_version};
+  return {false, max_version, needs::version_of_release(tag_of(tags, "version"))};
+}
+
 std::map<needs::Program, std::string> PeerTable::find_older_nodes(
     const model::StringMap& tags) const {
   const Wish wish = read_wish(tags);

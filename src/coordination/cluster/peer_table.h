@@ -104,7 +104,7 @@ struct Peer {
   // A Dkron 4 node does not report its plugins, so it may have any executor.
   bool may_have(const ExecutorNeed& executor) const;
   bool has_journal() const { return journal != 0; }
-  needs::Program program() const { return {!has_journal(), max_version}; }
+  needs::Program program() const;
   bool is_alive() const { return status == gossip::MemberStatus::Alive; }
 };
 

@@ -84,7 +84,7 @@ void add_variable_needs(const model::Job& job, const Config& config, const RunTr
     if (!use) continue;
     if (variable.name == "DKRON_OUTPUT" && has_children) use = Required;
     needs->push_back({"the variable " + std::string(variable.name), *use, variable.since,
-                      variable.is_translated && job.executor == "shell"});
+                      variable.is_translated && job.executor == "shell", true});
   }
 }
 
@@ -104,7 +104,7 @@ void add_needs_of_kind(const model::Job& job, const Config& config, const RunTra
   if (run.time == RunTraits::Time::Current || job.executor == "shell") return;
   needs->push_back({"passing the scheduled time",
                     run.time == RunTraits::Time::Past ? Required : Preferred,
-                    has_headers ? kRunContextVersion : state::kFirstClusterVersion});
+                    has_headers ? kRunContextVersion : state::kFirstClusterVersion, false, true});
 }
 
 // The leader alone carries out all other options.
@@ -123,6 +123,12 @@ void add_option_needs(const model::Job& job, Needs* needs) {
 }
 
 }  // namespace
+
+// No need tells later releases apart.
+state::ClusterVersion version_of_release(std::string_view release) {
+  if (release.empty() || release.starts_with("0.")) return state::kFirstClusterVersion;
+  return release.starts_with("1.0.") ? kEnvListVersion : kRunContextVersion;
+}
 
 RunTraits traits_of(const store::OpenGroup& run) {
   RunTraits traits{.has_inputs = run.has_inputs(),
@@ -153,7 +159,7 @@ Needs of_run(const model::Job& job, const RunTraits& run) {
   if (auto http = state::requirement_of_http(job); !http.feature.empty())
     needs.push_back({std::move(http.feature), Required, http.version});
   if (job.executor == "shell" && find_value(config, "env").starts_with('['))
-    needs.push_back({"env as a JSON list", Required, kEnvListVersion, true});
+    needs.push_back({"env as a JSON list", Required, kEnvListVersion, true, true});
   if (has_environment(job)) add_variable_needs(job, config, run, &needs);
   add_needs_of_kind(job, config, run, &needs);
   add_option_needs(job, &needs);
@@ -186,7 +192,8 @@ std::string why_unfit(const Needs& needs, Program program) {
 state::ClusterVersion required_version(const Needs& needs) {
   state::ClusterVersion version = state::kFirstClusterVersion;
   for (const Need& need : needs) {
-    if (need.strength == Required) version = std::max(version, need.since);
+    if (need.strength == Required && !need.ignores_version_limit)
+      version = std::max(version, need.since);
   }
   return version;
 }

@@ -11,6 +11,7 @@
 #include <compare>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/state/changes.h"
@@ -22,6 +23,8 @@ namespace dkron::needs {
 struct Program {
   bool is_dkron4 = false;
   state::ClusterVersion version = state::kFirstClusterVersion;  // The highest that it supports.
+  // That of its release, if max-cluster-version has lowered `version`.
+  state::ClusterVersion release_version = state::kFirstClusterVersion;
   auto operator<=>(const Program&) const = default;
 };
 
@@ -35,9 +38,11 @@ struct Need {
   Strength strength = Strength::Required;
   state::ClusterVersion since = state::kFirstClusterVersion;
   bool is_met_by_dkron4 = false;
+  bool ignores_version_limit = false;  // A release provides it whatever its max-cluster-version.
 
   bool is_met_by(Program program) const {
-    return program.is_dkron4 ? is_met_by_dkron4 : program.version >= since;
+    if (program.is_dkron4) return is_met_by_dkron4;
+    return program.version >= since || (ignores_version_limit && program.release_version >= since);
   }
   auto operator<=>(const Need&) const = default;
 };
@@ -55,6 +60,9 @@ struct RunTraits {
   bool has_values = false;  // From its parents.
   bool has_children = false;
 };
+
+// For Program::release_version, from a text such as "1.1.0". Empty stands for the first release.
+state::ClusterVersion version_of_release(std::string_view release);
 
 RunTraits traits_of(const store::OpenGroup& run);
 RunTraits traits_of(const state::AttemptOpened& attempt);

@@ -84,6 +84,13 @@ TEST(Needs, follow_from_the_values_of_settings) {
     EXPECT_EQ(unmet(job_with(executor, config)), expected) << executor;
 }
 
+TEST(Needs, of_a_release_are_met_by_a_node_that_holds_an_earlier_cluster_version) {
+  const Needs run_id = of_run(job_with("shell", {{"command", "x $DKRON_RUN_ID"}}));
+  EXPECT_EQ(why_unfit(run_id, {false, 7, version_of_release("1.1.0")}), "");
+  EXPECT_NE(why_unfit(run_id, {false, 8, version_of_release("1.0.0")}), "");
+  EXPECT_EQ(required_version(run_id), state::kFirstClusterVersion);
+}
+
 TEST(Needs, follow_from_the_kind_of_run) {
   using enum RunTraits::Time;
   EXPECT_EQ(unmet(job_with("http")), "|");
