@@ -147,7 +147,7 @@ class OneServer(ServerTest):
         self.assertIn("without a terminal, so nothing was changed. Use --yes to confirm", refused.stderr)
         for line in ("  1 added: b\n", "  1 changed: a\n", "  1 removed: late\n"):
             self.assertIn(line, refused.stdout)
-        self.assertEqual(sorted(os.listdir(s.directory)), ["data", "one.snapshot"])
+        self.assertEqual(sorted(os.listdir(s.directory)), ["data", "one.snapshot", "rescue"])
 
         answers = []
         waiter = threading.Thread(target=lambda: answers.append(s.call("POST", "/v1/jobs/late/run?wait=true")))
