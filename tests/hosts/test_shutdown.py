@@ -2,7 +2,7 @@
 
 import cases
 from harness import ZERO_TIME, eventually
-from host_disks import package
+from host_disks import released_package
 from hosts import HostTest
 
 TRAP = "trap 'sleep 1; echo cleaned; exit 0' TERM"
@@ -75,7 +75,7 @@ class Shutdown(HostTest):
         self.assertTrue(self.result("finishes")["success"])
 
     def test_a_reboot_fails_a_job_that_release_1_1_0_started(self):
-        host = self.start(package("DKRON_DEB_1_1_0"))
+        host = self.start(released_package("1.1.0"))
         self.start_job("traps")
         self.start_job("finishes")
         host.install()
@@ -86,7 +86,7 @@ class Shutdown(HostTest):
         self.assert_interrupted("traps")
 
     def test_such_a_job_is_lost_if_no_newer_node_has_started_before_the_reboot(self):
-        host = self.start(package("DKRON_DEB_1_1_0"))
+        host = self.start(released_package("1.1.0"))
         self.start_job("traps", "trap 'exit 0' TERM")
         host.run("systemctl stop dkron")
         host.install()
