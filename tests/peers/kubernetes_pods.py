@@ -122,7 +122,7 @@ class Pod(Server):
             elif "secretKeyRef" in source:
                 value = self.kubelet.secret(source["secretKeyRef"]["name"])[source["secretKeyRef"]["key"]]
             else:
-                value = expand(entry["value"])
+                value = expand(entry.get("value", ""))  # The API server omits an empty one.
             variables[entry["name"]] = value
 
         lines = [["mount", "--bind", "-o", "ro", BINARY, "usr/local/bin/dkron"],

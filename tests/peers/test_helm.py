@@ -124,7 +124,7 @@ class Release(ReleaseTest):
                     for role in ("server", "agent")]
 
         self.assertEqual(job_directories("agent.config.job-dir="), ["/tmp/jobs", ""])
-        self.assertEqual(job_directories(), ["/tmp/jobs", None])
+        self.assertEqual(job_directories("server.repairRevision=2"), ["/tmp/jobs", None])
 
     def test_the_defaults_form_a_secured_cluster_that_an_upgrade_keeps(self):
         tags = "agent.config.tags.Team=a"
