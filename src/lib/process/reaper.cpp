@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/prctl.h>
+#include <sys/single_threaded.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -29,6 +30,7 @@ Result<std::array<UniqueFd, 2>> make_pair(int type) {
 }
 
 bool has_one_thread() {
+  if (__libc_single_threaded) return true;  // /proc also lists the threads of an emulator.
   struct stat tasks {};
   return ::stat("/proc/self/task", &tasks) != 0 || tasks.st_nlink == 3;  // ".", ".." and one.
 }
