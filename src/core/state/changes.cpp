@@ -67,6 +67,8 @@ void summarize_state(const store::JobState& state, JobSummary* summary) {
     summary->hold_end_ns = model::get_time(state.hold().until()).unix_nanos();
   summary->is_auto_disabled = !state.disabled_reason().empty();
   summary->is_blocked = !state.blocked_by().empty();
+  summary->has_failed_pipeline = state.pipelines().failed_run() != 0;
+  summary->has_children = !state.dependent_jobs().empty();
   summary->is_overdue = state.is_success_overdue();
   summary->is_held = state.has_hold();
   summary->success_count = state.success_count();
@@ -101,7 +103,8 @@ model::PipelineContextPtr pipeline_context_of(const store::OpenGroup& group) {
   return std::make_shared<const model::PipelineContext>(
       model::PipelineContext{step.has_children(),
                              model::get_time(step.scheduled_at()),
-                             {step.received().begin(), step.received().end()}});
+                             {step.received().begin(), step.received().end()},
+                             step.has_optional_values()});
 }
 
 }  // namespace
@@ -158,6 +161,9 @@ std::string_view reason_name(store::LedgerRow::Reason reason) {
     case store::LedgerRow::HELD: return "held";
     case store::LedgerRow::POOL_PAUSED: return "pool paused";
     case store::LedgerRow::LOST: return "lost";
+    case store::LedgerRow::ACTIVE_RUNS: return "max active runs";
+    case store::LedgerRow::DELETED: return "deleted";
+    case store::LedgerRow::CANCELED: return "pipeline cancelled";
     default: return "";
   }
 }

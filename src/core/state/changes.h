@@ -37,6 +37,8 @@ struct JobFlags {
   bool has_pool : 1 = false;
   bool is_auto_disabled : 1 = false;
   bool is_blocked : 1 = false;
+  bool has_failed_pipeline : 1 = false;
+  bool has_children : 1 = false;
   bool is_overdue : 1 = false;
   bool is_held : 1 = false;
   bool has_processors : 1 = false;
@@ -286,6 +288,14 @@ struct LaunchesReported {
   Instant until;
 };
 
+// A pipeline run has finished, or a user has changed it.
+struct PipelineChanged {
+  enum class Event : std::uint8_t { Succeeded, Failed, Resumed, Canceled };
+  std::string job_name;  // Of its root.
+  std::int64_t group = 0;
+  Event event = Event::Succeeded;
+};
+
 // A snapshot replaced everything: read the store anew.
 struct StateReplaced {};
 
@@ -295,7 +305,7 @@ using Change =
                  InstantsSkipped, JobAutoDisabled, SuccessOverdue, BackfillChanged, PauseChanged,
                  SchedulerChanged, DrainChanged, ClusterVersionRaised, TokenChanged, PolicyChanged,
                  SecretChanged, RegistryChanged, RegionsChanged, AttemptWaiting, WaitEnded,
-                 PoolChanged, LaunchesReported, StateReplaced>;
+                 PoolChanged, LaunchesReported, PipelineChanged, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.

@@ -87,6 +87,8 @@ enum class Kind : std::uint16_t {
   SettleTimes = 72,
   RecordTenure = 76,
   RecordDrill = 77,
+  CancelPipeline = 78,
+  AdvancePipeline = 79,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

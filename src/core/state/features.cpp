@@ -53,6 +53,7 @@ Requirement requirement_to_save(const model::Job& job, std::span<const JobField>
   if (schedule && schedule->is_extended()) highest = {4, "the syntax of this schedule"};
   if (zone && !zone->is_spelled_exactly()) highest = {4, "a time zone name in another case"};
   highest.raise_to(requirement_of_http(job));
+  if (job.on_parent == "finally") highest.raise_to({kPipelineGraphVersion, "on_parent: finally"});
   for (const JobField& field : fields) {
     if (field.is_set(job)) highest.raise_to(requirement_of_field(field));
   }

@@ -93,6 +93,9 @@ void read_state(const store::JobState& s, Job* job) {
   job->consecutive_failures = s.consecutive_failures();
   job->disabled_reason = s.disabled_reason();
   job->blocked_by = s.blocked_by();
+  const std::int64_t failed_run = s.pipelines().failed_run();
+  job->failed_pipeline_run = failed_run == 0 ? std::string() : std::to_string(failed_run);
+  job->failed_pipeline_step = s.pipelines().failed_step();
   job->held_by = s.hold().by();
   job->held_reason = s.hold().reason();
   job->held_since = get_time(s.hold().since());

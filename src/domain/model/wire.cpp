@@ -63,6 +63,8 @@ void add_ours(const Job& job, Wire* message) {
   message->set_disabled_reason(job.disabled_reason);
   message->set_success_overdue(job.is_success_overdue);
   message->set_blocked_by(job.blocked_by);
+  message->set_failed_pipeline_run(job.failed_pipeline_run);
+  message->set_failed_pipeline_step(job.failed_pipeline_step);
   message->set_held_by(job.held_by);
   message->set_held_reason(job.held_reason);
   if (!job.held_since.is_zero()) set_wire_time(message->mutable_held_since(), job.held_since);
@@ -81,6 +83,8 @@ void read_ours(const Wire& message, Job* job) {
   job->disabled_reason = message.disabled_reason();
   job->is_success_overdue = message.success_overdue();
   job->blocked_by = message.blocked_by();
+  job->failed_pipeline_run = message.failed_pipeline_run();
+  job->failed_pipeline_step = message.failed_pipeline_step();
   job->held_by = message.held_by();
   job->held_reason = message.held_reason();
   job->held_since = get_wire_time(message.held_since());

@@ -35,7 +35,7 @@ std::vector<StoredSample> stored_samples() {
        "is_queued queued_instant queued_root last_fence queue_ticket last_missed "
        "consecutive_failures disabled_reason success_deadline is_success_overdue recalled_until "
        "recalled_at erased_group sticky_nodes blocked_by blocked_run pipeline_runs released_at "
-       "hold.by hold.since"},
+       "pipelines hold.by hold.since"},
       {"i/a", "Pool", "name: 'a'", "jobs changed_at changed_by resumed_at pause.by pause.since"},
       {"c/a", "Calendar", "", "revision jobs changed_at changed_by recurrence.expanded_until"},
       // A key rotation changes the stored value. An operator's change also sets changed_at.

@@ -43,7 +43,9 @@ JobFacts facts_of(const store::JobDefinition& definition, const store::JobState&
                  .concurrency = concurrency_of(definition),
                  .has_pool = !definition.pool().empty(),
                  .has_queued_run = state.is_queued(),
-                 .open_runs = state.open_groups()};
+                 .open_runs = state.open_groups(),
+                 .is_at_active_limit = is_at_active_limit(definition, state),
+                 .has_active_backfill = state.pipelines().active_backfills() > 0};
   if (definition.has_starts_at()) facts.starts_at = model::get_time(definition.starts_at());
   if (definition.has_expires_at()) facts.expires_at = model::get_time(definition.expires_at());
   if (state.hold().has_until()) facts.held_until = model::get_time(state.hold().until());
@@ -61,6 +63,11 @@ Concurrency concurrency_of(const store::JobDefinition& definition) {
 
 bool counts_by_node(const store::JobDefinition& definition) {
   return definition.concurrency_scope() == "node";
+}
+
+bool is_at_active_limit(const store::JobDefinition& definition, const store::JobState& state) {
+  return definition.max_active_runs() != 0 &&
+         std::max(state.pipelines().active(), state.open_groups()) >= definition.max_active_runs();
 }
 
 }  // namespace dkron::state

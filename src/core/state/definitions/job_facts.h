@@ -28,6 +28,8 @@ struct JobFacts {
   bool has_pool = false;
   bool has_queued_run = false;
   std::uint32_t open_runs = 0;
+  bool is_at_active_limit = false;
+  bool has_active_backfill = false;  // Among its unfinished pipeline runs.
 
   bool is_on_hold(Instant time) const { return has_hold && (!held_until || time < *held_until); }
 };
@@ -35,5 +37,7 @@ struct JobFacts {
 JobFacts facts_of(const store::JobDefinition& definition, const store::JobState& state);
 Concurrency concurrency_of(const store::JobDefinition& definition);
 bool counts_by_node(const store::JobDefinition& definition);
+// Whether max_active_runs allows no further run. A job without children counts its own runs.
+bool is_at_active_limit(const store::JobDefinition& definition, const store::JobState& state);
 
 }  // namespace dkron::state

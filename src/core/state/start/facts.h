@@ -27,7 +27,7 @@ enum class RunKind : std::uint8_t {
 };
 
 // Why a run that has not started is no longer wanted.
-enum class Withdrawal : std::uint8_t { None, Replaced, Edited, BackfillCanceled };
+enum class Withdrawal : std::uint8_t { None, Replaced, Edited, BackfillCanceled, PipelineCanceled };
 
 struct StartRequest {
   RunKind kind = RunKind::Scheduled;
@@ -43,6 +43,7 @@ struct StartRequest {
   bool is_at_parallel_limit = false;    // Of its backfill.
   std::uint64_t turn_ticket = 0;        // Set if it was queued, and its turn has come.
   std::optional<Holder> node_holder{};  // See avoid_taken_nodes(). A preview may not know it.
+  bool is_behind_earlier_run = false;   // An earlier pipeline run must pass this step first.
 };
 
 struct SchedulerFacts {

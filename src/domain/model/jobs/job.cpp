@@ -10,6 +10,7 @@
 #include "domain/model/values.h"
 #include "lib/base/checksum.h"
 #include "lib/base/try.h"
+#include "domain/model/pipeline_context.h"
 
 namespace dkron::model {
 namespace {
@@ -212,9 +213,13 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
   if (auto calendars = validate_calendars(job, kind); !calendars) return calendars;
   if (job.jitter < Duration(0) || job.jitter > Job::kJitterLimit)
     return invalid("jitter must be between 0s and 24h");
-  static constexpr std::string_view kEnds[] = {"", "success", "failure", "always"};
+  static constexpr std::string_view kEnds[] = {"", "success", "failure", "always", "finally"};
   if (std::find(std::begin(kEnds), std::end(kEnds), job.on_parent) == std::end(kEnds))
-    return invalid("on_parent must be \"success\", \"failure\" or \"always\"");
+    return invalid("on_parent must be \"success\", \"failure\", \"always\" or \"finally\"");
+  if (job.max_active_runs > kActiveRunsLimit)
+    return invalid("max_active_runs must be between 0 and " + std::to_string(kActiveRunsLimit));
+  if (job.max_active_runs > 0 && job.is_child())
+    return invalid("max_active_runs belongs on the first job of a pipeline, which has no parent");
   if (job.retry_pauses) {
     if (auto pauses = validate(*job.retry_pauses); !pauses) return pauses;
   }

@@ -117,6 +117,7 @@ struct Job {
   std::optional<StringMap> outputs{};  // JSON pointers into the output, by the name of their value.
   std::uint32_t notify_after_failures = 0;  // Consecutive failed runs; 0: the first.
   Duration too_short_under{0};              // 0: no expectation.
+  std::uint32_t max_active_runs = 0;        // Unfinished pipeline runs; 0: no limit.
   // Saved by a confined caller. Its runs may not read the credentials of their node.
   bool is_confined = false;
 
@@ -141,6 +142,9 @@ struct Job {
   std::string disabled_reason;             // Empty unless the failure limit disabled the job.
   bool is_success_overdue = false;
   std::string blocked_by{};  // The job that kept it from running in its latest pipeline run.
+  // The ID of its pipeline run that needs attention, and the step that is the cause.
+  std::string failed_pipeline_run{};
+  std::string failed_pipeline_step{};
   std::string held_by{};
   std::string held_reason{};
   Instant held_since{};                     // Zero: it has no hold.

@@ -117,7 +117,7 @@ DK_JOB_SETTING("parents_needed", parents_needed, Text, 1, kNotSensitive,
     .schema = R"("type": "string", "enum": ["", "all", "any"])")
 DK_JOB_SETTING("on_parent", on_parent, Text, 1, kNotSensitive,
     "Result of the parent that triggers the job. The default is `success`.",
-    .schema = R"("type": "string", "enum": ["", "success", "failure", "always"])")
+    .schema = R"("type": "string", "enum": ["", "success", "failure", "always", "finally"])")
 DK_JOB_SETTING("inputs", inputs, Inputs, 1, 0,
     "Variables that a run accepts, by name. If none are declared, a run accepts any inputs.")
 DK_JOB_SETTING("secrets", secrets, Secrets, 5, kReadByNodes,
@@ -165,6 +165,10 @@ DK_JOB_SETTING("notify_after_failures", notify_after_failures, Number, 9, kNotSe
     .schema = R"("type": "integer", "minimum": 0, "maximum": 1000000)")
 DK_JOB_SETTING("too_short_under", too_short_under, Interval, 9, kNotSensitive,
     "Send the `too_short` event when an execution succeeds in less than this time.")
+DK_JOB_SETTING("max_active_runs", max_active_runs, Number, 10, kNotSensitive,
+    "Most unfinished pipeline runs of this root. `concurrency` decides whether a further time is "
+    "queued or skipped.",
+    .schema = R"("type": "integer", "minimum": 0, "maximum": 1000)")
 DK_JOB_STATUS("consecutive_failures", consecutive_failures, Number, 7, kNotSensitive,
     "Failed runs since the last success. Counted only for a job with a failure limit or "
     "`notify_after_failures`, and omitted if 0.")
@@ -174,6 +178,10 @@ DK_JOB_STATUS("success_overdue", is_success_overdue, Boolean, 7, kNotSensitive,
     "Present if the job has not succeeded within `expect_success_within`.")
 DK_JOB_STATUS("blocked_by", blocked_by, Text, 9, kNotSensitive,
     "Present if a job above this one kept it from running in its latest pipeline run.")
+DK_JOB_STATUS("failed_pipeline_run", failed_pipeline_run, Text, 10, kNotSensitive,
+    "Present if a pipeline run of this root needs attention: its ID.")
+DK_JOB_STATUS("failed_pipeline_step", failed_pipeline_step, Text, 10, kNotSensitive,
+    "The first step of that run that did not succeed.")
 DK_JOB_STATUS("held_by", held_by, Text, 9, 0,
     "Who put the job on hold.")
 DK_JOB_STATUS("held_reason", held_reason, Text, 9, 0,
