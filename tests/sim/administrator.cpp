@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "backfill.pb.h"
-#include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/pipelines/resume_plan.h"
 #include "core/state/pools/pools.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"

@@ -131,9 +131,10 @@ state::ClusterVersion version_of_release(std::string_view release) {
 }
 
 RunTraits traits_of(const store::OpenGroup& run) {
-  RunTraits traits{.has_inputs = run.has_inputs(),
-                   .has_values = !run.step().received().empty(),
-                   .has_children = run.step().has_children()};
+  RunTraits traits{
+      .has_inputs = run.has_inputs(),
+      .has_values = !run.step().received().empty() && !run.step().has_optional_values(),
+      .has_children = run.step().has_children()};
   if (run.kind() == store::OpenGroup::LATE) traits.time = RunTraits::Time::Late;
   if (run.kind() == store::OpenGroup::BACKFILL ||
       (run.kind() == store::OpenGroup::MANUAL && run.has_scheduled_at()))
@@ -148,7 +149,9 @@ RunTraits traits_of(const state::AttemptOpened& attempt) {
   const bool is_replay = (cause == Cause::Manual || cause == Cause::ManualWithInputs) &&
                          !attempt.scheduled_at.is_zero();
   return {cause == Cause::Backfill || is_replay ? RunTraits::Time::Past : RunTraits::Time::Current,
-          attempt.inputs != nullptr, attempt.pipeline && !attempt.pipeline->values.empty(),
+          attempt.inputs != nullptr,
+          attempt.pipeline && !attempt.pipeline->values.empty() &&
+              !attempt.pipeline->has_optional_values,
           attempt.pipeline && attempt.pipeline->has_children};
 }
 

@@ -7,6 +7,7 @@
 #include "core/runner/node_choice.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/commands.h"
+#include "core/state/pipelines/pipeline.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/log.h"
@@ -100,6 +101,10 @@ Result<Backfiller::Next> Backfiller::read_next(const store::Reader& reader, std:
   for (std::size_t i = next.backfill.launched();
        i < times.size() && running + next.times.size() < parallel; ++i)
     next.times.push_back(times[i]);
+  if (next.times.empty() || next.backfill.request().from_step().empty()) return next;
+  // Each time copies the other steps from its earlier run, which must have finished.
+  DK_ASSIGN(const auto earlier, state::find_pipeline_at(reader, uid, next.times.front()));
+  next.times.resize(earlier && state::is_running(*earlier) ? 0 : 1);
   return next;
 }
 
@@ -120,7 +125,7 @@ void Backfiller::propose(std::uint64_t uid, const Result<Next>& next) {
   for (const Instant time : next->times) {
     if (services_.nodes.waiting() + proposed_runs_ + runs >= kWaitingRunsLimit) break;
     const auto targets = services_.nodes.select(next->job, next->job.tags, needs);
-    if (targets.empty()) break;
+    if (targets.empty() && next->backfill.request().from_step().empty()) break;
     store::BackfillRunCommand command;
     command.set_uid(uid);
     command.set_id(next->backfill.id());

@@ -8,7 +8,7 @@ namespace dkron::runner {
 
 bool CatchUp::applies_to(const model::Job& job) {
   return job.missed().policy == model::MissedPolicy::All &&
-         (job.concurrency == "forbid" || job.concurrency == "queue");
+         (job.concurrency == "forbid" || job.concurrency == "queue" || job.max_active_runs > 0);
 }
 
 void CatchUp::add_backlog(const model::Job& job, Instant until) {

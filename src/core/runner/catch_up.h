@@ -1,6 +1,6 @@
 // CatchUp: decides which due times wait for a conflicting run instead of being skipped.
 //
-// It concerns jobs with the missed-run policy `all` whose runs must not overlap. Their backlog is
+// It concerns jobs with the missed-run policy `all` whose runs are limited. Their backlog is
 // every time that could not be launched promptly, whatever the cause, and it waits without a limit.
 // A time that comes due during the catch-up waits for as long as the previous launch was delayed.
 // The catch-up therefore costs no run, and a job that outlasts its period does not fall ever

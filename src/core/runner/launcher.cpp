@@ -348,7 +348,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
 bool Launcher::waits_for_conflicts(const state::JobSummary& summary, const Planned& planned,
                                    Instant time, Instant limit, Instant now) {
   const model::Job& job = *planned.job;
-  if (summary.is_running) {
+  if (summary.is_running && (job.concurrency == "forbid" || job.concurrency == "queue")) {
     put_off(job.uid, limit);  // The end of the run changes the job.
   } else if (planned.facts == nullptr) {
     load({job.uid});

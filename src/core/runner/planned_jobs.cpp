@@ -32,8 +32,11 @@ std::shared_ptr<const state::StartFacts> read_rival_facts(const store::Reader& r
     DK_ASSIGN(const auto job, state::find_job_rows(reader, summary.uid));
     if (!job) return state::StartFacts();
     DK_ASSIGN(auto rivals, state::read_rivals(reader, job->definition, job->state));
-    return state::StartFacts{.job = {.concurrency = state::concurrency_of(job->definition),
-                                     .has_queued_run = job->state.is_queued()},
+    const state::JobFacts all = state::facts_of(job->definition, job->state);
+    return state::StartFacts{.job = {.concurrency = all.concurrency,
+                                     .has_queued_run = all.has_queued_run,
+                                     .is_at_active_limit = all.is_at_active_limit,
+                                     .has_active_backfill = all.has_active_backfill},
                              .rivals = std::move(rivals)};
   };
   // If the read fails, the rule still decides.

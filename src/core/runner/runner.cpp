@@ -342,6 +342,10 @@ void Runner::on_change(const state::FollowUpOpened& change) {
   if (running_) triggers_->start({change.follow_up}, slots_->keep_freed_slot());
 }
 
+void Runner::on_change(const state::PipelineChanged& change) {
+  if (running_) triggers_->on_change(change);
+}
+
 void Runner::on_change(const state::JobChanged& change) {
   if (running_) triggers_->on_change(change);
 }

@@ -49,6 +49,7 @@ class Runner {
   void on_change(const state::CancelOrdered& change);
   void on_change(const state::RetryScheduled& change);
   void on_change(const state::FollowUpOpened& change);
+  void on_change(const state::PipelineChanged& change);
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::AttemptMoved& change);
   void on_change(const state::DeletedRunChanged& change);

@@ -6,7 +6,7 @@
 #include "core/runner/leader_fixture.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/invariants.h"
-#include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/pipelines/resume_plan.h"
 
 namespace dkron::runner {
 namespace {

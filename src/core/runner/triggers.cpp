@@ -16,10 +16,17 @@ namespace {
 
 using Action = state::Verdict::Action;
 
+constexpr std::size_t kAdvanceWeight = 16;
+
 // Equal for jobs whose runs exclude each other. A name cannot contain a space.
 std::string lock_of(const model::Job& job) {
   if (job.concurrency.empty() || job.concurrency == "allow") return "";
   return job.concurrency_key.empty() ? job.name : "key " + job.concurrency_key;
+}
+
+// Its rule copies the progress of all steps, and may read every step that has values.
+std::size_t weight_of_step(const state::Pipeline& pipeline) {
+  return 1 + pipeline.graph().size() / 256 + pipeline.count(state::StepFlag::HasValues) / 16;
 }
 
 }  // namespace
@@ -48,6 +55,7 @@ void Triggers::start(const std::vector<store::FollowUp>& follow_ups, Task done) 
   for (const store::FollowUp& follow_up : follow_ups) {
     store::FollowUp childless = follow_up;
     childless.clear_children();
+    if (follow_up.children().empty()) triggers.push_back({childless});
     for (const std::string& name : follow_up.children())
       triggers.emplace_back(Pending{childless}).follow_up.add_children(name);
   }
@@ -63,7 +71,21 @@ void Triggers::on_change(const state::JobChanged& change) {
   if (!change.summary.is_running) wake_rivals(change.summary.name);
 }
 
+void Triggers::on_change(const state::PipelineChanged& change) {
+  if (change.event != state::PipelineChanged::Event::Canceled) return;
+  ++scheduler_changes_;  // A trigger that is being read must not wait for a resume either.
+  wake([&change](const Deferred& one) {
+    return one.follow_up.root().group() == change.group ||
+           one.follow_up.queued_root().group() == change.group;
+  });
+}
+
 Result<void> Triggers::read(const store::Reader& reader, Instant now, Pending* trigger) {
+  if (trigger->follow_up.children().empty()) {
+    trigger->weight = kAdvanceWeight;
+    trigger->is_read = true;
+    return {};
+  }
   const std::string& name = trigger->follow_up.children(0);
   DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
   if (job) {
@@ -73,6 +95,7 @@ Result<void> Triggers::read(const store::Reader& reader, Instant now, Pending* t
     trigger->job = model::to_job(job->definition, job->state);
     trigger->kind = asked.request.kind;
     trigger->verdict = state::may_start(facts, asked.request);
+    if (asked.pipeline) trigger->weight = weight_of_step(*asked.pipeline);
     DK_ASSIGN(const auto step, state::preview_step(reader, asked, job->definition));
     needs::RunTraits traits = needs::traits_of(step);
     if (trigger->kind == state::RunKind::Queued) traits.time = needs::RunTraits::Time::Late;
@@ -147,7 +170,14 @@ bool Triggers::waits_for_node(const Pending& trigger) {
   return false;
 }
 
-void Triggers::propose(const std::shared_ptr<Round>& round, const Pending& trigger) {
+raft::Command Triggers::command_for(const Pending& trigger) {
+  if (trigger.follow_up.children().empty()) {
+    store::AdvancePipelineCommand advance;
+    advance.set_uid(trigger.follow_up.uid());
+    advance.set_number(trigger.follow_up.group());
+    model::set_time(advance.mutable_now(), services_.clock.wall());
+    return state::make_command(state::Kind::AdvancePipeline, advance);
+  }
   store::DependentRunCommand command;
   command.set_name(trigger.follow_up.children(0));
   command.set_parent_uid(trigger.follow_up.uid());
@@ -156,24 +186,43 @@ void Triggers::propose(const std::shared_ptr<Round>& round, const Pending& trigg
   if (trigger.job)
     add_nodes(services_.nodes, services_.random, *trigger.job, trigger.needs, &command);
   model::set_time(command.mutable_now(), services_.clock.wall());
+  return state::make_command(state::Kind::DependentRun, command);
+}
+
+void Triggers::propose(const std::shared_ptr<Round>& round, const Pending& trigger) {
   ++round->unanswered;
-  const auto on_outcome = [this, round, follow_up = trigger.follow_up,
-                           lock = trigger.job ? lock_of(*trigger.job) : "",
-                           alive = std::weak_ptr(alive_)](const auto& outcomes) {
-    if (alive.expired()) return;
-    // Unavailable: an obstacle or a drain was committed first.
-    if (!outcomes || outcomes->front().code == ErrorCode::Unavailable) {
-      defer({follow_up, false, lock});
-    } else {
-      wake_rivals(lock);
-    }
-    round->answer();
-  };
-  services_.propose({state::make_command(state::Kind::DependentRun, command)}, on_outcome, false);
+  ready_.emplace_back(round, trigger);
+  propose_ready();
+}
+
+void Triggers::propose_ready() {
+  // A proposal can fail at once, and its callback then calls this again.
+  if (std::exchange(is_proposing_, true)) return;
+  for (; !ready_.empty() && proposed_weight_ < kProposedWeightLimit; ready_.pop_front()) {
+    const Pending& trigger = ready_.front().second;
+    proposed_weight_ += trigger.weight;
+    const auto on_outcome = [this, round = ready_.front().first, follow_up = trigger.follow_up,
+                             weight = trigger.weight,
+                             lock = trigger.job ? lock_of(*trigger.job) : "",
+                             alive = std::weak_ptr(alive_)](const auto& outcomes) {
+      if (alive.expired()) return;
+      proposed_weight_ -= weight;
+      // Unavailable: an obstacle or a drain was committed first.
+      if (!outcomes || outcomes->front().code == ErrorCode::Unavailable) {
+        defer({follow_up, false, lock});
+      } else {
+        wake_rivals(lock);
+      }
+      round->answer();
+      propose_ready();
+    };
+    services_.propose({command_for(trigger)}, on_outcome, false);
+  }
+  is_proposing_ = false;
 }
 
 void Triggers::defer(Deferred trigger) {
-  DK_ASSERT(trigger.follow_up.children_size() == 1);
+  DK_ASSERT(trigger.follow_up.children_size() <= 1);
   if (!trigger.lock.empty()) ++locks_[trigger.lock];
   const bool is_polled = !trigger.awaits_resume;
   deferred_.push_back(std::move(trigger));

@@ -1,4 +1,5 @@
-// Triggers: launches dependent jobs, resumed steps and queued runs whose turn has come.
+// Triggers: launches dependent jobs, resumed steps and queued runs whose turn has come. It also
+// advances pipeline runs that are behind.
 //
 // It asks may_start() before it proposes a run, and defers a trigger that has to wait until the
 // matching change arrives. The triggers are rows of the state, so a new leader finds them again.
@@ -7,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <list>
 #include <map>
@@ -27,6 +29,8 @@ class Triggers {
   static constexpr Duration kPollInterval = seconds(1);
   // Runs of one dependent job that wait for a node. Further ones fail at once.
   static constexpr std::size_t kNodeWaitsLimit = 100;
+  // The total weight of the commands that are proposed at a time, and so can share one entry.
+  static constexpr std::size_t kProposedWeightLimit = 256;
 
   // `awaits_reports`: whether a node may still report that it has run a trigger.
   Triggers(const Services& services, GroupIds& groups, std::function<bool()> awaits_reports);
@@ -37,9 +41,10 @@ class Triggers {
 
   void on_change(const state::SchedulerChanged& change);
   void on_change(const state::JobChanged& change);
+  void on_change(const state::PipelineChanged& change);
 
  private:
-  // A follow-up with one child.
+  // A follow-up with one child, or with none if its pipeline run is to be advanced.
   struct Pending {
     store::FollowUp follow_up;
     // Known once it has been read.
@@ -47,6 +52,7 @@ class Triggers {
     state::RunKind kind = state::RunKind::Dependent;
     state::Verdict verdict{};
     needs::Needs needs{};
+    std::size_t weight = 1;  // What its command costs to apply, relative to a plain one.
     bool is_read = false;
   };
   struct Deferred {
@@ -61,6 +67,8 @@ class Triggers {
   void launch(const std::shared_ptr<Round>& round, const Pending& trigger);
   bool waits_for_node(const Pending& trigger);
   void propose(const std::shared_ptr<Round>& round, const Pending& trigger);
+  void propose_ready();
+  raft::Command command_for(const Pending& trigger);
   void defer(Deferred trigger);
   void wake(const std::function<bool(const Deferred&)>& matches);
   void wake_rivals(const std::string& lock);
@@ -68,8 +76,11 @@ class Triggers {
   const Services& services_;
   GroupIds& groups_;
   const std::function<bool()> awaits_reports_;
-  std::list<Deferred> deferred_;              // Oldest first.
-  std::map<std::string, std::size_t> locks_;  // How many of them wait for each.
+  std::list<Deferred> deferred_;                                  // Oldest first.
+  std::map<std::string, std::size_t> locks_;                      // How many of them wait for each.
+  std::deque<std::pair<std::shared_ptr<Round>, Pending>> ready_;  // Not yet proposed.
+  std::size_t proposed_weight_ = 0;
+  bool is_proposing_ = false;
   std::uint64_t scheduler_changes_ = 0;
   bool is_polling_ = false;
   std::unique_ptr<Timer> timer_;

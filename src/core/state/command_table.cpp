@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "backfill.pb.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject.h"
 #include "domain/auth/policy.h"
@@ -43,7 +44,9 @@ Result<Outcome> apply_command(Txn& txn, const raft::CommandView& command) {
     txn.changes().resize(changes_before);
     txn.indexed_runs().resize(indexed_before);
     txn.failing_jobs().clear();
+    txn.changed_pipelines().clear();
   }
+  DK_TRY(advance_pipelines(txn));
   DK_TRY(disable_failing_jobs(txn));
   return outcome;
 }
@@ -84,9 +87,16 @@ Requirement requirement_of(const Write& write) {
                                        join.node().identity().is_witness())
     return {kWitnessVersion, "a witness"};
   if (store::StartBackfillCommand start;
-      write.kind == Kind::StartBackfill && start.ParseFromString(write.payload) &&
-      (start.request().include_dependents() || start.request().include_may_have_run()))
-    return {9, "a backfill that includes dependent jobs, or times that may have run"};
+      write.kind == Kind::StartBackfill && start.ParseFromString(write.payload)) {
+    if (!start.request().from_step().empty())
+      return {kPipelineGraphVersion, "a backfill that starts at a step"};
+    if (start.request().include_dependents() || start.request().include_may_have_run())
+      return {9, "a backfill that includes dependent jobs, or times that may have run"};
+  }
+  if (store::ResumePipelineCommand resume; write.kind == Kind::ResumePipeline &&
+                                           resume.ParseFromString(write.payload) &&
+                                           resume.has_request())
+    return {kPipelineGraphVersion, "resuming from a step, or marking one"};
   return requirement_of(write.kind);
 }
 

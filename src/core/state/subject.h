@@ -14,6 +14,11 @@
 #include "core/state/command_table.h"
 #include "lib/base/try.h"
 
+namespace dkron::store {
+class Backfill;
+class BackfillRunCommand;
+}  // namespace dkron::store
+
 namespace dkron::state {
 
 class InvariantCheck;
@@ -102,6 +107,9 @@ struct Hooks {
   Result<void> (*times_recorded)(Txn& txn, std::uint64_t uid, const std::string& job,
                                  const store::LedgerRow& row) = nullptr;
   Result<void> (*backfill_canceled)(Txn& txn, const store::CancelRunsCommand& cancel) = nullptr;
+  // A time of a backfill has been launched without a run of its own job.
+  Result<void> (*backfill_started_at_step)(Txn& txn, const store::Backfill& backfill,
+                                           const store::BackfillRunCommand& command) = nullptr;
   Result<void> (*cluster_recovered)(Txn& txn, const store::Recovery& recovery) = nullptr;
 };
 

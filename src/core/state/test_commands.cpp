@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "backfill.pb.h"
-#include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/pipelines/resume_plan.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/lost_attempts.h"
 #include "core/state/subject.h"

@@ -111,8 +111,22 @@ class Txn {
     std::string bytes;  // A store::RunSummaries.
   };
   std::vector<IndexedRun>& indexed_runs() { return indexed_runs_; }
+  // The pipeline runs to advance when the command is otherwise complete; see pipelines/rules.h.
+  struct ChangedPipeline {
+    store::Root root;
+    std::optional<std::uint32_t> step;  // Nullopt: any step may have changed.
+    Instant now;
+    store::Root ended;  // The run of that step, if one has ended.
+  };
+  using ChangedPipelines = std::map<std::pair<std::uint64_t, std::int64_t>, ChangedPipeline>;
+  ChangedPipelines& changed_pipelines() { return changed_pipelines_; }
+  // Whether this entry may change one more step of a pipeline.
+  bool take_step_budget() { return ++changed_steps_ <= kStepChangesPerEntry; }
+  std::size_t& trimmed_pipeline_rows() { return trimmed_pipeline_rows_; }
 
  private:
+  static constexpr std::size_t kStepChangesPerEntry = 256;  // Part of the replicated semantics.
+
   store::Batch& batch_;
   const std::uint64_t index_;
   Changes& changes_;
@@ -122,6 +136,9 @@ class Txn {
   std::vector<std::uint64_t> failing_jobs_;
   Instant result_time_;
   std::vector<IndexedRun> indexed_runs_;
+  ChangedPipelines changed_pipelines_;
+  std::size_t changed_steps_ = 0;
+  std::size_t trimmed_pipeline_rows_ = 0;
 };
 
 }  // namespace dkron::state

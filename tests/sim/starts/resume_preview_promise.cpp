@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/state/commands.h"
-#include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/pipelines/resume_plan.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "starts/promise.h"

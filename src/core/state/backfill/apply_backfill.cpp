@@ -79,6 +79,19 @@ void put_backfill(Txn& txn, const store::Backfill& backfill) {
   txn.publish(BackfillChanged{backfill.uid(), has_pending(backfill)});
 }
 
+// The job itself does not run, but what would delay its run delays this too.
+Result<Outcome> launch_at_step(Txn& txn, const store::BackfillRunCommand& command,
+                               const FoundJob& job, const StartRequest& request,
+                               store::Backfill* backfill) {
+  DK_ASSIGN(const auto facts, read_start_facts(txn.batch(), job.definition, job.state, request));
+  const Verdict verdict = may_start(facts, request);
+  if (!verdict.starts()) return refusal_of(verdict, request.kind, job.state);
+  backfill->set_launched(backfill->launched() + 1);
+  put_backfill(txn, *backfill);
+  DK_TRY(call_hooks(&Hooks::backfill_started_at_step, txn, *backfill, command));
+  return Outcome{};
+}
+
 }  // namespace
 
 Result<void> prepare_start_backfill(const PrepareContext& context,
@@ -172,6 +185,8 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
   const Instant now = Instant::from_unix_nanos(command.group());
   NewRun launch = new_run(command, {RunKind::Backfill, now, now}, store::OpenGroup::BACKFILL);
   launch.request.is_at_parallel_limit = running_of(backfill) >= backfill.request().parallel();
+  if (!backfill.request().from_step().empty())
+    return launch_at_step(txn, command, *job, launch.request, &backfill);
   *launch.row.mutable_scheduled_at() = command.scheduled_at();
   DK_TRY_RULE(decide_start(txn, definition, &state, &launch));
   DK_ASSERT(launch.verdict.starts());  // A backfill skips no time.

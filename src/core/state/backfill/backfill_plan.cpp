@@ -8,6 +8,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/past_days.h"
 #include "core/state/changes.h"
+#include "core/state/definitions/job_rows.h"
 #include "core/state/definitions/job_versions.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
@@ -44,6 +45,16 @@ Result<void> check_backfill_request(const model::Job& job, const store::Backfill
     return invalid("from must be later than 1970-01-01T00:00:00Z");
   if (get_time(request.to()) < get_time(request.from())) return invalid("to is before from");
   return {};
+}
+
+Result<void> check_first_step(const store::Reader& reader, const model::Job& job,
+                              const store::BackfillRequest& request) {
+  if (request.from_step().empty()) return {};
+  if (!request.include_dependents() || request.missed_only())
+    return invalid("from_step needs include_dependents, and cannot be used with missed_only");
+  DK_ASSIGN(const auto above, with_ancestors(reader, {request.from_step()}));
+  if (request.from_step() != job.name && above.contains(job.name)) return {};
+  return invalid("from_step must name a job below job " + job.name);
 }
 
 // An @every schedule has the phase of the job's regular runs. Without any, it starts at `from`.
@@ -185,6 +196,8 @@ Result<std::map<Instant, Work>> read_work(const store::Reader& reader, std::uint
   DK_ASSIGN(const auto reported, list_reported_times(reader, uid));
   for (const auto& [time, run] : reported)
     work[time] = std::max(work[time], run.is_uncertain() ? Work::Unknown : Work::Started);
+  DK_ASSIGN(const auto claimed, list_claimed_times(reader, uid));
+  for (const Instant time : claimed) work[time] = Work::Started;
   return work;
 }
 
@@ -192,6 +205,7 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
                                    const store::BackfillRequest& request,
                                    const TimeZone& server_zone, Instant now) {
   DK_TRY(check_backfill_request(job, request));
+  DK_TRY(check_first_step(reader, job, request));
   const Instant from = get_time(request.from());
   if (from > now) return invalid("from is in the future; a backfill runs only past times");
   model::Job in_the_past = job;

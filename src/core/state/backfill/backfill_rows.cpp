@@ -72,4 +72,26 @@ Result<BackfilledRuns> list_backfilled_runs(const store::Reader& reader, std::ui
   return runs;
 }
 
+Result<bool> is_pending_in_backfill(const store::Reader& reader, std::uint64_t uid, Instant time) {
+  DK_ASSIGN(const auto backfill, find_backfill(reader, uid));
+  DK_ASSIGN(const auto times, read_backfill_times(reader, uid));
+  const auto position = std::ranges::find(times, time);
+  return backfill && position != times.end() && position - times.begin() >= backfill->launched();
+}
+
+std::string pipeline_time_key(std::uint64_t uid, Instant time) {
+  return "y/t" + store::keys::ledger(uid, time).substr(1);
+}
+
+Result<std::set<Instant>> list_claimed_times(const store::Reader& reader, std::uint64_t uid) {
+  std::set<Instant> times;
+  DK_TRY(scan_prefix<store::PipelineTime>(
+      reader, "y/t" + store::keys::ledger_of(uid).substr(1),
+      [&times](std::string_view key, const store::PipelineTime& row) {
+        if (row.is_claimed()) times.insert(store::keys::ledger_instant(key.substr(2)));
+        return true;
+      }));
+  return times;
+}
+
 }  // namespace dkron::state

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -41,5 +43,13 @@ Result<std::vector<Instant>> read_backfill_times(const store::Reader& reader, st
 // By scheduled time.
 using BackfilledRuns = std::map<Instant, store::BackfilledRun>;
 Result<BackfilledRuns> list_backfilled_runs(const store::Reader& reader, std::uint64_t uid);
+
+// Whether the job's backfill has yet to launch the time.
+Result<bool> is_pending_in_backfill(const store::Reader& reader, std::uint64_t uid, Instant time);
+
+// Of the row store::PipelineTime.
+std::string pipeline_time_key(std::uint64_t uid, Instant time);
+// The times for which a resumed pipeline run has started the job, or has it marked as done.
+Result<std::set<Instant>> list_claimed_times(const store::Reader& reader, std::uint64_t uid);
 
 }  // namespace dkron::state

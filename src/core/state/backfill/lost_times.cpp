@@ -26,17 +26,15 @@ bool update_mark(const StartReport& report, Row* row) {
   return lost == 1;
 }
 
-// Whether a backfill or a replay has run the time, may have run it, or is about to.
+// Whether a backfill, a resume or a replay has run the time, may have run it, or is about to.
 Result<bool> is_taken_care_of(Txn& txn, std::uint64_t uid, Instant time) {
   DK_ASSIGN(const auto backfilled,
             txn.find<store::BackfilledRun>(store::keys::backfilled(uid, time)));
   if (backfilled && (work_of(*backfilled) != Work::NotStarted || !backfilled->has_no_start()))
     return true;
-  DK_ASSIGN(const auto backfill, find_backfill(txn.batch(), uid));
-  DK_ASSIGN(const auto times, read_backfill_times(txn.batch(), uid));
-  const auto position = std::ranges::find(times, time);
-  if (backfill && position != times.end() && position - times.begin() >= backfill->launched())
-    return true;
+  DK_ASSIGN(const bool is_pending, is_pending_in_backfill(txn.batch(), uid, time));
+  DK_ASSIGN(const auto resumed, txn.read<store::PipelineTime>(pipeline_time_key(uid, time)));
+  if (is_pending || resumed.is_claimed()) return true;
   DK_ASSIGN(const auto runs, list_runs(txn.batch(), uid, time.unix_nanos()));
   return std::ranges::any_of(runs, [time](const RunRecord& run) {
     return run.repeated_time == time && run.work != Work::NotStarted;
@@ -148,18 +146,20 @@ Result<void> review_restart(Txn& txn, const store::JobDefinition& definition,
 Result<Outcome> check_not_restarted(Txn& txn, const store::StartBackfillCommand& command) {
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   const store::BackfillRequest& request = command.request();
-  if (version < kUnstartedRunsVersion || !request.missed_only() || !request.include_may_have_run())
-    return Outcome{};
+  if (version < kUnstartedRunsVersion || !request.missed_only()) return Outcome{};
   const std::vector<Instant> times = decode_times(command.times());
-  bool is_outdated = false;
-  DK_TRY(scan_prefix<LedgerRow>(
-      txn.batch(), store::keys::ledger_of(command.uid()),
-      [&](std::string_view, const LedgerRow& row) {
-        const bool is_restarting = row.group() == 0 && row.reason() == LedgerRow::QUEUED;
-        is_outdated = (is_restarting || work_of(row) == Work::Started) &&
-                      std::ranges::binary_search(times, model::get_time(row.last()));
-        return !is_outdated;
-      }));
+  DK_ASSIGN(const auto claimed, list_claimed_times(txn.batch(), command.uid()));
+  bool is_outdated =
+      std::ranges::any_of(times, [&claimed](Instant time) { return claimed.contains(time); });
+  if (!is_outdated && request.include_may_have_run())
+    DK_TRY(scan_prefix<LedgerRow>(
+        txn.batch(), store::keys::ledger_of(command.uid()),
+        [&](std::string_view, const LedgerRow& row) {
+          const bool is_restarting = row.group() == 0 && row.reason() == LedgerRow::QUEUED;
+          is_outdated = (is_restarting || work_of(row) == Work::Started) &&
+                        std::ranges::binary_search(times, model::get_time(row.last()));
+          return !is_outdated;
+        }));
   if (!is_outdated) return Outcome{};
   return refuse(ErrorCode::Conflict, "a time of the backfill has just been started; try again");
 }

@@ -21,7 +21,7 @@ Result<void> review_restart(Txn& txn, const store::JobDefinition& definition,
                             const store::JobState& state, const StartRequest& request,
                             Verdict* verdict);
 
-// Refuses a backfill that was planned before one of its lost times was started again.
+// Refuses a backfill that was planned before one of its times was started again or resumed.
 Result<Outcome> check_not_restarted(Txn& txn, const store::StartBackfillCommand& command);
 
 }  // namespace dkron::state

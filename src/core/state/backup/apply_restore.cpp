@@ -11,7 +11,8 @@
 #include "core/state/backup/rules.h"
 #include "core/state/history/rules.h"
 #include "core/state/machine.h"
-#include "core/state/pipelines/pipeline_editor.h"
+#include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/version9/rules.h"
 #include "core/state/pools/rules.h"
 #include "core/state/runs/late_outcome.h"
 #include "core/state/runs/ledger_notes.h"
@@ -109,8 +110,7 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
     txn.put_state(rival.definition, waiting);
   }
   DK_TRY(close_group(txn, *definition, group, &*state));
-  DK_ASSIGN(auto pipeline, PipelineEditor::open(txn, root_of(group), now));
-  return pipeline ? pipeline->update_below(definition->name()) : Result<void>();
+  return version9::block_below(txn, root_of(group), definition->name(), now);
 }
 
 // A time that was queued in the snapshot may have run since.
@@ -222,8 +222,12 @@ Result<Outcome> apply_settle_restore(Txn& txn, const store::SettleRestoreCommand
   for (store::OpenGroup& group : groups)
     DK_TRY(lose_run(restored, std::move(group), get_time(command.now())));
   DK_TRY(abandon_backfills(restored, command.now(), "a snapshot restore"));
+  bool is_done = groups.size() < kRunsLostAtOnce;
+  if (is_done) {
+    DK_ASSIGN(is_done, end_restored_pipelines(restored, get_time(command.now())));
+  }
   DK_TRY(write_run_index(restored));
-  return accept(progress(groups.size() < kRunsLostAtOnce));
+  return accept(progress(is_done));
 }
 
 Result<Outcome> apply_finish_restore(Txn& txn, const store::FinishRestoreCommand& command) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
 
 namespace dkron::state {
 
@@ -25,6 +26,20 @@ Result<std::optional<FoundJob>> find_job_rows(const store::Reader& reader, std::
   if (!definition)
     return fail(ErrorCode::Corrupt, "store: job " + state->name() + " has no definition");
   return FoundJob{std::move(*definition), std::move(*state)};
+}
+
+Result<std::set<std::string>> with_ancestors(const store::Reader& reader,
+                                             std::vector<std::string> jobs) {
+  std::set<std::string> found(jobs.begin(), jobs.end());
+  while (!jobs.empty()) {
+    DK_ASSIGN(const auto job,
+              read_message<store::JobDefinition>(reader, store::keys::definition(jobs.back())));
+    jobs.pop_back();
+    for (const std::string& parent : model::parents_of(job)) {
+      if (found.insert(parent).second) jobs.push_back(parent);
+    }
+  }
+  return found;
 }
 
 }  // namespace dkron::state

@@ -3,7 +3,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "storage/store/store.h"
 #include "store.pb.h"
@@ -18,5 +20,9 @@ struct FoundJob {
 // One row without the other is an error. So it fails if the job is deleted between the two reads.
 Result<std::optional<FoundJob>> find_job_rows(const store::Reader& reader, const std::string& name);
 Result<std::optional<FoundJob>> find_job_rows(const store::Reader& reader, std::uint64_t uid);
+
+// The jobs and all jobs above them.
+Result<std::set<std::string>> with_ancestors(const store::Reader& reader,
+                                             std::vector<std::string> jobs);
 
 }  // namespace dkron::state

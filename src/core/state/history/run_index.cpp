@@ -49,7 +49,7 @@ RunSummary summarize_run(const std::string& job, const store::OpenGroup& run, In
     summary.set_wait_ns(summary.nodes().empty() ? wait : std::min(wait, summary.wait_ns()));
     summary.add_nodes(target.node());
   }
-  if (run.has_step()) *summary.mutable_pipeline() = root_of(run);
+  if (is_step(run)) *summary.mutable_pipeline() = root_of(run);
   return summary;
 }
 
@@ -79,16 +79,18 @@ RunSummary summarize_times(std::uint64_t uid, const std::string& job, const stor
       std::max<std::int64_t>(index_time(model::get_time(row.last())) - summary.time(), 0));
   const bool is_blocked =
       row.reason() == store::LedgerRow::BLOCKED || row.reason() == store::LedgerRow::PARENT_LOST;
+  const bool is_canceled = row.reason() == store::LedgerRow::CANCELED;
   summary.set_outcome(is_blocked                                  ? RunSummary::BLOCKED
+                      : is_canceled                               ? RunSummary::CANCELED
                       : may_have_run(row.reason())                ? RunSummary::UNKNOWN
                       : row.outcome() == store::LedgerRow::MISSED ? RunSummary::MISSED
                                                                   : RunSummary::SKIPPED);
-  if (is_blocked) summary.set_kind(store::OpenGroup::DEPENDENT);
+  if (is_blocked || is_canceled) summary.set_kind(store::OpenGroup::DEPENDENT);
   summary.set_reason(row.reason());
   summary.set_count(std::max(row.count(), 1U));
   summary.set_count_is_minimum(row.count_is_minimum());
   summary.set_blocked_by(row.blocked_by_job());
-  if (row.reason() == store::LedgerRow::BLOCKED)
+  if (row.reason() == store::LedgerRow::BLOCKED || is_canceled)
     summary.mutable_pipeline()->set_group(row.blocked_by());
   return summary;
 }

@@ -135,12 +135,14 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   }
   if (old_parents != model::parents_of(definition)) state.clear_blocked_by();
   if (command.is_restore()) merge_restored(command.restored(), &state);
-  adopt_failure_options(stored ? stored->definition : store::JobDefinition::default_instance(),
-                        definition, get_time(command.now()), &state);
+  const store::JobDefinition& before =
+      stored ? stored->definition : store::JobDefinition::default_instance();
+  adopt_failure_options(before, definition, get_time(command.now()), &state);
+  DK_TRY(note_dependency_edit(txn, before, definition));
   DK_TRY_RULE(move_to_pool(txn, stored ? stored->definition.pool() : "", definition.pool()));
   if (stored) DK_TRY(update_waiting(txn, stored->definition, definition, state));
   DK_TRY_RULE(move_to_key(txn, definition.uid(), old_key, definition.concurrency_key()));
-  if (state.is_queued() && old_key != definition.concurrency_key())
+  if (state.is_queued() && (old_key != definition.concurrency_key() || before.max_active_runs() != definition.max_active_runs()))
     DK_TRY(give_turns(txn, definition, &state));
   txn.put(keys::definition(definition.name()), definition);
   txn.put_state(definition, &state, true);
@@ -166,7 +168,7 @@ Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& comman
     return refuse(ErrorCode::Conflict,
                   "store: could not delete job with dependent jobs, delete children first");
   }
-  DK_TRY(cancel_steps(txn, found->state));
+  DK_TRY(end_deleted_steps(txn, found->state));
   DK_ASSIGN(const auto running, list_deleted_runs(txn, *found));
   DK_TRY(erase_job(txn, definition));
   for (const store::DeletedRun& run : running.list()) txn.publish(DeletedRunChanged{run, true});
@@ -176,6 +178,7 @@ Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& comman
 Result<void> erase_job(Txn& txn, const store::JobDefinition& definition) {
   const std::uint64_t uid = definition.uid();
   DK_TRY(remember_deleted_outcomes(txn, uid));
+  DK_TRY(note_dependency_edit(txn, definition, store::JobDefinition::default_instance()));
   for (const RowKind* kind : row_kinds()) {
     std::string key(kind->prefix);
     keys::append_u64(&key, uid);

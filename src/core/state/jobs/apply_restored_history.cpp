@@ -60,6 +60,9 @@ class HistoryCopier {
     if (kind == "y/p/") {
       auto run = parse_as<store::PipelineRun>(value);
       run.mutable_root()->set_uid(to_);
+      run.clear_graph_id();
+      run.clear_is_active();
+      run.clear_is_behind();
       return to_row_bytes(run);
     }
     if (kind == "y/s/") {
@@ -83,9 +86,10 @@ class HistoryCopier {
 };
 
 // The job has its own state and name rows, and no run of the snapshot still waits for a parent.
+// The IDs of its graphs are not those of this cluster, so the graphs are reconstructed.
 bool is_history_kind(const RowKind& kind) {
   return kind.owner != Owner::None && kind.prefix != "s/" && kind.prefix != "u/" &&
-         kind.prefix != "p/";
+         kind.prefix != "p/" && kind.prefix != "y/o/" && kind.prefix != "y/g/";
 }
 
 // Saving the job has decided its identity, its next time and when it must next succeed.
@@ -95,6 +99,10 @@ store::JobState with_archived_results(store::JobState saved, store::JobState arc
   archived.set_allocated_next(saved.release_next());
   archived.set_allocated_success_deadline(saved.release_success_deadline());
   archived.clear_is_success_overdue();
+  if (archived.has_pipelines()) {
+    archived.mutable_pipelines()->clear_active();
+    archived.mutable_pipelines()->clear_active_backfills();
+  }
   return archived;
 }
 

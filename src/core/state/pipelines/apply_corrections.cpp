@@ -1,8 +1,13 @@
 // What the real result of a lost attempt changes in a pipeline, when its run has already ended.
+#include <algorithm>
+#include <utility>
+
 #include "core/state/features.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/late_outcome.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/run_outcome.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -31,20 +36,31 @@ Result<void> record_forgone_children(Txn& txn, const store::DoneCommand& command
   return {};
 }
 
+// Its children keep their outcomes, because whoever looks after them knows only of the loss.
 Result<void> correct_step(Txn& txn, const store::Execution& lost, const store::DoneCommand& result,
                           store::RunSummary::Outcome outcome) {
-  store::Root root;
-  root.set_uid(lost.root_uid());
-  root.set_group(lost.root_group() != 0 ? lost.root_group() : lost.group());
-  const std::string key = step_key(root, lost.job_name());
-  DK_ASSIGN(auto step, txn.find<store::PipelineStep>(key));
-  if (!step || step->group() != lost.group()) return {};
-  step->set_outcome(outcome);
-  step->clear_reason();
-  *step->mutable_finished_at() = result.finished_at();
-  for (const auto& [name, value] : result.values()) (*step->mutable_values())[name] = value;
-  txn.put(key, *step);
-  return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kPipelineGraphVersion) return version9::correct_step(txn, lost, result, outcome);
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root_of(lost)));
+  const auto id = pipeline ? pipeline->graph().find(lost.job_name()) : std::nullopt;
+  if (!id) return {};
+  DK_ASSIGN(auto step, pipeline->step(*id));
+  const std::int64_t deciding = step.open_runs() > 0 ? step.deciding_group() : step.group();
+  if (deciding != lost.group() || !step.marked_by().empty()) return {};
+  DK_ASSIGN(const auto attempts, read_attempts(txn.batch(), result.uid(), lost.group()));
+  const bool is_success = outcome == store::RunSummary::SUCCESS;
+  // With several failed runs, this result does not speak for the others.
+  if (step.failed_runs() <= 1) {
+    step.set_outcome(outcome);
+    step.set_is_lost(!is_success && std::ranges::any_of(attempts, &store::Execution::lost));
+    step.set_never_started(std::ranges::all_of(attempts, &store::Execution::never_started));
+    step.clear_reason();
+    if (is_success) step.clear_is_replaced();
+  }
+  *step.mutable_finished_at() = result.finished_at();
+  for (const auto& [name, value] : result.values()) (*step.mutable_values())[name] = value;
+  DK_TRY(pipeline->put(*id, std::move(step)));
+  return save_and_advance(txn, &*pipeline, model::get_time(result.now()), id);
 }
 
 }  // namespace

@@ -1,58 +1,115 @@
-// Resuming a pipeline run: its first unsuccessful steps are triggered again, as by a parent.
+// Resuming a pipeline run, and marking one of its steps as done.
 #include <algorithm>
+#include <set>
+#include <utility>
 
-#include "core/state/history/run_index.h"
-#include "core/state/pipelines/pipeline_editor.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
+namespace {
+
+constexpr const char* kRunHasChanged =
+    "the pipeline run has just changed, or has been resumed by another request";
+
+// A command without a request lists steps that may have run only if the user has asked for them.
+ResumeRequest request_of(const store::ResumePipelineCommand& command) {
+  ResumeRequest request = command.request();
+  if (!command.has_request()) request.set_include_may_have_run(true);
+  return request;
+}
+
+bool is_as_planned(const store::ResumePipelineCommand& command, const store::PipelineRun& run,
+                   const ResumePlan& plan) {
+  return plan.refusal.empty() && std::ranges::equal(plan.jobs, command.jobs()) &&
+         (!plan.jobs.empty() || !command.request().marked_step().empty()) &&
+         (!command.has_request() || command.revision() == run.revision());
+}
+
+Result<void> record_resume(Txn& txn, const ResumePlan& plan, const std::string& by,
+                           Pipeline* pipeline) {
+  store::PipelineRun& run = pipeline->run();
+  run.set_revision(run.revision() + 1);
+  run.clear_finished_at();
+  if (!plan.jobs.empty() || !plan.following.empty()) {
+    run.clear_stop();
+    run.clear_canceled_by();
+  }
+  if (plan.jobs.empty()) return {};
+  run.set_resumes(run.resumes() + 1);
+  run.set_resumed_by(by);
+  txn.publish(PipelineChanged{run.job(), run.root().group(), PipelineChanged::Event::Resumed});
+  return pipeline->phase(kRootStep) == StepPhase::Requested ? claim_time(txn, run, true)
+                                                            : Result<void>();
+}
+
+// The job no longer needs attention for the run that a user has made up for.
+Result<void> record_mark(Txn& txn, const store::ResumePipelineCommand& command, StepId id,
+                         Pipeline* pipeline) {
+  DK_ASSIGN(auto step, pipeline->step(id));
+  step.set_marked_by(command.by().empty() ? "unknown" : command.by());
+  if (!step.has_finished_at()) *step.mutable_finished_at() = command.now();
+  DK_TRY(pipeline->put(id, step));
+  if (id == kRootStep) DK_TRY(claim_time(txn, pipeline->run(), true));
+  DK_TRY(show_blocked(txn, pipeline->run(), step.job(), ""));
+  DK_ASSIGN(auto job, txn.find_job(step.uid()));
+  if (!job || step.group() == 0 || job->state.status_group() != step.group()) return {};
+  job->state.set_status("success");
+  txn.put_state(job->definition, &job->state);
+  return {};
+}
+
+}  // namespace
 
 Result<void> prepare_resume_pipeline(const PrepareContext& context,
                                      store::ResumePipelineCommand* command) {
   model::set_time(command->mutable_now(), context.now);
   command->set_by(context.by);
+  if (!command->request().from_step().empty() && !command->request().marked_step().empty())
+    return invalid("a request cannot both mark a step and resume from one");
   DK_ASSIGN(const auto run, find_pipeline(context.reader, command->root()));
   if (!run) return fail(ErrorCode::NotFound, "the pipeline run is no longer kept");
-  DK_ASSIGN(const auto plan, plan_resume(context.reader, *run, context.now));
-  if (!plan.jobs.empty() && std::ranges::equal(plan.jobs, command->jobs())) return {};
-  return fail(ErrorCode::Conflict,
-              "the pipeline run has just changed, or has been resumed by another request");
+  DK_ASSIGN(const auto plan, plan_resume(context.reader, *run, context.now, request_of(*command)));
+  if (is_as_planned(*command, *run, plan)) return {};
+  return fail(ErrorCode::Conflict, kRunHasChanged);
 }
 
+// The leader has checked the jobs. If one is held or disabled since, its step is skipped.
 Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineCommand& command) {
-  const Instant now = model::get_time(command.now());
-  DK_ASSIGN(auto pipeline, PipelineEditor::open(txn, command.root(), now));
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kPipelineGraphVersion) return version9::apply_resume_pipeline(txn, command);
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), command.root()));
   if (!pipeline) return refuse(ErrorCode::NotFound, "the pipeline run is no longer kept");
-  store::PipelineRun& run = pipeline->run();
-  DK_ASSIGN(const auto plan, plan_resume(txn.batch(), run, now));
-  // No job has the uid 0, so the key cannot be that of a finished run.
-  store::FollowUp trigger;
-  trigger.set_group(index_time(now));
-  *trigger.mutable_root() = run.root();
-  *trigger.mutable_children() = command.jobs();
-  const std::string key = store::keys::follow_up(0, trigger.group());
-  DK_ASSIGN(const auto taken, txn.batch().get(key));
-  if (taken || plan.jobs.empty() || !std::ranges::equal(plan.jobs, command.jobs()))
-    return refuse(ErrorCode::Conflict, "the pipeline run has just changed");
-  run.set_resumes(run.resumes() + 1);
-  run.set_resumed_by(command.by());
-  std::vector<std::string> reset = plan.following;
-  reset.insert(reset.end(), plan.jobs.begin(), plan.jobs.end());
-  for (const std::string& name : reset) txn.batch().erase(step_key(run.root(), name));
-  for (const std::string& name : plan.jobs) {
-    DK_ASSIGN(auto job, txn.find_job(name));
-    if (!job) continue;
-    // A run that was recalled for an earlier, lost resume must not stand for this one.
-    DK_TRY(take_recalled_trigger(txn, run.root(), now, &job->state));
-    DK_TRY(pipeline->add_run(job->definition));
-  }
-  for (const std::string& name : reset) DK_TRY(pipeline->update_below(name));
-  DK_TRY(pipeline->save());
-  txn.put(key, trigger);
-  txn.publish(FollowUpOpened{std::move(trigger)});
-  return accept(run.root());
+  const PipelineGraph& graph = pipeline->graph();
+  const std::set<std::string_view> jobs(command.jobs().begin(), command.jobs().end());
+  const auto find_obstacle = [&](StepId id) -> Result<std::string> {
+    return jobs.contains(graph[id].job()) ? "" : "it was not requested";
+  };
+  DK_ASSIGN(const auto plan,
+            reopen_steps(txn.batch(), {request_of(command), find_obstacle}, &*pipeline));
+  if (!is_as_planned(command, pipeline->run(), plan))
+    return refuse(ErrorCode::Conflict, kRunHasChanged);
+  DK_TRY(record_resume(txn, plan, command.by(), &*pipeline));
+  if (const auto marked = graph.find(command.request().marked_step()))
+    DK_TRY(record_mark(txn, command, *marked, &*pipeline));
+  DK_TRY(save_and_advance(txn, &*pipeline, model::get_time(command.now())));
+  return accept(command.root());
+}
+
+Result<bool> resume_with_run(Txn& txn, StepId id, const store::OpenGroup& run, Pipeline* pipeline) {
+  if (!is_unsuccessful(pipeline->phase(id))) return false;
+  const auto find_obstacle = [id](StepId other) -> Result<std::string> {
+    return other == id ? "" : "it was not requested";
+  };
+  Pipeline resumed = *pipeline;
+  DK_ASSIGN(const auto plan,
+            reopen_steps(txn.batch(), {{}, find_obstacle, id, run.is_recalled()}, &resumed));
+  if (plan.jobs.empty()) return false;
+  *pipeline = std::move(resumed);
+  DK_TRY(record_resume(txn, plan, run.is_recalled() ? "unknown" : "a replay", pipeline));
+  return true;
 }
 
 }  // namespace dkron::state

@@ -1,140 +1,135 @@
-// How the start and the end of a run change its pipeline run.
+// How the start and the end of a run change its step.
 #include <algorithm>
-#include <array>
+#include <utility>
 
-#include "core/state/backfill/backfill_rows.h"
-#include "core/state/history/run_index.h"
-#include "core/state/machine.h"
-#include "core/state/pipelines/pipeline_editor.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/step_context.h"
+#include "core/state/pipelines/version9/rules.h"
+#include "core/state/runs/no_start.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/run_outcome.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
 namespace {
 
+using store::LedgerRow;
 using store::RunSummary;
 
-// For each root, and as many again for its backfills. Unfinished ones are always kept.
-constexpr int kKeptPipelineRuns = 100;
-constexpr std::uint64_t kPipelineRunsPerTrim = 16;
+Result<bool> has_graphs(Txn& txn) {
+  return txn.cluster_version().map([](ClusterVersion v) { return v >= kPipelineGraphVersion; });
+}
 
-Result<void> trim_pipeline_runs(Txn& txn, std::uint64_t uid) {
-  DK_ASSIGN(auto runs, list_messages<store::PipelineRun>(txn.batch(), pipelines_of(uid)));
-  std::ranges::reverse(runs);
-  std::array<int, 2> counts{};
-  for (const store::PipelineRun& run : runs) {
-    if (++counts.at(run.is_backfill() ? 1 : 0) <= kKeptPipelineRuns || run.open_runs() > 0)
-      continue;
-    const std::string steps = step_key(run.root(), "");
-    txn.batch().erase_range(steps, store::keys::end_of(steps));
-    txn.batch().erase(pipeline_key(run.root()));
+// Of several runs of one step, the one with the highest rank gives the outcome.
+int rank_of_end(const store::PipelineStep& end) {
+  if (end.outcome() == RunSummary::WAITING) return 0;
+  // Another run of the same step may be the reason.
+  if (end.is_replaced() || end.reason() == LedgerRow::CONCURRENCY ||
+      end.reason() == LedgerRow::RESTORED)
+    return 1;
+  if (end.outcome() == RunSummary::SUCCESS) return 2;
+  return end.reason() != LedgerRow::NONE ? 3 : 4;
+}
+
+// `end` describes the run that has ended, as if it were the step's only one.
+Result<void> close_step_run(Txn& txn, const store::PipelineStep& end, Instant now, StepId id,
+                            Pipeline* pipeline) {
+  DK_ASSIGN(auto step, pipeline->step(id));
+  step.set_open_runs(std::max(step.open_runs(), 1U) - 1);
+  if (phase_of(end) == StepPhase::Succeeded) step.set_succeeded_runs(step.succeeded_runs() + 1);
+  if (phase_of(end) == StepPhase::Failed) step.set_failed_runs(step.failed_runs() + 1);
+  if (rank_of_end(end) >= rank_of_end(step) && (end.is_lost() || !step.is_lost())) {
+    step.set_outcome(end.outcome());
+    step.set_reason(end.reason());
+    step.set_is_replaced(end.is_replaced());
+    step.set_is_lost(end.is_lost());
+    step.set_never_started(end.never_started());
+    step.set_deciding_group(end.group());
   }
-  return {};
+  if (end.group() != 0) *step.mutable_values() = end.values();
+  if (step.open_runs() == 0) step.set_group(step.deciding_group());
+  model::set_time(step.mutable_finished_at(), now);
+  if (id == kRootStep && step.never_started() && pipeline->run().resumes() > 0)
+    DK_TRY(claim_time(txn, pipeline->run(), false));
+  store::Root ended;
+  ended.set_uid(step.uid());
+  ended.set_group(end.group());
+  DK_TRY(pipeline->put(id, std::move(step)));
+  return save_and_advance(txn, pipeline, now, id, ended);
 }
 
-Result<void> create_pipeline_run(Txn& txn, const store::OpenGroup& root, store::JobState* state) {
-  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  DK_ASSIGN(const auto stored, find_pipeline(txn.batch(), root_of(root)));
-  if (version < 9 || stored) return {};
-  store::PipelineRun run;
-  if (root.kind() == store::OpenGroup::BACKFILL) {
-    DK_ASSIGN(const auto backfill, find_backfill(txn.batch(), root.uid()));
-    if (!backfill || !backfill->request().include_dependents() || root.is_recalled()) return {};
-    run.set_is_backfill(true);
-    run.set_backfill_id(backfill->id());
+// A replay gets what the execution got. It returns the pipeline run that it continues, if any.
+Result<std::optional<Pipeline>> prepare_replay(Txn& txn, const store::JobDefinition& definition,
+                                               store::OpenGroup* run) {
+  DK_ASSIGN(const auto replayed, find_replayed_step(txn.batch(), definition, run->repeats()));
+  if (replayed.context) {
+    *run->mutable_step() = *replayed.context;
+    run->mutable_step()->set_is_detached(true);
   }
-  *run.mutable_root() = root_of(root);
-  run.set_job(state->name());
-  run.set_lacks_inputs(root.lacks_inputs());
-  if (root.has_scheduled_at()) *run.mutable_scheduled_at() = root.scheduled_at();
-  if (root.has_inputs()) *run.mutable_inputs() = root.inputs();
-  state->set_pipeline_runs(state->pipeline_runs() + 1);
-  if (state->pipeline_runs() % kPipelineRunsPerTrim == 0)
-    DK_TRY(trim_pipeline_runs(txn, root.uid()));
-  txn.put(pipeline_key(run.root()), run);
-  return {};
+  if (!replayed.root) return std::nullopt;
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), *replayed.root));
+  const auto id = pipeline ? pipeline->graph().find(definition.name()) : std::nullopt;
+  if (!id) return std::nullopt;
+  DK_ASSIGN(const bool is_resumed, resume_with_run(txn, *id, *run, &*pipeline));
+  if (!is_resumed) return std::nullopt;
+  *run->mutable_root() = *replayed.root;
+  return pipeline;
 }
 
-template <class Map>
-void merge_values(const Map& added, Map* values) {
-  for (const auto& [name, value] : added) (*values)[name] = value;
-}
-
-Result<void> receive_values(Txn& txn, const store::JobDefinition& definition,
-                            store::OpenGroup* run) {
-  if (!run->has_step()) return {};
-  for (const std::string& name : model::parents_of(definition)) {
-    DK_ASSIGN(const auto parent, txn.read<store::PipelineStep>(step_key(root_of(*run), name)));
-    merge_values(parent.values(), run->mutable_step()->mutable_received());
+Result<std::optional<Pipeline>> find_or_create_pipeline(Txn& txn,
+                                                        const store::JobDefinition& definition,
+                                                        store::JobState* state,
+                                                        store::OpenGroup* run) {
+  if (!run->repeats().empty()) {
+    DK_ASSIGN(auto continued, prepare_replay(txn, definition, run));
+    if (continued) return continued;
   }
-  return {};
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root_of(*run)));
+  if (pipeline || run->has_root() || state->dependent_jobs().empty()) return pipeline;
+  return create_pipeline(txn, definition, *run, state);
 }
 
-// Records that a run of `parent` has ended as `child` needs it. Returns whether it was the last.
-Result<bool> gather(Txn& txn, const store::JobDefinition& child, const std::string& parent,
-                    const store::Root& root) {
-  if (!needs_all(child)) return true;
-  const std::string key = store::keys::gathering(child.uid(), root.uid(), root.group());
-  DK_ASSIGN(auto stored, txn.find<store::Gathering>(key));
-  store::Gathering gathering = stored.value_or(store::Gathering());
-  std::set<std::string> there(gathering.parents().begin(), gathering.parents().end());
-  there.insert(parent);
-  const bool is_whole = std::all_of(child.parents().begin(), child.parents().end(),
-                                    [&there](const auto& name) { return there.count(name) != 0; });
-  if (is_whole) {
-    txn.batch().erase(key);
-    return true;
+// Counts a run that no trigger has announced: that of a root, a replay, or one of the lost servers.
+Result<void> add_untriggered_run(Txn& txn, const store::OpenGroup& run, StepId id,
+                                 store::JobState* state, Pipeline* pipeline) {
+  if (run.is_recalled()) DK_TRY(resume_with_run(txn, id, run, pipeline));
+  const StepPhase phase = pipeline->phase(id);
+  // If a trigger is still to come, the row that the recall has left will have it skipped.
+  const bool expects_trigger =
+      is_open(phase) || (run.is_recalled() && pipeline->graph().is_repeating(id) &&
+                         phase != StepPhase::Requested && !pipeline->has(id, StepFlag::Done));
+  if (!expects_trigger) {
+    DK_TRY(take_recalled_trigger(txn, root_of(run), Instant::from_unix_nanos(run.group()), state));
+    pipeline->reset(id, StepPhase::Waiting);
   }
-  gathering.mutable_parents()->Assign(there.begin(), there.end());
-  txn.put(key, gathering);
-  if (stored) return false;
-  // Those that will never be complete, because a parent failed, make room for new ones.
-  std::vector<std::string> all;
-  const std::string rows = store::keys::gatherings_of(child.uid());
-  DK_TRY(txn.batch().scan(rows, store::keys::end_of(rows), [&all](std::string_view found, auto) {
-    all.emplace_back(found);
-    return true;
-  }));
-  if (all.size() > kGatherings) txn.batch().erase(all.front());
-  return false;
+  DK_ASSIGN(auto step, pipeline->step(id));
+  DK_ASSIGN(const std::uint32_t triggers, pipeline->count_triggers(id));
+  if (!expects_trigger) step.set_triggers(triggers);
+  step.set_open_runs(step.open_runs() + 1);
+  return pipeline->put(id, std::move(step));
 }
 
-// After a resume, the steps decide. So they do in a backfill, which would displace the gatherings
-// of regular runs. A job that has a run is not started again.
-Result<bool> is_triggered(Txn& txn, PipelineEditor* pipeline, const store::JobDefinition& child,
-                          const std::string& parent, const store::Root& root) {
-  if (pipeline == nullptr || (pipeline->run().resumes() == 0 && !pipeline->run().is_backfill()))
-    return gather(txn, child, parent, root);
-  DK_ASSIGN(const auto step, pipeline->read(child.name()));
-  DK_ASSIGN(const auto verdict, judge_step(txn.batch(), pipeline->run(), child));
-  return verdict.outcome == RunSummary::RUNNING && step.open_runs() == 0 && step.group() == 0;
-}
-
-Result<void> trigger_children(Txn& txn, PipelineEditor* pipeline, const store::JobState& state,
-                              const store::OpenGroup& run) {
-  const bool has_succeeded = outcome_of(run) == RunSummary::SUCCESS;
-  store::FollowUp follow_up;
-  *follow_up.mutable_root() = root_of(run);
-  for (const std::string& name : state.dependent_jobs()) {
-    DK_ASSIGN(const auto child, txn.find<store::JobDefinition>(store::keys::definition(name)));
-    if (!child || !follows(*child, has_succeeded)) continue;
-    if (name == state.name()) {  // Its trigger would be taken for the turn of a queued run.
-      DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-      if (version >= kStartRulesVersion) continue;
-    }
-    DK_ASSIGN(const bool starts,
-              is_triggered(txn, pipeline, *child, state.name(), follow_up.root()));
-    if (starts) follow_up.add_children(name);
-    // Only a damaged state has a job that is its own child. Its trigger has no root.
-    if (starts && pipeline != nullptr && name != state.name()) DK_TRY(pipeline->add_run(*child));
+// What made the job need attention is out of date.
+void forget_earlier_runs(const store::OpenGroup& run, store::JobState* state) {
+  if (run.kind() == store::OpenGroup::BACKFILL) return;
+  state->clear_blocked_by();
+  state->clear_blocked_run();
+  if (state->has_pipelines() &&
+      (root_of(run).uid() != run.uid() || state->dependent_jobs().empty())) {
+    state->mutable_pipelines()->clear_failed_run();
+    state->mutable_pipelines()->clear_failed_step();
   }
-  if (follow_up.children().empty()) return {};
-  follow_up.set_uid(run.uid());
-  follow_up.set_group(run.group());
-  follow_up.set_job_name(state.name());
-  txn.put(store::keys::follow_up(run.uid(), run.group()), follow_up);
-  txn.publish(FollowUpOpened{std::move(follow_up)});
+}
+
+// A backfill makes up for the missed time, or the pipeline run, in which the job was blocked.
+Result<void> unblock_by_backfill(Txn& txn, const store::PipelineRun& run, store::JobState* state) {
+  if (!run.is_backfill() || state->blocked_by().empty()) return {};
+  store::Root blocking = run.root();
+  blocking.set_group(state->blocked_run());
+  DK_ASSIGN(const auto earlier, txn.read<store::PipelineRun>(pipeline_key(blocking)));
+  if (earlier.superseded_by() != 0 ||
+      Instant::from_unix_nanos(state->blocked_run()) == model::get_time(run.scheduled_at()))
+    state->clear_blocked_by();
   return {};
 }
 
@@ -142,105 +137,104 @@ Result<void> trigger_children(Txn& txn, PipelineEditor* pipeline, const store::J
 
 Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
                         store::OpenGroup* run) {
-  if (run->kind() != store::OpenGroup::BACKFILL) {
-    state->clear_blocked_by();
-    state->clear_blocked_run();
-  }
-  const bool has_children = !state->dependent_jobs().empty();
-  if (!run->has_root() && !has_children) return {};
-  if (!run->has_root()) DK_TRY(create_pipeline_run(txn, *run, state));
-  DK_ASSIGN(auto pipeline,
-            PipelineEditor::open(txn, root_of(*run), Instant::from_unix_nanos(run->group())));
-  if (!pipeline) return {};
-  // The trigger of a recalled run is still to come, and is then skipped.
-  DK_ASSIGN(const auto triggered, pipeline->read(definition.name()));
-  if (triggered.open_runs() == 0 || run->is_recalled()) DK_TRY(pipeline->add_run(definition));
-  DK_ASSIGN(auto step, pipeline->read(definition.name()));
+  forget_earlier_runs(*run, state);
+  if (!run->has_root() && state->dependent_jobs().empty() && run->repeats().empty()) return {};
+  DK_ASSIGN(const bool is_current, has_graphs(txn));
+  if (!is_current) return version9::begin_step(txn, definition, state, run);
+  DK_ASSIGN(auto pipeline, find_or_create_pipeline(txn, definition, state, run));
+  const auto id = pipeline ? pipeline->graph().find(definition.name()) : std::nullopt;
+  if (!id) return {};
+  const bool was_triggered = is_open(pipeline->phase(*id)) && !run->is_recalled();
+  if (!was_triggered) DK_TRY(add_untriggered_run(txn, *run, *id, state, &*pipeline));
+  DK_TRY(unblock_by_backfill(txn, pipeline->run(), state));
+  DK_ASSIGN(auto step, pipeline->step(*id));
   step.set_uid(definition.uid());
   step.set_group(run->group());
-  pipeline->put(step);
-
-  const store::PipelineRun& whole = pipeline->run();
-  const bool is_root = whole.root().uid() == definition.uid();
-  store::OpenGroup::Step& context = *run->mutable_step();
-  context.set_has_children(has_children);
-  if (whole.has_scheduled_at()) *context.mutable_scheduled_at() = whole.scheduled_at();
-  if (whole.has_scheduled_at() && (is_root || whole.is_backfill()))
-    *run->mutable_scheduled_at() = whole.scheduled_at();
-  if (is_root && whole.has_inputs()) *run->mutable_inputs() = whole.inputs();
-  DK_TRY(receive_values(txn, definition, run));
-  return pipeline->save();
+  if (run->has_step()) {  // A replay.
+    run->mutable_step()->clear_is_detached();
+    run->mutable_step()->set_has_children(!pipeline->graph().children(*id).empty());
+  } else {
+    DK_ASSIGN(*step.mutable_warning(), add_step_context(*pipeline, *id, definition, run));
+  }
+  DK_TRY(pipeline->put(*id, std::move(step)));
+  if (was_triggered && pipeline->run().is_active()) return pipeline->write(txn.batch());
+  const Instant now = Instant::from_unix_nanos(run->group());
+  return save_and_advance(txn, &*pipeline, now, run->has_root() ? std::nullopt : id);
 }
 
 // A run can be recalled before the results of its parents have arrived.
 Result<void> retry_step(Txn& txn, const store::JobDefinition& definition, store::OpenGroup* run) {
-  return run->is_recalled() ? receive_values(txn, definition, run) : Result<void>();
+  if (!run->is_recalled() || !run->has_step()) return {};
+  DK_ASSIGN(const bool is_current, has_graphs(txn));
+  if (!is_current) return version9::receive_values(txn, definition, run);
+  DK_ASSIGN(const auto pipeline, Pipeline::find(txn.batch(), root_of(*run)));
+  const auto id = pipeline ? pipeline->graph().find(definition.name()) : std::nullopt;
+  if (id) DK_TRY(add_step_context(*pipeline, *id, definition, run));
+  return {};
 }
 
 Result<void> end_step(Txn& txn, const EndedRun& ended) {
-  const store::JobState& state = ended.state;
   const store::OpenGroup& run = ended.run;
-  if (run.is_reopened() || (!run.has_step() && state.dependent_jobs().empty())) return {};
-  DK_ASSIGN(auto pipeline, PipelineEditor::open(txn, root_of(run), end_time(txn, state)));
-  if (!pipeline || !run.has_step())
-    return speaks_for_job(run) ? trigger_children(txn, nullptr, state, run) : Result<void>();
-  DK_ASSIGN(auto step, pipeline->read(state.name()));
-  // Of several runs of one step, a failure counts. A replaced run triggers no children.
-  const bool has_failed =
-      step.outcome() == RunSummary::FAILED || step.outcome() == RunSummary::PARTIALLY_FAILED;
-  if (!has_failed) step.set_outcome(run.is_replaced() ? RunSummary::CANCELED : outcome_of(run));
-  step.clear_reason();
-  if (step.open_runs() <= 1) step.set_group(run.group());
-  step.set_is_replaced(run.is_replaced());
-  *step.mutable_values() = run.step().produced();
-  pipeline->end_run(std::move(step));
-  if (!run.is_replaced()) DK_TRY(trigger_children(txn, &*pipeline, state, run));
-  DK_TRY(pipeline->update_below(state.name()));
-  return pipeline->save();
+  if (run.is_reopened() || (!run.has_step() && ended.state.dependent_jobs().empty())) return {};
+  DK_ASSIGN(const bool is_current, has_graphs(txn));
+  // A run that began before its job had children, or before version 9, has no pipeline run.
+  if (!is_current || !run.has_step()) return version9::end_step(txn, ended);
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root_of(run)));
+  const auto id = pipeline ? pipeline->graph().find(ended.state.name()) : std::nullopt;
+  if (!id) return {};
+  store::PipelineStep end;
+  end.set_group(run.group());
+  end.set_outcome(run.is_replaced() ? RunSummary::CANCELED : outcome_of(run));
+  end.set_is_replaced(run.is_replaced());
+  if (end.outcome() != RunSummary::SUCCESS) {
+    // A lost attempt is no longer counted once its node has reported that it started.
+    DK_ASSIGN(const auto attempts, read_attempts(txn.batch(), run.uid(), run.group()));
+    end.set_is_lost(run.lost_attempts() > 0 ||
+                    std::ranges::any_of(attempts, &store::Execution::lost));
+    end.set_never_started(!end.is_lost() && (run.targets().empty() || no_start_of(run)));
+  }
+  *end.mutable_values() = run.step().produced();
+  return close_step_run(txn, end, ended.end, *id, &*pipeline);
 }
 
 Result<void> skip_step(Txn& txn, const store::Root& root, const std::string& job,
-                       store::LedgerRow::Reason reason, Instant now) {
-  DK_ASSIGN(auto pipeline, PipelineEditor::open(txn, root, now));
-  if (!pipeline) return {};
-  DK_ASSIGN(auto step, pipeline->read(job));
+                       LedgerRow::Reason reason, Instant now) {
+  DK_ASSIGN(const bool is_current, has_graphs(txn));
+  if (!is_current)
+    return version9::skip_step(txn, root, job,
+                               reason == LedgerRow::DELETED ? LedgerRow::NONE : reason, now);
+  DK_ASSIGN(const auto step, txn.read<store::PipelineStep>(step_key(root, job)));
   if (step.open_runs() == 0) return {};
-  if (step.outcome() == RunSummary::WAITING && step.open_runs() == 1) {
-    step.set_outcome(reason == store::LedgerRow::NONE ? RunSummary::CANCELED : RunSummary::SKIPPED);
-    step.set_reason(reason);
-    step.set_is_replaced(reason == store::LedgerRow::SUPERSEDED);
-    step.clear_group();
-  }
-  pipeline->end_run(std::move(step));
-  DK_TRY(pipeline->update_below(job));
-  return pipeline->save();
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root));
+  const auto id = pipeline ? pipeline->graph().find(job) : std::nullopt;
+  if (!id) return {};
+  store::PipelineStep end;
+  end.set_job(job);
+  end.set_uid(step.uid());
+  end.set_reason(reason == LedgerRow::NONE ? LedgerRow::CANCELED : reason);
+  end.set_outcome(end.reason() == LedgerRow::CANCELED ? RunSummary::CANCELED : RunSummary::SKIPPED);
+  end.set_is_replaced(reason == LedgerRow::SUPERSEDED);
+  end.set_is_lost(reason == LedgerRow::DELETED && step.group() != 0);
+  end.set_never_started(!may_have_run(end));
+  if (pipeline->run().is_backfill() && !may_have_run(reason))
+    DK_TRY(record_unstarted_step(txn, pipeline->run(), end, now));
+  return close_step_run(txn, end, now, *id, &*pipeline);
 }
 
-Result<void> cancel_steps(Txn& txn, const store::JobState& state) {
-  const auto cancel = [&](const store::Root& root, std::int64_t time) {
-    return skip_step(txn, root, state.name(), store::LedgerRow::NONE,
-                     Instant::from_unix_nanos(time));
+Result<void> end_deleted_steps(Txn& txn, const store::JobState& state) {
+  const auto skip = [&](const store::Root& root, std::int64_t time) {
+    return skip_step(txn, root, state.name(), LedgerRow::DELETED, Instant::from_unix_nanos(time));
   };
   DK_ASSIGN(const auto runs, groups_to_outlive(txn, state));
   for (const store::OpenGroup& run : runs) {
-    if (run.has_step() && !run.is_reopened()) DK_TRY(cancel(root_of(run), run.group()));
+    if (run.has_step() && !run.is_reopened()) DK_TRY(skip(root_of(run), run.group()));
   }
-  return state.has_queued_root() ? cancel(state.queued_root(), state.queued_root().group())
-                                 : Result<void>();
-}
-
-Result<void> cancel_backfill_steps(Txn& txn, const store::CancelRunsCommand& command) {
-  store::CancelRunsCommand cancel = command;
-  DK_ASSIGN(const auto runs,
-            list_messages<store::PipelineRun>(txn.batch(), pipelines_of(cancel.uid())));
-  for (const store::PipelineRun& run : runs) {
-    if (run.backfill_id() == 0) continue;
-    DK_ASSIGN(const auto steps, list_steps(txn.batch(), run.root()));
-    for (const store::PipelineStep& step : steps) {
-      cancel.set_uid(step.uid());
-      cancel.set_group(step.group());
-      if (step.open_runs() > 0 && step.group() != 0) DK_TRY(apply_cancel_runs(txn, cancel));
-    }
+  if (state.has_queued_root()) DK_TRY(skip(state.queued_root(), state.queued_root().group()));
+  DK_ASSIGN(const bool is_current, has_graphs(txn));
+  if (!is_current) return {};
+  DK_ASSIGN(const auto turns, read_turns(txn.batch(), state.uid()));
+  for (const store::FollowUp& turn : turns) {
+    if (turn.has_queued_root()) DK_TRY(skip(turn.queued_root(), turn.queued_root().group()));
   }
   return {};
 }

@@ -60,11 +60,14 @@ Result<void> record_unstarted(Txn& txn, const store::DependentRunCommand& comman
   const bool had_turn = request.turn_ticket != 0;
   const bool is_reported = !may_have_run(reason) && !(had_turn && is_queued);
   if (!is_queued && !lacks_node(reason)) DK_TRY(skip_trigger(txn, trigger, state.name(), reason));
+  const Holder holder =
+      reason == LedgerRow::CANCELED ? Holder{"", trigger.root->group()} : verdict.holder;
   // The ledger of a job that has got a schedule since must stay in the order of its times.
-  if (is_reported && !had_turn && !is_queued && !state.has_next())
+  if (is_reported && (!had_turn || trigger.pipeline) && !is_queued && !state.has_next())
     DK_TRY(add_skipped_child(txn, Instant::from_unix_nanos(command.group()), command.now(), reason,
-                             verdict.holder, &state));
-  if (had_turn && !is_queued) DK_TRY(give_turns(txn, definition, &state));
+                             holder, &state));
+  if (had_turn && (!is_queued || waits_for_active_run(definition, state)))
+    DK_TRY(give_turns(txn, definition, &state));
   txn.put_state(definition, &state);
   const Instant due = request.kind == RunKind::Queued ? request.time : Instant();
   if (is_reported) txn.publish(InstantsSkipped{state.uid(), state.name(), reason, 1, due, due});
@@ -77,8 +80,9 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   DK_ASSIGN(auto trigger, take_trigger(txn, command));
   if (!trigger) return refuse(ErrorCode::Conflict, "the dependent job has already been started");
   DK_ASSIGN(auto job, txn.find_job(command.name()));
-  if (!job) {
-    DK_TRY(skip_trigger(txn, *trigger, command.name(), LedgerRow::NONE));
+  if (!job || (trigger->pipeline &&
+               !trigger->pipeline->graph().is_job_of(trigger->step, job->definition))) {
+    DK_TRY(skip_trigger(txn, *trigger, command.name(), LedgerRow::DELETED));
     return accept_launch(LedgerRow::DISABLED, 0);
   }
   auto& [definition, state] = *job;

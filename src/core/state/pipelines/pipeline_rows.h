@@ -1,11 +1,9 @@
-// The rows of pipeline runs, and what follows from them for a job that has not run.
+// The rows of pipeline runs.
 // Reads the disk: worker threads and the Raft thread only.
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -16,18 +14,24 @@
 
 namespace dkron::state {
 
+inline constexpr std::string_view kPipelineCountersKey = "y/counters";
+inline constexpr std::string_view kActiveRunRows = "y/o/";
+
 std::string pipelines_of(std::uint64_t uid);
 std::string pipeline_key(const store::Root& root);
 // With an empty name, the prefix of all steps.
 std::string step_key(const store::Root& root, const std::string& job);
+std::string graph_key(std::uint64_t root_uid, std::uint64_t id);
+std::string active_runs_of(std::uint64_t uid);
+std::string active_run_key(const store::Root& root);
 
 Result<std::optional<store::PipelineRun>> find_pipeline(const store::Reader& reader,
                                                         const store::Root& root);
+// The latest one for the scheduled time. It finds none from before cluster version 10.
+Result<std::optional<store::PipelineRun>> find_pipeline_at(const store::Reader& reader,
+                                                           std::uint64_t uid, Instant time);
 Result<std::vector<store::PipelineStep>> list_steps(const store::Reader& reader,
                                                     const store::Root& root);
-// The jobs and all jobs above them.
-Result<std::set<std::string>> with_ancestors(const store::Reader& reader,
-                                             std::vector<std::string> jobs);
 
 // Whether the job waits for several parents, rather than following each.
 bool needs_all(const store::JobDefinition& definition);
@@ -36,21 +40,19 @@ bool follows(const store::JobDefinition& child, bool has_succeeded);
 // Whether the step has ended, and has neither succeeded nor turned out to be unnecessary.
 bool is_unsuccessful(const store::PipelineStep& step);
 
-struct StepVerdict {
-  // RUNNING if the job may start; else WAITING, BLOCKED or NOT_NEEDED.
-  store::RunSummary::Outcome outcome = store::RunSummary::RUNNING;
-  std::string cause{};  // See PipelineStep.blocked_by.
-};
-// By the steps of the job's parents.
-Result<StepVerdict> judge_step(const store::Reader& reader, const store::PipelineRun& run,
-                               const store::JobDefinition& job);
+bool is_canceled(const store::PipelineRun& run);
+// Of an execution that has a root_uid.
+store::Root root_of(const store::Execution& execution);
 
-struct ResumePlan {
-  std::vector<std::string> jobs;               // That start again.
-  std::vector<std::string> following;          // Unsuccessful steps that wait for those.
-  std::map<std::string, std::string> stopped;  // That cannot start now, with the reason.
+// A row of the index of unfinished pipeline runs.
+struct ActiveRun {
+  enum class Kind : char { Regular = 'r', CatchUp = 'c', Backfill = 'b' };  // The row's value.
+  store::Root root;
+  Kind kind = Kind::Regular;
 };
-Result<ResumePlan> plan_resume(const store::Reader& reader, const store::PipelineRun& run,
-                               Instant now);
+ActiveRun::Kind kind_of(const store::PipelineRun& run);
+// The oldest ones with this prefix, and at most model::kActiveRunsLimit.
+Result<std::vector<ActiveRun>> list_active_runs(const store::Reader& reader,
+                                                const std::string& prefix);
 
 }  // namespace dkron::state

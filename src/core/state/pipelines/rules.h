@@ -1,35 +1,97 @@
-// The apply rules of pipeline runs. Below cluster version 9, they only trigger children.
+// The apply rules of pipeline runs.
+//
+// A hook only records what has happened to one step, because its caller holds copies of rows. What
+// follows for other steps and jobs is done by advance_pipelines(), when the command is complete.
+// Below cluster version 10, the rules in version9/ apply instead.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 
-#include "core/state/pipelines/pipeline_rows.h"
+#include "backfill.pb.h"
+#include "core/state/pipelines/resume_plan.h"
 #include "core/state/subject.h"
 #include "core/state/txn.h"
 
 namespace dkron::state {
 
+// apply_create.cpp
+// The pipeline run of a root's new run. Nullopt if it is a backfill run without dependents.
+Result<std::optional<Pipeline>> create_pipeline(Txn& txn, const store::JobDefinition& definition,
+                                                const store::OpenGroup& root,
+                                                store::JobState* state);
+Result<void> begin_backfill_at_step(Txn& txn, const store::Backfill& backfill,
+                                    const store::BackfillRunCommand& command);
+// Later runs get new graphs if the dependencies differ. A job that does not exist has none.
+Result<void> note_dependency_edit(Txn& txn, const store::JobDefinition& before,
+                                  const store::JobDefinition& after);
+// Whether the run's root stands for its scheduled time, which is then no longer missed.
+Result<void> claim_time(Txn& txn, const store::PipelineRun& run, bool is_claimed);
+
+// apply_steps.cpp
 // Makes a new run a step of its root's pipeline run, or the root of a new one if the job has
 // children. The caller writes the state and the run.
 Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
                         store::OpenGroup* run);
 Result<void> retry_step(Txn& txn, const store::JobDefinition& definition, store::OpenGroup* run);
-// Records the end of the run, and triggers the children that follow it.
 Result<void> end_step(Txn& txn, const EndedRun& ended);
-// The job was triggered, but does not run. Without a reason, it counts as canceled.
+// The job was triggered, but does not run.
 Result<void> skip_step(Txn& txn, const store::Root& root, const std::string& job,
                        store::LedgerRow::Reason reason, Instant now);
 // For a job that is about to be deleted.
-Result<void> cancel_steps(Txn& txn, const store::JobState& state);
-Result<void> cancel_backfill_steps(Txn& txn, const store::CancelRunsCommand& command);
+Result<void> end_deleted_steps(Txn& txn, const store::JobState& state);
+
+// apply_corrections.cpp
 // The real result of a lost attempt has arrived after its run ended. No children follow.
 Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
                               const store::DoneCommand& result, const store::Execution& row);
 
+// apply_advance.cpp
+// Stores the run, and has it advanced below `changed`, or else as a whole. `ended` is the run of
+// that step which has ended, if any.
+Result<void> save_and_advance(Txn& txn, Pipeline* pipeline, Instant now,
+                              std::optional<StepId> changed = {}, const store::Root& ended = {});
+Result<void> advance_pipelines(Txn& txn);
+Result<Outcome> apply_advance_pipeline(Txn& txn, const store::AdvancePipelineCommand& command);
+// Ends some of the unfinished pipeline runs of a restored state. Returns whether none is left.
+Result<bool> end_restored_pipelines(Txn& restored, Instant now);
+
+// apply_job_records.cpp
+// Records a step that does not run in the ledger of its job, or for a backfill in the run index.
+Result<void> record_unstarted_step(Txn& txn, const store::PipelineRun& run,
+                                   const store::PipelineStep& step, Instant now);
+// Shows on the job that `cause` blocks it in this run, or with an empty cause, that it does not.
+Result<void> show_blocked(Txn& txn, const store::PipelineRun& run, const std::string& job,
+                          const std::string& cause);
+Result<void> block_below_missed_time(Txn& txn, std::uint64_t uid, const std::string& job,
+                                     const store::LedgerRow& row);
+
+// apply_finish.cpp
+// Stores an advanced run, with what follows for its root if it has begun or finished.
+Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now);
+
+// apply_trigger.cpp
 Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& command);
 
+// apply_resume.cpp
 Result<void> prepare_resume_pipeline(const PrepareContext& context,
                                      store::ResumePipelineCommand* command);
 Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineCommand& command);
+// Resumes the run from one step that a replay or the lost servers start. Returns whether it could.
+Result<bool> resume_with_run(Txn& txn, StepId id, const store::OpenGroup& run, Pipeline* pipeline);
+
+// apply_cancel.cpp
+Result<void> prepare_cancel_pipeline(const PrepareContext& context,
+                                     store::CancelPipelineCommand* command);
+Result<Outcome> apply_cancel_pipeline(Txn& txn, const store::CancelPipelineCommand& command);
+Result<void> cancel_backfill_steps(Txn& txn, const store::CancelRunsCommand& command);
+// Cancels the job's runs in a canceled pipeline run. The leader withdraws its triggers.
+Result<void> cancel_open_step(Txn& txn, const store::PipelineRun& run,
+                              const store::PipelineStep& step, Instant now);
+
+// invariants.cpp
+Result<void> check_pipelines(InvariantCheck& check);
+Result<void> check_pipelines_of_job(InvariantCheck& check, const FoundJob& job);
 
 }  // namespace dkron::state

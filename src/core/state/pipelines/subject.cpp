@@ -1,8 +1,4 @@
 // The descriptor of pipeline runs.
-#include <map>
-
-#include "core/state/backfill/backfill_rows.h"
-#include "core/state/backfill/rules.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/subject_builder.h"
 #include "domain/model/rows.h"
@@ -19,6 +15,24 @@ bool is_step_row(std::string_view key, std::string_view value) {
   store::PipelineStep step;
   return parse_into(value, &step) && key.size() == step_key({}, step.job()).size() &&
          key.ends_with(step.job());
+}
+
+bool is_graph_row(std::string_view key, std::string_view value) {
+  store::PipelineGraph graph;
+  return key.size() == graph_key(0, 0).size() && parse_into(value, &graph) &&
+         PipelineGraph::is_valid(graph);
+}
+
+bool is_active_run_row(std::string_view key, std::string_view value) {
+  return key.size() == active_run_key({}).size() && value.size() == 1;
+}
+
+bool is_pipeline_time_row(std::string_view key, std::string_view value) {
+  return is_timed_row_of<store::PipelineTime>(key.substr(2), value);
+}
+
+std::string name_pipeline_run(CommandTeller& teller, const store::Root& root) {
+  return "pipeline run " + std::to_string(root.group()) + " of " + teller.job(root.uid());
 }
 
 // A restore ends all runs and drops all triggers. The pipeline run can then be resumed.
@@ -41,51 +55,6 @@ bool end_restored_step(RestoredRow* row) {
   return true;
 }
 
-// No step waits for a run that will never end.
-Result<void> check_pipelines(InvariantCheck& check) {
-  if (check.checked_index != 0) return {};
-  std::map<std::string, std::uint32_t> pending;  // By the key of the step.
-  DK_TRY(scan_prefix<store::OpenGroup>(check.reader, "g/", [&](auto, const auto& run) {
-    if (!run.has_step()) return true;
-    const auto name = check.reader.get(store::keys::name_of(run.uid())).value_or(std::nullopt);
-    ++pending[step_key(root_of(run), name.value_or(""))];
-    return true;
-  }));
-  DK_TRY(scan_prefix<store::FollowUp>(check.reader, "f/", [&](auto, const auto& trigger) {
-    for (const std::string& name : trigger.children())
-      ++pending[step_key(trigger.has_root() ? trigger.root() : trigger.queued_root(), name)];
-    return true;
-  }));
-  DK_TRY(scan_prefix<store::JobState>(check.reader, "s/", [&](auto, const auto& job) {
-    if (job.has_queued_root()) ++pending[step_key(job.queued_root(), job.name())];
-    return true;
-  }));
-  return check.for_each<store::PipelineRun>("y/p/", [&](auto, const auto& run) -> Result<void> {
-    DK_ASSIGN(const auto steps, list_steps(check.reader, run.root()));
-    std::uint64_t open = 0;
-    for (const store::PipelineStep& step : steps) {
-      open += step.open_runs();
-      check.expect(
-          step.open_runs() == 0 || step.open_runs() <= pending[step_key(run.root(), step.job())],
-          "a step of a pipeline run waits for a run that does not exist");
-    }
-    check.expect_count(open, run.open_runs(), "unfinished runs in a pipeline run");
-    return {};
-  });
-}
-
-Result<void> check_backfilled_pipelines(InvariantCheck& check, const FoundJob& job) {
-  DK_ASSIGN(const auto backfill, find_backfill(check.reader, job.state.uid()));
-  if (!backfill || !backfill->request().include_dependents()) return {};
-  std::uint64_t unfinished = 0;
-  DK_TRY(scan_prefix<store::PipelineRun>(check.reader, pipelines_of(job.state.uid()),
-                                         [&unfinished](auto, const auto& run) {
-                                           if (run.backfill_id() != 0) ++unfinished;
-                                           return true;
-                                         }));
-  return check_backfill(check, *backfill, unfinished);
-}
-
 }  // namespace
 
 Subject pipelines_subject() {
@@ -95,11 +64,25 @@ Subject pipelines_subject() {
           Kind::DependentRun, "DependentRun", 1, Origin::Cluster,
           [](auto& teller, auto& c) { return teller.job(c.name()) + " run after its parent"; }),
       command_row<apply_resume_pipeline, prepare_resume_pipeline>(
-          Kind::ResumePipeline, "ResumePipeline", 9, Origin::User, [](auto& teller, auto& c) {
-            return "pipeline run " + std::to_string(c.root().group()) + " of " +
-                   teller.job(c.root().uid()) + " resumed";
+          Kind::ResumePipeline, "ResumePipeline", 9, Origin::User,
+          [](auto& teller, auto& c) {
+            const std::string& marked = c.request().marked_step();
+            return name_pipeline_run(teller, c.root()) +
+                   (marked.empty() ? " resumed" : ": " + teller.job(marked) + " marked as done");
+          }),
+      command_row<apply_cancel_pipeline, prepare_cancel_pipeline>(
+          Kind::CancelPipeline, "CancelPipeline", kPipelineGraphVersion, Origin::User,
+          [](auto& teller, auto& c) { return name_pipeline_run(teller, c.root()) + " canceled"; }),
+      command_row<apply_advance_pipeline>(
+          Kind::AdvancePipeline, "AdvancePipeline", kPipelineGraphVersion, Origin::Cluster,
+          [](auto& teller, auto& c) {
+            return "a pipeline run of " + teller.job(c.uid()) + " advanced";
           })};
   subject.rows = {
+      {.prefix = kPipelineCountersKey, .is_readable = is_row_of<store::PipelineCounters>},
+      {.prefix = "y/g/", .is_readable = is_graph_row, .owner = Owner::Job},
+      {.prefix = kActiveRunRows, .is_readable = is_active_run_row, .owner = Owner::Job},
+      {.prefix = "y/t/", .is_readable = is_pipeline_time_row, .owner = Owner::Job},
       {.prefix = "y/p/",
        .is_readable = is_pipeline_row,
        .owner = Owner::Job,
@@ -113,8 +96,10 @@ Subject pipelines_subject() {
                    .run_retrying = retry_step,
                    .run_ended = end_step,
                    .result_corrected = correct_pipeline,
-                   .backfill_canceled = cancel_backfill_steps};
-  subject.check_job = check_backfilled_pipelines;
+                   .times_recorded = block_below_missed_time,
+                   .backfill_canceled = cancel_backfill_steps,
+                   .backfill_started_at_step = begin_backfill_at_step};
+  subject.check_job = check_pipelines_of_job;
   subject.check = check_pipelines;
   return subject;
 }

@@ -2,11 +2,61 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/pipelines/step_context.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 
 namespace dkron::state {
+namespace {
+
+// Whether an earlier pipeline run is to pass the step first. A run that keeps no order itself
+// yields only to a catch-up that is already waiting there.
+Result<bool> has_earlier_run(const store::Reader& reader, const store::PipelineRun& run,
+                             const std::string& job, bool keeps_order) {
+  DK_ASSIGN(const auto active, list_active_runs(reader, active_runs_of(run.root().uid())));
+  for (auto other = active.rbegin(); other != active.rend(); ++other) {
+    if (other->root.group() >= run.root().group() ||
+        (other->kind == ActiveRun::Kind::Backfill) != run.is_backfill() ||
+        (!keeps_order && other->kind != ActiveRun::Kind::CatchUp))
+      continue;
+    DK_ASSIGN(const auto earlier, Pipeline::find(reader, other->root));
+    const auto id = earlier ? earlier->graph().find(job) : std::nullopt;
+    if (!id) continue;
+    if (earlier->phase(*id) == StepPhase::Triggered) return true;
+    const bool may_come = earlier->graph().is_repeating(*id) ? !earlier->has(*id, StepFlag::Done)
+                                                             : is_untriggered(earlier->phase(*id));
+    if (keeps_order && may_come) return true;
+  }
+  return false;
+}
+
+Result<void> add_pipeline_facts(const store::Reader& reader, const Pipeline& pipeline, StepId id,
+                                StartRequest* request) {
+  const store::PipelineRun& run = pipeline.run();
+  const PipelineGraph& graph = pipeline.graph();
+  const bool keeps_order = run.is_backfill() || run.is_catch_up() || run.resumes() > 0;
+  if (run.is_backfill()) request->kind = RunKind::BackfillStep;
+  if (is_canceled(run) && !graph.is_cleanup(id)) request->withdrawal = Withdrawal::PipelineCanceled;
+  request->is_catching_up = keeps_order || graph.is_finally(id);
+  // Other runs wait for one that has its turn, so it must not wait for them.
+  if (request->turn_ticket != 0 || graph.is_finally(id)) return {};
+  DK_ASSIGN(const auto job,
+            read_message<store::JobDefinition>(reader, store::keys::definition(graph[id].job())));
+  if (concurrency_of(job) == Concurrency::Allow) return {};
+  DK_ASSIGN(request->is_behind_earlier_run, has_earlier_run(reader, run, job.name(), keeps_order));
+  return {};
+}
+
+}  // namespace
+
+Result<StartRequest> read_step_request(const store::Reader& reader, const Pipeline& pipeline,
+                                       StepId id, Instant now) {
+  StartRequest request{RunKind::Dependent, now, now};
+  DK_TRY(add_pipeline_facts(reader, pipeline, id, &request));
+  return request;
+}
 
 Result<Trigger> read_trigger(const store::Reader& reader, const store::FollowUp& follow_up,
                              const std::string& job, Instant now) {
@@ -23,6 +73,16 @@ Result<Trigger> read_trigger(const store::Reader& reader, const store::FollowUp&
     }
   }
   if (!trigger.root) return trigger;
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  if (cluster_version_of(cluster) >= kPipelineGraphVersion) {
+    DK_ASSIGN(auto found, Pipeline::find(reader, *trigger.root));
+    const auto id = found ? found->graph().find(job) : std::nullopt;
+    if (!id) return trigger;
+    DK_TRY(add_pipeline_facts(reader, *found, *id, &request));
+    trigger.pipeline = std::move(found);
+    trigger.step = *id;
+    return trigger;
+  }
   DK_ASSIGN(const auto pipeline, find_pipeline(reader, *trigger.root));
   if (!pipeline || !pipeline->is_backfill()) return trigger;
   request.kind = RunKind::BackfillStep;
@@ -35,7 +95,8 @@ Result<Trigger> read_trigger(const store::Reader& reader, const store::FollowUp&
 Result<store::OpenGroup> preview_step(const store::Reader& reader, const Trigger& trigger,
                                       const store::JobDefinition& definition) {
   store::OpenGroup run;
-  if (!trigger.root) return run;
+  if (trigger.pipeline) DK_TRY(add_step_context(*trigger.pipeline, trigger.step, definition, &run));
+  if (trigger.pipeline || !trigger.root) return run;
   DK_ASSIGN(const auto pipeline, find_pipeline(reader, *trigger.root));
   if (!pipeline) return run;
   if (trigger.root->uid() == definition.uid() && pipeline->has_inputs())

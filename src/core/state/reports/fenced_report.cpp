@@ -55,11 +55,16 @@ void add_open_attempts(const store::OpenGroup& open, store::ReportedRun* run) {
   *run->mutable_values() = open.step().produced();
 }
 
-Result<void> add_step_values(const store::Reader& reader, const store::Execution& row,
-                             store::ReportedRun* run) {
-  store::Root root;
-  root.set_uid(row.root_uid());
-  root.set_group(row.root_group() != 0 ? row.root_group() : row.group());
+Result<void> add_step_facts(const store::Reader& reader, const store::Execution& row,
+                            store::ReportedRun* run) {
+  const store::Root root = root_of(row);
+  DK_TRY(scan_rows<store::FollowUp>(
+      reader, store::keys::follow_up(root.uid(), 0), store::keys::follow_up(root.uid(), INT64_MAX),
+      [run](std::string_view, const store::FollowUp& pending) {
+        if (pending.parent().uid() == run->uid() && pending.parent().group() == run->group())
+          run->set_is_unfinished(true);
+        return !run->is_unfinished();
+      }));
   DK_ASSIGN(const auto step, read_message<store::PipelineStep>(reader, step_key(root, run->job())));
   run->set_lacks_values(step.group() != run->group());
   if (!run->lacks_values()) *run->mutable_values() = step.values();
@@ -243,7 +248,7 @@ Result<store::ReportedRun> FencedReport::read_run(std::int64_t group) const {
   if (open) {
     add_open_attempts(*open, &run);
   } else if (!rows.empty() && rows.back().root_uid() != 0) {
-    DK_TRY(add_step_values(reader_, rows.back(), &run));
+    DK_TRY(add_step_facts(reader_, rows.back(), &run));
   }
   return run;
 }

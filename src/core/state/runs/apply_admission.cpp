@@ -67,6 +67,7 @@ Result<void> give_turns(Txn& txn, std::vector<FoundJob> rivals, store::JobState*
                              [](const FoundJob& job) { return job.state.open_groups() == 0; });
   for (FoundJob& rival : rivals) {
     if (!rival.state.is_queued() || (!is_free && !counts_by_node(rival.definition))) continue;
+    if (waits_for_active_run(rival.definition, rival.state)) continue;
     if (!counts_by_node(rival.definition)) is_free = false;
     const bool is_held = held != nullptr && rival.state.uid() == held->uid();
     store::JobState* state = is_held ? held : &rival.state;

@@ -103,6 +103,7 @@ store::Execution replacement_of(const store::Execution& lost, const store::DoneC
   row.set_repeats(lost.repeats());
   row.set_root_group(lost.root_group());
   row.set_root_uid(lost.root_uid());
+  if (lost.has_step()) *row.mutable_step() = lost.step();
   row.set_is_backfill(lost.is_backfill());
   row.set_target_number(lost.target_number());
   if (!command.success() && !lost.canceled_by().empty()) row.set_canceled_by(lost.canceled_by());
@@ -292,7 +293,11 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
   if (group != nullptr) row.set_repeats(group->repeats());
   if (group != nullptr) row.set_is_backfill(group->kind() == store::OpenGroup::BACKFILL);
   if (group != nullptr) row.set_root_group(group->root().group());
-  if (group != nullptr && group->has_step()) row.set_root_uid(root_of(*group).uid());
+  if (group != nullptr && is_step(*group)) row.set_root_uid(root_of(*group).uid());
+  if (group != nullptr && group->step().is_replayable()) {
+    *row.mutable_step() = group->step();
+    row.mutable_step()->clear_produced();
+  }
   if (command.has_exit_code()) row.set_exit_code(command.exit_code());
   row.set_timed_out(command.timed_out());
   if (command.success()) return row;

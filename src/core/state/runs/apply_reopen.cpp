@@ -39,6 +39,7 @@ store::OpenGroup reopened_run(std::uint64_t uid, const store::Execution& lost) {
     group.mutable_step();
     if (group.has_root()) group.mutable_root()->set_uid(lost.root_uid());
   }
+  if (lost.has_step()) *group.mutable_step() = lost.step();
   if (lost.has_scheduled_at()) *group.mutable_scheduled_at() = lost.scheduled_at();
   if (lost.has_inputs()) *group.mutable_inputs() = lost.inputs();
   return group;

@@ -85,6 +85,7 @@ Result<void> check_open_run(InvariantCheck& check, const store::JobState& state,
 
 // Only the end of a run, or a turn that is not taken, starts a queued run.
 Result<bool> has_something_to_wait_for(const store::Reader& reader, const FoundJob& job) {
+  if (waits_for_active_run(job.definition, job.state)) return true;
   DK_ASSIGN(auto rivals, read_keyed_jobs(reader, job.definition.concurrency_key()));
   rivals.add_uids(job.state.uid());
   for (const std::uint64_t uid : rivals.uids()) {

@@ -43,6 +43,10 @@ bool yields_to_regular_runs(const store::OpenGroup& run) {
   return run.kind() == store::OpenGroup::BACKFILL && !run.is_awaited();
 }
 
+bool is_step(const store::OpenGroup& run) {
+  return run.has_step() && !run.step().is_detached();
+}
+
 store::Root root_of(const store::OpenGroup& run) {
   if (run.has_root()) return run.root();
   store::Root root;

@@ -19,6 +19,8 @@ bool is_retired(const store::Target& target);
 bool is_unstarted(const store::OpenGroup& run);
 // Whether it gets a slot only when no regular run wants that: a backfill run that none waits for.
 bool yields_to_regular_runs(const store::OpenGroup& run);
+// Whether it belongs to a stored pipeline run.
+bool is_step(const store::OpenGroup& run);
 // The first run in the chain of parents, which may be this one.
 store::Root root_of(const store::OpenGroup& run);
 store::RunSummary::Outcome outcome_of(const store::OpenGroup& run);

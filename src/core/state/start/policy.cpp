@@ -30,6 +30,7 @@ constexpr Cell kSkip{Action::Skip, kFirstClusterVersion};
 constexpr Cell kDeny{Action::Refuse, kFirstClusterVersion};
 constexpr Cell kWait9{Action::Wait, kSlotsVersion};
 constexpr Cell kWait10{Action::Wait, kStartRulesVersion};
+constexpr Cell kQueue10{Action::Queue, kStartRulesVersion};
 constexpr Cell kSkip10{Action::Skip, kStartRulesVersion};
 constexpr Cell kDeny10{Action::Refuse, kStartRulesVersion};
 
@@ -123,9 +124,9 @@ bool has_too_many_runs(const StartFacts& facts, const StartRequest&) {
 }
 
 // A resumed step would be skipped, or would cancel that run.
-bool has_own_run(const StartFacts& facts, const StartRequest&) {
+bool has_own_run(const StartFacts& facts, const StartRequest& run) {
   const Concurrency policy = facts.job.concurrency;
-  return facts.job.open_runs > 0 &&
+  return facts.job.open_runs > 0 && !run.is_catching_up &&
          (policy == Concurrency::Forbid || policy == Concurrency::Replace);
 }
 
@@ -145,6 +146,29 @@ bool is_excluded_in_catch_up(const StartFacts& facts, const StartRequest& run) {
   return run.is_catching_up && is_excluded(facts, run);
 }
 
+template <bool Waits>
+bool is_behind_earlier_run(const StartFacts&, const StartRequest& run) {
+  return run.is_behind_earlier_run && run.is_catching_up == Waits;
+}
+
+bool would_replace_in_catch_up(const StartFacts& facts, const StartRequest& run) {
+  return run.is_catching_up && facts.job.concurrency == Concurrency::Replace &&
+         facts.job.open_runs > 0;
+}
+
+bool is_at_limit(const StartFacts& facts, const StartRequest&) {
+  return facts.job.is_at_active_limit;
+}
+
+bool may_queue_at_limit(const StartFacts& facts, const StartRequest&) {
+  return facts.job.is_at_active_limit && !facts.job.has_queued_run &&
+         (facts.job.concurrency == Concurrency::Queue || facts.job.has_active_backfill);
+}
+
+bool is_at_limit_in_catch_up(const StartFacts& facts, const StartRequest& run) {
+  return run.is_catching_up && facts.job.is_at_active_limit;
+}
+
 bool is_in_paused_pool(const StartFacts& facts, const StartRequest&) {
   return facts.is_pool_paused;
 }
@@ -153,6 +177,9 @@ bool is_in_paused_pool(const StartFacts& facts, const StartRequest&) {
 
 constexpr std::string_view kResume = "the scheduler to be resumed";
 constexpr std::string_view kEndOfRun = "a run in progress to finish";
+constexpr std::string_view kAtLimit = "it is at its max_active_runs";
+constexpr std::string_view kEndOfPipeline = "a pipeline run to finish (max_active_runs)";
+constexpr std::string_view kIsBehind = "an earlier pipeline run must pass this step first";
 
 // The first obstacle decides, with two exceptions. A refusal takes precedence, because it records
 // nothing. And a run that waits for a slot is skipped as soon as it is certain not to start.
@@ -171,6 +198,10 @@ constexpr std::array kObstacles{
         {kSkip,    kSkip,   kSkip,    kGo,     kSkip}},
     Obstacle{was_launched_by_lost_servers, LedgerRow::RESTORED, "it ran before a recovery", "",
         {kSkip,    kSkip,   kSkip,    kGo,     kGo,     kGo,     kGo,     kSkip},
+        {kGo,      kGo,     kGo,      kGo,     kGo}},
+    Obstacle{is_withdrawn<Withdrawal::PipelineCanceled>, LedgerRow::CANCELED,
+             "its pipeline run was canceled", "",
+        {kGo,      kGo,     kSkip10,  kGo,     kGo,     kGo,     kGo,     kSkip10},
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_in_recovery_pause, LedgerRow::PAUSED, "the scheduler is paused", kResume,
         {kDeny,    kWait9,  kWait9,   kGo,     kGo,     kWait9,  kWait,   kWait9},
@@ -227,6 +258,17 @@ constexpr std::array kObstacles{
     Obstacle{has_own_run, LedgerRow::CONCURRENCY, "another of its runs is in progress", "",
         {kGo,      kGo,     kGo,      kDeny,   kGo,     kGo,     kGo,     kGo},
         {kGo,      kGo,     kGo,      kGo,     kGo}},
+    Obstacle{is_behind_earlier_run<true>, LedgerRow::CONCURRENCY, kIsBehind,
+             "an earlier pipeline run to pass this step",
+        {kGo,      kGo,     kWait10,  kGo,     kGo,     kGo,     kGo,     kWait10},
+        {kGo,      kGo,     kGo,      kGo,     kGo}},
+    Obstacle{is_behind_earlier_run<false>, LedgerRow::CONCURRENCY, kIsBehind, "",
+        {kGo,      kGo,     kSkip10,  kGo,     kGo,     kGo,     kGo,     kGo},
+        {kGo,      kGo,     kGo,      kGo,     kGo}},
+    Obstacle{would_replace_in_catch_up, LedgerRow::CONCURRENCY,
+             "another of its runs is in progress", kEndOfRun,
+        {kGo,      kGo,     kWait10,  kGo,     kGo,     kGo,     kGo,     kGo},
+        {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{awaits_earlier_turn, LedgerRow::CONCURRENCY, "an earlier run is about to start",
              "an earlier run to start",
         {kWait10,  kWait10, kWait10,  kDeny10, kDeny10, kGo,     kGo,     kGo},
@@ -236,10 +278,19 @@ constexpr std::array kObstacles{
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_excluded_in_catch_up, LedgerRow::CONCURRENCY, "a conflicting run is in progress",
              kEndOfRun,
-        {kWait9,   kGo,     kGo,      kGo,     kGo,     kGo,     kGo,     kGo},
+        {kWait9,   kGo,     kWait10,  kGo,     kGo,     kGo,     kGo,     kGo},
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_excluded, LedgerRow::CONCURRENCY, "a conflicting run is in progress", "",
         {kSkip,    kSkip,   kSkip,    kDeny10, kDeny,   kGo,     kGo,     kGo},
+        {kGo,      kGo,     kGo,      kGo,     kGo}},
+    Obstacle{may_queue_at_limit, LedgerRow::QUEUED, kAtLimit, kEndOfPipeline,
+        {kQueue10, kQueue10, kGo,      kGo,     kGo,     kGo,     kGo,     kGo},
+        {kGo,      kGo,     kGo,      kGo,     kGo}},
+    Obstacle{is_at_limit_in_catch_up, LedgerRow::ACTIVE_RUNS, kAtLimit, kEndOfPipeline,
+        {kWait10,  kGo,     kGo,      kGo,     kGo,     kGo,     kGo,     kGo},
+        {kGo,      kGo,     kGo,      kGo,     kGo}},
+    Obstacle{is_at_limit, LedgerRow::ACTIVE_RUNS, kAtLimit, kEndOfPipeline,
+        {kSkip10,  kSkip10, kGo,      kGo,     kDeny10, kGo,     kWait10, kGo},
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_in_paused_pool, LedgerRow::POOL_PAUSED, "its pool is paused",
              "its pool to be resumed",

@@ -65,7 +65,11 @@ Result<void> add_queued_runs(const store::Reader& reader, const RivalJob& rival,
 Result<Rivals> read_rivals(const store::Reader& reader, const store::JobDefinition& definition,
                            const store::JobState& state) {
   Rivals rivals;
-  if (concurrency_of(definition) == Concurrency::Allow) return rivals;
+  if (concurrency_of(definition) == Concurrency::Allow) {
+    if (definition.max_active_runs() != 0)
+      DK_TRY(add_queued_runs(reader, {state, ""}, &rivals.queued));
+    return rivals;
+  }
   DK_ASSIGN(const auto deleted, find_deleted_rivals(reader, definition));
   DK_ASSIGN(const auto keyed, keyed_jobs(reader, definition.concurrency_key()));
   std::vector<RivalJob> jobs;
@@ -117,6 +121,10 @@ std::optional<Holder> avoid_taken_nodes(const Taken& taken, const std::vector<Ru
   }
   *targets = std::move(free);
   return targets->empty() ? holder : std::nullopt;
+}
+
+bool waits_for_active_run(const store::JobDefinition& definition, const store::JobState& state) {
+  return state.has_queued_instant() && is_at_active_limit(definition, state);
 }
 
 Result<std::vector<FoundJob>> keyed_jobs(const store::Reader& reader, const std::string& key) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/pipelines/resume_plan.h"
 #include "domain/auth/authorize.h"
 
 namespace dkron::api {

@@ -1,4 +1,4 @@
-#include "core/state/pipelines/pipeline_editor.h"
+#include "core/state/pipelines/version9/pipeline_editor.h"
 
 #include <algorithm>
 #include <deque>
@@ -7,7 +7,7 @@
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
 
-namespace dkron::state {
+namespace dkron::state::version9 {
 namespace {
 
 using store::RunSummary;
@@ -128,7 +128,8 @@ Result<void> PipelineEditor::finish() {
   for (const store::PipelineStep& step : steps) DK_TRY(update_below(step.job()));
   if (!run_.is_backfill()) return {};
   DK_ASSIGN(steps, list_steps(txn_.batch(), run_.root()));
-  const bool has_succeeded = std::ranges::none_of(steps, is_unsuccessful);
+  const bool has_succeeded =
+      std::ranges::none_of(steps, [](const auto& step) { return is_unsuccessful(step); });
   // A backfill of missed times repeats a canceled one.
   const bool is_incomplete = std::ranges::any_of(steps, [](const store::PipelineStep& step) {
     return step.outcome() == RunSummary::SKIPPED || step.outcome() == RunSummary::CANCELED;
@@ -151,4 +152,4 @@ Result<void> PipelineEditor::save() {
   return {};
 }
 
-}  // namespace dkron::state
+}  // namespace dkron::state::version9

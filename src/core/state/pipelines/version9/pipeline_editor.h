@@ -7,10 +7,10 @@
 #include <string>
 #include <utility>
 
-#include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/pipelines/version9/verdicts.h"
 #include "core/state/txn.h"
 
-namespace dkron::state {
+namespace dkron::state::version9 {
 
 class PipelineEditor {
  public:
@@ -44,4 +44,4 @@ class PipelineEditor {
   Instant now_;
 };
 
-}  // namespace dkron::state
+}  // namespace dkron::state::version9

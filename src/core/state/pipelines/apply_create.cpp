@@ -1,0 +1,170 @@
+// Creating a pipeline run: its graph, and its claim to a scheduled time.
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/backfill/rules.h"
+#include "core/state/machine.h"
+#include "core/state/pipelines/rules.h"
+#include "core/state/runs/rules.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+// The times that come due while a backlog passes through the pipeline wait with it. This bounds
+// them, so that a step which is slower than the schedule does not fall ever further behind.
+constexpr std::uint32_t kOnTimeRunsPerCaughtUpRun = 4;
+constexpr Duration kCaughtUpDelay = seconds(1);
+
+bool joins_catch_up(const store::JobDefinition& definition, const store::OpenGroup& root,
+                    store::JobState::Pipelines* counts) {
+  if (!is_scheduled(root) || definition.missed_runs().policy() != store::MissedRuns::ALL ||
+      counts->active() >= model::kActiveRunsLimit)
+    return false;
+  const Duration delay =
+      Instant::from_unix_nanos(root.group()) - model::get_time(root.scheduled_at());
+  std::uint32_t credit = counts->catch_up_credit();
+  if (root.kind() == store::OpenGroup::LATE || delay >= kCaughtUpDelay)
+    credit += 1 + kOnTimeRunsPerCaughtUpRun;
+  if (credit == 0) return false;
+  counts->set_catch_up_credit(std::min<std::uint32_t>(credit - 1, model::kActiveRunsLimit));
+  return true;
+}
+
+// Makes the run the one that stands for its time. Returns the one that did until now.
+Result<std::optional<store::PipelineRun>> take_over_time(Txn& txn, const store::PipelineRun& run) {
+  if (!run.has_scheduled_at()) return std::nullopt;
+  const Instant time = model::get_time(run.scheduled_at());
+  DK_ASSIGN(auto earlier, find_pipeline_at(txn.batch(), run.root().uid(), time));
+  const std::string key = pipeline_time_key(run.root().uid(), time);
+  DK_ASSIGN(auto row, txn.read<store::PipelineTime>(key));
+  row.set_group(run.root().group());
+  txn.put(key, row);
+  if (!earlier) return std::nullopt;
+  earlier->set_superseded_by(run.root().group());
+  txn.put(pipeline_key(earlier->root()), *earlier);
+  return earlier;
+}
+
+Result<Pipeline> new_pipeline(Txn& txn, const store::JobDefinition& definition,
+                              store::OpenGroup root) {
+  store::PipelineRun run;
+  *run.mutable_root() = root_of(root);
+  run.set_job(definition.name());
+  run.set_lacks_inputs(root.lacks_inputs());
+  if (!root.lacks_inputs()) add_defaults(definition, &root);
+  if (root.has_inputs()) *run.mutable_inputs() = root.inputs();
+  if (root.step().has_scheduled_at()) *run.mutable_scheduled_at() = root.step().scheduled_at();
+  if (root.has_scheduled_at()) *run.mutable_scheduled_at() = root.scheduled_at();
+  *run.mutable_inherited() = root.step().received();
+  DK_ASSIGN(const auto counters, txn.read<store::PipelineCounters>(kPipelineCountersKey));
+  run.set_graph_id(counters.graph_edits() + 1);
+  DK_ASSIGN(auto graph, find_graph(txn.batch(), root.uid(), run.graph_id()));
+  if (graph == nullptr) {
+    DK_ASSIGN(graph, read_current_graph(txn.batch(), definition.name()));
+    txn.put(graph_key(root.uid(), run.graph_id()), graph->row());
+  }
+  return Pipeline(txn.batch(), std::move(run), std::move(graph));
+}
+
+// A step that the backfill does not run keeps what the earlier run of that time has for it.
+Result<void> carry_over_step(Txn& txn, const std::optional<store::PipelineRun>& earlier, StepId id,
+                             Pipeline* pipeline) {
+  pipeline->reset(id, StepPhase::LeftOut);
+  if (!earlier) return {};
+  DK_ASSIGN(auto step,
+            txn.read<store::PipelineStep>(step_key(earlier->root(), pipeline->graph()[id].job())));
+  step.clear_ignored_parents();
+  return phase_of(step) > StepPhase::Started ? pipeline->put(id, std::move(step)) : Result<void>();
+}
+
+}  // namespace
+
+Result<std::optional<Pipeline>> create_pipeline(Txn& txn, const store::JobDefinition& definition,
+                                                const store::OpenGroup& root,
+                                                store::JobState* state) {
+  DK_ASSERT(!root.has_root());
+  std::optional<store::Backfill> backfill;
+  if (root.kind() == store::OpenGroup::BACKFILL) {
+    DK_ASSIGN(backfill, find_backfill(txn.batch(), root.uid()));
+    if (!backfill || !backfill->request().include_dependents() || root.is_recalled())
+      return std::nullopt;
+  }
+  DK_ASSIGN(auto pipeline, new_pipeline(txn, definition, root));
+  store::PipelineRun& run = pipeline.run();
+  run.set_is_backfill(backfill.has_value());
+  if (backfill) run.set_backfill_id(backfill->id());
+  run.set_is_catch_up(joins_catch_up(definition, root, state->mutable_pipelines()));
+  DK_TRY(take_over_time(txn, run));
+  return std::optional(std::move(pipeline));
+}
+
+Result<void> begin_backfill_at_step(Txn& txn, const store::Backfill& backfill,
+                                    const store::BackfillRunCommand& command) {
+  DK_ASSIGN(const auto job, txn.find_job(command.uid()));
+  DK_ASSERT(job && !backfill.request().from_step().empty());
+  store::OpenGroup root;
+  root.set_uid(command.uid());
+  root.set_group(command.group());
+  *root.mutable_scheduled_at() = command.scheduled_at();
+  DK_ASSIGN(auto pipeline, new_pipeline(txn, job->definition, root));
+  store::PipelineRun& run = pipeline.run();
+  run.set_is_backfill(true);
+  run.set_backfill_id(backfill.id());
+  run.set_from_step(backfill.request().from_step());
+  const PipelineGraph& graph = pipeline.graph();
+  const Instant now = Instant::from_unix_nanos(command.group());
+  const auto first = graph.find(run.from_step());
+  if (!first) {  // The step has left the pipeline since the backfill began.
+    store::Time time;
+    model::set_time(&time, now);
+    return count_backfilled_time(txn, command.uid(), false, time);
+  }
+  DK_ASSIGN(const auto earlier, take_over_time(txn, run));
+  if (earlier && earlier->has_inputs()) *run.mutable_inputs() = earlier->inputs();
+  for (StepId id = 0; id < graph.size(); ++id) {
+    const bool is_below = std::ranges::any_of(graph[id].parents(), [&pipeline](StepId parent) {
+      return is_untriggered(pipeline.phase(parent));
+    });
+    if (id == first) {
+      pipeline.reset(id, StepPhase::Requested);
+    } else {
+      DK_TRY(is_below ? wait_again(id, &pipeline) : carry_over_step(txn, earlier, id, &pipeline));
+    }
+    pipeline.update_flags(id);
+  }
+  return save_and_advance(txn, &pipeline, now);
+}
+
+Result<void> note_dependency_edit(Txn& txn, const store::JobDefinition& before,
+                                  const store::JobDefinition& after) {
+  if (model::parents_of(before) == model::parents_of(after) &&
+      before.on_parent() == after.on_parent() && before.parents_needed() == after.parents_needed())
+    return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kPipelineGraphVersion) return {};
+  DK_ASSIGN(auto counters, txn.read<store::PipelineCounters>(kPipelineCountersKey));
+  counters.set_graph_edits(counters.graph_edits() + 1);
+  txn.put(kPipelineCountersKey, counters);
+  return {};
+}
+
+// A claim outlives its run, for as long as the ledger can show the time as missed.
+Result<void> claim_time(Txn& txn, const store::PipelineRun& run, bool is_claimed) {
+  if (!run.has_scheduled_at() || run.superseded_by() != 0) return {};
+  const std::uint64_t uid = run.root().uid();
+  const Instant time = model::get_time(run.scheduled_at());
+  DK_ASSIGN(const auto claimed, list_claimed_times(txn.batch(), uid));
+  for (const Instant other : claimed) {
+    if (time - other > kLedgerAgeLimit) txn.batch().erase(pipeline_time_key(uid, other));
+  }
+  store::PipelineTime row;
+  row.set_group(run.root().group());
+  row.set_is_claimed(is_claimed);
+  txn.put(pipeline_time_key(uid, time), row);
+  return {};
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,155 @@
+// What the beginning and the end of a pipeline run mean for its root: the count of active runs,
+// attention, its backfill, and which runs are kept.
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/backfill/rules.h"
+#include "core/state/pipelines/rules.h"
+#include "core/state/runs/rules.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using store::PipelineRun;
+
+// Finished ones, for each root, and as many again for its backfills.
+constexpr int kKeptPipelineRuns = 100;
+constexpr std::uint64_t kSmallRunsPerTrim = 16;
+constexpr StepId kSmallRunSteps = 64;
+constexpr std::size_t kRowsTrimmedPerEntry = 6'000;
+
+Result<void> erase_pipeline(Txn& txn, const PipelineRun& run) {
+  const std::string steps = step_key(run.root(), "");
+  DK_ASSIGN(const std::uint64_t rows, count_rows(txn.batch(), steps));
+  txn.trimmed_pipeline_rows() += rows;
+  txn.batch().erase_range(steps, store::keys::end_of(steps));
+  txn.batch().erase(pipeline_key(run.root()));
+  if (!run.has_scheduled_at()) return {};
+  const std::string key = pipeline_time_key(run.root().uid(), model::get_time(run.scheduled_at()));
+  DK_ASSIGN(const auto time, txn.read<store::PipelineTime>(key));
+  if (time.group() == run.root().group() && !time.is_claimed()) txn.batch().erase(key);
+  return {};
+}
+
+Result<void> trim_pipelines(Txn& txn, const store::JobState& root) {
+  if (txn.trimmed_pipeline_rows() >= kRowsTrimmedPerEntry) return {};
+  DK_ASSIGN(auto runs, list_messages<PipelineRun>(txn.batch(), pipelines_of(root.uid())));
+  std::ranges::stable_sort(runs, std::greater<>(), [](const PipelineRun& run) {
+    return std::max(model::get_time(run.finished_at()),
+                    Instant::from_unix_nanos(run.root().group()));
+  });
+  std::array<int, 2> counts{};
+  std::set<std::uint64_t> used_graphs, other_graphs;
+  for (const PipelineRun& run : runs) {
+    const bool is_kept = is_running(run) || run.is_active() ||
+                         ++counts.at(run.is_backfill() ? 1 : 0) <= kKeptPipelineRuns ||
+                         run.root().group() == root.pipelines().failed_run() ||
+                         txn.changed_pipelines().contains({root.uid(), run.root().group()}) ||
+                         txn.trimmed_pipeline_rows() >= kRowsTrimmedPerEntry;
+    (is_kept ? used_graphs : other_graphs).insert(run.graph_id());
+    if (!is_kept) DK_TRY(erase_pipeline(txn, run));
+  }
+  txn.trimmed_pipeline_rows() += runs.size();
+  for (const std::uint64_t id : other_graphs) {
+    if (!used_graphs.contains(id)) txn.batch().erase(graph_key(root.uid(), id));
+  }
+  return {};
+}
+
+void count_active(Txn& txn, bool is_active, PipelineRun* run, store::JobState::Pipelines* counts) {
+  if (run->is_active() == is_active) return;
+  run->set_is_active(is_active);
+  const auto changed = [is_active](std::uint32_t count) {
+    return is_active ? count + 1 : std::max(count, 1U) - 1;
+  };
+  counts->set_active(changed(counts->active()));
+  if (run->is_backfill()) counts->set_active_backfills(changed(counts->active_backfills()));
+  if (counts->active() == 0) counts->clear_catch_up_credit();
+  if (!is_active) return txn.batch().erase(active_run_key(run->root()));
+  txn.batch().put(active_run_key(run->root()), std::string(1, static_cast<char>(kind_of(*run))));
+}
+
+// A failed run needs attention until it, or a later regular run, succeeds.
+Result<void> update_attention(Txn& txn, const PipelineRun& run,
+                              store::JobState::Pipelines* counts) {
+  const auto needs_attention = [](const PipelineRun& one) {
+    return !one.failed_step().empty() && one.superseded_by() == 0;
+  };
+  const auto show = [counts](const PipelineRun& one) {
+    counts->set_failed_run(one.root().group());
+    counts->set_failed_step(one.failed_step());
+  };
+  const std::int64_t shown = counts->failed_run();
+  if (run.root().group() < shown) return {};
+  if (needs_attention(run)) {
+    show(run);
+    return {};
+  }
+  if (shown == 0 || (shown != run.root().group() && !has_succeeded(run))) return {};
+  show({});
+  return scan_prefix<PipelineRun>(
+      txn.batch(), pipelines_of(run.root().uid()), [&](std::string_view, const PipelineRun& kept) {
+        if (needs_attention(kept)) show(kept);
+        if (!kept.is_backfill() && kept.graph_id() != 0 && has_succeeded(kept)) show({});
+        return true;
+      });
+}
+
+// The time counts as run once its root has. What is left of it then belongs to a resume.
+Result<void> report_to_backfill(Txn& txn, Pipeline* pipeline) {
+  PipelineRun& run = pipeline->run();
+  if (!run.is_backfill()) return {};
+  const std::string key =
+      store::keys::backfilled(run.root().uid(), model::get_time(run.scheduled_at()));
+  DK_ASSIGN(auto row, txn.find<store::BackfilledRun>(key));
+  if (row && run.superseded_by() == 0 && pipeline->phase(kRootStep) == StepPhase::Succeeded) {
+    row->set_result(has_succeeded(run) ? "success" : "failed");
+    txn.put(key, *row);
+  }
+  if (run.backfill_id() == 0) return {};
+  run.clear_backfill_id();
+  return count_backfilled_time(txn, run.root().uid(), has_succeeded(run), run.finished_at());
+}
+
+}  // namespace
+
+Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now) {
+  PipelineRun& run = pipeline->run();
+  if (is_running(run) && run.is_active()) return pipeline->write(txn.batch());
+  DK_ASSIGN(auto root, txn.find_job(run.root().uid()));
+  if (!root) return {};
+  auto& [definition, state] = *root;
+  // Otherwise a late result has corrected a finished run.
+  const bool has_just_finished = !is_running(run) && !run.has_finished_at();
+  const bool had_failed = !run.failed_step().empty();
+  count_active(txn, is_running(run), &run, state.mutable_pipelines());
+  run.clear_failed_step();
+  if (is_running(run)) {
+    run.clear_finished_at();
+  } else {
+    if (has_just_finished) model::set_time(run.mutable_finished_at(), now);
+    if (const auto id = pipeline->first_failure())
+      run.set_failed_step(pipeline->graph()[*id].job());
+    DK_TRY(report_to_backfill(txn, pipeline));
+  }
+  DK_TRY(pipeline->write(txn.batch()));
+  DK_TRY(update_attention(txn, run, state.mutable_pipelines()));
+  if (has_just_finished) {
+    state.set_pipeline_runs(state.pipeline_runs() + 1);
+    if (pipeline->graph().size() > kSmallRunSteps || state.pipeline_runs() % kSmallRunsPerTrim == 0)
+      DK_TRY(trim_pipelines(txn, state));
+    if (state.is_queued() && definition.max_active_runs() != 0)
+      DK_TRY(give_turns(txn, definition, &state));
+  }
+  txn.put_state(definition, &state);
+  using Event = PipelineChanged::Event;
+  if (has_just_finished || (had_failed && has_succeeded(run)))
+    txn.publish(PipelineChanged{run.job(), run.root().group(),
+                                has_succeeded(run) ? Event::Succeeded : Event::Failed});
+  return {};
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,192 @@
+#include "core/state/pipelines/graph.h"
+
+#include <algorithm>
+#include <deque>
+#include <utility>
+
+#include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
+
+namespace dkron::state {
+namespace {
+
+store::PipelineGraph::Condition condition_of(const store::JobDefinition& job) {
+  if (job.on_parent() == "failure") return store::PipelineGraph::FAILURE;
+  if (job.on_parent() == "always") return store::PipelineGraph::ALWAYS;
+  if (job.on_parent() == "finally") return store::PipelineGraph::FINALLY;
+  return store::PipelineGraph::SUCCESS;
+}
+
+// Collects jobs in any order, beginning with the root.
+class GraphBuilder {
+ public:
+  explicit GraphBuilder(const store::Reader& reader) : reader_(reader) {}
+
+  void add(const std::string& job, const store::PipelineStep* recorded = nullptr) {
+    const auto [found, is_new] = positions_.try_emplace(job, nodes_.size());
+    if (is_new) nodes_.emplace_back().step.set_job(job);
+    if (recorded != nullptr) nodes_[found->second].recorded = recorded;
+  }
+
+  Result<PipelineGraphPtr> build() {
+    DK_ASSERT(!nodes_.empty());
+    for (std::size_t i = 0; i < nodes_.size(); ++i) DK_TRY(read(&nodes_[i]));
+    for (std::size_t i = 1; i < nodes_.size(); ++i) link(i);
+    return std::make_shared<const PipelineGraph>(sort());
+  }
+
+ private:
+  struct Node {
+    PipelineGraph::Step step;
+    const store::PipelineStep* recorded = nullptr;
+    std::vector<std::string> parent_names;
+    std::vector<std::size_t> children;
+    int sorted_parents = 0;
+    StepId id = 0;
+  };
+
+  Result<void> read(Node* node) {
+    DK_ASSIGN(const auto job, read_message<store::JobDefinition>(
+                                  reader_, store::keys::definition(node->step.job())));
+    const store::PipelineStep* recorded = node->recorded;
+    node->step.set_uid(recorded != nullptr ? recorded->uid() : job.uid());
+    if (node != &nodes_.front()) node->step.set_condition(condition_of(job));
+    node->step.set_needs_any(job.parents_needed() == "any");
+    node->parent_names = model::parents_of(job);
+    if (recorded != nullptr) {
+      if (!recorded->parents().empty())
+        node->parent_names.assign(recorded->parents().begin(), recorded->parents().end());
+      if (recorded->open_runs() == 0 && recorded->reason() != store::LedgerRow::RESTORED) return {};
+    }
+    DK_ASSIGN(const auto state,
+              read_message<store::JobState>(reader_, store::keys::state(job.uid())));
+    for (const std::string& child : state.dependent_jobs()) add(child);
+    return {};
+  }
+
+  void link(std::size_t position) {
+    PipelineGraph::Step& step = nodes_[position].step;
+    for (const std::string& name : nodes_[position].parent_names) {
+      if (const auto parent = positions_.find(name); parent != positions_.end()) {
+        step.add_parents(static_cast<std::uint32_t>(parent->second));
+        nodes_[parent->second].children.push_back(position);
+      } else if (step.outside_parent().empty()) {
+        step.set_outside_parent(name);
+      }
+    }
+  }
+
+  // Leaves out the jobs of a cycle, which only a damaged state can have.
+  store::PipelineGraph sort() {
+    std::vector<std::size_t> order;
+    for (std::size_t i = 0; i < nodes_.size(); ++i) {
+      if (nodes_[i].step.parents().empty()) order.push_back(i);
+    }
+    store::PipelineGraph graph;
+    for (std::size_t i = 0; i < order.size(); ++i) {
+      Node& node = nodes_[order[i]];
+      node.id = static_cast<StepId>(i);
+      for (std::uint32_t& parent : *node.step.mutable_parents()) parent = nodes_[parent].id;
+      for (const std::size_t child : node.children) {
+        if (++nodes_[child].sorted_parents == nodes_[child].step.parents_size())
+          order.push_back(child);
+      }
+      *graph.add_steps() = std::move(node.step);
+    }
+    return graph;
+  }
+
+  const store::Reader& reader_;
+  std::deque<Node> nodes_;
+  std::unordered_map<std::string, std::size_t> positions_;
+};
+
+// Every command of a run needs its graph, so each thread keeps the large ones that it has parsed.
+// They are found by their bytes, so the cache can never be out of date.
+PipelineGraphPtr parse_graph(std::string bytes) {
+  constexpr std::size_t kCachedGraphs = 8;
+  constexpr std::size_t kSmallGraphBytes = 512;
+  thread_local std::deque<std::pair<std::string, PipelineGraphPtr>> cache;
+  for (const auto& [known, graph] : cache) {
+    if (known == bytes) return graph;
+  }
+  store::PipelineGraph row;
+  if (!parse_into(bytes, &row) || !PipelineGraph::is_valid(row)) return nullptr;
+  auto graph = std::make_shared<const PipelineGraph>(std::move(row));
+  if (bytes.size() > kSmallGraphBytes) cache.emplace_front(std::move(bytes), graph);
+  if (cache.size() > kCachedGraphs) cache.pop_back();
+  return graph;
+}
+
+}  // namespace
+
+PipelineGraph::PipelineGraph(store::PipelineGraph row)
+    : row_(std::move(row)), links_(static_cast<std::size_t>(row_.steps_size())) {
+  DK_ASSERT(is_valid(row_));
+  ids_.reserve(links_.size());
+  for (StepId id = 0; id < size(); ++id) {
+    const Step& step = (*this)[id];
+    ids_.emplace(step.job(), id);
+    if (step.parents().empty()) continue;
+    for (const StepId parent : step.parents()) links_[parent].children.push_back(id);
+    const bool is_join =
+        !step.needs_any() && (step.parents_size() > 1 || !step.outside_parent().empty());
+    links_[id].is_repeating =
+        !is_finally(id) && !is_join && (step.parents_size() > 1 || is_repeating(step.parents(0)));
+    links_[id].is_cleanup =
+        is_finally(id) ||
+        std::ranges::all_of(step.parents(), [this](StepId parent) { return is_cleanup(parent); });
+  }
+}
+
+bool PipelineGraph::is_valid(const store::PipelineGraph& row) {
+  StepId id = 0;
+  for (const Step& step : row.steps()) {
+    if (std::ranges::any_of(step.parents(), [id](StepId parent) { return parent >= id; }))
+      return false;
+    ++id;
+  }
+  return id > 0;
+}
+
+std::optional<StepId> PipelineGraph::find(std::string_view job) const {
+  const auto found = ids_.find(job);
+  return found == ids_.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool PipelineGraph::is_finally(StepId id) const {
+  return (*this)[id].condition() == store::PipelineGraph::FINALLY;
+}
+
+bool PipelineGraph::follows(StepId id, bool has_succeeded) const {
+  return (*this)[id].condition() !=
+         (has_succeeded ? store::PipelineGraph::FAILURE : store::PipelineGraph::SUCCESS);
+}
+
+bool PipelineGraph::is_job_of(StepId id, const store::JobDefinition& job) const {
+  return job.uid() == (*this)[id].uid() ||
+         std::ranges::any_of(model::parents_of(job),
+                             [this](const std::string& parent) { return ids_.contains(parent); });
+}
+
+Result<PipelineGraphPtr> find_graph(const store::Reader& reader, std::uint64_t root_uid,
+                                    std::uint64_t id) {
+  DK_ASSIGN(auto bytes, reader.get(graph_key(root_uid, id)));
+  return bytes ? parse_graph(std::move(*bytes)) : nullptr;
+}
+
+Result<PipelineGraphPtr> read_current_graph(const store::Reader& reader, const std::string& root) {
+  return reconstruct_graph(reader, root, {});
+}
+
+Result<PipelineGraphPtr> reconstruct_graph(const store::Reader& reader, const std::string& root,
+                                           const std::vector<store::PipelineStep>& steps) {
+  GraphBuilder builder(reader);
+  builder.add(root);
+  for (const store::PipelineStep& step : steps) builder.add(step.job(), &step);
+  return builder.build();
+}
+
+}  // namespace dkron::state

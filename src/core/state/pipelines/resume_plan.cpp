@@ -1,0 +1,290 @@
+#include "core/state/pipelines/resume_plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/pipelines/version9/verdicts.h"
+#include "core/state/start/policy.h"
+#include "core/state/typed_rows.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
+
+namespace dkron::state {
+namespace {
+
+// Empty unless a backfill or a restart has taken the run's scheduled time without a pipeline run.
+Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipeline& pipeline) {
+  const store::PipelineRun& run = pipeline.run();
+  if (!run.has_scheduled_at()) return "";
+  const std::uint64_t uid = run.root().uid();
+  const Instant time = model::get_time(run.scheduled_at());
+  DK_ASSIGN(const bool is_pending, is_pending_in_backfill(reader, uid, time));
+  if (is_pending) return "a backfill is about to run its scheduled time";
+  if (!is_unsuccessful(pipeline.phase(kRootStep))) return "";
+  DK_ASSIGN(const auto row, read_message<store::LedgerRow>(reader, store::keys::ledger(uid, time)));
+  if (row.group() == 0 && row.reason() == store::LedgerRow::QUEUED)
+    return "its scheduled time is about to be started again";
+  DK_ASSIGN(const auto root, pipeline.step(kRootStep));
+  DK_ASSIGN(const auto backfilled,
+            read_message<store::BackfilledRun>(reader, store::keys::backfilled(uid, time)));
+  const bool may_be_done = backfilled.result().empty() || backfilled.result() == "success" ||
+                           backfilled.no_start().lost_attempts() > 0;
+  if (backfilled.group() <= std::max(root.group(), run.root().group()) || !may_be_done) return "";
+  return "a backfill has run its first job for this time, without the other steps. To run those, "
+         "mark the first job as done with `dkron pipeline mark`";
+}
+
+// One pass over the graph, from the root down.
+class StepReopener {
+ public:
+  StepReopener(const store::Reader& reader, const ResumeChoice& choice, Pipeline* pipeline)
+      : reader_(reader),
+        choice_(choice),
+        pipeline_(*pipeline),
+        graph_(pipeline->graph()),
+        from_(graph_.find(choice.request.from_step())),
+        marked_(graph_.find(choice.request.marked_step())),
+        marks_(graph_.size()) {}
+
+  Result<ResumePlan> run() {
+    find_open_steps();
+    DK_ASSIGN(plan_.refusal, check_request());
+    for (StepId id = 0; plan_.refusal.empty() && id < graph_.size(); ++id) {
+      for (const StepId parent : graph_[id].parents()) {
+        marks_[id].is_affected |= marks_[parent].is_affected;
+        marks_[id].follows_start |= marks_[parent].follows_start;
+      }
+      DK_TRY(visit(id));
+      if (marks_[id].is_affected) pipeline_.update_flags(id);
+    }
+    if (plan_.refusal.empty() && !plan_.jobs.empty() && !choice_.has_started) {
+      DK_ASSIGN(plan_.refusal, check_start());
+    }
+    if (!plan_.refusal.empty()) return ResumePlan{.refusal = plan_.refusal};
+    std::ranges::sort(plan_.jobs);
+    return plan_;
+  }
+
+ private:
+  struct Marks {
+    bool has_open_below = false;
+    bool has_open_cleanup_below = false;
+    bool is_affected = false;    // It, or a step above it, is started or marked.
+    bool follows_start = false;  // The same, without marks.
+  };
+
+  void find_open_steps() {
+    for (StepId id = graph_.size(); id-- > 0;) {
+      const bool is_step_open = is_open(pipeline_.phase(id));
+      const bool has_cleanup =
+          marks_[id].has_open_cleanup_below || (is_step_open && graph_.is_finally(id));
+      if (!is_step_open && !marks_[id].has_open_below) continue;
+      for (const StepId parent : graph_[id].parents()) {
+        marks_[parent].has_open_below = true;
+        marks_[parent].has_open_cleanup_below |= has_cleanup;
+      }
+    }
+  }
+
+  Result<std::string> check_request() const {
+    const store::PipelineRun& run = pipeline_.run();
+    const ResumeRequest& request = choice_.request;
+    if ((!from_ && !request.from_step().empty()) || (!marked_ && !request.marked_step().empty()))
+      return "that job is not one of its steps";
+    if (choice_.has_started) return "";
+    if (run.superseded_by() != 0)
+      return "pipeline run " + std::to_string(run.superseded_by()) +
+             " has taken over its scheduled time";
+    if (run.is_behind()) return "its steps are still being updated; try again";
+    if (is_running(run) && run.stop() != store::PipelineRun::NOT_STOPPED)
+      return "it was canceled, and has not finished yet";
+    if (marked_ && !is_unsuccessful(pipeline_.phase(*marked_)))
+      return pipeline_.phase(*marked_) <= StepPhase::Started
+                 ? "that step has not finished"
+                 : "that step has succeeded, or was not needed";
+    if (!from_) {
+      if (marked_ || choice_.named || has_succeeded(run)) return "";
+      return why_time_is_taken(reader_, pipeline_);
+    }
+    if (pipeline_.phase(*from_) <= StepPhase::Started || marks_[*from_].has_open_below)
+      return "that step, or one below it, has not finished";
+    DK_ASSIGN(const bool may_run, is_allowed_by_parents(*from_));
+    return may_run ? "" : "the parents of that step have not ended as it requires";
+  }
+
+  Result<std::string> check_start() const {
+    DK_ASSIGN(const auto root, find_job_rows(reader_, pipeline_.run().root().uid()));
+    if (is_running(pipeline_.run()) || !root || !is_at_active_limit(root->definition, root->state))
+      return "";
+    return "its first job is at its max_active_runs; try again when a pipeline run has finished";
+  }
+
+  Result<bool> is_allowed_by_parents(StepId id) const {
+    if (graph_[id].job() == pipeline_.run().from_step() && !marks_[id].is_affected) return true;
+    DK_ASSIGN(const auto verdict, pipeline_.judge(id));
+    DK_ASSIGN(const std::uint32_t triggers, pipeline_.count_triggers(id));
+    return verdict.phase == StepPhase::Triggered || triggers > 0;
+  }
+
+  Result<void> visit(StepId id) {
+    const StepPhase phase = pipeline_.phase(id);
+    const Marks& marks = marks_[id];
+    if (id == marked_) return mark(id);
+    if (id == from_) return start(id);
+    if (is_untriggered(phase) || ((from_ || marked_) && !marks.is_affected)) return {};
+    if (marks.follows_start && (from_ || graph_.is_finally(id)) && !is_open(phase))
+      return follow(id);
+    if (is_unsuccessful(phase)) {
+      DK_ASSIGN(const bool may_run, is_allowed_by_parents(id));
+      if (may_run) return start(id);
+    }
+    if (!marks.is_affected) return {};
+    if (is_unsuccessful(phase)) return follow(id);
+    if (phase != StepPhase::NotNeeded) return ignore_affected_parents(id);
+    DK_ASSIGN(const bool is_needed, is_allowed_by_parents(id));
+    return is_needed ? start(id) : follow(id);
+  }
+
+  // Returns true, and notes why, if an earlier run of the step may be done or in progress.
+  Result<bool> stop_if_uncertain(StepId id) {
+    if (pipeline_.phase(id) >= StepPhase::Blocked) return false;
+    DK_ASSIGN(const auto step, pipeline_.step(id));
+    if (!may_have_run(step) || (id == choice_.named && choice_.has_started)) return false;
+    DK_ASSIGN(const auto reopened, reader_.get(store::keys::group(step.uid(), step.group())));
+    if (reopened) {
+      plan_.stopped[step.job()] = "its lost run is still in progress";
+      return true;
+    }
+    // A cleanup step runs again in any case, provided that it is not running.
+    const bool is_due = graph_.is_finally(id) && marks_[id].follows_start && step.group() == 0;
+    if (choice_.request.include_may_have_run() || id == from_ || id == choice_.named || is_due)
+      return false;
+    plan_.stopped[step.job()] = "it may have run, or may still be running";
+    plan_.uncertain.push_back(step.job());
+    return true;
+  }
+
+  Result<void> start(StepId id) {
+    DK_ASSIGN(std::string obstacle, choice_.find_obstacle(id));
+    if (id == kRootStep && pipeline_.run().lacks_inputs() && id != choice_.named)
+      obstacle = "its inputs were lost in an outage";
+    if (marks_[id].has_open_cleanup_below && !choice_.has_started)
+      obstacle = "a `finally` step below it has not finished";
+    if (!obstacle.empty()) {
+      plan_.stopped[graph_[id].job()] = obstacle;
+      return {};
+    }
+    DK_ASSIGN(const bool is_stopped, stop_if_uncertain(id));
+    if (is_stopped) return {};
+    pipeline_.reset(id, StepPhase::Requested);
+    marks_[id].is_affected = marks_[id].follows_start = true;
+    plan_.jobs.push_back(graph_[id].job());
+    return {};
+  }
+
+  Result<void> follow(StepId id) {
+    DK_ASSIGN(const bool is_stopped, stop_if_uncertain(id));
+    if (is_stopped) return {};
+    plan_.following.push_back(graph_[id].job());
+    return wait_again(id, &pipeline_);
+  }
+
+  Result<void> mark(StepId id) {
+    DK_ASSIGN(auto step, pipeline_.step(id));
+    DK_ASSIGN(const auto reopened, reader_.get(store::keys::group(step.uid(), step.group())));
+    if (reopened) plan_.refusal = "the lost run of that step is still in progress";
+    step.set_outcome(store::RunSummary::SUCCESS);
+    step.set_mark_reason(choice_.request.mark_reason());
+    step.set_succeeded_runs(step.succeeded_runs() + 1);
+    step.clear_failed_runs();
+    step.clear_reason();
+    step.clear_blocked_by();
+    step.clear_is_replaced();
+    for (const auto& [name, value] : choice_.request.marked_values())
+      (*step.mutable_values())[name] = value;
+    marks_[id].is_affected = true;
+    return pipeline_.put(id, std::move(step));
+  }
+
+  // A step that has run, and still expects other parents, does not run again for the resumed ones.
+  Result<void> ignore_affected_parents(StepId id) {
+    if (!graph_.is_repeating(id) || pipeline_.has(id, StepFlag::Done)) return {};
+    DK_ASSIGN(auto step, pipeline_.step(id));
+    for (const StepId parent : graph_[id].parents()) {
+      if (marks_[parent].is_affected && std::ranges::count(step.ignored_parents(), parent) == 0)
+        step.add_ignored_parents(parent);
+    }
+    DK_TRY(pipeline_.put(id, step));
+    DK_ASSIGN(const std::uint32_t triggers, pipeline_.count_triggers(id));
+    step.set_triggers(triggers);
+    return pipeline_.put(id, std::move(step));
+  }
+
+  const store::Reader& reader_;
+  const ResumeChoice& choice_;
+  Pipeline& pipeline_;
+  const PipelineGraph& graph_;
+  const std::optional<StepId> from_;
+  const std::optional<StepId> marked_;
+  std::vector<Marks> marks_;
+  ResumePlan plan_;
+};
+
+Result<std::string> find_job_obstacle(const store::Reader& reader, const PipelineGraph& graph,
+                                      StepId id, Instant now) {
+  DK_ASSIGN(const auto job, find_job_rows(reader, graph[id].job()));
+  if (!job || !graph.is_job_of(id, job->definition)) return "it was deleted";
+  // A resumed step waits for its rivals.
+  const StartRequest request{.kind = RunKind::Resumed,
+                             .time = now,
+                             .now = now,
+                             .ignores_rivals = true,
+                             .is_catching_up = true};
+  DK_ASSIGN(const auto facts, read_start_facts(reader, job->definition, job->state, request));
+  return std::string(may_start(facts, request).cause);
+}
+
+}  // namespace
+
+Result<ResumePlan> plan_resume(const store::Reader& reader, const store::PipelineRun& run,
+                               Instant now, const ResumeRequest& request) {
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  DK_ASSIGN(auto pipeline, Pipeline::read(reader, run));
+  if (cluster_version_of(cluster) >= kPipelineGraphVersion) {
+    const auto find_obstacle = [&](StepId id) {
+      return find_job_obstacle(reader, pipeline.graph(), id, now);
+    };
+    return reopen_steps(reader, {request, find_obstacle}, &pipeline);
+  }
+  DK_ASSIGN(auto plan, version9::select_steps(reader, run, now));
+  for (const std::string& job : plan.jobs) {
+    const auto id = pipeline.graph().find(job);
+    if (!id || request.include_may_have_run()) continue;
+    DK_ASSIGN(const auto step, pipeline.step(*id));
+    if (may_have_run(step)) plan.uncertain.push_back(job);
+  }
+  return plan;
+}
+
+Result<ResumePlan> reopen_steps(const store::Reader& reader, const ResumeChoice& choice,
+                                Pipeline* pipeline) {
+  DK_ASSERT(choice.find_obstacle && (choice.named || !choice.has_started));
+  return StepReopener(reader, choice, pipeline).run();
+}
+
+Result<void> wait_again(StepId id, Pipeline* pipeline) {
+  const bool was_blocked = pipeline->phase(id) == StepPhase::Blocked;
+  pipeline->reset(id, was_blocked ? StepPhase::Unblocked : StepPhase::Waiting);
+  if (was_blocked || !pipeline->graph().is_repeating(id)) return {};
+  const auto& parents = pipeline->graph()[id].parents();
+  DK_ASSIGN(auto step, pipeline->step(id));
+  for (const StepId parent : parents) {
+    if (pipeline->has(parent, StepFlag::Done)) step.add_ignored_parents(parent);
+  }
+  if (step.ignored_parents().empty() || step.ignored_parents_size() == parents.size()) return {};
+  return pipeline->put(id, std::move(step));
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,47 @@
+// What is left of a pipeline run. Resuming, marking, replaying and their previews all ask here.
+// Reads the disk: worker threads and the Raft thread only.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/state/pipelines/pipeline.h"
+
+namespace dkron::state {
+
+using ResumeRequest = store::ResumePipelineCommand::Request;
+
+// No text here names a job, because the caller may not be allowed to read it.
+struct ResumePlan {
+  std::vector<std::string> jobs{};       // That start again, sorted.
+  std::vector<std::string> following{};  // That may run after those.
+  // The steps that cannot start now. Each text completes "It cannot start again, because ...".
+  std::map<std::string, std::string> stopped{};
+  std::vector<std::string> uncertain{};  // Those of them that need include_may_have_run.
+  // Set if the request is refused as a whole. Completes "The run cannot be changed, because ...".
+  std::string refusal{};
+};
+
+// A mark can be carried out even if it starts no job. Below cluster version 10, only
+// include_may_have_run applies, and `jobs` includes the uncertain steps.
+Result<ResumePlan> plan_resume(const store::Reader& reader, const store::PipelineRun& run,
+                               Instant now, const ResumeRequest& request = {});
+
+struct ResumeChoice {
+  ResumeRequest request{};
+  // Why the step's job cannot start; empty if it can.
+  std::function<Result<std::string>(StepId)> find_obstacle{};
+  std::optional<StepId> named{};  // It starts even if it may have run.
+  bool has_started = false;       // That step is already running, so no limit applies.
+};
+// Resets the steps that run again. After a refusal, `pipeline` must be discarded.
+Result<ResumePlan> reopen_steps(const store::Reader& reader, const ResumeChoice& choice,
+                                Pipeline* pipeline);
+
+// Has the step wait again, for those of its parents that are not done.
+Result<void> wait_again(StepId id, Pipeline* pipeline);
+
+}  // namespace dkron::state

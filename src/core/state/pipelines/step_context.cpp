@@ -1,0 +1,172 @@
+#include "core/state/pipelines/step_context.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using StoredValues = google::protobuf::Map<std::string, std::string>;
+
+bool is_variable_character(char c) {
+  return c == '_' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+}
+
+// Takes values from the nearest source to the farthest.
+class ValueCollector {
+ public:
+  explicit ValueCollector(StoredValues* received) : received_(*received) {}
+
+  void add(const StoredValues& values, bool is_from_parent) {
+    // The order decides which values fit, so it must be the same on every server.
+    std::vector<std::pair<std::string_view, std::string_view>> added;
+    for (const auto& [name, value] : values) {
+      if (!received_.contains(name) && std::ranges::all_of(name, is_variable_character))
+        added.emplace_back(name, value);
+    }
+    std::ranges::sort(added);
+    for (const auto& [name, value] : added) {
+      if (!is_from_parent) inherited_bytes_ += name.size() + value.size();
+      if (!is_full()) received_[std::string(name)] = value;
+    }
+  }
+  bool is_full() const { return inherited_bytes_ > kInheritedValuesLimitBytes; }
+
+ private:
+  StoredValues& received_;
+  std::size_t inherited_bytes_ = 0;
+};
+
+// The step itself, and then its ancestors by distance. Of two parents, the later one comes first.
+std::vector<StepId> list_by_distance(const PipelineGraph& graph, StepId id) {
+  std::vector<bool> is_listed(id);
+  std::vector<StepId> steps{id};
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    const auto& parents = graph[steps[i]].parents();
+    for (auto parent = parents.rbegin(); parent != parents.rend(); ++parent) {
+      if (is_listed[*parent]) continue;
+      is_listed[*parent] = true;
+      steps.push_back(*parent);
+    }
+  }
+  return steps;
+}
+
+// Whether a setting has the text. A whole name must not be the beginning of a longer one.
+bool settings_contain(const store::JobDefinition& job, const std::string& text, bool is_whole) {
+  for (const auto& [key, value] : job.executor_config().entries()) {
+    for (auto at = value.find(text); at != std::string::npos; at = value.find(text, at + 1)) {
+      if (!is_whole || !is_variable_character(value[at + text.size()])) return true;
+    }
+  }
+  return false;
+}
+
+// Whoever runs the root may have no right to the step, so an input must not change what it runs.
+bool asks_for_variable(const store::JobDefinition& job, const std::string& name) {
+  constexpr std::array<std::string_view, 4> kExecutors{"shell", "docker", "kubernetes", "ecs"};
+  constexpr std::array<std::string_view, 4> kOfNode{"PATH", "HOME", "SHELL", "TMPDIR"};
+  const auto& config = job.executor_config().entries();
+  const bool is_set = job.secrets().env().contains(name) ||
+                      (config.contains("env") &&
+                       ("," + config.at("env")).find("," + name + "=") != std::string::npos);
+  if (is_set || !job.inputs().empty() || std::ranges::count(kExecutors, job.executor()) == 0 ||
+      std::ranges::count(kOfNode, name) > 0 || name.starts_with("LD_"))
+    return false;
+  return settings_contain(job, "$" + name, true) || settings_contain(job, "${" + name, true);
+}
+
+// Returns a warning, or an empty text.
+std::string pass_root_inputs(const StoredValues& inputs, const store::JobDefinition& job,
+                             store::OpenGroup* run) {
+  std::string refused;
+  for (const auto& [name, value] : inputs) {
+    const auto declared = job.inputs().find(name);
+    if (declared == job.inputs().end()) {
+      if (!asks_for_variable(job, name)) continue;
+    } else if (const auto& options = declared->second.options();
+               !options.empty() && std::ranges::count(options, value) == 0) {
+      refused = std::max(refused, name);
+      continue;
+    }
+    run->mutable_inputs()->mutable_env()->insert({name, value});
+  }
+  return refused.empty() ? ""
+                         : "it did not get the first job's input " + refused +
+                               ", whose value is not among its own options";
+}
+
+}  // namespace
+
+Result<std::string> add_step_context(const Pipeline& pipeline, StepId id,
+                                     const store::JobDefinition& job, store::OpenGroup* run) {
+  const store::PipelineRun& whole = pipeline.run();
+  store::OpenGroup::Step& context = *run->mutable_step();
+  context.set_is_replayable(true);
+  context.set_has_children(!pipeline.graph().children(id).empty());
+  if (whole.has_scheduled_at()) {
+    *context.mutable_scheduled_at() = whole.scheduled_at();
+    if (whole.is_backfill() || (id == kRootStep && model::parents_of(job).empty()))
+      *run->mutable_scheduled_at() = whole.scheduled_at();
+  }
+  if (id == kRootStep) {
+    if (whole.has_inputs()) *run->mutable_inputs() = whole.inputs();
+    *context.mutable_received() = whole.inherited();
+    return "";
+  }
+  context.clear_received();
+  ValueCollector values(context.mutable_received());
+  bool has_values_of_parent = false;
+  if (pipeline.count(StepFlag::HasValues) > 0) {
+    const std::vector<StepId> steps = list_by_distance(pipeline.graph(), id);
+    for (std::size_t i = 1; i < steps.size() && !values.is_full(); ++i) {
+      if (!pipeline.has(steps[i], StepFlag::HasValues)) continue;
+      DK_ASSIGN(const auto ancestor, pipeline.step(steps[i]));
+      const bool is_parent = std::cmp_less_equal(i, pipeline.graph()[id].parents_size());
+      values.add(ancestor.values(), is_parent);
+      has_values_of_parent |= is_parent;
+    }
+  }
+  values.add(whole.inherited(), false);
+  values.add(whole.inputs().env(), false);
+  context.set_has_optional_values(!context.received().empty() && !has_values_of_parent &&
+                                  !settings_contain(job, "DKRON_VALUE_", false));
+  std::string warning = pass_root_inputs(whole.inputs().env(), job, run);
+  if (values.is_full())
+    return "the values from above its parents exceed 32 KiB, so it did not get the farthest ones";
+  return warning;
+}
+
+Result<ReplayedStep> find_replayed_step(const store::Reader& reader,
+                                        const store::JobDefinition& job,
+                                        const std::string& execution_id) {
+  store::Execution found;
+  DK_TRY(scan_prefix<store::Execution>(reader, store::keys::executions_of(job.uid()),
+                                       [&](std::string_view, store::Execution&& row) {
+                                         if (model::to_execution(row, {}).id() != execution_id)
+                                           return true;
+                                         found = std::move(row);
+                                         return false;
+                                       }));
+  ReplayedStep replayed;
+  if (found.has_step()) replayed.context = found.step();
+  if (found.root_uid() == 0) return replayed;
+  replayed.root = root_of(found);
+  if (replayed.context) return replayed;
+  // Executions from before cluster version 10 have no copy.
+  DK_ASSIGN(const auto pipeline, Pipeline::find(reader, *replayed.root));
+  const auto id = pipeline ? pipeline->graph().find(job.name()) : std::nullopt;
+  if (!id) return replayed;
+  store::OpenGroup run;
+  DK_TRY(add_step_context(*pipeline, *id, job, &run));
+  replayed.context = run.step();
+  return replayed;
+}
+
+}  // namespace dkron::state
