@@ -117,6 +117,20 @@ void EventFeed::tell(std::uint64_t index, const state::RunTooLong& change) {
        attempt_data(e.job_name, e.group, e.attempt, e.node_name).take());
 }
 
+void EventFeed::tell(std::uint64_t index, const state::PipelineChanged& change) {
+  add(index, "pipeline", change.job_name, [change] {
+    using enum state::PipelineChanged::Event;
+    return EventData()
+        .text("job_name", change.job_name)
+        .text("id", std::to_string(change.group))
+        .text("action", change.event == Succeeded ? "succeeded"
+                        : change.event == Failed  ? "failed"
+                        : change.event == Resumed ? "resumed"
+                                                  : "cancelled")
+        .take();
+  });
+}
+
 void EventFeed::tell(std::uint64_t index, const state::PauseChanged& change) {
   tell(index, "pause", "", EventData().raw("paused", change.paused ? "true" : "false").take());
 }

@@ -99,7 +99,7 @@ class EventFeed {
   void tell(std::uint64_t, const state::PoolChanged&) {}
   void tell(std::uint64_t, const state::RegionsChanged&) {}
   void tell(std::uint64_t, const state::LaunchesReported&) {}
-  void tell(std::uint64_t, const state::PipelineChanged&) {}
+  void tell(std::uint64_t index, const state::PipelineChanged& change);
   void tell(std::uint64_t, const state::JobAutoDisabled&) {}
   void tell(std::uint64_t, const state::SuccessOverdue&) {}
   void tell(std::uint64_t, const state::BackfillChanged&) {}

@@ -32,6 +32,22 @@ Result<JsonFields> read_json_fields(std::string_view body,
   return fields;
 }
 
+Result<JsonFields> read_body_fields(const net::Request& request,
+                                    std::initializer_list<std::string_view> known) {
+  for (const net::QueryParameter& parameter : request.query) {
+    if (parameter.name != "by" && parameter.name != "pretty")
+      return invalid("unknown parameter " + go::quote(parameter.name) + "; use the JSON body");
+  }
+  return read_json_fields(request.body, known);
+}
+
+Result<bool> bool_field(const JsonFields& fields, const std::string& name) {
+  const auto found = fields.find(name);
+  if (found == fields.end()) return false;
+  if (!found->second.is(codec::ValueKind::Boolean)) return invalid(name + " must be true or false");
+  return found->second.raw() == "true";
+}
+
 Result<std::string> string_field(const JsonFields& fields, const std::string& name) {
   const auto found = fields.find(name);
   if (found == fields.end()) return std::string();

@@ -75,13 +75,14 @@ class OpenApi(unittest.TestCase):
                      "/v1/scheduler", "/v1/calendars", "/v1/recovery/report", "/v1/schedule/preview?schedule=@daily",
                      "/v1/jobs/first/history", "/v1/jobs/first/ledger", "/v1/jobs/first/backfill",
                      "/v1/jobs/first/next", f"/v1/jobs/first/runs/{execution['group_id']}",
-                     "/v1/jobs/first/explain?at=2030-01-01T00:00:00Z", "/v1/nodes/load",
+                     "/v1/jobs/first/explain?at=2030-01-01T00:00:00Z", "/v1/nodes/load", "/v1/pipelines",
                      "/v1/runs", "/v1/missed", "/v1/jobs/first/pipeline-runs", "/v1/jobs/first/pipeline-runs/latest",
                      f"/v1/jobs/first/executions/{execution['id']}"):
             with self.subTest(path):
                 call_described(s, "GET", path)
         s.set_job("second", "false")
         s.run("second")
+        call_described(s, "POST", "/v1/jobs/second/pipeline-runs/latest/mark", {"reason": "done", "dry_run": True})
         for is_dry_run in (True, False):
             call_described(s, "POST", "/v1/jobs/second/pipeline-runs/latest/resume", {"dry_run": is_dry_run})
         call_described(s, "POST", "/v1/snapshot/verify", s.call("GET", "/v1/snapshot").body)

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "coordination/cluster/version_gate.h"
 #include "core/runner/backfill_gap.h"
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
@@ -14,10 +15,10 @@
 #include "domain/model/calendars/dates.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
-#include "lib/base/text/go_text.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "roles/api/json_fields.h"
+#include "roles/api/pipelines/step_starts.h"
 #include "roles/api/pools/wait_causes.h"
 #include "roles/api/routes.h"
 
@@ -35,13 +36,6 @@ struct BackfillBody {
   std::optional<std::int32_t> to_day;
   bool is_dry_run = false;
 };
-
-Result<bool> read_backfill_flag(const JsonFields& fields, const std::string& name) {
-  const auto found = fields.find(name);
-  if (found == fields.end()) return false;
-  if (!found->second.is(codec::ValueKind::Boolean)) return invalid(name + " must be true or false");
-  return found->second.raw() == "true";
-}
 
 Result<void> read_backfill_time(const JsonFields& fields, const std::string& name,
                                 store::Time* time, std::optional<std::int32_t>* day) {
@@ -61,24 +55,22 @@ std::uint32_t read_backfill_parallel(const JsonFields& fields) {
   return whole_number<std::uint32_t>(found->second.raw()).value_or(0);
 }
 
-// A misplaced dry_run would start the runs, so parameters in the query are an error.
-Result<BackfillBody> read_backfill_body(const net::Request& request) {
-  for (const net::QueryParameter& parameter : request.query) {
-    if (parameter.name != "by" && parameter.name != "pretty")
-      return invalid("unknown parameter " + go::quote(parameter.name) + "; use the JSON body");
-  }
+Result<BackfillBody> read_backfill_body(const Exchange& exchange) {
   DK_ASSIGN(const auto fields,
-            read_json_fields(request.body, {"from", "to", "missed_only", "include_may_have_run",
-                                            "parallel", "dry_run", "include_dependents"}));
+            read_body_fields(exchange.request(),
+                             {"from", "to", "missed_only", "include_may_have_run", "parallel",
+                              "dry_run", "include_dependents", "from_step"}));
   BackfillBody body;
   DK_TRY(read_backfill_time(fields, "from", body.request.mutable_from(), &body.from_day));
   DK_TRY(read_backfill_time(fields, "to", body.request.mutable_to(), &body.to_day));
-  DK_ASSIGN(const auto missed_only, read_backfill_flag(fields, "missed_only"));
-  DK_ASSIGN(const auto is_dry_run, read_backfill_flag(fields, "dry_run"));
-  DK_ASSIGN(const auto has_dependents, read_backfill_flag(fields, "include_dependents"));
-  body.request.set_include_dependents(has_dependents);
+  DK_ASSIGN(const auto missed_only, bool_field(fields, "missed_only"));
+  DK_ASSIGN(const auto is_dry_run, bool_field(fields, "dry_run"));
+  DK_ASSIGN(const auto has_dependents, bool_field(fields, "include_dependents"));
+  DK_ASSIGN(*body.request.mutable_from_step(), read_named_step(exchange, fields, "from_step"));
+  body.request.set_include_dependents(
+      fields.contains("include_dependents") ? has_dependents : fields.contains("from_step"));
   body.request.set_missed_only(missed_only);
-  DK_ASSIGN(const bool includes_uncertain, read_backfill_flag(fields, "include_may_have_run"));
+  DK_ASSIGN(const bool includes_uncertain, bool_field(fields, "include_may_have_run"));
   body.request.set_include_may_have_run(includes_uncertain);
   body.request.set_parallel(read_backfill_parallel(fields));
   body.is_dry_run = is_dry_run;
@@ -129,6 +121,8 @@ std::string backfill_json_head(const std::string& job, const store::BackfillRequ
   model::append_json_member(&body, "to", format_rfc3339(model::get_time(request.to())));
   body += request.missed_only() ? ",\"missed_only\":true" : ",\"missed_only\":false";
   if (request.include_dependents()) body += ",\"include_dependents\":true";
+  if (!request.from_step().empty())
+    model::append_json_member(&body, "from_step", request.from_step());
   append_backfill_number(&body, "parallel", request.parallel());
   append_backfill_number(&body, "total", total);
   return body;
@@ -142,15 +136,13 @@ void append_backfill_warnings(const JobBackend& jobs, const model::Job& job, con
   model::append_texts(&body->append(R"(,"warnings":)"), warnings);
 }
 
-Result<std::string> backfill_preview_json(const JobBackend& jobs, const store::Reader& reader,
-                                          const std::string& name,
-                                          const store::BackfillRequest& request, Instant now) {
-  DK_ASSIGN(const auto job, state::require_job(reader, name));
-  DK_ASSIGN(const auto plan, state::plan_backfill(reader, job, request, TimeZone::local(), now));
+std::string backfill_preview_json(const JobBackend& jobs, const model::Job& job,
+                                  const store::BackfillRequest& request,
+                                  const state::BackfillPlan& plan) {
   std::vector<std::string> times;
   times.reserve(plan.times.size());
   for (const Instant time : plan.times) times.push_back(format_rfc3339(time));
-  std::string body = backfill_json_head(name, request, times.size());
+  std::string body = backfill_json_head(job.name, request, times.size());
   model::append_texts(&body.append(R"(,"times":)"), times);
   append_backfill_warnings(jobs, job, plan.warnings, &body);
   return body + "}";
@@ -168,11 +160,17 @@ Result<std::string> backfill_waits_for(const store::Reader& reader, const model:
 }
 
 Result<std::string> backfill_json(const JobBackend& jobs, const store::Reader& reader,
-                                  const std::string& name, Instant now) {
+                                  const Exchange& exchange,
+                                  const std::vector<std::string>& warnings, Instant now) {
+  const std::string& name = exchange.parameter(0);
   DK_ASSIGN(const auto job, state::require_job(reader, name));
   DK_ASSIGN(const auto found, state::find_backfill(reader, job.uid));
   if (!found) return fail(ErrorCode::NotFound, "job " + name + " has no backfill");
-  const store::Backfill& backfill = *found;
+  store::Backfill backfill = *found;
+  backfill.mutable_warnings()->Add(warnings.begin(), warnings.end());
+  if (const std::string& step = found->request().from_step();
+      !step.empty() && !auth::may(exchange.grant().principal(), auth::Capability::Read, step))
+    backfill.mutable_request()->set_from_step("(hidden)");
   DK_ASSIGN(const auto waits_for, backfill_waits_for(reader, job, backfill, now));
   std::string body = backfill_json_head(name, backfill.request(), backfill.total());
   model::append_json_member(&body, "id", std::to_string(backfill.id()));
@@ -203,9 +201,10 @@ Result<std::string> backfill_json(const JobBackend& jobs, const store::Reader& r
   return body + "}";
 }
 
-void answer_backfill(const Services& services, const ExchangePtr& exchange, int status) {
-  on_worker(services, exchange, [&services, status](const ExchangePtr& e) {
-    auto body = backfill_json(services.jobs, *services.store.snapshot(), e->parameter(0),
+void answer_backfill(const Services& services, const ExchangePtr& exchange, int status,
+                     const std::vector<std::string>& warnings = {}) {
+  on_worker(services, exchange, [&services, status, warnings](const ExchangePtr& e) {
+    auto body = backfill_json(services.jobs, *services.store.snapshot(), *e, warnings,
                               services.clock.wall());
     if (!body) return e->error(body.error());
     e->json(status, std::move(*body));
@@ -217,41 +216,68 @@ std::string describe_range(const store::BackfillRequest& request) {
          format_rfc3339(model::get_time(request.to())) +
          (request.missed_only() ? ", missed only" : "") +
          (request.include_may_have_run() ? ", with times that may have run" : "") +
-         (request.include_dependents() ? ", with dependent jobs" : "");
+         (request.include_dependents() ? ", with dependent jobs" : "") +
+         (request.from_step().empty() ? "" : ", from step " + request.from_step());
 }
 
 void submit_backfill(const Services& services, const ExchangePtr& exchange,
-                     const store::BackfillRequest& request) {
+                     const store::BackfillRequest& request,
+                     const std::vector<std::string>& warnings) {
   exchange->audit().detail = describe_range(request);
   store::StartBackfillCommand command;
   command.set_name(exchange->parameter(0));
   *command.mutable_request() = request;
-  submit_and_respond<store::BackfillAnswer>(
-      services, exchange, state::Kind::StartBackfill, command,
-      [&services, exchange](const auto&) { answer_backfill(services, exchange, 202); });
+  submit_and_respond<store::BackfillAnswer>(services, exchange, state::Kind::StartBackfill, command,
+                                            [&services, exchange, warnings](const auto&) {
+                                              answer_backfill(services, exchange, 202, warnings);
+                                            });
+}
+
+// On a worker thread.
+Result<void> preview_or_submit_backfill(const Services& services, const ExchangePtr& exchange,
+                                        const model::Job& job, const BackfillBody& body,
+                                        bool is_leader) {
+  const auto reader = services.store.snapshot();
+  const Instant now = services.clock.wall();
+  DK_ASSIGN(const auto request, resolve_backfill_dates(body, job, is_leader, now));
+  exchange->audit().detail = (body.is_dry_run ? "dry run " : "") + describe_range(request);
+  if (body.is_dry_run) exchange->audit().set_changed(false);
+  state::BackfillPlan plan;
+  if (body.is_dry_run || !request.from_step().empty()) {
+    DK_ASSIGN(plan, state::plan_backfill(*reader, job, request, TimeZone::local(), now));
+  }
+  std::vector<std::string> warnings;
+  if (!request.from_step().empty()) {
+    DK_ASSIGN(warnings, warn_about_kept_values(*reader, job.uid, request.from_step(), plan.times));
+  }
+  if (body.is_dry_run) {
+    plan.warnings.insert(plan.warnings.end(), warnings.begin(), warnings.end());
+    exchange->json(200, backfill_preview_json(services.jobs, job, request, plan));
+  } else {
+    services.loop.post([&services, exchange, request, warnings] {
+      submit_backfill(services, exchange, request, warnings);
+    });
+  }
+  return {};
 }
 
 void start_backfill(const Services& services, const ExchangePtr& exchange) {
-  const auto body = read_backfill_body(exchange->request());
+  const auto body = read_backfill_body(*exchange);
   if (!body) return exchange->error(body.error());
-  if (!body->is_dry_run && !body->from_day && !body->to_day)
-    return submit_backfill(services, exchange, body->request);
+  if (!body->request.from_step().empty()) {
+    const auto allowed = cluster::check_cluster_version(
+        {state::kPipelineGraphVersion, "a backfill that starts at a step"},
+        services.cluster.versions());
+    if (!allowed) return exchange->error(allowed.error());
+  } else if (!body->is_dry_run && !body->from_day && !body->to_day) {
+    return submit_backfill(services, exchange, body->request, {});
+  }
   const bool is_leader = services.control.is_leader();
   on_worker(services, exchange, [&services, body = *body, is_leader](const ExchangePtr& e) {
     const auto job = read_job(services, e, e->parameter(0), loop_handler(services, start_backfill));
     if (!job) return;
-    const Instant now = services.clock.wall();
-    const auto request = resolve_backfill_dates(body, *job, is_leader, now);
-    if (!request) return e->error(request.error());
-    if (!body.is_dry_run)
-      return services.loop.post(
-          [&services, e, request] { submit_backfill(services, e, *request); });
-    e->audit().detail = "dry run " + describe_range(*request);
-    e->audit().set_changed(false);
-    auto preview =
-        backfill_preview_json(services.jobs, *services.store.snapshot(), job->name, *request, now);
-    if (!preview) return e->error(preview.error());
-    e->json(200, std::move(*preview));
+    if (const auto done = preview_or_submit_backfill(services, e, *job, body, is_leader); !done)
+      e->error(done.error());
   });
 }
 

@@ -1,19 +1,71 @@
 #include "roles/api/history/pipeline_view.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
 
 #include "core/state/history/run_index.h"
+#include "core/state/pipelines/trigger.h"
+#include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/text/numbers.h"
 #include "roles/api/history/routes.h"
+#include "roles/api/pools/wait_causes.h"
 
 namespace dkron::api {
 
+using state::StepId;
+using state::StepPhase;
 using store::PipelineStep;
 using store::RunSummary;
+
+namespace {
+
+// Asking why a step waits can read all jobs of its concurrency key, and all earlier runs.
+constexpr std::size_t kExplainedWaitsLimit = 50;
+constexpr std::size_t kResumeObstaclesLimit = 20;
+
+// Completes "waiting for ..." for a step that has been triggered. Empty if nothing is in its way.
+Result<std::string> find_step_wait(const store::Reader& reader, const state::Pipeline& pipeline,
+                                   StepId id, const PipelineStep& step) {
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, step.job()));
+  if (!job) return "";
+  // Whether a run waits does not depend on the present time.
+  const Instant time = Instant::from_unix_nanos(pipeline.run().root().group());
+  DK_ASSIGN(const auto run, state::read_message<store::OpenGroup>(
+                                reader, store::keys::group(step.uid(), step.group())));
+  for (const store::Target& target : run.targets()) {
+    if (target.phase() != store::Target::WAITING) continue;
+    DK_ASSIGN(const auto verdict,
+              state::may_take_slot(reader, job->definition, job->state, run, target,
+                                   model::get_time(target.waiting_since())));
+    return awaited_text(!verdict.awaited.empty() ? verdict.reason
+                        : target.pool().empty()  ? store::LedgerRow::NODE_FULL
+                                                 : store::LedgerRow::POOL_FULL,
+                        target.pool());
+  }
+  if (job->state.is_queued() && job->state.queued_root().group() == pipeline.run().root().group())
+    return awaited_text(store::LedgerRow::QUEUED, "");
+  DK_ASSIGN(const auto request, state::read_step_request(reader, pipeline, id, time));
+  DK_ASSIGN(const auto facts,
+            state::read_start_facts(reader, job->definition, job->state, request));
+  return std::string(state::may_start(facts, request).awaited);
+}
+
+// `graphs` remembers the answer for the graphs of the run's root.
+Result<bool> has_step(const store::Reader& reader, const store::PipelineRun& run,
+                      const std::string& job, std::map<std::uint64_t, bool>* graphs) {
+  if (run.job() == job) return true;
+  if (const auto known = graphs->find(run.graph_id()); known != graphs->end()) return known->second;
+  DK_ASSIGN(const auto graph, state::find_graph(reader, run.root().uid(), run.graph_id()));
+  if (graph != nullptr) return (*graphs)[run.graph_id()] = graph->find(job).has_value();
+  DK_ASSIGN(const auto step, reader.get(state::step_key(run.root(), job)));
+  return step || run.open_runs() > 0;
+}
+
+}  // namespace
 
 Result<std::vector<store::PipelineRun>> list_pipeline_runs(const store::Reader& reader,
                                                            const std::string& job) {
@@ -24,180 +76,189 @@ Result<std::vector<store::PipelineRun>> list_pipeline_runs(const store::Reader& 
               state::read_message<store::JobDefinition>(reader, store::keys::definition(name)));
     DK_ASSIGN(auto stored,
               state::list_messages<store::PipelineRun>(reader, state::pipelines_of(root.uid())));
+    std::map<std::uint64_t, bool> graphs;
     for (store::PipelineRun& run : stored) {
-      DK_ASSIGN(const auto step, reader.get(state::step_key(run.root(), job)));
-      if (step || run.open_runs() > 0) runs.push_back(std::move(run));
+      DK_ASSIGN(const bool is_included, has_step(reader, run, job, &graphs));
+      if (is_included) runs.push_back(std::move(run));
     }
   }
   std::ranges::sort(runs, std::greater<>(), [](const auto& run) { return run.root().group(); });
   return runs;
 }
 
-Result<PipelineView> PipelineView::read(const store::Reader& reader, const auth::Principal& caller,
-                                        const store::PipelineRun& run) {
-  PipelineView view(caller, run);
-  DK_ASSIGN(auto steps, state::list_steps(reader, run.root()));
-  for (PipelineStep& step : steps) {
-    if (step.open_runs() > 0) {
-      DK_ASSIGN(const auto open, state::find_message<store::OpenGroup>(
-                                     reader, store::keys::group(step.uid(), step.group())));
-      step.set_outcome(open ? state::outcome_of(*open) : RunSummary::WAITING);
-      step.clear_finished_at();
-      if (!open) step.clear_group();
-    }
-    view.steps_.emplace(step.job(), step);
+Result<store::PipelineRun> require_pipeline_run(const store::Reader& reader, const std::string& job,
+                                                const std::string& id) {
+  DK_ASSIGN(const auto found, state::require_job(reader, job));
+  DK_ASSIGN(const auto runs, list_pipeline_runs(reader, job));
+  std::int64_t group = whole_number<std::int64_t>(id).value_or(-1);
+  for (const store::PipelineRun& run : runs) {
+    if (id == "latest" || run.root().group() == group) return run;
   }
-  DK_TRY(view.add_unreached(reader));
+  DK_ASSIGN(const auto executions, state::list_executions(reader, found, UINT32_MAX));
+  for (const model::Execution& run : executions) {
+    if (run.id() == id || run.group == group)
+      group = run.root_group != 0 ? run.root_group : run.group;
+  }
+  for (const store::PipelineRun& run : runs) {
+    if (run.root().group() == group) return run;
+  }
+  for (const store::PipelineRun& run : runs) {
+    DK_ASSIGN(const auto steps, state::list_steps(reader, run.root()));
+    for (const PipelineStep& step : steps) {
+      if (step.group() != 0 &&
+          (step.group() == group || has_execution(reader, step.uid(), step.group(), id)))
+        return run;
+    }
+  }
+  if (!found.is_child() && found.dependent_jobs.empty())
+    return fail(ErrorCode::NotFound, "job " + job + " has neither parents nor dependent jobs");
+  return fail(ErrorCode::NotFound, "job " + job + " has no pipeline run " +
+                                       go::quote(id.substr(0, 64)) +
+                                       "; the last 100 are kept, from cluster version 9 on");
+}
+
+Result<PipelineView> PipelineView::read(const store::Reader& reader, const auth::Principal& caller,
+                                        const store::PipelineRun& run, std::size_t steps_limit) {
+  DK_ASSIGN(auto stored, state::Pipeline::read(reader, run));
+  PipelineView view(reader, caller, std::move(stored));
+  for (StepId i = 0; i < view.pipeline_.graph().size() && i < steps_limit; ++i) {
+    DK_ASSIGN(auto step, view.read_step(i));
+    if (step.open_runs() > 0 && step.outcome() == RunSummary::WAITING &&
+        view.waits_.size() < kExplainedWaitsLimit && view.is_shown(step.job())) {
+      DK_ASSIGN(view.waits_[i], find_step_wait(reader, view.pipeline_, i, step));
+    }
+    view.steps_.push_back(std::move(step));
+  }
   return view;
 }
 
-// Below a trigger that a restore has dropped, they are blocked rather than waiting.
-Result<void> PipelineView::add_unreached(const store::Reader& reader) {
-  std::vector<const PipelineStep*> open;
-  for (const auto& [name, step] : steps_) {
-    if (step.open_runs() > 0 || step.reason() == store::LedgerRow::RESTORED) open.push_back(&step);
+Result<PipelineStep> PipelineView::read_step(StepId step) const {
+  DK_ASSIGN(auto row, pipeline_.step(step));
+  if (row.open_runs() == 0) return row;
+  DK_ASSIGN(auto open, state::find_message<store::OpenGroup>(
+                           reader_, store::keys::group(row.uid(), row.group())));
+  // The latest of several runs may have ended before an earlier one.
+  if (!open && row.group() != 0) {
+    DK_TRY(state::scan_prefix<store::OpenGroup>(
+        reader_, store::keys::groups_of(row.uid()), [&](std::string_view, store::OpenGroup&& run) {
+          if (run.root().group() == pipeline_.run().root().group()) open = std::move(run);
+          return !open;
+        }));
   }
-  for (std::size_t i = 0; i < open.size(); ++i) {
-    const PipelineStep& parent = *open[i];
-    DK_ASSIGN(const auto state,
-              state::read_message<store::JobState>(reader, store::keys::state(parent.uid())));
-    for (const std::string& name : state.dependent_jobs()) {
-      if (steps_.contains(name)) continue;
-      DK_ASSIGN(const auto job,
-                state::read_message<store::JobDefinition>(reader, store::keys::definition(name)));
-      PipelineStep& step = steps_[name];
-      step.set_job(name);
-      step.set_uid(job.uid());
-      for (const std::string& other : model::parents_of(job)) step.add_parents(other);
-      if (state::is_unsuccessful(parent)) {
-        step.set_outcome(RunSummary::BLOCKED);
-        step.set_blocked_by(parent.blocked_by().empty() ? parent.job() : parent.blocked_by());
-      }
-      open.push_back(&step);
-    }
-  }
-  return {};
+  row.set_outcome(open ? state::outcome_of(*open) : RunSummary::WAITING);
+  row.set_group(open ? open->group() : 0);
+  row.clear_reason();
+  row.clear_finished_at();
+  return row;
 }
 
 const PipelineStep* PipelineView::find(const std::string& job) const {
-  const auto found = steps_.find(job);
-  return found == steps_.end() ? nullptr : &found->second;
+  const auto step = pipeline_.graph().find(job);
+  return step && *step < steps_.size() ? &steps_[*step] : nullptr;
 }
 
-std::string PipelineView::name_of(const std::string& job) const {
-  if (job.empty() || auth::may(caller_, auth::Capability::Read, job)) return job;
-  return "(hidden " + std::to_string(hidden_.emplace(job, hidden_.size() + 1).first->second) + ")";
+Result<RunSummary::Outcome> PipelineView::outcome_of(StepId step) const {
+  if (step < steps_.size()) return steps_[step].outcome();
+  const StepPhase phase = pipeline_.phase(step);
+  if (phase <= StepPhase::Triggered) return RunSummary::WAITING;
+  if (phase == StepPhase::Blocked) return RunSummary::BLOCKED;
+  if (phase == StepPhase::Succeeded) return RunSummary::SUCCESS;
+  if (phase >= StepPhase::NotNeeded) return RunSummary::NOT_NEEDED;
+  DK_ASSIGN(const auto row, read_step(step));
+  return row.outcome();
 }
 
-std::vector<const PipelineStep*> PipelineView::in_order() const {
-  std::map<std::string, int> unlisted_parents;
-  std::map<std::string, std::vector<const PipelineStep*>> children;
-  std::vector<const PipelineStep*> order;
-  for (const auto& [name, step] : steps_) {
-    for (const std::string& parent : step.parents()) {
-      if (!steps_.contains(parent)) continue;
-      ++unlisted_parents[name];
-      children[parent].push_back(&step);
-    }
-    if (unlisted_parents[name] == 0) order.push_back(&step);
+const std::string& PipelineView::name_of(const std::string& job) const {
+  const auto [name, is_new] = names_.try_emplace(job, job);
+  if (is_new && !job.empty() && !auth::may(caller_, auth::Capability::Read, job)) {
+    const auto step = pipeline_.graph().find(job);
+    name->second = step ? "(hidden " + std::to_string(*step + 1) + ")" : "(hidden)";
   }
-  for (std::size_t i = 0; i < order.size(); ++i) {
-    for (const PipelineStep* child : children[order[i]->job()]) {
-      if (--unlisted_parents[child->job()] == 0) order.push_back(child);
-    }
-  }
-  return order;
+  return name->second;
 }
 
-std::vector<std::string> PipelineView::awaited_by(const PipelineStep& step) const {
+std::vector<std::string> PipelineView::awaited_by(StepId step) const {
   std::vector<std::string> names;
-  if (step.outcome() != RunSummary::WAITING || step.open_runs() > 0) return names;
-  for (const std::string& name : step.parents()) {
-    const PipelineStep* parent = find(name);
-    if (parent != nullptr && parent->outcome() <= RunSummary::RUNNING)
-      names.push_back(name_of(name));
+  if (pipeline_.phase(step) >= StepPhase::Requested) return names;
+  const state::PipelineGraph& graph = pipeline_.graph();
+  const auto needed = graph.is_finally(step) ? state::StepFlag::Settled : state::StepFlag::Done;
+  for (const StepId parent : graph[step].parents()) {
+    if (!pipeline_.has(parent, needed)) names.push_back(name_of(graph[parent].job()));
   }
   return names;
 }
 
+std::string PipelineView::describe_wait(StepId step) const {
+  if (const auto parents = awaited_by(step); !parents.empty())
+    return "waiting for " + joined(parents);
+  if (const auto wait = waits_.find(step); wait != waits_.end() && !wait->second.empty())
+    return "waiting for " + wait->second;
+  return step < steps_.size() && steps_[step].group() != 0 ? "waiting for a slot"
+                                                           : "waiting to start";
+}
+
 std::string PipelineView::describe(const PipelineStep& step) const {
-  const std::string cause = name_of(step.blocked_by());
+  const StepId position = pipeline_.graph().find(step.job()).value_or(state::kRootStep);
+  const std::string& cause = name_of(step.blocked_by());
   const PipelineStep* blocker = find(step.blocked_by());
+  const std::string doubt = state::may_have_run(step) ? "; it may have run" : "";
   switch (step.outcome()) {
-    case RunSummary::WAITING:
-      if (const auto parents = awaited_by(step); !parents.empty())
-        return "waiting for " + joined(parents);
-      return step.group() != 0 ? "waiting for a slot" : "waiting to start";
+    case RunSummary::WAITING: return describe_wait(position);
+    case RunSummary::SUCCESS:
+      if (step.marked_by().empty() || !is_shown(step.job())) return "success";
+      return "marked as done by " + step.marked_by() + ": " + step.mark_reason();
     case RunSummary::BLOCKED:
+      if (blocker == nullptr || blocker->outcome() != RunSummary::SUCCESS)
+        return "blocked by " + cause;
       return "blocked by " + cause +
-             (blocker != nullptr && blocker->outcome() == RunSummary::SUCCESS
-                  ? ", whose run had already been recorded as lost when the node reported its "
-                    "success"
-                  : "");
+             (pipeline_.run().revision() > 0
+                  ? ", which has succeeded since"
+                  : ", whose run had already been recorded as lost when the node reported its "
+                    "success");
     case RunSummary::NOT_NEEDED:
+      if (pipeline_.phase(position) == StepPhase::LeftOut) return "left out of this backfill";
       return cause.empty() ? "not needed"
                            : "not triggered, because " + cause + " is not part of this run";
     case RunSummary::SKIPPED:
-      if (state::may_have_run(step.reason()))
-        return "interrupted by a restore or recovery; it may have run";
+      if (state::may_have_run(step.reason())) return "interrupted by a restore or recovery" + doubt;
       return step.reason() == store::LedgerRow::NONE
                  ? "not triggered"
-                 : "skipped (" + std::string(state::reason_name(step.reason())) + ")";
-    case RunSummary::PARTIALLY_FAILED: return "failed on some nodes";
-    default: return std::string(run_outcome_name(step.outcome()));
+                 : "skipped (" + std::string(state::reason_name(step.reason())) + ")" + doubt;
+    case RunSummary::FAILED: return doubt.empty() ? "failed" : "lost" + doubt;
+    case RunSummary::PARTIALLY_FAILED: return "failed on some nodes" + doubt;
+    default: return std::string(run_outcome_name(step.outcome())) + doubt;
   }
 }
 
-boost::json::object PipelineView::step_json(const PipelineStep& step, bool has_values) const {
-  const bool is_shown = name_of(step.job()) == step.job();
-  boost::json::array parents;
-  for (const std::string& parent : step.parents()) {
-    if (steps_.contains(parent)) parents.emplace_back(name_of(parent));
-  }
-  const std::int64_t group = is_shown ? step.group() : 0;
-  boost::json::object row{
-      {"job", name_of(step.job())},
-      {"parents", parents},
-      {"outcome", run_outcome_name(step.outcome())},
-      {"reason", state::reason_name(step.reason())},
-      {"waiting_for", boost::json::value_from(awaited_by(step))},
-      {"blocked_by", step.outcome() == RunSummary::BLOCKED ? name_of(step.blocked_by()) : ""},
-      {"text", describe(step)},
-      {"run_id", nullptr},
-      {"started_at", nanos_as_json(group)},
-      {"finished_at",
-       nanos_as_json(group == 0 ? 0 : state::index_time(model::get_time(step.finished_at())))}};
-  if (group != 0) row["run_id"] = std::to_string(group);
-  if (has_values && is_shown && auth::may(caller_, auth::Capability::Logs, step.job()))
-    row["values"] =
-        boost::json::value_from(model::Values(step.values().begin(), step.values().end()));
-  return row;
+Result<std::string> PipelineView::find_cause() const {
+  const store::PipelineRun& run = pipeline_.run();
+  if (state::has_succeeded(run)) return "";
+  if (state::is_canceled(run))
+    return (run.stop() == store::PipelineRun::CANCELED ? "it" : "its backfill") +
+           (" was canceled by " + run.canceled_by());
+  const auto failure = pipeline_.first_failure();
+  if (!failure) return state::is_running(run) ? "" : "a newer run replaced one of its steps";
+  DK_ASSIGN(const auto step, pipeline_.step(*failure));
+  const std::string text = describe(step);
+  return "step " + name_of(step.job()) + (text.starts_with("failed") ? " " : " was ") + text;
 }
 
-boost::json::object PipelineView::to_json(std::size_t steps_limit, bool has_values) const {
-  boost::json::array steps;
-  bool has_failed = false;
-  Instant end;
-  for (const PipelineStep* step : in_order()) {
-    if (steps.size() < steps_limit) steps.push_back(step_json(*step, has_values));
-    has_failed |= state::is_unsuccessful(*step);
-    end = std::max(end, model::get_time(step->finished_at()));
+std::vector<std::string> PipelineView::obstacles_in(const state::ResumePlan& plan) const {
+  if (!plan.refusal.empty())
+    return {"pipeline run " + id() + " cannot be changed, because " + plan.refusal};
+  std::vector<std::string> sentences;
+  for (const std::string& job : plan.uncertain) {
+    if (sentences.size() == kResumeObstaclesLimit) break;
+    sentences.push_back("job " + name_of(job) +
+                        " may have run, or may still be running. To start it anyway, use `dkron "
+                        "pipeline resume --include-may-have-run`");
   }
-  const bool is_running = run_.open_runs() > 0;
-  return {{"id", std::to_string(run_.root().group())},
-          {"job", name_of(run_.job())},
-          {"status", is_running   ? "running"
-                     : has_failed ? "failed"
-                                  : "success"},
-          {"is_backfill", run_.is_backfill()},
-          {"scheduled_at", nanos_as_json(state::index_time(model::get_time(run_.scheduled_at())))},
-          {"started_at", nanos_as_json(run_.root().group())},
-          {"finished_at", nanos_as_json(is_running ? 0 : state::index_time(end))},
-          {"can_resume", has_failed},
-          {"resumes", run_.resumes()},
-          {"resumed_by", run_.resumed_by()},
-          {"steps", steps},
-          {"omitted_steps", steps_.size() - steps.size()}};
+  for (const auto& [job, reason] : plan.stopped) {
+    if (sentences.size() == kResumeObstaclesLimit) break;
+    if (std::ranges::count(plan.uncertain, job) == 0)
+      sentences.push_back("job " + name_of(job) + " cannot start again, because " + reason);
+  }
+  return sentences;
 }
 
 }  // namespace dkron::api

@@ -1,47 +1,66 @@
-// A pipeline run as one caller sees it: the stored steps, and the jobs that have not been reached.
-// Reads the disk: worker threads only.
+// A pipeline run as one caller sees it. The cost is linear in its steps and their dependencies.
+// A view must not outlive its reader or its caller. Reads the disk: worker threads only.
 #pragma once
 
-#include <boost/json/object.hpp>
+#include <cstddef>
 #include <map>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/pipelines/resume_plan.h"
 #include "domain/auth/authorize.h"
 
 namespace dkron::api {
 
-// The pipeline runs that have reached the job or may still do so, newest first.
+// The pipeline runs of which the job is a step, newest first.
 Result<std::vector<store::PipelineRun>> list_pipeline_runs(const store::Reader& reader,
                                                            const std::string& job);
+// `id` is "latest", or that of the pipeline run, or of a run or an execution of one of its steps.
+Result<store::PipelineRun> require_pipeline_run(const store::Reader& reader, const std::string& job,
+                                                const std::string& id);
 
 class PipelineView {
  public:
+  // It reads the details of only the first `steps_limit` steps.
   static Result<PipelineView> read(const store::Reader& reader, const auth::Principal& caller,
-                                   const store::PipelineRun& run);
+                                   const store::PipelineRun& run,
+                                   std::size_t steps_limit = SIZE_MAX);
 
+  const store::Reader& reader() const { return reader_; }
+  const auth::Principal& caller() const { return caller_; }
+  const state::Pipeline& pipeline() const { return pipeline_; }
+  std::string id() const { return std::to_string(pipeline_.run().root().group()); }
+  // By StepId. An open step has the outcome WAITING or RUNNING.
+  const std::vector<store::PipelineStep>& steps() const { return steps_; }
   const store::PipelineStep* find(const std::string& job) const;
+  // Also of a step whose details were not read.
+  Result<store::RunSummary::Outcome> outcome_of(state::StepId step) const;
+
   // "(hidden N)" for a job that the caller may not read.
-  std::string name_of(const std::string& job) const;
+  const std::string& name_of(const std::string& job) const;
+  bool is_shown(const std::string& job) const { return name_of(job) == job; }
+  // The parents that keep the step from being triggered.
+  std::vector<std::string> awaited_by(state::StepId step) const;
   // "blocked by extract", "waiting for left, right".
   std::string describe(const store::PipelineStep& step) const;
-  boost::json::object to_json(std::size_t steps_limit, bool has_values) const;
+  // "step load failed". Empty if no step is unsuccessful.
+  Result<std::string> find_cause() const;
+  // Why the plan leaves steps out: at most 20 sentences.
+  std::vector<std::string> obstacles_in(const state::ResumePlan& plan) const;
 
  private:
-  PipelineView(const auth::Principal& caller, store::PipelineRun run)
-      : caller_(caller), run_(std::move(run)) {}
-  Result<void> add_unreached(const store::Reader& reader);
-  std::vector<const store::PipelineStep*> in_order() const;
-  std::vector<std::string> awaited_by(const store::PipelineStep& step) const;
-  boost::json::object step_json(const store::PipelineStep& step, bool has_values) const;
+  PipelineView(const store::Reader& reader, const auth::Principal& caller, state::Pipeline pipeline)
+      : reader_(reader), caller_(caller), pipeline_(std::move(pipeline)) {}
+  Result<store::PipelineStep> read_step(state::StepId step) const;
+  std::string describe_wait(state::StepId step) const;
 
+  const store::Reader& reader_;
   const auth::Principal& caller_;
-  store::PipelineRun run_;
-  std::map<std::string, store::PipelineStep> steps_;
-  mutable std::map<std::string, std::size_t> hidden_;
+  state::Pipeline pipeline_;
+  std::vector<store::PipelineStep> steps_;
+  std::map<state::StepId, std::string> waits_;  // Each completes "waiting for ...".
+  mutable std::map<std::string, std::string> names_;
 };
 
 }  // namespace dkron::api

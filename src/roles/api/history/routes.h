@@ -12,7 +12,6 @@
 namespace dkron::api {
 
 void add_run_list_route(Router& router, const Services& services);
-void add_pipeline_routes(Router& router, const Services& services);
 
 std::string_view run_outcome_name(store::RunSummary::Outcome outcome);
 // Whether the run has an execution with this ID.

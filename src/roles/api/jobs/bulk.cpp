@@ -11,6 +11,8 @@
 #include "domain/model/jobs/job_json.h"
 #include "roles/api/jobs/bulk_selection.h"
 #include "roles/api/jobs/routes.h"
+#include "roles/api/pipelines/step_starts.h"
+#include "roles/api/warnings.h"
 
 namespace dkron::api {
 namespace {
@@ -112,6 +114,12 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
     if (succeeded_ == 0 && failed_ > 0) audit.outcome = auth::AuditOutcome::Failed;
     if (unknown_ > 0) audit.outcome = auth::AuditOutcome::Unknown;
 
+    const auto is_step = [this](const BulkJob& job) {
+      return has_parent(services_.index, job.name);
+    };
+    if (action_ == BulkAction::Run && std::ranges::any_of(selection_.first, is_step))
+      add_warning_header(exchange_, {"some of these jobs are steps of a pipeline, and a manual run "
+                                     "gets no values from the steps above it"});
     const std::size_t remaining = is_dry_run_ ? 0 : selection_.matched - submitted_;
     std::string body = fmt::format(
         R"({{"dry_run":{},"matched":{},"succeeded":{},"unchanged":{},"failed":{},"unknown":{},)"

@@ -307,10 +307,16 @@ std::vector<std::string> find_filter_faults(const Exchange& exchange, const stor
 
 Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobIndex& index,
                                    const store::Reader& reader, Instant now,
-                                   auth::Capability capability) {
+                                   auth::Capability capability,
+                                   const std::function<bool(const state::JobSummary&)>& test) {
   auto query = parse_query(exchange, now);
   if (!query) return fail(query.error());
   if (!query->can_match) return state::IndexPage();
+  if (test) {
+    query->index.filter = [&test, filter = query->index.filter](const state::JobSummary& job) {
+      return test(job) && (!filter || filter(job));
+    };
+  }
   state::confine(exchange.grant(), capability, &query->index);
   auto confirmed = confirm_undecided(*query, index, reader);
   if (!confirmed) return fail(confirmed.error());

@@ -5,6 +5,7 @@
 // decide, and to sort the matches by a field that the index lacks.
 #pragma once
 
+#include <functional>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -23,9 +24,10 @@ std::vector<std::string> find_filter_faults(const Exchange& exchange, const stor
                                             std::initializer_list<std::string_view> others);
 
 // Blocks on the disk. InvalidArgument: it cannot be sorted so, or a value has no meaning.
-// It finds only jobs on which the caller has the capability.
+// It finds only jobs on which the caller has the capability, and that pass `test`.
 Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobIndex& index,
                                    const store::Reader& reader, Instant now,
-                                   auth::Capability capability);
+                                   auth::Capability capability,
+                                   const std::function<bool(const state::JobSummary&)>& test = {});
 
 }  // namespace dkron::api

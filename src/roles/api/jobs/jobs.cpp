@@ -8,6 +8,7 @@
 #include "lib/base/log.h"
 #include "roles/api/jobs/dry_run.h"
 #include "roles/api/jobs/routes.h"
+#include "roles/api/pipelines/step_starts.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -190,14 +191,20 @@ void delete_job(const Services& services, const ExchangePtr& exchange) {
   });
 }
 
-void start_run(const Services& services, const ExchangePtr& exchange,
-               const state::RunJob& request) {
-  services.control.submit(request, [&services, exchange,
+void submit_run(const Services& services, const ExchangePtr& exchange, const state::RunJob& request,
+                std::int64_t continued_run) {
+  services.control.submit(request, [&services, exchange, continued_run,
                                     wait = request.wait](const Result<state::StartedRun>& started) {
     if (!started) return exchange->error(started.error());
     exchange->add_header("Location", exchange->request().target);
     exchange->audit().detail = "group " + std::to_string(started->group);
     exchange->add_header("X-Dkron-Group", std::to_string(started->group));
+    if (continued_run != 0) {
+      exchange->audit().detail += ", continues pipeline run " + std::to_string(continued_run);
+      exchange->add_header("X-Dkron-Pipeline-Run", std::to_string(continued_run));
+    } else if (!started->job.dependent_jobs.empty()) {
+      exchange->add_header("X-Dkron-Pipeline-Run", std::to_string(started->group));
+    }
     // As the original answers, even when the run is over.
     if (!wait) return answer_written(services, exchange, 200, started->job);
     on_worker(services, exchange,
@@ -208,6 +215,23 @@ void start_run(const Services& services, const ExchangePtr& exchange,
                 answer_stored(e, 200, now && *now ? **now : before);
               });
   });
+}
+
+void start_run(const Services& services, const ExchangePtr& exchange,
+               const state::RunJob& request) {
+  if (request.repeats.empty() && !has_parent(services.index, request.name))
+    return submit_run(services, exchange, request, 0);
+  compute(
+      services, true,
+      [&services, exchange, request] {
+        return review_step_start(*services.store.snapshot(), exchange->grant().principal(),
+                                 request.name, request.repeats, services.clock.wall());
+      },
+      [&services, exchange, request](const Result<StepStart>& start) {
+        if (!start) return exchange->error(start.error());
+        add_warning_header(exchange, start->warnings);
+        submit_run(services, exchange, request, start->continued_run);
+      });
 }
 
 void run_with_inputs(const Services& services, const ExchangePtr& exchange,

@@ -19,6 +19,7 @@
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 #include "roles/api/jobs/job_query.h"
+#include "roles/api/pipelines/step_starts.h"
 #include "roles/api/routes.h"
 #include "roles/api/runs/ledger_entries.h"
 #include "storage/store/keys.h"
@@ -65,7 +66,8 @@ bool is_intended_skip(const LedgerRow& row) {
   const LedgerRow::Reason reason = row.reason();
   if (row.group() != 0 || (row.has_no_start() && reason == LedgerRow::CONCURRENCY)) return false;
   return reason == LedgerRow::CONCURRENCY || reason == LedgerRow::QUEUED ||
-         reason == LedgerRow::NOT_STARTED_YET || reason == LedgerRow::EXPIRED;
+         reason == LedgerRow::ACTIVE_RUNS || reason == LedgerRow::NOT_STARTED_YET ||
+         reason == LedgerRow::EXPIRED;
 }
 
 struct MissedSearch {
@@ -168,6 +170,15 @@ struct MissedSearch {
                                                                       : "";
   }
 
+  Result<void> append_unfinished(const state::JobSummary& root, boost::json::array* roots) const {
+    if (!root.has_children || root.has_parent) return {};
+    DK_ASSIGN(const auto runs, list_runs_to_resume(reader, root.uid, since, until));
+    if (!runs.empty())
+      roots->push_back(
+          boost::json::object{{"job", root.name}, {"runs", boost::json::value_from(runs)}});
+    return {};
+  }
+
   Result<void> append_job(const state::JobRef& ref, boost::json::array* jobs) const {
     DK_ASSIGN(const auto rows, read_rows(ref.uid));
     if (rows.empty() && !is_paused) return {};
@@ -218,12 +229,14 @@ Result<std::string> missed_page_json(const Services& services, const Exchange& e
   const MissedSearch search{*reader,          exchange.grant().principal(), since, until, now,
                             pause.has_value()};
 
-  boost::json::array jobs;
+  boost::json::array jobs, unfinished;
   const Duration deadline = services.clock.steady() + kMissedPageTime;
   auto next = std::ranges::lower_bound(page.jobs, std::string(exchange.query("cursor")), {},
                                        &state::JobRef::name);
   while (next != page.jobs.end()) {
     DK_TRY(search.append_job(*next, &jobs));
+    if (state::JobSummary job; services.index.find(next->uid, &job))
+      DK_TRY(search.append_unfinished(job, &unfinished));
     ++next;
     if (jobs.size() == kMissedPageJobs || services.clock.steady() > deadline) break;
   }
@@ -231,6 +244,7 @@ Result<std::string> missed_page_json(const Services& services, const Exchange& e
                            {"until", format_rfc3339(until)},
                            {"paused", search.is_paused},
                            {"jobs", std::move(jobs)},
+                           {"unfinished_pipelines", std::move(unfinished)},
                            {"next_cursor", nullptr}};
   if (next != page.jobs.end()) body["next_cursor"] = next->name;
   return boost::json::serialize(body);

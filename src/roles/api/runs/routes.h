@@ -3,6 +3,7 @@
 
 #include "roles/api/handlers.h"
 #include "roles/api/history/routes.h"
+#include "roles/api/pipelines/routes.h"
 
 namespace dkron::api {
 

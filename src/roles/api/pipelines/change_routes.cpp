@@ -1,0 +1,232 @@
+// Resumes and cancels a pipeline run, and marks one of its steps as done.
+//
+// Each request is read on the main loop, planned on a worker thread, and then submitted. The right
+// to a step that the caller names is checked first, so that no error reveals whether it exists.
+#include <boost/json.hpp>
+
+#include "coordination/cluster/version_gate.h"
+#include "core/state/views.h"
+#include "domain/model/values.h"
+#include "lib/base/text/go_text.h"
+#include "lib/base/text/saved_text.h"
+#include "roles/api/history/pipeline_view.h"
+#include "roles/api/json_fields.h"
+#include "roles/api/pipelines/mark_values.h"
+#include "roles/api/pipelines/routes.h"
+#include "roles/api/pipelines/step_starts.h"
+#include "roles/api/warnings.h"
+
+namespace dkron::api {
+namespace {
+
+constexpr std::size_t kMarkReasonLimitBytes = 500;
+// It holds the largest values, even if every character is escaped.
+constexpr std::size_t kPipelineBodyLimitBytes = std::size_t{32} * 1024;
+
+struct PipelineRequest {
+  bool is_dry_run = false;
+  state::ResumeRequest resume{};
+  state::Requirement requirement{};
+};
+
+template <class Command>
+struct PipelineChange {
+  state::Kind kind{};
+  Command command{};
+  std::vector<std::string> steps{};  // That it starts or ends.
+  std::vector<std::string> warnings{};
+};
+
+// ---- Reading the request
+
+Result<PipelineRequest> read_resume_request(const Exchange& exchange) {
+  DK_ASSIGN(const auto fields,
+            read_body_fields(exchange.request(), {"dry_run", "include_may_have_run", "from"}));
+  PipelineRequest request;
+  DK_ASSIGN(request.is_dry_run, bool_field(fields, "dry_run"));
+  DK_ASSIGN(const bool may_repeat, bool_field(fields, "include_may_have_run"));
+  request.resume.set_include_may_have_run(may_repeat);
+  DK_ASSIGN(*request.resume.mutable_from_step(), read_named_step(exchange, fields, "from"));
+  if (fields.contains("from"))
+    request.requirement = {state::kPipelineGraphVersion, "resuming from a step"};
+  return request;
+}
+
+Result<model::Values> read_marked_values(const JsonFields& fields) {
+  constexpr const char* kRule = "values must be an object of strings";
+  model::Values values;
+  if (!fields.contains("values")) return values;
+  if (!fields.at("values").is(codec::ValueKind::Map)) return invalid(kRule);
+  for (const auto [name, value] : fields.at("values")) {
+    if (!value.is(codec::ValueKind::String)) return invalid(kRule);
+    values[name.text()] = value.text();
+  }
+  if (const auto valid = model::validate_values(values); !valid)
+    return invalid("values: " + valid.error().message);
+  return values;
+}
+
+Result<PipelineRequest> read_mark_request(const Exchange& exchange) {
+  DK_ASSIGN(const auto fields,
+            read_body_fields(exchange.request(), {"step", "reason", "values", "dry_run"}));
+  PipelineRequest request{.requirement = {state::kPipelineGraphVersion, "marking a step"}};
+  DK_ASSIGN(request.is_dry_run, bool_field(fields, "dry_run"));
+  DK_ASSIGN(std::string step, read_named_step(exchange, fields, "step"));
+  if (step.empty()) step = exchange.parameter(0);
+  DK_ASSIGN(const std::string reason, string_field(fields, "reason"));
+  if (go::trim_space(reason).empty() || reason.size() > kMarkReasonLimitBytes ||
+      escape_control_characters(reason) != reason)
+    return invalid("a mark needs a reason: one line of at most 500 bytes");
+  DK_ASSIGN(const auto values, read_marked_values(fields));
+  // Values change what later steps do. Whoever may write the job could have it produce any.
+  const auth::Principal& caller = exchange.grant().principal();
+  if (!values.empty() && !auth::may(caller, auth::Capability::Write, step))
+    return auth::deny(caller, auth::Capability::Write, step);
+  request.resume.set_marked_step(step);
+  request.resume.set_mark_reason(reason);
+  request.resume.mutable_marked_values()->insert(values.begin(), values.end());
+  return request;
+}
+
+Result<PipelineRequest> read_cancel_request(const Exchange& exchange) {
+  DK_ASSIGN(const auto fields, read_body_fields(exchange.request(), {"dry_run"}));
+  DK_ASSIGN(const bool is_dry_run, bool_field(fields, "dry_run"));
+  return PipelineRequest{
+      is_dry_run, {}, {state::kPipelineGraphVersion, "canceling a pipeline run"}};
+}
+
+// For the audit log, which does not get the values.
+std::string describe_resume(const state::ResumeRequest& request) {
+  if (!request.marked_step().empty())
+    return ", step " + request.marked_step() + " marked as done: " + request.mark_reason();
+  return (request.from_step().empty() ? "" : ", from step " + request.from_step()) +
+         (request.include_may_have_run() ? ", with steps that may have run" : "");
+}
+
+// ---- Planning
+
+Result<void> authorize_resume(const PipelineView& view, const state::ResumePlan& plan) {
+  if (auth::may(view.caller(), auth::Capability::Run, view.pipeline().run().job())) return {};
+  for (const std::string& job : plan.jobs) {
+    if (!auth::may(view.caller(), auth::Capability::Run, job))
+      return auth::deny(view.caller(), auth::Capability::Run, view.name_of(job));
+  }
+  return {};
+}
+
+Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
+    const PipelineView& view, const state::ResumeRequest& request, Instant now) {
+  const store::PipelineRun& run = view.pipeline().run();
+  DK_ASSIGN(const auto cluster, state::read_cluster(view.reader()));
+  const bool has_graphs = state::cluster_version_of(cluster) >= state::kPipelineGraphVersion;
+  DK_ASSIGN(const auto plan, state::plan_resume(view.reader(), run, now, request));
+  PipelineChange<store::ResumePipelineCommand> change{
+      state::Kind::ResumePipeline, {}, plan.jobs, view.obstacles_in(plan)};
+  if (!plan.refusal.empty()) return fail(ErrorCode::Conflict, change.warnings.front());
+  if (!request.marked_step().empty()) {
+    // The steps below it follow as they would after its run, so they need no permission.
+    DK_TRY(check_mark_values(view, request, &change.warnings));
+  } else {
+    DK_TRY(authorize_resume(view, plan));
+    // Version 9 cannot leave out the steps that may have run.
+    if (plan.jobs.empty() || (!has_graphs && !plan.uncertain.empty()))
+      return fail(ErrorCode::Conflict, !change.warnings.empty()
+                                           ? change.warnings.front()
+                                           : "pipeline run " + view.id() +
+                                                 " has no failed step to resume from; `dkron "
+                                                 "pipeline list JOB` shows earlier runs");
+  }
+  change.command.mutable_jobs()->Add(plan.jobs.begin(), plan.jobs.end());
+  if (has_graphs) {
+    *change.command.mutable_request() = request;
+    change.command.set_revision(run.revision());
+  }
+  return change;
+}
+
+Result<PipelineChange<store::CancelPipelineCommand>> plan_cancel(const PipelineView& view,
+                                                                 const state::ResumeRequest&,
+                                                                 Instant) {
+  const state::Pipeline& pipeline = view.pipeline();
+  const std::string label = "pipeline run " + view.id();
+  if (!state::is_running(pipeline.run()))
+    return fail(ErrorCode::Conflict,
+                label + " has already finished; `dkron pipeline list JOB` shows the others");
+  if (state::is_canceled(pipeline.run()))
+    return fail(ErrorCode::Conflict, label + " has already been canceled");
+  if (!pipeline.can_cancel())
+    return fail(ErrorCode::Conflict,
+                label + " has only `finally` steps left; to stop one, use `dkron job cancel`");
+  PipelineChange<store::CancelPipelineCommand> change{state::Kind::CancelPipeline};
+  for (state::StepId id = 0; id < pipeline.graph().size(); ++id) {
+    if (pipeline.has(id, state::StepFlag::Done) || pipeline.graph().is_cleanup(id)) continue;
+    const std::string& job = pipeline.graph()[id].job();
+    if (!auth::may(view.caller(), auth::Capability::Cancel, job))
+      return auth::deny(view.caller(), auth::Capability::Cancel, view.name_of(job));
+    change.steps.push_back(job);
+  }
+  return change;
+}
+
+// ---- Carrying it out
+
+template <auto Plan>
+Result<void> plan_and_submit(const Services& services, const ExchangePtr& exchange,
+                             const PipelineRequest& request) {
+  const auto reader = services.store.snapshot();
+  DK_ASSIGN(const auto run,
+            require_pipeline_run(*reader, exchange->parameter(0), exchange->parameter(1)));
+  DK_ASSIGN(const auto view, PipelineView::read(*reader, exchange->grant().principal(), run, 0));
+  exchange->audit().detail = (request.is_dry_run ? "dry run for pipeline run " : "pipeline run ") +
+                             view.id() + describe_resume(request.resume);
+  if (request.is_dry_run) exchange->audit().set_changed(false);
+  DK_ASSIGN(auto change, Plan(view, request.resume, services.clock.wall()));
+  *change.command.mutable_root() = run.root();
+  boost::json::array steps;
+  for (const std::string& job : change.steps) steps.emplace_back(view.name_of(job));
+  const std::string body = boost::json::serialize(
+      boost::json::object{{"id", view.id()}, {"job", view.name_of(run.job())}, {"steps", steps}});
+  services.loop.post([&services, exchange, change, body, is_dry_run = request.is_dry_run] {
+    add_warning_header(exchange, change.warnings);
+    if (is_dry_run) return exchange->json(200, body);
+    submit_and_respond<store::Root>(services, exchange, change.kind, change.command,
+                                    [exchange, body](const auto&) { exchange->json(202, body); });
+  });
+  return {};
+}
+
+template <auto Read, auto Plan>
+void change_pipeline(const Services& services, const ExchangePtr& exchange) {
+  const auto request = Read(*exchange);
+  if (!request) return exchange->error(request.error());
+  const auto proceed = [&services, exchange, request](const Result<void>& caught_up) {
+    if (!caught_up && !request->is_dry_run) return exchange->error(caught_up.error());
+    const auto allowed =
+        cluster::check_cluster_version(request->requirement, services.cluster.versions());
+    if (!allowed) return exchange->error(allowed.error());
+    on_worker(services, exchange, [&services, request](const ExchangePtr& e) {
+      if (const auto sent = plan_and_submit<Plan>(services, e, *request); !sent)
+        e->error(sent.error());
+    });
+  };
+  if (services.control.is_leader()) return proceed({});
+  // On a server that lags, "latest" could be an earlier run than the caller means.
+  services.status.catch_up(proceed);
+}
+
+}  // namespace
+
+void add_pipeline_change_routes(Router& router, const Services& services) {
+  const std::string path = "/v1/jobs/:job/pipeline-runs/:run/";
+  router.add(net::Method::Post, path + "resume", auth::on_job(auth::Capability::Run),
+             loop_handler(services, change_pipeline<read_resume_request, plan_resume_or_mark>),
+             {.body_limit_bytes = kPipelineBodyLimitBytes, .audit_kind = auth::AuditKind::Run});
+  router.add(net::Method::Post, path + "mark", auth::on_job(auth::Capability::Run),
+             loop_handler(services, change_pipeline<read_mark_request, plan_resume_or_mark>),
+             {.body_limit_bytes = kPipelineBodyLimitBytes});
+  router.add(net::Method::Post, path + "cancel", auth::on_job(auth::Capability::Cancel),
+             loop_handler(services, change_pipeline<read_cancel_request, plan_cancel>),
+             {.body_limit_bytes = kPipelineBodyLimitBytes});
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,163 @@
+#include "roles/api/pipelines/step_starts.h"
+
+#include <algorithm>
+
+#include "core/state/definitions/job_rows.h"
+#include "core/state/pipelines/step_context.h"
+#include "core/state/typed_rows.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "roles/api/history/pipeline_view.h"
+
+namespace dkron::api {
+namespace {
+
+// A failure before that many pipeline runs is unlikely to be what a manual run is meant to repair.
+constexpr std::size_t kRecentPipelineRuns = 5;
+
+// A sentence, after a period, if the job is an unsuccessful step of a run that can be resumed.
+Result<std::string> advise_resume(const store::Reader& reader, const auth::Principal& caller,
+                                  const std::string& job, Instant now) {
+  if (!auth::may(caller, auth::Capability::Read, job)) return "";
+  DK_ASSIGN(auto runs, list_pipeline_runs(reader, job));
+  std::erase_if(runs, [&job](const store::PipelineRun& run) { return run.job() == job; });
+  runs.resize(std::min(runs.size(), kRecentPipelineRuns));
+  for (const store::PipelineRun& run : runs) {
+    DK_ASSIGN(const auto step,
+              state::read_message<store::PipelineStep>(reader, state::step_key(run.root(), job)));
+    if (!state::is_unsuccessful(step)) continue;
+    DK_ASSIGN(const auto plan, state::plan_resume(reader, run, now));
+    if (!plan.jobs.empty() || !plan.stopped.empty())
+      return ". To continue the run that failed, use `dkron pipeline resume " + job + " " +
+             std::to_string(run.root().group()) + "`";
+  }
+  return "";
+}
+
+// A replay that ran beside its unsuccessful step would have a later resume repeat its children.
+Result<std::int64_t> find_continued_run(const store::Reader& reader, const store::Root& root,
+                                        const std::string& job) {
+  DK_ASSIGN(auto found, state::Pipeline::find(reader, root));
+  if (!found) return 0;
+  state::Pipeline& pipeline = *found;
+  const auto id = pipeline.graph().find(job);
+  if (!id || !state::is_unsuccessful(pipeline.phase(*id))) return 0;
+  const auto only_this = [id](state::StepId other) -> Result<std::string> {
+    return other == id ? "" : "it was not requested";
+  };
+  DK_ASSIGN(auto plan, state::reopen_steps(reader, {{}, only_this, id}, &pipeline));
+  if (!plan.jobs.empty()) return root.group();
+  std::string reason = plan.refusal.empty() ? plan.stopped[job] : plan.refusal;
+  if (reason.empty()) reason = "a step above this one has to be resumed first";
+  return fail(ErrorCode::Conflict, "the replay cannot continue pipeline run " +
+                                       std::to_string(root.group()) + ", because " + reason);
+}
+
+// Whether every step above this one has succeeded, or was not needed.
+bool has_kept_values(const state::Pipeline& pipeline, const std::set<std::string>& above) {
+  return std::ranges::all_of(above, [&pipeline](const std::string& job) {
+    const auto id = pipeline.graph().find(job);
+    return id && (pipeline.phase(*id) == state::StepPhase::Succeeded ||
+                  pipeline.phase(*id) == state::StepPhase::NotNeeded);
+  });
+}
+
+}  // namespace
+
+Result<std::string> read_named_step(const Exchange& exchange, const JsonFields& fields,
+                                    const std::string& field) {
+  DK_ASSIGN(std::string step, string_field(fields, field));
+  if (!fields.contains(field)) return step;
+  if (step.empty()) return invalid(field + " must be the name of a job");
+  const auth::Principal& caller = exchange.grant().principal();
+  if (auth::may(caller, auth::Capability::Run, step)) return step;
+  return auth::deny(caller, auth::Capability::Run, step);
+}
+
+bool has_parent(const state::JobIndex& index, const std::string& job) {
+  state::JobRef ref;
+  state::JobSummary summary;
+  return index.find(job, &ref) && index.find(ref.uid, &summary) && summary.has_parent;
+}
+
+Result<StepStart> review_step_start(const store::Reader& reader, const auth::Principal& caller,
+                                    const std::string& job, const std::string& repeats,
+                                    Instant now) {
+  StepStart start;
+  DK_ASSIGN(const auto found, state::find_job_rows(reader, job));
+  if (!found) return start;
+  DK_ASSIGN(const auto cluster, state::read_cluster(reader));
+  state::ReplayedStep replayed;
+  if (!repeats.empty() && state::cluster_version_of(cluster) >= state::kPipelineGraphVersion) {
+    DK_ASSIGN(replayed, state::find_replayed_step(reader, found->definition, repeats));
+  }
+  if (replayed.root) {
+    DK_ASSIGN(start.continued_run, find_continued_run(reader, *replayed.root, job));
+  }
+  if (model::parents_of(found->definition).empty()) return start;
+  const bool was_triggered = replayed.root && replayed.root->uid() != found->definition.uid();
+  if (!replayed.context || (!was_triggered && replayed.context->received().empty())) {
+    DK_ASSIGN(const std::string advice, advise_resume(reader, caller, job, now));
+    start.warnings.push_back(
+        "job " + job + " is a step of a pipeline, but " +
+        (repeats.empty()
+             ? "a manual run gets no values from the steps above it"
+             : "this replay gets no values, because none are known for that execution") +
+        advice);
+  } else if (start.continued_run == 0 && !found->state.dependent_jobs().empty()) {
+    start.warnings.push_back("the jobs below " + job + " run again too, in a new pipeline run");
+  }
+  return start;
+}
+
+Result<std::vector<std::string>> warn_about_kept_values(const store::Reader& reader,
+                                                        std::uint64_t root_uid,
+                                                        const std::string& step,
+                                                        const std::vector<Instant>& times) {
+  DK_ASSIGN(auto above, state::with_ancestors(reader, {step}));
+  above.erase(step);
+  std::vector<Instant> unknown, incomplete;
+  for (const Instant time : times) {
+    DK_ASSIGN(const auto run, state::find_pipeline_at(reader, root_uid, time));
+    if (!run) {
+      unknown.push_back(time);
+      continue;
+    }
+    DK_ASSIGN(const auto pipeline, state::Pipeline::read(reader, *run));
+    if (!has_kept_values(pipeline, above)) incomplete.push_back(time);
+  }
+  std::vector<std::string> warnings;
+  const auto warn = [&](const std::vector<Instant>& some, const char* effect, const char* cause) {
+    if (some.empty()) return;
+    warnings.push_back("job " + step + effect + " for " + format_rfc3339(some.front()) +
+                       (some.size() > 1
+                            ? " and " + std::to_string(some.size() - 1) + " more of these times"
+                            : "") +
+                       ", because " + cause);
+  };
+  warn(unknown, " gets no values", "no earlier pipeline run is kept");
+  warn(incomplete, " may lack values", "a step above it has not succeeded");
+  return warnings;
+}
+
+Result<std::vector<std::string>> list_runs_to_resume(const store::Reader& reader,
+                                                     std::uint64_t root_uid, Instant since,
+                                                     Instant until) {
+  DK_ASSIGN(const auto runs,
+            state::list_messages<store::PipelineRun>(reader, state::pipelines_of(root_uid)));
+  std::vector<std::string> ids;
+  for (const store::PipelineRun& run : runs) {
+    const Instant time = model::get_time(run.scheduled_at());
+    if (!run.has_scheduled_at() || time < since || time > until || state::is_running(run) ||
+        run.superseded_by() != 0 || (run.graph_id() != 0 && run.failed_step().empty()))
+      continue;
+    DK_ASSIGN(const auto pipeline, state::Pipeline::read(reader, run));
+    DK_ASSIGN(const auto root, pipeline.step(state::kRootStep));
+    const bool is_missed = state::is_unsuccessful(root) &&
+                           (root.group() == 0 || root.never_started() || state::may_have_run(root));
+    if (!is_missed && pipeline.first_failure()) ids.push_back(std::to_string(run.root().group()));
+  }
+  return ids;
+}
+
+}  // namespace dkron::api

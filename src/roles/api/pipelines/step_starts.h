@@ -1,0 +1,43 @@
+// What manual runs, replays, backfills and catch-ups have to know about pipeline runs.
+// The functions that take a reader read the disk: worker threads only.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/state/index/job_index.h"
+#include "roles/api/exchange.h"
+#include "roles/api/json_fields.h"
+#include "storage/store/store.h"
+
+namespace dkron::api {
+
+// The step that the field names, on which the caller needs `run`. Empty if the field is absent.
+Result<std::string> read_named_step(const Exchange& exchange, const JsonFields& fields,
+                                    const std::string& field);
+
+bool has_parent(const state::JobIndex& index, const std::string& job);
+
+struct StepStart {
+  std::vector<std::string> warnings{};
+  std::int64_t continued_run = 0;  // The pipeline run that a replay continues.
+};
+// `repeats` is the execution that a replay repeats, and empty for a manual run. Conflict if a
+// replay of an unsuccessful step cannot continue its pipeline run.
+Result<StepStart> review_step_start(const store::Reader& reader, const auth::Principal& caller,
+                                    const std::string& job, const std::string& repeats,
+                                    Instant now);
+
+// For a backfill that starts at `step`: the times at which it lacks the values from above it.
+Result<std::vector<std::string>> warn_about_kept_values(const store::Reader& reader,
+                                                        std::uint64_t root_uid,
+                                                        const std::string& step,
+                                                        const std::vector<Instant>& times);
+
+// The IDs of the failed runs for times in the range that a catch-up leaves to a resume.
+Result<std::vector<std::string>> list_runs_to_resume(const store::Reader& reader,
+                                                     std::uint64_t root_uid, Instant since,
+                                                     Instant until);
+
+}  // namespace dkron::api
