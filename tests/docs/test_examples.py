@@ -65,6 +65,9 @@ class Examples(PageTest):
         self.follow("docs/runs.md", self.one_server()[0])
         self.follow("docs/jobs.md", self.one_server()[0])
 
+    def test_pipelines(self):
+        self.follow("docs/pipelines.md", self.one_server()[0])
+
     def test_jobs_as_code(self):
         self.follow("docs/jobs-as-code.md", self.one_server()[0])
 

@@ -13,6 +13,7 @@
 #include "lib/codec/json_fields.h"
 #include "tools/cli/contexts.h"
 #include "tools/cli/credentials.h"
+#include "tools/cli/jobs/job_files.h"
 #include "tools/cli/default_addresses.h"
 #include "tools/cli/time_text.h"
 #include "tools/jobfile/tree.h"
@@ -140,6 +141,24 @@ std::string time_of(const json::object& object, std::string_view name) {
 
 bool is_true(const json::object& object, std::string_view name) {
   return text_of(object, name) == "true";
+}
+
+Result<json::object> read_pairs_flag(const Flags& flags, const std::string& name) {
+  json::object pairs;
+  const auto given = flags.given.find(name);
+  if (given == flags.given.end()) return pairs;
+  for (const std::string& pair : given->second) {
+    const std::size_t equals = pair.find('=');
+    if (equals == 0 || equals == std::string::npos)
+      return usage_error(("--" + name).append(" must be NAME=VALUE, not ").append(pair));
+    pairs[pair.substr(0, equals)] = pair.substr(equals + 1);
+  }
+  return pairs;
+}
+
+void print_warning_of(const net::FetchResult& response) {
+  const std::string warning(net::find_header(response.headers, "X-Dkron-Warning"));
+  if (!warning.empty()) print_notes("warning: ", {warning});
 }
 
 Result<std::string> read_input(const std::string& file) {

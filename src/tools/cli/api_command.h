@@ -54,6 +54,11 @@ bool is_true(const json::object& object, std::string_view name);
 // Empty if the field is missing or is not a list.
 const json::array& array_in(const json::object& object, std::string_view name);
 
+// The values of a repeatable NAME=VALUE flag.
+Result<json::object> read_pairs_flag(const Flags& flags, const std::string& name);
+// Prints the response's X-Dkron-Warning, if it has one, on standard error.
+void print_warning_of(const net::FetchResult& response);
+
 Result<std::string> read_input(const std::string& file);  // "-": standard input.
 // "1 job", "2 jobs". The plural of `noun` must be regular.
 std::string count_text(std::uint64_t count, std::string_view noun);

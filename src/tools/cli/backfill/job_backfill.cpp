@@ -23,6 +23,8 @@ constexpr std::array kBackfillOptions{
     Option{"to", Type::String, "", "Last time of the range, in the same forms, or now"},
     Option{"missed-only", Type::Bool, "", "Run only the times that were missed or skipped"},
     Option{"include-dependents", Type::Bool, "", "Also run the jobs below this one for each time"},
+    Option{"from-step", Type::String, "",
+           "Run only this job of the pipeline, and those below it, for each time"},
     Option{"parallel", Type::Int, "1", "Number of runs at a time, up to 100"},
     Option{"dry-run", Type::Bool, "", "List the times, and run nothing"},
     Option{"wait", Type::Bool, "",
@@ -44,6 +46,7 @@ Result<std::string> post_backfill(const Flags& flags, const ApiClient& client,
                        {"dry_run", flags.is_on("dry-run")},
                        {"parallel", config::read_int(flags.get("parallel", kBackfillOptions))}};
   if (flags.is_on("include-dependents")) request["include_dependents"] = true;
+  if (flags.has("from-step")) request["from_step"] = flags.get("from-step", kBackfillOptions);
   for (const std::string_view end : {"from", "to"}) {
     const std::string text = flags.get(std::string(end), kBackfillOptions);
     request[end] = text;
@@ -142,6 +145,7 @@ std::string backfill_summary(const json::object& backfill) {
   const std::string status = text_of(backfill, "status");
   std::string text =
       status == "cancelled" ? "canceled by " + text_of(backfill, "cancelled_by") : status;
+  if (backfill.contains("from_step")) text += ", from step " + text_of(backfill, "from_step");
   text += ", " + count_text(backfill_count(backfill, "total"), "time") + " from " +
           time_of(backfill, "from") + " to " + time_of(backfill, "to") + ": " +
           text_of(backfill, "succeeded") + " succeeded, " + text_of(backfill, "failed") +
@@ -177,10 +181,12 @@ Command job_backfill_command() {
                     {"to", kRequires, "from"},
                     {"missed-only", kRequires, "from"},
                     {"include-dependents", kRequires, "from"},
+                    {"from-step", kRequires, "from"},
                     {"parallel", kRequires, "from"},
                     {"dry-run", kRequires, "from"},
                     {"dry-run", kExcludes, "wait"},
-                    {"cancel", kExcludes, "from"}}};
+                    {"cancel", kExcludes, "from"}},
+          .target_flags = {"from-step"}};
 }
 
 }  // namespace dkron::cli

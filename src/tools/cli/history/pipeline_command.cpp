@@ -1,184 +1,181 @@
 // `dkron pipeline`: one run of a job together with all jobs below it.
 #include <array>
 #include <boost/json.hpp>
-#include <map>
 
-#include "lib/base/clock.h"
-#include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/commands.h"
-#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/history/pipeline_calls.h"
+#include "tools/cli/history/pipeline_text.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
 
 namespace dkron::cli {
 namespace {
 
+constexpr Option kPipelineWait{
+    "wait", Type::Bool, "",
+    "Show progress until the pipeline run ends, and exit with status 1 unless it succeeds"};
+constexpr Option kPipelineDryRun{"dry-run", Type::Bool, "",
+                                 "List the steps that would start, and run nothing"};
 constexpr std::array kPipelineListOptions{
-    kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Maximum number of runs, up to 100"}};
-constexpr std::array kPipelineShowOptions{kApiAddr, kFormat};
+    kApiAddr, kFormat, kWhere,
+    Option{"limit", Type::Int, "20", "With JOB, the maximum number of runs, up to 100"}};
+constexpr std::array kPipelineShowOptions{kApiAddr, kFormat, kPipelineWait};
 constexpr std::array kPipelineResumeOptions{
-    kApiAddr, Option{"dry-run", Type::Bool, "", "List the steps that would start, and run nothing"},
+    kApiAddr, kPipelineDryRun, kPipelineWait,
+    Option{"from", Type::String, "", "Repeat this step and those below it, even if they succeeded"},
     Option{"include-may-have-run", Type::Bool, "",
-           "Also start steps whose outcome a restore or recovery lost"}};
+           "Also start steps whose run or record was lost, which may then run twice"}};
+constexpr std::array kPipelineMarkOptions{
+    kApiAddr,
+    kPipelineDryRun,
+    kPipelineWait,
+    Option{"done", Type::Bool, "", "Count the step as a success. Required."},
+    Option{"reason", Type::String, "", "How the work was done, in at most 500 bytes. Required."},
+    Option{"value", Type::String, "",
+           "Value for the steps below it, as NAME=VALUE. Can be repeated."}};
+constexpr std::array kPipelineCancelOptions{
+    kApiAddr,
+    Option{"dry-run", Type::Bool, "", "List the steps that would end, and cancel nothing"}};
 
-Result<std::string> pipeline_run_path(const Flags& flags) {
+Result<PipelineRunRef> named_pipeline_run(const Flags& flags) {
   if (flags.positional.empty()) return usage_error("expected a job name and an optional run ID");
-  return job_path(flags.positional[0]) + "/pipeline-runs/" +
-         net::encode_segment(flags.positional.size() > 1 ? flags.positional[1] : "latest");
+  return PipelineRunRef{flags.positional[0],
+                        flags.positional.size() > 1 ? flags.positional[1] : "latest"};
 }
 
-std::vector<std::string> job_names_in(const json::object& object, std::string_view field) {
-  std::vector<std::string> names;
-  for (const json::value& name : array_in(object, field)) {
-    if (name.is_string()) names.emplace_back(name.get_string());
+Result<int> list_all_pipelines(const Flags& flags) {
+  if (flags.has("limit")) return usage_error("--limit needs a job name");
+  DK_ASSIGN(const bool as_json, wants_json(flags, kPipelineListOptions));
+  DK_ASSIGN(const std::string filters, where_query(flags));
+  const ApiClient client = client_of(flags);
+  const std::string path = "/v1/pipelines?limit=500" + filters + "&cursor=";
+  json::array pipelines;
+  for (std::string cursor;;) {
+    DK_ASSIGN(auto page, object_from(client.call("GET", path + net::encode_query(cursor))));
+    for (const json::value& pipeline : array_in(page, "pipelines")) pipelines.push_back(pipeline);
+    if (!page["next_cursor"].is_string()) break;
+    cursor = text_of(page, "next_cursor");
   }
-  return names;
+  print_line(as_json ? formatted(flags, json::serialize(pipelines)) : pipelines_table(pipelines));
+  return 0;
 }
-
-std::string step_duration(const json::object& step) {
-  return text_of(step, "started_at").empty() ? "-"
-                                             : execution_duration(step, system_clock().wall());
-}
-
-std::string pipeline_table(const json::array& runs) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : runs) {
-    const json::object* run = value.if_object();
-    if (run == nullptr) continue;
-    std::map<std::string, int> counts;
-    for (const json::value& step : array_in(*run, "steps")) {
-      if (step.is_object()) ++counts[text_of(step.get_object(), "outcome")];
-    }
-    rows.push_back({text_of(*run, "id"), text_of(*run, "job"), time_of(*run, "scheduled_at"),
-                    time_of(*run, "started_at"), text_of(*run, "status"),
-                    joined(counts, ", ", [](const auto& count) {
-                      return std::to_string(count.second) + " " + count.first;
-                    })});
-  }
-  return format_table({"RUN", "ROOT", "SCHEDULED", "STARTED", "STATUS", "STEPS"}, rows);
-}
-
-// A step with several parents is drawn once, below the last of them to be drawn.
-class StepTree {
- public:
-  explicit StepTree(const json::array& steps) {
-    for (const json::value& value : steps) {
-      const json::object* step = value.if_object();
-      if (step == nullptr) continue;
-      std::vector<std::string> parents = job_names_in(*step, "parents");
-      if (parents.empty()) parents.emplace_back();
-      undrawn_parents_[step] = parents.size();
-      for (const std::string& parent : parents) children_[parent].push_back(step);
-    }
-    draw_below("", "");
-  }
-
-  std::string text() const {
-    return format_table({"STEP", "OUTCOME", "DURATION", "RUN", "VALUES"}, rows_);
-  }
-
- private:
-  void draw_below(const std::string& parent, const std::string& indent) {
-    auto steps = std::exchange(children_[parent], {});
-    std::erase_if(steps, [this](const json::object* step) { return --undrawn_parents_[step] > 0; });
-    for (const json::object* step : steps) {
-      const bool is_last = step == steps.back();
-      const std::string job = text_of(*step, "job");
-      std::vector<std::string> others = job_names_in(*step, "parents");
-      std::erase(others, parent);
-      std::string label = indent;
-      label.append(parent.empty() ? "" : is_last ? "`- " : "|- ").append(job);
-      if (!others.empty())
-        label += " (also after " +
-                 (others.size() > 2 ? count_text(others.size(), "job") : joined(others)) + ")";
-      rows_.push_back({label, text_of(*step, "text"), step_duration(*step),
-                       text_or_dash(*step, "run_id"), pairs_or_dash(*step, "values")});
-      draw_below(job, parent.empty() ? "" : indent + (is_last ? "   " : "|  "));
-    }
-  }
-
-  std::map<std::string, std::vector<const json::object*>> children_;
-  std::map<const json::object*, std::size_t> undrawn_parents_;
-  std::vector<std::vector<std::string>> rows_;
-};
 
 Result<int> list_pipelines(const Flags& flags) {
+  if (flags.positional.empty()) return list_all_pipelines(flags);
+  if (flags.has("where")) return usage_error("--where cannot be used with a job name");
   DK_ASSIGN(const auto name, single_name(flags));
   return print_list(
       flags, kPipelineListOptions,
       job_path(name) + "/pipeline-runs?limit=" + flags.get("limit", kPipelineListOptions),
-      pipeline_table);
-}
-
-std::string pipeline_text(const json::object& run, const std::string& job) {
-  std::string text = "Pipeline run " + text_of(run, "id") + " of " + text_of(run, "job") + ": " +
-                     text_of(run, "status") + "\nStarted at " + time_of(run, "started_at");
-  if (!text_of(run, "scheduled_at").empty())
-    text += (is_true(run, "is_backfill") ? ", as a backfill of " : ", scheduled for ") +
-            time_of(run, "scheduled_at");
-  if (text_of(run, "resumes") != "0") text += "\nResumed by " + text_of(run, "resumed_by");
-  text += "\n\n" + StepTree(array_in(run, "steps")).text();
-  if (text_of(run, "omitted_steps") != "0")
-    text += "\nFurther steps, not shown: " + text_of(run, "omitted_steps");
-  if (is_true(run, "can_resume"))
-    text += "\nTo continue: dkron pipeline resume " + job + " " + text_of(run, "id");
-  return text;
+      pipeline_runs_table);
 }
 
 Result<int> show_pipeline(const Flags& flags) {
   DK_ASSIGN(const bool as_json, wants_json(flags, kPipelineShowOptions));
-  DK_ASSIGN(const auto path, pipeline_run_path(flags));
-  DK_ASSIGN(const auto run, object_from(client_of(flags).call("GET", path)));
-  print_line(as_json ? formatted(flags, json::serialize(run))
-                     : pipeline_text(run, flags.positional[0]));
-  return 0;
+  DK_ASSIGN(const auto named, named_pipeline_run(flags));
+  const ApiClient client = client_of(flags);
+  DK_ASSIGN(auto run, object_from(client.get_list(named.path()).map(&net::FetchResult::body)));
+  if (flags.is_on("wait")) {
+    DK_ASSIGN(run, await_pipeline_run(client, named, text_of(run, "status") != "running"));
+  }
+  print_line(as_json ? formatted(flags, json::serialize(run)) : pipeline_text(run, named.job));
+  return flags.is_on("wait") && text_of(run, "status") != "success" ? 1 : 0;
 }
 
 Result<int> resume_pipeline(const Flags& flags) {
-  DK_ASSIGN(const auto path, pipeline_run_path(flags));
+  const std::string from = flags.get("from", kPipelineResumeOptions);
+  if (flags.has("from") && from.empty()) return usage_error("--from needs the name of a step");
+  PipelineRunRef named{from, "latest"};
+  if (from.empty() || !flags.positional.empty()) {
+    DK_ASSIGN(named, named_pipeline_run(flags));
+  }
+  json::object request{{"dry_run", flags.is_on("dry-run")},
+                       {"include_may_have_run", flags.is_on("include-may-have-run")}};
+  if (!from.empty()) request["from"] = from;
+  const ApiClient client = client_of(flags);
+  DK_ASSIGN(const auto run, change_pipeline_run(client, named, "resume", request));
+  named.id = text_of(run, "id");
+  print_line("pipeline run " + named.id +
+             (flags.is_on("dry-run") ? " would resume from " : " resumed from ") +
+             step_names_text(strings_in(run, "steps")));
+  return flags.is_on("wait") ? follow_pipeline_run(client, named, false) : 0;
+}
+
+Result<int> mark_pipeline_step(const Flags& flags) {
+  DK_ASSIGN(auto named, named_pipeline_run(flags));
+  if (!flags.is_on("done")) return usage_error("--done is required");
+  if (!flags.has("reason")) return usage_error("--reason is required");
+  DK_ASSIGN(const auto values, read_pairs_flag(flags, "value"));
   const bool is_dry_run = flags.is_on("dry-run");
-  DK_ASSIGN(
-      const auto response,
-      client_of(flags).ask("POST", path + "/resume",
-                           json::serialize(json::object{
-                               {"dry_run", is_dry_run},
-                               {"include_may_have_run", flags.is_on("include-may-have-run")}})));
-  if (!ApiClient::is_success(response)) return fail(ErrorCode::Io, ApiClient::error_text(response));
-  if (const std::string warning(net::find_header(response.headers, "X-Dkron-Warning"));
-      !warning.empty())
-    print_notes("warning: ", {warning});
-  DK_ASSIGN(const auto run, object_from(response.body));
+  const json::object request{{"reason", flags.get("reason", kPipelineMarkOptions)},
+                             {"values", values},
+                             {"dry_run", is_dry_run}};
+  const ApiClient client = client_of(flags);
+  DK_ASSIGN(const auto run, change_pipeline_run(client, named, "mark", request));
+  named.id = text_of(run, "id");
+  const std::string next = step_names_text(strings_in(run, "steps"));
+  print_line("pipeline run " + named.id + ": step " + named.job +
+             (is_dry_run ? " would be marked as done" : " marked as done") +
+             (next.empty() ? "" : "; next: " + next));
+  return flags.is_on("wait") ? follow_pipeline_run(client, named, false) : 0;
+}
+
+Result<int> cancel_pipeline(const Flags& flags) {
+  DK_ASSIGN(const auto named, named_pipeline_run(flags));
+  json::object request;
+  request["dry_run"] = flags.is_on("dry-run");
+  DK_ASSIGN(const auto run, change_pipeline_run(client_of(flags), named, "cancel", request));
   print_line("pipeline run " + text_of(run, "id") +
-             (is_dry_run ? " would resume from " : " resumed from ") +
-             joined(job_names_in(run, "steps")));
+             (flags.is_on("dry-run") ? ": would cancel " : ": canceling ") +
+             step_names_text(strings_in(run, "steps")));
   return 0;
 }
 
 }  // namespace
 
 Command pipeline_command() {
+  const FlagRule dry_run_cannot_wait{"dry-run", FlagRule::Kind::Excludes, "wait"};
   Command group;
   group.name = "pipeline";
-  group.summary = "Show and resume runs of jobs that depend on each other";
+  group.summary = "Show, resume and cancel runs of jobs that depend on each other";
   group.is_ours = true;
   group.commands = {
+      {"cancel",
+       "Cancel a pipeline run",
+       "Ends the running and waiting steps of a pipeline run, by default of the latest one.\n"
+       "Steps with `on_parent: finally` still run.",
+       "JOB [RUN]",
+       kPipelineCancelOptions,
+       cancel_pipeline,
+       {}},
       {"list",
-       "List the pipeline runs that include a job",
+       "List all pipelines, or the pipeline runs that include a job",
        "",
-       "JOB",
+       "[JOB]",
        kPipelineListOptions,
        list_pipelines,
        {}},
-      {"resume",
-       "Resume a pipeline run from its failed steps",
-       "Starts the failed steps of a pipeline run again, by default of the latest one. "
-       "The\nscheduled time and the steps that succeeded are kept.",
-       "JOB [RUN]",
-       kPipelineResumeOptions,
-       resume_pipeline,
-       {}},
+      {.name = "mark",
+       .summary = "Accept a step whose work was done by hand",
+       .description = "Counts an unsuccessful step as a success, by default in its latest pipeline "
+                      "run.\nThe steps below it continue.",
+       .arguments = "STEP [RUN]",
+       .options = kPipelineMarkOptions,
+       .run = mark_pipeline_step,
+       .commands = {},
+       .rules = {dry_run_cannot_wait}},
+      {.name = "resume",
+       .summary = "Resume a pipeline run from its failed steps",
+       .description =
+           "Starts the failed steps of a pipeline run again, by default of the latest one. The\n"
+           "scheduled time and the steps that succeeded are kept. With --from, JOB is optional.",
+       .arguments = "JOB [RUN]",
+       .options = kPipelineResumeOptions,
+       .run = resume_pipeline,
+       .commands = {},
+       .rules = {dry_run_cannot_wait},
+       .target_flags = {"from"}},
       {"show",
        "Show the outcome of every step of a pipeline run",
        "Shows a pipeline run as a tree, by default the latest one. JOB is any of its jobs.",

@@ -38,6 +38,7 @@ Result<json::object> post_bulk(const ApiClient& client, const std::string& path,
   if (!ApiClient::is_success(response))
     return fail(response.status < 500 ? ErrorCode::Conflict : ErrorCode::Io,
                 ApiClient::error_text(response));
+  if (path.ends_with("&dry_run=true")) print_warning_of(response);
   return object_from(response.body);
 }
 
@@ -91,7 +92,7 @@ Result<int> send_bulk_requests(const ApiClient& client, const std::string& actio
 }
 
 Result<int> change_jobs_by_filter(const Flags& flags, const std::string& action) {
-  for (const char* name : {"env", "wait", "quiet"}) {
+  for (const char* name : {"env", "wait", "job-only", "quiet"}) {
     if (flags.has(name)) return usage_error(fmt::format("--{} needs a job name", name));
   }
   DK_ASSIGN(const std::string filters, where_query(flags));

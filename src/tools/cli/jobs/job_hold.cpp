@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 
 #include "lib/base/try.h"
+#include "tools/cli/history/pipeline_calls.h"
 #include "tools/cli/jobs/job_support.h"
 
 namespace dkron::cli {
@@ -12,6 +13,9 @@ constexpr std::array kHoldOptions{
     kApiAddr, Option{"reason", Type::String, "", "Why the job is held, in at most 500 bytes"},
     Option{"until", Type::String, "",
            "When the hold ends by itself, such as +2h, tomorrow or a date"}};
+constexpr std::array kReleaseOptions{
+    kApiAddr, Option{"resume", Type::Bool, "",
+                     "Resume the pipeline runs that the hold blocked, without asking"}};
 
 Result<int> hold_jobs(const Flags& flags) {
   if (flags.positional.empty()) return usage_error("expected at least one job name");
@@ -33,11 +37,16 @@ Result<int> hold_jobs(const Flags& flags) {
 Result<int> release_jobs(const Flags& flags) {
   if (flags.positional.empty()) return usage_error("expected at least one job name");
   const ApiClient client = client_of(flags);
+  std::vector<std::string> steps;
   for (const std::string& name : flags.positional) {
     DK_ASSIGN(const auto job, object_from(client.call("DELETE", job_path(name) + "/hold")));
     print_line("job " + name + " released" + (is_true(job, "disabled") ? ", but disabled" : ""));
+    if (flags.is_on("resume") || !text_of(job, "parent_job").empty() ||
+        !array_in(job, "parents").empty())
+      steps.push_back(name);
   }
-  return 0;
+  return offer_to_resume(client, steps,
+                         flags.has("resume") ? std::optional(flags.is_on("resume")) : std::nullopt);
 }
 
 }  // namespace
@@ -61,9 +70,10 @@ std::vector<Command> job_hold_commands() {
        {}},
       {"release",
        "End the hold of jobs",
-       "Ends the hold of jobs. `dkron catch-up` can run the times that were skipped.",
+       "Ends the hold of jobs, and offers to resume the pipeline runs that it blocked.\n"
+       "`dkron catch-up` can run the scheduled times that were skipped.",
        "NAME...",
-       kPlainOptions,
+       kReleaseOptions,
        release_jobs,
        {}}};
 }

@@ -11,6 +11,7 @@
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/history/pipeline_text.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/table.h"
@@ -59,7 +60,7 @@ Result<json::object> fetch_missed(const Flags& flags, const ApiClient& client) {
     DK_ASSIGN(const Instant time, read_time_argument(flags.get(bound, kCatchUpOptions)));
     query += "&" + bound + "=" + format_rfc3339(time);
   }
-  json::array jobs;
+  json::array jobs, unfinished;
   for (std::string cursor;;) {
     DK_ASSIGN(auto page, object_from(client.call("GET", "/v1/missed?consistent=true&cursor=" +
                                                             net::encode_query(cursor) + query)));
@@ -68,7 +69,10 @@ Result<json::object> fetch_missed(const Flags& flags, const ApiClient& client) {
       job.get_object()["to_run"] = times_to_catch_up(flags, job.get_object());
       jobs.push_back(std::move(job));
     }
+    for (const json::value& root : array_in(page, "unfinished_pipelines"))
+      unfinished.push_back(root);
     if (!page["next_cursor"].is_string()) {
+      page["unfinished_pipelines"] = std::move(unfinished);
       page["jobs"] = std::move(jobs);
       return page;
     }
@@ -113,6 +117,22 @@ std::string catch_up_preview(const Flags& flags, const json::object& missed) {
         "The scheduler is paused, so nothing starts. To choose among the PENDING times, run\n"
         "`dkron scheduler resume --missed=skip`, and then this command again.\n";
   return text;
+}
+
+void print_unfinished_pipelines(const json::array& roots) {
+  constexpr std::size_t kRunsLimit = 5;  // For each root.
+  if (roots.empty()) return;
+  print_line("These pipeline runs began but did not succeed. A catch-up does not repeat them:");
+  for (const json::value& root : roots) {
+    if (!root.is_object()) continue;
+    const std::string job = text_of(root.get_object(), "job");
+    const std::vector<std::string> runs = strings_in(root.get_object(), "runs");
+    for (std::size_t i = 0; i < std::min(runs.size(), kRunsLimit); ++i)
+      print_line("  dkron pipeline resume " + job + " " + runs[i]);
+    if (runs.size() > kRunsLimit)
+      print_line("  and " + std::to_string(runs.size() - kRunsLimit) +
+                 " more; see `dkron pipeline list " + job + " --limit 100`");
+  }
 }
 
 Result<json::object> start_catch_up(const Flags& flags, const ApiClient& client,
@@ -210,6 +230,7 @@ Result<int> catch_up_jobs(const Flags& flags) {
   if (!as_json) print_line(catch_up_preview(flags, missed));
   if (!as_json && !has_choice && times > 0)
     print_line("To catch up, add job names, --where or --all.");
+  if (!as_json) print_unfinished_pipelines(array_in(missed, "unfinished_pipelines"));
   std::fflush(stdout);
   int status = 0;
   if (has_choice && times > 0 && !flags.is_on("dry-run")) {

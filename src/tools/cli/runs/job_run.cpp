@@ -8,6 +8,8 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
+#include "lib/base/try.h"
+#include "tools/cli/history/pipeline_calls.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 
@@ -26,7 +28,13 @@ constexpr std::array kRunOptions{
     kApiAddr,
     Option{"env", Type::String, "",
            "Environment variable for this run, as NAME=VALUE. Can be repeated."},
-    kRespectConcurrency, kWait, kQuiet};
+    kRespectConcurrency,
+    Option{"wait", Type::Bool, "",
+           "Stream the run's output, and then follow the jobs that depend on it.\n"
+           "Exit with status 1 unless the whole pipeline run succeeds."},
+    Option{"job-only", Type::Bool, "",
+           "With --wait, wait only for this job. The jobs that depend on it still run."},
+    kQuiet};
 
 // For so long a server may be away that somebody waits at.
 constexpr Duration kAwayLimit = minutes(2);
@@ -121,13 +129,13 @@ Result<net::FetchResult> run_to_the_end(const ApiClient& client, const std::stri
 }
 
 // True if the server does not say, as one of an earlier release.
-bool may_read_logs(const ApiClient& client, const std::string& name) {
+bool has_capability(const ApiClient& client, const std::string& name, const char* capability) {
   const auto self =
       client.call("GET", "/v1/acl/self?job=" + net::encode_query(name)).and_then(parse);
   json::error_code error;
   const json::value* capabilities = self ? self->find_pointer("/jobs/" + name, error) : nullptr;
   return capabilities == nullptr || !capabilities->is_array() ||
-         std::ranges::count(capabilities->get_array(), json::value("logs")) > 0;
+         std::ranges::count(capabilities->get_array(), json::value(capability)) > 0;
 }
 
 void note_waiting(const std::string& group) {
@@ -155,7 +163,8 @@ void await_record(const ApiClient& client, const std::string& name, const std::s
 
 // False also for a server of an earlier release, which cannot report the result of one run.
 bool can_stream_output(const ApiClient& client, const std::string& name) {
-  return may_read_logs(client, name) && client.call("GET", job_path(name) + "/runs/0").has_value();
+  return has_capability(client, name, "logs") &&
+         client.call("GET", job_path(name) + "/runs/0").has_value();
 }
 
 // Prints the output of the run's executions that are not in `shown`, one after another.
@@ -205,12 +214,47 @@ Result<void> stream_run(const ApiClient& client, const std::string& name,
   }
 }
 
+// `started` is the response to the request for the run. Returns the exit status.
+Result<int> await_job(const ApiClient& client, const std::string& name,
+                      const net::FetchResult& started, bool streams) {
+  const std::string group(net::find_header(started.headers, "X-Dkron-Group"));
+  if (streams) {
+    std::fflush(stdout);
+    DK_TRY(stream_run(client, name, group));
+  } else if (const std::string result(net::find_header(started.headers, "X-Dkron-Result"));
+             !result.empty()) {
+    return show_end(name, {{"", result}});
+  }
+  const auto job = parse(started.body);
+  if (!job || !job->is_object())
+    return fail(ErrorCode::Corrupt, "the server's response is not a job");
+  return report_end(client, name, group, job->get_object());
+}
+
+// It writes only to standard error, because scripts read the job's output and its last line.
+Result<int> await_dependents(const ApiClient& client, const PipelineRunRef& run, int job_status,
+                             bool is_quiet) {
+  if (!has_capability(client, run.job, "read")) {
+    print_notes("warning: ", {"this is the result of " + run.job +
+                              " alone; waiting for its dependent jobs needs the capability read"});
+    return job_status;
+  }
+  if (!is_quiet)
+    print_notes("note: ",
+                {"waiting for the jobs below " + run.job + "; --job-only turns this off"});
+  auto status = follow_pipeline_run(client, run, is_quiet);
+  if (status || status.error().code != ErrorCode::NotFound) return status;
+  print_notes("warning: this is the result of " + run.job + " alone: ", {status.error().message});
+  return job_status;
+}
+
 Result<int> start_run(const Flags& flags, const std::string& name, const std::string& action,
                       std::string body) {
   const bool waits = config::read_bool(flags.get("wait", kReplayOptions));
   const bool respects = config::read_bool(flags.get("respect-concurrency", kReplayOptions));
   const bool is_quiet = config::read_bool(flags.get("quiet", kReplayOptions));
   if (is_quiet && !waits) return usage_error("--quiet requires --wait");
+  if (flags.is_on("job-only") && !waits) return usage_error("--job-only requires --wait");
   const ApiClient client = client_of(flags);
   const bool streams = waits && !is_quiet && can_stream_output(client, name);
   const std::string path = job_path(name) + action +
@@ -221,37 +265,29 @@ Result<int> start_run(const Flags& flags, const std::string& name, const std::st
   if (!answer) return fail(answer.error());
   if (!ApiClient::is_success(*answer))
     return fail(ErrorCode::Internal, ApiClient::error_text(*answer));
+  print_warning_of(*answer);
   const std::string group(net::find_header(answer->headers, "X-Dkron-Group"));
   print_line("job " + name + " started, group " + (group.empty() ? "unknown" : group));
   if (!waits) {
     // A refused request would be audited as a denial.
-    if (may_read_logs(client, name)) await_record(client, name, group);
+    if (has_capability(client, name, "logs")) await_record(client, name, group);
     return 0;
   }
-  if (streams) {
-    std::fflush(stdout);
-    if (auto streamed = stream_run(client, name, group); !streamed) return fail(streamed.error());
-  } else if (const std::string result(net::find_header(answer->headers, "X-Dkron-Result"));
-             !result.empty()) {
-    return show_end(name, {{"", result}});
-  }
-  const auto job = parse(answer->body);
-  if (!job || !job->is_object())
-    return fail(ErrorCode::Corrupt, "the server's response is not a job");
-  return report_end(client, name, group, job->get_object());
+  DK_ASSIGN(const int status, await_job(client, name, *answer, streams));
+  const PipelineRunRef pipeline{
+      name, std::string(net::find_header(answer->headers, "X-Dkron-Pipeline-Run"))};
+  if (pipeline.id.empty() || flags.is_on("job-only")) return status;
+  std::fflush(stdout);
+  if (action == "/run") return await_dependents(client, pipeline, status, is_quiet);
+  print_notes("note: ", {"to wait for the whole pipeline run: dkron pipeline show " + name + " " +
+                         pipeline.id + " --wait"});
+  return status;
 }
 
 // The body of a request that gives a run its variables; "" without any.
 Result<std::string> read_env(const Flags& flags) {
-  const auto given = flags.given.find("env");
-  if (given == flags.given.end()) return std::string();
-  json::object env;
-  for (const std::string& variable : given->second) {
-    const std::size_t equals = variable.find('=');
-    if (equals == 0 || equals == std::string::npos)
-      return usage_error("--env must be NAME=VALUE, not " + variable);
-    env[variable.substr(0, equals)] = variable.substr(equals + 1);
-  }
+  DK_ASSIGN(auto env, read_pairs_flag(flags, "env"));
+  if (env.empty()) return std::string();
   return json::serialize(json::object{{"env", std::move(env)}});
 }
 

@@ -1,0 +1,139 @@
+#include "tools/cli/history/pipeline_calls.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cstdio>
+#include <map>
+#include <utility>
+
+#include "lib/base/clock.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/try.h"
+#include "tools/cli/history/pipeline_text.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/jobs/job_support.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr Duration kPipelinePollInterval = milliseconds(200);
+constexpr Duration kPipelinePollIntervalLimit = seconds(5);
+constexpr Duration kPipelineOutageLimit = minutes(2);
+
+Result<json::object> poll_pipeline_run(const ApiClient& client, const PipelineRunRef& run) {
+  const Duration deadline = system_clock().steady() + kPipelineOutageLimit;
+  for (;; let_pass(kPipelinePollInterval)) {
+    const auto response = client.ask_for_list("GET", run.path() + "?consistent=true", {});
+    if (is_server_away(response) && system_clock().steady() < deadline) continue;
+    if (!response) return fail(ErrorCode::Io, response.error().message);
+    if (ApiClient::is_success(*response)) return object_from(response->body);
+    return fail(response->status == 404 ? ErrorCode::NotFound : ErrorCode::Io,
+                ApiClient::error_text(*response));
+  }
+}
+
+// `shown` has the last line of each step. Waiting for a parent is not worth a line.
+void print_step_changes(const json::object& run, std::map<std::string, std::string>* shown) {
+  for (const json::value& value : array_in(run, "steps")) {
+    const json::object* step = value.if_object();
+    if (step == nullptr || !array_in(*step, "waiting_for").empty()) continue;
+    const std::string job = text_of(*step, "job");
+    const std::string line = job + ": " + text_of(*step, "text");
+    if (std::exchange((*shown)[job], line) != line) print_notes("step ", {line});
+  }
+}
+
+// One of the jobs for each run, by its ID, which puts the oldest first.
+Result<std::map<std::string, std::string>> find_held_runs(const ApiClient& client,
+                                                          const std::vector<std::string>& jobs) {
+  std::map<std::string, std::string> held;
+  for (const std::string& job : jobs) {
+    DK_ASSIGN(const auto response,
+              client.get_list(job_path(job) + "/pipeline-runs?held=true&consistent=true"));
+    DK_ASSIGN(const auto runs, array_from(response.body));
+    for (const json::value& value : runs) {
+      const json::object* run = value.if_object();
+      // Release 1.1.0 ignores the filter.
+      if (run == nullptr || !run->contains("resume_obstacles"))
+        return fail(ErrorCode::Unsupported, "the server is too old to list the runs of a hold");
+      held.emplace(text_of(*run, "id"), job);
+    }
+  }
+  return held;
+}
+
+}  // namespace
+
+std::string PipelineRunRef::path() const {
+  return job_path(job) + "/pipeline-runs/" + net::encode_segment(id);
+}
+
+Result<json::object> change_pipeline_run(const ApiClient& client, const PipelineRunRef& run,
+                                         const std::string& action, const json::object& request) {
+  DK_ASSIGN(const auto response,
+            client.ask("POST", run.path() + "/" + action, json::serialize(request)));
+  if (!ApiClient::is_success(response)) return fail(ErrorCode::Io, ApiClient::error_text(response));
+  print_warning_of(response);
+  return object_from(response.body);
+}
+
+Result<json::object> await_pipeline_run(const ApiClient& client, PipelineRunRef run,
+                                        bool is_quiet) {
+  std::fflush(stdout);
+  std::map<std::string, std::string> shown;
+  for (bool is_first = true;; is_first = false) {
+    const Duration asked_at = system_clock().steady();
+    auto current = poll_pipeline_run(client, run);
+    if (!current) return is_first ? current : fail(ErrorCode::Io, current.error().message);
+    run.id = text_of(*current, "id");
+    if (!is_quiet) print_step_changes(*current, &shown);
+    if (text_of(*current, "status") != "running") return current;
+    // A large pipeline takes the server longer to describe, so it is polled less often.
+    let_pass(std::clamp<Duration>((system_clock().steady() - asked_at) * 8, kPipelinePollInterval,
+                                  kPipelinePollIntervalLimit));
+  }
+}
+
+Result<int> follow_pipeline_run(const ApiClient& client, const PipelineRunRef& run, bool is_quiet) {
+  DK_ASSIGN(const auto ended, await_pipeline_run(client, run, is_quiet));
+  const std::string status = text_of(ended, "status");
+  const std::string cause = text_of(ended, "cause");
+  print_notes("pipeline run " + text_of(ended, "id") + ": ",
+              {cause.empty() ? status : status + ": " + cause});
+  print_notes("", resume_advice(ended, run.job));
+  return status == "success" ? 0 : 1;
+}
+
+Result<int> offer_to_resume(const ApiClient& client, const std::vector<std::string>& jobs,
+                            std::optional<bool> choice) {
+  std::fflush(stdout);
+  const bool is_requested = choice.value_or(false);
+  const auto held = find_held_runs(client, jobs);
+  // Without --resume, the command has done what it was asked to do.
+  if (!held) return is_requested ? Result<int>(fail(held.error())) : 0;
+  if (held->empty() && is_requested) print_line("no pipeline run to resume");
+  if (held->empty()) return 0;
+  const std::string what = count_text(held->size(), "pipeline run") + " that the hold blocked";
+  const bool asks = !choice && ::isatty(STDOUT_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0;
+  if (!is_requested && !(asks && confirm_bulk("resume " + what))) {
+    print_notes("To resume " + what + ": ",
+                {"dkron job release " + joined(jobs, " ") + " --resume"});
+    return 0;
+  }
+  int status = 0;
+  for (const auto& [id, job] : *held) {
+    if (const auto run = change_pipeline_run(client, {job, id}, "resume", {})) {
+      print_line("pipeline run " + id + " resumed from " +
+                 step_names_text(strings_in(*run, "steps")));
+    } else {
+      print_notes("error: pipeline run " + id + ": ", {run.error().message});
+      status = 1;
+    }
+  }
+  if (status != 0) print_notes("", {"To resume the others later, repeat this with --resume."});
+  return status;
+}
+
+}  // namespace dkron::cli

@@ -1,0 +1,185 @@
+#include "tools/cli/history/pipeline_text.h"
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <map>
+#include <utility>
+
+#include "lib/base/clock.h"
+#include "lib/base/text/lists.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/cli/table.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::size_t kNamedStepsLimit = 20;
+// Deeper steps name their parents instead, so that a long chain stays readable.
+constexpr std::size_t kTreeIndentLimit = 48;
+
+std::string step_duration(const json::object& step) {
+  return text_of(step, "started_at").empty() ? "-"
+                                             : execution_duration(step, system_clock().wall());
+}
+
+std::string step_counts_text(const json::object& run) {
+  std::map<std::string, std::int64_t> counts;
+  if (const json::value* given = run.if_contains("counts"); given && given->is_object()) {
+    for (const auto& count : given->get_object())
+      counts[count.key()] = config::read_int(text_of(given->get_object(), count.key()));
+  } else {  // Release 1.1.0 does not count them.
+    for (const json::value& step : array_in(run, "steps")) {
+      if (step.is_object()) ++counts[text_of(step.get_object(), "outcome")];
+    }
+  }
+  return joined(counts, ", ",
+                [](const auto& count) { return std::to_string(count.second) + " " + count.first; });
+}
+
+// A step with several parents is drawn once, below the last of them to be drawn.
+class StepTree {
+ public:
+  explicit StepTree(const json::array& steps) {
+    for (const json::value& value : steps) {
+      const json::object* step = value.if_object();
+      if (step == nullptr) continue;
+      std::vector<std::string> parents = strings_in(*step, "parents");
+      if (parents.empty()) parents.emplace_back();
+      undrawn_parents_[step] = parents.size();
+      for (const std::string& parent : parents) children_[parent].push_back(step);
+    }
+    push_children("", "");
+    while (!stack_.empty()) draw_next();
+  }
+
+  std::string text() const {
+    return format_table({"STEP", "OUTCOME", "DURATION", "RUN", "VALUES"}, rows_);
+  }
+
+ private:
+  struct Branch {
+    const json::object* step;
+    std::string parent;
+    std::string indent;
+    bool is_last;
+  };
+
+  void push_children(const std::string& parent, const std::string& indent) {
+    auto steps = std::exchange(children_[parent], {});
+    std::erase_if(steps, [this](const json::object* step) { return --undrawn_parents_[step] > 0; });
+    std::ranges::reverse(steps);
+    for (const json::object* step : steps)
+      stack_.push_back({step, parent, indent, step == steps.front()});
+  }
+
+  void draw_next() {
+    const auto [step, parent, indent, is_last] = std::move(stack_.back());
+    stack_.pop_back();
+    const std::string job = text_of(*step, "job");
+    const bool is_deep = indent.size() >= kTreeIndentLimit;
+    std::vector<std::string> others = strings_in(*step, "parents");
+    if (!is_deep) std::erase(others, parent);
+    std::string label = indent;
+    label.append(parent.empty() ? "" : is_last ? "`- " : "|- ").append(job);
+    if (!others.empty())
+      label += (is_deep ? " (after " : " (also after ") +
+               (others.size() > 2 ? count_text(others.size(), "job") : joined(others)) + ")";
+    rows_.push_back({label, text_of(*step, "text"), step_duration(*step),
+                     text_or_dash(*step, "run_id"), pairs_or_dash(*step, "values")});
+    push_children(job, parent.empty() || is_deep ? indent : indent + (is_last ? "   " : "|  "));
+  }
+
+  std::map<std::string, std::vector<const json::object*>> children_;
+  std::map<const json::object*, std::size_t> undrawn_parents_;
+  std::vector<Branch> stack_;
+  std::vector<std::vector<std::string>> rows_;
+};
+
+std::string pipeline_notes(const json::object& run) {
+  std::string text;
+  if (text_of(run, "omitted_steps") != "0")
+    text += "\nFurther steps, not shown: " + text_of(run, "omitted_steps");
+  for (const json::value& value : array_in(run, "steps")) {
+    if (const json::object* step = value.if_object(); step && step->contains("warning"))
+      text += "\nWarning for " + text_of(*step, "job") + ": " + text_of(*step, "warning");
+  }
+  std::map<std::string, std::vector<std::string>> changed;
+  for (const json::value& value : array_in(run, "changes")) {
+    if (const json::object* change = value.if_object())
+      changed[text_of(*change, "change")].push_back(text_of(*change, "job"));
+  }
+  for (const auto& [change, jobs] : changed)
+    text += "\nJobs " + change + " since it began: " + step_names_text(jobs);
+  return text;
+}
+
+}  // namespace
+
+std::vector<std::string> strings_in(const json::object& object, std::string_view field) {
+  std::vector<std::string> strings;
+  for (const json::value& value : array_in(object, field)) {
+    if (value.is_string()) strings.emplace_back(value.get_string());
+  }
+  return strings;
+}
+
+std::string step_names_text(const std::vector<std::string>& names) {
+  if (names.size() <= kNamedStepsLimit) return joined(names);
+  return joined(std::span(names).first(kNamedStepsLimit)) + " and " +
+         std::to_string(names.size() - kNamedStepsLimit) + " more";
+}
+
+std::string pipelines_table(const json::array& pipelines) {
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : pipelines) {
+    const json::object* root = value.if_object();
+    if (root == nullptr) continue;
+    const json::array& runs = array_in(*root, "runs");
+    const json::object run =
+        !runs.empty() && runs[0].is_object() ? runs[0].get_object() : json::object();
+    const std::string limit = text_of(*root, "max_active_runs");
+    const std::string failed = text_of(*root, "failed_pipeline_run");
+    std::string note = text_of(run, "cause");
+    if (note.empty()) note = failed.empty() ? "-" : "run " + failed + " needs attention";
+    rows.push_back({text_of(*root, "job"),
+                    text_of(*root, "active_runs") + (limit == "0" ? "" : "/" + limit),
+                    text_or_dash(run, "id"), time_of(run, "started_at"),
+                    text_or_dash(run, "status"), run.empty() ? "-" : step_counts_text(run), note});
+  }
+  return format_table({"ROOT", "ACTIVE", "LATEST-RUN", "STARTED", "STATUS", "STEPS", "NOTE"}, rows);
+}
+
+std::string pipeline_runs_table(const json::array& runs) {
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : runs) {
+    const json::object* run = value.if_object();
+    if (run == nullptr) continue;
+    rows.push_back({text_of(*run, "id"), text_of(*run, "job"), time_of(*run, "scheduled_at"),
+                    time_of(*run, "started_at"), text_of(*run, "status"), step_counts_text(*run)});
+  }
+  return format_table({"RUN", "ROOT", "SCHEDULED", "STARTED", "STATUS", "STEPS"}, rows);
+}
+
+std::string pipeline_text(const json::object& run, const std::string& job) {
+  std::string text = "Pipeline run " + text_of(run, "id") + " of " + text_of(run, "job") + ": " +
+                     text_of(run, "status") + "\nStarted at " + time_of(run, "started_at");
+  if (!text_of(run, "scheduled_at").empty())
+    text += (is_true(run, "is_backfill") ? ", as a backfill of " : ", scheduled for ") +
+            time_of(run, "scheduled_at");
+  if (run.contains("from_step")) text += ", from step " + text_of(run, "from_step");
+  if (text_of(run, "resumes") != "0") text += "\nResumed by " + text_of(run, "resumed_by");
+  if (!text_of(run, "cause").empty()) text += "\nCause: " + text_of(run, "cause");
+  text += "\n\n" + StepTree(array_in(run, "steps")).text() + pipeline_notes(run);
+  for (const std::string& line : resume_advice(run, job)) text += "\n" + line;
+  return text;
+}
+
+std::vector<std::string> resume_advice(const json::object& run, const std::string& job) {
+  std::vector<std::string> lines = strings_in(run, "resume_obstacles");
+  for (std::string& line : lines) line.insert(0, "Note: ");
+  if (is_true(run, "can_resume"))
+    lines.push_back("To continue: dkron pipeline resume " + job + " " + text_of(run, "id"));
+  return lines;
+}
+
+}  // namespace dkron::cli
