@@ -54,7 +54,7 @@ class LeaderFixture : public testing::Test {
     publish();
     leader_.loop.run();
     for (int steps = 0; !leader_.workers.tasks.empty() || !leader_.proposals.empty(); ++steps) {
-      ASSERT_LT(steps, 100);
+      ASSERT_LT(steps, steps_limit_);
       if (!leader_.workers.tasks.empty()) {
         leader_.work();
         continue;
@@ -123,6 +123,7 @@ class LeaderFixture : public testing::Test {
   SuccessWatch success_watch_{leader_.services()};
   JobExpiry job_expiry_{leader_.services()};
   std::vector<state::Change> published_;
+  int steps_limit_ = 100;  // Of settle(). More steps are taken for an endless loop.
 };
 
 }  // namespace dkron::runner::testing_support

@@ -1,90 +1,13 @@
 // Holds, deadlines, order and priority, where they meet pools, pauses, queues and pipelines.
-#include <gmock/gmock.h>
-#include <google/protobuf/text_format.h>
-
 #include "core/runner/due_jobs.h"
-#include "core/runner/leader_fixture.h"
+#include "core/runner/rules_fixture.h"
 #include "core/state/backfill/backfill_rows.h"
-#include "core/state/invariants.h"
-#include "core/state/pipelines/resume_plan.h"
 
 namespace dkron::runner {
 namespace {
 
-class StartRulesTest : public testing_support::LeaderFixture {
+class StartRulesTest : public testing_support::RulesFixture {
  protected:
-  StartRulesTest() {
-    apply<store::SetClusterVersionCommand>(state::Kind::SetClusterVersion,
-                                           "version: " + std::to_string(state::kMaxClusterVersion));
-    apply<store::Pool>(state::Kind::SetPool, "name: 'p' max_running: 1 max_wait_ns: 60000000000");
-    fail_over();
-  }
-  void TearDown() override {
-    EXPECT_THAT(state::check_invariants(bench_.store.reader()).value(), testing::IsEmpty());
-  }
-
-  void fail_over() {
-    step_down();
-    become_leader();
-    runner_.take_over(state::list_open_work(bench_.store.reader()).value(), [](const auto&) {});
-    settle();
-  }
-  // Applies a command without letting the leader react.
-  template <class Command>
-  void commit(state::Kind kind, const std::string& text) {
-    Command command;
-    ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &command)) << text;
-    if constexpr (requires { command.mutable_now(); })
-      model::set_time(command.mutable_now(), leader_.clock.wall());
-    const raft::Outcome outcome = bench_.apply(kind, command);
-    ASSERT_EQ(outcome.code, ErrorCode::Ok) << outcome.message;
-  }
-  template <class Command>
-  void apply(state::Kind kind, const std::string& text) {
-    commit<Command>(kind, text);
-    settle();
-  }
-  // The job's first time is at `second`; 0: it has none.
-  void save(const std::string& name, const std::string& fields, std::int64_t second = 0,
-            const std::string& schedule = "@every 1h") {
-    const std::string next =
-        second == 0 ? "" : " next <seconds: " + std::to_string(kStart + second) + ">";
-    apply<store::SetJobCommand>(
-        state::Kind::SetJob,
-        "definition <name: '" + name + "' schedule: '" + schedule + "' " + fields + ">" + next);
-  }
-  void run(const std::string& name) {
-    apply<store::ManualRunCommand>(
-        state::Kind::ManualRun,
-        "name: '" + name + "' targets: 'n1' group: " + std::to_string(groups_.next()));
-  }
-  void backfill(const std::string& name, const std::string& request = "parallel: 3") {
-    apply<store::StartBackfillCommand>(
-        state::Kind::StartBackfill, "name: '" + name +
-                                        "' uid: " + std::to_string(bench_.state(name).uid()) +
-                                        " request <" + request + "> times <steps_ns: [1, 1, 1]>");
-  }
-  void hold(const std::string& name) {
-    apply<store::HoldJobCommand>(state::Kind::HoldJob,
-                                 "name: '" + name + "' hold <reason: 'x' since <seconds: 1>>");
-  }
-  void release(const std::string& name) {
-    apply<store::HoldJobCommand>(state::Kind::HoldJob, "name: '" + name + "'");
-  }
-  void pause() { apply<store::PauseSchedulerCommand>(state::Kind::PauseScheduler, ""); }
-  void resume() { apply<store::ResumeSchedulerCommand>(state::Kind::ResumeScheduler, ""); }
-  // The job "x" takes the slot of the pool.
-  void fill_pool() {
-    save("x", "pool: 'p'");
-    run("x");
-  }
-  void finish_last(bool success = true) { finish(leader_.nodes.dispatched.size() - 1, success); }
-  // The jobs of all attempts so far, in order.
-  std::string started() const {
-    std::string names;
-    for (const auto& attempt : published<state::AttemptOpened>()) names += attempt.job->name;
-    return names;
-  }
   // The runs that a resume is said to start, as "NAME=COUNT".
   Texts preview() {
     Texts texts;
@@ -92,11 +15,6 @@ class StartRulesTest : public testing_support::LeaderFixture {
     for (const DueJob& job : due.value())
       texts.push_back(job.name + "=" + std::to_string(job.runs));
     return texts;
-  }
-  state::ResumePlan plan_resume() {
-    const store::Reader& reader = bench_.store.reader();
-    const auto runs = state::list_messages<store::PipelineRun>(reader, "y/p/").value();
-    return state::plan_resume(reader, runs.at(0), leader_.clock.wall()).value();
   }
 };
 
@@ -308,23 +226,6 @@ TEST_F(StartRulesTest, waiting_runs_share_the_preferences_of_their_job) {
 }
 
 // ---- Pipelines
-
-TEST_F(StartRulesTest, a_step_is_not_resumed_while_it_would_be_skipped_for_its_key) {
-  const std::string locked = "concurrency: 'forbid' concurrency_key: 'k'";
-  save("p", "");
-  save("c", locked + " parent_job: 'p'");
-  save("d", locked + " parent_job: 'p'");
-  save("x", locked);
-  run("p");
-  finish_last();
-  finish_last(false);
-  run("x");
-  EXPECT_EQ(plan_resume().jobs, Texts());
-  EXPECT_EQ(plan_resume().stopped["c"], "a conflicting run is in progress");
-  finish_last();
-  EXPECT_EQ(plan_resume().jobs, Texts{"c"});
-  EXPECT_EQ(plan_resume().stopped["d"], "another step with its concurrency key starts first");
-}
 
 TEST_F(StartRulesTest, the_steps_of_a_backfill_wait_without_writing_to_the_log) {
   save("p", "");

@@ -1,0 +1,291 @@
+// The steps of one pipeline run: outcomes, resumes, marks, cancellation, edits and values.
+#include "core/runner/pipeline_fixture.h"
+#include "core/state/backfill/backfill_rows.h"
+
+namespace dkron::runner {
+namespace {
+
+const std::string kFinally = "on_parent: 'finally'";
+const std::string kAnyParent = "parents_needed: 'any'";
+
+// a -> b, c -> d
+class PipelineSteps : public testing_support::PipelineFixture {
+ protected:
+  using PipelineFixture::PipelineFixture;
+  void SetUp() override {
+    save("a", "");
+    step("b", "a");
+    step("c", "a");
+    step("d", "bc");
+  }
+  static std::string with_value(const std::string& name, const std::string& value) {
+    return "success: true values <key: '" + name + "' value: '" + value + "'>";
+  }
+  model::Values last_values() const { return leader_.nodes.dispatched.back().pipeline->values; }
+  void replay_first(const std::string& name) {
+    const auto rows = state::list_messages<store::Execution>(
+        bench_.store.reader(), store::keys::executions_of(bench_.state(name).uid()));
+    apply<store::ManualRunCommand>(
+        state::Kind::ManualRun,
+        "name: '" + name + "' targets: 'n1' group: " + std::to_string(groups_.next()) +
+            " repeats: '" + model::to_execution(rows->at(0), {}).id() + "'");
+  }
+};
+
+TEST_F(PipelineSteps, a_resume_repeats_no_step_that_succeeded) {
+  step("e", "c", "on_parent: 'always'");
+  step("f", "c", "on_parent: 'failure'");
+  run("a");
+  end("ab");
+  fail("cf");
+  end("e");
+  EXPECT_EQ(bench_.state("d").blocked_by(), "c");
+  EXPECT_EQ(attention(), "c");
+  resume_run();
+  EXPECT_EQ(bench_.state("d").blocked_by(), "");
+  fail_over();
+  end("cd");
+  EXPECT_EQ(started(), "abcefcd");
+  EXPECT_EQ(outcome("f"), "NOT_NEEDED");
+  EXPECT_EQ(attention(), "");
+  EXPECT_EQ(plan().jobs, Texts());
+}
+
+TEST_F(PipelineSteps, a_skipped_last_step_needs_attention_until_a_run_succeeds) {
+  hold("d");
+  run("a");
+  end("abc");
+  EXPECT_EQ(attention(), "d");
+  EXPECT_EQ(plan().stopped["d"], "it is on hold");
+  release("d");
+  run("a");
+  end("abc");
+  EXPECT_EQ(attention(), "d");
+  end("d");
+  EXPECT_EQ(attention(), "");
+}
+
+TEST_F(PipelineSteps, resumed_steps_wait_for_their_key_and_for_each_other) {
+  const std::string locked = "concurrency: 'forbid' concurrency_key: 'k'";
+  step("b", "a", locked);
+  step("c", "a", locked);
+  save("x", locked);
+  run("a");
+  end("a");
+  fail("b");
+  run("x");
+  resume_run();
+  std::int64_t second = 0;
+  for (const char* name : {"x", "b", "c"}) {
+    pass_until(second += 2);
+    EXPECT_EQ(bench_.count("g/"), 1U);
+    end(name);
+  }
+  EXPECT_EQ(started(), "abxbcd");
+}
+
+TEST_F(PipelineSteps, a_lost_step_starts_again_only_on_request) {
+  run("a");
+  end("ab");
+  const std::int64_t group = open_runs("c").at(0).group();
+  end("c", "lost: true");
+  EXPECT_EQ(plan().jobs, Texts());
+  EXPECT_EQ(plan().uncertain, Texts{"c"});
+  EXPECT_EQ(plan("include_may_have_run: true").jobs, Texts{"c"});
+  EXPECT_EQ(plan("from_step: 'c'").jobs, Texts{"c"});
+  report("c", group, with_value("rows", "7"));
+  EXPECT_EQ(attention(), "d");
+  resume_run();
+  EXPECT_EQ(started(), "abcd");
+  EXPECT_EQ(last_values(), (model::Values{{"rows", "7"}}));
+}
+
+TEST_F(PipelineSteps, finally_waits_for_everything_above_it_and_runs_again_after_a_resume) {
+  step("z", "d", kFinally);
+  run("a");
+  end("a");
+  fail("b");
+  EXPECT_EQ(outcome("d"), "BLOCKED");
+  EXPECT_EQ(outcome("z"), "WAITING");
+  end("c");
+  EXPECT_EQ(plan().jobs, Texts()) << "the cleanup is running";
+  end("z");
+  resume_run();
+  end("bdz");
+  EXPECT_EQ(started(), "abczbdz");
+}
+
+TEST_F(PipelineSteps, a_cancellation_ends_steps_wherever_they_wait_and_spares_the_cleanup) {
+  fill_pool();
+  step("c", "a", "pool: 'p'");
+  step("q", "a", "concurrency: 'queue'");
+  step("f", "b", "on_parent: 'failure'");
+  step("z", "dq", kFinally);
+  run("q");
+  run("a");
+  end("a");
+  cancel_run();
+  fail("b");
+  for (const char* name : {"b", "c", "d", "q"}) EXPECT_EQ(outcome(name), "CANCELED") << name;
+  end("zxq");
+  EXPECT_EQ(started(), "xqabz");
+  resume_run();
+  end("bcqdz");
+  EXPECT_TRUE(state::has_succeeded(pipeline().run()));
+}
+
+TEST_F(PipelineSteps, a_cancellation_ends_triggers_that_a_recovery_pause_delays) {
+  run("a");
+  apply<store::PauseSchedulerCommand>(state::Kind::PauseScheduler, "holds_all: true");
+  end("a");
+  cancel_run();
+  EXPECT_FALSE(state::is_running(pipeline().run()));
+  EXPECT_EQ(bench_.ledger("b").at(0).reason(), store::LedgerRow::CANCELED);
+}
+
+TEST_F(PipelineSteps, resuming_from_a_step_repeats_it_and_those_below) {
+  step("e", "bc", kAnyParent);
+  run("a");
+  end("abcee");
+  EXPECT_NE(plan("from_step: 'b'").refusal, "");
+  end("d");
+  resume_run("from_step: 'b'");
+  end("bde");
+  EXPECT_EQ(started(), "abcedebde");
+}
+
+TEST_F(PipelineSteps, a_mark_continues_below_the_step_only) {
+  step("e", "b");
+  run("a");
+  end("a");
+  fail("bc");
+  EXPECT_NE(plan("marked_step: 'a'").refusal, "");
+  resume_run("marked_step: 'b' marked_values <key: 'k' value: 'v'>");
+  EXPECT_EQ(last_values(), (model::Values{{"k", "v"}}));
+  end("e");
+  EXPECT_EQ(started(), "abce");
+  EXPECT_EQ(bench_.state("d").blocked_by(), "c");
+  EXPECT_EQ(attention(), "c");
+}
+
+TEST_F(PipelineSteps, any_parent_triggers_a_run_in_a_backfill_and_a_canceled_one_counts) {
+  step("d", "bc", kAnyParent);
+  step("e", "d");
+  backfill("a", "parallel: 1 include_dependents: true");
+  end("abc");
+  end("d", "canceled_by: 'max_run_time'");
+  end("de");
+  EXPECT_EQ(started(), "abcddea");
+  EXPECT_EQ(outcome("d"), "CANCELED");
+  EXPECT_EQ(state::find_backfill(bench_.store.reader(), 1).value()->failed(), 1U);
+}
+
+TEST_F(PipelineSteps, a_run_keeps_its_graph) {
+  step("e", "d");
+  run("a");
+  step("n", "a");
+  step("d", "bn");
+  apply<store::DeleteJobCommand>(state::Kind::DeleteJob, "name: 'e'");
+  end("abcd");
+  EXPECT_EQ(started(), "abcd");
+  EXPECT_EQ(plan().stopped["e"], "it was deleted");
+  run("a");
+  end("abndc");
+  EXPECT_TRUE(state::has_succeeded(pipeline(1).run()));
+}
+
+TEST_F(PipelineSteps, the_nearest_value_wins_and_inputs_reach_the_steps_that_ask) {
+  step("e", "d",
+       "executor: 'shell' executor_config <entries <key: 'command' value: '$DAY $PATH'>>");
+  apply<store::ManualRunCommand>(
+      state::Kind::ManualRun, "name: 'a' targets: 'n1' group: " + std::to_string(groups_.next()) +
+                                  " inputs <env <key: 'DAY' value: '1'> env <key: 'DA' value: '2'>"
+                                  " env <key: 'PATH' value: '3'>>");
+  end("a", with_value("k", "a"));
+  end("b", with_value("k", "b"));
+  end("cd");
+  EXPECT_EQ(last_values(), (model::Values{{"DA", "2"}, {"DAY", "1"}, {"PATH", "3"}, {"k", "b"}}));
+  EXPECT_EQ(leader_.nodes.dispatched.back().inputs->env, (model::Values{{"DAY", "1"}}));
+}
+
+TEST_F(PipelineSteps, a_step_says_if_distant_values_do_not_fit) {
+  const std::string chain = "defghijklmn";
+  for (std::size_t i = 1; i < chain.size(); ++i) step(chain.substr(i, 1), chain.substr(i - 1, 1));
+  run("a");
+  end("abc");
+  for (const char name : chain) end({name}, with_value({name}, std::string(4'000, 'x')));
+  EXPECT_EQ(last_values().begin()->first, "e");
+  EXPECT_THAT(pipeline().step(*pipeline().graph().find("n"))->warning(),
+              testing::HasSubstr("32 KiB"));
+}
+
+TEST_F(PipelineSteps, a_replay_has_its_values_and_leaves_nothing_for_a_resume) {
+  run("a");
+  end("a", with_value("folder", "17"));
+  end("b");
+  fail("c");
+  replay_first("c");
+  EXPECT_EQ(last_values(), (model::Values{{"folder", "17"}}));
+  end("cd");
+  EXPECT_TRUE(state::has_succeeded(pipeline().run()));
+  replay_first("d");
+  EXPECT_EQ(last_values(), (model::Values{{"folder", "17"}}));
+  fail("d");
+  EXPECT_EQ(outcome("d"), "SUCCESS");
+  EXPECT_EQ(bench_.count("y/p/"), 1U);
+}
+
+TEST_F(PipelineSteps, a_backfill_from_a_step_has_the_values_of_the_earlier_run) {
+  backfill("a", "parallel: 3 include_dependents: true");
+  end("aaa", with_value("k", "v"));
+  end("bbbcccddd");
+  const std::size_t before = started().size();
+  apply<store::StartBackfillCommand>(
+      state::Kind::StartBackfill,
+      "name: 'a' uid: 1 request <parallel: 1 include_dependents: true from_step: 'c'> "
+      "times <steps_ns: [3, 1]> previous_id: " +
+          std::to_string(state::find_backfill(bench_.store.reader(), 1).value()->id()));
+  EXPECT_EQ(last_values(), (model::Values{{"k", "v"}}));
+  end("cdcd");
+  EXPECT_EQ(started().substr(before), "cdcd");
+  EXPECT_EQ(outcome("b", 4), "NOT_NEEDED");
+  EXPECT_EQ(state::find_backfill(bench_.store.reader(), 1).value()->succeeded(), 2U);
+}
+
+TEST_F(PipelineSteps, a_new_leader_continues_a_change_that_takes_several_entries) {
+  steps_limit_ = 1'000;
+  for (int number = 0; number < 600; ++number) step("n" + std::to_string(number), "a");
+  run("a");
+  step_down();
+  fail("a");
+  EXPECT_TRUE(pipeline().run().is_behind());
+  EXPECT_EQ(outcome("n599"), "WAITING");
+  fail_over();
+  EXPECT_EQ(bench_.state("n599").blocked_by(), "a");
+  resume_run();
+  EXPECT_EQ(bench_.state("n599").blocked_by(), "");
+  end("a");
+  EXPECT_EQ(bench_.count("g/"), 602U);
+}
+
+class UpgradedPipeline : public PipelineSteps {
+ protected:
+  UpgradedPipeline() : PipelineSteps(9) {}
+};
+
+TEST_F(UpgradedPipeline, runs_of_version_9_continue_and_can_be_resumed) {
+  step("e", "bc", kAnyParent);
+  run("a");
+  fail("a");
+  run("a");
+  end("ab");
+  apply<store::SetClusterVersionCommand>(state::Kind::SetClusterVersion, "version: 10");
+  end("cdee");
+  EXPECT_TRUE(state::has_succeeded(pipeline(1).run()));
+  resume_run();
+  end("abcdee");
+  EXPECT_TRUE(state::has_succeeded(pipeline().run()));
+}
+
+}  // namespace
+}  // namespace dkron::runner
