@@ -142,6 +142,35 @@ TEST_F(PipelineOverlap, a_backfill_at_the_limit_costs_no_regular_run) {
   EXPECT_EQ(times_of("a").back(), 10);
 }
 
+TEST_F(PipelineOverlap, a_step_of_a_backfill_does_not_wait_for_the_time_that_waits_for_it) {
+  const std::string locked = "concurrency: 'queue' concurrency_key: 'k'";
+  schedule(locked + " max_active_runs: 1");
+  step("b", "a", locked);
+  backfill("a", "parallel: 1 include_dependents: true");
+  pass_until(11);
+  end("ab");
+  EXPECT_EQ(times_of("a").back(), 10);
+}
+
+TEST_F(PipelineOverlap, nothing_resumes_a_time_that_a_catch_up_is_about_to_run) {
+  launch_without_node();
+  pause();
+  catch_up("include_dependents: true");
+  for (const char* request : {"", "from_step: 'a'", "marked_step: 'a'"})
+    EXPECT_THAT(plan(request).refusal, testing::HasSubstr("about to run")) << request;
+}
+
+TEST_F(PipelineOverlap, a_replaced_run_that_succeeds_is_not_repeated) {
+  schedule("concurrency: 'replace'");
+  step("b", "a");
+  pass_until(21);
+  end("a");
+  EXPECT_EQ(outcome("a"), "SUCCESS");
+  EXPECT_EQ(attention(), "a");
+  resume_run();
+  EXPECT_EQ(started(), "aab");
+}
+
 TEST_F(PipelineOverlap, a_caught_up_time_is_left_to_its_new_run) {
   launch_without_node();
   hold("b");

@@ -22,13 +22,17 @@ class PipelineSteps : public testing_support::PipelineFixture {
     return "success: true values <key: '" + name + "' value: '" + value + "'>";
   }
   model::Values last_values() const { return leader_.nodes.dispatched.back().pipeline->values; }
-  void replay_first(const std::string& name) {
+  ErrorCode replay_first(const std::string& name) {
     const auto rows = state::list_messages<store::Execution>(
         bench_.store.reader(), store::keys::executions_of(bench_.state(name).uid()));
-    apply<store::ManualRunCommand>(
-        state::Kind::ManualRun,
-        "name: '" + name + "' targets: 'n1' group: " + std::to_string(groups_.next()) +
-            " repeats: '" + model::to_execution(rows->at(0), {}).id() + "'");
+    store::ManualRunCommand command;
+    command.set_name(name);
+    command.add_targets("n1");
+    command.set_group(groups_.next());
+    command.set_repeats(model::to_execution(rows->at(0), {}).id());
+    const ErrorCode code = bench_.apply(state::Kind::ManualRun, command).code;
+    settle();
+    return code;
   }
 };
 
@@ -109,6 +113,7 @@ TEST_F(PipelineSteps, finally_waits_for_everything_above_it_and_runs_again_after
   EXPECT_EQ(outcome("z"), "WAITING");
   end("c");
   EXPECT_EQ(plan().jobs, Texts()) << "the cleanup is running";
+  EXPECT_EQ(replay_first("b"), ErrorCode::Conflict);
   end("z");
   resume_run();
   end("bdz");
@@ -178,6 +183,28 @@ TEST_F(PipelineSteps, any_parent_triggers_a_run_in_a_backfill_and_a_canceled_one
   EXPECT_EQ(started(), "abcddea");
   EXPECT_EQ(outcome("d"), "CANCELED");
   EXPECT_EQ(state::find_backfill(bench_.store.reader(), 1).value()->failed(), 1U);
+}
+
+TEST_F(PipelineSteps, a_late_success_does_not_hide_the_failure_of_another_parent) {
+  step("h", "bc", kAnyParent + " on_parent: 'failure'");
+  run("a");
+  end("a");
+  const std::int64_t group = open_runs("b").at(0).group();
+  end("b", "lost: true");
+  report("b", group, "success: true");
+  fail("c");
+  EXPECT_EQ(started(), "abchh");
+}
+
+TEST_F(PipelineSteps, a_resume_by_the_lost_servers_decides_the_step) {
+  run("a");
+  end("ab");
+  apply<store::RecallRunCommand>(state::Kind::RecallRun,
+                                 "uid: 3 group: " + std::to_string(groups_.next()) +
+                                     " attempts <node: 'n1' attempt: 1> " + root_text(0));
+  fail("c");
+  end("cd");
+  EXPECT_TRUE(state::has_succeeded(pipeline().run()));
 }
 
 TEST_F(PipelineSteps, a_run_keeps_its_graph) {
@@ -285,6 +312,23 @@ TEST_F(UpgradedPipeline, runs_of_version_9_continue_and_can_be_resumed) {
   resume_run();
   end("abcdee");
   EXPECT_TRUE(state::has_succeeded(pipeline().run()));
+}
+
+TEST_F(UpgradedPipeline, a_backfill_from_a_step_finds_the_values_of_version_9) {
+  save("a", "", 1, "@every 2h");
+  pass_until(2);
+  end("a", with_value("k", "v"));
+  fail("bc");
+  apply<store::SetClusterVersionCommand>(state::Kind::SetClusterVersion, "version: 10");
+  apply<store::StartBackfillCommand>(
+      state::Kind::StartBackfill,
+      "name: 'a' uid: 1 request <parallel: 1 include_dependents: true from_step: 'c'> times "
+      "<steps_ns: " +
+          std::to_string(model::get_time(pipeline().run().scheduled_at()).unix_nanos()) + ">");
+  EXPECT_EQ(started(), "abcc");
+  EXPECT_EQ(last_values(), (model::Values{{"k", "v"}}));
+  EXPECT_NE(plan().refusal, "");
+  EXPECT_EQ(plan("", 1).jobs, Texts{"b"});
 }
 
 }  // namespace

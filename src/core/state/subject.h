@@ -88,6 +88,9 @@ struct StartReport {
 
 // How a subject follows what happens in the subjects below it, which do not know it.
 struct Hooks {
+  // Sets `objection` if the execution must not be replayed now.
+  Result<void> (*replay_requested)(Txn& txn, const FoundJob& job, const std::string& execution_id,
+                                   std::string* objection) = nullptr;
   // The caller then stores the job's state and the run.
   Result<void> (*run_opening)(Txn& txn, const store::JobDefinition& definition,
                               store::JobState* state, store::OpenGroup* run) = nullptr;

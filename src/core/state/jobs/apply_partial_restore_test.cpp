@@ -2,6 +2,7 @@
 
 #include "core/state/invariants.h"
 #include "core/state/jobs/rules.h"
+#include "core/state/pipelines/resume_plan.h"
 #include "core/state/pools/pools.h"
 #include "core/state/reports/undecided.h"
 #include "core/state/test_support.h"
@@ -108,6 +109,25 @@ TEST_F(RestoredObjects, a_whole_restore_of_an_earlier_version_replays_as_it_did)
   hold("new");
   restore_all();
   EXPECT_FALSE(job().state.has_hold());
+}
+
+TEST_F(RestoredObjects, an_unfinished_pipeline_run_returns_with_steps_that_may_have_run) {
+  start();
+  bench_.set_job(job_named("b", "a"));
+  bench_.launch("a", 2);
+  save();
+  erase("b");
+  erase("a");
+  upload();
+  ASSERT_EQ(restore({"a", "b"}), ErrorCode::Ok);
+  EXPECT_EQ(job().state.pipelines().failed_step(), "a");
+  EXPECT_EQ(job().state.pipelines().active(), 0U);
+  const store::Reader& reader = store_->reader();
+  const auto run = list_messages<store::PipelineRun>(reader, "y/p/")->at(0);
+  EXPECT_THAT(plan_resume(reader, run, at(kStart))->uncertain, testing::ElementsAre("a"));
+  ResumeRequest mark;
+  mark.set_marked_step("a");
+  EXPECT_THAT(plan_resume(reader, run, at(kStart), mark)->uncertain, testing::ElementsAre("b"));
 }
 
 TEST_F(RestoredObjects, a_deleted_job_returns_with_its_history_and_repeats_no_time) {

@@ -1,12 +1,14 @@
 // Copies a job's history from a snapshot to the current job of that name, which has another uid.
 //
 // Only JobChanged is published, so nothing is notified and no retry or dependent job starts.
+#include <map>
 #include <set>
 #include <utility>
 
 #include "backfill.pb.h"
 #include "core/state/backup/partial_restore.h"
 #include "core/state/jobs/rules.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject_builder.h"
 #include "reports.pb.h"
@@ -35,7 +37,13 @@ class HistoryCopier {
   Result<void> write(const RowKind& kind, const Rows& rows) {
     for (const auto& [rest, value] : rows) {
       DK_ASSIGN(const std::string row, with_current_uids(kind.prefix, value));
-      txn_.batch().put(owned_rows(kind, to_) + rest, row);
+      std::string key = owned_rows(kind, to_) + rest;
+      if (kind.prefix == "y/g/") {
+        DK_ASSIGN(const std::uint64_t id, reserve_graph_id(txn_.batch()));
+        graph_ids_[store::keys::read_u64(rest)] = id;
+        key = graph_key(to_, id);
+      }
+      txn_.batch().put(key, row);
     }
     return {};
   }
@@ -57,12 +65,18 @@ class HistoryCopier {
     if (kind == "h/") return with_uid(parse_as<store::JobDefinition>(value), to_);
     if (kind == "b/") return with_uid(parse_as<store::Backfill>(value), to_);
     if (kind == "y/u/") return with_uid(parse_as<store::UncertainTimes>(value), to_);
+    if (kind == "y/g/") {
+      auto graph = parse_as<store::PipelineGraph>(value);
+      for (store::PipelineGraph::Step& step : *graph.mutable_steps()) {
+        DK_ASSIGN(const std::uint64_t uid, find_uid(step.job()));
+        step.set_uid(uid);
+      }
+      return to_row_bytes(graph);
+    }
     if (kind == "y/p/") {
       auto run = parse_as<store::PipelineRun>(value);
       run.mutable_root()->set_uid(to_);
-      run.clear_graph_id();
-      run.clear_is_active();
-      run.clear_is_behind();
+      run.set_graph_id(graph_ids_.contains(run.graph_id()) ? graph_ids_.at(run.graph_id()) : 0);
       return to_row_bytes(run);
     }
     if (kind == "y/s/") {
@@ -83,13 +97,13 @@ class HistoryCopier {
   const store::Reader& snapshot_;
   const std::uint64_t from_;
   const std::uint64_t to_;
+  std::map<std::uint64_t, std::uint64_t> graph_ids_;  // Graphs are copied before their runs.
 };
 
 // The job has its own state and name rows, and no run of the snapshot still waits for a parent.
-// The IDs of its graphs are not those of this cluster, so the graphs are reconstructed.
 bool is_history_kind(const RowKind& kind) {
   return kind.owner != Owner::None && kind.prefix != "s/" && kind.prefix != "u/" &&
-         kind.prefix != "p/" && kind.prefix != "y/o/" && kind.prefix != "y/g/";
+         kind.prefix != "p/";
 }
 
 // Saving the job has decided its identity, its next time and when it must next succeed.
@@ -99,10 +113,6 @@ store::JobState with_archived_results(store::JobState saved, store::JobState arc
   archived.set_allocated_next(saved.release_next());
   archived.set_allocated_success_deadline(saved.release_success_deadline());
   archived.clear_is_success_overdue();
-  if (archived.has_pipelines()) {
-    archived.mutable_pipelines()->clear_active();
-    archived.mutable_pipelines()->clear_active_backfills();
-  }
   return archived;
 }
 
@@ -122,6 +132,12 @@ Result<void> adopt_history(Txn& txn, const store::Reader& snapshot, const std::s
     if (kind->prefix == "l/") state.set_ledger_rows(static_cast<std::uint32_t>(rows.size()));
   }
   txn.put_state(job->definition, &state);
+  DK_ASSIGN(const auto runs,
+            list_messages<store::PipelineRun>(txn.batch(), pipelines_of(state.uid())));
+  const Instant now = model::get_time(job->definition.changed_at());
+  for (const store::PipelineRun& run : runs) {
+    if (run.is_active()) DK_TRY(end_copied_pipeline(txn, run.root(), now));
+  }
   return {};
 }
 

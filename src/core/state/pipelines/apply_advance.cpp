@@ -88,7 +88,11 @@ class StepSweep {
     if (verdict.phase != StepPhase::Blocked)
       return was_blocked ? show_blocked(txn_, pipeline_.run(), graph_[id].job(), "")
                          : Result<void>();
-    DK_ASSIGN(const auto step, pipeline_.step(id));
+    DK_ASSIGN(auto step, pipeline_.step(id));
+    if (pipeline_.run().stop() == PipelineRun::RESTORED) {
+      model::set_time(step.mutable_finished_at(), change_.now);
+      DK_TRY(pipeline_.put(id, step));
+    }
     if (!was_blocked) DK_TRY(record_unstarted_step(txn_, pipeline_.run(), step, change_.now));
     return show_blocked(txn_, pipeline_.run(), step.job(), step.blocked_by());
   }
@@ -104,8 +108,11 @@ class StepSweep {
 
   Result<void> trigger_repeating(StepId id) {
     DK_ASSIGN(const std::uint32_t triggers, pipeline_.count_triggers(id));
-    if (triggers == 0) return {};
-    DK_ASSIGN(const auto step, pipeline_.step(id));
+    DK_ASSIGN(auto step, pipeline_.step(id));
+    if (triggers < step.triggers()) {  // A late result has changed the outcome of a parent.
+      step.set_triggers(triggers);
+      return pipeline_.put(id, std::move(step));
+    }
     for (std::uint32_t next = step.triggers(); next < triggers && take_budget(); ++next) {
       // A follow-up lists a job only once, so that a repeated command starts nothing.
       if (next > step.triggers()) DK_TRY(flush_triggers());
@@ -166,6 +173,23 @@ class StepSweep {
   std::vector<store::PipelineStep> canceled_;
 };
 
+// The rows of its open steps were ended on their way into the store.
+Result<std::optional<Pipeline>> stop_restored(Txn& txn, const store::Root& root) {
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root));
+  if (!pipeline || !pipeline->run().is_active()) {
+    txn.batch().erase(active_run_key(root));
+    return std::nullopt;
+  }
+  for (StepId id = 0; id < pipeline->graph().size(); ++id) {
+    if (!is_open(pipeline->phase(id))) continue;
+    DK_ASSIGN(auto step, pipeline->step(id));
+    DK_TRY(pipeline->put(id, std::move(step)));
+  }
+  pipeline->run().set_stop(PipelineRun::RESTORED);
+  pipeline->run().clear_is_behind();
+  return pipeline;
+}
+
 }  // namespace
 
 Result<void> save_and_advance(Txn& txn, Pipeline* pipeline, Instant now,
@@ -207,27 +231,21 @@ Result<Outcome> apply_advance_pipeline(Txn& txn, const store::AdvancePipelineCom
   return Outcome{};
 }
 
-// The rows of the open steps were ended on their way into the store.
 Result<bool> end_restored_pipelines(Txn& restored, Instant now) {
   DK_ASSIGN(const auto unfinished, list_active_runs(restored.batch(), std::string(kActiveRunRows)));
   for (const ActiveRun& active : unfinished) {
     if (!restored.take_step_budget()) return false;
-    DK_ASSIGN(auto pipeline, Pipeline::find(restored.batch(), active.root));
-    if (!pipeline || !pipeline->run().is_active()) {
-      restored.batch().erase(active_run_key(active.root));
-      continue;
-    }
-    for (StepId id = 0; id < pipeline->graph().size(); ++id) {
-      if (!is_open(pipeline->phase(id))) continue;
-      DK_ASSIGN(auto step, pipeline->step(id));
-      DK_TRY(pipeline->put(id, std::move(step)));
-    }
-    pipeline->run().set_stop(PipelineRun::RESTORED);
-    pipeline->run().clear_is_behind();
+    DK_ASSIGN(auto pipeline, stop_restored(restored, active.root));
+    if (!pipeline) continue;
     DK_TRY(StepSweep(restored, &*pipeline, {active.root, std::nullopt, now, {}}).run());
     if (pipeline->run().is_behind()) return false;
   }
   return true;
+}
+
+Result<void> end_copied_pipeline(Txn& txn, const store::Root& root, Instant now) {
+  DK_ASSIGN(auto pipeline, stop_restored(txn, root));
+  return pipeline ? save_and_advance(txn, &*pipeline, now) : Result<void>();
 }
 
 }  // namespace dkron::state

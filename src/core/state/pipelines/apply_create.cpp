@@ -34,10 +34,12 @@ bool joins_catch_up(const store::JobDefinition& definition, const store::OpenGro
 }
 
 // Makes the run the one that stands for its time. Returns the one that did until now.
-Result<std::optional<store::PipelineRun>> take_over_time(Txn& txn, const store::PipelineRun& run) {
+Result<std::optional<store::PipelineRun>> take_over_time(Txn& txn, const store::PipelineRun& run,
+                                                         bool is_first) {
   if (!run.has_scheduled_at()) return std::nullopt;
   const Instant time = model::get_time(run.scheduled_at());
-  DK_ASSIGN(auto earlier, find_pipeline_at(txn.batch(), run.root().uid(), time));
+  DK_ASSIGN(auto earlier, is_first ? std::optional<store::PipelineRun>()
+                                   : find_pipeline_at(txn.batch(), run.root().uid(), time));
   const std::string key = pipeline_time_key(run.root().uid(), time);
   DK_ASSIGN(auto row, txn.read<store::PipelineTime>(key));
   row.set_group(run.root().group());
@@ -97,7 +99,8 @@ Result<std::optional<Pipeline>> create_pipeline(Txn& txn, const store::JobDefini
   run.set_is_backfill(backfill.has_value());
   if (backfill) run.set_backfill_id(backfill->id());
   run.set_is_catch_up(joins_catch_up(definition, root, state->mutable_pipelines()));
-  DK_TRY(take_over_time(txn, run));
+  DK_TRY(
+      take_over_time(txn, run, root.kind() == store::OpenGroup::SCHEDULED && !root.is_recalled()));
   return std::optional(std::move(pipeline));
 }
 
@@ -122,7 +125,7 @@ Result<void> begin_backfill_at_step(Txn& txn, const store::Backfill& backfill,
     model::set_time(&time, now);
     return count_backfilled_time(txn, command.uid(), false, time);
   }
-  DK_ASSIGN(const auto earlier, take_over_time(txn, run));
+  DK_ASSIGN(const auto earlier, take_over_time(txn, run, false));
   if (earlier && earlier->has_inputs()) *run.mutable_inputs() = earlier->inputs();
   for (StepId id = 0; id < graph.size(); ++id) {
     const bool is_below = std::ranges::any_of(graph[id].parents(), [&pipeline](StepId parent) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state/pipelines/rules.h"
+#include "core/state/pipelines/step_context.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
@@ -61,6 +62,13 @@ Result<void> record_mark(Txn& txn, const store::ResumePipelineCommand& command, 
   return {};
 }
 
+Result<ResumePlan> reopen_one_step(Txn& txn, StepId id, bool has_started, Pipeline* pipeline) {
+  const auto find_obstacle = [id](StepId other) -> Result<std::string> {
+    return other == id ? "" : "it was not requested";
+  };
+  return reopen_steps(txn.batch(), {{}, find_obstacle, id, has_started}, pipeline);
+}
+
 }  // namespace
 
 Result<void> prepare_resume_pipeline(const PrepareContext& context,
@@ -98,14 +106,30 @@ Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineComma
   return accept(command.root());
 }
 
+Result<void> check_replay(Txn& txn, const FoundJob& job, const std::string& execution_id,
+                          std::string* objection) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kPipelineGraphVersion ||
+      (job.state.dependent_jobs().empty() && model::parents_of(job.definition).empty()))
+    return {};
+  DK_ASSIGN(const auto replayed, find_replayed_step(txn.batch(), job.definition, execution_id));
+  if (!replayed.root) return {};
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), *replayed.root));
+  const auto id = pipeline ? pipeline->graph().find(job.state.name()) : std::nullopt;
+  if (!id || !is_unsuccessful(pipeline->phase(*id)) || pipeline->run().superseded_by() != 0)
+    return {};
+  DK_ASSIGN(auto plan, reopen_one_step(txn, *id, false, &*pipeline));
+  const std::string cause = plan.refusal + plan.stopped[job.state.name()];
+  if (!cause.empty())
+    *objection = "the replay cannot continue pipeline run " +
+                 std::to_string(replayed.root->group()) + ", because " + cause;
+  return {};
+}
+
 Result<bool> resume_with_run(Txn& txn, StepId id, const store::OpenGroup& run, Pipeline* pipeline) {
   if (!is_unsuccessful(pipeline->phase(id))) return false;
-  const auto find_obstacle = [id](StepId other) -> Result<std::string> {
-    return other == id ? "" : "it was not requested";
-  };
   Pipeline resumed = *pipeline;
-  DK_ASSIGN(const auto plan,
-            reopen_steps(txn.batch(), {{}, find_obstacle, id, run.is_recalled()}, &resumed));
+  DK_ASSIGN(const auto plan, reopen_one_step(txn, id, run.is_recalled(), &resumed));
   if (plan.jobs.empty()) return false;
   *pipeline = std::move(resumed);
   DK_TRY(record_resume(txn, plan, run.is_recalled() ? "unknown" : "a replay", pipeline));

@@ -20,7 +20,7 @@ Result<bool> has_graphs(Txn& txn) {
   return txn.cluster_version().map([](ClusterVersion v) { return v >= kPipelineGraphVersion; });
 }
 
-// Of several runs of one step, the one with the highest rank gives the outcome.
+// Of several runs of a repeating step, the one with the highest rank gives the outcome.
 int rank_of_end(const store::PipelineStep& end) {
   if (end.outcome() == RunSummary::WAITING) return 0;
   // Another run of the same step may be the reason.
@@ -31,6 +31,13 @@ int rank_of_end(const store::PipelineStep& end) {
   return end.reason() != LedgerRow::NONE ? 3 : 4;
 }
 
+// A step that does not repeat has two runs only if the lost servers of a recovery had resumed it.
+bool gives_outcome(const store::PipelineStep& end, const store::PipelineStep& step,
+                   bool is_repeating) {
+  if (!is_repeating) return end.group() >= step.deciding_group();
+  return rank_of_end(end) >= rank_of_end(step) && (end.is_lost() || !step.is_lost());
+}
+
 // `end` describes the run that has ended, as if it were the step's only one.
 Result<void> close_step_run(Txn& txn, const store::PipelineStep& end, Instant now, StepId id,
                             Pipeline* pipeline) {
@@ -38,7 +45,7 @@ Result<void> close_step_run(Txn& txn, const store::PipelineStep& end, Instant no
   step.set_open_runs(std::max(step.open_runs(), 1U) - 1);
   if (phase_of(end) == StepPhase::Succeeded) step.set_succeeded_runs(step.succeeded_runs() + 1);
   if (phase_of(end) == StepPhase::Failed) step.set_failed_runs(step.failed_runs() + 1);
-  if (rank_of_end(end) >= rank_of_end(step) && (end.is_lost() || !step.is_lost())) {
+  if (gives_outcome(end, step, pipeline->graph().is_repeating(id))) {
     step.set_outcome(end.outcome());
     step.set_reason(end.reason());
     step.set_is_replaced(end.is_replaced());
@@ -46,7 +53,9 @@ Result<void> close_step_run(Txn& txn, const store::PipelineStep& end, Instant no
     step.set_never_started(end.never_started());
     step.set_deciding_group(end.group());
   }
-  if (end.group() != 0) *step.mutable_values() = end.values();
+  if (end.group() != 0 &&
+      (pipeline->graph().is_repeating(id) || end.group() == step.deciding_group()))
+    *step.mutable_values() = end.values();
   if (step.open_runs() == 0) step.set_group(step.deciding_group());
   model::set_time(step.mutable_finished_at(), now);
   if (id == kRootStep && step.never_started() && pipeline->run().resumes() > 0)
@@ -138,7 +147,8 @@ Result<void> unblock_by_backfill(Txn& txn, const store::PipelineRun& run, store:
 Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
                         store::OpenGroup* run) {
   forget_earlier_runs(*run, state);
-  if (!run->has_root() && state->dependent_jobs().empty() && run->repeats().empty()) return {};
+  const bool replays_step = !run->repeats().empty() && !model::parents_of(definition).empty();
+  if (!run->has_root() && state->dependent_jobs().empty() && !replays_step) return {};
   DK_ASSIGN(const bool is_current, has_graphs(txn));
   if (!is_current) return version9::begin_step(txn, definition, state, run);
   DK_ASSIGN(auto pipeline, find_or_create_pipeline(txn, definition, state, run));
@@ -184,7 +194,7 @@ Result<void> end_step(Txn& txn, const EndedRun& ended) {
   if (!id) return {};
   store::PipelineStep end;
   end.set_group(run.group());
-  end.set_outcome(run.is_replaced() ? RunSummary::CANCELED : outcome_of(run));
+  end.set_outcome(outcome_of(run));
   end.set_is_replaced(run.is_replaced());
   if (end.outcome() != RunSummary::SUCCESS) {
     // A lost attempt is no longer counted once its node has reported that it started.

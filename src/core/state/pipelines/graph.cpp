@@ -171,6 +171,13 @@ bool PipelineGraph::is_job_of(StepId id, const store::JobDefinition& job) const 
                              [this](const std::string& parent) { return ids_.contains(parent); });
 }
 
+Result<std::uint64_t> reserve_graph_id(store::Batch& batch) {
+  DK_ASSIGN(auto counters, read_message<store::PipelineCounters>(batch, kPipelineCountersKey));
+  counters.set_graph_edits(counters.graph_edits() + 2);
+  batch.put(kPipelineCountersKey, to_row_bytes(counters));
+  return counters.graph_edits();
+}
+
 Result<PipelineGraphPtr> find_graph(const store::Reader& reader, std::uint64_t root_uid,
                                     std::uint64_t id) {
   DK_ASSIGN(auto bytes, reader.get(graph_key(root_uid, id)));

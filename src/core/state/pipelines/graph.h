@@ -60,6 +60,8 @@ class PipelineGraph {
 };
 using PipelineGraphPtr = std::shared_ptr<const PipelineGraph>;
 
+// An ID that no graph of the current dependencies has had or will have.
+Result<std::uint64_t> reserve_graph_id(store::Batch& batch);
 // Null if there is no such graph.
 Result<PipelineGraphPtr> find_graph(const store::Reader& reader, std::uint64_t root_uid,
                                     std::uint64_t id);

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "core/state/backfill/backfill_rows.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/assert.h"
@@ -68,6 +69,12 @@ Result<Pipeline> Pipeline::read(const store::Reader& reader, store::PipelineRun 
   DK_ASSIGN(graph, reconstruct_graph(reader, run.job(), steps));
   run.clear_graph_id();
   run.clear_progress();
+  run.set_is_adopted(true);
+  DK_ASSIGN(const auto backfill, find_backfill(reader, run.root().uid()));
+  if (run.backfill_id() != 0 && backfill && backfill->status() == store::Backfill::CANCELED) {
+    run.set_stop(store::PipelineRun::BACKFILL_CANCELED);
+    run.set_canceled_by(backfill->canceled_by());
+  }
   Pipeline pipeline(reader, std::move(run), graph);
   for (StepId id = 0; id < graph->size(); ++id) DK_TRY(pipeline.adopt(id));
   return pipeline;
@@ -81,6 +88,14 @@ Result<std::optional<Pipeline>> Pipeline::find(const store::Reader& reader,
   return std::optional(std::move(pipeline));
 }
 
+Result<std::optional<Pipeline>> Pipeline::find_other(const store::Root& root) const {
+  DK_ASSERT(root.uid() == run_.root().uid());
+  DK_ASSIGN(auto other, find_pipeline(*reader_, root));
+  if (!other || other->graph_id() == 0 || other->graph_id() != run_.graph_id())
+    return find(*reader_, root);
+  return std::optional(Pipeline(*reader_, std::move(*other), graph_));
+}
+
 // Fills in what version 9 did not store. It had no rows below a trigger that a restore dropped.
 Result<void> Pipeline::adopt(StepId id) {
   DK_ASSIGN(auto row, step(id));
@@ -90,7 +105,7 @@ Result<void> Pipeline::adopt(StepId id) {
     row.set_triggers(triggers);
     row.set_succeeded_runs(row.outcome() == RunSummary::SUCCESS ? 1 : 0);
     row.set_failed_runs(recorded == StepPhase::Failed ? 1 : 0);
-    row.set_deciding_group(row.group());
+    if (row.open_runs() == 0 || row.has_finished_at()) row.set_deciding_group(row.group());
     if (recorded == StepPhase::Failed) {
       DK_ASSIGN(const auto attempts, read_attempts(*reader_, row.uid(), row.group()));
       row.set_is_lost(row.is_lost() || std::ranges::any_of(attempts, &store::Execution::lost));
@@ -157,7 +172,7 @@ Result<store::PipelineStep> Pipeline::step(StepId id) const {
 std::optional<StepId> Pipeline::first_failure() const {
   std::optional<StepId> blocked;
   for (StepId id = 0; id < graph().size(); ++id) {
-    if (phase(id) == StepPhase::Failed || phase(id) == StepPhase::Skipped) return id;
+    if (is_unsuccessful(phase(id)) && phase(id) != StepPhase::Blocked) return id;
     if (!blocked && phase(id) == StepPhase::Blocked) blocked = id;
   }
   return blocked;
@@ -276,11 +291,8 @@ void Pipeline::update_flags(StepId id) {
 
 Result<void> Pipeline::write(store::Batch& batch) {
   if (run_.graph_id() == 0) {
-    // A reconstructed graph takes an ID that no current graph has had or will have.
-    DK_ASSIGN(auto counters, read_message<store::PipelineCounters>(batch, kPipelineCountersKey));
-    counters.set_graph_edits(counters.graph_edits() + 2);
-    run_.set_graph_id(counters.graph_edits());
-    batch.put(kPipelineCountersKey, to_row_bytes(counters));
+    DK_ASSIGN(const std::uint64_t id, reserve_graph_id(batch));
+    run_.set_graph_id(id);
     batch.put(graph_key(run_.root().uid(), run_.graph_id()), to_row_bytes(graph().row()));
   }
   for (const auto& [id, has_row] : std::exchange(changed_, {})) {

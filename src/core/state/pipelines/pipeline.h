@@ -23,10 +23,10 @@ enum class StepPhase : std::uint8_t {
   Unblocked = 1,  // The same, but its job still shows that it was blocked.
   Requested = 2,  // By a user, and about to be triggered.
   Triggered = 3,
-  Started = 4,  // It may still wait for a slot.
-  Failed = 5,   // Also canceled after its start.
-  Skipped = 6,  // Also canceled before its start.
-  Replaced = 7,
+  Started = 4,   // It may still wait for a slot.
+  Failed = 5,    // Also canceled after its start.
+  Skipped = 6,   // Also canceled before its start.
+  Replaced = 7,  // By a newer run. Whatever its outcome is, no children follow.
   Blocked = 8,
   Succeeded = 9,
   NotNeeded = 10,
@@ -71,6 +71,8 @@ class Pipeline {
   // A run from before cluster version 10 gets a graph here, which write() stores.
   static Result<Pipeline> read(const store::Reader& reader, store::PipelineRun run);
   static Result<std::optional<Pipeline>> find(const store::Reader& reader, const store::Root& root);
+  // Another run of the same root. It is faster than find() if the two share their graph.
+  Result<std::optional<Pipeline>> find_other(const store::Root& root) const;
 
   const store::PipelineRun& run() const { return run_; }
   store::PipelineRun& run() { return run_; }
@@ -81,7 +83,7 @@ class Pipeline {
   StepId count(StepFlag flag) const;
   // A step without a row has the outcome WAITING, or NOT_NEEDED if it is left out.
   Result<store::PipelineStep> step(StepId id) const;
-  // Nullopt if there is none. Steps that a newer run has replaced do not count.
+  // The first unsuccessful step, which is a blocked one only if there is no other.
   std::optional<StepId> first_failure() const;
   // Whether canceling the run would end any step.
   bool can_cancel() const;

@@ -48,7 +48,17 @@ Result<std::optional<store::PipelineRun>> find_pipeline_at(const store::Reader& 
                                                            std::uint64_t uid, Instant time) {
   DK_ASSIGN(const auto row,
             find_message<store::PipelineTime>(reader, pipeline_time_key(uid, time)));
-  if (!row) return std::nullopt;
+  if (!row) {
+    // The runs from before cluster version 10 are the oldest.
+    std::optional<store::PipelineRun> found;
+    DK_TRY(scan_prefix<store::PipelineRun>(reader, pipelines_of(uid),
+                                           [&](std::string_view, const store::PipelineRun& run) {
+                                             if (model::get_time(run.scheduled_at()) == time)
+                                               found = run;
+                                             return run.graph_id() == 0 || run.is_adopted();
+                                           }));
+    return found;
+  }
   store::Root root;
   root.set_uid(uid);
   root.set_group(row->group());

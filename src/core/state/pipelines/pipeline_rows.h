@@ -27,7 +27,7 @@ std::string active_run_key(const store::Root& root);
 
 Result<std::optional<store::PipelineRun>> find_pipeline(const store::Reader& reader,
                                                         const store::Root& root);
-// The latest one for the scheduled time. It finds none from before cluster version 10.
+// The latest one for the scheduled time.
 Result<std::optional<store::PipelineRun>> find_pipeline_at(const store::Reader& reader,
                                                            std::uint64_t uid, Instant time);
 Result<std::vector<store::PipelineStep>> list_steps(const store::Reader& reader,

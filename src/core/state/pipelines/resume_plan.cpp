@@ -15,7 +15,8 @@ namespace dkron::state {
 namespace {
 
 // Empty unless a backfill or a restart has taken the run's scheduled time without a pipeline run.
-Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipeline& pipeline) {
+Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipeline& pipeline,
+                                      bool names_step) {
   const store::PipelineRun& run = pipeline.run();
   if (!run.has_scheduled_at()) return "";
   const std::uint64_t uid = run.root().uid();
@@ -26,6 +27,7 @@ Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipelin
   DK_ASSIGN(const auto row, read_message<store::LedgerRow>(reader, store::keys::ledger(uid, time)));
   if (row.group() == 0 && row.reason() == store::LedgerRow::QUEUED)
     return "its scheduled time is about to be started again";
+  if (names_step) return "";
   DK_ASSIGN(const auto root, pipeline.step(kRootStep));
   DK_ASSIGN(const auto backfilled,
             read_message<store::BackfilledRun>(reader, store::keys::backfilled(uid, time)));
@@ -104,10 +106,10 @@ class StepReopener {
       return pipeline_.phase(*marked_) <= StepPhase::Started
                  ? "that step has not finished"
                  : "that step has succeeded, or was not needed";
-    if (!from_) {
-      if (marked_ || choice_.named || has_succeeded(run)) return "";
-      return why_time_is_taken(reader_, pipeline_);
-    }
+    const bool names_step = from_ || marked_ || choice_.named;
+    if (!names_step && has_succeeded(run)) return "";
+    DK_ASSIGN(auto taken, why_time_is_taken(reader_, pipeline_, names_step));
+    if (!from_ || !taken.empty()) return taken;
     if (pipeline_.phase(*from_) <= StepPhase::Started || marks_[*from_].has_open_below)
       return "that step, or one below it, has not finished";
     DK_ASSIGN(const bool may_run, is_allowed_by_parents(*from_));
@@ -136,6 +138,10 @@ class StepReopener {
     if (is_untriggered(phase) || ((from_ || marked_) && !marks.is_affected)) return {};
     if (marks.follows_start && (from_ || graph_.is_finally(id)) && !is_open(phase))
       return follow(id);
+    if (phase == StepPhase::Replaced) {
+      DK_ASSIGN(auto step, pipeline_.step(id));
+      if (step.outcome() == store::RunSummary::SUCCESS) return accept_replaced(id, std::move(step));
+    }
     if (is_unsuccessful(phase)) {
       DK_ASSIGN(const bool may_run, is_allowed_by_parents(id));
       if (may_run) return start(id);
@@ -147,11 +153,36 @@ class StepReopener {
     return is_needed ? start(id) : follow(id);
   }
 
+  // It succeeded although a newer run had replaced it, so only its children are left.
+  Result<void> accept_replaced(StepId id, store::PipelineStep step) {
+    if (choice_.named) return {};
+    step.clear_is_replaced();
+    marks_[id].is_affected = true;
+    return pipeline_.put(id, std::move(step));
+  }
+
+  // A step that a restore has blocked may have run after the snapshot was taken, unless one of its
+  // parents was still running at the restore.
+  Result<bool> may_have_run_since_snapshot(StepId id, const store::PipelineStep& step) const {
+    if (pipeline_.phase(id) != StepPhase::Blocked || !step.has_finished_at()) return false;
+    for (const StepId parent : graph_[id].parents()) {
+      DK_ASSIGN(const auto above, pipeline_.step(parent));
+      if (above.group() != 0 &&
+          model::get_time(above.finished_at()) > model::get_time(step.finished_at()))
+        return false;
+    }
+    return true;
+  }
+
   // Returns true, and notes why, if an earlier run of the step may be done or in progress.
   Result<bool> stop_if_uncertain(StepId id) {
-    if (pipeline_.phase(id) >= StepPhase::Blocked) return false;
+    const StepPhase phase = pipeline_.phase(id);
+    if (!is_unsuccessful(phase) || (phase == StepPhase::Blocked && marks_[id].follows_start) ||
+        (id == choice_.named && choice_.has_started))
+      return false;
     DK_ASSIGN(const auto step, pipeline_.step(id));
-    if (!may_have_run(step) || (id == choice_.named && choice_.has_started)) return false;
+    DK_ASSIGN(const bool is_unknown, may_have_run_since_snapshot(id, step));
+    if (!may_have_run(step) && !is_unknown) return false;
     DK_ASSIGN(const auto reopened, reader_.get(store::keys::group(step.uid(), step.group())));
     if (reopened) {
       plan_.stopped[step.job()] = "its lost run is still in progress";

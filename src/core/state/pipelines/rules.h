@@ -56,6 +56,8 @@ Result<void> advance_pipelines(Txn& txn);
 Result<Outcome> apply_advance_pipeline(Txn& txn, const store::AdvancePipelineCommand& command);
 // Ends some of the unfinished pipeline runs of a restored state. Returns whether none is left.
 Result<bool> end_restored_pipelines(Txn& restored, Instant now);
+// Ends one that was copied from a snapshot together with its job.
+Result<void> end_copied_pipeline(Txn& txn, const store::Root& root, Instant now);
 
 // apply_job_records.cpp
 // Records a step that does not run in the ledger of its job, or for a backfill in the run index.
@@ -78,6 +80,9 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
 Result<void> prepare_resume_pipeline(const PrepareContext& context,
                                      store::ResumePipelineCommand* command);
 Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineCommand& command);
+// A replay that could not continue its pipeline run would leave the same steps for a resume.
+Result<void> check_replay(Txn& txn, const FoundJob& job, const std::string& execution_id,
+                          std::string* objection);
 // Resumes the run from one step that a replay or the lost servers start. Returns whether it could.
 Result<bool> resume_with_run(Txn& txn, StepId id, const store::OpenGroup& run, Pipeline* pipeline);
 

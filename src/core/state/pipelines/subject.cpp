@@ -92,7 +92,8 @@ Subject pipelines_subject() {
        .owner = Owner::Job,
        .adapt = end_restored_step},
   };
-  subject.hooks = {.run_opening = begin_step,
+  subject.hooks = {.replay_requested = check_replay,
+                   .run_opening = begin_step,
                    .run_retrying = retry_step,
                    .run_ended = end_step,
                    .result_corrected = correct_pipeline,

@@ -13,15 +13,16 @@ namespace {
 
 // Whether an earlier pipeline run is to pass the step first. A run that keeps no order itself
 // yields only to a catch-up that is already waiting there.
-Result<bool> has_earlier_run(const store::Reader& reader, const store::PipelineRun& run,
+Result<bool> has_earlier_run(const store::Reader& reader, const Pipeline& pipeline,
                              const std::string& job, bool keeps_order) {
+  const store::PipelineRun& run = pipeline.run();
   DK_ASSIGN(const auto active, list_active_runs(reader, active_runs_of(run.root().uid())));
   for (auto other = active.rbegin(); other != active.rend(); ++other) {
     if (other->root.group() >= run.root().group() ||
         (other->kind == ActiveRun::Kind::Backfill) != run.is_backfill() ||
         (!keeps_order && other->kind != ActiveRun::Kind::CatchUp))
       continue;
-    DK_ASSIGN(const auto earlier, Pipeline::find(reader, other->root));
+    DK_ASSIGN(const auto earlier, pipeline.find_other(other->root));
     const auto id = earlier ? earlier->graph().find(job) : std::nullopt;
     if (!id) continue;
     if (earlier->phase(*id) == StepPhase::Triggered) return true;
@@ -45,7 +46,8 @@ Result<void> add_pipeline_facts(const store::Reader& reader, const Pipeline& pip
   DK_ASSIGN(const auto job,
             read_message<store::JobDefinition>(reader, store::keys::definition(graph[id].job())));
   if (concurrency_of(job) == Concurrency::Allow) return {};
-  DK_ASSIGN(request->is_behind_earlier_run, has_earlier_run(reader, run, job.name(), keeps_order));
+  DK_ASSIGN(request->is_behind_earlier_run,
+            has_earlier_run(reader, pipeline, job.name(), keeps_order));
   return {};
 }
 

@@ -77,6 +77,22 @@ const std::map<std::string, Arrange> kSituations = {
        add_rival(facts, Concurrency::Forbid);
        run.is_catching_up = true;
      }},
+    {"pipeline canceled", [](auto&, auto& run) { run.withdrawal = Withdrawal::PipelineCanceled; }},
+    {"behind", [](auto&, auto& run) { run.is_behind_earlier_run = true; }},
+    {"behind, catch-up",
+     [](auto&, auto& run) { run.is_behind_earlier_run = run.is_catching_up = true; }},
+    {"own run, catch-up",
+     [](auto& facts, auto& run) {
+       facts.job = {.concurrency = Concurrency::Replace, .open_runs = 1};
+       run.is_catching_up = true;
+     }},
+    {"limit", [](auto& facts, auto&) { facts.job.is_at_active_limit = true; }},
+    {"limit, queue",
+     [](auto& facts, auto&) {
+       facts.job = {.concurrency = Concurrency::Queue, .is_at_active_limit = true};
+     }},
+    {"limit, catch-up",
+     [](auto& facts, auto& run) { facts.job.is_at_active_limit = run.is_catching_up = true; }},
     {"pool pause", [](auto& facts, auto&) { facts.is_pool_paused = true; }},
 };
 
@@ -132,7 +148,14 @@ TEST(StartPolicy, has_these_cells_now_and_at_cluster_version_9) {
       {"turn of rival", {"QQQ.R.WW .....", "......WW ....."}},
       {"rival, queue", {"QQQ.R.WW .....", ""}},
       {"rival, forbid", {"SSSRR.WW .....", "SSS.R.WW ....."}},
-      {"rival, catch-up", {"WSSRR.WW .....", "WSS.R.WW ....."}},
+      {"rival, catch-up", {"WSWRR.WW .....", "WSS.R.WW ....."}},
+      {"pipeline canceled", {"..S....S .....", "........ ....."}},
+      {"behind", {"..S..... .....", "........ ....."}},
+      {"behind, catch-up", {"..W....W .....", "........ ....."}},
+      {"own run, catch-up", {"..W..... .....", "........ ....."}},
+      {"limit", {"SS..R.W. .....", "........ ....."}},
+      {"limit, queue", {"QQ..R.W. .....", "........ ....."}},
+      {"limit, catch-up", {"WS..R.W. .....", "........ ....."}},
       {"pool pause", {"........ WWWWW", "........ ....."}}};
   ASSERT_EQ(expected.size(), kSituations.size());
   for (const auto& [situation, rows] : expected) {

@@ -31,6 +31,7 @@ struct RivalJob {
   const store::JobState& state;
   std::string name;
   bool shares_nodes = false;
+  bool is_passed = false;  // See waits_for_active_run().
 };
 
 Result<void> add_open_runs(const store::Reader& reader, const RivalJob& rival, Taken* taken) {
@@ -50,7 +51,7 @@ Result<void> add_open_runs(const store::Reader& reader, const RivalJob& rival, T
 
 Result<void> add_queued_runs(const store::Reader& reader, const RivalJob& rival,
                              std::vector<QueuedRun>* queued) {
-  if (rival.state.is_queued())
+  if (rival.state.is_queued() && !rival.is_passed)
     queued->push_back({rival.state.queue_ticket(), rival.name, false, rival.shares_nodes});
   DK_ASSIGN(const auto turns, read_turns(reader, rival.state.uid()));
   for (const store::FollowUp& turn : turns) {
@@ -65,19 +66,20 @@ Result<void> add_queued_runs(const store::Reader& reader, const RivalJob& rival,
 Result<Rivals> read_rivals(const store::Reader& reader, const store::JobDefinition& definition,
                            const store::JobState& state) {
   Rivals rivals;
+  const RivalJob own{state, "", counts_by_node(definition),
+                     waits_for_active_run(definition, state)};
   if (concurrency_of(definition) == Concurrency::Allow) {
-    if (definition.max_active_runs() != 0)
-      DK_TRY(add_queued_runs(reader, {state, ""}, &rivals.queued));
+    if (definition.max_active_runs() != 0) DK_TRY(add_queued_runs(reader, own, &rivals.queued));
     return rivals;
   }
   DK_ASSIGN(const auto deleted, find_deleted_rivals(reader, definition));
   DK_ASSIGN(const auto keyed, keyed_jobs(reader, definition.concurrency_key()));
   std::vector<RivalJob> jobs;
-  const RivalJob own{state, "", counts_by_node(definition)};
   if (definition.concurrency_key().empty()) jobs.push_back(own);
   for (const FoundJob& job : keyed) {
     const bool shares_nodes = own.shares_nodes && counts_by_node(job.definition);
-    const RivalJob other{job.state, job.definition.name(), shares_nodes};
+    const RivalJob other{job.state, job.definition.name(), shares_nodes,
+                         waits_for_active_run(job.definition, job.state)};
     jobs.push_back(job.state.uid() == state.uid() ? own : other);
   }
 

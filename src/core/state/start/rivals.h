@@ -52,7 +52,7 @@ Result<Taken> read_taken(const store::Reader& reader, const store::JobDefinition
 std::optional<Holder> avoid_taken_nodes(const Taken& taken, const std::vector<RunTarget>& others,
                                         std::vector<RunTarget>* targets);
 
-// Whether the job's queued time waits for max_active_runs. Other jobs then pass it in the queue.
+// Whether the job's queued time waits for max_active_runs. Other runs then pass it in the queue.
 bool waits_for_active_run(const store::JobDefinition& definition, const store::JobState& state);
 
 Result<std::vector<FoundJob>> keyed_jobs(const store::Reader& reader, const std::string& key);
