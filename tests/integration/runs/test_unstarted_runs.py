@@ -59,6 +59,9 @@ class UnstartedRuns(ClusterTest):
         self.agent.start()
         eventually(lambda: self.leader.ledger("again")[0].get("result") == "success", "the timer is started again")
         self.assertEqual(self.leader.ledger("again")[0]["reason"], "lost")
+        listed = call_described(self.leader, "GET", "/v1/runs?job=again")["runs"]
+        self.assertEqual([(run["kind"], run["outcome"]) for run in listed],
+                         [("scheduled", "success"), ("superseded", "failed")])
         eventually(lambda: self.missed() == {"skips": (1, 0, ["policy skip"])}, "the other timer is missed")
         self.assertEqual(self.started(), ["again"])
         self.assertEqual([run["outcome"] for run in self.leader.get("/v1/runs")["runs"] if run["job"] == "skips"],

@@ -124,6 +124,20 @@ Result<RunSelection> read_run_selection(const Services& services, const store::R
   return selection;
 }
 
+// Whether the run was lost before it started, and its scheduled time has since been launched again.
+Result<bool> is_superseded(const store::Reader& reader, const RunSummary& run) {
+  if (run.outcome() != RunSummary::FAILED || run.kind() > store::OpenGroup::LATE ||
+      run.nodes().empty())
+    return false;
+  const Instant time = Instant::from_unix_nanos(run.scheduled_at());
+  DK_ASSIGN(const auto row,
+            state::read_message<store::LedgerRow>(reader, store::keys::ledger(run.uid(), time)));
+  if (row.group() != 0) return row.group() != run.time() && row.reason() == store::LedgerRow::LOST;
+  // The new run got no slot or no node.
+  return (row.has_wait() && !state::may_have_run(row.reason())) ||
+         row.reason() == store::LedgerRow::NO_TARGET || row.reason() == store::LedgerRow::DRAINED;
+}
+
 boost::json::object run_summary_json(const RunSelection& selection, const RunSummary& run) {
   const auto may_read = [&selection](const std::string& job) {
     return selection.grant.allows(auth::Capability::Read, job);
@@ -139,7 +153,7 @@ boost::json::object run_summary_json(const RunSelection& selection, const RunSum
       {"reason", state::reason_name(run.reason())},
       {"kind", run_kind_name(run.kind())},
       {"scheduled_at",
-       nanos_as_json(is_run || run.kind() == store::OpenGroup::DEPENDENT ? run.scheduled_at()
+       nanos_as_json(is_run || run.kind() >= store::OpenGroup::DEPENDENT ? run.scheduled_at()
                                                                          : run.time())},
       {"started_at", nanos_as_json(run.nodes().empty() ? 0 : run.time() + run.wait_ns())},
       {"finished_at", nanos_as_json(is_run && has_ended ? end : 0)},
@@ -197,7 +211,12 @@ Result<std::string> run_list_json(const Services& services, const Exchange& exch
   DK_ASSIGN(auto interruptions, list_interruptions(*reader, query));
   boost::json::object body;
   boost::json::array& runs = body["runs"].emplace_array();
-  for (const RunSummary& run : page.runs) runs.push_back(run_summary_json(selection, run));
+  for (const RunSummary& run : page.runs) {
+    boost::json::object row = run_summary_json(selection, run);
+    DK_ASSIGN(const bool has_replacement, is_superseded(*reader, run));
+    if (has_replacement) row["kind"] = "superseded";
+    runs.push_back(std::move(row));
+  }
   body["next_cursor"] = nullptr;
   if (page.next)
     body["next_cursor"] = std::to_string(page.next->time) + "-" + std::to_string(page.next->uid);

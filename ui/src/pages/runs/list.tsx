@@ -11,7 +11,13 @@ import { jobAddress } from '../../parts/palette';
 import { Moment, Took } from '../../parts/time';
 
 const PAGE = 50;
-const KINDS = { scheduled: '', manual: 'Manual', dependent: '', backfill: 'Backfill' };
+const KINDS = {
+  scheduled: '',
+  manual: 'Manual',
+  dependent: '',
+  backfill: 'Backfill',
+  superseded: 'Lost, and launched again',
+};
 
 export function addressOf({ job, run_id, pipeline }: ListedRun) {
   if (run_id) return groupAddress(job, run_id);
