@@ -10,6 +10,7 @@
 
 #include "domain/model/unicode.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "lib/codec/json.h"
 
@@ -138,6 +139,15 @@ Result<Values> select_values(const StringMap& pointers, std::string_view output)
     values[name] = value.text();
   }
   return values;
+}
+
+bool resembles_json(std::string_view output) {
+  return std::ranges::any_of(split_at(skip_utf8_mark(output), '\n'), [](std::string_view line) {
+    line = go::trim_space(line);
+    // The lines of a text log often start or end with a bracket, as in "[INFO]".
+    return line.starts_with('{') || line.ends_with('}') || line.ends_with("}]") || line == "]" ||
+           (line.starts_with('[') && read_whole_json(line));
+  });
 }
 
 Result<void> validate_values(const Values& values) {

@@ -18,6 +18,8 @@ Result<Values> parse_values(std::string_view text);
 Result<void> validate_outputs(const StringMap& pointers);
 // Looks the pointers up in the output if that is JSON, or else in its last line.
 Result<Values> select_values(const StringMap& pointers, std::string_view output);
+// Whether it seems to contain an object or an array, which may be incomplete.
+bool resembles_json(std::string_view output);
 
 // Checks the names, the encoding and the limits of one run's values.
 Result<void> validate_values(const Values& values);

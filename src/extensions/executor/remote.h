@@ -28,6 +28,7 @@
 #include "extensions/executor/executor.h"
 #include "lib/base/task_loop.h"
 #include "lib/cloud/throttling.h"
+#include "lib/process/streams.h"
 
 namespace dkron::executor {
 
@@ -49,6 +50,8 @@ class RemoteCall {
   // `secrets` are masked in it.
   virtual void begin_output(const std::vector<std::string>& secrets) = 0;
   virtual void write(std::string_view output) = 0;
+  // In addition to write(), if the service tells the streams apart. The caller masks `output`.
+  virtual void write_stream(process::StreamKind stream, std::string_view output) = 0;
   virtual void end_output() = 0;  // All of it has been written.
   // Sets the line that follows the output.
   virtual void warn(std::string_view text) = 0;

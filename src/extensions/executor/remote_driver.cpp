@@ -40,12 +40,14 @@ RemoteDriver::RemoteDriver(const RemoteKind& kind, const RunContext& context, Re
       job_name_(context.job_name),
       spool_path_(context.spool_path),
       spare_path_(context.spare_path),
+      keeps_streams_(context.keeps_streams),
       plan_(std::move(plan)),
       events_(std::move(events)),
       has_timeout_(plan_.rules.timeout > Duration(0)) {}
 
 void RemoteDriver::run() {
   RunResult result = launch_and_follow();
+  streams_.clear();
   output_.reset();
   result.trailer = warning_;
   events_.finished(std::move(result));
@@ -219,6 +221,7 @@ bool RemoteDriver::wait_out(cloud::Backoff& backoff, const Error& error) {
 }
 
 void RemoteDriver::begin_output(const std::vector<std::string>& secrets) {
+  streams_.clear();
   if (output_) output_->rewind(process::mask_patterns(secrets));
 }
 
@@ -226,7 +229,19 @@ void RemoteDriver::write(std::string_view output) {
   if (output_) output_->write(output);
 }
 
+void RemoteDriver::write_stream(process::StreamKind stream, std::string_view output) {
+  if (!keeps_streams_) return;
+  if (!streams_.contains(stream)) {
+    auto file = process::OutputFile::open(process::stream_path(spool_path_, stream), {}, {});
+    if (!file) return warn("cannot open the output file: " + file.error().message);
+    file->rewind({});
+    streams_.emplace(stream, std::move(*file));
+  }
+  streams_.at(stream).write(output);
+}
+
 void RemoteDriver::end_output() {
+  for (auto& [stream, file] : streams_) file.truncate();
   if (!output_) return;
   output_->finish();
   output_->truncate();

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -41,6 +42,7 @@ class RemoteDriver final : public RemoteCall {
   bool wait_out(cloud::Backoff& backoff, const Error& error) override;
   void begin_output(const std::vector<std::string>& secrets) override;
   void write(std::string_view output) override;
+  void write_stream(process::StreamKind stream, std::string_view output) override;
   void end_output() override;
   void warn(std::string_view text) override;
 
@@ -67,11 +69,13 @@ class RemoteDriver final : public RemoteCall {
   const std::string job_name_;
   const Path spool_path_;
   const Path spare_path_;
+  const bool keeps_streams_;
   const RemotePlan plan_;
   const Events events_;
 
   // Only for the run's thread.
   std::optional<process::OutputFile> output_;
+  std::map<process::StreamKind, process::OutputFile> streams_;
   std::string warning_;
   std::string last_error_;
   std::string throttling_;  // The last error that was waited out.

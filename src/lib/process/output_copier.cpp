@@ -10,12 +10,15 @@
 #include <array>
 #include <cerrno>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "lib/base/assert.h"
+#include "lib/base/try.h"
 #include "lib/process/output_file.h"
+#include "lib/process/streams.h"
 
 namespace dkron::process {
 namespace {
@@ -26,9 +29,19 @@ constexpr std::size_t kChunkBytes = std::size_t{64} * 1024;
 constexpr int kChunksPerTurn = 16;
 constexpr int kPipeEvents = 64;
 
-class Output {
+}  // namespace
+
+// One pipe. The two sources of a run that keeps its streams share its output file.
+class OutputCopier::Source {
  public:
-  Output(UniqueFd pipe, OutputFile file) : pipe_(std::move(pipe)), file_(std::move(file)) {}
+  explicit Source(std::shared_ptr<OutputFile> file) : file_(std::move(file)) {}
+
+  Result<void> keep(StreamKind stream, const Command& command) {
+    DK_ASSIGN(own_file_, OutputFile::open(stream_path(command.output_path, stream), {}, {}));
+    if (!command.mask_patterns.empty()) masker_ = std::make_unique<Masker>(command.mask_patterns);
+    return {};
+  }
+  void set_pipe(UniqueFd pipe) { pipe_ = std::move(pipe); }
   int pipe() const { return pipe_.get(); }
 
   // Copies what is there. False when nobody has the other end of the pipe any more.
@@ -38,19 +51,29 @@ class Output {
       const ssize_t size = ::read(pipe_.get(), chunk.data(), chunk.size());
       if (size < 0) return errno == EAGAIN || errno == EINTR;
       if (size == 0) return false;
-      file_.write({chunk.data(), static_cast<std::size_t>(size)});
+      const std::string_view bytes(chunk.data(), static_cast<std::size_t>(size));
+      masker_ == nullptr ? write(bytes) : write(masker_->feed(bytes));
     }
     return true;
   }
 
-  void finish() { file_.finish(); }
+  void finish() {
+    if (masker_ != nullptr) write(masker_->finish());
+    if (file_.use_count() == 1) file_->finish();
+  }
 
  private:
-  UniqueFd pipe_;
-  OutputFile file_;
-};
+  void write(std::string_view bytes) {
+    if (own_file_) own_file_->write(bytes);
+    file_->write(bytes);
+  }
 
-}  // namespace
+  UniqueFd pipe_;
+  std::shared_ptr<OutputFile> file_;
+  std::optional<OutputFile> own_file_;
+  // The shared file's masker would miss a secret that the other stream interrupts.
+  std::unique_ptr<Masker> masker_;
+};
 
 OutputCopier::OutputCopier()
     : epoll_(::epoll_create1(EPOLL_CLOEXEC)), stop_(::eventfd(0, EFD_CLOEXEC)) {
@@ -66,10 +89,23 @@ OutputCopier::~OutputCopier() {
   thread_.join();
 }
 
-Result<UniqueFd> OutputCopier::open(const Path& path, const Path& spare,
-                                    const std::vector<std::string>& mask_patterns) {
-  auto file = OutputFile::open(path, spare, mask_patterns);
-  if (!file) return fail(std::move(file.error()));
+Result<OutputCopier::Pipes> OutputCopier::open(const Command& command) {
+  DK_ASSIGN(auto opened,
+            OutputFile::open(command.output_path, command.spare_path, command.mask_patterns));
+  const auto file = std::make_shared<OutputFile>(std::move(opened));
+  Pipes pipes;
+  auto output = std::make_unique<Source>(file);
+  if (command.keeps_streams) {
+    auto errors = std::make_unique<Source>(file);
+    DK_TRY(output->keep(StreamKind::Output, command));
+    DK_TRY(errors->keep(StreamKind::Errors, command));
+    DK_ASSIGN(pipes.errors, add_pipe(std::move(errors)));
+  }
+  DK_ASSIGN(pipes.output, add_pipe(std::move(output)));
+  return pipes;
+}
+
+Result<UniqueFd> OutputCopier::add_pipe(std::unique_ptr<Source> source) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail_errno("pipe", errno);
   UniqueFd reader(ends[0]);
@@ -78,16 +114,16 @@ Result<UniqueFd> OutputCopier::open(const Path& path, const Path& spare,
   // Whoever has the pipe may open it again as /dev/stdout, as whatever user. Others cannot reach
   // it.
   ::fchmod(writer.get(), 0666);
-  auto output = std::make_unique<Output>(std::move(reader), std::move(*file));
+  source->set_pipe(std::move(reader));
   epoll_event event{};
   event.events = EPOLLIN;
-  event.data.ptr = output.get();
+  event.data.ptr = source.get();
   ++open_;
-  if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, output->pipe(), &event) != 0) {
+  if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, source->pipe(), &event) != 0) {
     --open_;
     return fail_errno("epoll_ctl", errno);
   }
-  static_cast<void>(output.release());  // The thread's from now on.
+  static_cast<void>(source.release());  // The thread's from now on.
   return writer;
 }
 
@@ -98,7 +134,7 @@ void OutputCopier::run() {
   while (!is_stopping || open_ > 0) {
     const int count = ::epoll_wait(epoll_.get(), events.data(), kPipeEvents, -1);
     for (int i = 0; i < count; ++i) {
-      auto* const output = static_cast<Output*>(events[static_cast<std::size_t>(i)].data.ptr);
+      auto* const output = static_cast<Source*>(events[static_cast<std::size_t>(i)].data.ptr);
       if (output == nullptr) {
         is_stopping = true;
         ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, stop_.get(), nullptr);

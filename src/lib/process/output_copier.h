@@ -13,12 +13,12 @@
 #pragma once
 
 #include <atomic>
-#include <string>
+#include <memory>
 #include <thread>
-#include <vector>
 
 #include "lib/base/error.h"
 #include "lib/base/file.h"
+#include "lib/process/process.h"
 
 namespace dkron::process {
 
@@ -29,13 +29,19 @@ class OutputCopier {
   OutputCopier(const OutputCopier&) = delete;
   OutputCopier& operator=(const OutputCopier&) = delete;
 
-  // Creates the file, or goes on behind its end; gives the end of a new pipe that a run writes to.
-  // For `spare` see use_spare(). Any thread.
-  Result<UniqueFd> open(const Path& path, const Path& spare,
-                        const std::vector<std::string>& mask_patterns);
+  // The ends that a run writes to.
+  struct Pipes {
+    UniqueFd output{};
+    UniqueFd errors{};  // Open only with Command::keeps_streams.
+  };
+  // Creates the command's output files, or appends to them. Any thread.
+  Result<Pipes> open(const Command& command);
   bool is_copying() const { return open_ > 0; }
 
  private:
+  class Source;
+
+  Result<UniqueFd> add_pipe(std::unique_ptr<Source> source);
   void run();
 
   UniqueFd epoll_;

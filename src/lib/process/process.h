@@ -42,6 +42,7 @@ struct Command {
   bool has_values_file = false;              // See ValuesFile
   Duration shutdown_grace{0};                // Between SIGTERM and SIGKILL, see Interrupter
   std::string job_directory{};  // Replaces the agent's as the base of `working_directory`
+  bool keeps_streams = false;   // Each stream also goes to its own file, see stream_path()
 };
 
 struct ExitStatus {

@@ -85,6 +85,7 @@ Command to_command(reaper::Start* start) {
   command.spare_path = start->spare_path();
   command.discard_stderr = start->discard_stderr();
   command.has_values_file = start->has_values_file();
+  command.keeps_streams = start->keeps_streams();
   command.mask_patterns.assign(start->mask_patterns().begin(), start->mask_patterns().end());
   return command;
 }

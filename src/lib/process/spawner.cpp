@@ -46,6 +46,7 @@ void fill(Command command, reaper::Start* start) {
   start->set_spare_path(command.spare_path.string());
   start->set_discard_stderr(command.discard_stderr);
   start->set_has_values_file(command.has_values_file);
+  start->set_keeps_streams(command.keeps_streams);
   start->set_shutdown_grace_ns(command.shutdown_grace.count());
   for (std::string& pattern : command.mask_patterns) start->add_mask_patterns(std::move(pattern));
 }

@@ -25,11 +25,11 @@ Result<Started> start(Command command, Launcher& launcher, OutputCopier& outputs
   if (!prepared) return fail(prepared.error());
   if (launcher.is_aborted()) return aborted();
   if (prepared->command.has_values_file) *values = std::make_unique<ValuesFile>(&*prepared);
-  auto output = outputs.open(prepared->command.output_path, prepared->command.spare_path,
-                             prepared->command.mask_patterns);
-  if (!output)
-    return fail(output.error().code, "cannot open the output file: " + output.error().message);
-  return launcher.start(*prepared, output->get(), output->get());
+  const auto pipes = outputs.open(prepared->command);
+  if (!pipes)
+    return fail(pipes.error().code, "cannot open the output file: " + pipes.error().message);
+  const UniqueFd& errors = pipes->errors.is_open() ? pipes->errors : pipes->output;
+  return launcher.start(*prepared, pipes->output.get(), errors.get());
 }
 
 }  // namespace

@@ -1,22 +1,41 @@
 #include "roles/node/collection.h"
 
+#include <filesystem>
 #include <utility>
 
 #include "domain/model/values.h"
 #include "lib/base/try.h"
 #include "lib/process/masker.h"
+#include "lib/process/streams.h"
 
 namespace dkron::node {
 namespace {
+
+// Standard error often has a log in JSON, so it never replaces JSON on standard output, even if
+// that is malformed or lacks a value.
+Result<CollectedOutput> read_json_source(const Collection& run, const Path& spool) {
+  executor::RunResult without_notes;
+  without_notes.output = run.result.output;
+  const Path path = process::stream_path(spool, process::StreamKind::Output);
+  std::error_code ignored;
+  if (run.result.output || !std::filesystem::exists(path, ignored))
+    return collect_output(spool, without_notes);
+  if (process::has_gap(path))
+    return invalid("outputs: part of the output was lost; the node's disk may be full");
+  CollectedOutput output = collect_output(path, {});
+  if (model::resembles_json(output.text) || model::select_values(run.outputs, output.text))
+    return output;
+  CollectedOutput errors =
+      collect_output(process::stream_path(spool, process::StreamKind::Errors), {});
+  return errors.text.empty() ? std::move(output) : std::move(errors);
+}
 
 Result<model::Values> read_run_values(const Collection& run, const Disk& disk) {
   Result<model::Values> values;
   if (run.has_children) values = disk.read_values(run.key).and_then(model::parse_values);
   if (!values) return invalid("DKRON_OUTPUT: " + values.error().message);
   if (run.result.success && !run.outputs.empty()) {
-    executor::RunResult without_notes;
-    without_notes.output = run.result.output;
-    const CollectedOutput output = collect_output(disk.spool_path(run.key), without_notes);
+    DK_ASSIGN(const CollectedOutput output, read_json_source(run, disk.spool_path(run.key)));
     const auto selected = model::select_values(run.outputs, output.text);
     if (!selected)
       return invalid("outputs: " + selected.error().message +

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "lib/base/checksum.h"
+#include "lib/process/streams.h"
 #include "lib/process/values_file.h"
 #include "roles/node/spool_keeper.h"
 
@@ -71,6 +72,10 @@ class Directory final : public Disk {
     if (remains.may_have_values) {
       for (Path& values : process::values_paths(file)) keeper_.remove({std::move(values)});
     }
+    if (remains.may_have_streams) {
+      for (const auto stream : process::kStreams)
+        keeper_.remove({process::stream_path(file, stream)});
+    }
     keeper_.remove(
         {std::move(file), std::move(remains.spare), remains.is_closed, std::move(remains.note)});
   }
@@ -81,6 +86,8 @@ class Directory final : public Disk {
       known.insert(process::exit_path(spool_path(key)));
       known.insert(process::interruption_path(spool_path(key)));
       for (Path& values : process::values_paths(spool_path(key))) known.insert(std::move(values));
+      for (const auto stream : process::kStreams)
+        known.insert(process::stream_path(spool_path(key), stream));
     }
     std::error_code error;
     for (const auto& file : std::filesystem::directory_iterator(path_ / kSpoolDirectory, error)) {

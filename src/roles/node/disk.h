@@ -60,6 +60,7 @@ class Disk {
     bool is_taken_up = false;           // A file with its exit may be there, too.
     std::optional<std::string> note{};  // The last line of an output that is to be kept.
     bool may_have_values = false;
+    bool may_have_streams = false;
   };
   // Both soon, not at once.
   virtual void remove(const RunKey& key, Remains remains) = 0;

@@ -228,6 +228,7 @@ executor::RunContext NodeRuns::context_of(const Run& run) const {
   for (const auto& [setting, value] : context.secrets.config) context.config[setting] = value;
   context.inputs = run.order.inputs;
   context.pipeline = run.order.pipeline;
+  context.keeps_streams = !run.order.outputs.empty();
   context.spool_path = spool_path(run.order.key);
   context.spare_path = run.spare;
   return context;
@@ -384,6 +385,7 @@ void NodeRuns::acknowledge(const RunKey& key) {
   Disk::Remains remains{std::move(run.spare), run.is_closed, run.is_taken_up};
   if (run.is_cut) remains.note = note_of(run.result);
   remains.may_have_values = run.order.has_children();
+  remains.may_have_streams = !run.order.outputs.empty();
   EndedRun ended{checksum64(run.order.job_name),
                  run.order.scheduled_at,
                  run.started_at,

@@ -82,6 +82,24 @@ class OneServer(ServerTest):
             with self.assertRaisesRegex(AssertionError, "400.*outputs"):
                 server.set_job("bad", outputs=pointers)
 
+    def test_standard_output_wins(self):
+        server = self.server().start()
+        result, log = """echo '{"id": "result"}'""", """echo '{"id": "log"}' >&2"""
+        for number, (command, expected) in enumerate((
+                (f"{result}; {log}", {"id": "result"}),
+                (f"""echo '{{'; {log}; printf '"id": "res'; {log}; echo 'ult"}}'""", {"id": "result"}),
+                (f"{result}; seq 200000 >&2", {"id": "result"}),
+                (f"{result} > /dev/stdout; echo done > /dev/stderr", {"id": "result"}),
+                (log, {"id": "log"}),
+                (f"echo start >&2; echo '[INFO] rows:'; echo 42; {log}", {"id": "log"}),
+                (f"echo '{{}}'; {log}", "has nothing at"),
+                (f"{result}; echo done; {log}", "nor its last line is JSON"),
+                (f"""printf '{{"id": "%300000s"}}' x; {log}""", "only its last 256,000 bytes"))):
+            set_pair(server, f"job{number}", shell(command), outputs={"id": "/id"})
+            self.check(server, f"job{number}", expected)
+        self.assertCountEqual(server.finished("job0")[0]["output"].splitlines(), ['{"id": "result"}', '{"id": "log"}'])
+        eventually(lambda: not os.listdir(server.directory / "data/runs/spool"), "the removal of all files")
+
     def test_http_jobs(self):
         server, web = self.server().start(), open_web(self)
         text = "a&b=ä +\r\nX: 1"
@@ -128,8 +146,13 @@ class Restarts(ClusterTest):
         server.run("escaped")
         self.assertEqual(received(server, "escaped"), {"json": "***"})
 
+        set_pair(server, "split", shell("""printf '["q7Zk2m'; seq 30000 >&2; echo 'Xw9Lp4"]'"""), **fields)
+        server.run("split")
+        self.assertEqual(received(server, "split"), {"json": "***"})
+        self.assertNotIn("q7Zk2m", server.finished("split")[0]["output"])
+
         command = f'echo "file=<$KEY>" >> "$DKRON_OUTPUT"; read go < {gate}; echo ' + json.dumps('["$KEY"]')
-        set_pair(server, "job", shell(command), **fields)
+        set_pair(server, "job", shell(command + "; echo [0] >&2"), **fields)
         server.run("job", wait=False)
         with gate.open("w"):
             server.kill()

@@ -209,6 +209,7 @@ class DockerContainer final : public RemoteWork {
       call.begin_output(state.secrets);
     }
     log_->begin_response();
+    const DockerLog::OnStream on_stream = std::bind_front(&RemoteCall::write_stream, &call);
     Result<std::string> output;
     const auto copied = engine_.send(
         call,
@@ -217,13 +218,13 @@ class DockerContainer final : public RemoteWork {
          .path = path("/logs?stdout=1&stderr=1&timestamps=1") + (state.exit ? "" : "&follow=1"),
          .timeout = state.exit ? Duration(hours(1)) : Duration(0),
          .on_body = [&](std::string_view bytes) {
-           output = log_->feed(bytes);
+           output = log_->feed(bytes, on_stream);
            if (output) call.write(*output);
            return output.has_value();
          }});
     if (!output) return fail(output.error());
     if (!copied) return fail(copied.error());
-    if (state.exit) call.write(log_->finish());
+    if (state.exit) call.write(log_->finish(on_stream));
     return {};
   }
 

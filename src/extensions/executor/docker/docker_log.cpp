@@ -15,7 +15,7 @@ void DockerLog::begin_response() {
   for (TimestampedLog& stream : streams_) stream.begin_response();
 }
 
-Result<std::string> DockerLog::feed(std::string_view bytes) {
+Result<std::string> DockerLog::feed(std::string_view bytes, const OnStream& on_stream) {
   buffer_.append(bytes);
   std::string output;
   std::string_view rest = buffer_;
@@ -25,16 +25,24 @@ Result<std::string> DockerLog::feed(std::string_view bytes) {
     if (size > TimestampedLog::kEntryLimitBytes)
       return fail(ErrorCode::TooLarge, "a line is longer than 16 MiB");
     if (rest.size() < kDockerFrameHeaderBytes + size) break;
-    output += streams_[rest[0] == 1 ? 0 : 1].read(rest.substr(kDockerFrameHeaderBytes, size));
+    const std::size_t stream = rest[0] == 1 ? 0 : 1;
+    const std::string part = streams_[stream].read(rest.substr(kDockerFrameHeaderBytes, size));
+    if (on_stream) on_stream(process::kStreams[stream], part);
+    output += part;
     rest.remove_prefix(kDockerFrameHeaderBytes + size);
   }
   buffer_.erase(0, buffer_.size() - rest.size());
   return output;
 }
 
-std::string DockerLog::finish() {
-  const std::string first = streams_[0].finish();
-  return first + streams_[1].finish();
+std::string DockerLog::finish(const OnStream& on_stream) {
+  std::string output;
+  for (std::size_t stream = 0; stream < streams_.size(); ++stream) {
+    const std::string part = streams_[stream].finish();
+    if (on_stream) on_stream(process::kStreams[stream], part);
+    output += part;
+  }
+  return output;
 }
 
 }  // namespace dkron::executor

@@ -388,6 +388,7 @@ class ShellExecutor final : public Executor {
     command.output_path = std::move(context.spool_path);
     command.spare_path = std::move(context.spare_path);
     command.discard_stderr = plan->discard_stderr;
+    command.keeps_streams = context.keeps_streams && !plan->discard_stderr;
     process->start(spawner_, std::move(*plan), std::move(command), options_.start_limit);
     return std::make_unique<ShellRun>(std::move(process));
   }
