@@ -33,6 +33,9 @@ bool resembles_field(std::string_view name, std::string_view known) {
 
 // A form or malformed JSON can ask for something too.
 Result<UnreadBody> check_unread_text(const BodyRule& rule, std::string_view body) {
+  for (const std::string& name : rule.refused) {
+    if (body == name + "=" + rule.target) return UnreadBody{.warnings = {kIgnoredBodyText}};
+  }
   std::string text = ascii_lower(body.substr(0, kUnreadTextLimitBytes));
   std::ranges::replace_if(
       text, [](char c) { return (c < 'a' || c > 'z') && c != '_'; }, ' ');
@@ -75,7 +78,8 @@ Result<void> check_may_ignore(const BodyRule& rule, const UnreadField& field,
   }
   const bool is_dry_run =
       resembles_field(field.name, kDryRunField) && go::parse_bool(value).value_or(true);
-  if (!is_dry_run && std::ranges::count(rule.refused, field.name) == 0) return {};
+  const bool is_refused = std::ranges::count(rule.refused, field.name) > 0 && value != rule.target;
+  if (!is_dry_run && !is_refused) return {};
   return invalid("this request does not take " + go::quote(field.name) +
                  " in its body, so nothing was done. Its only options are its query parameters");
 }

@@ -17,6 +17,7 @@ struct BodyRule {
   bool is_read = false;                 // By the handler, which reports what it ignores.
   std::vector<std::string> switches{};  // Boolean query parameters. The body may set them too.
   std::vector<std::string> refused{};   // Fields that would change what the request means.
+  std::string target{};                 // See RouteOptions.
 };
 
 // From the route's operation in openapi.json: `requestBody`, the query parameters,

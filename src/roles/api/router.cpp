@@ -95,6 +95,7 @@ void Router::add(net::Method method, const std::string& pattern, auth::Rule rule
   Route route{method, pattern, {}, false, rule, std::move(handler), options};
   for (const std::string_view segment : split(pattern)) route.segments.emplace_back(segment);
   route.body = find_body_rule(method, pattern);
+  route.body.target = options.target;
   routes_.push_back(std::move(route));
 }
 

@@ -39,6 +39,8 @@ struct RouteOptions {
   std::optional<auth::AuditKind> audit_kind{};
   // A path rule may have one of these in place of the verb of the method.
   unsigned other_verbs = 0;
+  // The name of what the route always acts on. A refused field of the body may have this value.
+  std::string_view target{};
 };
 
 // A request that gets its answer now.

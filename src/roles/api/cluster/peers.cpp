@@ -89,7 +89,8 @@ void add_peer_routes(Router& router, const Services& services) {
              loop_handler(services, remove_member));
   router.add(net::Method::Post, "/v1/leader/transfer", kChange,
              loop_handler(services, transfer_leadership));
-  router.add(net::Method::Post, "/v1/leave", auth::kByPath, loop_handler(services, leave_cluster));
+  router.add(net::Method::Post, "/v1/leave", auth::kByPath, loop_handler(services, leave_cluster),
+             {.target = services.node_name});
 }
 
 }  // namespace dkron::api
