@@ -1,6 +1,9 @@
 #include "roles/api/warnings.h"
 
+#include "core/state/views.h"
+#include "domain/model/jobs/pipeline_warnings.h"
 #include "domain/secrets/vault.h"
+#include "extensions/executor/secret_settings.h"
 #include "lib/base/log.h"
 
 namespace dkron::api {
@@ -13,7 +16,33 @@ std::optional<std::string> find_secret_obstacle(const Services& services, const 
   return "runs will fail: " + error;
 }
 
+// Counting the steps whenever one of them is saved would take quadratic time.
+bool may_be_oversized_root(const Services& services, const model::Job& job) {
+  return !job.is_child() && !job.dependent_jobs.empty() &&
+         services.index.size() > model::kSupportedPipelineSteps;
+}
+
 }  // namespace
+
+model::JobReview review_job(const Services& services, const model::Job& job) {
+  model::JobReview review = services.jobs.review(job);
+  const auto find = [&services](const std::string& name) {
+    return state::find_job_definition(services.store.reader(), name).value_or(std::nullopt);
+  };
+  const auto children = [&services](const std::string& name) {
+    const auto step = state::find_job(services.store.reader(), name).value_or(std::nullopt);
+    return step ? step->dependent_jobs : std::vector<std::string>();
+  };
+  auto warning = may_be_oversized_root(services, job) ? model::find_size_warning(job.name, children)
+                                                      : model::find_blocking_warning(job, find);
+  if (warning) review.other_warnings.push_back(std::move(*warning));
+  return review;
+}
+
+bool is_quick_to_review(const Services& services, const model::Job& job) {
+  return job.on_parent != "always" && !may_be_oversized_root(services, job) &&
+         executor::is_quick_to_check(services.executors, job);
+}
 
 std::vector<std::string> find_warnings(const Services& services, const model::Job& stored,
                                        const model::JobReview& review) {

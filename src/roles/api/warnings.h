@@ -19,6 +19,11 @@ inline constexpr std::size_t kWarningLimitBytes = 4'096;
 inline constexpr std::string_view kMalformedText =
     "the request is not valid UTF-8; invalid characters were replaced with U+FFFD";
 
+// JobBackend::review(), and the warnings about the job's pipeline. It belongs on a worker thread
+// unless is_quick_to_review().
+model::JobReview review_job(const Services& services, const model::Job& job);
+bool is_quick_to_review(const Services& services, const model::Job& job);
+
 // Those of a job as it is stored.
 std::vector<std::string> find_warnings(const Services& services, const model::Job& stored,
                                        const model::JobReview& review);

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "domain/model/calendars/dates.h"
+#include "domain/model/jobs/pipeline_warnings.h"
 #include "lib/base/try.h"
 #include "tools/jobfile/canonical.h"
 #include "tools/jobfile/check.h"
@@ -90,6 +91,7 @@ class Planner {
   Result<void> find_deletions();
   Result<void> load_ancestors();
   void check_parents(const JobDefinition& definition);
+  void check_pipelines();
   void order_steps();
   void report(std::vector<std::string>* list, const JobDefinition& definition,
               std::string_view text) const {
@@ -109,6 +111,7 @@ class Planner {
   std::map<std::string, const JobDefinition*> defined_;
   std::map<std::string, JobStep> steps_;
   std::map<std::string, model::Job> deleted_;
+  std::map<std::string, model::Job> ancestors_;  // Those that are only on the server.
   JobGraph graph_;  // The jobs of the files and their ancestors, as they will be.
   std::set<std::string> unknown_parents_;
 };
@@ -129,6 +132,7 @@ Result<Plan> Planner::run() {
   for (const JobDefinition& definition : definitions_.jobs) {
     if (steps_.contains(definition.job.name)) check_parents(definition);
   }
+  check_pipelines();
   order_steps();
   return std::move(plan_);
 }
@@ -276,6 +280,7 @@ Result<void> Planner::load_ancestors() {
     if (!stored.value) continue;
     graph_.add(name, stored.value->all_parents());
     visit(*stored.value);
+    ancestors_.emplace(name, *stored.value);
   }
   return {};
 }
@@ -296,6 +301,25 @@ void Planner::check_parents(const JobDefinition& definition) {
   if (job.parents_needed != "any" && graph_.lack_common_ancestor(job.parents)) {
     report(&plan_.errors, definition,
            "its parents have no common ancestor; give them one, or set parents_needed to \"any\"");
+  }
+}
+
+void Planner::check_pipelines() {
+  std::map<std::string, std::vector<std::string>> children;
+  for (const auto& [name, step] : steps_) {
+    for (const std::string& parent : step.after->all_parents()) children[parent].push_back(name);
+  }
+  const auto list_children = [&children](const std::string& name) { return children[name]; };
+  const auto find = [this](const std::string& name) -> std::optional<model::Job> {
+    if (steps_.contains(name)) return steps_.at(name).after;
+    if (ancestors_.contains(name)) return ancestors_.at(name);
+    return std::nullopt;
+  };
+  for (const auto& [name, step] : steps_) {
+    const auto warning = !step.after->is_child() && children.contains(name)
+                             ? model::find_size_warning(name, list_children)
+                             : model::find_blocking_warning(*step.after, find);
+    if (warning) report(&plan_.warnings, *defined_[name], *warning);
   }
 }
 

@@ -110,6 +110,10 @@ void warn_about_unused_fields(const Job& job, Warnings* warnings) {
   if (has_condition && !job.is_child())
     warnings->emplace_back(
         "on_parent and parents_needed are ignored; also set parent_job or parents");
+  if (job.max_active_runs > 0 && job.concurrency == "replace")
+    warnings->emplace_back(
+        "at max_active_runs, a further time is skipped and replaces no pipeline run; use the "
+        "concurrency \"queue\" to let it wait");
   if (job.retries == 0 && (job.retry_pauses || !job.retry_on.empty() || job.retry_node == "other"))
     warnings->emplace_back("the retry settings are ignored; also set retries");
 }

@@ -71,7 +71,7 @@ Result<model::JobReview> try_definition(const Services& services, model::Job job
   }
   if (const auto schedule = model::parse_schedule(job, TimeZone::local()))
     job.next = model::next_activation(job, *schedule, services.clock.wall());
-  return services.jobs.review(job);
+  return review_job(services, job);
 }
 
 void answer_dry_save(const Services& services, const ExchangePtr& exchange, model::Job job,

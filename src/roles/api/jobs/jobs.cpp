@@ -60,8 +60,8 @@ void answer_created(const Services& services, const ExchangePtr& exchange, const
                     std::vector<std::string> warnings) {
   const auto job = std::make_shared<const model::Job>(stored);
   compute(
-      services, !executor::is_quick_to_check(services.executors, *job),
-      [&services, job] { return services.jobs.review(*job); },
+      services, !is_quick_to_review(services, *job),
+      [&services, job] { return review_job(services, *job); },
       [&services, exchange, job, warnings](const model::JobReview& review) mutable {
         for (std::string& found : find_warnings(services, *job, review))
           warnings.push_back(std::move(found));

@@ -148,7 +148,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
       state::JobSummary summary;
       if (services_.index.find(one.job.name, &ref) && services_.index.find(ref.uid, &summary))
         one.job.next = summary.next;
-      one.review = services_.jobs.review(one.job);
+      one.review = review_job(services_, one.job);
     }
     return all;
   }
