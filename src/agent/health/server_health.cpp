@@ -127,6 +127,7 @@ ServerHealth::ServerHealth(const Services& services)
   services.parts.leader.add_duty(
       {[this] { clock_check_.start(); }, [this] { clock_check_.stop(); }});
   services.parts.leader.add_duty({[this] { leading_since_ = system_clock().steady(); }});
+  failed_pipelines_.load(services.replica.index());
   services.replica.subscribe(server::Replica::Stage::AfterIndex,
                              [this](const state::Change& change) { state::notify(*this, change); });
   services.parts.leader.add_duty(leader::Duty::of(steering_, true));
@@ -141,6 +142,7 @@ void ServerHealth::write_report(v1::NodeReport* report) const {
 }
 
 void ServerHealth::on_change(const state::JobChanged& change) {
+  failed_pipelines_.update(change.summary);
   if (!change.definition_changed) return;
   coverage_.on_job_saved(change.summary.name);
   regions_.on_jobs_changed();
@@ -210,6 +212,7 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
   if (has_leader) {
     add_findings(&facts.reported, coverage_.findings());
     add_findings(&facts.reported, undecided_.findings());
+    add_findings(&facts.reported, failed_pipelines_.findings());
     add_findings(&facts.reported, facts.regions->findings);
   } else {
     facts.no_leader = services_.leaderless.finding();

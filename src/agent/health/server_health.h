@@ -15,6 +15,7 @@
 #include "agent/core.h"
 #include "agent/directories/server_rescue.h"
 #include "agent/health/backup_health.h"
+#include "agent/health/failed_pipelines.h"
 #include "agent/health/undecided_times.h"
 #include "agent/leader_parts.h"
 #include "coordination/cluster/health/assessment.h"
@@ -49,11 +50,13 @@ class ServerHealth {
   void reload(config::Config config);
 
   void on_change(const state::JobChanged& change);
-  void on_change(const state::JobDeleted&) {
+  void on_change(const state::JobDeleted& change) {
+    failed_pipelines_.erase(change.name);
     coverage_.on_job_deleted();
     regions_.on_jobs_changed();
   }
   void on_change(const state::StateReplaced&) {
+    failed_pipelines_.load(services_.replica.index());
     coverage_.on_state_replaced();
     regions_.on_jobs_changed();
   }
@@ -77,6 +80,7 @@ class ServerHealth {
   cluster::RegionMonitor regions_;
   runner::ClockCheck clock_check_;
   UndecidedTimes undecided_;
+  FailedPipelines failed_pipelines_;
   cluster::LeaderSteering steering_;
   cluster::SettingDigests settings_;
   Duration leading_since_{0};           // Steady time.

@@ -11,6 +11,7 @@
 
 #include "extensions/executor/executor.h"
 #include "lib/net/test_support.h"
+#include "lib/process/streams.h"
 #include "lib/process/test_support.h"
 
 namespace dkron::executor {
@@ -26,6 +27,7 @@ class TestRun {
     context.config = std::move(config);
     context.secrets = std::move(secrets);
     context.spool_path = directory_.path() / "output";
+    context.keeps_streams = true;
     run_ = executor.start(std::move(context), {[](const Handle&) {},
                                                [this](RunResult result) {
                                                  EXPECT_FALSE(result_) << "finished twice";
@@ -40,6 +42,9 @@ class TestRun {
   }
   void cancel() { run_->cancel("by a test"); }
   std::string output() const { return testing_support::content_of(directory_.path() / "output"); }
+  std::string output(process::Stream stream) const {
+    return testing_support::content_of(process::stream_path(directory_.path() / "output", stream));
+  }
 
  private:
   net::Loop& loop_;

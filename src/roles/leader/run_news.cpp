@@ -47,6 +47,7 @@ Result<bool> complete(const store::Reader& reader, std::uint64_t uid, notify::Re
 bool is_missed(store::LedgerRow::Reason reason) {
   switch (reason) {
     case store::LedgerRow::CONCURRENCY:
+    case store::LedgerRow::ACTIVE_RUNS:
     case store::LedgerRow::OUTSIDE_WINDOW:
     case store::LedgerRow::SUPERSEDED:
     case store::LedgerRow::POLICY_SKIP:

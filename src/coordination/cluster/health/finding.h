@@ -129,6 +129,9 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "Run `dkron scheduler resume` to start scheduled runs again"},
     {"pools_paused", Severity::Warning, "Pools are paused",
      "Run `dkron pool resume NAME` to start their runs again"},
+    {"pipelines_failed", Severity::Warning, "Pipeline runs did not succeed",
+     "See the steps with `dkron job list --status pipeline_failed`, then run "
+     "`dkron pipeline resume JOB`"},
     {"times_undecided", Severity::Warning, "Scheduled times may have run",
      "See `dkron catch-up`, then run them with --include-may-have-run, or use --dismiss"},
     {"nodes_drained", Severity::Warning, "Nodes are drained",

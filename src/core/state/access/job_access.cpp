@@ -105,9 +105,12 @@ std::optional<model::Job> redacted(const auth::Grant& grant, const model::Job& j
     return results;
   }
   const bool hides_blocker = !job.blocked_by.empty() && is_hidden(job.blocked_by);
-  if (!hides_blocker && std::ranges::none_of(job.dependent_jobs, is_hidden)) return std::nullopt;
+  const bool hides_step = !job.failed_pipeline_step.empty() && is_hidden(job.failed_pipeline_step);
+  if (!hides_blocker && !hides_step && std::ranges::none_of(job.dependent_jobs, is_hidden))
+    return std::nullopt;
   model::Job visible = job;
   if (hides_blocker) visible.blocked_by = "(hidden)";
+  if (hides_step) visible.failed_pipeline_step = "(hidden)";
   std::erase_if(visible.dependent_jobs, is_hidden);
   return visible;
 }

@@ -52,6 +52,20 @@ class DockerRunTest : public cloud::test::CloudTest {
   net::Loop loop_;
 };
 
+TEST_F(DockerRunTest, each_stream_is_also_kept_by_itself) {
+  const auto frame = [](char stream, const std::string& text) {
+    const std::string entry = "2026-01-01T00:00:00.000000000Z " + text;
+    return std::string{stream, 0, 0, 0, 0, 0, 0, static_cast<char>(entry.size())} + entry;
+  };
+  on("GET /v1.41/containers/c/logs", frame(1, "[1,\n") + frame(2, "log\n") + frame(1, "2]\n"));
+  const auto executor = docker_descriptor(loop_, false).make();
+  TestRun container(loop_, *executor, {{"image", "registry.test/app"}});
+  ASSERT_TRUE(container.wait().success);
+  EXPECT_EQ(container.output(), "[1,\nlog\n2]\n");
+  EXPECT_EQ(container.output(process::Stream::Output), "[1,\n2]\n");
+  EXPECT_EQ(container.output(process::Stream::Errors), "log\n");
+}
+
 TEST_F(DockerRunTest, a_container_that_is_stopped_from_outside_has_failed_whatever_its_exit_code) {
   EXPECT_TRUE(run().success);
   on("GET /v1.41/events", event("kill", "1") + event("die"));

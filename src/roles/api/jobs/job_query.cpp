@@ -145,6 +145,10 @@ AttentionTest attention_test(std::string_view name) {
   static constexpr AttentionTest kMissed = [](Job j) {
     return !j.disabled && j.last_missed > j.last_success;
   };
+  static constexpr AttentionTest kPipelineFailed = [](Job j) {
+    return !j.disabled && j.has_failed_pipeline;
+  };
+  if (name == "pipeline_failed") return kPipelineFailed;
   if (name == "failing") return kFailing;
   if (name == "blocked") return kBlocked;
   if (name == "missed") return kMissed;
@@ -153,7 +157,8 @@ AttentionTest attention_test(std::string_view name) {
   if (name == "held") return [](Job j) { return j.is_held; };
   if (name != "any") return nullptr;
   return [](Job j) {
-    return j.is_auto_disabled || j.is_overdue || kFailing(j) || kBlocked(j) || kMissed(j);
+    return j.is_auto_disabled || j.is_overdue || kFailing(j) || kBlocked(j) || kMissed(j) ||
+           kPipelineFailed(j);
   };
 }
 
@@ -193,7 +198,8 @@ Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
   const AttentionTest test = attention_test(exchange.query("attention"));
   if (test == nullptr && !exchange.query("attention").empty())
     return invalid(
-        "attention must be any, failing, auto_disabled, blocked, overdue, missed or held");
+        "attention must be any, failing, pipeline_failed, auto_disabled, blocked, overdue, missed "
+        "or held");
   if (query.ids.empty() && since->is_zero() && test == nullptr) return query;
   query.index.filter = [ids = query.ids, since = *since, test](const state::JobSummary& job) {
     return job.last_missed >= since && (ids.empty() || ids.count(job.name) != 0) &&

@@ -10,6 +10,8 @@
 #include "lib/base/try.h"
 #include "roles/api/history/pipeline_view.h"
 #include "roles/api/pools/wait_causes.h"
+#include "roles/api/runs/explain_entry.h"
+#include "roles/api/runs/explain_root.h"
 
 namespace dkron::api {
 namespace {
@@ -73,35 +75,29 @@ Result<bool> has_succeeded_too_late(const store::Reader& reader, const ParentRun
   });
 }
 
-// Empty if no pipeline run of that time is stored.
-Result<std::string> explain_step(const store::Reader& reader, const auth::Principal& caller,
-                                 const std::string& job, Instant at) {
-  DK_ASSIGN(const auto runs, list_pipeline_runs(reader, job));
-  for (const store::PipelineRun& run : runs) {
-    const Instant start = run.has_scheduled_at()
-                              ? model::get_time(run.scheduled_at())
-                              : Instant::from_unix_nanos(run.root().group()).floor_seconds();
-    if (run.is_backfill() ? start != at : start > at) continue;
-    DK_ASSIGN(const auto view, PipelineView::read(reader, caller, run));
-    const store::PipelineStep* step = view.find(job);
-    if (step == nullptr) break;
-    const std::string verb = step->group() != 0
-                                 ? "was launched as run " + std::to_string(step->group()) + ": "
-                             : step->outcome() == store::RunSummary::WAITING ? "is "
-                                                                             : "was ";
-    return "In pipeline run " + std::to_string(run.root().group()) + " of " +
-           view.name_of(run.job()) + " (" + format_rfc3339(start) + "), it " + verb +
-           view.describe(*step) + ".";
-  }
-  return std::string();
+Instant explained_time(const store::PipelineRun& run) {
+  return run.has_scheduled_at() ? model::get_time(run.scheduled_at())
+                                : Instant::from_unix_nanos(run.root().group()).floor_seconds();
 }
 
-}  // namespace
+// Empty if the job is not a step of that run.
+Result<std::string> explain_step(const store::Reader& reader, const auth::Principal& caller,
+                                 const std::string& job, const store::PipelineRun& run) {
+  DK_ASSIGN(const auto view, PipelineView::read(reader, caller, run));
+  const store::PipelineStep* step = view.find(job);
+  if (step == nullptr) return std::string();
+  const std::string verb = step->group() != 0
+                               ? "was launched as run " + std::to_string(step->group()) + ": "
+                           : step->outcome() == store::RunSummary::WAITING ? "is "
+                                                                           : "was ";
+  return "In pipeline run " + std::to_string(run.root().group()) + " of " +
+         view.name_of(run.job()) + " (" + format_rfc3339(explained_time(run)) + "), it " + verb +
+         view.describe(*step) + ".";
+}
 
-Result<std::string> explain_child(const store::Reader& reader, const auth::Principal& caller,
-                                  const model::Job& job, Instant at) {
-  DK_ASSIGN(std::string text, explain_step(reader, caller, job.name, at));
-  if (!text.empty()) return text;
+Result<std::string> explain_by_parents(const store::Reader& reader, const auth::Principal& caller,
+                                       const model::Job& job, Instant at) {
+  std::string text;
   std::string skipped;
   std::int64_t root_group = 0;
   for (const std::string& name : job.all_parents()) {
@@ -119,6 +115,51 @@ Result<std::string> explain_child(const store::Reader& reader, const auth::Princ
   else if (!skipped.empty())
     text += " " + skipped + " did not run because " + std::string(kParentLostText) + ".";
   return text;
+}
+
+}  // namespace
+
+Result<ChildExplanation> explain_child(const store::Reader& reader, const auth::Principal& caller,
+                                       const model::Job& job, Instant at, Instant now) {
+  DK_ASSIGN(auto roots, find_unstarted_roots(reader, caller, job, at, now));
+  DK_ASSIGN(const auto runs, list_pipeline_runs(reader, job.name));
+  const store::PipelineRun* latest = nullptr;
+  for (const store::PipelineRun& run : runs) {
+    const Instant time = explained_time(run);
+    const auto made_up = std::erase_if(roots, [&](const UnstartedRoot& root) {
+      return run.has_scheduled_at() && root.job == run.job() && root.time == time;
+    });
+    if (time > at || (run.is_backfill() && time != at && made_up == 0)) continue;
+    if (latest == nullptr || time > explained_time(*latest)) latest = &run;
+  }
+  ChildExplanation found;
+  if (latest != nullptr) found.pipeline_at = explained_time(*latest);
+  for (const UnstartedRoot& root : roots)
+    found.pipeline_at = std::max(found.pipeline_at, root.time);
+  if (latest != nullptr && explained_time(*latest) == found.pipeline_at) {
+    DK_ASSIGN(found.text, explain_step(reader, caller, job.name, *latest));
+  }
+  for (const UnstartedRoot& root : roots) {
+    if (root.time != found.pipeline_at) continue;
+    found.text.append(found.text.empty() ? "" : " ").append(root.text);
+    found.has_unstarted_root = true;
+  }
+  if (found.text.empty()) {
+    DK_ASSIGN(found.text, explain_by_parents(reader, caller, job, at));
+  }
+  return found;
+}
+
+Result<std::string> explain_resumed_step(const store::Reader& reader, const auth::Principal& caller,
+                                         const std::string& job, const store::LedgerRow& row) {
+  DK_ASSIGN(const auto runs, list_pipeline_runs(reader, job));
+  const auto run = std::ranges::find_if(runs, [&row](const store::PipelineRun& one) {
+    if (row.reason() == store::LedgerRow::BLOCKED) return one.root().group() == row.blocked_by();
+    return !one.is_backfill() && explained_time(one) <= model::get_time(row.last());
+  });
+  if (run == runs.end() || run->resumes() == 0) return std::string();
+  DK_ASSIGN(const auto text, explain_step(reader, caller, job, *run));
+  return text.empty() ? text : " The pipeline run has been resumed. " + text;
 }
 
 }  // namespace dkron::api

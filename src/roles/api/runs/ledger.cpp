@@ -14,6 +14,7 @@
 #include "roles/api/paging.h"
 #include "roles/api/pools/explain_wait.h"
 #include "roles/api/runs/explain_child.h"
+#include "roles/api/runs/explain_entry.h"
 #include "roles/api/runs/explain_start.h"
 #include "roles/api/runs/ledger_entries.h"
 #include "roles/api/runs/routes.h"
@@ -25,10 +26,8 @@ using store::LedgerRow;
 
 constexpr std::uint64_t kLedgerPageLength = 100;  // Without `_end`.
 constexpr Duration kLongestOutage = hours(24);
-
-bool is_uncertain(const LedgerEntry& entry) {
-  return !entry.is_backfill && !entry.has_run() && state::may_have_run(entry.row.reason());
-}
+// A client that asks about the present has its own clock.
+constexpr Duration kClientClockMargin = seconds(5);
 
 // The run was launched, but no attempt is known to have started, and one was lost.
 bool is_lost(const LedgerEntry& entry) {
@@ -54,38 +53,6 @@ std::string_view outcome_name(const LedgerEntry& entry) {
   }
 }
 
-std::string_view reason_sentence(LedgerRow::Reason reason) {
-  switch (reason) {
-    case LedgerRow::CONCURRENCY:
-      return "another run was in progress, and the job's concurrency policy did not allow this one "
-             "to start or be queued";
-    case LedgerRow::DISABLED: return "the job was disabled";
-    case LedgerRow::HELD: return "the job was on hold";
-    case LedgerRow::NOT_STARTED_YET: return "the job's starts_at had not been reached";
-    case LedgerRow::EXPIRED: return "the job's expires_at had passed";
-    case LedgerRow::NO_TARGET: return "no node matched the job's tags";
-    case LedgerRow::DRAINED: return "every node that matched the job's tags was drained";
-    case LedgerRow::UNKNOWN_TIMEZONE:
-      return "the leader does not have the job's time zone; install a current tzdata package on "
-             "every server";
-    case LedgerRow::PARENT_LOST: return kParentLostText;
-    case LedgerRow::OUTSIDE_WINDOW:
-      return "the cluster could not start it before the job's missed-run window had passed";
-    case LedgerRow::SUPERSEDED:
-      return "it could not be launched before the next scheduled time (there was no leader, or the "
-             "leader could not commit), and the job's missed-run policy is latest";
-    case LedgerRow::POLICY_SKIP:
-      return "it could not be started in time and the job's missed-run policy is skip";
-    case LedgerRow::OVERLOAD: return "more runs were due than could be started";
-    case LedgerRow::POOL_FULL: return "its pool was full, and it could wait no longer";
-    case LedgerRow::NODE_FULL:
-      return "no matching node had a free slot, and it could wait no longer";
-    case LedgerRow::LOST: return "a backfill or a replay took its place";
-    case LedgerRow::EDITED: return "the schedule was changed before the run could be started";
-    default: return "of a reason that this version of dkron does not recognize";
-  }
-}
-
 void append_group(std::string* out, std::string_view name, std::int64_t group) {
   *out += ",\"";
   *out += name;
@@ -105,17 +72,6 @@ void append_wait(std::string* out, const LedgerEntry& entry) {
     *out += ",\"seconds\":" + std::to_string(to_seconds(Duration(past.length_ns())));
   }
   *out += '}';
-}
-
-// Of a queued or recalled run, only the group has the time of the launch.
-Duration lateness_of(const LedgerRow& row) {
-  const Instant launched_at =
-      row.has_recorded_at() && row.blocked_by() == 0 && row.reason() != LedgerRow::QUEUED
-          ? model::get_time(row.recorded_at())
-          : Instant::from_unix_nanos(row.group());
-  const Duration delay =
-      launched_at + Duration(row.wait().length_ns()) - model::get_time(row.first());
-  return std::chrono::floor<milliseconds>(std::max(delay, Duration(0)));
 }
 
 void append_row(std::string* out, const LedgerEntry& entry) {
@@ -164,21 +120,6 @@ bool is_activation(Instant at, const model::Job& job) {
   return false;
 }
 
-std::string name_blocker(const LedgerRow& row) {
-  const std::string run =
-      row.blocked_by() == 0 ? "an earlier run" : "run " + std::to_string(row.blocked_by());
-  return row.blocked_by_job().empty() ? run : run + " of job " + row.blocked_by_job();
-}
-
-std::string explain_launched(const LedgerRow& row) {
-  const std::string text = "It was launched as run " + std::to_string(row.group());
-  if (row.reason() == LedgerRow::LOST)
-    return text + ", because its first run was lost before it started.";
-  if (row.reason() == LedgerRow::QUEUED) return text + " after " + name_blocker(row) + " finished.";
-  if (row.outcome() != LedgerRow::LATE) return text + ".";
-  return text + ", " + format_duration(lateness_of(row)) + " late.";
-}
-
 std::string explain_unrecorded(Instant at, const model::Job& job, Instant now) {
   const std::string when = format_rfc3339(at);
   if (at > now) {
@@ -198,67 +139,6 @@ std::string explain_unrecorded(Instant at, const model::Job& job, Instant now) {
   if (!job.next.is_zero() && job.next <= at)
     return "It is due, but the leader has not recorded an outcome yet.";
   return "Nothing is recorded for " + when + ": the job did not have this schedule then.";
-}
-
-std::string explain_paused(const LedgerEntry& entry, Instant at,
-                           const store::SchedulerState& scheduler) {
-  if (entry.is_pending) {
-    return "It has not run because the scheduler has been paused " +
-           state::describe(scheduler.pause()) + ". `dkron scheduler resume` decides its outcome.";
-  }
-  // A resume that skips also covers the times that were already due when the pause began.
-  const auto pause = std::ranges::find_if(scheduler.past(), [at](const auto& past) {
-    return at <= model::get_time(past.until()) &&
-           (past.skips_missed() || at >= model::get_time(past.since()));
-  });
-  const bool is_known = pause != scheduler.past().end();
-  const std::string cause =
-      "because the scheduler was paused" + (is_known ? " " + state::describe(*pause) : "");
-  if (entry.has_run())
-    return "It was launched late as run " + std::to_string(entry.row.group()) + " " + cause + ".";
-  if (!is_known) return "It did not run " + cause + ".";
-  return "It did not run " + cause +
-         (pause->skips_missed() ? ", and was resumed with --missed=skip."
-                                : ", and the job's missed-run policy did not make up for it.");
-}
-
-std::string explain_waiting(const WaitingRun& run) {
-  return "has been waiting for " + awaited_text(run.reason, run.pool) + " since " +
-         format_rfc3339(run.since.floor_seconds()) + ".";
-}
-
-std::string explain(const LedgerEntry& entry, const model::Job& job, Instant at,
-                    const store::SchedulerState& scheduler) {
-  const LedgerRow& row = entry.row;
-  if (entry.awaits_first_slot())
-    return "Run " + std::to_string(row.group()) + " " + explain_waiting(*entry.waiting);
-  if (row.reason() == LedgerRow::PAUSED) return explain_paused(entry, at, scheduler);
-  if (entry.is_pending && row.reason() == LedgerRow::OVERLOAD)
-    return "It has not been launched yet, and the scheduler is behind: due jobs are waiting for "
-           "capacity or for catch-up-rate.";
-  if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
-  if (entry.has_run()) return explain_launched(row);
-  if (row.reason() == LedgerRow::QUEUED && row.has_no_start() && row.blocked_by() == 0) {
-    return std::string("It is waiting to be launched again") +
-           (scheduler.has_pause() ? " when the paused scheduler is resumed." : ".");
-  }
-  if (is_uncertain(entry)) {
-    return std::string(
-               row.reason() == LedgerRow::FAILOVER
-                   ? "It may have run in the lost region, or on servers that are now fenced."
-                   : "It may have run before the cluster was restored or recovered with "
-                     "data from before that time.") +
-           " It is not started again unless you backfill it or run the job.";
-  }
-  if (row.reason() == LedgerRow::QUEUED) {
-    return "It is waiting for " + name_blocker(row) + " to finish" +
-           (scheduler.has_pause() ? ", and for the paused scheduler to be resumed." : ".");
-  }
-  if (row.reason() == LedgerRow::BLOCKED) {
-    return "It was blocked by job " + row.blocked_by_job() +
-           ", which failed or did not run. See `dkron pipeline show " + job.name + "`.";
-  }
-  return "It did not run because " + std::string(reason_sentence(row.reason())) + ".";
 }
 
 std::string explain_no_start(const LedgerEntry& entry) {
@@ -335,12 +215,6 @@ Result<Instant> find_nearest_time(const store::Reader& reader, const model::Job&
   return nearest;
 }
 
-void hide_blocker(const auth::Principal& caller, LedgerRow* row) {
-  if (!row->blocked_by_job().empty() &&
-      !auth::may(caller, auth::Capability::Read, row->blocked_by_job()))
-    row->set_blocked_by_job("(hidden)");
-}
-
 Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader& reader,
                                      const auth::Principal& caller, const model::Job& job,
                                      Instant at, Instant now) {
@@ -350,16 +224,22 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
   if (entry && !is_instant_of(entry->row, at, job)) entry.reset();
   DK_ASSIGN(const auto backfilled, find_backfill_entry(reader, job, at));
   Result<std::string> text;
+  ChildExplanation child;
   if (entry) {
     hide_blocker(caller, &entry->row);
     DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
     DK_ASSIGN(const auto cause, no_target_cause(reader, job, entry->row, at));
-    text = explain(*entry, job, at, scheduler) + cause + explain_past_wait(entry->row) +
+    text = explain_entry(*entry, job, at, scheduler) + cause + explain_past_wait(entry->row) +
            (backfilled ? "" : explain_no_start(*entry)) + recovery_caveat(*entry, at, recoveries);
     if (entry->waiting && !entry->awaits_first_slot())
       *text += " Its next attempt " + explain_waiting(*entry->waiting);
-  } else if (job.is_child() && at <= now) {
-    text = explain_child(reader, caller, job, at);
+    if (job.is_child() && !entry->has_run()) {
+      DK_ASSIGN(const auto resumed, explain_resumed_step(reader, caller, job.name, entry->row));
+      *text += resumed;
+    }
+  } else if (job.is_child() && at <= now + kClientClockMargin) {
+    DK_ASSIGN(child, explain_child(reader, caller, job, std::min(at, now), now));
+    text = child.text;
   } else {
     text = explain_unrecorded(at, job, now);
   }
@@ -383,8 +263,9 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
     if (entry) *text += " Originally: " + original;
     if (!entry) entry = backfilled;
   }
-  DK_ASSIGN(const auto last_run,
-            entry || at > now ? std::string() : explain_unscheduled_run(reader, job, at));
+  DK_ASSIGN(const auto last_run, entry || at > now || child.has_unstarted_root
+                                     ? std::string()
+                                     : explain_unscheduled_run(reader, job, at));
   DK_ASSIGN(const auto unscheduled, explain_unscheduled_wait(reader, job));
   *text += last_run + unscheduled;
   std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
@@ -392,6 +273,8 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
   model::append_json_member(&body, "reason", entry ? state::reason_name(entry->row.reason()) : "");
   if (entry && (is_uncertain(*entry) || is_lost(*entry))) body += ",\"may_have_run\":true";
   model::append_json_member(&body, "text", *text);
+  if (!child.pipeline_at.is_zero())
+    model::append_json_member(&body, "pipeline_at", format_rfc3339(child.pipeline_at));
   if (!entry && !job.is_child() && !is_activation(at, job)) {
     DK_ASSIGN(const Instant nearest, find_nearest_time(reader, job, at, now));
     if (!nearest.is_zero()) model::append_json_member(&body, "nearest", format_rfc3339(nearest));

@@ -13,6 +13,8 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/changes.h"
 #include "core/state/cluster/backlog.h"
+#include "core/state/definitions/job_facts.h"
+#include "core/state/definitions/job_rows.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
@@ -93,8 +95,15 @@ class LedgerCorrector {
     corrector.decided_until_ = job.last_instant;
     const Duration delay = now - job.next;
     const bool is_behind = state::is_current(launching.backlog(), now) && job.open_groups == 0;
+    bool is_at_limit = false;
+    if (job.max_active_runs > 0) {
+      DK_ASSIGN(const auto rows, state::find_job_rows(reader, job.uid));
+      is_at_limit = rows && state::is_at_active_limit(rows->definition, rows->state);
+    }
     if (launching.has_pause()) {
       corrector.pending_ = corrector.find_pending(job, now, LedgerRow::PAUSED);
+    } else if (is_at_limit && delay > kLaunchDelay) {
+      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::ACTIVE_RUNS);
     } else if (is_behind && delay > job.wait_for_node + kLaunchDelay) {
       corrector.pending_ = corrector.find_pending(job, now, LedgerRow::OVERLOAD);
     } else if (job.wait_for_node > Duration(0) && delay > kLaunchDelay) {

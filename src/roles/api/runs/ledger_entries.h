@@ -4,7 +4,7 @@
 //    recovery, nodes report runs that only the lost servers had recorded, and a node can do so long
 //    after the leader has recorded their times as missed.
 // 2. While the scheduler is paused, the times that are due but have no row yet are pending. So
-//    are those that wait for a node.
+//    are those that wait for a node or at max_active_runs.
 // 3. A time that a backfill has run has a further entry.
 // 4. A run that waits for a slot has the result "waiting".
 //

@@ -28,7 +28,8 @@ constexpr std::array kJobListOptions{
     Option{"status", Type::String, "",
            "Show only jobs that are running, disabled or enabled, or whose last result is\n"
            "success, failed, partially_failed or untriggered. Use attention for all jobs that are\n"
-           "failing, auto_disabled, blocked, overdue or missed, or one of these words, or held."},
+           "failing, pipeline_failed, auto_disabled, blocked, overdue or missed, or one of these\n"
+           "words, or held."},
     Option{"limit", Type::Int, "", "Maximum number of jobs to show. By default, all are shown."}};
 constexpr std::array kExecutionsOptions{
     kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
@@ -96,7 +97,7 @@ Result<std::string> status_query(const std::string& status) {
       std::to_array<std::string_view>({"success", "failed", "partially_failed", "untriggered"});
   if (std::ranges::count(kResults, status) > 0) return "&status=" + status;
   constexpr auto kReasons = std::to_array<std::string_view>(
-      {"failing", "auto_disabled", "blocked", "overdue", "missed", "held"});
+      {"failing", "pipeline_failed", "auto_disabled", "blocked", "overdue", "missed", "held"});
   if (std::ranges::count(kReasons, status) > 0) return "&attention=" + status;
   if (status == "attention") return "&attention=any";
   if (status == "disabled") return "&disabled=true";
@@ -104,7 +105,7 @@ Result<std::string> status_query(const std::string& status) {
   return usage_error("invalid value " + go::quote(status) +
                      " for --status: use running, disabled, enabled, success, failed, "
                      "partially_failed, untriggered, attention, failing, auto_disabled, blocked, "
-                     "overdue, missed or held");
+                     "pipeline_failed, overdue, missed or held");
 }
 
 // The server cannot filter by the running state.

@@ -61,7 +61,8 @@ Result<int> show_ledger(const Flags& flags) {
       ledger_table);
 }
 
-// Of a day, and without any time, it is the latest one that the ledger has.
+// Of a day, and without any time, it is the latest one that the ledger has, or that the job's
+// pipeline has: a dependent job gets a row only if it does not run.
 Result<Instant> time_to_explain(const Flags& flags, const ApiClient& client) {
   const std::string& name = flags.positional.front();
   const bool has_argument = flags.positional.size() > 1;
@@ -78,12 +79,19 @@ Result<Instant> time_to_explain(const Flags& flags, const ApiClient& client) {
       array_from(
           client.get_list(job_path(name) + "/ledger?_start=0&_end=" + (has_time ? "25000" : "1"))
               .map(&net::FetchResult::body)));
+  const Instant end = std::min(span.last, system_clock().wall());
+  DK_ASSIGN(const auto latest,
+            object_from(client.call(
+                "GET", job_path(name) + "/explain?at=" + net::encode_query(format_rfc3339(end)))));
+  const Instant pipeline_at = instant_of(latest, "pipeline_at");
   for (const json::value& row : rows) {
     for (const char* field : {"until", "scheduled_at"}) {
       const Instant time = row.is_object() ? instant_of(row.get_object(), field) : Instant();
-      if (!has_time || (time >= span.first && time <= span.last)) return time;
+      if (!has_time || (time >= span.first && time <= span.last))
+        return std::max(time, pipeline_at);
     }
   }
+  if (!pipeline_at.is_zero() && pipeline_at >= span.first) return pipeline_at;
   return has_time ? span.first : span.last.floor_seconds();
 }
 

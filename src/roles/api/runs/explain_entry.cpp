@@ -1,0 +1,157 @@
+#include "roles/api/runs/explain_entry.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "core/state/changes.h"
+#include "core/state/cluster/scheduler_pause.h"
+#include "domain/model/rows.h"
+
+namespace dkron::api {
+namespace {
+
+using store::LedgerRow;
+
+std::string_view reason_sentence(LedgerRow::Reason reason) {
+  switch (reason) {
+    case LedgerRow::CONCURRENCY:
+      return "another run was in progress, and the job's concurrency policy did not allow this one "
+             "to start or be queued";
+    case LedgerRow::DISABLED: return "the job was disabled";
+    case LedgerRow::HELD: return "the job was on hold";
+    case LedgerRow::NOT_STARTED_YET: return "the job's starts_at had not been reached";
+    case LedgerRow::EXPIRED: return "the job's expires_at had passed";
+    case LedgerRow::NO_TARGET: return "no node matched the job's tags";
+    case LedgerRow::DRAINED: return "every node that matched the job's tags was drained";
+    case LedgerRow::UNKNOWN_TIMEZONE:
+      return "the leader does not have the job's time zone; install a current tzdata package on "
+             "every server";
+    case LedgerRow::PARENT_LOST: return kParentLostText;
+    case LedgerRow::OUTSIDE_WINDOW:
+      return "the cluster could not start it before the job's missed-run window had passed";
+    case LedgerRow::SUPERSEDED:
+      return "it could not be launched before the next scheduled time (there was no leader, or the "
+             "leader could not commit), and the job's missed-run policy is latest";
+    case LedgerRow::POLICY_SKIP:
+      return "it could not be started in time and the job's missed-run policy is skip";
+    case LedgerRow::OVERLOAD: return "more runs were due than could be started";
+    case LedgerRow::POOL_FULL: return "its pool was full, and it could wait no longer";
+    case LedgerRow::NODE_FULL:
+      return "no matching node had a free slot, and it could wait no longer";
+    case LedgerRow::LOST: return "a backfill or a replay took its place";
+    case LedgerRow::EDITED: return "the schedule was changed before the run could be started";
+    case LedgerRow::ACTIVE_RUNS:
+      return "the job had as many unfinished runs as its max_active_runs allows";
+    case LedgerRow::DELETED: return "the job was deleted before its turn";
+    case LedgerRow::CANCELED: return "its pipeline run was canceled";
+    default: return "of a reason that this version of dkron does not recognize";
+  }
+}
+
+std::string name_blocker(const LedgerRow& row, const model::Job& job) {
+  if (job.max_active_runs > 0 && !job.dependent_jobs.empty() && row.blocked_by_job().empty()) {
+    return row.blocked_by() == 0 ? "an earlier pipeline run"
+                                 : "pipeline run " + std::to_string(row.blocked_by());
+  }
+  const std::string run =
+      row.blocked_by() == 0 ? "an earlier run" : "run " + std::to_string(row.blocked_by());
+  return row.blocked_by_job().empty() ? run : run + " of job " + row.blocked_by_job();
+}
+
+std::string explain_launched(const LedgerRow& row, const model::Job& job) {
+  const std::string text = "It was launched as run " + std::to_string(row.group());
+  if (row.reason() == LedgerRow::LOST)
+    return text + ", because its first run was lost before it started.";
+  if (row.reason() == LedgerRow::QUEUED)
+    return text + " after " + name_blocker(row, job) + " finished.";
+  if (row.outcome() != LedgerRow::LATE) return text + ".";
+  return text + ", " + format_duration(lateness_of(row)) + " late.";
+}
+
+std::string explain_paused(const LedgerEntry& entry, Instant at,
+                           const store::SchedulerState& scheduler) {
+  if (entry.is_pending) {
+    return "It has not run because the scheduler has been paused " +
+           state::describe(scheduler.pause()) + ". `dkron scheduler resume` decides its outcome.";
+  }
+  // A resume that skips also covers the times that were already due when the pause began.
+  const auto pause = std::ranges::find_if(scheduler.past(), [at](const auto& past) {
+    return at <= model::get_time(past.until()) &&
+           (past.skips_missed() || at >= model::get_time(past.since()));
+  });
+  const bool is_known = pause != scheduler.past().end();
+  const std::string cause =
+      "because the scheduler was paused" + (is_known ? " " + state::describe(*pause) : "");
+  if (entry.has_run())
+    return "It was launched late as run " + std::to_string(entry.row.group()) + " " + cause + ".";
+  if (!is_known) return "It did not run " + cause + ".";
+  return "It did not run " + cause +
+         (pause->skips_missed() ? ", and was resumed with --missed=skip."
+                                : ", and the job's missed-run policy did not make up for it.");
+}
+
+}  // namespace
+
+std::string explain_waiting(const WaitingRun& run) {
+  return "has been waiting for " + awaited_text(run.reason, run.pool) + " since " +
+         format_rfc3339(run.since.floor_seconds()) + ".";
+}
+
+std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Instant at,
+                          const store::SchedulerState& scheduler) {
+  const LedgerRow& row = entry.row;
+  if (entry.awaits_first_slot())
+    return "Run " + std::to_string(row.group()) + " " + explain_waiting(*entry.waiting);
+  if (row.reason() == LedgerRow::PAUSED) return explain_paused(entry, at, scheduler);
+  if (entry.is_pending && row.reason() == LedgerRow::OVERLOAD)
+    return "It has not been launched yet, and the scheduler is behind: due jobs are waiting for "
+           "capacity or for catch-up-rate.";
+  if (entry.is_pending && row.reason() == LedgerRow::ACTIVE_RUNS)
+    return "It is waiting for an earlier run to finish, because of the job's max_active_runs.";
+  if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
+  if (entry.has_run()) return explain_launched(row, job);
+  if (row.reason() == LedgerRow::QUEUED && row.has_no_start() && row.blocked_by() == 0) {
+    return std::string("It is waiting to be launched again") +
+           (scheduler.has_pause() ? " when the paused scheduler is resumed." : ".");
+  }
+  if (is_uncertain(entry)) {
+    return std::string(
+               row.reason() == LedgerRow::FAILOVER
+                   ? "It may have run in the lost region, or on servers that are now fenced."
+                   : "It may have run before the cluster was restored or recovered with "
+                     "data from before that time.") +
+           " It is not started again unless you backfill it or run the job.";
+  }
+  if (row.reason() == LedgerRow::QUEUED) {
+    return "It is waiting for " + name_blocker(row, job) + " to finish" +
+           (scheduler.has_pause() ? ", and for the paused scheduler to be resumed." : ".");
+  }
+  if (row.reason() == LedgerRow::BLOCKED) {
+    return "It was blocked by job " + row.blocked_by_job() +
+           ", which failed or did not run. See `dkron pipeline show " + job.name + "`.";
+  }
+  return "It did not run because " + std::string(reason_sentence(row.reason())) + ".";
+}
+
+bool is_uncertain(const LedgerEntry& entry) {
+  return !entry.is_backfill && !entry.has_run() && state::may_have_run(entry.row.reason());
+}
+
+// Of a queued or recalled run, only the group has the time of the launch.
+Duration lateness_of(const LedgerRow& row) {
+  const Instant launched_at =
+      row.has_recorded_at() && row.blocked_by() == 0 && row.reason() != LedgerRow::QUEUED
+          ? model::get_time(row.recorded_at())
+          : Instant::from_unix_nanos(row.group());
+  const Duration delay =
+      launched_at + Duration(row.wait().length_ns()) - model::get_time(row.first());
+  return std::chrono::floor<milliseconds>(std::max(delay, Duration(0)));
+}
+
+void hide_blocker(const auth::Principal& caller, LedgerRow* row) {
+  if (!row->blocked_by_job().empty() &&
+      !auth::may(caller, auth::Capability::Read, row->blocked_by_job()))
+    row->set_blocked_by_job("(hidden)");
+}
+
+}  // namespace dkron::api
