@@ -18,7 +18,7 @@ const stored = (name: string) => server.call('GET', `/v1/jobs/${name}`);
 test('a blocked job leads to its pipeline run, which resumes from the failed step', async () => {
   const seen = await open('/', { colorScheme: 'dark' });
   const { page } = seen;
-  await page.getByRole('heading', { name: '3 jobs need attention' }).waitFor();
+  await page.getByRole('heading', { name: '4 jobs need attention' }).waitFor();
   await page.locator('.troubles').getByRole('link', { name: 'publish' }).click();
   const steps = page.getByRole('group', { name: 'Steps' });
   await steps.getByText('blocked by right').waitFor();
@@ -26,8 +26,10 @@ test('a blocked job leads to its pipeline run, which resumes from the failed ste
   await page.getByText('batch=<b>7</b>').waitFor();
   await checkLook(page, 'pipeline-blocked');
   await server.set('right', 'true', after('extract'));
-  await page.getByRole('button', { name: 'Resume from the failed step' }).click();
-  await expect.poll(() => page.getByRole('dialog').getByRole('listitem').allInnerTexts()).toEqual(['right']);
+  await page.locator('.card').getByRole('button', { name: 'Resume the pipeline run' }).click();
+  await expect
+    .poll(() => page.getByLabel('Steps that start').getByRole('listitem').allInnerTexts())
+    .toEqual(['right']);
   await page.getByRole('button', { name: 'Resume', exact: true }).click();
   await page
     .getByRole('row', { name: /^publish/ })

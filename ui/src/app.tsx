@@ -13,6 +13,7 @@ import { later, updateTitle } from './parts/later';
 import { Overlays } from './parts/overlay';
 import { Palette } from './parts/palette';
 import { ResumeDialog } from './parts/resume-dialog';
+import { ResumeRunDialogs } from './parts/resume-run';
 import { RunDialogs } from './parts/run-dialog';
 import { usePage, useScrollMemory } from './lib/scroll';
 import { BusyPage } from './pages/busy';
@@ -25,6 +26,7 @@ import { ViewMenu } from './parts/view-menu';
 const CalendarsPage = later(() => import('./pages/calendars'));
 const ClusterPage = later(() => import('./pages/cluster'));
 const EditPage = later(async () => ({ default: (await import('./pages/edit')).EditPage }));
+const PipelinesPage = later(() => import('./pages/pipelines'));
 const PoolsPage = later(() => import('./pages/pools'));
 const RunsPage = later(() => import('./pages/runs'));
 const SecurityPage = later(() => import('./pages/security'));
@@ -84,6 +86,7 @@ function Header({ openPalette }: { openPalette: () => void }) {
       <nav aria-label="Pages">
         <Place to="/" end icon="overview" text="Overview" />
         <Place to={lastJobsAddress()} icon="jobs" text="Jobs" />
+        <Place to="/pipelines" icon="pipeline" text="Pipelines" />
         <Place to="/runs" icon="runs" text="Runs" />
         <Place to="/busy" icon="busy" text="Running" count={running} />
         <Allowed to="GET /v1/members">
@@ -140,6 +143,7 @@ const Pages = () => (
     <Route path="/jobs/:name" element={<JobPage tab="settings" />} />
     <Route path="/jobs/:name/show" element={<JobPage tab="" />} />
     <Route path="/jobs/:name/show/:tab" element={<JobPage />} />
+    <Route path="/pipelines" element={<PipelinesPage />} />
     <Route path="/runs" element={<RunsPage />} />
     <Route path="/busy" element={<BusyPage />} />
     <Route path="/cluster" element={<ClusterPage />} />
@@ -207,6 +211,7 @@ function SignedIn() {
       {hasPalette && <Palette onClose={() => setPalette(false)} />}
       <RunDialogs />
       <ResumeDialog />
+      <ResumeRunDialogs />
     </>
   );
 }

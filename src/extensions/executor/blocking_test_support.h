@@ -42,7 +42,7 @@ class TestRun {
   }
   void cancel() { run_->cancel("by a test"); }
   std::string output() const { return testing_support::content_of(directory_.path() / "output"); }
-  std::string output(process::Stream stream) const {
+  std::string output(process::StreamKind stream) const {
     return testing_support::content_of(process::stream_path(directory_.path() / "output", stream));
   }
 

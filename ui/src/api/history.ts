@@ -44,9 +44,11 @@ export const useRuns = (filter: Record<string, string>, length: number, end?: nu
 export const pipelinePath = (job: string, id: string) =>
   jobPath(job, `/pipeline-runs/${encodeURIComponent(id)}`);
 
-export const usePipelineRuns = (job: string) =>
+/** With the key "resumable", it is not read again whenever some other job runs. */
+export const usePipelineRuns = (job: string, key: 'pipelines' | 'resumable' = 'pipelines', enabled = true) =>
   useQuery({
-    queryKey: ['pipelines', job],
+    queryKey: [key, job],
+    enabled,
     queryFn: ({ signal }) => get<PipelineRun[]>(jobPath(job, '/pipeline-runs?limit=30'), signal),
   });
 

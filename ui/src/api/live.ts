@@ -74,7 +74,7 @@ export function staleKeys(kind: string, event: { name?: string; job_name?: strin
   const name = event.job_name ?? event.name ?? '';
   switch (kind) {
     case 'job':
-      return [['jobs'], ['job', name]];
+      return [['jobs'], ['job', name], ['resumable', name]];
     case 'run_waiting':
       return [['slots'], ['recent-runs'], ['ledger', name]];
     case 'run_started':
@@ -89,10 +89,13 @@ export function staleKeys(kind: string, event: { name?: string; job_name?: strin
         ['ledger', name],
         ['stats'],
         ['pipelines'],
+        ['resumable', name],
         ['slots'],
       ];
     case 'run_skipped':
-      return [['jobs'], ['job', name], ['ledger', name], ['pipelines']];
+      return [['jobs'], ['job', name], ['ledger', name], ['pipelines'], ['resumable', name]];
+    case 'pipeline':
+      return [['jobs'], ['job'], ['pipelines'], ['resumable']];
     case 'run_too_long':
       return []; // The run goes on.
     case 'pause':
@@ -137,7 +140,17 @@ class Refresher {
 }
 
 const TOLD = ['run_finished', 'run_skipped', 'run_too_long'];
-const KINDS = ['job', 'run_waiting', 'run_started', ...TOLD, 'pause', 'leader', 'member', 'reset'];
+const KINDS = [
+  'job',
+  'run_waiting',
+  'run_started',
+  ...TOLD,
+  'pipeline',
+  'pause',
+  'leader',
+  'member',
+  'reset',
+];
 
 const mayListen = () => session.get().status === 'in' && mayCall('GET /v1/events');
 

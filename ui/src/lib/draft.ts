@@ -24,6 +24,8 @@ const COMPUTED = [
   'disabled_reason',
   'success_overdue',
   'blocked_by',
+  'failed_pipeline_run',
+  'failed_pipeline_step',
   'held_by',
   'held_reason',
   'held_since',

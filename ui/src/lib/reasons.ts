@@ -15,8 +15,14 @@ const REASONS: Record<string, Reason> = {
   },
   queued: {
     title: 'Queued after another run',
-    text: 'The run starts when the earlier one has finished.',
+    text: 'The run starts when the earlier run or pipeline run has finished.',
   },
+  'max active runs': {
+    title: 'Too many runs were unfinished',
+    text: 'The job was at its limit of active runs.',
+  },
+  'pipeline cancelled': { title: 'The pipeline run was canceled', text: 'This step had not started yet.' },
+  deleted: { title: 'The job was deleted', text: 'This step had not started yet.' },
   disabled: { title: 'The job was disabled', text: 'Enable the job to resume scheduled runs.' },
   held: { title: 'The job was on hold', text: 'Scheduled times are skipped during a hold.' },
   blocked: { title: 'Blocked by an earlier step', text: 'A job above it in the pipeline did not succeed.' },
@@ -113,6 +119,8 @@ export function explainRow(row: LedgerRow): Reason {
   if (row.outcome === 'backfilled') return { title: 'Launched by a backfill', text: '' };
   if (row.outcome === 'waiting' && row.reason === 'overload')
     return { title: 'Waiting for its turn', text: 'More jobs are due than the cluster can launch at once.' };
+  if (row.outcome === 'waiting' && row.reason === 'max active runs')
+    return { title: 'Waiting for an earlier run', text: 'The job is at its limit of active runs.' };
   if (row.outcome === 'waiting')
     return {
       title: 'Waiting for a node',

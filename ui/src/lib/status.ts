@@ -6,6 +6,7 @@ export type State =
   | 'success'
   | 'failed'
   | 'partial'
+  | 'incomplete'
   | 'lost'
   | 'missed'
   | 'uncertain'
@@ -28,6 +29,7 @@ export const STATE_NAMES: Record<State, string> = {
   success: 'Success',
   failed: 'Failed',
   partial: 'Partially failed',
+  incomplete: 'Pipeline failed',
   lost: 'Lost',
   missed: 'Missed',
   uncertain: 'May have run',
@@ -100,6 +102,7 @@ export function jobState(job: Job, facts: Facts): State {
     return last === 'lost' || last === 'cancelled' ? last : 'failed';
   }
   if (job.status === 'partially_failed') return 'partial';
+  if (job.failed_pipeline_run) return 'incomplete';
   if (job.blocked_by) return 'blocked';
   if (job.success_overdue) return 'overdue';
   if (hasMissed(job)) return 'missed';

@@ -6,6 +6,7 @@ import type { State } from './status';
 export const ATTENTION: [string, State][] = [
   ['auto_disabled', 'stopped'],
   ['failing', 'failed'],
+  ['pipeline_failed', 'incomplete'],
   ['blocked', 'blocked'],
   ['overdue', 'overdue'],
   ['missed', 'missed'],

@@ -8,6 +8,7 @@ import { useBusy, useJob } from '../api/queries';
 import type { Job } from '../api/types';
 import { namesRun } from '../lib/addresses';
 import { respectText, schedulesOf } from '../lib/draft';
+import { isInPipeline, isStep } from '../lib/pipeline';
 import type { Capability } from '../lib/routes';
 import { describeSchedules, parentsOf } from '../lib/words';
 import { useActions } from '../parts/actions';
@@ -15,6 +16,7 @@ import { Icon, type IconName, StateBadge } from '../parts/icon';
 import { later } from '../parts/later';
 import { Menu, type MenuItem } from '../parts/overlay';
 import { jobAddress } from '../parts/palette';
+import { ResumeButton, useStoppedRun } from '../parts/resume-run';
 import { askRun, hasInputs, useStart } from '../parts/run-dialog';
 import { WriteButton } from '../parts/write-button';
 import { HoldNotice } from './job/now';
@@ -46,6 +48,7 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   const start = useStart();
   const may = useMayOnJob(job.name);
   const navigate = useNavigate();
+  const stopped = useStoppedRun(job);
   const [isHolding, setHolding] = useState(false);
   const remove = async () => {
     if (await actions.remove(job.name)) navigate('/jobs');
@@ -69,7 +72,7 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
       ? []
       : [
           item('trigger', 'play', 'Run with inputs …', () => askRun(job)),
-          ...(respectText(job)
+          ...(respectText(job) && !isStep(job)
             ? [
                 item(
                   'trigger',
@@ -90,14 +93,15 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   ];
   return (
     <div className="job-actions">
+      {stopped && <ResumeButton job={job.name} id={stopped} />}
       <WriteButton
         needs={['trigger', job.name]}
-        className="primary"
+        className={stopped ? '' : 'primary'}
         disabled={!!job.held_since}
         onClick={() => start(job)}
       >
         <Icon name="play" size={16} />
-        {hasInputs(job) ? 'Run …' : 'Run now'}
+        {hasInputs(job) || isStep(job) ? 'Run …' : 'Run now'}
       </WriteButton>
       <WriteButton
         needs={['toggle', job.name]}
@@ -158,8 +162,6 @@ function JobHead({ job }: { job: Job }) {
 
 /** A schedule that means certain hours of the day, and so a time zone. */
 const hasHours = (schedule: string) => /^\S+ +\S+ +\d/.test(schedule);
-
-const isInPipeline = (job: Job) => parentsOf(job).length > 0 || !!job.dependent_jobs?.length;
 
 export function JobPage({ tab: given }: { tab?: string }) {
   const { name = '', tab = given ?? '' } = useParams();

@@ -6,6 +6,7 @@ import { change, isKnown, jobPath } from '../api/client';
 import { mayOnJob } from '../api/permissions';
 import type { Job, RunInputs } from '../api/types';
 import { groupAddress } from '../lib/addresses';
+import { isStep } from '../lib/pipeline';
 import { makeStore } from '../lib/store';
 import { ask, tell } from './overlay';
 
@@ -76,12 +77,18 @@ export function useActions() {
         `${name} is ${disabled ? 'disabled' : 'enabled'}.`,
         `${name} was not changed:`,
       ),
-    release: (name: string) =>
-      attempt(
-        () => change('DELETE', jobPath(name, '/hold')),
-        `${name} was released.`,
-        `${name} was not released:`,
-      ),
+    release: async (job: Job) => {
+      const isReleased = await attempt(
+        () => change('DELETE', jobPath(job.name, '/hold')),
+        `${job.name} was released.`,
+        `${job.name} was not released:`,
+      );
+      if (!isReleased || !isStep(job)) return;
+      await import('../pages/pipelines/held-runs')
+        .then(({ offerHeldRuns }) => offerHeldRuns(job.name))
+        .catch((error) => tell(`Could not list the runs that the hold stopped: ${messageOf(error)}`, true));
+      void client.invalidateQueries();
+    },
     remove: (name: string) =>
       confirmed(
         `Delete ${name}?`,

@@ -5,6 +5,7 @@ const PATHS = {
   overview: 'M3 12h4l3-8 4 16 3-8h4',
   jobs: 'M8 6h13M8 12h13M8 18h13M3.5 6h.01M3.5 12h.01M3.5 18h.01',
   runs: 'M3 6h9M9 12h12M5 18h9',
+  pipeline: 'M3 9h6v6H3ZM15 3h6v6h-6ZM15 15h6v6h-6ZM9 12h3M15 6h-3v12h3',
   busy: 'M12 3a9 9 0 1 0 9 9M12 7v5l3 2',
   cluster:
     'M12 8a2.5 2.5 0 1 0 0-5 2.5 2.5 0 0 0 0 5ZM5 21a2.5 2.5 0 1 0 0-5 2.5 2.5 0 0 0 0 5ZM19 21a2.5 2.5 0 1 0 0-5 2.5 2.5 0 0 0 0 5ZM12 8v4M6.5 16.5 12 12l5.5 4.5',
@@ -50,6 +51,7 @@ const SHAPES: Record<State, string> = {
   success: 'M4.8 8.3l2.2 2.2 4.2-4.7',
   failed: 'M5.4 5.4l5.2 5.2M10.6 5.4l-5.2 5.2',
   partial: 'M8 4.2v4.6M8 11.5h.01',
+  incomplete: 'M4.5 8h4M11 5v6',
   lost: QUESTION_MARK,
   uncertain: QUESTION_MARK,
   missed: 'M5 5l3 3-3 3M8.3 5l3 3-3 3',

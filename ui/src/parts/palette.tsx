@@ -61,6 +61,7 @@ function useCommands(): Entry[] {
     mayCall('GET /v1/members') && go('cluster', 'Cluster', '/cluster'),
     go('settings', 'Settings', '/settings'),
     mayCall('POST /v1/jobs') && go('plus', 'New job', '/jobs/create'),
+    go('pipeline', 'Pipelines', '/pipelines'),
     mayCall('GET /v1/waiting') && go('busy', 'Pools', '/pools'),
     mayCall('GET /v1/calendars') && go('calendar', 'Calendars', '/calendars'),
     entry('settings', 'Dark theme', 'Action', () => setPreferences({ theme: 'dark' })),

@@ -1,20 +1,24 @@
 // A run by hand with what it is given: the inputs that the job declares, or else anything.
 import { useState } from 'react';
+import { useMayOnJob } from '../api/permissions';
 import type { Job, RunInputs } from '../api/types';
 import { respectText } from '../lib/draft';
 import { declaredInputs, firstValues, givenInputs, missingInputs } from '../lib/inputs';
 import { useKept } from '../lib/kept';
 import { payloadLabel } from '../lib/payload';
+import { isStep } from '../lib/pipeline';
 import { makeStore } from '../lib/store';
 import { useActions } from './actions';
 import { PairsField, Select, Switch, TextField } from './fields';
 import { Icon } from './icon';
 import { Dialog } from './overlay';
+import { askResume, useStoppedRun } from './resume-run';
 import { WriteButton } from './write-button';
 
 interface Asked {
   job: Job;
   earlier?: RunInputs; // The fields begin with these.
+  isPlain?: boolean; // It offers no inputs that the job does not declare.
 }
 const asked = makeStore<Asked | null>(null);
 
@@ -22,10 +26,11 @@ export const askRun = (job: Job, earlier?: RunInputs) => asked.set({ job, earlie
 
 export const hasInputs = (job?: Job) => !!job && declaredInputs(job).length > 0;
 
-/** Starts a run, or asks first for what the job takes. */
+/** Starts a run, or first asks for its inputs or warns about a step. */
 export function useStart() {
   const actions = useActions();
-  return (job: Job) => (hasInputs(job) ? askRun(job) : void actions.run(job.name));
+  return (job: Job) =>
+    hasInputs(job) || isStep(job) ? asked.set({ job, isPlain: true }) : void actions.run(job.name);
 }
 
 interface PartProps {
@@ -93,8 +98,10 @@ function Declared(props: PartProps & { job: Job; missing: string[]; first?: stri
   });
 }
 
-function RunDialog({ job, earlier, onClose }: Asked & { onClose: () => void }) {
+function RunDialog({ job, earlier, isPlain, onClose }: Asked & { onClose: () => void }) {
   const actions = useActions();
+  const stopped = useStoppedRun(job);
+  const resumed = useMayOnJob(job.name)('run') && isStep(job) && stopped;
   const isDeclared = hasInputs(job);
   const [given, setGiven, forgetGiven] = useKept<RunInputs>(
     `run.${job.name}.${JSON.stringify(earlier ?? '')}`,
@@ -116,18 +123,27 @@ function RunDialog({ job, earlier, onClose }: Asked & { onClose: () => void }) {
     const inputs = isDeclared
       ? { env: givenInputs(job, given.env ?? {}) }
       : { env: given.env, args: args?.length ? args : undefined, payload: given.payload || undefined };
-    if (!(await actions.run(job.name, inputs, respects))) return;
+    if (!(await actions.run(job.name, isPlain && !isDeclared ? undefined : inputs, respects))) return;
     forgetGiven();
     onClose();
   };
   return (
-    <Dialog title={`Run ${job.name}${isDeclared ? '' : ' with inputs'}`} onClose={onClose}>
+    <Dialog title={`Run ${job.name}${isDeclared || isPlain ? '' : ' with inputs'}`} onClose={onClose}>
       <form onSubmit={(event) => void start(event)} noValidate>
         <div className="dialog-body form">
+          {isStep(job) && (
+            <p className="notice warning wide" role="alert">
+              <span>
+                <strong>This job is a step of a pipeline.</strong> A manual run gets no values from the steps
+                above it, so its <code>DKRON_VALUE_</code> variables are empty. It does not continue a
+                pipeline run.
+              </span>
+            </p>
+          )}
           {isDeclared ? (
             <Declared job={job} given={given} put={put} missing={missing} first={first} />
           ) : (
-            <Free given={given} put={put} executor={job.executor} />
+            !isPlain && <Free given={given} put={put} executor={job.executor} />
           )}
           {respectText(job) && (
             <Switch
@@ -142,10 +158,25 @@ function RunDialog({ job, earlier, onClose }: Asked & { onClose: () => void }) {
           <button type="button" onClick={onClose}>
             Back
           </button>
-          <WriteButton type="submit" className="primary" data-focus={(isDeclared && !first) || undefined}>
+          <WriteButton
+            type="submit"
+            className={isStep(job) ? '' : 'primary'}
+            data-focus={(isDeclared && !first && !isStep(job)) || undefined}
+          >
             <Icon name="play" size={16} />
-            Run
+            {isStep(job) ? 'Run anyway' : 'Run'}
           </WriteButton>
+          {resumed && (
+            <WriteButton
+              className="primary"
+              onClick={() => {
+                onClose();
+                askResume({ job: job.name, id: resumed });
+              }}
+            >
+              Resume …
+            </WriteButton>
+          )}
         </footer>
       </form>
     </Dialog>

@@ -62,8 +62,8 @@ TEST_F(DockerRunTest, each_stream_is_also_kept_by_itself) {
   TestRun container(loop_, *executor, {{"image", "registry.test/app"}});
   ASSERT_TRUE(container.wait().success);
   EXPECT_EQ(container.output(), "[1,\nlog\n2]\n");
-  EXPECT_EQ(container.output(process::Stream::Output), "[1,\n2]\n");
-  EXPECT_EQ(container.output(process::Stream::Errors), "log\n");
+  EXPECT_EQ(container.output(process::StreamKind::Output), "[1,\n2]\n");
+  EXPECT_EQ(container.output(process::StreamKind::Errors), "log\n");
 }
 
 TEST_F(DockerRunTest, a_container_that_is_stopped_from_outside_has_failed_whatever_its_exit_code) {

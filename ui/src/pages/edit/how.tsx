@@ -2,6 +2,7 @@
 import { usePools } from '../../api/pools';
 import { useState } from 'react';
 import { CONCURRENCY, countsOthers, type Draft, listOf, type Put, withConcurrency } from '../../lib/draft';
+import { parentsOf } from '../../lib/words';
 import { DurationField, More, Select, Switch, TextField, WordsField } from '../../parts/fields';
 
 interface Props {
@@ -177,6 +178,17 @@ export function How({ draft, put }: Props) {
             hint="Jobs with the same key exclude each other."
           />
         </>
+      )}
+      {(parentsOf(draft).length === 0 || !!draft.max_active_runs) && (
+        <TextField
+          label="Maximum active runs"
+          type="number"
+          value={String(draft.max_active_runs || '')}
+          placeholder="No limit"
+          onChange={(text) => put({ max_active_runs: number(text) || undefined })}
+          hint={`A run is active until its whole pipeline has finished. A further time is ${draft.concurrency === 'queue' ? 'queued' : 'skipped'}.`}
+          error={parentsOf(draft).length > 0 ? 'Only a job without a parent can have this limit.' : ''}
+        />
       )}
       <AfterFailures draft={draft} put={put} />
       <Switch

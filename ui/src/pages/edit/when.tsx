@@ -59,7 +59,12 @@ function Parents({ draft, put }: Props) {
           ['success', 'Succeeds'],
           ['failure', 'Fails'],
           ['always', 'Finishes with any result'],
+          ['finally', 'Finishes, is blocked or is canceled (finally)'],
         ]}
+        hint={
+          draft.on_parent === 'always' &&
+          'It does not run if the parent is blocked. For a cleanup, choose “finally”.'
+        }
       />
       {names.filter(Boolean).length > 1 && (
         <Select

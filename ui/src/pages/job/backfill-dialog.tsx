@@ -2,8 +2,10 @@
 import { useEffect, useState } from 'react';
 import { useQuery } from '@tanstack/react-query';
 import { change, jobPath, post } from '../../api/client';
+import { usePipelineRuns } from '../../api/history';
 import type { BackfillPlan, Job, LedgerRow } from '../../api/types';
 import { countOf } from '../../lib/count';
+import { isHidden } from '../../lib/pipeline';
 import { useZone } from '../../lib/preferences';
 import { formatTime, inputIn, instantIn, localZone, withZone } from '../../lib/time';
 import { useActions } from '../../parts/actions';
@@ -62,6 +64,8 @@ export default function BackfillDialog({ job, row, onClose }: Props) {
   const [to, toField] = useTime(zone, row?.until ?? new Date(end).toISOString());
   const [missedOnly, setMissedOnly] = useState(!row?.may_have_run);
   const [withDependents, setWithDependents] = useState(false);
+  const [fromStep, setFromStep] = useState('');
+  const steps = usePipelineRuns(job.name, 'resumable', withDependents).data?.[0]?.steps.slice(1);
   const [parallel, setParallel] = useState('1');
   const [isStarting, setStarting] = useState(false);
   const isParallelValid = /^[1-9]\d*$/.test(parallel) && Number(parallel) <= MAX_PARALLEL;
@@ -73,6 +77,7 @@ export default function BackfillDialog({ job, row, onClose }: Props) {
           missed_only: missedOnly,
           parallel: Number(parallel),
           include_dependents: withDependents || undefined,
+          from_step: (withDependents && fromStep) || undefined,
         }
       : null;
   const { plan, error } = usePlan(job.name, request);
@@ -122,6 +127,21 @@ export default function BackfillDialog({ job, row, onClose }: Props) {
               value={withDependents}
               onChange={setWithDependents}
               hint="Also runs the jobs below this one, for each time."
+            />
+          )}
+          {withDependents && (
+            <TextField
+              label="Start at step"
+              mono
+              value={fromStep}
+              options={
+                steps?.map((step) => step.job).filter((name) => !isHidden(name)) ?? job.dependent_jobs ?? []
+              }
+              onChange={(name) => {
+                setFromStep(name);
+                if (name) setMissedOnly(false);
+              }}
+              hint="Optional. Runs only this step and those below it."
             />
           )}
           <div className="wide" role="status">

@@ -81,6 +81,14 @@ export function Alerts({ job }: { job: Job }) {
           </span>
         </p>
       )}
+      {job.failed_pipeline_run && (
+        <p className="notice error">
+          <span>
+            <strong>The pipeline failed at {job.failed_pipeline_step}.</strong>
+          </span>
+          <Link to={pipelineAddress(job.name, job.failed_pipeline_run)}>Open the pipeline run</Link>
+        </p>
+      )}
       {job.blocked_by && (
         <p className="notice warning">
           <span>
@@ -117,7 +125,7 @@ export function HoldNotice({ job }: { job: Job }) {
         )}
         : {job.held_reason}
       </span>
-      <WriteButton needs={['toggle', job.name]} className="small" onClick={() => void release(job.name)}>
+      <WriteButton needs={['toggle', job.name]} className="small" onClick={() => void release(job)}>
         Release
       </WriteButton>
     </p>

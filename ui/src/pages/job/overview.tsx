@@ -193,6 +193,7 @@ function Facts({ job }: { job: Job }) {
           {CONCURRENCY.find(([policy]) => policy === (job.concurrency || 'allow'))?.[1]}
           {job.concurrency_scope === 'node' && ' (per node)'}
         </Fact>
+        {!!job.max_active_runs && <Fact name="Active runs">at most {job.max_active_runs}</Fact>}
         {job.concurrency_key && (
           <Fact name="Concurrency key">
             <code>{job.concurrency_key}</code>

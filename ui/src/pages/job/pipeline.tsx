@@ -1,6 +1,7 @@
 // The runs of the pipeline that a job belongs to: one as a graph, and the recent ones as a grid.
+import { useState } from 'react';
 import { Link, useSearchParams } from 'react-router-dom';
-import { change, post } from '../../api/client';
+import { change } from '../../api/client';
 import {
   pipelinePath,
   type PipelineRun,
@@ -8,50 +9,88 @@ import {
   usePipelineRun,
   usePipelineRuns,
 } from '../../api/history';
+import { useLedger } from '../../api/queries';
 import { groupAddress, pipelineAddress } from '../../lib/addresses';
 import { countOf } from '../../lib/count';
+import { isHidden, isUnsuccessful } from '../../lib/pipeline';
 import { useZone } from '../../lib/preferences';
+import { explainRow } from '../../lib/reasons';
 import { resultState, STATE_NAMES } from '../../lib/status';
 import { formatDuration, formatTime } from '../../lib/time';
-import { messageOf, useActions } from '../../parts/actions';
+import { useActions } from '../../parts/actions';
 import { Allowed } from '../../parts/allowed';
 import { Fact } from '../../parts/fact';
 import { Icon, StateBadge, StateIcon } from '../../parts/icon';
-import { ask, tell } from '../../parts/overlay';
 import { jobAddress } from '../../parts/palette';
-import { ShortList } from '../../parts/short-list';
+import { askResume, ResumeButton } from '../../parts/resume-run';
 import { Moment, Took, useNow } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
+import { MarkDialog, type MarkTarget } from '../pipelines/mark-dialog';
+import { Changes, Obstacles } from '../pipelines/run-notes';
 import { GraphView } from './graph';
 
-/** A job that the user may not read has a name such as "(hidden 1)". */
 const JobLink = ({ name }: { name: string }) =>
-  name.startsWith('(') ? name : <Link to={jobAddress(name)}>{name}</Link>;
+  isHidden(name) ? name : <Link to={jobAddress(name)}>{name}</Link>;
 
-function ResumeButton({ job, run }: { job: string; run: PipelineRun }) {
-  const { attempt } = useActions();
-  const path = `${pipelinePath(job, run.id)}/resume`;
-  const failed = 'The pipeline run was not resumed:';
-  const resume = async () => {
-    const { steps } = await post<{ steps: string[] }>(path, { dry_run: true });
-    const text = (
-      <div className="stack">
-        <p>These steps start again, followed by the steps that they blocked:</p>
-        <ShortList items={steps} className="names mono" />
-        <p className="soft">The scheduled time and the steps that succeeded are kept.</p>
-      </div>
+function CancelRunButton({ job, run }: { job: string; run: PipelineRun }) {
+  const { confirmed } = useActions();
+  const cancel = () =>
+    confirmed(
+      'Cancel this pipeline run?',
+      'Its running and waiting steps will be stopped, except “finally” steps. You can resume it later.',
+      'Cancel pipeline run',
+      () => change('POST', `${pipelinePath(job, run.id)}/cancel`),
+      'The pipeline run is being canceled.',
+      'The pipeline run was not canceled:',
     );
-    if (await ask({ title: 'Resume this pipeline run?', text, action: 'Resume' }))
-      await attempt(() => change('POST', path), 'The pipeline run was resumed.', failed);
-  };
   return (
-    <WriteButton
-      needs={['run', job]}
-      onClick={() => void resume().catch((error) => tell(`${failed} ${messageOf(error)}`, true))}
-    >
-      <Icon name="again" size={16} />
-      Resume from the failed step …
+    <WriteButton needs={['cancel', job]} className="danger-text" onClick={() => void cancel()}>
+      <Icon name="stop" size={14} />
+      Cancel …
     </WriteButton>
+  );
+}
+
+function StepActions({ job, id, step }: { job: string; id: string; step: Step }) {
+  // The dialog keeps its step if a newer run replaces this one on the page.
+  const [marked, setMarked] = useState<MarkTarget>();
+  const hasFailed = isUnsuccessful(step.outcome) && step.outcome !== 'blocked';
+  return (
+    <>
+      {!isHidden(step.job) && (hasFailed || step.outcome === 'success') && (
+        <div className="row">
+          {step.changed !== 'deleted' && (
+            <WriteButton needs={['run', step.job]} onClick={() => askResume({ job, id, from: step.job })}>
+              Resume from this step …
+            </WriteButton>
+          )}
+          {hasFailed && (
+            <WriteButton needs={['run', step.job]} onClick={() => setMarked({ job, id, step: step.job })}>
+              Mark as done …
+            </WriteButton>
+          )}
+        </div>
+      )}
+      {marked && <MarkDialog {...marked} onClose={() => setMarked(undefined)} />}
+    </>
+  );
+}
+
+/** A time for which the root did not start has no pipeline run, so the latest run would mislead. */
+function UnstartedRoot({ latest }: { latest: PipelineRun }) {
+  const row = useLedger(latest.job, 1, !isHidden(latest.job)).data?.rows[0];
+  if (!row || row.group || Date.parse(row.until) <= Date.parse(latest.scheduled_at ?? latest.started_at))
+    return null;
+  return (
+    <p className="notice warning">
+      <span>
+        <strong>
+          {latest.job} has no run for <Moment at={row.until} />.
+        </strong>{' '}
+        {explainRow(row).title}.
+      </span>
+      <Link to={jobAddress(latest.job, 'executions')}>Open its runs</Link>
+    </p>
   );
 }
 
@@ -63,6 +102,10 @@ function StepDetails({ step }: { step: Step }) {
         <JobLink name={step.job} />
       </Fact>
       <Fact name="Outcome">{step.text}</Fact>
+      {step.mark_reason && !step.text.includes(step.mark_reason) && (
+        <Fact name="Reason">{step.mark_reason}</Fact>
+      )}
+      {step.warning && <Fact name="Warning">{step.warning}</Fact>}
       {step.started_at && (
         <Fact name="Started">
           <Moment at={step.started_at} />
@@ -76,7 +119,7 @@ function StepDetails({ step }: { step: Step }) {
         </Allowed>
       )}
       {values.length > 0 && (
-        <Fact name="Values for its children">
+        <Fact name="Values for the steps below">
           <span className="tags verbatim">
             {values.map(([name, value]) => (
               <code key={name}>
@@ -98,6 +141,7 @@ function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepNam
   const chosen =
     steps.find((step) => step.job === stepName) ??
     steps.find((step) => step.outcome.endsWith('failed')) ??
+    steps.find((step) => isUnsuccessful(step.outcome)) ??
     steps.find((step) => step.job === job);
   return (
     <section className="card">
@@ -110,10 +154,16 @@ function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepNam
           <Took from={run.started_at} to={run.finished_at ?? undefined} />
           {run.resumes > 0 &&
             ` · resumed ${countOf(run.resumes, 'time', 'times')}${run.resumed_by && `, last by ${run.resumed_by}`}`}
+          {run.from_step && ` · from ${run.from_step}`}
+          {run.cancelled_by && ` · canceled by ${run.cancelled_by}`}
           {run.omitted_steps > 0 && ` · ${countOf(run.omitted_steps, 'step is', 'steps are')} not shown`}
         </span>
-        {run.can_resume && <ResumeButton job={job} run={run} />}
+        {run.can_cancel && <CancelRunButton job={job} run={run} />}
+        {run.can_resume && <ResumeButton job={job} id={run.id} />}
       </header>
+      {run.cause && <p className="soft">{run.cause}</p>}
+      <Obstacles run={run} />
+      <Changes run={run} />
       <GraphView
         label="Steps"
         focus={chosen?.job ?? ''}
@@ -135,6 +185,7 @@ function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepNam
               <span>{name}</span>
               <small>
                 {step.text}
+                {step.changed && ` · ${step.changed}`}
                 {step.started_at && (
                   <>
                     {' '}
@@ -147,6 +198,7 @@ function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepNam
         )}
       </GraphView>
       {chosen && <StepDetails step={chosen} />}
+      {chosen && <StepActions job={job} id={run.id} step={chosen} />}
     </section>
   );
 }
@@ -231,6 +283,7 @@ export default function Pipeline({ job }: { job: string }) {
         </p>
       )}
       {recent.data?.length === 0 && <p className="empty soft">This pipeline has no recorded runs yet.</p>}
+      {recent.data?.[0] && <UnstartedRoot latest={recent.data[0]} />}
       {one.data && <OneRun job={job} run={one.data} stepName={parameters.get('step')} />}
       {!!recent.data?.length && <Grid job={job} runs={recent.data} chosen={one.data?.id} />}
     </div>

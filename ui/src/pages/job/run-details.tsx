@@ -1,13 +1,16 @@
 // One execution: how it went, what it was given, what it wrote, and what can be done about it.
 import { Link } from 'react-router-dom';
+import { usePipelineRun } from '../../api/history';
 import type { Execution, Job, RunInputs } from '../../api/types';
 import { runAddress } from '../../lib/addresses';
+import { isInPipeline, isResumableAt } from '../../lib/pipeline';
 import { executionState, isRunning } from '../../lib/status';
 import { useIsGone } from '../../api/queries';
 import { useActions, useCanCancel, useCancelled } from '../../parts/actions';
 import { Fact } from '../../parts/fact';
 import { Icon, StateBadge } from '../../parts/icon';
 import { Output } from '../../parts/output';
+import { ResumeButton } from '../../parts/resume-run';
 import { askRun } from '../../parts/run-dialog';
 import { Moment, Took, When } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
@@ -68,11 +71,16 @@ function Given({ env = {}, args = [], payload }: RunInputs) {
 
 function Again({ job, execution }: { job: Job; execution: Execution }) {
   const actions = useActions();
+  const id = isInPipeline(job) ? (execution.root_group_id ?? execution.group_id) : '';
+  const { data: run, isPlaceholderData } = usePipelineRun(job.name, id);
   return (
     <div className="row">
+      {run && !isPlaceholderData && isResumableAt(run, job.name) && (
+        <ResumeButton job={job.name} id={run.id} />
+      )}
       <WriteButton
         needs={['run', job.name]}
-        title="Run the current job definition with the same inputs and scheduled time"
+        title="Run the current job definition with the same inputs, values and scheduled time"
         onClick={() => void actions.replay(job.name, execution.id)}
       >
         <Icon name="again" size={14} />

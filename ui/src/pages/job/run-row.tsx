@@ -3,6 +3,7 @@ import { Link } from 'react-router-dom';
 import type { Job } from '../../api/types';
 import { groupAddress, pipelineAddress } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';
+import { isInPipeline } from '../../lib/pipeline';
 import { explainRow } from '../../lib/reasons';
 import { describePlaces, type Entry, hasNode } from '../../lib/run-list';
 import type { Scale } from '../../lib/scale';
@@ -10,6 +11,7 @@ import { endOf, executionState, type Run, runDuration, startOf, STATE_NAMES } fr
 import { formatDuration } from '../../lib/time';
 import { Allowed } from '../../parts/allowed';
 import { StateIcon } from '../../parts/icon';
+import { ResumeIfStopped } from '../../parts/resume-run';
 import { Moment, When } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
 
@@ -81,6 +83,9 @@ export function RunRow({ job, entry, scale, now, onBackfill }: Props) {
     hasBars && describePlaces(run!),
     Object.values(run?.executions[0]!.inputs?.env ?? {}).join(', '),
   ];
+  const pipelineRun = run
+    ? (run.executions[0]!.root_group_id ?? run.group)
+    : row?.reason === 'blocked' && row.blocked_by;
   const blocker = row?.blocked_by_job || job.name;
   return (
     <li>
@@ -101,6 +106,7 @@ export function RunRow({ job, entry, scale, now, onBackfill }: Props) {
       <div className="two">
         <span>{STATE_NAMES[state]}</span>
         <small>{details.filter(Boolean).join(' · ')}</small>
+        {isInPipeline(job) && pipelineRun && <ResumeIfStopped job={job.name} id={pipelineRun} />}
       </div>
       {run && hasBars ? (
         <>

@@ -100,6 +100,8 @@ export const JobRow = memo(function JobRow({
           <span>{STATE_NAMES[state]}</span>
           {state === 'held' ? (
             <small>{job.held_reason}</small>
+          ) : state === 'incomplete' ? (
+            <small>at {job.failed_pipeline_step}</small>
           ) : job.blocked_by && !job.disabled ? (
             <small>
               {state !== 'blocked' && 'blocked '}by {job.blocked_by}

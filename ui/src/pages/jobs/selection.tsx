@@ -76,7 +76,14 @@ export function SelectionBar(props: {
       const what = plan.count === 1 ? 'this job' : `${formatCount(plan.count)} jobs`;
       const yes = await ask({
         title: `${text} ${what}?`,
-        text: <Question {...plan} />,
+        text: (
+          <>
+            <Question {...plan} />
+            {action === 'run' && (
+              <p className="note">A job that has a parent starts without the values of its pipeline.</p>
+            )}
+          </>
+        ),
         action: `${text} ${what}`,
         isDangerous: action === 'delete',
       });

@@ -16,6 +16,7 @@ import { ATTENTION, listTroubles } from '../../lib/troubles';
 import { Icon, StateIcon } from '../../parts/icon';
 import { later } from '../../parts/later';
 import { jobAddress } from '../../parts/palette';
+import { ResumeButton, useStoppedRun } from '../../parts/resume-run';
 import { useStart } from '../../parts/run-dialog';
 import { When } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
@@ -56,6 +57,7 @@ function LastWords({ run }: { run?: Execution }) {
 
 function Trouble({ job, now }: { job: Job; now: number }) {
   const start = useStart();
+  const stopped = useStoppedRun(job);
   const last = useExecutions(job.name, 2, 400).data?.rows.find((run) => !isRunning(run));
   // A job shows its own problem even if it is also late or on hold.
   const own = jobState({ ...job, next: '', held_since: undefined }, { now, last });
@@ -63,6 +65,7 @@ function Trouble({ job, now }: { job: Job; now: number }) {
   const causes: Partial<Record<State, [string, string, string | null | undefined]>> = {
     late: ['Late', 'due', job.next],
     missed: ['Missed a run', 'was due', job.last_missed],
+    incomplete: [`Pipeline failed at ${job.failed_pipeline_step}`, 'last run', job.last_success],
     blocked: [`Blocked by ${job.blocked_by}`, 'last success', job.last_success],
     overdue: [
       `No success within ${shortDuration(job.expect_success_within ?? '')}`,
@@ -71,12 +74,16 @@ function Trouble({ job, now }: { job: Job; now: number }) {
     ],
   };
   const [cause, event, time] = causes[state] ?? ['', '', job.last_error];
+  const isAboutPipeline = state === 'blocked' || state === 'incomplete';
   const runs = !cause && last ? runAddress(job.name, last.id) : jobAddress(job.name, 'executions');
   return (
     <li>
       <StateIcon state={state} />
       <div>
-        <Link to={state === 'blocked' ? pipelineAddress(job.name) : runs} className="name">
+        <Link
+          to={isAboutPipeline ? pipelineAddress(job.name, job.failed_pipeline_run ?? stopped) : runs}
+          className="name"
+        >
           {job.displayname || job.name}
         </Link>
         {job.disabled_reason && (
@@ -88,7 +95,8 @@ function Trouble({ job, now }: { job: Job; now: number }) {
       <span className="soft">
         {event} <When at={time} empty="never" />
       </span>
-      {state !== 'blocked' && !job.held_since && (
+      {stopped && <ResumeButton job={job.name} id={stopped} isSmall />}
+      {!stopped && !isAboutPipeline && !job.held_since && (
         <WriteButton
           needs={['trigger', job.name]}
           className="small"

@@ -10,6 +10,7 @@ import { Check, Choice, Switch } from '../../parts/fields';
 import { Dialog, tell } from '../../parts/overlay';
 import { Moment } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
+import { Note } from '../pipelines/run-notes';
 import { DismissTimes } from './dismiss-times';
 
 type Missed = ResponseOf<'listMissed'>;
@@ -27,6 +28,7 @@ const useMissed = (filter: Record<string, string>) =>
       while (all.next_cursor && all.jobs.length < JOB_LIMIT) {
         const page = await read({ cursor: all.next_cursor });
         all.jobs.push(...page.jobs);
+        (all.unfinished_pipelines ??= []).push(...(page.unfinished_pipelines ?? []));
         all.next_cursor = page.next_cursor;
       }
       return all;
@@ -105,6 +107,10 @@ export default function CatchUpDialog({
           )}
         </p>
         {data?.paused && <p className="note">Resume the scheduler before you catch up the pending times.</p>}
+        <Note
+          title="These pipelines started but failed, so resume them instead"
+          items={data?.unfinished_pipelines?.map(({ job }) => job)}
+        />
         {jobs.length > 0 && (
           <>
             <Choice

@@ -4,10 +4,12 @@ import { Link } from 'react-router-dom';
 import type { ListedRun } from '../../api/history';
 import { groupAddress, pipelineAddress } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';
+import { isUnsuccessful } from '../../lib/pipeline';
 import { reasonTitle } from '../../lib/reasons';
 import { resultState } from '../../lib/status';
 import { StateBadge } from '../../parts/icon';
 import { jobAddress } from '../../parts/palette';
+import { ResumeIfStopped } from '../../parts/resume-run';
 import { Moment, Took } from '../../parts/time';
 
 const PAGE = 50;
@@ -76,7 +78,8 @@ export function RunTable({ runs }: { runs: ListedRun[] }) {
                 {run.pipeline && (
                   <>
                     {' '}
-                    · <Link to={pipelineAddress(run.job, run.pipeline.id)}>Pipeline</Link>
+                    · <Link to={pipelineAddress(run.job, run.pipeline.id)}>Pipeline</Link>{' '}
+                    {isUnsuccessful(run.outcome) && <ResumeIfStopped job={run.job} id={run.pipeline.id} />}
                   </>
                 )}
               </td>

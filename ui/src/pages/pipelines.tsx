@@ -1,0 +1,135 @@
+// All pipelines of the view, with their latest runs.
+import { useState } from 'react';
+import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query';
+import { Link } from 'react-router-dom';
+import { get } from '../api/client';
+import type { Schemas } from '../api/types';
+import { useView } from '../api/view';
+import { pipelineAddress } from '../lib/addresses';
+import { useZone } from '../lib/preferences';
+import { STATE_NAMES } from '../lib/status';
+import { formatTime } from '../lib/time';
+import { describeSchedule } from '../lib/words';
+import { StateBadge, StateIcon } from '../parts/icon';
+import { ResumeButton } from '../parts/resume-run';
+import { Took, When } from '../parts/time';
+
+const usePipelines = (filter: Record<string, string>) =>
+  useInfiniteQuery({
+    queryKey: ['pipelines', filter],
+    queryFn: ({ pageParam: cursor, signal }) =>
+      get<Schemas['PipelinePage']>(
+        `v1/pipelines?${new URLSearchParams({ ...filter, ...(cursor && { cursor }) })}`,
+        signal,
+      ),
+    initialPageParam: '',
+    getNextPageParam: (page) => page.next_cursor,
+    placeholderData: keepPreviousData,
+  });
+
+function Row({ pipeline }: { pipeline: Schemas['Pipeline'] }) {
+  const {
+    job,
+    schedule,
+    runs,
+    active_runs: active,
+    max_active_runs: limit,
+    failed_pipeline_run: failed,
+  } = pipeline;
+  const zone = useZone();
+  const [latest] = runs;
+  const counts = Object.entries(latest?.counts ?? {}).flatMap(([outcome, count]) =>
+    count ? `${count} ${outcome.replace('_', ' ').replace('success', 'succeeded')}` : [],
+  );
+  return (
+    <li>
+      <div className="two">
+        <Link to={pipelineAddress(job)} className="name">
+          {job}
+        </Link>
+        <small>
+          {describeSchedule(schedule, job) || schedule}
+          {active > 0 && ` · ${active}${limit ? ` of ${limit}` : ''} active`}
+        </small>
+      </div>
+      <div className="two">
+        <StateBadge state={latest?.status ?? 'new'} />
+        {latest && (
+          <small>
+            <When at={latest.started_at} /> ·{' '}
+            <Took from={latest.started_at} to={latest.finished_at ?? undefined} />
+          </small>
+        )}
+      </div>
+      <small className="soft">
+        {latest?.cause || counts.join(', ')}{' '}
+        {failed && failed !== latest?.id && (
+          <Link to={pipelineAddress(job, failed)}>An earlier run failed</Link>
+        )}
+      </small>
+      <div className="latest-runs">
+        {runs.map((run) => {
+          const title = `${formatTime(run.scheduled_at ?? run.started_at, zone)}: ${STATE_NAMES[run.status]}`;
+          return (
+            <Link key={run.id} to={pipelineAddress(job, run.id)} title={title} aria-label={title}>
+              <StateIcon state={run.status} label={false} />
+            </Link>
+          );
+        })}
+      </div>
+      {failed && <ResumeButton job={job} id={failed} isSmall />}
+    </li>
+  );
+}
+
+export default function PipelinesPage() {
+  const [onlyProblems, setOnlyProblems] = useState(false);
+  const query = usePipelines({ ...useView(), ...(onlyProblems && { attention: 'any' }) });
+  const pipelines = query.data?.pages.flatMap((page) => page.pipelines);
+  return (
+    <div className="page">
+      <header className="page-head">
+        <h1 className="spring">Pipelines</h1>
+        <div className="segments" role="group" aria-label="Show">
+          {[false, true].map((isOn) => (
+            <button
+              key={String(isOn)}
+              type="button"
+              aria-pressed={onlyProblems === isOn}
+              onClick={() => setOnlyProblems(isOn)}
+            >
+              {isOn ? 'Problems' : 'All'}
+            </button>
+          ))}
+        </div>
+      </header>
+      {query.error && (
+        <p className="notice error" role="alert">
+          Could not load the pipelines: {query.error.message}
+        </p>
+      )}
+      {pipelines?.length === 0 && !query.hasNextPage ? (
+        <p className="empty soft">
+          {onlyProblems
+            ? 'No pipeline needs attention.'
+            : 'There are no pipelines. To create one, give a job a parent.'}
+        </p>
+      ) : (
+        pipelines && (
+          <section className="card">
+            <ul className="pipelines" aria-label="Pipelines">
+              {pipelines.map((pipeline) => (
+                <Row key={pipeline.job} pipeline={pipeline} />
+              ))}
+            </ul>
+            {query.hasNextPage && (
+              <button type="button" className="small" onClick={() => void query.fetchNextPage()}>
+                Show more
+              </button>
+            )}
+          </section>
+        )
+      )}
+    </div>
+  );
+}
