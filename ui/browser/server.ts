@@ -22,7 +22,7 @@ export class Server {
   /** Sent with `call`. */
   token = '';
   private process?: ChildProcess;
-  private readonly directory = mkdtempSync(join(tmpdir(), 'dkron-ui-'));
+  readonly directory = mkdtempSync(join(tmpdir(), 'dkron-ui-'));
   private ip = '';
   private port = 0;
 

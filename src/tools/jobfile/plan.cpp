@@ -316,10 +316,12 @@ void Planner::check_pipelines() {
     return std::nullopt;
   };
   for (const auto& [name, step] : steps_) {
-    const auto warning = !step.after->is_child() && children.contains(name)
-                             ? model::find_size_warning(name, list_children)
-                             : model::find_blocking_warning(*step.after, find);
-    if (warning) report(&plan_.warnings, *defined_[name], *warning);
+    if (const auto warning = model::find_blocking_warning(*step.after, find))
+      report(&plan_.warnings, *defined_[name], *warning);
+    if (step.after->is_child() || !children.contains(name)) continue;
+    // A server gets the root before its new steps, so it cannot give this warning.
+    if (const auto warning = model::find_size_warning(name, list_children))
+      report(step.may_exist ? &plan_.warnings : &plan_.file_warnings, *defined_[name], *warning);
   }
 }
 

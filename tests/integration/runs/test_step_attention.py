@@ -35,8 +35,8 @@ class Steps(ServerTest):
         file = self.node.directory / "jobs.json"
         file.write_text(json.dumps(jobs))
         for text in (run_dkron("job", "validate", "-f", file).stderr, self.dkron("job", "apply", "-f", file)):
-            self.assertRegex(text, 'job return: .*can be blocked.*above train.*"finally"')
-            self.assertRegex(text, "job rent: at max_active_runs, a further time is skipped")
+            self.assertRegex(text, 'job return.*\n?.*can be blocked.*above train.*"finally"')
+            self.assertRegex(text, "job rent.*\n?.*at max_active_runs, a further time is skipped")
         self.assertIn("can be blocked", self.node.call("POST", "/v1/jobs", jobs[2]).headers["X-Dkron-Warning"])
         self.assertIn("can be blocked", self.node.call("POST", "/v1/dry-run/jobs", jobs[2]).text)
 
@@ -47,6 +47,12 @@ class Steps(ServerTest):
         exported.write_text(self.dkron("job", "export"))
         self.assertRegex(exported.read_text(), "(?s)max_active_runs: 2.*on_parent: finally")
         self.dkron("job", "diff", "-f", exported)
+
+    def test_a_file_with_too_many_steps_gets_a_warning(self):
+        file = self.node.directory / "jobs.json"
+        file.write_text(json.dumps([shell_job("0", schedule="@manually"),
+                                    *(shell_job(str(i + 1), parent_job=str(i)) for i in range(5000))]))
+        self.assertIn("job 0: its pipeline has more than 5000 steps", run_dkron("job", "validate", "-f", file).stderr)
 
     def test_a_skipped_last_step_needs_attention_until_it_is_resumed(self):
         self.add_chain(1)
