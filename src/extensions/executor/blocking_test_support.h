@@ -11,7 +11,7 @@
 
 #include "extensions/executor/executor.h"
 #include "lib/net/test_support.h"
-#include "lib/process/streams.h"
+#include "lib/process/output_file.h"
 #include "lib/process/test_support.h"
 
 namespace dkron::executor {

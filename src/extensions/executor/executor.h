@@ -64,7 +64,7 @@ struct RunContext {
   // adopt(), and if the leader is too old to send it.
   std::uint32_t target_number = 0;
   model::PipelineContextPtr pipeline{};  // Null outside of pipelines.
-  // An executor that can tell the streams apart also writes the files of process/streams.h.
+  // An executor that can tell the streams apart also writes the files of process::stream_path().
   bool keeps_streams = false;
 };
 

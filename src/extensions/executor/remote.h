@@ -28,7 +28,7 @@
 #include "extensions/executor/executor.h"
 #include "lib/base/task_loop.h"
 #include "lib/cloud/throttling.h"
-#include "lib/process/streams.h"
+#include "lib/process/output_file.h"
 
 namespace dkron::executor {
 

@@ -18,7 +18,6 @@
 #include "lib/base/assert.h"
 #include "lib/base/try.h"
 #include "lib/process/output_file.h"
-#include "lib/process/streams.h"
 
 namespace dkron::process {
 namespace {

@@ -93,6 +93,10 @@ void OutputFile::rewrite_end() {
   store(tail);
 }
 
+Path stream_path(const Path& output_path, StreamKind stream) {
+  return output_path.string() + (stream == StreamKind::Output ? ".stdout" : ".stderr");
+}
+
 bool has_gap(const Path& output_path) {
   struct stat status {};
   return ::stat(output_path.c_str(), &status) == 0 && (status.st_mode & kGapMark) != 0;

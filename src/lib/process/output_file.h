@@ -6,6 +6,7 @@
 // true. Blocking; used by one thread at a time.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -49,5 +50,11 @@ class OutputFile {
   std::uint64_t end_ = 0;
   bool has_gap_ = false;
 };
+
+enum class StreamKind { Output, Errors };
+inline constexpr std::array kStreams{StreamKind::Output, StreamKind::Errors};
+
+// The OutputFile that holds only this stream. A run has these only if its output is parsed.
+Path stream_path(const Path& output_path, StreamKind stream);
 
 }  // namespace dkron::process

@@ -6,7 +6,7 @@
 #include "domain/model/values.h"
 #include "lib/base/try.h"
 #include "lib/process/masker.h"
-#include "lib/process/streams.h"
+#include "lib/process/output_file.h"
 
 namespace dkron::node {
 namespace {

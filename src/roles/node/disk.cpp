@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "lib/base/checksum.h"
-#include "lib/process/streams.h"
+#include "lib/process/output_file.h"
 #include "lib/process/values_file.h"
 #include "roles/node/spool_keeper.h"
 

@@ -85,6 +85,16 @@ class Steps(ServerTest):
         self.dkron("job", "backfill", "root", "--from", time, "--to", time, "--include-dependents")
         self.wait_explained("success")
 
+    def test_a_disabled_root_blocks_only_the_times_of_its_schedule(self):
+        self.add_chain(1)
+        self.node.set_job("root", schedule="@every 1s")
+        self.node.wait_finished("last")
+        self.dkron("job", "disable", "root")
+        self.assertIn("blocked by root", self.wait_explained("was disabled"))
+        self.node.set_job("root", disabled=True)
+        self.node.run("root")
+        self.wait_explained("success")
+
     def test_a_root_at_its_limit_is_queued_and_then_skipped(self):
         self.add_chain(1, "sleep 60")
         self.node.set_job("root", schedule="@every 1s", max_active_runs=1, concurrency="queue")

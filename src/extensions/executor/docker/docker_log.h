@@ -13,7 +13,7 @@
 
 #include "extensions/executor/timestamped_log.h"
 #include "lib/base/error.h"
-#include "lib/process/streams.h"
+#include "lib/process/output_file.h"
 
 namespace dkron::executor {
 
