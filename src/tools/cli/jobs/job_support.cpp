@@ -73,9 +73,11 @@ std::string job_attention(const json::object& job) {
   std::vector<std::string> reasons;
   const bool is_enabled = !is_true(job, "disabled");
   if (job.contains("disabled_reason")) reasons.emplace_back("auto-disabled");
-  if (is_enabled && text_of(job, "status").ends_with("failed")) reasons.emplace_back("failing");
-  if (is_enabled && job.contains("failed_pipeline_run"))
-    reasons.push_back("pipeline failed at " + text_of(job, "failed_pipeline_step"));
+  const bool is_failing = text_of(job, "status").ends_with("failed");
+  if (is_enabled && is_failing) reasons.emplace_back("failing");
+  const std::string step = text_of(job, "failed_pipeline_step");
+  if (is_enabled && !step.empty() && !(is_failing && step == text_of(job, "name")))
+    reasons.push_back("pipeline failed at " + step);
   if (is_enabled && job.contains("blocked_by"))
     reasons.push_back("blocked by " + text_of(job, "blocked_by"));
   if (is_true(job, "success_overdue")) reasons.emplace_back("overdue");

@@ -102,9 +102,6 @@ function StepDetails({ step }: { step: Step }) {
         <JobLink name={step.job} />
       </Fact>
       <Fact name="Outcome">{step.text}</Fact>
-      {step.mark_reason && !step.text.includes(step.mark_reason) && (
-        <Fact name="Reason">{step.mark_reason}</Fact>
-      )}
       {step.warning && <Fact name="Warning">{step.warning}</Fact>}
       {step.started_at && (
         <Fact name="Started">

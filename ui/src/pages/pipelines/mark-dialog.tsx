@@ -4,6 +4,7 @@ import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { change } from '../../api/client';
 import { pipelinePath } from '../../api/history';
 import type { StringMap } from '../../api/types';
+import { Allowed } from '../../parts/allowed';
 import { PairsField, TextField } from '../../parts/fields';
 import { Dialog, tell } from '../../parts/overlay';
 import { WriteButton } from '../../parts/write-button';
@@ -38,12 +39,14 @@ export function MarkDialog({ job, id, step, onClose }: MarkTarget & { onClose: (
         <div className="dialog-body stack">
           <p className="soft">The step counts as a success without running, and the steps below it start.</p>
           <TextField label="Reason" value={reason} onChange={setReason} hint="Shown with the step." focus />
-          <PairsField
-            label="Values"
-            value={values}
-            onChange={setValues}
-            hint="What the steps below it expect from this one."
-          />
+          <Allowed to={['write', step]}>
+            <PairsField
+              label="Values"
+              value={values}
+              onChange={setValues}
+              hint="What the steps below it expect from this one."
+            />
+          </Allowed>
           {mark.error && (
             <p className="note error" role="alert">
               {mark.error.message}
