@@ -94,6 +94,9 @@ test('releasing a hold resumes its runs, and a backfill starts at a step', async
   await press(page, 'Start 1 run');
   await expectSuccesses('send', 3);
   await expectSuccesses('bill', 2);
+  await server.call('PUT', '/v1/jobs/bill/hold', { reason: 'audit' });
+  await page.getByRole('link', { name: 'Pipelines' }).click();
+  await page.locator('.pipelines').getByText('On hold').waitFor();
   await finish(seen);
 });
 

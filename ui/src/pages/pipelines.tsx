@@ -3,31 +3,46 @@ import { useState } from 'react';
 import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query';
 import { Link } from 'react-router-dom';
 import { get } from '../api/client';
-import type { Schemas } from '../api/types';
+import type { Job, Schemas } from '../api/types';
 import { useView } from '../api/view';
 import { pipelineAddress } from '../lib/addresses';
 import { useZone } from '../lib/preferences';
-import { STATE_NAMES } from '../lib/status';
+import { jobState, type State, STATE_NAMES } from '../lib/status';
 import { formatTime } from '../lib/time';
 import { describeSchedule } from '../lib/words';
 import { StateBadge, StateIcon } from '../parts/icon';
 import { ResumeButton } from '../parts/resume-run';
 import { Took, When } from '../parts/time';
 
+const PAGE = 25; // Their names must fit into one URL.
+
+/** States of a root that its pipeline runs do not show, because it did not start. */
+const IDLE_STATES: State[] = ['missed', 'overdue', 'held', 'disabled', 'stopped'];
+
+async function readPage(filter: Record<string, string>, signal: AbortSignal) {
+  const page = await get<Schemas['PipelinePage']>(
+    `v1/pipelines?limit=${PAGE}&${new URLSearchParams(filter)}`,
+    signal,
+  );
+  const names = new URLSearchParams(page.pipelines.map(({ job }) => ['id', job]));
+  const roots =
+    page.pipelines.length > 0 ? await get<Job[]>(`v1/jobs?${names}&_start=0&_end=${PAGE}`, signal) : [];
+  return {
+    ...page,
+    pipelines: page.pipelines.map((one) => ({ ...one, root: roots.find(({ name }) => name === one.job) })),
+  };
+}
+
 const usePipelines = (filter: Record<string, string>) =>
   useInfiniteQuery({
     queryKey: ['pipelines', filter],
-    queryFn: ({ pageParam: cursor, signal }) =>
-      get<Schemas['PipelinePage']>(
-        `v1/pipelines?${new URLSearchParams({ ...filter, ...(cursor && { cursor }) })}`,
-        signal,
-      ),
+    queryFn: ({ pageParam: cursor, signal }) => readPage({ ...filter, ...(cursor && { cursor }) }, signal),
     initialPageParam: '',
     getNextPageParam: (page) => page.next_cursor,
     placeholderData: keepPreviousData,
   });
 
-function Row({ pipeline }: { pipeline: Schemas['Pipeline'] }) {
+function Row({ pipeline }: { pipeline: Schemas['Pipeline'] & { root?: Job } }) {
   const {
     job,
     schedule,
@@ -38,6 +53,8 @@ function Row({ pipeline }: { pipeline: Schemas['Pipeline'] }) {
   } = pipeline;
   const zone = useZone();
   const [latest] = runs;
+  const own = pipeline.root && jobState({ ...pipeline.root, next: '' }, { now: Date.now() });
+  const idle = active === 0 ? IDLE_STATES.find((state) => state === own) : undefined;
   const counts = Object.entries(latest?.counts ?? {}).flatMap(([outcome, count]) =>
     count ? `${count} ${outcome.replace('_', ' ').replace('success', 'succeeded')}` : [],
   );
@@ -53,7 +70,7 @@ function Row({ pipeline }: { pipeline: Schemas['Pipeline'] }) {
         </small>
       </div>
       <div className="two">
-        <StateBadge state={latest?.status ?? 'new'} />
+        <StateBadge state={idle ?? latest?.status ?? 'new'} />
         {latest && (
           <small>
             <When at={latest.started_at} /> ·{' '}
@@ -61,7 +78,7 @@ function Row({ pipeline }: { pipeline: Schemas['Pipeline'] }) {
           </small>
         )}
       </div>
-      <small className="soft">
+      <small className="soft run-cause">
         {latest?.cause || counts.join(', ')}{' '}
         {failed && failed !== latest?.id && (
           <Link to={pipelineAddress(job, failed)}>An earlier run failed</Link>

@@ -158,7 +158,7 @@ function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepNam
         {run.can_cancel && <CancelRunButton job={job} run={run} />}
         {run.can_resume && <ResumeButton job={job} id={run.id} />}
       </header>
-      {run.cause && <p className="soft">{run.cause}</p>}
+      {run.cause && <p className="soft run-cause">{run.cause}</p>}
       <Obstacles run={run} />
       <Changes run={run} />
       <GraphView

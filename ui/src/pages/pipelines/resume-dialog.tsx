@@ -35,6 +35,7 @@ export default function ResumeRunDialog({ job, id, from, onClose }: ResumeTarget
   });
   const uncertain = run?.steps.filter((step) => step.may_have_run).map((step) => step.job) ?? [];
   const error = resume.error ?? plan.error;
+  const needsChoice = uncertain.length > 0 && error?.message.includes('--include-may-have-run');
   return (
     <Dialog title={from ? `Resume from ${from}?` : 'Resume this pipeline run?'} onClose={onClose}>
       <div className="dialog-body stack">
@@ -67,7 +68,7 @@ export default function ResumeRunDialog({ job, id, from, onClose }: ResumeTarget
         <Changes run={run} />
         {error && (
           <p className="note error" role="alert">
-            {error.message}
+            {needsChoice ? 'Nothing can start without the steps that may have run.' : error.message}
           </p>
         )}
       </div>
