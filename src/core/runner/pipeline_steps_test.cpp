@@ -295,6 +295,22 @@ TEST_F(PipelineSteps, a_new_leader_continues_a_change_that_takes_several_entries
   EXPECT_EQ(bench_.count("g/"), 602U);
 }
 
+TEST_F(PipelineSteps, the_steps_of_a_deleted_root_are_erased_over_several_entries) {
+  store::Root root;
+  root.set_uid(1);
+  for (int number = 0; number < 13'000; ++number) {
+    root.set_group(number / 100);
+    bench_.store.batch().put(state::step_key(root, std::to_string(number)), "");
+  }
+  ASSERT_TRUE(bench_.store.commit());
+  step_down();
+  for (const std::string name : {"d", "c", "b", "a"})
+    apply<store::DeleteJobCommand>(state::Kind::DeleteJob, "name: '" + name + "'");
+  EXPECT_EQ(bench_.count("y/s/"), 7'000U);
+  fail_over();
+  EXPECT_EQ(bench_.count("y/s/") + bench_.count("f/"), 0U);
+}
+
 class UpgradedPipeline : public PipelineSteps {
  protected:
   UpgradedPipeline() : PipelineSteps(9) {}

@@ -38,7 +38,8 @@ class Check {
     if (key[0] == 's') return look_at_state(keys::read_u64(key.substr(2)), value);
     if (key[0] == 'u') return {};  // Checked with its job.
     if (key[0] == 'x') ++report_.executions;
-    return find_row_kind(key)->owner == Owner::None ? Result<void>() : look_at_owner(key);
+    const Owner owner = find_row_kind(key)->owner;
+    return owner == Owner::None || owner == Owner::PipelineRoot ? Result<void>() : look_at_owner(key);
   }
 
   Result<void> look_at_job(std::string_view name, std::string_view value) {

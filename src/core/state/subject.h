@@ -32,8 +32,9 @@ enum class Restore {
   NotArchived,  // The rows describe the live cluster, and a restore leaves them unchanged.
 };
 
-// A job's rows have its uid after the prefix. They are erased with the job.
-enum class Owner { None, Job, JobOnce };
+// A job's rows have its uid after the prefix. They are erased with the job, but those of
+// PipelineRoot can be too many for one entry, and then outlive it for a moment.
+enum class Owner { None, Job, JobOnce, PipelineRoot };
 
 // A row of an archive on its way into the store.
 struct RestoredRow {

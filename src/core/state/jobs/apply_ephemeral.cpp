@@ -4,7 +4,6 @@
 #include <variant>
 
 #include "core/state/jobs/rules.h"
-#include "core/state/pipelines/rules.h"
 #include "core/state/runs/open_run.h"
 #include "domain/model/rows.h"
 
@@ -39,7 +38,6 @@ Result<void> erase_ephemeral_job(Txn& txn, const EndedRun& ended) {
   if (ended.state.dependent_jobs_size() > 0 || ended.state.open_groups() > 0 ||
       ended.had_queued_run)
     return {};
-  if (ended.run.has_step()) DK_TRY(end_deleted_steps(txn, ended.state));
   DK_TRY(attach_job_to_results(txn, ended));
   return erase_job(txn, ended.definition);
 }

@@ -185,6 +185,7 @@ Result<void> erase_job(Txn& txn, const store::JobDefinition& definition) {
     if (kind->owner == Owner::JobOnce) txn.batch().erase(key);
     if (kind->owner == Owner::Job) txn.batch().erase_range(key, keys::end_of(key));
   }
+  DK_TRY(erase_steps_of_root(txn, uid));
   txn.batch().erase(keys::definition(definition.name()));
   txn.publish(JobDeleted{uid, definition.name()});
   DK_TRY(move_to_calendars(txn, &definition, nullptr, std::nullopt));

@@ -21,18 +21,6 @@ constexpr std::size_t kStepChangesPerCommand = 4;
 // Starting one of them rewrites the row.
 constexpr int kChildrenPerFollowUp = 64;
 
-Result<void> open_pipeline_follow_up(Txn& txn, const store::Root& root, store::FollowUp follow_up) {
-  DK_ASSIGN(auto counters, txn.read<store::PipelineCounters>(kPipelineCountersKey));
-  counters.set_triggers(std::max(counters.triggers() + 1, static_cast<std::int64_t>(txn.index())));
-  txn.put(kPipelineCountersKey, counters);
-  follow_up.set_uid(root.uid());
-  follow_up.set_group(counters.triggers());
-  *follow_up.mutable_root() = root;
-  txn.put(store::keys::follow_up(follow_up.uid(), follow_up.group()), follow_up);
-  txn.publish(FollowUpOpened{std::move(follow_up)});
-  return {};
-}
-
 class StepSweep {
  public:
   StepSweep(Txn& txn, Pipeline* pipeline, const Txn::ChangedPipeline& change)
@@ -139,7 +127,7 @@ class StepSweep {
   Result<void> flush_triggers() {
     if (follow_up_.children().empty()) return {};
     if (change_.ended.group() != 0) *follow_up_.mutable_parent() = change_.ended;
-    return open_pipeline_follow_up(txn_, pipeline_.run().root(), std::exchange(follow_up_, {}));
+    return open_pipeline_follow_up(txn_, change_.root, std::exchange(follow_up_, {}));
   }
 
   Result<void> cancel(StepId id) {
@@ -224,6 +212,8 @@ Result<Outcome> apply_advance_pipeline(Txn& txn, const store::AdvancePipelineCom
   if (!follow_up || !follow_up->children().empty())
     return refuse(ErrorCode::Conflict, "the pipeline run has already been advanced");
   txn.batch().erase(key);
+  DK_ASSIGN(const auto root, txn.batch().get(store::keys::name_of(follow_up->root().uid())));
+  if (!root) DK_TRY(erase_steps_of_root(txn, follow_up->root().uid(), follow_up->root().group()));
   DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), follow_up->root()));
   if (!pipeline) return Outcome{};
   pipeline->run().clear_is_behind();

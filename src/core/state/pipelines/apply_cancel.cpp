@@ -29,10 +29,7 @@ Result<void> cancel_queued_step(Txn& txn, const store::PipelineRun& run, const s
   if (!job || !is_same_root(job->state.queued_root(), run.root())) return {};
   stop_waiting(&job->state);
   txn.put_state(job->definition, &job->state);
-  store::PipelineStep step;
-  step.set_job(name);
-  step.set_outcome(store::RunSummary::CANCELED);
-  step.set_reason(store::LedgerRow::CANCELED);
+  const store::PipelineStep step = skipped_step(name, store::LedgerRow::CANCELED);
   DK_TRY(record_unstarted_step(txn, run, step, now));
   return skip_step(txn, run.root(), name, step.reason(), now);
 }

@@ -1,8 +1,6 @@
 // What the beginning and the end of a pipeline run mean for its root: the count of active runs,
-// attention, its backfill, and which runs are kept.
+// attention, and its backfill.
 #include <algorithm>
-#include <array>
-#include <set>
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/rules.h"
@@ -14,50 +12,6 @@ namespace dkron::state {
 namespace {
 
 using store::PipelineRun;
-
-// Finished ones, for each root, and as many again for its backfills.
-constexpr int kKeptPipelineRuns = 100;
-constexpr std::uint64_t kSmallRunsPerTrim = 16;
-constexpr StepId kSmallRunSteps = 64;
-constexpr std::size_t kRowsTrimmedPerEntry = 6'000;
-
-Result<void> erase_pipeline(Txn& txn, const PipelineRun& run) {
-  const std::string steps = step_key(run.root(), "");
-  DK_ASSIGN(const std::uint64_t rows, count_rows(txn.batch(), steps));
-  txn.trimmed_pipeline_rows() += rows;
-  txn.batch().erase_range(steps, store::keys::end_of(steps));
-  txn.batch().erase(pipeline_key(run.root()));
-  if (!run.has_scheduled_at()) return {};
-  const std::string key = pipeline_time_key(run.root().uid(), model::get_time(run.scheduled_at()));
-  DK_ASSIGN(const auto time, txn.read<store::PipelineTime>(key));
-  if (time.group() == run.root().group() && !time.is_claimed()) txn.batch().erase(key);
-  return {};
-}
-
-Result<void> trim_pipelines(Txn& txn, const store::JobState& root) {
-  if (txn.trimmed_pipeline_rows() >= kRowsTrimmedPerEntry) return {};
-  DK_ASSIGN(auto runs, list_messages<PipelineRun>(txn.batch(), pipelines_of(root.uid())));
-  std::ranges::stable_sort(runs, std::greater<>(), [](const PipelineRun& run) {
-    return std::max(model::get_time(run.finished_at()),
-                    Instant::from_unix_nanos(run.root().group()));
-  });
-  std::array<int, 2> counts{};
-  std::set<std::uint64_t> used_graphs, other_graphs;
-  for (const PipelineRun& run : runs) {
-    const bool is_kept = is_running(run) || run.is_active() ||
-                         ++counts.at(run.is_backfill() ? 1 : 0) <= kKeptPipelineRuns ||
-                         run.root().group() == root.pipelines().failed_run() ||
-                         txn.changed_pipelines().contains({root.uid(), run.root().group()}) ||
-                         txn.trimmed_pipeline_rows() >= kRowsTrimmedPerEntry;
-    (is_kept ? used_graphs : other_graphs).insert(run.graph_id());
-    if (!is_kept) DK_TRY(erase_pipeline(txn, run));
-  }
-  txn.trimmed_pipeline_rows() += runs.size();
-  for (const std::uint64_t id : other_graphs) {
-    if (!used_graphs.contains(id)) txn.batch().erase(graph_key(root.uid(), id));
-  }
-  return {};
-}
 
 void count_active(Txn& txn, bool is_active, PipelineRun* run, store::JobState::Pipelines* counts) {
   if (run->is_active() == is_active) return;
@@ -139,8 +93,7 @@ Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now) {
   DK_TRY(update_attention(txn, run, state.mutable_pipelines()));
   if (has_just_finished) {
     state.set_pipeline_runs(state.pipeline_runs() + 1);
-    if (pipeline->graph().size() > kSmallRunSteps || state.pipeline_runs() % kSmallRunsPerTrim == 0)
-      DK_TRY(trim_pipelines(txn, state));
+    DK_TRY(trim_pipelines(txn, state, pipeline->graph().size()));
     if (state.is_queued() && definition.max_active_runs() != 0)
       DK_TRY(give_turns(txn, definition, &state));
   }

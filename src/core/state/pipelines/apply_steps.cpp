@@ -218,11 +218,7 @@ Result<void> skip_step(Txn& txn, const store::Root& root, const std::string& job
   DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root));
   const auto id = pipeline ? pipeline->graph().find(job) : std::nullopt;
   if (!id) return {};
-  store::PipelineStep end;
-  end.set_job(job);
-  end.set_uid(step.uid());
-  end.set_reason(reason == LedgerRow::NONE ? LedgerRow::CANCELED : reason);
-  end.set_outcome(end.reason() == LedgerRow::CANCELED ? RunSummary::CANCELED : RunSummary::SKIPPED);
+  store::PipelineStep end = skipped_step(job, reason);
   end.set_is_replaced(reason == LedgerRow::SUPERSEDED);
   end.set_is_lost(reason == LedgerRow::DELETED && step.group() != 0);
   end.set_never_started(!may_have_run(end));
@@ -240,12 +236,6 @@ Result<void> end_deleted_steps(Txn& txn, const store::JobState& state) {
     if (run.has_step() && !run.is_reopened()) DK_TRY(skip(root_of(run), run.group()));
   }
   if (state.has_queued_root()) DK_TRY(skip(state.queued_root(), state.queued_root().group()));
-  DK_ASSIGN(const bool is_current, has_graphs(txn));
-  if (!is_current) return {};
-  DK_ASSIGN(const auto turns, read_turns(txn.batch(), state.uid()));
-  for (const store::FollowUp& turn : turns) {
-    if (turn.has_queued_root()) DK_TRY(skip(turn.queued_root(), turn.queued_root().group()));
-  }
   return {};
 }
 

@@ -66,6 +66,9 @@ Result<void> record_unstarted(Txn& txn, const store::DependentRunCommand& comman
   if (is_reported && (!had_turn || trigger.pipeline) && !is_queued && !state.has_next())
     DK_TRY(add_skipped_child(txn, Instant::from_unix_nanos(command.group()), command.now(), reason,
                              holder, &state));
+  if (is_reported && trigger.pipeline && !is_queued && state.has_next() && !lacks_node(reason))
+    DK_TRY(record_unstarted_step(txn, trigger.pipeline->run(), skipped_step(state.name(), reason),
+                                 request.now));
   if (had_turn && (!is_queued || waits_for_active_run(definition, state)))
     DK_TRY(give_turns(txn, definition, &state));
   txn.put_state(definition, &state);
@@ -75,6 +78,18 @@ Result<void> record_unstarted(Txn& txn, const store::DependentRunCommand& comman
 }
 
 }  // namespace
+
+Result<void> open_pipeline_follow_up(Txn& txn, const store::Root& root, store::FollowUp follow_up) {
+  DK_ASSIGN(auto counters, txn.read<store::PipelineCounters>(kPipelineCountersKey));
+  counters.set_triggers(std::max(counters.triggers() + 1, static_cast<std::int64_t>(txn.index())));
+  txn.put(kPipelineCountersKey, counters);
+  follow_up.set_uid(root.uid());
+  follow_up.set_group(counters.triggers());
+  *follow_up.mutable_root() = root;
+  txn.put(store::keys::follow_up(follow_up.uid(), follow_up.group()), follow_up);
+  txn.publish(FollowUpOpened{std::move(follow_up)});
+  return {};
+}
 
 Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& command) {
   DK_ASSIGN(auto trigger, take_trigger(txn, command));

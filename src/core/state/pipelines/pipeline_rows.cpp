@@ -20,6 +20,10 @@ std::string pipeline_key(const store::Root& root) {
   return key;
 }
 
+std::string steps_of(std::uint64_t root_uid) {
+  return "y/s/" + pipelines_of(root_uid).substr(4);
+}
+
 std::string step_key(const store::Root& root, const std::string& job) {
   return "y/s/" + pipeline_key(root).substr(4) + job;
 }
@@ -82,6 +86,15 @@ bool follows(const store::JobDefinition& child, bool has_succeeded) {
 bool is_unsuccessful(const store::PipelineStep& step) {
   return step.open_runs() == 0 && step.outcome() > RunSummary::SUCCESS &&
          step.outcome() != RunSummary::NOT_NEEDED;
+}
+
+store::PipelineStep skipped_step(const std::string& job, store::LedgerRow::Reason reason) {
+  store::PipelineStep step;
+  step.set_job(job);
+  step.set_reason(reason);
+  step.set_outcome(reason == store::LedgerRow::CANCELED ? RunSummary::CANCELED
+                                                        : RunSummary::SKIPPED);
+  return step;
 }
 
 bool is_canceled(const store::PipelineRun& run) {

@@ -19,6 +19,7 @@ inline constexpr std::string_view kActiveRunRows = "y/o/";
 
 std::string pipelines_of(std::uint64_t uid);
 std::string pipeline_key(const store::Root& root);
+std::string steps_of(std::uint64_t root_uid);
 // With an empty name, the prefix of all steps.
 std::string step_key(const store::Root& root, const std::string& job);
 std::string graph_key(std::uint64_t root_uid, std::uint64_t id);
@@ -40,6 +41,8 @@ bool follows(const store::JobDefinition& child, bool has_succeeded);
 // Whether the step has ended, and has neither succeeded nor turned out to be unnecessary.
 bool is_unsuccessful(const store::PipelineStep& step);
 
+// A step that does not start for this reason.
+store::PipelineStep skipped_step(const std::string& job, store::LedgerRow::Reason reason);
 bool is_canceled(const store::PipelineRun& run);
 // Of an execution that has a root_uid.
 store::Root root_of(const store::Execution& execution);

@@ -73,7 +73,15 @@ Result<void> block_below_missed_time(Txn& txn, std::uint64_t uid, const std::str
 // Stores an advanced run, with what follows for its root if it has begun or finished.
 Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now);
 
+// apply_retention.cpp
+// Call it when a run with this many steps has finished.
+Result<void> trim_pipelines(Txn& txn, const store::JobState& root, StepId steps);
+// For a deleted job. A follow-up continues at the run where this stops.
+Result<void> erase_steps_of_root(Txn& txn, std::uint64_t uid, std::int64_t first_run = 0);
+
 // apply_trigger.cpp
+// Stores it under the root's uid and a new serial number.
+Result<void> open_pipeline_follow_up(Txn& txn, const store::Root& root, store::FollowUp follow_up);
 Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& command);
 
 // apply_resume.cpp

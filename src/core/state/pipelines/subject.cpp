@@ -89,7 +89,7 @@ Subject pipelines_subject() {
        .adapt = end_restored_pipeline},
       {.prefix = "y/s/",
        .is_readable = is_step_row,
-       .owner = Owner::Job,
+       .owner = Owner::PipelineRoot,
        .adapt = end_restored_step},
   };
   subject.hooks = {.replay_requested = check_replay,
