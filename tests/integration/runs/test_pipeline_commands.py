@@ -92,6 +92,7 @@ class Commands(PipelineTest):
         run = self.latest("export")["id"]
         self.assertRegex(self.dkron("job run tidy --wait", 1).stderr,
                          f"warning: .*no values.*dkron pipeline resume tidy {run}")
+        self.assertIn("no values", self.dkron("pipeline resume tidy --dry-run").stderr)
         self.gate.touch()
         self.dkron(f"job replay tidy {run}")
         self.dkron("pipeline show export --wait")
@@ -153,6 +154,31 @@ class Commands(PipelineTest):
         self.assertEqual(self.ran(), ["root", "send"])
         self.assertNotIn("resume", self.dkron("catch-up").stdout)
 
+    def test_a_release_resumes_several_runs_within_max_active_runs(self):
+        self.start()
+        self.step("root", command='test "$DAY" = 1', max_active_runs=1)
+        self.step("send", "root", self.until_gate, "$DAY")
+        self.dkron("job hold send --reason=outage")
+        for day in (1, 2):
+            self.dkron(f"job run root --env DAY={day} --wait", 1)
+        self.assertIn("on hold", self.dkron("pipeline mark root --done --reason=manual").stderr)
+        with Terminal("job", "release", "send", "--resume", "--api-addr", self.s.address,
+                      cwd=self.s.directory) as terminal:
+            terminal.expect("waiting for pipeline run")
+            self.gate.touch()
+            self.assertEqual(terminal.wait(), 0)
+        self.dkron("pipeline show root --wait")
+        self.assertEqual(self.ran()[2:], ["send 1", "send 2"])
+
+    def test_a_replay_that_cannot_continue_its_run_is_refused(self):
+        self.start()
+        self.step("root")
+        self.step("load", "root", "false")
+        self.step("tidy", "load", self.until_gate, on_parent="finally")
+        self.dkron("job run root")
+        eventually(lambda: "tidy" in self.ran(), "the cleanup")
+        self.assertIn("`finally` step", self.dkron(f"job replay load {self.latest('root')['id']}", 1).stderr)
+
     def test_a_backfill_passes_a_queue_in_order_and_can_start_at_a_step(self):
         self.start()
         self.step("root", command="echo day=${DKRON_SCHEDULED_AT%T*} >> $DKRON_OUTPUT", schedule="@daily",
@@ -179,8 +205,7 @@ class Commands(PipelineTest):
         run = self.latest("root")["id"]
         self.gate.touch()
         self.dkron(backfill)
-        for line in (f"pipeline resume root {run}", f"job replay load {run}"):
-            self.assertIn("has taken over its scheduled time", self.dkron(line, 1).stderr)
+        self.assertIn("has taken over its scheduled time", self.dkron(f"pipeline resume root {run}", 1).stderr)
         self.assertFalse(self.s.get(f"/v1/jobs/root/pipeline-runs/{run}")["can_resume"])
         self.assertNotIn("resume", self.dkron("catch-up --since 2025-12-31").stdout)
 

@@ -224,7 +224,9 @@ std::string PipelineView::describe(const PipelineStep& step) const {
       return step.reason() == store::LedgerRow::NONE
                  ? "not triggered"
                  : "skipped (" + std::string(state::reason_name(step.reason())) + ")" + doubt;
-    case RunSummary::FAILED: return doubt.empty() ? "failed" : "lost" + doubt;
+    case RunSummary::FAILED:
+      if (!doubt.empty()) return "lost" + doubt;
+      return step.never_started() ? "failed without starting" : "failed";
     case RunSummary::PARTIALLY_FAILED: return "failed on some nodes" + doubt;
     default: return std::string(run_outcome_name(step.outcome())) + doubt;
   }

@@ -136,6 +136,12 @@ Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
                                                  " has no failed step to resume from; `dkron "
                                                  "pipeline list JOB` shows earlier runs");
   }
+  DK_ASSIGN(const auto root, state::find_job_definition(view.reader(), run.job()));
+  if (root && root->is_child() && run.inherited().empty())
+    change.warnings.push_back("pipeline run " + view.id() + " began at job " +
+                              view.name_of(run.job()) +
+                              ", so it has no values from the steps above that; `dkron pipeline "
+                              "list JOB` shows the other runs");
   change.command.mutable_jobs()->Add(plan.jobs.begin(), plan.jobs.end());
   if (has_graphs) {
     *change.command.mutable_request() = request;

@@ -19,8 +19,16 @@ Result<bool> was_stopped_by_hold(const store::Reader& reader, const store::Pipel
                                  const std::string& job) {
   DK_ASSIGN(const auto step,
             state::read_message<store::PipelineStep>(reader, state::step_key(run.root(), job)));
-  return run.superseded_by() == 0 && state::is_unsuccessful(step) &&
-         step.reason() == store::LedgerRow::HELD;
+  if (run.superseded_by() != 0 || !state::is_unsuccessful(step)) return false;
+  if (step.reason() == store::LedgerRow::HELD) return true;
+  // A step stays blocked if it is on hold when its parent is marked as done.
+  DK_ASSIGN(const auto blocker, state::read_message<store::PipelineStep>(
+                                    reader, state::step_key(run.root(), step.blocked_by())));
+  if (blocker.marked_by().empty()) return false;
+  DK_ASSIGN(const auto pipeline, state::Pipeline::read(reader, run));
+  DK_ASSIGN(const auto verdict,
+            pipeline.judge(pipeline.graph().find(job).value_or(state::kRootStep)));
+  return verdict.phase == state::StepPhase::Triggered;
 }
 
 Result<boost::json::array> read_pipeline_runs(const Services& services, const store::Reader& reader,

@@ -34,7 +34,7 @@ Result<std::string> advise_resume(const store::Reader& reader, const auth::Princ
   return "";
 }
 
-// A replay that ran beside its unsuccessful step would have a later resume repeat its children.
+// 0 if the replay would not continue it. The apply rule decides whether that is an error.
 Result<std::int64_t> find_continued_run(const store::Reader& reader, const store::Root& root,
                                         const std::string& job) {
   DK_ASSIGN(auto found, state::Pipeline::find(reader, root));
@@ -45,12 +45,8 @@ Result<std::int64_t> find_continued_run(const store::Reader& reader, const store
   const auto only_this = [id](state::StepId other) -> Result<std::string> {
     return other == id ? "" : "it was not requested";
   };
-  DK_ASSIGN(auto plan, state::reopen_steps(reader, {{}, only_this, id}, &pipeline));
-  if (!plan.jobs.empty()) return root.group();
-  std::string reason = plan.refusal.empty() ? plan.stopped[job] : plan.refusal;
-  if (reason.empty()) reason = "a step above this one has to be resumed first";
-  return fail(ErrorCode::Conflict, "the replay cannot continue pipeline run " +
-                                       std::to_string(root.group()) + ", because " + reason);
+  DK_ASSIGN(const auto plan, state::reopen_steps(reader, {{}, only_this, id}, &pipeline));
+  return plan.jobs.empty() ? 0 : root.group();
 }
 
 // Whether every step above this one has succeeded, or was not needed.

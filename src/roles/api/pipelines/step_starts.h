@@ -23,8 +23,7 @@ struct StepStart {
   std::vector<std::string> warnings{};
   std::int64_t continued_run = 0;  // The pipeline run that a replay continues.
 };
-// `repeats` is the execution that a replay repeats, and empty for a manual run. Conflict if a
-// replay of an unsuccessful step cannot continue its pipeline run.
+// `repeats` is the execution that a replay repeats, and empty for a manual run.
 Result<StepStart> review_step_start(const store::Reader& reader, const auth::Principal& caller,
                                     const std::string& job, const std::string& repeats,
                                     Instant now);

@@ -64,6 +64,30 @@ Result<std::map<std::string, std::string>> find_held_runs(const ApiClient& clien
   return held;
 }
 
+int resume_in_order(const ApiClient& client, const std::map<std::string, std::string>& runs) {
+  int status = 0;
+  std::optional<PipelineRunRef> previous;
+  for (const auto& [id, job] : runs) {
+    auto run = change_pipeline_run(client, {job, id}, "resume", {});
+    if (!run && previous && run.error().message.find("max_active_runs") != std::string::npos) {
+      std::fflush(stdout);
+      print_notes("note: ", {"waiting for pipeline run " + previous->id + " (max_active_runs)"});
+      if (await_pipeline_run(client, *previous, true))
+        run = change_pipeline_run(client, {job, id}, "resume", {});
+    }
+    if (run) {
+      previous = PipelineRunRef{job, id};
+      print_line("pipeline run " + id + " resumed from " +
+                 step_names_text(strings_in(*run, "steps")));
+    } else {
+      print_notes("error: cannot resume " + id + ": ", {run.error().message});
+      status = 1;
+    }
+  }
+  if (status != 0) print_notes("", {"To try again later, repeat this command with --resume."});
+  return status;
+}
+
 }  // namespace
 
 std::string PipelineRunRef::path() const {
@@ -122,18 +146,7 @@ Result<int> offer_to_resume(const ApiClient& client, const std::vector<std::stri
                 {"dkron job release " + joined(jobs, " ") + " --resume"});
     return 0;
   }
-  int status = 0;
-  for (const auto& [id, job] : *held) {
-    if (const auto run = change_pipeline_run(client, {job, id}, "resume", {})) {
-      print_line("pipeline run " + id + " resumed from " +
-                 step_names_text(strings_in(*run, "steps")));
-    } else {
-      print_notes("error: pipeline run " + id + ": ", {run.error().message});
-      status = 1;
-    }
-  }
-  if (status != 0) print_notes("", {"To resume the others later, repeat this with --resume."});
-  return status;
+  return resume_in_order(client, *held);
 }
 
 }  // namespace dkron::cli
