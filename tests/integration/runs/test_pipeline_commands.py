@@ -192,9 +192,13 @@ class Commands(PipelineTest):
         self.assertEqual([line for line in self.ran() if line != "root"], [f"load 2026-01-0{n}" for n in range(1, 5)])
         again = "job backfill root --from=2026-01-04 --to=2026-01-05 --from-step="
         self.dkron(again + "other --dry-run", 1)
+        self.assertIn("DKRON_VALUE_day, which is not kept for 2026-01-05", self.dkron(again + "load", 1).stderr)
+        self.step("load", "root", note="${DKRON_VALUE_day:-none}")
         for flag in ("--dry-run", "--wait"):
             self.assertRegex(self.dkron(f"{again}load {flag}").stderr, "warning: .*no values.*2026-01-05")
-        self.assertEqual(self.ran()[8:], ["load 2026-01-04", "load"])
+        self.assertEqual(self.ran()[8:], ["load 2026-01-04", "load none"])
+        self.step("load", "root", note="$DKRON_VALUE_day")
+        self.assertIn("not kept for 2026-01-05", self.dkron(again + "load --dry-run", 1).stderr)
 
     def test_a_time_that_a_backfill_has_taken_is_not_continued(self):
         self.start()

@@ -18,6 +18,7 @@
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "roles/api/json_fields.h"
+#include "roles/api/pipelines/needed_values.h"
 #include "roles/api/pipelines/step_starts.h"
 #include "roles/api/pools/wait_causes.h"
 #include "roles/api/routes.h"
@@ -248,7 +249,8 @@ Result<void> preview_or_submit_backfill(const Services& services, const Exchange
   }
   std::vector<std::string> warnings;
   if (!request.from_step().empty()) {
-    DK_ASSIGN(warnings, warn_about_kept_values(*reader, job.uid, request.from_step(), plan.times));
+    DK_ASSIGN(warnings, check_backfill_values(*reader, exchange->grant().principal(), job.name,
+                                              request.from_step(), plan.times));
   }
   if (body.is_dry_run) {
     plan.warnings.insert(plan.warnings.end(), warnings.begin(), warnings.end());

@@ -202,6 +202,9 @@ std::string PipelineView::describe(const PipelineStep& step) const {
   const std::string& cause = name_of(step.blocked_by());
   const PipelineStep* blocker = find(step.blocked_by());
   const std::string doubt = state::may_have_run(step) ? "; it may have run" : "";
+  if (step.is_replaced() && step.open_runs() == 0)
+    return "replaced by a newer run" +
+           (step.outcome() == RunSummary::SUCCESS ? ", although it succeeded" : doubt);
   switch (step.outcome()) {
     case RunSummary::WAITING: return describe_wait(position);
     case RunSummary::SUCCESS:
@@ -239,7 +242,7 @@ Result<std::string> PipelineView::find_cause() const {
     return (run.stop() == store::PipelineRun::CANCELED ? "it" : "its backfill") +
            (" was canceled by " + run.canceled_by());
   const auto failure = pipeline_.first_failure();
-  if (!failure) return state::is_running(run) ? "" : "a newer run replaced one of its steps";
+  if (!failure) return "";
   DK_ASSIGN(const auto step, pipeline_.step(*failure));
   const std::string text = describe(step);
   return "step " + name_of(step.job()) + (text.starts_with("failed") ? " " : " was ") + text;

@@ -11,7 +11,7 @@
 #include "lib/base/text/saved_text.h"
 #include "roles/api/history/pipeline_view.h"
 #include "roles/api/json_fields.h"
-#include "roles/api/pipelines/mark_values.h"
+#include "roles/api/pipelines/needed_values.h"
 #include "roles/api/pipelines/routes.h"
 #include "roles/api/pipelines/step_starts.h"
 #include "roles/api/warnings.h"

@@ -168,7 +168,7 @@ Result<boost::json::object> pipeline_run_json(const store::Reader& reader,
   DK_TRY(add_possible_actions(view, run, now, &json));
   json["resumes"] = run.resumes();
   json["resumed_by"] = run.resumed_by();
-  json["cancelled_by"] = run.canceled_by();
+  json["cancelled_by"] = view.pipeline().run().canceled_by();
   if (!run.from_step().empty()) json["from_step"] = view.name_of(run.from_step());
   boost::json::array steps;
   for (state::StepId id = 0; id < view.steps().size(); ++id)

@@ -49,15 +49,6 @@ Result<std::int64_t> find_continued_run(const store::Reader& reader, const store
   return plan.jobs.empty() ? 0 : root.group();
 }
 
-// Whether every step above this one has succeeded, or was not needed.
-bool has_kept_values(const state::Pipeline& pipeline, const std::set<std::string>& above) {
-  return std::ranges::all_of(above, [&pipeline](const std::string& job) {
-    const auto id = pipeline.graph().find(job);
-    return id && (pipeline.phase(*id) == state::StepPhase::Succeeded ||
-                  pipeline.phase(*id) == state::StepPhase::NotNeeded);
-  });
-}
-
 }  // namespace
 
 Result<std::string> read_named_step(const Exchange& exchange, const JsonFields& fields,
@@ -104,36 +95,6 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
     start.warnings.push_back("the jobs below " + job + " run again too, in a new pipeline run");
   }
   return start;
-}
-
-Result<std::vector<std::string>> warn_about_kept_values(const store::Reader& reader,
-                                                        std::uint64_t root_uid,
-                                                        const std::string& step,
-                                                        const std::vector<Instant>& times) {
-  DK_ASSIGN(auto above, state::with_ancestors(reader, {step}));
-  above.erase(step);
-  std::vector<Instant> unknown, incomplete;
-  for (const Instant time : times) {
-    DK_ASSIGN(const auto run, state::find_pipeline_at(reader, root_uid, time));
-    if (!run) {
-      unknown.push_back(time);
-      continue;
-    }
-    DK_ASSIGN(const auto pipeline, state::Pipeline::read(reader, *run));
-    if (!has_kept_values(pipeline, above)) incomplete.push_back(time);
-  }
-  std::vector<std::string> warnings;
-  const auto warn = [&](const std::vector<Instant>& some, const char* effect, const char* cause) {
-    if (some.empty()) return;
-    warnings.push_back("job " + step + effect + " for " + format_rfc3339(some.front()) +
-                       (some.size() > 1
-                            ? " and " + std::to_string(some.size() - 1) + " more of these times"
-                            : "") +
-                       ", because " + cause);
-  };
-  warn(unknown, " gets no values", "no earlier pipeline run is kept");
-  warn(incomplete, " may lack values", "a step above it has not succeeded");
-  return warnings;
 }
 
 Result<std::vector<std::string>> list_runs_to_resume(const store::Reader& reader,

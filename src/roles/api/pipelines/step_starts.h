@@ -28,12 +28,6 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
                                     const std::string& job, const std::string& repeats,
                                     Instant now);
 
-// For a backfill that starts at `step`: the times at which it lacks the values from above it.
-Result<std::vector<std::string>> warn_about_kept_values(const store::Reader& reader,
-                                                        std::uint64_t root_uid,
-                                                        const std::string& step,
-                                                        const std::vector<Instant>& times);
-
 // The IDs of the failed runs for times in the range that a catch-up leaves to a resume.
 Result<std::vector<std::string>> list_runs_to_resume(const store::Reader& reader,
                                                      std::uint64_t root_uid, Instant since,

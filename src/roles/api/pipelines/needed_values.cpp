@@ -1,0 +1,270 @@
+#include "roles/api/pipelines/needed_values.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/state/definitions/job_rows.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/values.h"
+#include "lib/base/assert.h"
+#include "lib/base/text/lists.h"
+
+namespace dkron::api {
+namespace {
+
+using ValueNames = std::set<std::string>;
+
+// Each name costs one pass over the graph.
+constexpr std::size_t kCheckedValueNamesLimit = 128;
+constexpr std::string_view kValuePrefix = "DKRON_VALUE_";
+constexpr std::string_view kValueNameCharacters =
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
+
+struct StepValues {
+  ValueNames named;
+  ValueNames produced;  // As far as its settings show.
+  ValueNames supplied;  // What it has passed on, or will once it has run.
+};
+
+StepValues scan_settings_for_values(const store::JobDefinition& job) {
+  StepValues values;
+  for (const auto& [name, pointer] : job.outputs().entries()) values.produced.insert(name);
+  for (const auto& [key, setting] : job.executor_config().entries()) {
+    const bool writes_values = setting.find("DKRON_OUTPUT") != std::string::npos;
+    for (std::string_view rest = setting; !rest.empty();) {
+      if (rest.starts_with("\\n")) rest.remove_prefix(2);  // As in printf 'a=1\nb=2'.
+      const std::string_view word = rest.substr(0, rest.find_first_not_of(kValueNameCharacters));
+      rest.remove_prefix(std::min(rest.size(), std::max<std::size_t>(word.size(), 1)));
+      if (word.starts_with(kValuePrefix) && word != kValuePrefix) {
+        const bool has_default = rest.starts_with(":-") || rest.starts_with(":=");
+        if (!has_default) values.named.emplace(word.substr(kValuePrefix.size()));
+      } else if (writes_values && (rest.starts_with('=') || rest.starts_with("<<"))) {
+        values.produced.emplace(word);
+      }
+    }
+  }
+  return values;
+}
+
+// True for the step and for those below it.
+std::vector<bool> find_steps_from(const state::PipelineGraph& graph, state::StepId first) {
+  std::vector<bool> is_included(graph.size());
+  for (state::StepId id = first; id < graph.size(); ++id) {
+    is_included[id] =
+        id == first || std::ranges::any_of(graph[id].parents(), [&](state::StepId parent) -> bool {
+          return is_included[parent];
+        });
+  }
+  return is_included;
+}
+
+// Only the steps below the marked one that have yet to succeed name any values.
+Result<std::vector<StepValues>> read_step_values(const PipelineView& view, state::StepId marked) {
+  const state::Pipeline& pipeline = view.pipeline();
+  std::vector<StepValues> steps(pipeline.graph().size());
+  const std::vector<bool> is_below = find_steps_from(pipeline.graph(), marked);
+  for (state::StepId id = 0; id < steps.size(); ++id) {
+    const auto& node = pipeline.graph()[id];
+    if (pipeline.phase(id) < state::StepPhase::Succeeded) {
+      DK_ASSIGN(const auto job, state::read_message<store::JobDefinition>(
+                                    view.reader(), store::keys::definition(node.job())));
+      steps[id] = scan_settings_for_values(job);
+      if (id != marked) steps[id].supplied = steps[id].produced;
+      if (id == marked || !is_below[id]) steps[id].named.clear();
+    }
+    if (!pipeline.has(id, state::StepFlag::HasValues)) continue;
+    DK_ASSIGN(const auto step, pipeline.step(id));
+    for (const auto& [name, value] : step.values()) steps[id].supplied.insert(name);
+  }
+  for (const auto* given : {&pipeline.run().inputs().env(), &pipeline.run().inherited()}) {
+    for (const auto& [name, value] : *given) steps[state::kRootStep].supplied.insert(name);
+  }
+  return steps;
+}
+
+// The settings of a job that runs a script file do not show what it produces.
+Result<void> add_values_of_other_runs(const PipelineView& view, const std::string& job,
+                                      ValueNames* produced) {
+  DK_ASSIGN(const auto runs,
+            state::list_messages<store::PipelineRun>(
+                view.reader(), state::pipelines_of(view.pipeline().run().root().uid())));
+  for (const store::PipelineRun& run : runs) {
+    DK_ASSIGN(const auto step, state::read_message<store::PipelineStep>(
+                                   view.reader(), state::step_key(run.root(), job)));
+    for (const auto& [name, value] : step.values()) produced->insert(name);
+  }
+  return {};
+}
+
+// The job of the first step that names the value and would not get it; empty if there is none.
+std::string find_step_without(const state::PipelineGraph& graph,
+                              const std::vector<StepValues>& steps, const std::string& name) {
+  std::vector<bool> passes_on(steps.size());
+  for (state::StepId id = 0; id < steps.size(); ++id) {
+    const bool receives = std::ranges::any_of(
+        graph[id].parents(), [&](state::StepId parent) -> bool { return passes_on[parent]; });
+    if (!receives && steps[id].named.contains(name)) return graph[id].job();
+    passes_on[id] = receives || steps[id].supplied.contains(name);
+  }
+  return "";
+}
+
+std::vector<std::string> list_named_values(const std::vector<StepValues>& steps) {
+  ValueNames named;
+  for (const StepValues& step : steps) named.insert(step.named.begin(), step.named.end());
+  return {named.begin(), named.end()};
+}
+
+// ---- Backfills
+
+// The selected steps supply the values that they have in that run.
+Result<void> supply_kept_values(const store::Reader& reader, const store::PipelineRun& run,
+                                const state::PipelineGraph& graph,
+                                const std::vector<bool>& is_selected,
+                                std::vector<StepValues>* steps) {
+  DK_ASSIGN(const auto rows, state::list_steps(reader, run.root()));
+  for (const store::PipelineStep& row : rows) {
+    const auto id = graph.find(row.job());
+    if (!id || !is_selected[*id]) continue;
+    for (const auto& [name, value] : row.values()) (*steps)[*id].supplied.insert(name);
+  }
+  return {};
+}
+
+// A step that runs is expected to supply what it did in the latest successful pipeline run.
+Result<std::vector<StepValues>> read_backfill_values(const store::Reader& reader,
+                                                     const state::PipelineGraph& graph,
+                                                     const std::vector<bool>& will_run) {
+  std::vector<StepValues> steps(graph.size());
+  for (state::StepId id = 0; id < graph.size(); ++id) {
+    if (id != state::kRootStep && !will_run[id]) continue;
+    DK_ASSIGN(const auto job, state::read_message<store::JobDefinition>(
+                                  reader, store::keys::definition(graph[id].job())));
+    if (id == state::kRootStep) {
+      for (const auto& [name, input] : job.inputs()) {
+        if (input.has_default_value()) steps[id].supplied.insert(name);
+      }
+    } else {
+      steps[id] = scan_settings_for_values(job);
+      steps[id].supplied = steps[id].produced;
+    }
+  }
+  DK_ASSIGN(auto runs, state::list_messages<store::PipelineRun>(
+                           reader, state::pipelines_of(graph[state::kRootStep].uid())));
+  std::erase_if(
+      runs, [](const auto& run) { return !state::has_succeeded(run) || !run.from_step().empty(); });
+  if (!runs.empty()) DK_TRY(supply_kept_values(reader, runs.back(), graph, will_run, &steps));
+  return steps;
+}
+
+Result<void> require_named_values(const auth::Principal& caller, const state::PipelineGraph& graph,
+                                  const std::vector<StepValues>& steps, Instant time) {
+  std::vector<std::string> names = list_named_values(steps);
+  names.resize(std::min(names.size(), kCheckedValueNamesLimit));
+  for (const std::string& name : names) {
+    const std::string job = find_step_without(graph, steps, name);
+    if (job.empty()) continue;
+    const std::string use = auth::may(caller, auth::Capability::Read, job)
+                                ? ("job " + job).append(" uses DKRON_VALUE_").append(name)
+                                : "a later step uses a value";
+    return fail(ErrorCode::Conflict, use + ", which is not kept for " + format_rfc3339(time) +
+                                         ". Start at the step that produces it, or run the whole "
+                                         "pipeline with --include-dependents");
+  }
+  return {};
+}
+
+// Whether each of the jobs has succeeded in the run, or was not needed.
+Result<bool> have_all_succeeded(const store::Reader& reader, const store::PipelineRun& run,
+                                const std::set<std::string>& jobs) {
+  DK_ASSIGN(const auto pipeline, state::Pipeline::read(reader, run));
+  return std::ranges::all_of(jobs, [&pipeline](const std::string& job) {
+    const auto id = pipeline.graph().find(job);
+    return id && (pipeline.phase(*id) == state::StepPhase::Succeeded ||
+                  pipeline.phase(*id) == state::StepPhase::NotNeeded);
+  });
+}
+
+std::string some_times_text(const std::vector<Instant>& times) {
+  return format_rfc3339(times.front()) +
+         (times.size() > 1 ? " and " + std::to_string(times.size() - 1) + " more" : "");
+}
+
+}  // namespace
+
+Result<void> check_mark_values(const PipelineView& view, const state::ResumeRequest& mark,
+                               std::vector<std::string>* warnings) {
+  const state::PipelineGraph& graph = view.pipeline().graph();
+  const state::StepId marked = graph.find(mark.marked_step()).value_or(graph.size());
+  DK_ASSERT(marked < graph.size());
+  DK_ASSIGN(const auto row, view.pipeline().step(marked));
+  model::Values values(mark.marked_values().begin(), mark.marked_values().end());
+  values.insert(row.values().begin(), row.values().end());
+  DK_TRY(model::validate_values(values));
+
+  DK_ASSIGN(auto steps, read_step_values(view, marked));
+  ValueNames& produced = steps[marked].produced;
+  DK_TRY(add_values_of_other_runs(view, mark.marked_step(), &produced));
+  std::vector<std::string> names = list_named_values(steps);
+  std::erase_if(names, [&](const std::string& name) { return values.contains(name); });
+  std::ranges::stable_partition(names, [&](const auto& name) { return produced.contains(name); });
+  names.resize(std::min(names.size(), kCheckedValueNamesLimit));
+
+  std::vector<std::string> uses, flags;
+  for (const std::string& name : names) {
+    const std::string job = find_step_without(graph, steps, name);
+    if (job.empty()) continue;
+    const std::string use = "job " + view.name_of(job) + " uses DKRON_VALUE_" + name;
+    if (produced.contains(name)) {
+      uses.push_back(use);
+      flags.push_back("--value " + name + "=VALUE");
+    } else if (view.is_shown(job)) {
+      warnings->push_back(use + ", which no step above it is known to supply");
+    }
+  }
+  if (uses.empty()) return {};
+  return fail(ErrorCode::Conflict, joined(uses, " and ") + ", which job " + mark.marked_step() +
+                                       " would have produced. Pass `" + joined(flags, " ") +
+                                       "`, or the field `values`");
+}
+
+Result<std::vector<std::string>> check_backfill_values(const store::Reader& reader,
+                                                       const auth::Principal& caller,
+                                                       const std::string& root,
+                                                       const std::string& step,
+                                                       const std::vector<Instant>& times) {
+  DK_ASSIGN(const auto graph, state::read_current_graph(reader, root));
+  const auto will_run = find_steps_from(*graph, graph->find(step).value_or(graph->size()));
+  std::vector<bool> is_left_out = will_run;
+  is_left_out.flip();
+  DK_ASSIGN(const auto steps, read_backfill_values(reader, *graph, will_run));
+  DK_ASSIGN(auto above, state::with_ancestors(reader, {step}));
+  std::erase_if(above, [&](const std::string& job) { return job == step || !graph->find(job); });
+  std::vector<Instant> unknown, incomplete;
+  for (const Instant time : times) {
+    DK_ASSIGN(const auto run,
+              state::find_pipeline_at(reader, (*graph)[state::kRootStep].uid(), time));
+    if (!run) {
+      unknown.push_back(time);
+      continue;
+    }
+    DK_ASSIGN(const bool is_complete, have_all_succeeded(reader, *run, above));
+    if (is_complete && run->from_step().empty()) continue;
+    if (!is_complete) incomplete.push_back(time);
+    std::vector<StepValues> kept = steps;
+    DK_TRY(supply_kept_values(reader, *run, *graph, is_left_out, &kept));
+    DK_TRY(require_named_values(caller, *graph, kept, time));
+  }
+  std::vector<std::string> warnings;
+  if (!unknown.empty()) {
+    DK_TRY(require_named_values(caller, *graph, steps, unknown.front()));
+    warnings.push_back("job " + step + " gets no values for " + some_times_text(unknown) +
+                       ", because no earlier pipeline run is kept");
+  }
+  if (!incomplete.empty())
+    warnings.push_back("job " + step + " may lack values for " + some_times_text(incomplete) +
+                       ", because a step above it has not succeeded");
+  return warnings;
+}
+
+}  // namespace dkron::api

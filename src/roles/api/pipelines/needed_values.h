@@ -1,0 +1,26 @@
+// Whether steps get the values that their settings name, when a mark or a backfill leaves out a
+// step above them. Without its value, a command such as `rm -r /srv/$DKRON_VALUE_dir` does harm.
+// Worker threads only.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "roles/api/history/pipeline_view.h"
+
+namespace dkron::api {
+
+// Conflict if the marked job is known to produce a missing value. Any other missing value is a
+// warning. The marked step must be one of the run's.
+Result<void> check_mark_values(const PipelineView& view, const state::ResumeRequest& mark,
+                               std::vector<std::string>* warnings);
+
+// For a backfill that starts at `step`, which must be below the root. Conflict if a named value is
+// not kept for one of the times. Otherwise it returns warnings about times that lack any values.
+Result<std::vector<std::string>> check_backfill_values(const store::Reader& reader,
+                                                       const auth::Principal& caller,
+                                                       const std::string& root,
+                                                       const std::string& step,
+                                                       const std::vector<Instant>& times);
+
+}  // namespace dkron::api
