@@ -59,6 +59,7 @@ TABLE = [Line(*line) for line in [
     ("*", "*", "*/group_id", ABSENT, '"*"', OURS),
     ("*", "*", "*/root_group_id", ABSENT, '"*"', OURS),
     ("*", "*", "*/blocked_by", ABSENT, '"*"', OURS),
+    ("*", "*", "*/failed_pipeline_*", ABSENT, '"*"', OURS),
     ("sched.*", "*", "*/scheduled_at", ABSENT, '"*"', OURS),
     ("*", "*", "*/exit_code", ABSENT, "*", OURS),
     ("*", "*", "*/timed_out", ABSENT, "true", OURS),
