@@ -1,6 +1,10 @@
 // A leader with a pipeline whose root is the job "a". Jobs have one letter as their name.
 #pragma once
 
+#include <cstdint>
+#include <string>
+#include <vector>
+
 #include "core/runner/rules_fixture.h"
 #include "core/state/pipelines/resume_plan.h"
 

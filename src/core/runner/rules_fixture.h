@@ -4,6 +4,9 @@
 #include <gmock/gmock.h>
 #include <google/protobuf/text_format.h>
 
+#include <cstdint>
+#include <string>
+
 #include "backfill.pb.h"
 #include "core/runner/leader_fixture.h"
 #include "core/state/invariants.h"

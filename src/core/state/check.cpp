@@ -39,7 +39,8 @@ class Check {
     if (key[0] == 'u') return {};  // Checked with its job.
     if (key[0] == 'x') ++report_.executions;
     const Owner owner = find_row_kind(key)->owner;
-    return owner == Owner::None || owner == Owner::PipelineRoot ? Result<void>() : look_at_owner(key);
+    return owner == Owner::None || owner == Owner::PipelineRoot ? Result<void>()
+                                                                : look_at_owner(key);
   }
 
   Result<void> look_at_job(std::string_view name, std::string_view value) {

@@ -142,7 +142,8 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   DK_TRY_RULE(move_to_pool(txn, stored ? stored->definition.pool() : "", definition.pool()));
   if (stored) DK_TRY(update_waiting(txn, stored->definition, definition, state));
   DK_TRY_RULE(move_to_key(txn, definition.uid(), old_key, definition.concurrency_key()));
-  if (state.is_queued() && (old_key != definition.concurrency_key() || before.max_active_runs() != definition.max_active_runs()))
+  if (state.is_queued() && (old_key != definition.concurrency_key() ||
+                            before.max_active_runs() != definition.max_active_runs()))
     DK_TRY(give_turns(txn, definition, &state));
   txn.put(keys::definition(definition.name()), definition);
   txn.put_state(definition, &state, true);

@@ -37,8 +37,9 @@ Result<void> record_forgone_children(Txn& txn, const store::DoneCommand& command
 }
 
 // Its children keep their outcomes, because whoever looks after them knows only of the loss.
-Result<void> correct_step(Txn& txn, const store::Execution& lost, const store::DoneCommand& result,
-                          store::RunSummary::Outcome outcome) {
+Result<void> take_late_result(Txn& txn, const store::Execution& lost,
+                              const store::DoneCommand& result,
+                              store::RunSummary::Outcome outcome) {
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version < kPipelineGraphVersion) return version9::correct_step(txn, lost, result, outcome);
   DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root_of(lost)));
@@ -70,7 +71,7 @@ Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
   DK_ASSIGN(const auto outcome, find_corrected_outcome(txn, state.uid(), row));
   if (!row.is_backfill() && (outcome || !row.has_retry()))
     DK_TRY(record_forgone_children(txn, result, state));
-  return outcome ? correct_step(txn, row, result, *outcome) : Result<void>();
+  return outcome ? take_late_result(txn, row, result, *outcome) : Result<void>();
 }
 
 }  // namespace dkron::state

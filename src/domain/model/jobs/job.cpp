@@ -5,12 +5,12 @@
 #include <set>
 
 #include "domain/model/news.h"
+#include "domain/model/pipeline_context.h"
 #include "domain/model/secrets.h"
 #include "domain/model/unicode.h"
 #include "domain/model/values.h"
 #include "lib/base/checksum.h"
 #include "lib/base/try.h"
-#include "domain/model/pipeline_context.h"
 
 namespace dkron::model {
 namespace {

@@ -23,7 +23,7 @@ store::PipelineStep new_step(const store::JobDefinition& job) {
   return step;
 }
 
-bool is_untriggered(const store::PipelineStep& step) {
+bool lacks_trigger(const store::PipelineStep& step) {
   return step.open_runs() == 0 &&
          (step.outcome() == RunSummary::WAITING || step.outcome() == RunSummary::BLOCKED ||
           step.outcome() == RunSummary::NOT_NEEDED);
@@ -50,7 +50,7 @@ void PipelineEditor::put(const store::PipelineStep& step) {
 
 Result<void> PipelineEditor::add_run(const store::JobDefinition& job) {
   DK_ASSIGN(auto step, read(job.name()));
-  if (is_untriggered(step)) step = new_step(job);
+  if (lacks_trigger(step)) step = new_step(job);
   step.set_open_runs(step.open_runs() + 1);
   run_.set_open_runs(run_.open_runs() + 1);
   put(step);
@@ -83,7 +83,7 @@ Result<void> PipelineEditor::update_below(const std::string& job) {
 
 Result<bool> PipelineEditor::update_step(FoundJob* job) {
   DK_ASSIGN(const auto before, read(job->definition.name()));
-  if (!is_untriggered(before)) return false;
+  if (!lacks_trigger(before)) return false;
   DK_ASSIGN(auto verdict, judge_step(txn_.batch(), run_, job->definition));
   // Its parents have ended without triggering it, so the job has been edited since.
   if (verdict.outcome == RunSummary::RUNNING) verdict.outcome = RunSummary::SKIPPED;
