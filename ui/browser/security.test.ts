@@ -88,7 +88,16 @@ test('a user with only job rules sees only what they may do, and is never denied
   const stored = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage, document.cookie]));
   expect(stored).not.toContain(secret);
   const places = page.getByRole('navigation', { name: 'Pages' }).getByRole('link');
-  expect(await places.allTextContents()).toEqual(['Overview', 'Jobs', 'Runs', 'Running', 'Settings']);
+  expect(await places.allTextContents()).toEqual([
+    'Overview',
+    'Jobs',
+    'Pipelines',
+    'Runs',
+    'Running',
+    'Settings',
+  ]);
+  await places.getByText('Pipelines').click();
+  await page.getByText('There are no pipelines.').waitFor();
   await places.getByText('Jobs').click();
   await button(page, 'Run billing-run now').waitFor();
   expect(await page.getByRole('button', { name: /New job|More actions|Run billing-read/ }).count()).toBe(0);
@@ -105,6 +114,8 @@ test('a user with only job rules sees only what they may do, and is never denied
   await page.getByRole('table').getByText('billing-read').waitFor();
   expect(await server.call('GET', '/v1/audit?result=denied&caller=team')).toEqual([]);
 
+  await places.getByText('Pipelines').click();
+  await page.getByText('There are no pipelines.').waitFor();
   await places.getByText('Jobs').click();
   await button(page, 'Run billing-run now').waitFor();
   await server.call('PUT', '/v1/acl/policies/team', { job: { 'billing-*': { capabilities: ['read'] } } });

@@ -72,7 +72,9 @@ TEST(JobFields, match_the_protobuf_messages) {
   for (const JobField& field : job_fields()) {
     const auto name = std::string(field.member) + (field.type == FieldType::Interval ? "_ns" : "");
     if (field.has(kComputed) && !field.has(kReadByNodes)) {
-      const std::string in_state = name.starts_with("held_") ? "hold" : name;
+      const std::string in_state = name.starts_with("held_")              ? "hold"
+                                   : name.starts_with("failed_pipeline_") ? "pipelines"
+                                                                          : name;
       EXPECT_TRUE(names_in(*store::JobState::descriptor()).contains(in_state)) << name;
       sent.emplace(field.name);
     } else {

@@ -6,6 +6,13 @@
 namespace dkron::model {
 namespace {
 
+constexpr std::size_t kSupportedDependencies = 64'000;
+
+std::string oversize_text(std::size_t limit, const char* what) {
+  return "its pipeline has more than " + std::to_string(limit) + " " + what +
+         ", so its runs can delay other jobs; split it";
+}
+
 // The parent through which a failure can block this `always` job. Once the lookups are used up,
 // the remaining jobs count as running in any case.
 std::optional<std::string> find_blockable_parent(const Job& job, const FindDefinition& find,
@@ -46,14 +53,16 @@ std::optional<std::string> find_blocking_warning(const Job& job, const FindDefin
 std::optional<std::string> find_size_warning(const std::string& root,
                                              const ListChildren& children) {
   std::set<std::string> seen{root};
+  std::size_t dependencies = 0;
   for (std::vector<std::string> open{root}; !open.empty();) {
     std::vector<std::string> below = children(open.back());
     open.pop_back();
     for (std::string& name : below) {
       if (seen.insert(name).second) open.push_back(std::move(name));
       if (seen.size() > kSupportedPipelineSteps)
-        return "its pipeline has more than " + std::to_string(kSupportedPipelineSteps) +
-               " steps, so its runs can delay other jobs; split it";
+        return oversize_text(kSupportedPipelineSteps, "steps");
+      if (++dependencies > kSupportedDependencies)
+        return oversize_text(kSupportedDependencies, "dependencies");
     }
   }
   return std::nullopt;

@@ -47,5 +47,15 @@ TEST(PipelineWarnings, a_step_with_several_parents_counts_once) {
   }
 }
 
+TEST(PipelineWarnings, dependencies_are_limited_too) {
+  const auto children = [](const std::string& name) {
+    std::vector<std::string> names;
+    for (int i = std::stoi(name) + 1; i < 1'100 && names.size() < Job::kParentsLimit; ++i)
+      names.push_back(std::to_string(i));
+    return names;
+  };
+  EXPECT_NE(find_size_warning("0", children).value_or("").find("64000 dep"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace dkron::model
