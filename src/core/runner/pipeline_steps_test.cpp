@@ -97,6 +97,7 @@ TEST_F(PipelineSteps, a_lost_step_starts_again_only_on_request) {
   EXPECT_EQ(plan().uncertain, Texts{"c"});
   EXPECT_EQ(plan("include_may_have_run: true").jobs, Texts{"c"});
   EXPECT_EQ(plan("from_step: 'c'").jobs, Texts{"c"});
+  EXPECT_THAT(plan("from_step: 'a'").refusal, testing::HasSubstr("may still be running"));
   report("c", group, with_value("rows", "7"));
   EXPECT_EQ(attention(), "d");
   resume_run();

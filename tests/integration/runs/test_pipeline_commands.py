@@ -223,10 +223,21 @@ class Commands(PipelineTest):
         eventually(lambda: "load" in self.ran(), "its start")
         agent.signal(signal.SIGSTOP)
         self.assertIn("step load was lost; it may have run", self.dkron("pipeline show root --wait", 1).stdout)
+        self.assertIn("lost; it may have run", self.dkron("runs load").stdout)
         self.step("load", "root", tags={"kind": "server"})
         self.assertIn("--include-may-have-run", self.dkron("pipeline resume root", 1).stderr)
         self.dkron("pipeline resume root --include-may-have-run --wait")
         self.assertEqual(self.ran(), ["root", "load", "load"])
+
+    def test_a_deleted_step_is_accepted_with_the_suggested_command(self):
+        self.start()
+        self.step("root")
+        self.step("load", "root", self.until_gate, max_run_time="1s")
+        self.assertIn("step load was cancelled by its max_run_time", self.dkron("job run root --wait", 1).stderr)
+        self.s.call("DELETE", "/v1/jobs/load")
+        self.dkron(self.dkron("pipeline show root").stdout.split("To go on without it: dkron ")[1].strip())
+        self.assertNotIn("failed_pipeline_run", self.s.get("/v1/jobs/root"))
+        self.assertIn("marked as done by", self.dkron("runs").stdout)
 
     def test_each_time_of_a_pause_passes_through_the_whole_pipeline_in_order(self):
         self.start()

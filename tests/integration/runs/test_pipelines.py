@@ -100,7 +100,8 @@ class Restore(ClusterTest):
         dkron(s, "snapshot", "save", snapshot)
         dkron(s, "snapshot", "restore", "--yes", snapshot)
         cluster.wait_leader()
-        self.assertEqual(pipeline(s, "next", "failed")["steps"][1]["text"], "blocked by slow")
+        self.assertEqual(pipeline(s, "next", "failed")["steps"][1]["text"],
+                         "blocked by slow in a restored snapshot; it may have run")
         self.assertEqual(s.call("POST", "/v1/jobs/slow/pipeline-runs/latest/resume").status, 409)
         gate.touch()
         eventually(lambda: pipeline(s, "next", "failed")["steps"][0]["outcome"] == "success", "the real result")

@@ -115,6 +115,8 @@ class StepSweep {
     if (pipeline_.run().stop() == PipelineRun::RESTORED) {
       step.set_outcome(store::RunSummary::SKIPPED);
       step.set_reason(store::LedgerRow::RESTORED);
+      DK_TRY(record_unstarted_step(txn_, pipeline_.run(), skipped_step(step.job(), step.reason()),
+                                   change_.now));
       return pipeline_.put(id, std::move(step));
     }
     if (step.open_runs() == 0) step.clear_group();

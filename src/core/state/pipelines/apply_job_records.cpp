@@ -19,7 +19,7 @@ Result<void> record_unstarted_step(Txn& txn, const store::PipelineRun& run,
   DK_ASSIGN(auto job, txn.find_job(step.job()));
   if (!job || (is_blocked && job->definition.disabled())) return {};
   // The ledger of a job with a schedule must stay in the order of its times.
-  if (!run.is_backfill() && !job->state.has_next()) {
+  if (!run.is_backfill() && !job->state.has_next() && !may_have_run(reason)) {
     store::Time time;
     model::set_time(&time, now);
     DK_TRY(add_skipped_child(txn, now, time, reason, {step.blocked_by(), run.root().group()},
@@ -34,7 +34,7 @@ Result<void> record_unstarted_step(Txn& txn, const store::PipelineRun& run,
   summary.set_time(index_time(now + nanoseconds(std::ssize(txn.indexed_runs()))));
   summary.set_scheduled_at(index_time(model::get_time(run.scheduled_at())));
   summary.set_kind(run.is_backfill() ? store::OpenGroup::BACKFILL : store::OpenGroup::DEPENDENT);
-  summary.set_outcome(step.outcome());
+  summary.set_outcome(may_have_run(reason) ? store::RunSummary::UNKNOWN : step.outcome());
   summary.set_reason(reason);
   summary.set_blocked_by(step.blocked_by());
   summary.set_count(1);

@@ -7,6 +7,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
 #include "lib/base/assert.h"
 
 namespace dkron::state {
@@ -176,6 +177,17 @@ std::optional<StepId> Pipeline::first_failure() const {
     if (!blocked && phase(id) == StepPhase::Blocked) blocked = id;
   }
   return blocked;
+}
+
+// It may have run after the snapshot was taken, unless what blocks it outlasted the restore.
+Result<bool> Pipeline::is_uncertain(StepId id) const {
+  DK_ASSIGN(const auto* row, load(id));
+  const auto cause = graph().find(row->blocked_by());
+  if (phase(id) != StepPhase::Blocked || !row->has_finished_at() || !cause)
+    return may_have_run(*row);
+  DK_ASSIGN(const auto* above, load(*cause));
+  return above->group() == 0 ||
+         model::get_time(above->finished_at()) <= model::get_time(row->finished_at());
 }
 
 bool Pipeline::can_cancel() const {

@@ -85,6 +85,8 @@ class Pipeline {
   Result<store::PipelineStep> step(StepId id) const;
   // The first unsuccessful step, which is a blocked one only if there is no other.
   std::optional<StepId> first_failure() const;
+  // Like may_have_run(), but also for a step that a restore has blocked.
+  Result<bool> is_uncertain(StepId id) const;
   // Whether canceling the run would end any step.
   bool can_cancel() const;
 

@@ -161,19 +161,6 @@ class StepReopener {
     return pipeline_.put(id, std::move(step));
   }
 
-  // A step that a restore has blocked may have run after the snapshot was taken, unless one of its
-  // parents was still running at the restore.
-  Result<bool> may_have_run_since_snapshot(StepId id, const store::PipelineStep& step) const {
-    if (pipeline_.phase(id) != StepPhase::Blocked || !step.has_finished_at()) return false;
-    for (const StepId parent : graph_[id].parents()) {
-      DK_ASSIGN(const auto above, pipeline_.step(parent));
-      if (above.group() != 0 &&
-          model::get_time(above.finished_at()) > model::get_time(step.finished_at()))
-        return false;
-    }
-    return true;
-  }
-
   // Returns true, and notes why, if an earlier run of the step may be done or in progress.
   Result<bool> stop_if_uncertain(StepId id) {
     const StepPhase phase = pipeline_.phase(id);
@@ -181,8 +168,8 @@ class StepReopener {
         (id == choice_.named && choice_.has_started))
       return false;
     DK_ASSIGN(const auto step, pipeline_.step(id));
-    DK_ASSIGN(const bool is_unknown, may_have_run_since_snapshot(id, step));
-    if (!may_have_run(step) && !is_unknown) return false;
+    DK_ASSIGN(const bool is_unknown, pipeline_.is_uncertain(id));
+    if (!is_unknown) return false;
     DK_ASSIGN(const auto reopened, reader_.get(store::keys::group(step.uid(), step.group())));
     if (reopened) {
       plan_.stopped[step.job()] = "its lost run is still in progress";
@@ -217,6 +204,11 @@ class StepReopener {
 
   Result<void> follow(StepId id) {
     DK_ASSIGN(const bool is_stopped, stop_if_uncertain(id));
+    // Its late result would count, although it rests on what is now being repeated.
+    if (is_stopped && from_)
+      plan_.refusal =
+          "a step below that one may still be running. Wait for its result, or add "
+          "--include-may-have-run";
     if (is_stopped) return {};
     plan_.following.push_back(graph_[id].job());
     return wait_again(id, &pipeline_);

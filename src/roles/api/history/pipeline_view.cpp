@@ -4,6 +4,7 @@
 
 #include "core/state/history/run_index.h"
 #include "core/state/pipelines/trigger.h"
+#include "core/state/runs/run_outcome.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -51,7 +52,9 @@ Result<std::string> find_step_wait(const store::Reader& reader, const state::Pip
   DK_ASSIGN(const auto request, state::read_step_request(reader, pipeline, id, time));
   DK_ASSIGN(const auto facts,
             state::read_start_facts(reader, job->definition, job->state, request));
-  return std::string(state::may_start(facts, request).awaited);
+  const state::Verdict verdict = state::may_start(facts, request);
+  if (verdict.starts() && job->definition.wait_for_node_ns() > 0) return "a node";
+  return std::string(verdict.awaited);
 }
 
 // `graphs` remembers the answer for the graphs of the run's root.
@@ -134,6 +137,15 @@ Result<PipelineView> PipelineView::read(const store::Reader& reader, const auth:
 
 Result<PipelineStep> PipelineView::read_step(StepId step) const {
   DK_ASSIGN(auto row, pipeline_.step(step));
+  DK_ASSIGN(const bool is_uncertain, pipeline_.is_uncertain(step));
+  row.set_is_lost(is_uncertain);
+  if (row.outcome() == RunSummary::CANCELED && row.group() != 0 &&
+      !state::is_canceled(pipeline_.run()) && is_shown(row.job())) {
+    DK_ASSIGN(const auto attempts, state::read_attempts(reader_, row.uid(), row.group()));
+    for (const store::Execution& attempt : attempts) {
+      if (!attempt.canceled_by().empty()) canceled_by_[step] = attempt.canceled_by();
+    }
+  }
   if (row.open_runs() == 0) return row;
   DK_ASSIGN(auto open, state::find_message<store::OpenGroup>(
                            reader_, store::keys::group(row.uid(), row.group())));
@@ -211,8 +223,8 @@ std::string PipelineView::describe(const PipelineStep& step) const {
       if (step.marked_by().empty() || !is_shown(step.job())) return "success";
       return "marked as done by " + step.marked_by() + ": " + step.mark_reason();
     case RunSummary::BLOCKED:
-      if (blocker == nullptr || blocker->outcome() != RunSummary::SUCCESS)
-        return "blocked by " + cause;
+      if (blocker == nullptr || blocker->outcome() != RunSummary::SUCCESS || !doubt.empty())
+        return "blocked by " + cause + (doubt.empty() ? "" : " in a restored snapshot") + doubt;
       return "blocked by " + cause +
              (pipeline_.run().revision() > 0
                   ? ", which has succeeded since"
@@ -231,6 +243,9 @@ std::string PipelineView::describe(const PipelineStep& step) const {
       if (!doubt.empty()) return "lost" + doubt;
       return step.never_started() ? "failed without starting" : "failed";
     case RunSummary::PARTIALLY_FAILED: return "failed on some nodes" + doubt;
+    case RunSummary::CANCELED:
+      return "cancelled" +
+             (canceled_by_.contains(position) ? " by " + canceled_by_.at(position) : "") + doubt;
     default: return std::string(run_outcome_name(step.outcome())) + doubt;
   }
 }
@@ -243,7 +258,7 @@ Result<std::string> PipelineView::find_cause() const {
            (" was canceled by " + run.canceled_by());
   const auto failure = pipeline_.first_failure();
   if (!failure) return "";
-  DK_ASSIGN(const auto step, pipeline_.step(*failure));
+  DK_ASSIGN(const auto step, read_step(*failure));
   const std::string text = describe(step);
   return "step " + name_of(step.job()) + (text.starts_with("failed") ? " " : " was ") + text;
 }
@@ -255,8 +270,8 @@ std::vector<std::string> PipelineView::obstacles_in(const state::ResumePlan& pla
   for (const std::string& job : plan.uncertain) {
     if (sentences.size() == kResumeObstaclesLimit) break;
     sentences.push_back("job " + name_of(job) +
-                        " may have run, or may still be running. To start it anyway, use `dkron "
-                        "pipeline resume --include-may-have-run`");
+                        " may have run, or may still be running. To start it anyway, resume with "
+                        "--include-may-have-run");
   }
   for (const auto& [job, reason] : plan.stopped) {
     if (sentences.size() == kResumeObstaclesLimit) break;

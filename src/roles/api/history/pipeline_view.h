@@ -60,6 +60,7 @@ class PipelineView {
   state::Pipeline pipeline_;
   std::vector<store::PipelineStep> steps_;
   std::map<state::StepId, std::string> waits_;  // Each completes "waiting for ...".
+  mutable std::map<state::StepId, std::string> canceled_by_;
   mutable std::map<std::string, std::string> names_;
 };
 

@@ -5,6 +5,7 @@
 
 #include "core/state/access/job_access.h"
 #include "core/state/history/run_search.h"
+#include "core/state/pipelines/pipeline.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -138,6 +139,18 @@ Result<bool> is_superseded(const store::Reader& reader, const RunSummary& run) {
          row.reason() == store::LedgerRow::NO_TARGET || row.reason() == store::LedgerRow::DRAINED;
 }
 
+// What the pipeline run knows about an unsuccessful run of its step.
+Result<void> add_step_marks(const store::Reader& reader, const RunSummary& run,
+                            boost::json::object* row) {
+  if (!run.has_pipeline() || run.count() != 0 || run.outcome() <= RunSummary::SUCCESS) return {};
+  DK_ASSIGN(const auto step, state::read_message<store::PipelineStep>(
+                                 reader, state::step_key(run.pipeline(), run.job())));
+  if (step.group() != run.time()) return {};
+  if (!step.marked_by().empty()) (*row)["marked_by"] = step.marked_by();
+  if (state::may_have_run(step)) (*row)["may_have_run"] = true;
+  return {};
+}
+
 boost::json::object run_summary_json(const RunSelection& selection, const RunSummary& run) {
   const auto may_read = [&selection](const std::string& job) {
     return selection.grant.allows(auth::Capability::Read, job);
@@ -215,6 +228,7 @@ Result<std::string> run_list_json(const Services& services, const Exchange& exch
     boost::json::object row = run_summary_json(selection, run);
     DK_ASSIGN(const bool has_replacement, is_superseded(*reader, run));
     if (has_replacement) row["kind"] = "superseded";
+    DK_TRY(add_step_marks(*reader, run, &row));
     runs.push_back(std::move(row));
   }
   body["next_cursor"] = nullptr;

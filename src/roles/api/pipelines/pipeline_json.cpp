@@ -51,11 +51,13 @@ Result<boost::json::object> pipeline_summary_json(const PipelineView& view) {
   for (const auto& [outcome, count] : outcomes) counts[run_outcome_name(outcome)] = count;
   DK_ASSIGN(const std::string cause, view.find_cause());
   DK_ASSIGN(const Instant end, find_pipeline_end(view.pipeline()));
+  // Released programs expect the runs of a canceled backfill to have failed.
+  const bool is_canceled = run.stop() == store::PipelineRun::CANCELED;
   return boost::json::object{{"id", view.id()},
                              {"job", view.name_of(run.job())},
                              {"status", state::is_running(run)      ? "running"
                                         : state::has_succeeded(run) ? "success"
-                                        : state::is_canceled(run)   ? "cancelled"
+                                        : is_canceled               ? "cancelled"
                                                                     : "failed"},
                              {"is_backfill", run.is_backfill()},
                              {"scheduled_at", stored_time_json(run.scheduled_at())},

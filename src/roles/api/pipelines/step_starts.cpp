@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/backfill/backfill_rows.h"
 #include "core/state/definitions/job_rows.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/typed_rows.h"
@@ -110,8 +111,12 @@ Result<std::vector<std::string>> list_runs_to_resume(const store::Reader& reader
       continue;
     DK_ASSIGN(const auto pipeline, state::Pipeline::read(reader, run));
     DK_ASSIGN(const auto root, pipeline.step(state::kRootStep));
-    const bool is_missed = state::is_unsuccessful(root) &&
-                           (root.group() == 0 || root.never_started() || state::may_have_run(root));
+    DK_ASSIGN(const auto backfilled, state::find_message<store::BackfilledRun>(
+                                         reader, store::keys::backfilled(root_uid, time)));
+    const bool is_missed =
+        state::is_unsuccessful(root) &&
+        (root.group() == 0 || root.never_started() || state::may_have_run(root)) &&
+        !(backfilled && state::work_of(*backfilled) == state::Work::Started);
     if (!is_missed && pipeline.first_failure()) ids.push_back(std::to_string(run.root().group()));
   }
   return ids;

@@ -31,6 +31,7 @@ constexpr std::array kPipelineMarkOptions{
     kPipelineDryRun,
     kPipelineWait,
     Option{"done", Type::Bool, "", "Count the step as a success. Required."},
+    Option{"pipeline", Type::String, "", "Another job of the pipeline, if STEP is no longer in it"},
     Option{"reason", Type::String, "", "How the work was done, in at most 500 bytes. Required."},
     Option{"value", Type::String, "",
            "Value for the steps below it, as NAME=VALUE. Can be repeated."}};
@@ -108,14 +109,17 @@ Result<int> mark_pipeline_step(const Flags& flags) {
   if (!flags.has("reason")) return usage_error("--reason is required");
   DK_ASSIGN(const auto values, read_pairs_flag(flags, "value"));
   const bool is_dry_run = flags.is_on("dry-run");
-  const json::object request{{"reason", flags.get("reason", kPipelineMarkOptions)},
+  const std::string step = named.job;
+  if (flags.has("pipeline")) named.job = flags.get("pipeline", kPipelineMarkOptions);
+  const json::object request{{"step", step},
+                             {"reason", flags.get("reason", kPipelineMarkOptions)},
                              {"values", values},
                              {"dry_run", is_dry_run}};
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto run, change_pipeline_run(client, named, "mark", request));
   named.id = text_of(run, "id");
   const std::string next = step_names_text(strings_in(run, "steps"));
-  print_line("pipeline run " + named.id + ": step " + named.job +
+  print_line("pipeline run " + named.id + ": step " + step +
              (is_dry_run ? " would be marked as done" : " marked as done") +
              (next.empty() ? "" : "; next: " + next));
   return flags.is_on("wait") ? follow_pipeline_run(client, named, false) : 0;

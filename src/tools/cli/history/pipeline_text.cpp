@@ -1,5 +1,7 @@
 #include "tools/cli/history/pipeline_text.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <boost/json.hpp>
 #include <map>
@@ -177,8 +179,23 @@ std::string pipeline_text(const json::object& run, const std::string& job) {
 std::vector<std::string> resume_advice(const json::object& run, const std::string& job) {
   std::vector<std::string> lines = strings_in(run, "resume_obstacles");
   for (std::string& line : lines) line.insert(0, "Note: ");
+  const std::string id = text_of(run, "id");
+  bool has_doubt = false;
+  for (const json::value& value : array_in(run, "steps")) {
+    if (!value.is_object()) continue;
+    const json::object& step = value.get_object();
+    has_doubt |= is_true(step, "may_have_run");
+    if (text_of(step, "changed") == "deleted" &&
+        text_of(run, "cause").starts_with("step " + text_of(step, "job") + " "))
+      lines.push_back(fmt::format(
+          "To go on without it: dkron pipeline mark {} {} --pipeline {} --done --reason deleted",
+          text_of(step, "job"), id, job));
+  }
+  const std::string resume = "dkron pipeline resume " + job + " " + id;
   if (is_true(run, "can_resume"))
-    lines.push_back("To continue: dkron pipeline resume " + job + " " + text_of(run, "id"));
+    lines.push_back(has_doubt ? "If it is safe to repeat what may have run: " + resume +
+                                    " --include-may-have-run"
+                              : "To continue: " + resume);
   return lines;
 }
 

@@ -31,6 +31,8 @@ export const detailsOf = (run: ListedRun) =>
     run.count > 1 && `${run.count_is_minimum ? 'At least ' : ''}${formatCount(run.count)} times`,
     run.outcome === 'blocked' && run.blocked_by ? `By ${run.blocked_by}` : reasonTitle(run.reason),
     KINDS[run.kind],
+    run.marked_by && `Marked as done by ${run.marked_by}`,
+    run.may_have_run && 'May have run',
     run.nodes.length > 2 ? `${run.nodes.length} nodes` : run.nodes.join(', '),
     run.attempts > Math.max(1, run.nodes.length) && `${run.attempts} attempts`,
     run.pool && `pool ${run.pool}`,
