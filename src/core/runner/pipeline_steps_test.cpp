@@ -121,6 +121,37 @@ TEST_F(PipelineSteps, finally_waits_for_everything_above_it_and_runs_again_after
   EXPECT_EQ(started(), "abczbdz");
 }
 
+TEST_F(PipelineSteps, a_resume_waits_for_the_steps_that_follow_the_cleanup) {
+  step("y", "a", kFinally);
+  step("z", "y");
+  run("a");
+  fail("a");
+  end("y");
+  EXPECT_EQ(plan().jobs, Texts());
+  end("z");
+  EXPECT_EQ(plan().jobs, Texts{"a"});
+}
+
+TEST_F(PipelineSteps, a_resume_waits_until_the_handler_of_the_failure_has_started) {
+  step("f", "a", "on_parent: 'failure' concurrency: 'queue'");
+  run("f");
+  run("a");
+  fail("a");
+  EXPECT_EQ(plan().jobs, Texts());
+  end("f");
+  EXPECT_EQ(plan().jobs, Texts{"a"});
+}
+
+TEST_F(PipelineSteps, a_last_step_that_succeeds_while_it_is_replaced_completes_its_run) {
+  step("d", "bc", "concurrency: 'replace'");
+  for (int count = 0; count < 2; ++count) {
+    run("a");
+    end("abc");
+  }
+  end("d");
+  EXPECT_TRUE(state::has_succeeded(pipeline().run()));
+}
+
 TEST_F(PipelineSteps, a_cancellation_ends_steps_wherever_they_wait_and_spares_the_cleanup) {
   fill_pool();
   step("c", "a", "pool: 'p'");

@@ -22,7 +22,11 @@ Result<bool> has_graphs(Txn& txn) {
 
 // Of several runs of a repeating step, the one with the highest rank gives the outcome.
 int rank_of_end(const store::PipelineStep& end) {
-  if (end.outcome() == RunSummary::WAITING) return 0;
+  // No run has ended yet. Version 9 could judge a step before it triggered it.
+  if (end.outcome() == RunSummary::WAITING || end.outcome() == RunSummary::BLOCKED ||
+      end.outcome() == RunSummary::NOT_NEEDED ||
+      (end.outcome() == RunSummary::SKIPPED && end.reason() == LedgerRow::NONE))
+    return 0;
   // Another run of the same step may be the reason.
   if (end.is_replaced() || end.reason() == LedgerRow::CONCURRENCY ||
       end.reason() == LedgerRow::RESTORED)
@@ -48,6 +52,7 @@ Result<void> close_step_run(Txn& txn, const store::PipelineStep& end, Instant no
   if (gives_outcome(end, step, pipeline->graph().is_repeating(id))) {
     step.set_outcome(end.outcome());
     step.set_reason(end.reason());
+    step.clear_blocked_by();
     step.set_is_replaced(end.is_replaced());
     step.set_is_lost(end.is_lost());
     step.set_never_started(end.never_started());
@@ -195,7 +200,9 @@ Result<void> end_step(Txn& txn, const EndedRun& ended) {
   store::PipelineStep end;
   end.set_group(run.group());
   end.set_outcome(outcome_of(run));
-  end.set_is_replaced(run.is_replaced());
+  // Nothing is left to do after a success without children.
+  end.set_is_replaced(run.is_replaced() && (end.outcome() != RunSummary::SUCCESS ||
+                                            !pipeline->graph().children(*id).empty()));
   if (end.outcome() != RunSummary::SUCCESS) {
     // A lost attempt is no longer counted once its node has reported that it started.
     DK_ASSIGN(const auto attempts, read_attempts(txn.batch(), run.uid(), run.group()));

@@ -79,10 +79,8 @@ class StepReopener {
 
   void find_open_steps() {
     for (StepId id = graph_.size(); id-- > 0;) {
-      const bool is_step_open = is_open(pipeline_.phase(id));
-      const bool has_cleanup =
-          marks_[id].has_open_cleanup_below || (is_step_open && graph_.is_finally(id));
-      if (!is_step_open && !marks_[id].has_open_below) continue;
+      if (!is_open(pipeline_.phase(id)) && !marks_[id].has_open_below) continue;
+      const bool has_cleanup = marks_[id].has_open_cleanup_below || graph_.is_finally(id);
       for (const StepId parent : graph_[id].parents()) {
         marks_[parent].has_open_below = true;
         marks_[parent].has_open_cleanup_below |= has_cleanup;
@@ -184,12 +182,22 @@ class StepReopener {
     return true;
   }
 
+  // Such a child would start beside the new run, without the values of the failed one.
+  bool has_pending_failure_handler(StepId id) const {
+    return pipeline_.phase(id) == StepPhase::Failed &&
+           std::ranges::any_of(graph_.children(id), [this](StepId child) {
+             return pipeline_.phase(child) == StepPhase::Triggered && graph_.follows(child, false);
+           });
+  }
+
   Result<void> start(StepId id) {
     DK_ASSIGN(std::string obstacle, choice_.find_obstacle(id));
     if (id == kRootStep && pipeline_.run().lacks_inputs() && id != choice_.named)
       obstacle = "its inputs were lost in an outage";
+    if (has_pending_failure_handler(id) && !choice_.has_started)
+      obstacle = "a step that follows its failure has not started yet";
     if (marks_[id].has_open_cleanup_below && !choice_.has_started)
-      obstacle = "a `finally` step below it has not finished";
+      obstacle = "a `finally` step below it, or one that follows such a step, has not finished";
     if (!obstacle.empty()) {
       plan_.stopped[graph_[id].job()] = obstacle;
       return {};
