@@ -47,16 +47,32 @@ std::optional<Idleness> inherit_cause(const model::Job& job, const ReportsByName
   return inherited;
 }
 
+// Of the roots above a job, one that has run, or else the one with the least lasting cause.
+const JobReport* find_likeliest_root(const model::Job& job, const ReportsByName& roots) {
+  const JobReport* best = nullptr;
+  for (const std::string& name : job.all_parents()) {
+    const JobReport* root = roots.at(name);
+    if (!root->idleness) return root;
+    if (best == nullptr || root->idleness->cause < best->idleness->cause) best = root;
+  }
+  return best;
+}
+
 Idleness explain_child(const Scenario& scenario, const model::Job& job, const Counts& counts,
-                       const ReportsByName& reports) {
+                       const ReportsByName& reports, const JobReport& root) {
   if (job.on_parent == "failure")
     return {Cause::Intentional, "it runs only after a failure of its parent"};
   if (has_expired(job, scenario.from))
     return {Cause::Never, "its expires_at is " + format_rfc3339(job.expires_at)};
   if (job.starts_at >= scenario.to)
     return {Cause::Later, "its starts_at is " + format_rfc3339(job.starts_at)};
-  if (const auto inherited = inherit_cause(job, reports)) return *inherited;
+  const bool is_finally = job.on_parent == "finally";
+  if (is_finally && root.idleness)
+    return {root.idleness->cause, "the root of its pipeline has no run"};
+  if (const auto inherited = inherit_cause(job, reports); inherited && !is_finally)
+    return *inherited;
   if (counts.overlaps + counts.skipped > 0) return {Cause::Blocked, kBlockedText};
+  if (is_finally) return {Cause::Blocked, "no pipeline run reaches it within the range"};
   return {Cause::Blocked, "it is queued, or no run of its parents succeeded within the range"};
 }
 
@@ -65,9 +81,12 @@ Idleness explain_child(const Scenario& scenario, const model::Job& job, const Co
 void explain_idle_jobs(const Scenario& scenario, const std::vector<ClusterJob>& jobs,
                        Report* report) {
   ReportsByName reports;
+  ReportsByName roots;
   for (const ClusterJob& one : jobs) {
     JobReport& found = report->jobs[one.number];
     reports.emplace(one.job.name, &found);
+    const JobReport* root = one.schedule ? &found : find_likeliest_root(one.job, roots);
+    roots.emplace(one.job.name, root);
     if (found.counts.runs > 0) continue;
     if (one.job.disabled) {
       found.idleness = {Cause::Intentional, "it is disabled"};
@@ -76,7 +95,7 @@ void explain_idle_jobs(const Scenario& scenario, const std::vector<ClusterJob>& 
     } else if (one.schedule) {
       found.idleness = explain_scheduled(scenario, one.job, *one.schedule);
     } else {
-      found.idleness = explain_child(scenario, one.job, found.counts, reports);
+      found.idleness = explain_child(scenario, one.job, found.counts, reports, *root);
     }
   }
 }

@@ -86,17 +86,18 @@ class ScenarioMaker {
 
   void choose_parents(model::Job* job) {
     const model::Job& parent = scenario_.jobs[random_.below(scenario_.jobs.size())].job;
-    job->on_parent = pick({"", "", "always", "failure"});
+    job->on_parent = pick({"", "", "always", "failure", "finally"});
     if (parent.parent_job.empty() || one_in(2)) {
       job->parent_job = parent.name;
       return;
     }
     job->parents = {parent.name, parent.parent_job};
-    job->parents_needed = pick({"all", "any"});
+    if (job->on_parent != "finally") job->parents_needed = pick({"all", "any"});
   }
 
   void choose_schedule(model::Job* job) {
     job->timezone = pick({"", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe"});
+    job->max_active_runs = pick({0U, 0U, 1U, 2U});
     job->missed_runs = {
         pick({model::MissedPolicy::Latest, model::MissedPolicy::Skip, model::MissedPolicy::All}),
         pick<Duration>({minutes(1), hours(1), hours(24)})};

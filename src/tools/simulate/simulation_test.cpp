@@ -111,6 +111,48 @@ TEST_F(Simulation, jobs_with_one_concurrency_key_exclude_each_other) {
   EXPECT_EQ(report.jobs[1].ledger[1].blocked_by_job, 0U);
 }
 
+TEST_F(Simulation, max_active_runs_skips_or_queues_a_time_while_a_step_runs) {
+  for (const std::string policy : {"allow", "queue"}) {
+    add(policy, "@hourly", R"("max_active_runs":1,"concurrency":")" + policy + "\"");
+    add(policy + "-step", "", R"("parent_job":")" + policy + "\"", minutes(140));
+  }
+  run();
+  EXPECT_EQ(ledger(0), (Lines{"00:00 launched", "01:00 skipped max active runs x2",
+                              "03:00 launched", "04:00 skipped max active runs x2"}));
+  EXPECT_EQ(ledger(2),
+            (Lines{"00:00 launched", "01:00 late queued", "02:00 skipped max active runs",
+                   "03:00 late queued", "04:00 skipped max active runs", "05:00 skipped queued"}));
+  EXPECT_EQ(report.jobs[3].peak.runs, 1U);
+  EXPECT_EQ(failure("overlap"), "overlap: runs are skipped by overlap: allow, queue");
+}
+
+TEST_F(Simulation, every_time_of_an_outage_passes_through_the_whole_pipeline) {
+  for (const std::string limit : {"0", "1"}) {
+    add("root" + limit, "@hourly",
+        R"("missed_runs":{"policy":"all","window":"24h"},"max_active_runs":)" + limit);
+    add("step" + limit, "", R"("concurrency":"queue","parent_job":"root)" + limit + "\"",
+        minutes(5));
+  }
+  scenario.outages = {{scenario.from + minutes(30), scenario.from + minutes(270)}};
+  run();
+  EXPECT_EQ(report.total, (Counts{.runs = 24, .late = 8}));
+}
+
+TEST_F(Simulation, a_finally_step_runs_whenever_its_root_does) {
+  add("rent", "@hourly", R"("max_run_time":"5m")", minutes(10));
+  add("work", "", R"("parent_job":"rent")");
+  add("return", "", R"("parent_job":"work","on_parent":"finally")");
+  add("slow", "@hourly", "", hours(7));
+  add("alarm", "", R"("parent_job":"slow","on_parent":"failure")");
+  add("tidy", "", R"("parent_job":"alarm","on_parent":"finally")");
+  add("manual", "@manually");
+  add("close", "", R"("parent_job":"manual","on_parent":"finally")");
+  run();
+  EXPECT_EQ(report.jobs[2].counts.runs, 6U);
+  EXPECT_EQ(report.jobs[5].idleness.value().text, "no pipeline run reaches it within the range");
+  EXPECT_EQ(failure("idle"), "idle: jobs have no run in the range: work, tidy");
+}
+
 TEST_F(Simulation, children_follow_the_result_of_their_parents) {
   add("join", "", R"("parents":["left","right"])");
   add("left", "", R"("parent_job":"root")", minutes(5));

@@ -74,7 +74,8 @@ Result<void> Tally::add_row(JobNumber job, const LedgerRow& row) {
   } else if (row.outcome == Outcome::Missed) {
     counts.missed += row.count;
   } else if (row.outcome == Outcome::Skipped) {
-    if (row.reason == state::reason_name(store::LedgerRow::CONCURRENCY)) {
+    if (row.reason == state::reason_name(store::LedgerRow::CONCURRENCY) ||
+        row.reason == state::reason_name(store::LedgerRow::ACTIVE_RUNS)) {
       counts.overlaps += row.count;
     } else if (row.reason != state::reason_name(store::LedgerRow::QUEUED)) {
       counts.skipped += row.count;

@@ -9,6 +9,7 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
 #include "core/state/features.h"
+#include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/pools/pools.h"
 #include "core/state/txn.h"
 #include "core/state/views.h"
@@ -262,6 +263,9 @@ void VirtualCluster::finish() {
 
 bool VirtualCluster::is_idle() const {
   if (!has_leader_ || !nodes_.is_idle() || !waiting_since_.empty()) return false;
+  const auto active = store_.rows().lower_bound(state::kActiveRunRows);
+  if (active != store_.rows().end() && active->first.starts_with(state::kActiveRunRows))
+    return false;
   const Instant earliest = std::max(now(), settles_at());
   return std::ranges::all_of(jobs_, [earliest](const ClusterJob& job) {
     return job.next.is_zero() || job.next >= earliest;
