@@ -41,10 +41,13 @@ Result<Outcome> apply_command(Txn& txn, const raft::CommandView& command) {
   DK_ASSIGN(Outcome outcome, apply_step(txn, command));
   if (outcome.code != ErrorCode::Ok) {
     txn.batch().roll_back_to_save_point();
+    // Every write of a definition publishes a change.
+    if (txn.changes().size() > changes_before) txn.ancestry().reset();
     txn.changes().resize(changes_before);
     txn.indexed_runs().resize(indexed_before);
     txn.failing_jobs().clear();
     txn.changed_pipelines().clear();
+    txn.deferred_dependents().reset();
   }
   DK_TRY(advance_pipelines(txn));
   DK_TRY(disable_failing_jobs(txn));

@@ -21,6 +21,7 @@
 #include "core/state/definitions/job_rows.h"
 #include "core/state/open_groups.h"
 #include "core/state/typed_rows.h"
+#include "domain/model/jobs/ancestry.h"
 #include "lib/base/assert.h"
 #include "lib/base/try.h"
 
@@ -94,9 +95,15 @@ class Txn {
                  bool definition_changed = false);
 
   OpenGroups& open_groups() { return open_groups_; }
-  // Set within a Transaction command: the new children of each parent, so that the parent's row is
-  // written only once.
-  using Dependents = std::map<std::string, std::vector<std::string>>;
+  // What the entry's saves have read of the jobs above them. It only saves time.
+  std::optional<model::Ancestry>& ancestry() { return ancestry_; }
+  // Set while a command saves several jobs: the changes to each parent's children, so that the
+  // parent's row is written only once.
+  struct ChildEdits {
+    std::vector<std::string> removed;
+    std::vector<std::string> added;  // After the removals.
+  };
+  using Dependents = std::map<std::string, ChildEdits>;
   std::optional<Dependents>& deferred_dependents() { return deferred_dependents_; }
   // Jobs that have reached their failure limit. They are disabled when the command is otherwise
   // complete, because its rules hold copies of their definitions.
@@ -132,6 +139,7 @@ class Txn {
   Changes& changes_;
   DefinitionCache* const definitions_;
   OpenGroups open_groups_;
+  std::optional<model::Ancestry> ancestry_;
   std::optional<Dependents> deferred_dependents_;
   std::vector<std::uint64_t> failing_jobs_;
   Instant result_time_;

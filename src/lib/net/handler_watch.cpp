@@ -1,18 +1,11 @@
 #include "lib/net/handler_watch.h"
 
-#include <ctime>
-
 #include "lib/base/clock.h"
+#include "lib/base/cpu_time.h"
 #include "lib/base/log.h"
 
 namespace dkron::net {
 namespace {
-
-Duration thread_cpu_time() {
-  timespec time{};
-  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
-  return seconds(time.tv_sec) + nanoseconds(time.tv_nsec);
-}
 
 // Reading the CPU time is a system call, so a reading serves all handlers of the next millisecond.
 Duration recent_cpu_time(Duration now) {

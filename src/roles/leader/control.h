@@ -25,6 +25,7 @@
 #include "domain/model/jobs/job_review.h"
 #include "extensions/executor/registry.h"
 #include "lib/base/run_on_worker.h"
+#include "roles/leader/jobs/link_pacer.h"
 #include "roles/leader/restorer.h"
 #include "roles/leader/run_waiters.h"
 #include "store.pb.h"
@@ -125,7 +126,10 @@ class LeaderControl final : public state::Control {
   void save_valid(state::SaveJob request, state::OnJob done);
   void restore_valid(state::RestoreJobs request, state::OnDone done);
   void propose_job(state::SaveJob request, state::OnJob done);
-  using Commands = std::vector<raft::Command>;
+  struct Commands {
+    std::vector<raft::Command> list{};
+    std::size_t links = 0;  // See LinkPacer.
+  };
   using OnCommands = std::function<void(Result<Commands>)>;
   // `by`: see state::WriteOptions.
   void make_set_commands(std::vector<model::Job> jobs, bool is_restore, const std::string& by,
@@ -164,6 +168,7 @@ class LeaderControl final : public state::Control {
 
   Services services_;
   Restorer restorer_;
+  LinkPacer pacer_{services_.runner.clock};
   bool is_stopping_ = false;
   bool has_given_up_ = false;                     // See give_up_waiting().
   std::deque<std::shared_ptr<Pending>> pending_;  // In the order of giving up; some are answered.

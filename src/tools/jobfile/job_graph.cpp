@@ -1,6 +1,5 @@
 #include "tools/jobfile/job_graph.h"
 
-#include <set>
 #include <utility>
 
 #include "domain/model/jobs/job_order.h"
@@ -9,6 +8,7 @@ namespace dkron::jobfile {
 
 void JobGraph::add(const std::string& name, std::vector<std::string> parents) {
   if (parents_.emplace(name, std::move(parents)).second) names_.push_back(name);
+  ancestry_.forget(name);
 }
 
 JobGraph::Order JobGraph::parents_first() const {
@@ -23,19 +23,13 @@ JobGraph::Order JobGraph::parents_first() const {
 
 bool JobGraph::lack_common_ancestor(const std::vector<std::string>& jobs) const {
   if (jobs.size() < 2) return false;
-  std::map<std::string, std::size_t> descendants;  // Among `jobs`.
-  for (const std::string& job : jobs) {
-    std::set<std::string> seen{job};
-    for (std::vector<std::string> open{job}; !open.empty();) {
-      const auto found = parents_.find(open.back());
-      open.pop_back();
-      if (found == parents_.end() || ++descendants[found->first] == jobs.size()) return false;
-      for (const std::string& parent : found->second) {
-        if (seen.insert(parent).second) open.push_back(parent);
-      }
-    }
-  }
-  return true;
+  const auto find = [this](const std::string& job) {
+    const auto known = parents_.find(job);
+    return known == parents_.end() ? std::nullopt : std::optional(known->second);
+  };
+  const model::Ancestry::Findings found = ancestry_.check("", jobs, find).value();
+  return !found.has_common_ancestor && !found.lacks_parent && !found.lacks_ancestor &&
+         found.cycle.empty();
 }
 
 }  // namespace dkron::jobfile

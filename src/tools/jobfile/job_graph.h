@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "domain/model/jobs/ancestry.h"
+
 namespace dkron::jobfile {
 
 class JobGraph {
@@ -19,12 +21,14 @@ class JobGraph {
 
   // Unrelated jobs stay in the order in which they were added.
   Order parents_first() const;
-  // A job counts as its own ancestor. False if an ancestor is not in the graph.
+  // A job counts as its own ancestor. False if an ancestor is not in the graph, or if there are
+  // more than a server accepts.
   bool lack_common_ancestor(const std::vector<std::string>& jobs) const;
 
  private:
   std::vector<std::string> names_;
   std::map<std::string, std::vector<std::string>> parents_;
+  mutable model::Ancestry ancestry_;
 };
 
 }  // namespace dkron::jobfile

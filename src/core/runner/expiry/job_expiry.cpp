@@ -58,13 +58,17 @@ void JobExpiry::check_due() {
   leading_since_ = std::min(leading_since_, now);  // The clock may have stepped back.
   // Starting again drops the void checks.
   if (checks_.size() > 2 * services_.index.size() + 10'000) return watch_all();
+  // Deleting a child rewrites the rows of up to 64 parents.
+  constexpr std::size_t kChildWeight = kJobsAtOnce / 4;
   Checks due;
   std::size_t taken = 0;
   state::JobSummary job;
   for (; taken < kJobsAtOnce && !checks_.empty(); ++taken, checks_.pop()) {
     const Check& check = checks_.top();
     if (check.due_ns > now.unix_nanos()) break;
-    if (services_.index.find(check.uid, &job) && job.version == check.version) due.push_back(check);
+    if (!services_.index.find(check.uid, &job) || job.version != check.version) continue;
+    due.push_back(check);
+    if (job.has_parent) taken += kChildWeight;
   }
   if (due.empty()) return continue_after(taken == kJobsAtOnce ? milliseconds(1) : kCheckInterval);
 

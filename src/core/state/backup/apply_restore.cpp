@@ -260,6 +260,7 @@ Result<Outcome> apply_finish_restore(Txn& txn, const store::FinishRestoreCommand
   set_time(restore.mutable_decided_until(), latest);
   txn.put(keys::kRestore, restore);
   txn.batch().put(store::kGenerationKey, store::generation_value(generation));
+  txn.ancestry().reset();
   txn.publish(StateReplaced{});
   return Outcome{};
 }

@@ -228,6 +228,7 @@ Result<Outcome> apply_restore_objects(Txn& txn, const store::RestoreObjectsComma
   Txn snapshot(rows, txn.index(), unpublished);
   store::RestoreObjectsAnswer answer;
   std::vector<const RestoredJobPlan*> saved;
+  txn.deferred_dependents().emplace();
   for (const RestoredJobPlan& plan : command.plans()) {
     if (plan.replaced_uid() != 0 && !command.replaces()) {
       answer.add_skipped("jobs/" + plan.save().definition().name());
@@ -236,6 +237,8 @@ Result<Outcome> apply_restore_objects(Txn& txn, const store::RestoreObjectsComma
     DK_TRY_RULE(save_restored_job(txn, snapshot, plan));
     saved.push_back(&plan);
   }
+  DK_TRY(add_deferred_dependents(txn));
+  txn.deferred_dependents().reset();
   if (!saved.empty())
     DK_TRY(abandon_backfills(snapshot, saved.front()->save().now(), "a snapshot restore"));
   // The history of a pipeline refers to its other jobs, so all of them need their uids first.

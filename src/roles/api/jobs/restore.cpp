@@ -21,6 +21,8 @@ namespace {
 
 // The leader adds up to 200 bytes to each job, and a write must still fit one entry of the log.
 constexpr std::size_t kJobsPerWrite = 1'000;
+// Links to parents. With more, one entry would hold up the Raft thread.
+constexpr std::size_t kLinksPerWrite = 10'000;
 constexpr std::size_t kWritesAtOnce = 64;
 // Each is a line in the log and in the response.
 constexpr std::size_t kWarningsPerTurn = 1'000;
@@ -88,10 +90,13 @@ class Restore : public std::enable_shared_from_this<Restore> {
 
   void send_next() {
     Write& write = writes_.emplace_back(Write{next_});
+    std::size_t links = 0;
     for (const std::size_t end = std::min(file_.tree_end(next_), next_ + kJobsPerWrite);
          next_ < end && !file_.is_oversized(next_); ++next_) {
       const std::size_t size_bytes = write.size_bytes + file_.stored_bytes(next_);
-      if (next_ > write.first && size_bytes > state::RestoreJobs::kLimitBytes) break;
+      links += file_.parent_count(next_);
+      const bool is_full = size_bytes > state::RestoreJobs::kLimitBytes || links > kLinksPerWrite;
+      if (next_ > write.first && is_full) break;
       write.size_bytes = size_bytes;
     }
     const bool is_oversized = next_ == write.first;

@@ -38,6 +38,9 @@ class RestoreFile {
   bool is_oversized(std::size_t index) const { return entry(index).text_bytes == 0; }
   // As it is encoded in the log.
   std::size_t stored_bytes(std::size_t index) const { return entry(index).stored_bytes; }
+  std::size_t parent_count(std::size_t index) const {
+    return order_.parents(arrangement_.jobs[index]).size();
+  }
   // It can take long.
   model::Job job(std::size_t index, std::vector<std::string>* warnings = nullptr) const;
   // The index after the last job that is connected to this one through parents.

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "lib/base/assert.h"
+#include "lib/base/cpu_time.h"
 #include "lib/base/log.h"
 #include "storage/raft/consensus/core_requests.h"
 #include "storage/raft/log/entry.h"
@@ -13,6 +14,15 @@ namespace {
 
 Core& core_of(struct raft_fsm* fsm) {
   return *static_cast<Core*>(fsm->data);
+}
+
+void report_slow_entry(std::uint64_t index, std::span<const CommandView> commands, Duration cpu) {
+  if (cpu < milliseconds(10) || commands.empty()) return;
+  log::debug("raft: An entry took long to apply",
+             {{"index", index},
+              {"commands", commands.size()},
+              {"first_kind", std::uint64_t{commands.front().kind}},
+              {"cpu_ms", cpu / milliseconds(1)}});
 }
 
 }  // namespace
@@ -67,6 +77,8 @@ Result<std::vector<Outcome>> Core::apply_entry(std::uint64_t index, std::string_
   if (!commands) return fail(commands.error());
   if (auto same = histories_.compare(standpoint_of(bytes)); !same) return fail(same.error());
   const Duration began = options_.clock->steady();
+  const bool is_timed = log::is_enabled(log::Level::Debug);
+  const Duration cpu_before = is_timed ? thread_cpu_time() : Duration(0);
   auto outcomes = machine_.apply(index, *commands);
   if (!outcomes) return outcomes;
   if (options_.observer != nullptr)
@@ -74,6 +86,7 @@ Result<std::vector<Outcome>> Core::apply_entry(std::uint64_t index, std::string_
   DK_ASSERT(outcomes->size() == commands->size());
   histories_.record(index, machine_.history());
   machine_.publish();
+  if (is_timed) report_slow_entry(index, *commands, thread_cpu_time() - cpu_before);
   return outcomes;
 }
 

@@ -1,4 +1,6 @@
 // What clients ask about definitions (see control.h).
+#include <set>
+
 #include "core/state/author.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
@@ -27,6 +29,23 @@ bool is_quick(const executor::Registry& executors, std::span<const model::Job> j
 
 bool has_run_history(const model::Job& job) {
   return model::to_restored(job).ByteSizeLong() > 0;
+}
+
+// The old and new parents outside the write count in full, because their rows can be large. Other
+// links cost about a hundredth of that.
+std::size_t count_links(const std::vector<model::Job>& jobs,
+                        const std::map<std::string, model::Job>& stored) {
+  std::set<std::string> outside;
+  std::size_t links = 0;
+  const auto add = [&](const model::Job& job) {
+    const std::vector<std::string> parents = job.all_parents();
+    outside.insert(parents.begin(), parents.end());
+    links += parents.size();
+  };
+  for (const model::Job& job : jobs) add(job);
+  for (const auto& [name, job] : stored) add(job);
+  for (const model::Job& job : jobs) outside.erase(job.name);
+  return outside.size() + links / 100;
 }
 
 }  // namespace
@@ -120,8 +139,10 @@ void LeaderControl::propose_job(state::SaveJob request, OnJob done) {
   OnCommands propose = [this, name = request.job.name, write = request.options,
                         done = std::move(done)](Result<Commands> commands) mutable {
     if (!commands) return done(fail(commands.error()));
-    propose_for_job(state::with_options(std::move(commands->front()), name, write), name,
-                    std::move(done));
+    auto start =
+        [this, name, command = state::with_options(std::move(commands->list.front()), name, write)](
+            OnJob then) mutable { propose_for_job(std::move(command), name, std::move(then)); };
+    pacer_.run(commands->links, std::move(start), std::move(done));
   };
   std::vector<model::Job> jobs;
   jobs.push_back(std::move(request.job));
@@ -132,18 +153,18 @@ void LeaderControl::restore_valid(state::RestoreJobs request, OnDone done) {
   const state::WriteOptions& options = request.options;
   const std::string by =
       options.by.empty() ? "the restore of a backup" : options.by + ", restoring a backup";
-  make_set_commands(std::move(request.jobs), true, by,
-                    [this, options, by, done = std::move(done)](const Result<Commands>& commands) {
-                      if (!commands) return done(fail(commands.error()));
-                      store::TransactionCommand all;
-                      for (const raft::Command& command : *commands) state::add_step(command, &all);
-                      all.set_fingerprint(options.repeatable.fingerprint);
-                      propose_void(
-                          state::with_author(state::make_command(state::Kind::Transaction, all,
-                                                                 options.repeatable.request_id),
-                                             by),
-                          done);
-                    });
+  OnCommands propose = [this, options, by,
+                        done = std::move(done)](const Result<Commands>& commands) {
+    if (!commands) return done(fail(commands.error()));
+    store::TransactionCommand all;
+    for (const raft::Command& command : commands->list) state::add_step(command, &all);
+    all.set_fingerprint(options.repeatable.fingerprint);
+    raft::Command write = state::with_author(
+        state::make_command(state::Kind::Transaction, all, options.repeatable.request_id), by);
+    pacer_.run(commands->links,
+               std::bind_front(&LeaderControl::propose_void, this, std::move(write)), done);
+  };
+  make_set_commands(std::move(request.jobs), true, by, std::move(propose));
 }
 
 // What is stored of the jobs decides about their activations; new ones cost no look at the store.
@@ -151,13 +172,13 @@ void LeaderControl::make_set_commands(std::vector<model::Job> jobs, bool is_rest
                                       const std::string& by, OnCommands callback) {
   const auto make = [this, is_restore, by](std::vector<model::Job> all,
                                            const StoredJobs& stored) -> Result<Commands> {
-    Commands commands;
+    Commands commands{.links = count_links(all, stored)};
     for (model::Job& job : all) {
       const auto known = stored.find(job.name);
       DK_ASSIGN(auto command,
                 make_set_command(std::move(job), known == stored.end() ? nullptr : &known->second,
                                  is_restore, by));
-      commands.push_back(std::move(command));
+      commands.list.push_back(std::move(command));
     }
     return commands;
   };
@@ -195,47 +216,57 @@ Result<raft::Command> LeaderControl::make_set_command(model::Job job, const mode
 void LeaderControl::execute(const state::DeleteJob& request, OnDone done) {
   store::DeleteJobCommand command;
   command.set_name(request.name);
-  propose_void(state::with_options(state::make_command(state::Kind::DeleteJob, command),
-                                   request.name, request.options),
-               std::move(done));
+  const auto start =
+      std::bind_front(&LeaderControl::propose_void, this,
+                      state::with_options(state::make_command(state::Kind::DeleteJob, command),
+                                          request.name, request.options));
+  const state::JobIndex& index = services_.runner.index;
+  state::JobRef ref;
+  state::JobSummary summary;
+  if (!index.find(request.name, &ref) || !index.find(ref.uid, &summary) || !summary.has_parent)
+    return start(std::move(done));
+  read_job(request.name, [this, start, done = std::move(done)](const Result<model::Job>& job) {
+    pacer_.run(job ? job->all_parents().size() : LinkPacer::kLinksAtOnce, start, done);
+  });
 }
 
 // The activation is computed from the schedule as it was read; the state machine refuses it for
 // another.
 void LeaderControl::execute(const state::ToggleJob& request, OnJob done, int tries) {
-  read_job(request.name, [this, request, tries,
-                          done = std::move(done)](Result<model::Job> job) mutable {
-    if (!job) return done(std::move(job));
-    const state::ToggleWish wish = request.wish;
-    store::ToggleJobCommand command;
-    command.set_name(request.name);
-    command.set_wish(wish == state::ToggleWish::Flip     ? store::ToggleJobCommand::FLIP
-                     : wish == state::ToggleWish::Enable ? store::ToggleJobCommand::ENABLE
-                                                         : store::ToggleJobCommand::DISABLE);
-    command.set_by(state::caller_text(request.options.by));
-    const Instant now = services_.runner.clock.wall();
-    set_time(command.mutable_now(), now);
-    const auto schedule = model::parse_or_estimate_schedule(*job, services_.runner.server_zone);
-    *command.mutable_overdue() = state::find_overdue(*job, schedule, now);
-    model::Job enabled = std::move(*job);
-    enabled.disabled = false;
-    if (schedule) {
-      const Instant next = model::next_activation(enabled, *schedule, now);
-      if (!next.is_zero()) set_time(command.mutable_next_if_enabled(), next);
-    }
-    propose_for_job(
-        state::with_options(state::make_command(state::Kind::ToggleJob, command), request.name,
-                            request.options),
-        request.name, [this, request, tries, done = std::move(done)](Result<model::Job> answer) {
-          const bool overtaken = !answer && answer.error().code == ErrorCode::Conflict &&
-                                 !state::is_failed_condition(answer.error());
-          if (overtaken && tries > 1) {
-            execute(request, done, tries - 1);
-          } else {
-            done(std::move(answer));
-          }
-        });
-  });
+  read_job(
+      request.name, [this, request, tries, done = std::move(done)](Result<model::Job> job) mutable {
+        if (!job) return done(std::move(job));
+        const state::ToggleWish wish = request.wish;
+        store::ToggleJobCommand command;
+        command.set_name(request.name);
+        command.set_wish(wish == state::ToggleWish::Flip     ? store::ToggleJobCommand::FLIP
+                         : wish == state::ToggleWish::Enable ? store::ToggleJobCommand::ENABLE
+                                                             : store::ToggleJobCommand::DISABLE);
+        command.set_by(state::caller_text(request.options.by));
+        const Instant now = services_.runner.clock.wall();
+        set_time(command.mutable_now(), now);
+        const auto schedule = model::parse_or_estimate_schedule(*job, services_.runner.server_zone);
+        *command.mutable_overdue() = state::find_overdue(*job, schedule, now);
+        model::Job enabled = std::move(*job);
+        enabled.disabled = false;
+        if (schedule) {
+          const Instant next = model::next_activation(enabled, *schedule, now);
+          if (!next.is_zero()) set_time(command.mutable_next_if_enabled(), next);
+        }
+        propose_for_job(state::with_options(state::make_command(state::Kind::ToggleJob, command),
+                                            request.name, request.options),
+                        request.name,
+                        [this, request, tries, done = std::move(done)](Result<model::Job> answer) {
+                          const bool overtaken = !answer &&
+                                                 answer.error().code == ErrorCode::Conflict &&
+                                                 !state::is_failed_condition(answer.error());
+                          if (overtaken && tries > 1) {
+                            execute(request, done, tries - 1);
+                          } else {
+                            done(std::move(answer));
+                          }
+                        });
+      });
 }
 
 void LeaderControl::execute(const state::DeleteExecutions& request, OnDone done) {
