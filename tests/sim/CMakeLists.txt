@@ -19,6 +19,7 @@ add_test(NAME sim.backup COMMAND dkron_sim --backup --seeds=15)
 add_test(NAME sim.fencing COMMAND dkron_sim --fencing --seeds=${seeds})
 add_test(NAME sim.recovery COMMAND dkron_sim --recovery --seeds=${seeds})
 add_test(NAME sim.mixed COMMAND dkron_sim --mixed --seeds=15)
+add_test(NAME sim.pipelines COMMAND dkron_sim --pipelines --seeds=${seeds})
 set_tests_properties(sim.bootstrap sim.fencing sim.leader sim.determinism sim.replication sim.recovery sim.regions
-  sim.backup sim.mixed sim.sites PROPERTIES TIMEOUT 1800 LABELS "sim;batch" COST 100)
+  sim.backup sim.mixed sim.pipelines sim.sites PROPERTIES TIMEOUT 1800 LABELS "sim;batch" COST 100)
 add_dependencies(dkron_unit_tests dkron_sim)

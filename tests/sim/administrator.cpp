@@ -3,12 +3,12 @@
 #include <algorithm>
 
 #include "backfill.pb.h"
-#include "core/state/pipelines/resume_plan.h"
 #include "core/state/pools/pools.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "pipelines/requests.h"
 #include "random_job.h"
 #include "report.h"
 #include "restore.pb.h"
@@ -34,9 +34,9 @@ void Administrator::create_calendars() {
 }
 
 void Administrator::create_pools() {
-  if (env_.witness.cluster_version() < 9) return;
+  if (cluster_version() < 9) return;
   for (const std::string name : {"small", "paced"}) {
-    if (must(state::find_pool(env_.witness.reader(), name))) continue;
+    if (must(state::find_pool(env_.reader, name))) continue;
     store::Pool pool;
     pool.set_name(name);
     pool.set_max_running(name == "small" ? 2 : 20);
@@ -47,12 +47,14 @@ void Administrator::create_pools() {
 }
 
 void Administrator::act() {
-  if (env_.witness.cluster_version() < state::kMaxClusterVersion) return;
+  if (cluster_version() < state::kMaxClusterVersion) return;
   create_pools();
   Random& random = env_.random;
-  if (random.below(3) == 0) resume_pipeline();
+  if (state::Control* leader = env_.find_leader())
+    request_pipeline_change(random, env_.reader, env_.clock.wall(), *leader,
+                            env_.scenario.backfills);
   // A hold matters most while times are pending.
-  const bool is_paused = must(state::read_scheduler(env_.witness.reader())).has_pause();
+  const bool is_paused = must(state::read_scheduler(env_.reader)).has_pause();
   if (env_.scenario.pauses && random.below(is_paused ? 2 : 6) == 0)
     hold_job(job_name(random.below(env_.scenario.jobs)));
   const std::uint64_t kind = random.below(20);
@@ -70,16 +72,20 @@ void Administrator::act() {
 }
 
 void Administrator::end_maintenance() {
-  if (env_.witness.cluster_version() < state::kMaxClusterVersion) return;
+  if (cluster_version() < state::kMaxClusterVersion) return;
   set_paused(false);
   for (const std::string& node : env_.nodes) set_drained(node, false);
   // The end of a hold can be days away, because the leader's clock may differ from this one.
-  must(state::visit_jobs(env_.witness.reader(), [this](const model::Job& job) {
+  must(state::visit_jobs(env_.reader, [this](const model::Job& job) {
     store::HoldJobCommand release;
     release.set_name(job.name);
     if (!job.held_since.is_zero()) submit(make_write(state::Kind::HoldJob, release));
     return true;
   }));
+}
+
+std::uint64_t Administrator::cluster_version() const {
+  return must(state::read_cluster(env_.reader)).cluster_version();
 }
 
 void Administrator::submit(state::Write write) {
@@ -111,7 +117,7 @@ void Administrator::change_backfill() {
 // Most jobs have no times in a short range, so it often picks a frequent one that needs a slot.
 std::string Administrator::draw_job_to_backfill() {
   std::vector<std::string> names;
-  must(state::visit_jobs(env_.witness.reader(), [&names](const model::Job& job) {
+  must(state::visit_jobs(env_.reader, [&names](const model::Job& job) {
     const bool is_frequent = job.schedule.starts_with('*') || job.schedule.starts_with("@every");
     if (is_frequent && !job.is_child() && !job.pool.empty()) names.push_back(job.name);
     return true;
@@ -123,7 +129,7 @@ std::string Administrator::draw_job_to_backfill() {
 
 // Waits for a slot are too brief for a hold at a random moment.
 void Administrator::hold_when_waiting(Duration until) {
-  const store::Reader& reader = env_.witness.reader();
+  const store::Reader& reader = env_.reader;
   const state::OpenWork work = must(state::list_open_work(reader));
   for (const store::OpenGroup& run : work.groups) {
     if (run.kind() == store::OpenGroup::BACKFILL &&
@@ -132,18 +138,6 @@ void Administrator::hold_when_waiting(Duration until) {
   }
   if (env_.time.now() < until)
     env_.time.after(milliseconds(50), [this, until] { hold_when_waiting(until); });
-}
-
-void Administrator::resume_pipeline() {
-  const store::Reader& reader = env_.witness.reader();
-  const auto runs = must(state::list_messages<store::PipelineRun>(reader, "y/p/"));
-  if (runs.empty()) return;
-  const store::PipelineRun& run = runs[env_.random.below(runs.size())];
-  const state::ResumePlan plan = must(state::plan_resume(reader, run, env_.clock.wall()));
-  store::ResumePipelineCommand resume;
-  *resume.mutable_root() = run.root();
-  resume.mutable_jobs()->Assign(plan.jobs.begin(), plan.jobs.end());
-  submit(make_write(state::Kind::ResumePipeline, resume));
 }
 
 void Administrator::hold_job(const std::string& name) {
@@ -173,7 +167,7 @@ void Administrator::set_drained(const std::string& node, bool drained) {
 void Administrator::save_snapshot() {
   constexpr std::size_t kPageBytes = 50'000;
   snapshot_pages_ = {""};
-  must(env_.witness.reader().scan("", "\xff", [this](std::string_view key, std::string_view value) {
+  must(env_.reader.scan("", "\xff", [this](std::string_view key, std::string_view value) {
     if (!state::is_archived(key)) return true;
     if (snapshot_pages_.back().size() > kPageBytes) snapshot_pages_.emplace_back();
     store::append_row(&snapshot_pages_.back(), key, value);

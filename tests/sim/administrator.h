@@ -1,5 +1,6 @@
-// Administrator: starts and cancels backfills, pauses the scheduler, drains nodes, and saves and
-// restores snapshots, at random. Any of its requests may fail, as the cluster has faults.
+// Administrator: starts and cancels backfills, changes pipeline runs, pauses the scheduler, drains
+// nodes, and saves and restores snapshots, at random. Any of its requests may fail, as the cluster
+// has faults.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +11,8 @@
 
 #include "core/state/control.h"
 #include "scenario.h"
-#include "witness.h"
+#include "sim_time.h"
+#include "storage/store/store.h"
 
 namespace dkron::sim {
 
@@ -21,7 +23,7 @@ class Administrator {
     Random& random;
     const Clock& clock;
     const Scenario& scenario;
-    const Witness& witness;
+    const store::Reader& reader;  // The committed state.
     std::vector<std::string> nodes;
     std::function<state::Control*()> find_leader;  // Null while there is none.
   };
@@ -36,10 +38,10 @@ class Administrator {
   void end_maintenance();
 
  private:
+  std::uint64_t cluster_version() const;
   void submit(state::Write write);
   void change_backfill();
   std::string draw_job_to_backfill();
-  void resume_pipeline();
   void hold_job(const std::string& name);
   // Holds a job once one of its backfill runs waits for a slot, if that happens by `until`.
   void hold_when_waiting(Duration until);

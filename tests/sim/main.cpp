@@ -9,18 +9,20 @@
 //   --fencing     simulate recoveries and fencing instead (fencing_simulation.h)
 //   --recovery    simulate recoveries under load instead (recovery/simulation.h, cut_link.h)
 //   --backup      simulate backups, copies and drills instead (backup/simulation.h)
+//   --pipelines   simulate busy pipelines and their users instead (pipelines/simulation.h)
 //   --regions     add a standby region, and switch between the two (switches.cpp)
 //   --sites       use three sites, with a witness server and leader-priority (site_losses.cpp)
 //   --all         run every simulation with each seed
 //   --twice       each of them twice: both must tell the same history
 //   --job=NAME    every command that touches that job, on stderr
-//   --promise=P   of the promises in starts/, check only that one
+//   --promise=P   of the promises in starts/ or pipelines/, check only that one
 //   --raft        terms, roles and groups of the servers, on stderr
 //   --verbose     the program's own log lines on stderr
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <functional>
 #include <string>
 
 #include "backup/simulation.h"
@@ -28,6 +30,7 @@
 #include "fencing_simulation.h"
 #include "lib/base/log.h"
 #include "mixed/simulation.h"
+#include "pipelines/simulation.h"
 #include "random_job.h"
 #include "recovery/cut_link.h"
 #include "recovery/simulation.h"
@@ -51,6 +54,7 @@ struct Wish {
   bool fencing = false;
   bool recovery = false;
   bool mixed = false;
+  bool pipelines = false;
   bool regions = false;
   bool sites = false;
   bool all = false;
@@ -86,6 +90,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->recovery = true;
     } else if (std::strcmp(argv[i], "--mixed") == 0) {
       wish->mixed = true;
+    } else if (std::strcmp(argv[i], "--pipelines") == 0) {
+      wish->pipelines = true;
     } else if (std::strcmp(argv[i], "--regions") == 0) {
       wish->regions = true;
     } else if (std::strcmp(argv[i], "--sites") == 0) {
@@ -106,7 +112,7 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
                    "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--sites] "
                    "[--backup] [--mixed] [--all] [--promise=NAME] [--job=NAME] [--raft] "
-                   "[--verbose]\n");
+                   "[--pipelines] [--verbose]\n");
       return false;
     }
   }
@@ -127,7 +133,7 @@ Summary simulate(std::uint64_t seed, const Wish& wish, Layout layout) {
 
 bool runs_default(const Wish& wish) {
   return wish.all || (!wish.backup && !wish.replication && !wish.bootstrap && !wish.fencing &&
-                      !wish.recovery && !wish.mixed);
+                      !wish.recovery && !wish.mixed && !wish.pipelines);
 }
 
 void announce(std::uint64_t seed, const std::string& flags) {
@@ -137,7 +143,7 @@ void announce(std::uint64_t seed, const std::string& flags) {
 }
 
 void run_scenario(std::uint64_t seed, const Wish& wish, const std::string& flag,
-                  std::string (*scenario)(std::uint64_t)) {
+                  const std::function<std::string(std::uint64_t)>& scenario) {
   announce(seed, flag);
   const std::string story = scenario(seed);
   std::printf("%s\n", story.c_str());
@@ -167,6 +173,10 @@ void run(std::uint64_t seed, const Wish& wish, Summary* total) {
   if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_recovery);
   if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_cut_link);
   if (wish.mixed || wish.all) run_scenario(seed, wish, "--mixed", simulate_mixed_nodes);
+  if (wish.pipelines || wish.all) {
+    run_scenario(seed, wish, "--pipelines",
+                 [&wish](std::uint64_t n) { return simulate_pipelines(n, wish.promise); });
+  }
   if (!runs_default(wish)) return;
   if ((!wish.regions && !wish.sites) || wish.all) run_cluster(seed, wish, Layout::OneSite, total);
   if (wish.regions || wish.all) run_cluster(seed, wish, Layout::TwoRegions, total);

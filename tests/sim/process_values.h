@@ -14,6 +14,8 @@ namespace dkron::sim {
 
 inline constexpr const char* kPrintJsonCommand = "print-json";
 inline constexpr const char* kJsonPointer = "/id";
+// The name of an input, and of the value that a user gives to a marked step.
+inline constexpr const char* kUserValueName = "MODE";
 
 inline std::string json_value_name(const std::string& job) {
   return job + "_id";

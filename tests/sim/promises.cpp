@@ -96,7 +96,10 @@ void Promises::on_change(const state::AttemptOpened& attempt) {
   if (std::ranges::count(drained_.list(), attempt.node, &store::DrainedNode::name) > 0)
     broken(job.uid, time, "a run starts on the drained node " + attempt.node);
   if (time.is_zero() || !opened_.emplace(job.uid, attempt.group).second) return;
-  if (attempt.origin.cause == model::RunOrigin::Cause::Parent) return;  // A user has resumed it.
+  using Cause = model::RunOrigin::Cause;
+  const Cause cause = attempt.origin.cause;
+  // A user has resumed or replayed it.
+  if (cause == Cause::Parent || cause == Cause::Manual || cause == Cause::ManualWithInputs) return;
   if (is_paused_) broken(job.uid, time, "a run starts during a pause");
   if (attempt.is_repetition) return;
   if (job.disabled || time < job.starts_at || (!job.expires_at.is_zero() && time > job.expires_at))
@@ -269,6 +272,8 @@ void Promises::check_deadlines(Instant now) const {
 // A due time may wait only while some job that can block it is active.
 void Promises::check_progress(const model::Job& job, Instant now) const {
   if (job.next.is_zero() || now - job.next <= job.wait_for_node + kPromptly) return;
+  const auto row = decode<store::JobState>(*must(reader_.get(store::keys::state(job.uid))));
+  if (job.max_active_runs > 0 && row.pipelines().active() >= job.max_active_runs) return;
   for (const model::Job& other : all_jobs(reader_)) {
     const bool is_rival = other.uid == job.uid || (!job.concurrency_key.empty() &&
                                                    other.concurrency_key == job.concurrency_key);

@@ -4,6 +4,7 @@
 #include <initializer_list>
 #include <vector>
 
+#include "core/state/features.h"
 #include "domain/model/jobs/job_fields.h"
 #include "process_values.h"
 #include "report.h"
@@ -140,6 +141,13 @@ constexpr Generator kGenerators[] = {
     {"on_parent", 3,
      [](Draw& d) {
        if (d.job.is_child()) d.job.on_parent = d.pick({"failure", "always"});
+       if (d.job.is_child() && d.job.parents_needed != "any" &&
+           d.context.cluster_version >= state::kPipelineGraphVersion && d.count(3) == 1)
+         d.job.on_parent = "finally";
+     }},
+    {"max_active_runs", 5,
+     [](Draw& d) {
+       if (!d.job.is_child()) d.job.max_active_runs = d.count(3);
      }},
     {"retries", 1, [](Draw& d) { d.job.retries = d.count(4) - 1; }},
     {"retry", 6,
@@ -190,7 +198,7 @@ constexpr Generator kGenerators[] = {
      }},
     {"inputs", 8,
      [](Draw& d) {
-       d.job.inputs = {{"MODE", model::DeclaredInput{false, "fast", {"fast", "full"}}}};
+       d.job.inputs = {{kUserValueName, model::DeclaredInput{false, "fast", {"fast", "full"}}}};
      }},
     {"secrets", 20,
      [](Draw& d) {

@@ -17,7 +17,7 @@ Simulation::Simulation(std::uint64_t seed, Duration troubled, Layout layout)
       fleet_(time_, random_, node_clock_, faults_, network_, scenario_.nodes,
              scenario_.spare * scenario_.nodes * (scenario_.has_elections() ? 2 : 1)),
       client_(random_, node_clock_, witness_, scenario_.jobs, scenario_.shares_one_key),
-      administrator_({time_, random_, node_clock_, scenario_, witness_, fleet_.names(),
+      administrator_({time_, random_, node_clock_, scenario_, witness_.reader(), fleet_.names(),
                       [this]() -> state::Control* {
                         SimServer* leader = find_office();
                         return leader != nullptr ? &leader->control() : nullptr;
@@ -143,7 +143,10 @@ void Simulation::administer() {
 void Simulation::wait_for_backfills() {
   const Duration deadline = time_.now() + hours(1);
   while (const auto backfill = witness_.promises().find_unfinished_backfill()) {
-    if (time_.now() > deadline) fail_simulation("a backfill never ends: " + *backfill);
+    if (time_.now() > deadline) {
+      witness_.pipelines().check_all_finished();
+      fail_simulation("a backfill never ends: " + *backfill);
+    }
     time_.run_until(time_.now() + seconds(10));
   }
 }
@@ -228,6 +231,7 @@ void Simulation::disable_jobs() {
 
 void Simulation::check_end() {
   witness_.check_nothing_open();
+  witness_.pipelines().check_all_finished();
   witness_.check_ledgers();
   witness_.promises().check_nothing_queued();
   client_.check_answers();

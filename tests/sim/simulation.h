@@ -26,7 +26,9 @@ class Simulation {
     witness_.trace(std::move(job));
     witness_.trace_raft(raft);
   }
-  void check_only(const std::string& promise) { witness_.start_promises().check_only(promise); }
+  void check_only(const std::string& promise) {
+    if (!witness_.pipelines().check_only(promise)) witness_.start_promises().check_only(promise);
+  }
   Summary run();
 
  private:

@@ -506,7 +506,8 @@ void Witness::check_nothing_overdue(Instant now, Duration tolerance) const {
   for (const auto& [uid, w] : jobs_) {
     // Its replays go one behind the other, each as long as it takes.
     const bool may_replay = w.job.missed().policy == model::MissedPolicy::All &&
-                            (w.job.concurrency == "forbid" || w.job.concurrency == "queue");
+                            (w.job.concurrency == "forbid" || w.job.concurrency == "queue" ||
+                             w.job.max_active_runs > 0);
     if (!may_replay && !w.next.is_zero() &&
         now - w.next > tolerance + (can_find_node(w.job) ? Duration(0) : w.job.wait_for_node)) {
       fail_simulation("an instant has no outcome at " + text(now) + ": " + say(w));

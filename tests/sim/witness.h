@@ -24,6 +24,7 @@
 
 #include "core/state/machine.h"
 #include "history.h"
+#include "pipelines/watch.h"
 #include "promises.h"
 #include "sim_disk.h"
 #include "sim_store.h"
@@ -81,6 +82,7 @@ class Witness {
   const store::MemoryStore& store() const { return store_; }
   const store::Reader& reader() const { return state_->reader(); }
   const Promises& promises() const { return promises_; }
+  PipelineWatch& pipelines() { return pipelines_; }
   StartPromises& start_promises() { return start_promises_; }
   std::uint64_t cluster_version() const { return machine_->cluster_version(); }
 
@@ -162,6 +164,7 @@ class Witness {
   store::MemoryStore store_;
   std::unique_ptr<store::Store> state_ = open_store(store_);
   Promises promises_{time_, reader()};
+  PipelineWatch pipelines_{reader()};
   StartPromises start_promises_{time_, reader()};
   std::unique_ptr<state::Machine> machine_;
   state::Changes changes_;

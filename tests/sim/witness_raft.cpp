@@ -83,6 +83,7 @@ void Witness::define(const std::string& server, std::uint64_t before, std::uint6
     committed_.insert(checksum_of(entry.commands.back()));
   }
   start_promises_.before_entry(entry, cluster_version());
+  pipelines_.before_entry(index, entry.commands);
   auto outcomes = machine_->apply(index, commands);
   if (!outcomes) fail_simulation("the witness cannot apply: " + outcomes.error().message);
   entry.outcomes = std::move(*outcomes);

@@ -11,6 +11,7 @@
 #include "core/state/runs/lost_attempts.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
 #include "lib/base/assert.h"
 #include "secrets.pb.h"
 #include "security.pb.h"
@@ -28,6 +29,11 @@ raft::Command from_text(Kind kind, std::string_view text, const Values&... value
   DK_ASSERT(google::protobuf::TextFormat::ParseFromString(
       fmt::vformat(text, fmt::make_format_args(values...)), message.get()));
   return make_command(kind, *message);
+}
+
+bool has_ended(const store::Backfill& backfill) {
+  return backfill.id() == 0 || (backfill.status() != store::Backfill::RUNNING &&
+                                backfill.launched() == backfill.succeeded() + backfill.failed());
 }
 
 }  // namespace
@@ -88,6 +94,7 @@ raft::Command RandomCommands::next() {
   if (version_ >= kPoolPauseVersion && one_in(60))
     return from_text(Kind::PausePool, "name: {} paused: {}", name("p", 3), one_in(3));
   if (version_ >= kPartialRestoreVersion && one_in(25)) return partial_restore_command();
+  if (version_ >= kPipelineGraphVersion && one_in(10)) return pipeline_command();
   const std::uint32_t share = below(100);
   if (share < 14) return job_command();
   if (share < 44) return launch_command();
@@ -122,6 +129,12 @@ raft::Command RandomCommands::save_job() {
   if (has_calendar) job += " not_on: 'days'";
   const bool is_child = one_in(3);
   if (is_child) job += one_in(3) ? " parents: ['j0', 'j1']" : " parent_job: " + name("j", 2);
+  if (version_ >= kPipelineGraphVersion && one_in(3)) {
+    const bool has_condition = job.find("on_parent") != std::string::npos;
+    job += !is_child                    ? " max_active_runs: 2"
+           : has_condition || one_in(2) ? " parents_needed: 'any'"
+                                        : " on_parent: 'finally'";
+  }
   return from_text(Kind::SetJob, "definition <{}> now {} {} calendars_revision: {}", job, time(),
                    is_child ? "" : "next " + time(1),
                    has_calendar ? any<store::Calendar>("c/").revision() : 0);
@@ -309,12 +322,50 @@ raft::Command RandomCommands::resume_or_hold() {
   return make_command(Kind::ResumePipeline, resume);
 }
 
+raft::Command RandomCommands::pipeline_command() {
+  auto run = any<store::PipelineRun>("y/p/");
+  for (int tries = 0; tries < 3 && run.open_runs() == 0; ++tries)
+    run = any<store::PipelineRun>("y/p/");
+  const auto step = any<store::PipelineStep>(step_key(run.root(), ""));
+  store::ResumePipelineCommand resume;
+  ResumeRequest& request = *resume.mutable_request();
+  switch (below(7)) {
+    case 0: {
+      const auto due = any<store::FollowUp>("f/");
+      return from_text(Kind::AdvancePipeline, "uid: {} number: {} now {}", due.uid(), due.group(),
+                       time());
+    }
+    case 1:
+      return from_text(Kind::CancelPipeline, "root <{}> by: 'user' now {}",
+                       run.root().ShortDebugString(), time());
+    case 2: {
+      const auto row = any<store::Execution>(store::keys::executions_of(step.uid()));
+      return from_text(Kind::ManualRun, "name: '{}' repeats: '{}' now {} {}", step.job(),
+                       model::to_execution(row, {}).id(), time(), new_run());
+    }
+    case 3: {
+      const auto previous = any<store::Backfill>(store::keys::backfill(run.root().uid()));
+      if (step.job() == run.job() || !has_ended(previous)) break;
+      return from_text(Kind::StartBackfill,
+                       "name: '{}' uid: {} previous_id: {} now {} request <parallel: 2 "
+                       "include_dependents: true from_step: '{}'> times <steps_ns: [1, 1]>",
+                       run.job(), run.root().uid(), previous.id(), time(), step.job());
+    }
+    case 4: request.set_from_step(step.job()); break;
+    default: request.set_marked_step(step.job());
+  }
+  const ResumePlan plan = plan_resume(state_, run, Instant::from_unix(now_s_), request).value();
+  *resume.mutable_root() = run.root();
+  resume.set_revision(run.revision());
+  resume.mutable_jobs()->Assign(plan.jobs.begin(), plan.jobs.end());
+  resume.mutable_now()->set_seconds(now_s_);
+  return make_command(Kind::ResumePipeline, resume);
+}
+
 raft::Command RandomCommands::backfill_command() {
   const auto job = any<store::JobDefinition>("j/");
   const auto backfill = any<store::Backfill>(store::keys::backfill(job.uid()));
-  const bool has_ended = backfill.status() != store::Backfill::RUNNING &&
-                         backfill.launched() == backfill.succeeded() + backfill.failed();
-  if (backfill.id() == 0 || has_ended) {
+  if (has_ended(backfill)) {
     return from_text(Kind::StartBackfill,
                      "name: '{}' uid: {} previous_id: {} now {} request <parallel: 2 "
                      "include_dependents: {}> times <steps_ns: [1, 1]>",

@@ -31,6 +31,7 @@ class RandomCommands {
   raft::Command report_command();
   raft::Command run_report_command();
   raft::Command resume_or_hold();
+  raft::Command pipeline_command();
   raft::Command backfill_command();
   raft::Command calendar_command();
   raft::Command cluster_command();

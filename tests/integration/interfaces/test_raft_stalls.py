@@ -4,6 +4,7 @@ Each case takes one shape through its life, and prints the longest entry of each
 """
 
 import concurrent.futures
+import json
 import os
 import re
 import unittest
@@ -55,7 +56,7 @@ class Life:
         return response.json
 
     def restore(self, jobs):
-        results = self.send("POST", "/v1/restore", jobs)
+        results = json.loads(self.send("POST", "/v1/restore", jobs))
         assert all(line.startswith("success") for line in results), results[-1]
 
     def set_root(self, command):

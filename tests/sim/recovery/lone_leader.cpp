@@ -1,8 +1,19 @@
 #include "recovery/lone_leader.h"
 
+#include "core/state/commands.h"
+#include "domain/model/rows.h"
 #include "report.h"
 
 namespace dkron::sim {
+
+std::vector<raft::Command> recovery_commands(Instant now) {
+  store::RaiseFenceCommand raise;
+  model::set_time(raise.mutable_now(), now);
+  store::RecordRecoveryCommand record;
+  *record.mutable_recovery()->mutable_at() = raise.now();
+  return {state::make_command(state::Kind::RecordRecovery, record),
+          state::make_command(state::Kind::RaiseFence, raise)};
+}
 
 LoneLeader::LoneLeader(World world, const std::vector<raft::Command>& offline)
     : world_(std::move(world)),
@@ -14,15 +25,22 @@ LoneLeader::LoneLeader(World world, const std::vector<raft::Command>& offline)
     if (leader_ == nullptr) return;
     for (const state::Change& change : changes) {
       if (const auto* job = std::get_if<state::JobChanged>(&change)) index_.apply(*job);
+      if (const auto* job = std::get_if<state::JobDeleted>(&change)) index_.apply(*job);
+      if (std::holds_alternative<state::StateReplaced>(change)) load_state();
       world_.on_change(change);
       state::notify(nodes_, change);
       leader_->on_applied(change);
     }
   }));
   apply(offline);
-  must(state::load_index(world_.store.reader(), &index_));
+  load_state();
   leader_ = std::make_unique<leader::Leader>(leader_services());
   leader_->on_raft_change();
+}
+
+void LoneLeader::load_state() {
+  must(state::load_index(world_.store.reader(), &index_));
+  nodes_.on_change(state::DrainChanged{must(state::read_drained_nodes(world_.store.reader()))});
 }
 
 leader::Leader::Services LoneLeader::leader_services() {
@@ -60,6 +78,7 @@ std::vector<raft::Outcome> LoneLeader::apply(const std::vector<raft::Command>& c
   views.reserve(commands.size());
   for (const raft::Command& command : commands)
     views.push_back({command.kind, command.version, command.request_id, command.payload});
+  if (world_.before_entry) world_.before_entry(machine_->applied_index() + 1, commands);
   auto outcomes = must(machine_->apply(machine_->applied_index() + 1, views));
   machine_->publish();
   return outcomes;

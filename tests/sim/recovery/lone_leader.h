@@ -13,6 +13,9 @@
 
 namespace dkron::sim {
 
+// What a recovery adds to the survivor's log.
+std::vector<raft::Command> recovery_commands(Instant now);
+
 class LoneLeader final : public Headquarters, private raft::Node {
  public:
   static constexpr const char* kName = "server";
@@ -29,6 +32,7 @@ class LoneLeader final : public Headquarters, private raft::Node {
     std::function<void(const state::Change&)> on_change;
     Sites sites{};
     rpc::RunClient* client = nullptr;  // Takes the place of the fleet's nodes.
+    std::function<void(std::uint64_t index, const std::vector<raft::Command>&)> before_entry{};
   };
   // Applies `offline` before it leads.
   LoneLeader(World world, const std::vector<raft::Command>& offline);
@@ -41,6 +45,7 @@ class LoneLeader final : public Headquarters, private raft::Node {
 
  private:
   std::vector<raft::Outcome> apply(const std::vector<raft::Command>& commands);
+  void load_state();
   leader::Leader::Services leader_services();
 
   void propose(std::vector<raft::Command> commands, raft::ProposeCallback done, bool) override;

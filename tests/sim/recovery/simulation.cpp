@@ -153,12 +153,7 @@ class LoadedRecoveries {
     pass(any_duration(random_, seconds(1), seconds(20)));
     rows_.crash();
     recovered_at_ = clock_.wall();
-    store::RaiseFenceCommand raise;
-    model::set_time(raise.mutable_now(), recovered_at_);
-    store::RecordRecoveryCommand record;
-    *record.mutable_recovery()->mutable_at() = raise.now();
-    std::vector offline{state::make_command(state::Kind::RecordRecovery, record),
-                        state::make_command(state::Kind::RaiseFence, raise)};
+    std::vector offline = recovery_commands(recovered_at_);
     is_held_ = happens(random_, 400);
     if (is_held_) offline.push_back(state::make_pause_command(recovered_at_, "recovery"));
     faults_.unavailable_permille = faults_.busy_permille = 100;

@@ -34,6 +34,7 @@ class BacklogOrderPromise final : public Promise {
         trigger.now < continued_at_ || trigger.now - continued_at_ > kTogether)
       return;
     const auto job = must(state::find_job(reader(), trigger.uid));
+    if (job && trigger.launched_job == nullptr && is_at_active_limit(*job)) return;
     if (job && !job->concurrency_key.empty() && job->concurrency_scope != "node")
       backlog_[job->uid] = {job->concurrency_key, trigger.scheduled_at};
   }

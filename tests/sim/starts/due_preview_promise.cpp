@@ -120,7 +120,8 @@ class DuePreviewPromise final : public Promise {
   static bool is_unpredicted(store::LedgerRow::Reason reason) {
     using store::LedgerRow;
     return reason == LedgerRow::CONCURRENCY || reason == LedgerRow::QUEUED ||
-           reason == LedgerRow::NO_TARGET || reason == LedgerRow::DRAINED;
+           reason == LedgerRow::NO_TARGET || reason == LedgerRow::DRAINED ||
+           reason == LedgerRow::ACTIVE_RUNS;
   }
 
   std::vector<runner::DueJob> list_at(Instant now) const {

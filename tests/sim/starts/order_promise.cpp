@@ -5,7 +5,9 @@
 //     before a run that was already queued when it was triggered or queued itself.
 //
 // A run counts as queued until it is launched, also after its turn has come. It has been overtaken
-// only if it starts in the end, and if its job was not edited meanwhile.
+// only if it starts in the end, and if its job was not edited meanwhile. A time that waits for
+// max_active_runs lets other jobs pass, because the pipeline run that it waits for may need the
+// key.
 #include <map>
 #include <string>
 #include <tuple>
@@ -19,6 +21,10 @@ namespace {
 class OrderPromise final : public Promise {
  public:
   using Promise::Promise;
+
+  void before_entry(const raft::Command& /*first*/) override {
+    for (auto& [id, queued] : queue_) queued.lets_pass |= is_at_active_limit(queued.job);
+  }
 
   void on_trigger(const Trigger& trigger) override {
     if (trigger.reason == store::LedgerRow::QUEUED) return enqueue(trigger);
@@ -63,6 +69,7 @@ class OrderPromise final : public Promise {
     Trigger trigger;  // The one that first queued it.
     model::Job job;
     std::string overtaker{};
+    bool lets_pass = false;
   };
 
   static QueueId id_of(const Trigger& trigger) {
@@ -81,6 +88,7 @@ class OrderPromise final : public Promise {
       return false;
     if (job.uid == queued.job.uid && job.concurrency == "queue" && is_scheduled && has_time)
       return true;
+    if (queued.lets_pass) return false;
     return !job.concurrency_key.empty() && job.concurrency_key == queued.job.concurrency_key &&
            job.concurrency_scope != "node" && queued.job.concurrency_scope != "node";
   }
@@ -89,7 +97,7 @@ class OrderPromise final : public Promise {
   void enqueue(const Trigger& trigger) {
     if (trigger.was_queued) return;
     if (auto job = must(state::find_job(reader(), trigger.uid)))
-      queue_.insert_or_assign(id_of(trigger), Queued{trigger, std::move(*job)});
+      queue_.insert_or_assign(id_of(trigger), Queued{trigger, *job, "", is_at_active_limit(*job)});
   }
 
   std::map<QueueId, Queued> queue_;

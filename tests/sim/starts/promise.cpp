@@ -1,8 +1,16 @@
 #include "starts/promise.h"
 
+#include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 
 namespace dkron::sim {
+
+bool Promise::is_at_active_limit(const model::Job& job) const {
+  if (job.max_active_runs == 0) return false;
+  const auto row =
+      must(state::read_message<store::JobState>(reader(), store::keys::state(job.uid)));
+  return std::max(row.pipelines().active(), row.open_groups()) >= job.max_active_runs;
+}
 
 void Promise::broken(const model::Job& job, const std::string& what) const {
   fail_simulation(what + ": entry " + std::to_string(scene_.index) + ", job " +

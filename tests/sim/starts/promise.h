@@ -71,6 +71,7 @@ class Promise {
  protected:
   const Scene& scene() const { return scene_; }
   const store::Reader& reader() const { return scene_.reader; }
+  bool is_at_active_limit(const model::Job& job) const;
   [[noreturn]] void broken(const model::Job& job, const std::string& what) const;
 
  private:

@@ -30,7 +30,7 @@ class ResumePreviewPromise final : public Promise {
     if (!run) return;
     planned_request_ = first.payload;
     const Instant now = model::get_time(resume.now());
-    const state::ResumePlan plan = must(state::plan_resume(reader(), *run, now));
+    const state::ResumePlan plan = must(state::plan_resume(reader(), *run, now, resume.request()));
     for (const std::string& name : plan.jobs) {
       const model::Job job = must(state::require_job(reader(), name));
       planned_[{job.uid, resume.root().group()}] = {job, now, find_conflicts(job), ticket_of(job)};

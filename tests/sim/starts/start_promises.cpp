@@ -163,6 +163,8 @@ std::optional<Trigger> StartPromises::read_dependent_run(
                   .position = position_,
                   .triggered_at = found->second.opened_at};
   const auto pipeline = must(state::find_pipeline(scene_.reader, trigger.root));
+  if (pipeline && pipeline->resumes() > 0 && !was_queued && !row.has_parent())
+    trigger.cause = Trigger::Cause::Resume;
   if (pipeline && pipeline->is_backfill()) trigger.cause = Trigger::Cause::Backfill;
   if (was_queued && row.has_queued_instant()) {
     trigger.cause = Trigger::Cause::Schedule;

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/state/pipelines/pipeline_rows.h"
-#include "domain/model/rows.h"
+#include "core/state/typed_rows.h"
+#include "pipelines/transition.h"
 
 namespace dkron::sim {
 
@@ -31,6 +31,8 @@ void ValuesPromise::on_restore() {
 // A run gets its values when it is launched, and keeps them while it waits and for its retries.
 void ValuesPromise::add_run(std::int64_t group, StepRun run) {
   if (!seen_.insert(group).second) return;
+  const std::string key = store::keys::group(run.job->uid, group);
+  run.is_replay = !must(state::read_message<store::OpenGroup>(reader(), key)).repeats().empty();
   if (run.root == 0) {
     run.root = group;
     pipelines_.try_emplace(group);
@@ -41,11 +43,15 @@ void ValuesPromise::add_run(std::int64_t group, StepRun run) {
     store::Root root;
     root.set_uid(runs_.at(run.root).job->uid);
     root.set_group(run.root);
-    const auto stored = must(state::find_pipeline(reader(), root));
-    const bool is_resumed = !stored || stored->resumes() > 0;
-    for (const std::string& name : model::parents_of(model::to_definition(*run.job))) {
+    PipelineRows stored = PipelineRows::read(reader(), root);
+    run.is_replay |= !stored.run.inherited().empty();
+    for (const auto& [name, distance] : stored.steps[run.job->name].ancestors) {
+      run.ancestors.insert(name);
       const std::vector<std::int64_t>& groups = steps->second[name];
-      if (groups.size() == 1) expect_values_of(runs_.at(groups[0]), is_resumed, &run.expected);
+      // A resume discards the values of the steps that it is going to repeat.
+      const bool is_resumed = stored.run.revision() > 0;
+      if (groups.size() == 1 && (!is_resumed || stored.steps[name].row.group() == groups[0]))
+        expect_values_of(runs_.at(groups[0]), is_resumed, &run.expected);
     }
   }
   steps->second[run.job->name].push_back(group);
@@ -88,12 +94,15 @@ void ValuesPromise::on_process(const ProcessValues& process) {
   const AttemptId attempt{process.node, process.run.attempt};
   run.processes[attempt] = process;
   origins_[process.value] = {process.run.group, attempt};
-  for (const auto& [name, value] : process.received) check_origin(run, name, value);
+  if (run.is_replay) return;
+  for (const auto& [name, value] : process.received) {
+    if (name != kUserValueName) check_origin(run, name, value);
+  }
   for (const auto& [name, values] : run.expected) {
     const auto received = process.received.find(name);
     if (received == process.received.end() || !values.contains(received->second))
       broken(*run.job, "run " + std::to_string(process.run.group) + " does not receive " + name +
-                           "=" + *values.begin() + " from its parent");
+                           "=" + *values.begin() + " from a step above it");
   }
 }
 
@@ -104,10 +113,9 @@ void ValuesPromise::check_origin(const StepRun& run, const std::string& name,
   if (origin == origins_.end() || !runs_.contains(origin->second.group))
     broken(*run.job, what + ", which no step has written");
   const StepRun& source = runs_.at(origin->second.group);
-  const auto parents = model::parents_of(model::to_definition(*run.job));
   if (source.root != run.root) broken(*run.job, what + " from another pipeline run");
-  if (std::ranges::count(parents, source.job->name) == 0)
-    broken(*run.job, what + " from a job that is not its parent");
+  if (!run.ancestors.contains(source.job->name))
+    broken(*run.job, what + " from a job that is not above it");
   if (source.retried.contains(origin->second.attempt))
     broken(*run.job, what + " from an attempt that was retried");
   if (source.processes.at(origin->second.attempt).name != name)

@@ -1,12 +1,13 @@
-// ValuesPromise: a step receives the values of its parents, and no others (docs/values.md).
+// ValuesPromise: a step receives the values of its ancestors, and no others (docs/values.md).
 //
-//   - Each value that a process receives comes from a direct parent in the same pipeline run, and
+//   - Each value that a process receives comes from an ancestor in the same pipeline run, and
 //     not from an attempt that was retried.
-//   - It receives the value of the last attempt on each node of a parent that has finished. After a
+//   - It receives the value of the last attempt on each node of a finished ancestor. After a
 //     failure, that applies only to the file, and only until the pipeline run is resumed.
 //
-// The second rule leaves out parents that ran several times in one pipeline run, or that had a lost
+// The second rule leaves out steps that ran several times in one pipeline run, or that had a lost
 // attempt. The promise compares what processes wrote and received, not the values in the log.
+// Inputs, marks, replays and backfills from a step are left to pipelines/launch_promises.cpp.
 #pragma once
 
 #include <cstdint>
@@ -37,6 +38,8 @@ class ValuesPromise final : public Promise {
     std::shared_ptr<const model::Job> job;
     std::int64_t root = 0;
     bool has_children = false;
+    std::set<std::string> ancestors{};
+    bool is_replay = false;  // Or it is below one that began a pipeline run.
     Expected expected{};
     std::map<AttemptId, ProcessValues> processes{};
     std::map<AttemptId, bool> last_attempts{};  // With their success.
