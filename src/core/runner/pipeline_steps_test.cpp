@@ -1,6 +1,7 @@
 // The steps of one pipeline run: outcomes, resumes, marks, cancellation, edits and values.
 #include "core/runner/pipeline_fixture.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "security.pb.h"
 
 namespace dkron::runner {
 namespace {
@@ -265,6 +266,18 @@ TEST_F(PipelineSteps, the_nearest_value_wins_and_inputs_reach_the_steps_that_ask
   end("cd");
   EXPECT_EQ(last_values(), (model::Values{{"DA", "2"}, {"DAY", "1"}, {"PATH", "3"}, {"k", "b"}}));
   EXPECT_EQ(leader_.nodes.dispatched.back().inputs->env, (model::Values{{"DAY", "1"}}));
+}
+
+TEST_F(PipelineSteps, with_policies_a_step_gets_only_the_variables_that_it_declares) {
+  apply<store::SetPolicyCommand>(state::Kind::SetPolicy, "policy <name: 'team' rules: '{}'>");
+  save("a", "inputs <key: 'TOOL' value <default_value: 'root'>>");
+  step("b", "a", "executor: 'shell' executor_config <entries <key: 'command' value: '$TOOL'>>");
+  step("c", "a", "inputs <key: 'TOOL' value <default_value: 'own'>>");
+  run("a");
+  end("a");
+  EXPECT_FALSE(open_runs("b").at(0).has_inputs());
+  EXPECT_THAT(pipeline().step(1)->warning(), testing::HasSubstr("must declare"));
+  EXPECT_EQ(open_runs("c").at(0).inputs().env().at("TOOL"), "root");
 }
 
 TEST_F(PipelineSteps, a_step_says_if_distant_values_do_not_fit) {

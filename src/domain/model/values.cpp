@@ -144,8 +144,10 @@ Result<Values> select_values(const StringMap& pointers, std::string_view output)
 bool resembles_json(std::string_view output) {
   return std::ranges::any_of(split_at(skip_utf8_mark(output), '\n'), [](std::string_view line) {
     line = go::trim_space(line);
-    // The lines of a text log often start or end with a bracket, as in "[INFO]".
-    return line.starts_with('{') || line.ends_with('}') || line.ends_with("}]") || line == "]" ||
+    // The lines of a text log often start or end with a bracket, as in "[INFO]" or "${HOME}".
+    const bool ends_object = (line.ends_with('}') || line.ends_with("}]")) &&
+                             (line.starts_with('}') || line.find('"') != line.npos);
+    return line.starts_with('{') || ends_object || line == "]" ||
            (line.starts_with('[') && read_whole_json(line));
   });
 }

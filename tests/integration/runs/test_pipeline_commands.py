@@ -107,6 +107,7 @@ class Commands(PipelineTest):
         self.step("tidy", "ship", note="${DKRON_VALUE_dir} $DKRON_VALUE_day $DKRON_VALUE_other")
         self.dkron("job run export --wait", 1)
         self.assertIn("--value dir=", self.dkron("pipeline mark pack --done --reason=manual", 1).stderr)
+        self.assertIn("--value dir=", self.dkron("pipeline mark ship --done --reason=manual", 1).stderr)
         for body in ({}, {"reason": "x" * 501}, {"reason": "x", "values": {"a b": ""}},
                      {"reason": "x", "values": {"dir": 1}}, {"reason": "x", "step": ""}):
             self.assertEqual(self.call("POST", "/v1/jobs/pack/pipeline-runs/latest/mark", body).status, 400, body)
@@ -164,7 +165,7 @@ class Commands(PipelineTest):
         self.assertIn("on hold", self.dkron("pipeline mark root --done --reason=manual").stderr)
         with Terminal("job", "release", "send", "--resume", "--api-addr", self.s.address,
                       cwd=self.s.directory) as terminal:
-            terminal.expect("waiting for pipeline run")
+            terminal.expect("waits for another to finish")
             self.gate.touch()
             self.assertEqual(terminal.wait(), 0)
         self.dkron("pipeline show root --wait")

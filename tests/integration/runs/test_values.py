@@ -91,6 +91,7 @@ class OneServer(ServerTest):
                 (f"{result}; seq 200000 >&2", {"id": "result"}),
                 (f"{result} > /dev/stdout; echo done > /dev/stderr", {"id": "result"}),
                 (log, {"id": "log"}),
+                ("echo 'using ${HOME}'; " + log, {"id": "log"}),
                 (f"echo start >&2; echo '[INFO] rows:'; echo 42; {log}", {"id": "log"}),
                 (f"echo '{{}}'; {log}", "has nothing at"),
                 (f"{result}; echo done; {log}", "nor its last line is JSON"),

@@ -13,10 +13,15 @@ export const isHidden = (name: string) => name.startsWith('(');
 export const isUnsuccessful = (outcome: string) =>
   ['failed', 'partially_failed', 'cancelled', 'skipped', 'blocked'].includes(outcome);
 
+/** Now, or as soon as max_active_runs allows it. */
+export const isResumable = (run: PipelineRun) => run.can_resume || run.can_resume_later === true;
+
 /** Whether the run can be resumed, and the job is its root or one of the steps that are left. */
 export function isResumableAt(run: PipelineRun, job: string): boolean {
   const step = run.steps.find((one) => one.job === job);
-  return run.can_resume && (run.job === job || (step ? isUnsuccessful(step.outcome) : run.omitted_steps > 0));
+  return (
+    isResumable(run) && (run.job === job || (step ? isUnsuccessful(step.outcome) : run.omitted_steps > 0))
+  );
 }
 
 /** The run that the job's state is about, if it can be resumed. `runs` has the newest first. */

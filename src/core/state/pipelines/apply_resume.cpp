@@ -62,13 +62,6 @@ Result<void> record_mark(Txn& txn, const store::ResumePipelineCommand& command, 
   return {};
 }
 
-Result<ResumePlan> reopen_one_step(Txn& txn, StepId id, bool has_started, Pipeline* pipeline) {
-  const auto find_obstacle = [id](StepId other) -> Result<std::string> {
-    return other == id ? "" : "it was not requested";
-  };
-  return reopen_steps(txn.batch(), {{}, find_obstacle, id, has_started}, pipeline);
-}
-
 }  // namespace
 
 Result<void> prepare_resume_pipeline(const PrepareContext& context,
@@ -118,7 +111,7 @@ Result<void> check_replay(Txn& txn, const FoundJob& job, const std::string& exec
   const auto id = pipeline ? pipeline->graph().find(job.state.name()) : std::nullopt;
   if (!id || !is_unsuccessful(pipeline->phase(*id)) || pipeline->run().superseded_by() != 0)
     return {};
-  DK_ASSIGN(auto plan, reopen_one_step(txn, *id, false, &*pipeline));
+  DK_ASSIGN(auto plan, reopen_one_step(*id, false, &*pipeline));
   const std::string cause = plan.refusal + plan.stopped[job.state.name()];
   if (!cause.empty())
     *objection = "the replay cannot continue pipeline run " +
@@ -129,7 +122,7 @@ Result<void> check_replay(Txn& txn, const FoundJob& job, const std::string& exec
 Result<bool> resume_with_run(Txn& txn, StepId id, const store::OpenGroup& run, Pipeline* pipeline) {
   if (!is_unsuccessful(pipeline->phase(id))) return false;
   Pipeline resumed = *pipeline;
-  DK_ASSIGN(const auto plan, reopen_one_step(txn, id, run.is_recalled(), &resumed));
+  DK_ASSIGN(const auto plan, reopen_one_step(id, run.is_recalled(), &resumed));
   if (plan.jobs.empty()) return false;
   *pipeline = std::move(resumed);
   DK_TRY(record_resume(txn, plan, run.is_recalled() ? "unknown" : "a replay", pipeline));

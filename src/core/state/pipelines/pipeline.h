@@ -74,6 +74,7 @@ class Pipeline {
   // Another run of the same root. It is faster than find() if the two share their graph.
   Result<std::optional<Pipeline>> find_other(const store::Root& root) const;
 
+  const store::Reader& reader() const { return *reader_; }
   const store::PipelineRun& run() const { return run_; }
   store::PipelineRun& run() { return run_; }
   const PipelineGraph& graph() const { return *graph_; }

@@ -63,8 +63,10 @@ class StepReopener {
     }
     if (plan_.refusal.empty() && !plan_.jobs.empty() && !choice_.has_started) {
       DK_ASSIGN(plan_.refusal, check_start());
+      plan_.is_at_limit = !plan_.refusal.empty();
     }
-    if (!plan_.refusal.empty()) return ResumePlan{.refusal = plan_.refusal};
+    if (!plan_.refusal.empty())
+      return ResumePlan{.refusal = plan_.refusal, .is_at_limit = plan_.is_at_limit};
     std::ranges::sort(plan_.jobs);
     return plan_;
   }
@@ -303,6 +305,13 @@ Result<ResumePlan> reopen_steps(const store::Reader& reader, const ResumeChoice&
                                 Pipeline* pipeline) {
   DK_ASSERT(choice.find_obstacle && (choice.named || !choice.has_started));
   return StepReopener(reader, choice, pipeline).run();
+}
+
+Result<ResumePlan> reopen_one_step(StepId id, bool has_started, Pipeline* pipeline) {
+  const auto find_obstacle = [id](StepId other) -> Result<std::string> {
+    return other == id ? "" : "it was not requested";
+  };
+  return reopen_steps(pipeline->reader(), {{}, find_obstacle, id, has_started}, pipeline);
 }
 
 Result<void> wait_again(StepId id, Pipeline* pipeline) {

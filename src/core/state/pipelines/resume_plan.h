@@ -23,6 +23,7 @@ struct ResumePlan {
   std::vector<std::string> uncertain{};  // Those of them that need include_may_have_run.
   // Set if the request is refused as a whole. Completes "The run cannot be changed, because ...".
   std::string refusal{};
+  bool is_at_limit = false;  // Only max_active_runs is the reason for that.
 };
 
 // A mark can be carried out even if it starts no job. Below cluster version 10, only
@@ -40,6 +41,8 @@ struct ResumeChoice {
 // Resets the steps that run again. After a refusal, `pipeline` must be discarded.
 Result<ResumePlan> reopen_steps(const store::Reader& reader, const ResumeChoice& choice,
                                 Pipeline* pipeline);
+// The same for a run of one step, such as a replay.
+Result<ResumePlan> reopen_one_step(StepId id, bool has_started, Pipeline* pipeline);
 
 // Has the step wait again, for those of its parents that are not done.
 Result<void> wait_again(StepId id, Pipeline* pipeline);

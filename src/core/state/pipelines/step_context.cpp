@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/access/access_rows.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 
@@ -68,7 +69,7 @@ bool settings_contain(const store::JobDefinition& job, const std::string& text, 
   return false;
 }
 
-// Whoever runs the root may have no right to the step, so an input must not change what it runs.
+// Whether the settings name a variable that neither the job nor every node sets.
 bool asks_for_variable(const store::JobDefinition& job, const std::string& name) {
   constexpr std::array<std::string_view, 4> kExecutors{"shell", "docker", "kubernetes", "ecs"};
   constexpr std::array<std::string_view, 4> kOfNode{"PATH", "HOME", "SHELL", "TMPDIR"};
@@ -82,24 +83,31 @@ bool asks_for_variable(const store::JobDefinition& job, const std::string& name)
   return settings_contain(job, "$" + name, true) || settings_contain(job, "${" + name, true);
 }
 
-// Returns a warning, or an empty text.
-std::string pass_root_inputs(const StoredValues& inputs, const store::JobDefinition& job,
-                             store::OpenGroup* run) {
-  std::string refused;
-  for (const auto& [name, value] : inputs) {
-    const auto declared = job.inputs().find(name);
-    if (declared == job.inputs().end()) {
+// Returns a warning, or an empty text. With policies, whoever runs the root may have no right to
+// the step, and could take it over through a variable that it has not declared.
+Result<std::string> pass_root_inputs(const Pipeline& pipeline, const store::JobDefinition& job,
+                                     store::OpenGroup* run) {
+  const StoredValues& inputs = pipeline.run().inputs().env();
+  std::string warning;
+  for (const auto& [name, value] : model::Values(inputs.begin(), inputs.end())) {
+    std::string_view objection;
+    if (const auto declared = job.inputs().find(name); declared != job.inputs().end()) {
+      const auto& options = declared->second.options();
+      if (!options.empty() && std::ranges::count(options, value) == 0)
+        objection = ", whose value is not among its own options";
+    } else {
       if (!asks_for_variable(job, name)) continue;
-    } else if (const auto& options = declared->second.options();
-               !options.empty() && std::ranges::count(options, value) == 0) {
-      refused = std::max(refused, name);
-      continue;
+      DK_ASSIGN(const bool has_policies,
+                has_rows(pipeline.reader(), kPolicyRows, store::keys::end_of(kPolicyRows)));
+      if (has_policies) objection = "; with access policies, it must declare that in `inputs`";
     }
-    run->mutable_inputs()->mutable_env()->insert({name, value});
+    if (objection.empty()) {
+      run->mutable_inputs()->mutable_env()->insert({name, value});
+    } else {
+      warning = ("it did not get the first job's input " + name).append(objection);
+    }
   }
-  return refused.empty() ? ""
-                         : "it did not get the first job's input " + refused +
-                               ", whose value is not among its own options";
+  return warning;
 }
 
 }  // namespace
@@ -137,7 +145,7 @@ Result<std::string> add_step_context(const Pipeline& pipeline, StepId id,
   values.add(whole.inputs().env(), false);
   context.set_has_optional_values(!context.received().empty() && !has_values_of_parent &&
                                   !settings_contain(job, "DKRON_VALUE_", false));
-  std::string warning = pass_root_inputs(whole.inputs().env(), job, run);
+  DK_ASSIGN(std::string warning, pass_root_inputs(pipeline, job, run));
   if (values.is_full())
     return "the values from above its parents exceed 32 KiB, so it did not get the farthest ones";
   return warning;

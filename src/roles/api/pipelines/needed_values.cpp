@@ -58,23 +58,38 @@ std::vector<bool> find_steps_from(const state::PipelineGraph& graph, state::Step
   return is_included;
 }
 
+std::vector<bool> find_steps_above(const state::PipelineGraph& graph, state::StepId last) {
+  std::vector<bool> is_above(graph.size());
+  for (state::StepId id = last; id > state::kRootStep; --id) {
+    if (id != last && !is_above[id]) continue;
+    for (const state::StepId parent : graph[id].parents()) is_above[parent] = true;
+  }
+  return is_above;
+}
+
 // Only the steps below the marked one that have yet to succeed name any values.
 Result<std::vector<StepValues>> read_step_values(const PipelineView& view, state::StepId marked) {
   const state::Pipeline& pipeline = view.pipeline();
   std::vector<StepValues> steps(pipeline.graph().size());
   const std::vector<bool> is_below = find_steps_from(pipeline.graph(), marked);
+  const std::vector<bool> is_above = find_steps_above(pipeline.graph(), marked);
   for (state::StepId id = 0; id < steps.size(); ++id) {
     const auto& node = pipeline.graph()[id];
     if (pipeline.phase(id) < state::StepPhase::Succeeded) {
       DK_ASSIGN(const auto job, state::read_message<store::JobDefinition>(
                                     view.reader(), store::keys::definition(node.job())));
       steps[id] = scan_settings_for_values(job);
-      if (id != marked) steps[id].supplied = steps[id].produced;
+      const bool will_run = is_below[id] ? id != marked : !is_above[id];
+      if (will_run) steps[id].supplied = steps[id].produced;
       if (id == marked || !is_below[id]) steps[id].named.clear();
     }
     if (!pipeline.has(id, state::StepFlag::HasValues)) continue;
     DK_ASSIGN(const auto step, pipeline.step(id));
     for (const auto& [name, value] : step.values()) steps[id].supplied.insert(name);
+  }
+  // The mark also passes over the steps above it that have not succeeded.
+  for (state::StepId id = 0; id < marked; ++id) {
+    if (is_above[id]) steps[marked].produced.merge(steps[id].produced);
   }
   for (const auto* given : {&pipeline.run().inputs().env(), &pipeline.run().inherited()}) {
     for (const auto& [name, value] : *given) steps[state::kRootStep].supplied.insert(name);
@@ -224,7 +239,7 @@ Result<void> check_mark_values(const PipelineView& view, const state::ResumeRequ
   }
   if (uses.empty()) return {};
   return fail(ErrorCode::Conflict, joined(uses, " and ") + ", which job " + mark.marked_step() +
-                                       " would have produced. Pass `" + joined(flags, " ") +
+                                       " would have passed on. Pass `" + joined(flags, " ") +
                                        "`, or the field `values`");
 }
 

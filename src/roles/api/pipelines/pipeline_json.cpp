@@ -148,6 +148,7 @@ Result<void> add_possible_actions(const PipelineView& view, const store::Pipelin
     DK_ASSIGN(plan, state::plan_resume(view.reader(), run, now, request));
   }
   (*json)["can_resume"] = !plan.jobs.empty();
+  if (plan.is_at_limit) (*json)["can_resume_later"] = true;
   DK_ASSIGN(const auto cluster, state::read_cluster(view.reader()));
   (*json)["can_cancel"] = state::is_running(run) && pipeline.can_cancel() &&
                           state::cluster_version_of(cluster) >= state::kPipelineGraphVersion;

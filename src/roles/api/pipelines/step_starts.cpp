@@ -28,7 +28,7 @@ Result<std::string> advise_resume(const store::Reader& reader, const auth::Princ
               state::read_message<store::PipelineStep>(reader, state::step_key(run.root(), job)));
     if (!state::is_unsuccessful(step)) continue;
     DK_ASSIGN(const auto plan, state::plan_resume(reader, run, now));
-    if (!plan.jobs.empty() || !plan.stopped.empty())
+    if (!plan.jobs.empty() || !plan.stopped.empty() || plan.is_at_limit)
       return ". To continue the run that failed, use `dkron pipeline resume " + job + " " +
              std::to_string(run.root().group()) + "`";
   }
@@ -43,10 +43,7 @@ Result<std::int64_t> find_continued_run(const store::Reader& reader, const store
   state::Pipeline& pipeline = *found;
   const auto id = pipeline.graph().find(job);
   if (!id || !state::is_unsuccessful(pipeline.phase(*id))) return 0;
-  const auto only_this = [id](state::StepId other) -> Result<std::string> {
-    return other == id ? "" : "it was not requested";
-  };
-  DK_ASSIGN(const auto plan, state::reopen_steps(reader, {{}, only_this, id}, &pipeline));
+  DK_ASSIGN(const auto plan, state::reopen_one_step(*id, false, &pipeline));
   return plan.jobs.empty() ? 0 : root.group();
 }
 

@@ -64,19 +64,28 @@ Result<std::map<std::string, std::string>> find_held_runs(const ApiClient& clien
   return held;
 }
 
+// Waits for as long as only max_active_runs is in the way.
+Result<json::object> resume_within_limit(const ApiClient& client, const PipelineRunRef& run) {
+  for (bool is_first = true;; is_first = false) {
+    DK_ASSIGN(const auto current, poll_pipeline_run(client, run));
+    if (!is_true(current, "can_resume_later")) {
+      auto resumed = change_pipeline_run(client, run, "resume", {});
+      // A scheduled time can take the place first.
+      if (resumed || !is_true(poll_pipeline_run(client, run).value_or(current), "can_resume_later"))
+        return resumed;
+    }
+    std::fflush(stdout);
+    if (is_first)
+      print_notes("note: ",
+                  {"pipeline run " + run.id + " waits for another to finish (max_active_runs)"});
+    let_pass(kPipelinePollInterval);
+  }
+}
+
 int resume_in_order(const ApiClient& client, const std::map<std::string, std::string>& runs) {
   int status = 0;
-  std::optional<PipelineRunRef> previous;
   for (const auto& [id, job] : runs) {
-    auto run = change_pipeline_run(client, {job, id}, "resume", {});
-    if (!run && previous && run.error().message.find("max_active_runs") != std::string::npos) {
-      std::fflush(stdout);
-      print_notes("note: ", {"waiting for pipeline run " + previous->id + " (max_active_runs)"});
-      if (await_pipeline_run(client, *previous, true))
-        run = change_pipeline_run(client, {job, id}, "resume", {});
-    }
-    if (run) {
-      previous = PipelineRunRef{job, id};
+    if (const auto run = resume_within_limit(client, {job, id})) {
       print_line("pipeline run " + id + " resumed from " +
                  step_names_text(strings_in(*run, "steps")));
     } else {

@@ -3,6 +3,7 @@ import { change, get, jobPath } from '../../api/client';
 import { pipelinePath, type PipelineRun } from '../../api/history';
 import { mayOnJob } from '../../api/permissions';
 import { countOf } from '../../lib/count';
+import { isResumable } from '../../lib/pipeline';
 import { messageOf } from '../../parts/actions';
 import { ask, tell } from '../../parts/overlay';
 import { ShortList } from '../../parts/short-list';
@@ -13,7 +14,7 @@ const describe = (count: number) => countOf(count, 'pipeline run', 'pipeline run
 export async function offerHeldRuns(job: string) {
   if (!(await mayOnJob(job, 'run'))) return;
   const listed = await get<PipelineRun[]>(jobPath(job, '/pipeline-runs?held=true&limit=100&consistent=true'));
-  const runs = listed.filter((run) => run.can_resume).reverse();
+  const runs = listed.filter(isResumable).reverse();
   const text = (
     <div className="stack">
       <p>The hold stopped these runs at {job}. Resuming starts their unsuccessful steps, oldest run first.</p>
@@ -36,6 +37,9 @@ export async function offerHeldRuns(job: string) {
     await change('POST', `${pipelinePath(job, run.id)}/resume`).catch((error) =>
       errors.push(messageOf(error)),
     );
-  const rest = errors.length > 0 ? ` ${errors.length} could not be resumed: ${errors[0]}` : '';
+  const rest =
+    errors.length > 0
+      ? ` ${errors.length} could not be resumed: ${errors[0]}. To resume them in turn, run: dkron job release ${job} --resume`
+      : '';
   tell(`Resumed ${describe(runs.length - errors.length)}.${rest}`, errors.length > 0);
 }
