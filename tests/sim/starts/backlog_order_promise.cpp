@@ -29,7 +29,10 @@ class BacklogOrderPromise final : public Promise {
 
   void on_trigger(const Trigger& trigger) override {
     if (trigger.cause != Trigger::Cause::Schedule || trigger.was_queued) return;
-    if (continued_at_.is_zero()) continued_at_ = trigger.now;
+    if (continued_at_.is_zero()) {
+      continued_at_ = trigger.now;
+      leave_out_busy_catch_ups();
+    }
     if (!seen_.insert(trigger.uid).second || trigger.scheduled_at > continued_at_ ||
         trigger.now < continued_at_ || trigger.now - continued_at_ > kTogether)
       return;
@@ -65,6 +68,17 @@ class BacklogOrderPromise final : public Promise {
     Instant time;
     std::string started{};  // Describes its run once that has started.
   };
+
+  // With the policy `all`, a job waits for its own earlier run, however soon that ends.
+  void leave_out_busy_catch_ups() {
+    const state::OpenWork work = must(state::list_open_work(reader()));
+    for (const store::OpenGroup& run : work.groups) {
+      const auto job = must(state::find_job(reader(), run.uid()));
+      if (job && job->missed().policy == model::MissedPolicy::All &&
+          Instant::from_unix_nanos(run.group()) < continued_at_ - kTogether)
+        seen_.insert(run.uid());
+    }
+  }
 
   void begin_backlog() {
     continued_at_ = {};
