@@ -38,16 +38,18 @@ Result<void> trim_pipelines(Txn& txn, const store::JobState& root, StepId steps)
   if (steps <= kSmallRunSteps && root.pipeline_runs() % kSmallRunsPerTrim != 0) return {};
   if (txn.trimmed_pipeline_rows() >= kRowsTrimmedPerEntry) return {};
   DK_ASSIGN(auto runs, list_messages<PipelineRun>(txn.batch(), pipelines_of(root.uid())));
-  std::ranges::stable_sort(runs, std::greater<>(), [](const PipelineRun& run) {
+  std::ranges::stable_sort(runs, {}, [](const PipelineRun& run) {
     return std::max(model::get_time(run.finished_at()),
                     Instant::from_unix_nanos(run.root().group()));
   });
-  std::array<int, 2> counts{};
+  std::array<int, 2> counts{};  // The finished runs that have not been passed yet, by kind.
+  for (const PipelineRun& run : runs)
+    counts.at(run.is_backfill() ? 1 : 0) += is_running(run) ? 0 : 1;
   std::set<std::uint64_t> used_graphs, other_graphs;
   for (const PipelineRun& run : runs) {
-    const bool is_kept = is_running(run) || run.is_active() ||
-                         ++counts.at(run.is_backfill() ? 1 : 0) <= kKeptPipelineRuns ||
-                         run.root().group() == root.pipelines().failed_run() ||
+    const bool is_kept = is_running(run) ||
+                         counts.at(run.is_backfill() ? 1 : 0)-- <= kKeptPipelineRuns ||
+                         run.is_active() || run.root().group() == root.pipelines().failed_run() ||
                          txn.changed_pipelines().contains({root.uid(), run.root().group()}) ||
                          txn.trimmed_pipeline_rows() >= kRowsTrimmedPerEntry;
     (is_kept ? used_graphs : other_graphs).insert(run.graph_id());
