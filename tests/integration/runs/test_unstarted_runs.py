@@ -62,6 +62,8 @@ class UnstartedRuns(ClusterTest):
         listed = call_described(self.leader, "GET", "/v1/runs?job=again")["runs"]
         self.assertEqual([(run["kind"], run["outcome"]) for run in listed],
                          [("scheduled", "success"), ("superseded", "failed")])
+        self.leader.call("DELETE", "/v1/jobs/again")
+        self.assertEqual([run["outcome"] for run in self.leader.get("/v1/runs?job=again")["runs"]], ["success"])
         eventually(lambda: self.missed() == {"skips": (1, 0, ["policy skip"])}, "the other timer is missed")
         self.assertEqual(self.started(), ["again"])
         self.assertEqual([run["outcome"] for run in self.leader.get("/v1/runs")["runs"] if run["job"] == "skips"],

@@ -1,4 +1,5 @@
 // Writing and trimming the run index.
+#include <functional>
 #include <map>
 #include <utility>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "core/state/runs/late_outcome.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/run_history.h"
 
 namespace dkron::state {
 namespace {
@@ -79,6 +81,37 @@ Result<void> trim_series(Txn& txn, int number, std::uint64_t limit_bytes, std::i
   return {};
 }
 
+// For a run that was recorded as failed. Its summary stays in its series.
+Result<void> edit_indexed_run(Txn& txn, std::uint64_t uid, std::int64_t group,
+                              const std::function<void(store::RunSummary&)>& edit) {
+  DK_TRY(write_run_index(txn));
+  const std::int64_t time = index_time(Instant::from_unix_nanos(group));
+  std::map<std::string, store::RunSummaries> corrected;
+  std::map<int, std::uint64_t> growth;  // By series.
+  for (const int series : {kProblemRuns, kLongRuns}) {
+    DK_TRY(scan_rows<store::RunSummaries>(
+        txn.batch(), key_before_second(series, time / kSecondNs + 1),
+        run_index_key(series, time - 1), [&](std::string_view key, store::RunSummaries row) {
+          for (store::RunSummary& run : *row.mutable_list()) {
+            if (run.uid() != uid || run.time() != time || run.count() != 0) continue;
+            const std::size_t before = row.ByteSizeLong();
+            edit(run);
+            if (row.ByteSizeLong() != before) growth[series] += row.ByteSizeLong() - before;
+            corrected.emplace(key, row);
+          }
+          return corrected.empty();
+        }));
+  }
+  for (const auto& [key, row] : corrected) txn.put(key, row);
+  for (const auto& [number, bytes] : growth) {
+    DK_ASSIGN(auto index, txn.read<store::RunIndexState>(kRunIndexKey));
+    if (number >= index.series_size()) continue;
+    index.mutable_series(number)->set_size_bytes(index.series(number).size_bytes() + bytes);
+    txn.put(kRunIndexKey, index);
+  }
+  return {};
+}
+
 }  // namespace
 
 void index_run(Txn& txn, store::RunSummary summary) {
@@ -141,27 +174,22 @@ Result<void> write_run_index(Txn& txn) {
   return {};
 }
 
-// The summary stays in its series, and keeps its size.
 Result<void> correct_indexed_run(Txn& txn, const store::JobState& state, const store::DoneCommand&,
                                  const store::Execution& result) {
   DK_ASSIGN(const auto outcome, find_corrected_outcome(txn, state.uid(), result));
   if (!outcome) return {};
-  DK_TRY(write_run_index(txn));
-  const std::int64_t time = index_time(Instant::from_unix_nanos(result.group()));
-  std::map<std::string, store::RunSummaries> corrected;
-  for (const int series : {kProblemRuns, kLongRuns}) {
-    DK_TRY(scan_rows<store::RunSummaries>(
-        txn.batch(), key_before_second(series, time / kSecondNs + 1),
-        run_index_key(series, time - 1), [&](std::string_view key, store::RunSummaries row) {
-          for (store::RunSummary& run : *row.mutable_list()) {
-            if (run.uid() != state.uid() || run.time() != time || run.count() != 0) continue;
-            run.set_outcome(*outcome);
-            corrected.emplace(key, row);
-          }
-          return corrected.empty();
-        }));
+  return edit_indexed_run(txn, state.uid(), result.group(),
+                          [&outcome](store::RunSummary& run) { run.set_outcome(*outcome); });
+}
+
+Result<void> supersede_lost_run(Txn& txn, std::uint64_t uid, Instant time) {
+  DK_ASSIGN(const auto runs, list_runs(txn.batch(), uid, time.unix_nanos()));
+  for (const RunRecord& lost : runs) {
+    if (lost.scheduled_at != time || !lost.has_node || lost.work != Work::NotStarted) continue;
+    DK_TRY(edit_indexed_run(txn, uid, lost.group, [](store::RunSummary& run) {
+      run.set_reason(store::LedgerRow::LOST);
+    }));
   }
-  for (const auto& [key, row] : corrected) txn.put(key, row);
   return {};
 }
 

@@ -20,6 +20,8 @@ Result<void> write_run_index(Txn& txn);
 // The real result of a lost attempt has changed the outcome of a finished run.
 Result<void> correct_indexed_run(Txn& txn, const store::JobState& state,
                                  const store::DoneCommand& command, const store::Execution& result);
+// The time has been launched again. Its run that never started gets the reason LOST.
+Result<void> supersede_lost_run(Txn& txn, std::uint64_t uid, Instant time);
 // Executions from before `now` have been stored without a summary.
 Result<void> mark_run_index_incomplete(Txn& txn, Instant now);
 

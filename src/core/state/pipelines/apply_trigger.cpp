@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/state/backfill/lost_times.h"
+#include "core/state/history/rules.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/trigger.h"
 #include "core/state/runs/rules.h"
@@ -117,9 +118,14 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
     return Outcome{};
   }
   const std::int64_t group = verdict.starts() ? command.group() : 0;
-  if (request.kind == RunKind::Queued)
+  bool is_restart = false;
+  if (request.kind == RunKind::Queued) {
+    DK_ASSIGN(const auto row, txn.read<LedgerRow>(store::keys::ledger(state.uid(), request.time)));
+    is_restart = row.has_no_start() && (verdict.starts() || lacks_node(verdict.reason));
     DK_TRY(settle_queued(txn, run.row.scheduled_at(), verdict.reason, group, request.now, &state));
+  }
   DK_TRY_RULE(start_run(txn, definition, &state, &run));
+  if (is_restart) DK_TRY(supersede_lost_run(txn, state.uid(), request.time));
   if (verdict.starts()) {
     txn.put_state(definition, &state);
   } else {

@@ -126,17 +126,15 @@ Result<RunSelection> read_run_selection(const Services& services, const store::R
 }
 
 // Whether the run was lost before it started, and its scheduled time has since been launched again.
-Result<bool> is_superseded(const store::Reader& reader, const RunSummary& run) {
-  if (run.outcome() != RunSummary::FAILED || run.kind() > store::OpenGroup::LATE ||
-      run.nodes().empty())
-    return false;
-  const Instant time = Instant::from_unix_nanos(run.scheduled_at());
-  DK_ASSIGN(const auto row,
-            state::read_message<store::LedgerRow>(reader, store::keys::ledger(run.uid(), time)));
-  if (row.group() != 0) return row.group() != run.time() && row.reason() == store::LedgerRow::LOST;
-  // The new run got no slot or no node.
-  return (row.has_wait() && !state::may_have_run(row.reason())) ||
-         row.reason() == store::LedgerRow::NO_TARGET || row.reason() == store::LedgerRow::DRAINED;
+bool is_superseded(const RunSummary& run) {
+  return run.count() == 0 && run.reason() == store::LedgerRow::LOST;
+}
+
+// Such a run did no work, so its row only leads to its execution.
+bool is_obsolete(const store::Reader& reader, const RunSummary& run) {
+  if (!is_superseded(run)) return false;
+  const std::string rows = store::keys::executions_from(run.uid(), run.time());
+  return !state::has_rows(reader, rows, store::keys::end_of(rows)).value_or(true);
 }
 
 // What the pipeline run knows about an unsuccessful run of its step.
@@ -164,7 +162,7 @@ boost::json::object run_summary_json(const RunSelection& selection, const RunSum
       {"run_id", nullptr},
       {"outcome", run_outcome_name(run.outcome())},
       {"reason", state::reason_name(run.reason())},
-      {"kind", run_kind_name(run.kind())},
+      {"kind", is_superseded(run) ? "superseded" : run_kind_name(run.kind())},
       {"scheduled_at",
        nanos_as_json(is_run || run.kind() >= store::OpenGroup::DEPENDENT ? run.scheduled_at()
                                                                          : run.time())},
@@ -216,7 +214,7 @@ Result<std::string> run_list_json(const Services& services, const Exchange& exch
   DK_ASSIGN(auto query, read_run_query(exchange, services.clock.wall()));
   DK_ASSIGN(const auto selection, read_run_selection(services, *reader, exchange));
   query.filter = [&, id = exchange.query("run")](const RunSummary& run) {
-    return selection.includes(run) &&
+    return selection.includes(run) && !is_obsolete(*reader, run) &&
            (id.find('-') == id.npos || has_execution(*reader, run.uid(), run.time(), id));
   };
   query.jobs = std::bind_front(&RunSelection::few_jobs, &selection);
@@ -226,8 +224,6 @@ Result<std::string> run_list_json(const Services& services, const Exchange& exch
   boost::json::array& runs = body["runs"].emplace_array();
   for (const RunSummary& run : page.runs) {
     boost::json::object row = run_summary_json(selection, run);
-    DK_ASSIGN(const bool has_replacement, is_superseded(*reader, run));
-    if (has_replacement) row["kind"] = "superseded";
     DK_TRY(add_step_marks(*reader, run, &row));
     runs.push_back(std::move(row));
   }

@@ -51,6 +51,7 @@ std::string run_note(const json::object& run) {
   std::string note = text_of(run, "reason");
   if (run.contains("blocked_by"))
     note = (note == "blocked" ? "by " : note + ": ") + text_of(run, "blocked_by");
+  if (text_of(run, "kind") == "superseded") note = "lost, and launched again";
   if (run.contains("marked_by")) note = "marked as done by " + text_of(run, "marked_by");
   if (is_true(run, "may_have_run")) note = "lost; it may have run";
   if (note.empty() && text_of(run, "kind") != "scheduled") note = text_of(run, "kind");

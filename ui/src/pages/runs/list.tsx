@@ -18,7 +18,7 @@ const KINDS = {
   manual: 'Manual',
   dependent: '',
   backfill: 'Backfill',
-  superseded: 'Lost, and launched again',
+  superseded: 'Launched again',
 };
 
 export function addressOf({ job, run_id, pipeline }: ListedRun) {
