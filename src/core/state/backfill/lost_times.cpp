@@ -41,15 +41,16 @@ Result<bool> is_taken_care_of(Txn& txn, std::uint64_t uid, Instant time) {
   });
 }
 
-// Whether a later time has been launched or queued, or is due.
-Result<bool> has_later_time(Txn& txn, const store::JobState& state, Instant time, Instant now) {
-  bool is_found = state.has_next() && model::get_time(state.next()) <= now;
-  DK_TRY(scan_rows<LedgerRow>(txn.batch(), store::keys::ledger_of(state.uid()),
-                              store::keys::ledger(state.uid(), time),
-                              [&is_found](std::string_view, const LedgerRow& row) {
-                                is_found |= row.group() != 0 || row.reason() == LedgerRow::QUEUED;
-                                return !is_found;
-                              }));
+// Whether a later time has been launched, or with `includes_waiting`, is queued or due.
+Result<bool> has_later_time(Txn& txn, const store::JobState& state, Instant time, Instant now,
+                            bool includes_waiting) {
+  bool is_found = includes_waiting && state.has_next() && model::get_time(state.next()) <= now;
+  DK_TRY(scan_rows<LedgerRow>(
+      txn.batch(), store::keys::ledger_of(state.uid()), store::keys::ledger(state.uid(), time),
+      [&](std::string_view, const LedgerRow& row) {
+        is_found |= row.group() != 0 || (includes_waiting && row.reason() == LedgerRow::QUEUED);
+        return !is_found;
+      }));
   return is_found;
 }
 
@@ -62,11 +63,11 @@ Result<LedgerRow::Reason> ask_missed_run_policy(Txn& txn, const store::JobDefini
       std::max<Duration>(model::MissedRuns().window, Duration(definition.wait_for_node_ns()));
   if (now - time > job.max_delay.value_or(default_window))
     return job.skips_missed ? LedgerRow::POLICY_SKIP : LedgerRow::OUTSIDE_WINDOW;
-  // With `replace`, the old time would cancel the run of a newer one.
-  if (definition.missed_runs().policy() == store::MissedRuns::ALL &&
-      job.concurrency != Concurrency::Replace)
-    return LedgerRow::NONE;
-  DK_ASSIGN(const bool is_superseded, has_later_time(txn, state, time, now));
+  // With `replace`, the old time would cancel the run of a newer one. `queue` keeps times in order.
+  const bool runs_all = definition.missed_runs().policy() == store::MissedRuns::ALL &&
+                        job.concurrency != Concurrency::Replace;
+  if (runs_all && job.concurrency != Concurrency::Queue) return LedgerRow::NONE;
+  DK_ASSIGN(const bool is_superseded, has_later_time(txn, state, time, now, !runs_all));
   return is_superseded ? LedgerRow::SUPERSEDED : LedgerRow::NONE;
 }
 

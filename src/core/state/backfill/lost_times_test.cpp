@@ -243,12 +243,27 @@ TEST_F(LostTimes, a_restart_queues_behind_a_run_in_progress) {
   job_.mutable_missed_runs()->set_policy(store::MissedRuns::ALL);
   bench_.set_job(job_);
   lose();
-  launch(101);
+  store::ManualRunCommand manual;
+  manual.set_name(job_.name());
+  manual.set_group(group_at(101));
+  manual.add_targets("n1");
+  ASSERT_EQ(bench_.apply(Kind::ManualRun, manual).code, ErrorCode::Ok);
   prove();
   EXPECT_FALSE(take_turn());
   group_ = group_at(101);
   end(End::Success);
   EXPECT_TRUE(take_turn());
+}
+
+TEST_F(LostTimes, a_queue_leaves_the_time_to_a_catch_up_once_a_later_one_has_started) {
+  job_.set_concurrency("queue");
+  job_.mutable_missed_runs()->set_policy(store::MissedRuns::ALL);
+  bench_.set_job(job_);
+  lose();
+  launch(101);
+  prove();
+  EXPECT_EQ(row(), "MISSED SUPERSEDED");
+  EXPECT_EQ(verdict(), "missed");
 }
 
 TEST_F(LostTimes, a_catch_up_that_has_not_launched_yet_prevents_the_restart) {
