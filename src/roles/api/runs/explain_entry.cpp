@@ -130,6 +130,8 @@ std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Insta
     return "It was blocked by job " + row.blocked_by_job() +
            ", which failed or did not run. See `dkron pipeline show " + job.name + "`.";
   }
+  if (row.reason() == LedgerRow::SUPERSEDED && row.has_no_start())
+    return "It was not launched again, because a later scheduled time had come first.";
   return "It did not run because " + std::string(reason_sentence(row.reason())) + ".";
 }
 
