@@ -228,7 +228,7 @@ class OneServer(ServerTest):
 
         # At this index, the parent has finished and its child has not started.
         index = changes(location, '--match="parent" run')[0]["index"]
-        while b"\x06parent" not in self.follow_ups(file := build(location, "--until", index)):
+        while b"\x05child" not in self.follow_ups(file := build(location, "--until", index)):
             index += 1
         succeed(snapshot("restore", file, "--yes", "--api-addr", s.address))
         for name in ("tick", "queued"):

@@ -111,7 +111,9 @@ class KilledLife(ClusterTest):
         start_together(killed)
         leader = cluster.wait_leader()
         end = time.time()
-        eventually(lambda: sum(m["Status"] == 1 for m in leader.get("/v1/members")) == len(cluster.nodes), "all members")
+        # Any server can lead next, and needs this agent while the other one is down.
+        eventually(lambda: all(sum(m["Status"] == 1 for m in server.get("/v1/members")) == len(cluster.nodes)
+                               for server in cluster.servers), "all members")
         return (begin, end) if leads else None
 
 
