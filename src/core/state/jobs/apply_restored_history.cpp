@@ -7,6 +7,7 @@
 
 #include "backfill.pb.h"
 #include "core/state/backup/partial_restore.h"
+#include "core/state/definitions/job_versions.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/runs/rules.h"
@@ -132,6 +133,9 @@ Result<void> adopt_history(Txn& txn, const store::Reader& snapshot, const std::s
     if (kind->prefix == "l/") state.set_ledger_rows(static_cast<std::uint32_t>(rows.size()));
   }
   txn.put_state(job->definition, &state);
+  store::JobDefinition version = archived->definition;  // The one that its latest runs had.
+  version.set_uid(state.uid());
+  DK_TRY(keep_version(version, &txn.batch()));
   DK_ASSIGN(const auto runs,
             list_messages<store::PipelineRun>(txn.batch(), pipelines_of(state.uid())));
   const Instant now = model::get_time(job->definition.changed_at());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "core/state/definitions/job_versions.h"
 #include "core/state/history/run_index.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -105,6 +106,22 @@ boost::json::object pipeline_step_json(const PipelineView& view, state::StepId i
   return row;
 }
 
+// Also if the job has been restored since, or edited and changed back.
+Result<bool> is_as_it_was(const store::Reader& reader, const store::JobDefinition& job,
+                          Instant time) {
+  if (model::get_time(job.changed_at()) <= time) return true;
+  store::JobDefinition then;
+  DK_TRY(state::scan_prefix<store::JobDefinition>(
+      reader, store::keys::versions_of(job.uid()),
+      [&](std::string_view, store::JobDefinition&& old) {
+        const Instant saved_at = model::get_time(old.changed_at());
+        if (saved_at <= time && saved_at >= model::get_time(then.changed_at()))
+          then = std::move(old);
+        return true;
+      }));
+  return state::is_same_definition(then, job);
+}
+
 // Also sets `changed` in the steps. Jobs that the caller may not read are left out.
 Result<boost::json::array> list_step_changes(const PipelineView& view, boost::json::array* steps) {
   const state::PipelineGraph& graph = view.pipeline().graph();
@@ -115,9 +132,9 @@ Result<boost::json::array> list_step_changes(const PipelineView& view, boost::js
     DK_ASSIGN(const auto job, state::find_message<store::JobDefinition>(
                                   view.reader(), store::keys::definition(graph[id].job())));
     const bool exists = job && graph.is_job_of(id, *job);
-    if (exists &&
-        model::get_time(job->changed_at()) <= Instant::from_unix_nanos(run.root().group()))
-      continue;
+    const Instant start = Instant::from_unix_nanos(run.root().group());
+    DK_ASSIGN(const bool is_same, exists ? is_as_it_was(view.reader(), *job, start) : false);
+    if (is_same) continue;
     const char* change = exists ? "edited" : "deleted";
     (*steps)[id].get_object()["changed"] = change;
     changes.push_back(boost::json::object{{"job", graph[id].job()}, {"change", change}});
