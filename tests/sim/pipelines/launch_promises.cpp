@@ -127,6 +127,11 @@ class TurnPromise final : public PipelinePromise {
 
 // The times of a catch-up or a backfill pass each step whose runs exclude each other, in order.
 class StepOrderPromise final : public PipelinePromise {
+  struct Passage {
+    std::int64_t run = 0;
+    std::int64_t second = 0;  // Of its scheduled time.
+  };
+
   void check(const Transition& t) override {
     if (t.is_new() && (t.after.run.is_backfill() || is_caught_up(t))) ordered_.insert(t.after.id());
     if (t.is_resume() || t.is_recall()) ordered_.erase(t.after.id());
@@ -137,8 +142,11 @@ class StepOrderPromise final : public PipelinePromise {
       if (!t.launched.contains(name) || step.is_finally() || step.parents.empty()) continue;
       const store::JobDefinition job = t.find_job(name)->definition;
       if (job.concurrency() == "allow") continue;
-      std::int64_t& newest = newest_[{t.after.id().first, job.uid(), t.after.run.is_backfill()}];
-      t.expect(std::exchange(newest, t.after.id().second) <= t.after.id().second, name,
+      // The IDs of two leaders follow their clocks, and a new backfill can go back in time.
+      const Passage passage{t.after.id().second, t.after.run.scheduled_at().seconds()};
+      const Passage last = std::exchange(
+          newest_[{t.after.id().first, job.uid(), t.after.run.is_backfill()}], passage);
+      t.expect(last.run <= passage.run || last.second < passage.second, name,
                "a later time has passed a step first");
     }
   }
@@ -151,7 +159,7 @@ class StepOrderPromise final : public PipelinePromise {
 
   std::set<PipelineId> ordered_;
   // By root and step, apart for backfills.
-  std::map<std::tuple<std::uint64_t, std::uint64_t, bool>, std::int64_t> newest_;
+  std::map<std::tuple<std::uint64_t, std::uint64_t, bool>, Passage> newest_;
 };
 
 // No run begins, or is resumed, beyond the max_active_runs of its root.
