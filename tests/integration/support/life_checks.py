@@ -115,6 +115,9 @@ class Checks:
             # A lost time that never started meets the job as it is then, and must not replace a newer run.
             too_late = {"disabled", "edited"} | ({"superseded"} if name == "replaced" else set())
             at_the_end += [r for r in others if self.may_lose and r.get("never_started") and r["reason"] in too_late]
+            if name == "queued" and self.may_lose:  # Nor does it run after a later time of a queue.
+                at_the_end += [r for r in others if r.get("never_started") and r["reason"] == "superseded" and
+                               parse_time(r["until"]).timestamp() < since]
             unexpected = [r for r in others if r["reason"] not in reasons.get(name, ()) and r not in at_the_end]
             self.test.assertEqual(unexpected, [], f"{name}: instants that were left out")
             groups = [r["group"] for r in books.launched] + self.abandoned_runs(name)
