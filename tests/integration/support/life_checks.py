@@ -204,6 +204,9 @@ class Checks:
         """Each due instant has a run while the calendar was open, and none while it was closed."""
         seconds = {parse_time(r["scheduled_at"]).timestamp() for r in self.books["closes"].launched}
         begin, end = min(seconds), max(seconds)
+        # A run that was launched and lost is not repeated once the calendar has changed.
+        seconds |= {parse_time(r["scheduled_at"]).timestamp() for r in self.books["closes"].rows
+                    if self.may_lose and r.get("never_started") and r["reason"] == "edited"}
         sure = {True: set(), False: set()}
         for before, after in zip(changes, changes[1:]):
             sure[before.is_closed] |= {s for s in range(int(before.end) + 2, int(after.begin)) if begin <= s <= end}
