@@ -15,12 +15,14 @@
 #include "core/state/index/job_terms.h"
 #include "domain/model/execution.h"
 #include "domain/model/jobs/job.h"
+#include "domain/model/news.h"
 #include "domain/model/run_origin.h"
 #include "store.pb.h"
 
 namespace dkron::store {
 class AclToken;
-}
+class NotificationEvent;
+}  // namespace dkron::store
 
 namespace dkron::state {
 
@@ -191,6 +193,7 @@ struct AttemptFinished {
   std::shared_ptr<const model::Job> last_of{};
   std::uint32_t earlier_failures = 0;  // The job's consecutive_failures before this run.
   bool was_waiting = false;            // It was dropped before it got a slot.
+  bool is_too_short = false;           // It succeeded within its job's too_short_under.
 };
 
 // An attempt has outlived its job, or such an attempt has ended.
@@ -227,6 +230,29 @@ struct SuccessOverdue {
   Duration within{0};
   Instant deadline;
   Instant last_success;
+};
+
+// Something that people must be notified of, and that no other change describes.
+struct Alert {
+  model::News news = model::News::Finding;
+  std::uint64_t uid = 0;  // 0: it concerns the cluster.
+  std::string job_name{};
+  Instant at{};
+  Instant scheduled_at{};
+  std::string reason{};  // The cause by which a digest groups it, or the code of a finding.
+  std::string text{};
+  std::string page{};  // Its address in the web UI, after the "#".
+  std::string node{};  // Of a finding.
+};
+
+// An event that the outbox does not keep, so the present leader sends it from memory.
+struct NotificationRaised {
+  std::shared_ptr<const store::NotificationEvent> event;
+};
+
+// A notification was queued, or a user has retried or discarded it.
+struct OutboxChanged {
+  std::uint64_t id = 0;
 };
 
 // A backfill has started, launched or finished a run, or ended.
@@ -305,7 +331,8 @@ using Change =
                  InstantsSkipped, JobAutoDisabled, SuccessOverdue, BackfillChanged, PauseChanged,
                  SchedulerChanged, DrainChanged, ClusterVersionRaised, TokenChanged, PolicyChanged,
                  SecretChanged, RegistryChanged, RegionsChanged, AttemptWaiting, WaitEnded,
-                 PoolChanged, LaunchesReported, PipelineChanged, StateReplaced>;
+                 PoolChanged, LaunchesReported, PipelineChanged, Alert, NotificationRaised,
+                 OutboxChanged, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.

@@ -89,6 +89,8 @@ enum class Kind : std::uint16_t {
   RecordDrill = 77,
   CancelPipeline = 78,
   AdvancePipeline = 79,
+  UpdateOutbox = 80,
+  RetryNotifications = 81,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -21,6 +21,7 @@ Subject cluster_subject();
 Subject history_subject();
 Subject jobs_subject();
 Subject nodes_subject();
+Subject outbox_subject();
 Subject pipelines_subject();
 Subject pools_subject();
 Subject reports_subject();

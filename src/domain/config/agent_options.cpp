@@ -100,6 +100,8 @@ constexpr std::array kOptions = {
            "Has no effect, because every change to the Raft log is synced to disk", kFlag, kSynced},
     Option{"federation-mode", Type::String, "active",
            "With \"passive\", a server joins the cluster of another region as a standby."},
+    Option{"heartbeat-url", Type::String, "",
+           "URL to call every minute while the cluster is healthy and scheduling"},
     Option{"http-addr", Type::String, ":8080",
            "Address on which a server serves the HTTP API and the web UI.\n"
            "Accepts address templates."},
@@ -161,6 +163,11 @@ constexpr std::array kOptions = {
     Option{"node-name", Type::String, "",
            "Name of this node, which must be unique in the cluster.\n"
            "Defaults to the name in a server's data directory, or else the host name."},
+    Option{"notify-digest", Type::Duration, "0s",
+           "Collect alerts for this long, up to 1h, and send them as one message"},
+    Option{"notify-findings", Type::Strings, "",
+           "Where to send health findings: a URL, an email address, or true for\n"
+           "webhook-endpoint. Can be repeated."},
     Option{"oidc-ca-file", Type::String, "",
            "CA certificates (PEM) used to verify oidc-issuer. Defaults to the system's."},
     Option{"oidc-client-id", Type::String, "", "Client ID registered with oidc-issuer"},
@@ -261,6 +268,8 @@ constexpr std::array kOptions = {
     Option{"trusted-ca-file", Type::String, "",
            "CA certificates (PEM) used to verify other nodes and clients"},
     Option{"ui", Type::Bool, "true", "Serve the web UI"},
+    Option{"ui-url", Type::String, "",
+           "URL at which people reach this cluster, for links in notifications"},
     Option{"username", Type::String, "",
            "Require HTTP basic authentication with this user name, for the API and the web UI"},
     Option{"webhook-endpoint", Type::String, "",

@@ -264,6 +264,8 @@ Result<void> read_notifications(const Settings& settings, Notifications* out) {
   out->mail_payload = text("mail-payload");
   out->mail_subject_prefix = text("mail-subject-prefix");
   out->cronitor_endpoint = text("cronitor-endpoint");
+  out->heartbeat_url = text("heartbeat-url");
+  out->findings = read_list(settings, "notify-findings");
   if (const std::string when = text("webhook-notify-on"); !when.empty()) {
     if (when != "always" && when != "success" && when != "failure" && when != "change")
       return undecodable("webhook-notify-on", "use always, success, failure or change");

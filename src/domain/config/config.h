@@ -95,6 +95,13 @@ struct Notifications {
   Webhook pre_webhook;  // When it begins.
   std::string cronitor_endpoint;
   std::string webhook_notify_on = "always";  // Or "success", "failure", "change".
+  std::vector<std::string> findings{};       // URLs, email addresses, or kServersWebhook.
+  std::string heartbeat_url{};
+  Duration digest{0};       // 0: nothing is merged.
+  std::string ui_url{};     // As set: the address above /ui, without a final slash.
+  std::string local_url{};  // This server's own, for links without ui_url. Empty: it has no UI.
+
+  static constexpr std::string_view kServersWebhook = "true";
 };
 
 // How shell jobs run; see executor::ShellOptions.

@@ -57,7 +57,8 @@ constexpr auto kPublicTextSettings = std::to_array<std::string_view>({"advertise
                                                                       "shell-words",
                                                                       "snapshot-dir",
                                                                       "tag",
-                                                                      "trusted-ca-file"});
+                                                                      "trusted-ca-file",
+                                                                      "ui-url"});
 
 // These are shown only if they are plain addresses. A URL or a provider can contain credentials.
 constexpr auto kAddressSettings = std::to_array<std::string_view>(

@@ -6,6 +6,7 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -63,6 +64,8 @@ struct Execution {
   Duration retry_after{0};     // The least pause before a retry, if its receiver asked for one.
   Values values{};             // For the job's children. Only in a node's result.
   bool never_started = false;  // Its work is known not to have started, whatever `started_at` says.
+  // The original output, if the leader leaves the job's alert processors to the outbox.
+  std::shared_ptr<const std::string> alert_output{};
 
   std::string id() const { return make_id(started_at, node_name); }
   static std::string make_id(Instant started_at, const std::string& node_name) {

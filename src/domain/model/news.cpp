@@ -9,7 +9,8 @@ namespace dkron::model {
 namespace {
 
 constexpr News kWords[] = {News::Success, News::Failure, News::Recovery, News::Missed,
-                           News::Late,    News::TooLong, News::TooShort};
+                           News::Late,    News::TooLong, News::TooShort, News::PipelineFailed,
+                           News::PipelineRecovered, News::DeadlineAtRisk, News::DeadlineMissed};
 
 bool names(const Job& job, News news) {
   return std::find(job.notify_on.begin(), job.notify_on.end(), to_string(news)) !=
@@ -39,13 +40,45 @@ std::string_view to_string(News news) {
     case News::NoSuccess: return "no_success";
     case News::NoLeader: return "no_leader";
     case News::Test: return "test";
+    case News::PipelineFailed: return "pipeline_failed";
+    case News::PipelineRecovered: return "pipeline_recovered";
+    case News::DeadlineAtRisk: return "deadline_at_risk";
+    case News::DeadlineMissed: return "deadline_missed";
+    case News::Finding: return "finding";
+    case News::FindingCleared: return "finding_cleared";
+    case News::Overflow: return "overflow";
+    case News::Digest: return "digest";
   }
   return "";
+}
+
+std::optional<News> parse_news(std::string_view word) {
+  for (int number = 0; number <= static_cast<int>(News::Digest); ++number) {
+    if (to_string(static_cast<News>(number)) == word) return static_cast<News>(number);
+  }
+  return std::nullopt;
+}
+
+News topic_of(News news) {
+  switch (news) {
+    case News::Recovery: return News::Failure;
+    case News::PipelineRecovered: return News::PipelineFailed;
+    case News::FindingCleared: return News::Finding;
+    default: return news;
+  }
+}
+
+bool is_below_threshold(const Job& job, const Execution& execution, std::uint32_t failures) {
+  const bool is_counted =
+      !execution.finished_at.is_zero() && !execution.is_backfill && !job.disabled;
+  return is_counted && std::max(failures, 1U) < job.notify_after_failures;
 }
 
 bool wants(const Job& job, News news) {
   // A job requests these two with the options that cause them.
   if (news == News::Disabled || news == News::NoSuccess) return true;
+  if (news == News::DeadlineAtRisk) return names(job, news) || !names(job, News::DeadlineMissed);
+  if (news == News::DeadlineMissed) return names(job, news) || !names(job, News::DeadlineAtRisk);
   if (!job.notify_on.empty()) return names(job, news);
   if (news != News::Success && news != News::Failure) return false;
   if (!job.metadata) return true;
@@ -65,7 +98,8 @@ Result<void> validate_news(const Job& job) {
     if (!is_known) {
       return invalid("notify_on: " + go::quote(word) +
                      " is not valid; use success, failure, recovery, missed, late, too_long, "
-                     "too_short or none");
+                     "too_short, pipeline_failed, pipeline_recovered, deadline_at_risk, "
+                     "deadline_missed or none");
     }
   }
   if (auto valid = validate_limit(job, News::Late, "late_after", job.late_after); !valid)

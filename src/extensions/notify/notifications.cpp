@@ -64,7 +64,7 @@ const char* subject_word(model::News news) {
     case model::News::Test: return "Test ";
     case model::News::Disabled: return "Disabled ";
     case model::News::NoSuccess: return "No success ";
-    case model::News::NoLeader: return "";
+    default: return "";
   }
   return "";
 }
@@ -339,7 +339,7 @@ std::vector<Notification> tell(const config::Notifications& settings, Report rep
     case News::NoSuccess:
     case News::Test:
     case News::TooShort:
-    case News::TooLong: break;
+    default: break;
     case News::NoLeader: add_webhook(settings.webhook, report, "Webhook", &all); return all;
   }
   if (!wants(report.job, report.news)) return all;

@@ -102,6 +102,9 @@ class EventFeed {
   void tell(std::uint64_t index, const state::PipelineChanged& change);
   void tell(std::uint64_t, const state::JobAutoDisabled&) {}
   void tell(std::uint64_t, const state::SuccessOverdue&) {}
+  void tell(std::uint64_t, const state::Alert&) {}
+  void tell(std::uint64_t, const state::NotificationRaised&) {}
+  void tell(std::uint64_t, const state::OutboxChanged&) {}
   void tell(std::uint64_t, const state::BackfillChanged&) {}
   void tell(std::uint64_t, const state::ClusterVersionRaised&) {}
   void tell(std::uint64_t, const state::TokenChanged&) {}

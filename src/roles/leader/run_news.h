@@ -51,6 +51,7 @@ class RunNews {
   void on_begin(std::uint64_t uid, const model::Execution& execution);
   // Nobody leads: this server tells in the leader's place.
   void on_no_leader(std::string why);
+  void send_now(const state::Alert& alert);
   void on_change(const state::AttemptOpened& change);
   void on_change(const state::RunTooLong& change);
   void on_change(const state::AttemptFinished& change);

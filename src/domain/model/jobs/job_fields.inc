@@ -96,7 +96,9 @@ DK_JOB_SETTING("max_run_time", max_run_time, Interval, 1, kNotSensitive,
 DK_JOB_SETTING("notify_on", notify_on, List, 1, kNotSensitive,
     "Events that send a notification. The default is `success` and `failure`.",
     .schema = R"("type": ["array", "null"], "items": {"type": "string", "enum": ["success", )"
-              R"("failure", "recovery", "missed", "late", "too_long", "too_short", "none"]})")
+              R"("failure", "recovery", "missed", "late", "too_long", "too_short", )"
+              R"("pipeline_failed", "pipeline_recovered", "deadline_at_risk", )"
+              R"("deadline_missed", "none"]})")
 DK_JOB_SETTING("late_after", late_after, Interval, 1, kNotSensitive,
     "Send the `late` event when a run is launched more than this long after its scheduled time.")
 DK_JOB_SETTING("too_long_after", too_long_after, Interval, 1, kNotSensitive,

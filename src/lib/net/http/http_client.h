@@ -52,6 +52,7 @@ struct FetchOptions {
   bool reads_to_end = false;
   std::string unix_socket;  // If set, connects to this path instead of the URL's host.
   std::function<void()> on_begin;  // Called when a Fetcher takes the request from its queue.
+  bool keeps_body = false;  // A redirect that would drop the body is returned, not followed.
 };
 
 struct FetchResult {
