@@ -14,7 +14,7 @@ function(dkron_generate variable name suffix)
   set(${variable} ${${variable}} ${outputs} PARENT_SCOPE)
 endfunction()
 
-foreach(name outbox node_report store security secrets journal reaper cluster health otlp plugin types/v1/dkron types/dkron
+foreach(name outbox findings node_report store security secrets journal reaper cluster health otlp plugin types/v1/dkron types/dkron
              types/v1/pro types/pro migration backfill dispatch trust history restore backup reports)
   dkron_generate(MESSAGES ${name} pb --cpp_out=${GENERATED})
 endforeach()

@@ -91,6 +91,7 @@ enum class Kind : std::uint16_t {
   AdvancePipeline = 79,
   UpdateOutbox = 80,
   RetryNotifications = 81,
+  AnnounceFindings = 84,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -46,6 +46,7 @@ inline constexpr ClusterVersion kHoldReleaseVersion = 10;
 // A restore keeps the current holds and pool pauses.
 inline constexpr ClusterVersion kKeptHoldsVersion = 10;
 inline constexpr ClusterVersion kPartialRestoreVersion = 10;
+inline constexpr ClusterVersion kAnnouncedFindingsVersion = 10;
 inline constexpr ClusterVersion kRunOutcomeVersion = 10;
 inline constexpr ClusterVersion kRunReportsVersion = 10;
 inline constexpr ClusterVersion kUnstartedRunsVersion = 10;
