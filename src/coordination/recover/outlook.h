@@ -44,6 +44,13 @@ struct Outlook {
   };
   std::vector<Pending> pending{};
   std::uint64_t pending_total = 0;
+  struct EndangeredDeadline {
+    std::string job;
+    Instant finish_by;
+    std::string cause;
+  };
+  std::vector<EndangeredDeadline> endangered{};  // The earliest come first.
+  std::uint64_t endangered_total = 0;
   bool is_paused = false;
   std::map<std::string, std::uint64_t> objects{};  // How many, by state::RowKind::json_name.
   state::SecretsByKey secrets{};

@@ -46,6 +46,7 @@ void summarize_definition(const store::JobDefinition& definition, JobSummary* su
   summary->disabled = definition.disabled();
   summary->has_delete_after = definition.delete_after_ns() > 0;
   summary->has_expiry = definition.has_expires_at();
+  summary->has_finish_by = !definition.finish_by().empty();
   summary->has_parent = !model::parents_of(definition).empty();
   summary->has_processors = definition.processors_size() > 0;
   summary->has_webhook = definition.metadata().entries().contains(model::kWebhookKey);
@@ -67,6 +68,8 @@ void summarize_state(const store::JobState& state, JobSummary* summary) {
     summary->hold_end_ns = model::get_time(state.hold().until()).unix_nanos();
   summary->is_auto_disabled = !state.disabled_reason().empty();
   summary->is_blocked = !state.blocked_by().empty();
+  summary->is_deadline_at_risk = state.deadline_status() == "at_risk";
+  summary->has_missed_deadline = state.deadline_status() == "missed";
   summary->has_failed_pipeline = state.pipelines().failed_run() != 0;
   summary->has_children = !state.dependent_jobs().empty();
   summary->is_overdue = state.is_success_overdue();

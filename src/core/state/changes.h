@@ -42,6 +42,9 @@ struct JobFlags {
   bool has_failed_pipeline : 1 = false;
   bool has_children : 1 = false;
   bool is_overdue : 1 = false;
+  bool has_finish_by : 1 = false;
+  bool is_deadline_at_risk : 1 = false;
+  bool has_missed_deadline : 1 = false;
   bool is_held : 1 = false;
   bool has_processors : 1 = false;
   bool has_webhook : 1 = false;  // Of its own, see notify/notifications.h.

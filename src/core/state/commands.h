@@ -92,6 +92,7 @@ enum class Kind : std::uint16_t {
   UpdateOutbox = 80,
   RetryNotifications = 81,
   AnnounceFindings = 84,
+  UpdateDeadlines = 86,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -50,6 +50,7 @@ inline constexpr ClusterVersion kAnnouncedFindingsVersion = 10;
 inline constexpr ClusterVersion kRunOutcomeVersion = 10;
 inline constexpr ClusterVersion kRunReportsVersion = 10;
 inline constexpr ClusterVersion kUnstartedRunsVersion = 10;
+inline constexpr ClusterVersion kDeadlinesVersion = 10;
 inline constexpr ClusterVersion kOutboxVersion = 10;
 // A pipeline run keeps its graph, and can be limited, canceled, marked and resumed from a step.
 inline constexpr ClusterVersion kPipelineGraphVersion = 10;

@@ -18,6 +18,7 @@ Subject backfill_subject();
 Subject backup_subject();
 Subject calendars_subject();
 Subject cluster_subject();
+Subject deadlines_subject();
 Subject history_subject();
 Subject jobs_subject();
 Subject nodes_subject();

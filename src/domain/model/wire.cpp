@@ -65,6 +65,7 @@ void add_ours(const Job& job, Wire* message) {
   message->set_blocked_by(job.blocked_by);
   message->set_failed_pipeline_run(job.failed_pipeline_run);
   message->set_failed_pipeline_step(job.failed_pipeline_step);
+  message->set_deadline_status(job.deadline_status);
   message->set_held_by(job.held_by);
   message->set_held_reason(job.held_reason);
   if (!job.held_since.is_zero()) set_wire_time(message->mutable_held_since(), job.held_since);
@@ -85,6 +86,7 @@ void read_ours(const Wire& message, Job* job) {
   job->blocked_by = message.blocked_by();
   job->failed_pipeline_run = message.failed_pipeline_run();
   job->failed_pipeline_step = message.failed_pipeline_step();
+  job->deadline_status = message.deadline_status();
   job->held_by = message.held_by();
   job->held_reason = message.held_reason();
   job->held_since = get_wire_time(message.held_since());

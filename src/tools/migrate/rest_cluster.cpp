@@ -84,7 +84,7 @@ std::string definition_json(model::Job job) {
   job.disabled_reason.clear();
   job.is_success_overdue = false;
   job.blocked_by = job.held_by = job.held_reason = "";
-  job.failed_pipeline_run = job.failed_pipeline_step = "";
+  job.failed_pipeline_run = job.failed_pipeline_step = job.deadline_status = "";
   job.held_since = job.held_until = Instant();
   job.dependent_jobs.clear();
   std::string text;

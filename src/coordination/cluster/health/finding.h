@@ -132,6 +132,10 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
     {"pipelines_failed", Severity::Warning, "Pipeline runs did not succeed",
      "See the steps with `dkron job list --status pipeline_failed`, then run "
      "`dkron pipeline resume JOB`"},
+    {"deadlines_at_risk", Severity::Warning, "Deadlines are at risk",
+     "See the causes with `dkron deadlines`"},
+    {"deadlines_missed", Severity::Warning, "Deadlines were missed",
+     "See `dkron deadlines`, then resume, replay or catch up those times"},
     {"times_undecided", Severity::Warning, "Scheduled times may have run",
      "See `dkron catch-up`, then run them with --include-may-have-run, or use --dismiss"},
     {"nodes_drained", Severity::Warning, "Nodes are drained",

@@ -118,6 +118,7 @@ struct Job {
   std::uint32_t notify_after_failures = 0;  // Consecutive failed runs; 0: the first.
   Duration too_short_under{0};              // 0: no expectation.
   std::uint32_t max_active_runs = 0;        // Unfinished pipeline runs; 0: no limit.
+  std::string finish_by{};                  // See finish_by.h; "": no deadline.
   // Saved by a confined caller. Its runs may not read the credentials of their node.
   bool is_confined = false;
 
@@ -145,6 +146,7 @@ struct Job {
   // The ID of its pipeline run that needs attention, and the step that is the cause.
   std::string failed_pipeline_run{};
   std::string failed_pipeline_step{};
+  std::string deadline_status{};  // "", "at_risk" or "missed".
   std::string held_by{};
   std::string held_reason{};
   Instant held_since{};                     // Zero: it has no hold.

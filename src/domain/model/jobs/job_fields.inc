@@ -167,6 +167,10 @@ DK_JOB_SETTING("notify_after_failures", notify_after_failures, Number, 9, kNotSe
     .schema = R"("type": "integer", "minimum": 0, "maximum": 1000000)")
 DK_JOB_SETTING("too_short_under", too_short_under, Interval, 9, kNotSensitive,
     "Send the `too_short` event when an execution succeeds in less than this time.")
+DK_JOB_SETTING("finish_by", finish_by, Text, 10, kNotSensitive,
+    "When the job must have succeeded: a time of day such as `06:00`, or a duration after its own "
+    "or its root's scheduled time.",
+    .schema = R"("type": "string", "examples": ["06:00", "90m"])")
 DK_JOB_SETTING("max_active_runs", max_active_runs, Number, 10, kNotSensitive,
     "Most unfinished pipeline runs of this root. `concurrency` decides whether a further time is "
     "queued or skipped.",
@@ -184,6 +188,8 @@ DK_JOB_STATUS("failed_pipeline_run", failed_pipeline_run, Text, 10, kNotSensitiv
     "Present if a pipeline run of this root needs attention: its ID.")
 DK_JOB_STATUS("failed_pipeline_step", failed_pipeline_step, Text, 10, kNotSensitive,
     "The first step of that run that did not succeed.")
+DK_JOB_STATUS("deadline_status", deadline_status, Text, 10, kNotSensitive,
+    "Present if a deadline needs attention: `at_risk` or `missed`.")
 DK_JOB_STATUS("held_by", held_by, Text, 9, 0,
     "Who put the job on hold.")
 DK_JOB_STATUS("held_reason", held_reason, Text, 9, 0,
