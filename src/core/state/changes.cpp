@@ -167,6 +167,8 @@ std::string_view reason_name(store::LedgerRow::Reason reason) {
     case store::LedgerRow::ACTIVE_RUNS: return "max active runs";
     case store::LedgerRow::DELETED: return "deleted";
     case store::LedgerRow::CANCELED: return "pipeline cancelled";
+    case store::LedgerRow::AWAITING_NEEDS: return "needs";
+    case store::LedgerRow::NEEDS_UNMET: return "needs not met";
     default: return "";
   }
 }

@@ -325,6 +325,11 @@ struct PipelineChanged {
   Event event = Event::Succeeded;
 };
 
+// A scheduled time has begun to wait for the jobs that its job needs.
+struct NeedsAwaited {
+  std::uint64_t uid = 0;
+};
+
 // A snapshot replaced everything: read the store anew.
 struct StateReplaced {};
 
@@ -335,7 +340,7 @@ using Change =
                  SchedulerChanged, DrainChanged, ClusterVersionRaised, TokenChanged, PolicyChanged,
                  SecretChanged, RegistryChanged, RegionsChanged, AttemptWaiting, WaitEnded,
                  PoolChanged, LaunchesReported, PipelineChanged, Alert, NotificationRaised,
-                 OutboxChanged, StateReplaced>;
+                 OutboxChanged, NeedsAwaited, StateReplaced>;
 using Changes = std::vector<Change>;
 
 // Passes the change to the subscriber's on_change(), if it has an overload for that kind.

@@ -93,6 +93,7 @@ enum class Kind : std::uint16_t {
   RetryNotifications = 81,
   AnnounceFindings = 84,
   UpdateDeadlines = 86,
+  SettleNeeds = 90,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

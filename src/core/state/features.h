@@ -54,6 +54,7 @@ inline constexpr ClusterVersion kDeadlinesVersion = 10;
 inline constexpr ClusterVersion kOutboxVersion = 10;
 // A pipeline run keeps its graph, and can be limited, canceled, marked and resumed from a step.
 inline constexpr ClusterVersion kPipelineGraphVersion = 10;
+inline constexpr ClusterVersion kNeedsVersion = 10;
 
 // The version that a request needs, and the feature of it that needs that version.
 struct Requirement {

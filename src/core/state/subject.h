@@ -89,6 +89,15 @@ struct StartReport {
 
 // How a subject follows what happens in the subjects below it, which do not know it.
 struct Hooks {
+  // A scheduled time of a job with `needs` is due. Sets `unmet` unless all of them are met.
+  Result<void> (*needs_due)(Txn& txn, const store::JobDefinition& definition, Instant time,
+                            store::NeedStatus* unmet) = nullptr;
+  // That time has to wait. The caller then stores the job's state.
+  Result<void> (*needs_awaited)(Txn& txn, const store::JobDefinition& definition, Instant time,
+                                Instant since, store::JobState* state) = nullptr;
+  // A user has marked the job's step in the pipeline run as done. `time` is its scheduled time.
+  Result<void> (*step_marked)(Txn& txn, std::uint64_t uid, const store::Root& root, Instant time,
+                              Instant now) = nullptr;
   // Sets `objection` if the execution must not be replayed now.
   Result<void> (*replay_requested)(Txn& txn, const FoundJob& job, const std::string& execution_id,
                                    std::string* objection) = nullptr;

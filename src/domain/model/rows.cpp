@@ -96,6 +96,8 @@ void read_state(const store::JobState& s, Job* job) {
   const std::int64_t failed_run = s.pipelines().failed_run();
   job->failed_pipeline_run = failed_run == 0 ? std::string() : std::to_string(failed_run);
   job->failed_pipeline_step = s.pipelines().failed_step();
+  job->needed_by.assign(s.needed_by().begin(), s.needed_by().end());
+  job->waiting_times = s.waiting_times();
   job->deadline_status = s.deadline_status();
   job->held_by = s.hold().by();
   job->held_reason = s.hold().reason();

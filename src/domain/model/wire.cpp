@@ -65,6 +65,8 @@ void add_ours(const Job& job, Wire* message) {
   message->set_blocked_by(job.blocked_by);
   message->set_failed_pipeline_run(job.failed_pipeline_run);
   message->set_failed_pipeline_step(job.failed_pipeline_step);
+  encode_field(job.needed_by, message->mutable_needed_by());
+  message->set_waiting_times(job.waiting_times);
   message->set_deadline_status(job.deadline_status);
   message->set_held_by(job.held_by);
   message->set_held_reason(job.held_reason);
@@ -86,6 +88,8 @@ void read_ours(const Wire& message, Job* job) {
   job->blocked_by = message.blocked_by();
   job->failed_pipeline_run = message.failed_pipeline_run();
   job->failed_pipeline_step = message.failed_pipeline_step();
+  decode_field(message.needed_by(), &job->needed_by);
+  job->waiting_times = message.waiting_times();
   job->deadline_status = message.deadline_status();
   job->held_by = message.held_by();
   job->held_reason = message.held_reason();

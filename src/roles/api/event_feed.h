@@ -106,6 +106,7 @@ class EventFeed {
   void tell(std::uint64_t, const state::NotificationRaised&) {}
   void tell(std::uint64_t, const state::OutboxChanged&) {}
   void tell(std::uint64_t, const state::BackfillChanged&) {}
+  void tell(std::uint64_t, const state::NeedsAwaited&) {}
   void tell(std::uint64_t, const state::ClusterVersionRaised&) {}
   void tell(std::uint64_t, const state::TokenChanged&) {}
   void tell(std::uint64_t, const state::PolicyChanged&) {}

@@ -119,6 +119,11 @@ std::string_view schema_keywords(const model::JobField& field) {
         {"required": {"type": "boolean"}, "default": {"$ref": "#/definitions/text"},
         "options": {"type": "array", "items": {"$ref": "#/definitions/text"},
         "description": "Allowed values."}}})json";
+    case Needs:
+      return R"json("type": ["array", "null"], "maxItems": 16, "items": {"type": "object",
+        "additionalProperties": false, "required": ["job", "within"], "properties":
+        {"job": {"$ref": "#/definitions/name"}, "within": {"$ref": "#/definitions/duration"},
+        "max_wait": {"$ref": "#/definitions/duration"}}})json";
     case Secrets:
       return R"json("type": ["object", "null"], "additionalProperties": false, "properties":
         {"env": {"type": ["object", "null"], "additionalProperties": {"type":

@@ -87,6 +87,8 @@ std::string definition_json(model::Job job) {
   job.failed_pipeline_run = job.failed_pipeline_step = job.deadline_status = "";
   job.held_since = job.held_until = Instant();
   job.dependent_jobs.clear();
+  job.needed_by.clear();
+  job.waiting_times = 0;
   std::string text;
   model::append_job(&text, job);
   return text;

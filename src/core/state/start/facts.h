@@ -29,6 +29,9 @@ enum class RunKind : std::uint8_t {
 // Why a run that has not started is no longer wanted.
 enum class Withdrawal : std::uint8_t { None, Replaced, Edited, BackfillCanceled, PipelineCanceled };
 
+// Whether the jobs in `needs` have succeeded for a time. Overdue: not within max_wait.
+enum class NeedsState : std::uint8_t { Met, Unmet, Overdue };
+
 struct StartRequest {
   RunKind kind = RunKind::Scheduled;
   Instant time{};  // The scheduled time, or else when the run was requested.
@@ -44,6 +47,7 @@ struct StartRequest {
   std::uint64_t turn_ticket = 0;        // Set if it was queued, and its turn has come.
   std::optional<Holder> node_holder{};  // See avoid_taken_nodes(). A preview may not know it.
   bool is_behind_earlier_run = false;   // An earlier pipeline run must pass this step first.
+  NeedsState needs = NeedsState::Met;
 };
 
 struct SchedulerFacts {

@@ -46,6 +46,14 @@ struct JobSecrets {
   friend bool operator==(const JobSecrets&, const JobSecrets&) = default;
 };
 
+// Each scheduled time waits until the latest time of `job` within this period has succeeded.
+struct Need {
+  std::string job{};
+  Duration within{0};
+  Duration max_wait{0};  // 0: that of the job.
+  friend bool operator==(const Need&, const Need&) = default;
+};
+
 struct Job {
   // Written by users.
   std::string name;
@@ -119,6 +127,8 @@ struct Job {
   Duration too_short_under{0};              // 0: no expectation.
   std::uint32_t max_active_runs = 0;        // Unfinished pipeline runs; 0: no limit.
   std::string finish_by{};                  // See finish_by.h; "": no deadline.
+  std::vector<Need> needs{};
+  Duration max_wait{0};  // For `needs`; 0: the default.
   // Saved by a confined caller. Its runs may not read the credentials of their node.
   bool is_confined = false;
 
@@ -152,6 +162,8 @@ struct Job {
   Instant held_since{};                     // Zero: it has no hold.
   Instant held_until{};                     // Zero: until it is released.
   std::vector<std::string> sticky_nodes{};  // Where a job with sticky placement last ran.
+  std::vector<std::string> needed_by{};
+  std::uint32_t waiting_times = 0;  // Scheduled times that wait for `needs`.
   // What the calendars come to, when it was read from the store; null: every day.
   std::shared_ptr<const cron::Days> days;
   std::uint64_t calendars_revision = 0;

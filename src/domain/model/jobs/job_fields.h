@@ -30,6 +30,7 @@ enum class FieldType : std::uint8_t {
   Backoff,
   Inputs,
   Secrets,
+  Needs,
 };
 
 inline constexpr unsigned kAlwaysWritten = 1;  // JSON has the field even when it is unset.

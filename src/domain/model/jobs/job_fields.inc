@@ -175,6 +175,11 @@ DK_JOB_SETTING("max_active_runs", max_active_runs, Number, 10, kNotSensitive,
     "Most unfinished pipeline runs of this root. `concurrency` decides whether a further time is "
     "queued or skipped.",
     .schema = R"("type": "integer", "minimum": 0, "maximum": 1000)")
+DK_JOB_SETTING("needs", needs, Needs, 10, kNotSensitive,
+    "Each scheduled time waits until the latest scheduled time of these jobs, `within` a period "
+    "before it, has succeeded.")
+DK_JOB_SETTING("max_wait", max_wait, Interval, 10, kNotSensitive,
+    "How long a scheduled time waits for `needs` before it is skipped. The default is one hour.")
 DK_JOB_STATUS("consecutive_failures", consecutive_failures, Number, 7, kNotSensitive,
     "Failed runs since the last success. Counted only for a job with a failure limit or "
     "`notify_after_failures`, and omitted if 0.")
@@ -190,6 +195,10 @@ DK_JOB_STATUS("failed_pipeline_step", failed_pipeline_step, Text, 10, kNotSensit
     "The first step of that run that did not succeed.")
 DK_JOB_STATUS("deadline_status", deadline_status, Text, 10, kNotSensitive,
     "Present if a deadline needs attention: `at_risk` or `missed`.")
+DK_JOB_STATUS("needed_by", needed_by, List, 10, kNotSensitive,
+    "Present if the `needs` of other jobs name this one.")
+DK_JOB_STATUS("waiting_times", waiting_times, Number, 10, kNotSensitive,
+    "Present while scheduled times wait for `needs`: their number.")
 DK_JOB_STATUS("held_by", held_by, Text, 9, 0,
     "Who put the job on hold.")
 DK_JOB_STATUS("held_reason", held_reason, Text, 9, 0,

@@ -40,6 +40,7 @@ TypeSample sample_of(FieldType type) {
     case Backoff: return {"object", R"({"delay":"1s","factor":3,"max_delay":"9s","jitter":0.5})"};
     case Inputs: return {"object", R"({"A":{"required":true,"default":"b","options":["b"]}})"};
     case Secrets: return {"JobSecrets", R"({"env":{"A":"b"},"config":{"c":"d"}})"};
+    case Needs: return {"array", R"([{"job":"a","within":"5s","max_wait":"9s"}])"};
   }
   return {};
 }

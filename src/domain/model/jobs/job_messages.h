@@ -68,12 +68,25 @@ void decode_field(const auto& message, JobSecrets* secrets) {
   secrets->config.insert(message.config().begin(), message.config().end());
 }
 
+void encode_field(const std::vector<Need>& needs, auto* message) {
+  for (const Need& need : needs) {
+    auto* entry = message->Add();
+    entry->set_job(need.job);
+    entry->set_within_ns(need.within.count());
+    entry->set_max_wait_ns(need.max_wait.count());
+  }
+}
+void decode_field(const auto& message, std::vector<Need>* needs) {
+  for (const auto& entry : message)
+    needs->push_back({entry.job(), Duration(entry.within_ns()), Duration(entry.max_wait_ns())});
+}
+
 enum class ProtoShape : std::uint8_t { Scalar, Nanoseconds, Repeated, Message, Different };
 
 constexpr ProtoShape shape_of(FieldType type) {
   using enum FieldType;
   if (type == Text || type == Boolean || type == Number) return ProtoShape::Scalar;
-  if (type == List || type == Codes || type == Inputs) return ProtoShape::Repeated;
+  if (type == List || type == Codes || type == Inputs || type == Needs) return ProtoShape::Repeated;
   if (type == CatchUp || type == Backoff || type == Secrets) return ProtoShape::Message;
   return type == Interval ? ProtoShape::Nanoseconds : ProtoShape::Different;
 }

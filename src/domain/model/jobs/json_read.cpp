@@ -267,6 +267,33 @@ Result<void> read(const JsonValue& value, std::string_view member, DeclaredInput
   return {};
 }
 
+// An unknown field is refused, because the job would wait for something else than was meant.
+Result<void> read_need(const JsonValue& value, Need* need) {
+  if (!value.is(ValueKind::Map))
+    return wrong_type("needs", "an array of objects with job and within", value);
+  for (const auto& [key, entry] : fields_of(value)) {
+    if (key == "job") {
+      DK_TRY(read(entry, "needs.job", &need->job));
+    } else if (key == "within" || key == "max_wait") {
+      DK_TRY(read(entry, "needs." + key, key == "within" ? &need->within : &need->max_wait));
+    } else {
+      return invalid("Job.needs: unknown field " + go::quote(key.substr(0, kNameLimitBytes)) +
+                     "; the valid fields are job, within and max_wait");
+    }
+  }
+  return {};
+}
+
+Result<void> read(const JsonValue& value, std::string_view member, std::vector<Need>* out) {
+  if (value.is(ValueKind::Null)) return {};
+  if (!value.is(ValueKind::List))
+    return wrong_type(member, "an array of objects with job and within", value);
+  for (const auto& [key, entry] : value) {
+    DK_TRY(read_need(entry, &out->emplace_back()));
+  }
+  return {};
+}
+
 // Keeps nothing, since a job can have any number of dependents.
 Result<void> check_names(const JsonValue& value, std::string_view member) {
   if (value.is(ValueKind::Null)) return {};

@@ -126,6 +126,20 @@ void append_value(std::string* out, const DeclaredInputs& declared) {
   *out += '}';
 }
 
+void append_value(std::string* out, const std::vector<Need>& needs) {
+  *out += '[';
+  for (const Need& need : needs) {
+    if (out->back() != '[') *out += ',';
+    *out += "{\"job\":";
+    append_json_string(out, need.job);
+    *out += ",\"within\":\"" + format_duration(need.within) + '"';
+    if (need.max_wait != Duration(0))
+      *out += ",\"max_wait\":\"" + format_duration(need.max_wait) + '"';
+    *out += '}';
+  }
+  *out += ']';
+}
+
 void append_value(std::string* out, const std::optional<MissedRuns>& missed) {
   *out += "{\"policy\":\"";
   *out += to_string(missed->policy);
