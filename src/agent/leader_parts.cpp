@@ -111,20 +111,38 @@ leader::Processing::ProcessorList all_processors(const Core& core,
   return with_plugin_processors(std::move(all), core.plugins(), core.config().node_name);
 }
 
+std::string local_url_of(const Core& core) {
+  const auto& [host, port] = core.addresses().http;
+  if (!core.config().ui || port == 0) return "";
+  const bool is_any = host.empty() || host == "0.0.0.0" || host == "::";
+  return (core.config().has_https() ? "https://" : "http://") +
+         config::join_host_port(is_any ? core.addresses().gossip.host : host, port);
+}
+
+config::Notifications with_local_url(config::Notifications settings, const std::string& url) {
+  settings.local_url = url;
+  return settings;
+}
+
 }  // namespace
 
 LeaderParts::LeaderParts(const Services& services)
-    : processor_entries(
+    : local_url(local_url_of(services.core)),
+      processor_entries(
           std::make_shared<processor::Entries>(services.core.config().processor_files)),
       processing(services.core.loop(), services.replica.store(), services.core.metrics(),
                  all_processors(services.core, processor_entries)),
       notifications(services.core.loop(), services.replica.store(), services.replica.index(),
                     services.core.metrics(), services.core.config().node_name,
-                    services.core.config().notifications),
+                    with_local_url(services.core.config().notifications, local_url)),
       samples(
           services.core.loop().poster(), [this] { return notifications.settings(); },
           processor_entries, services.core.config().node_name),
       leader(leader_services(services, *this)),
+      transport({services.core.loop().poster(), services.replica.store(),
+                 [this] { return notifications.settings(); }, processor_entries,
+                 services.core.config().node_name, processing.failures()}),
+      courier(leader.runner_services(), transport, notifications.lost_counter()),
       hand_over({services.core.loop(), system_clock(), services.core.peers(),
                  [this] { return leader.launcher().next_due(); },
                  std::bind_front(&raft::Node::transfer_leadership, &services.replica.raft())}),
@@ -161,6 +179,9 @@ LeaderParts::LeaderParts(const Services& services)
                      core.timings().reconcile.observe(system_clock().steady() - since);
                    },
                    [this] { group_keeper.stop(); }, true});
+  leader.add_duty(leader::Duty::of(courier));
+  processing.use_outbox_if(
+      [&replica = services.replica] { return replica.cluster_version() >= state::kOutboxVersion; });
   leader.add_duty(leader::Duty::of(version_keeper));
   leader.add_duty(leader::Duty::of(region_keeper));
   leader.add_duty({.stop = [this] { tenure.stop(); }});
@@ -178,7 +199,8 @@ LeaderParts::LeaderParts(const Services& services)
 
 void LeaderParts::reload(const config::Config& config) {
   processor_entries->set(config.processor_files);
-  notifications.set(config.notifications);
+  notifications.set(with_local_url(config.notifications, local_url));
+  courier.on_settings_changed();
   leader.remote_runs().set_offers(config.run_offers);
 }
 

@@ -18,6 +18,8 @@
 #include "extensions/processor/pro_processors.h"
 #include "roles/leader/calendar_extender.h"
 #include "roles/leader/leader.h"
+#include "roles/leader/notifications/courier.h"
+#include "roles/leader/notifications/network_transport.h"
 #include "roles/leader/processing.h"
 #include "roles/leader/run_news.h"
 #include "roles/leader/sample_sender.h"
@@ -41,11 +43,14 @@ struct LeaderParts {
 
   void reload(const config::Config& config);
 
+  const std::string local_url;  // See config::Notifications.
   const std::shared_ptr<processor::Entries> processor_entries;
   leader::Processing processing;
   leader::RunNews notifications;
   leader::SampleSender samples;
   leader::Leader leader;
+  leader::NetworkTransport transport;
+  leader::Courier courier;
   cluster::HandOver hand_over;
   cluster::VersionKeeper version_keeper;
   cluster::GroupKeeper group_keeper;

@@ -287,6 +287,7 @@ class ServerDaemon final : public Daemon {
     replica_->subscribe(Stage::AfterIndex, [this, &leader](const state::Change& change) {
       state::notify(recovery_->guard, change);
       leader.on_applied(change);
+      state::notify(parts_->courier, change);
       if (leader.is_established()) state::notify(parts_->notifications, change);
     });
     replica_->subscribe_to_entries([this](const state::Changes& changes, std::uint64_t index) {

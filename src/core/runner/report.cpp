@@ -6,6 +6,7 @@
 #include "core/state/jobs/transaction.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
+#include "domain/model/unicode.h"
 #include "domain/model/values.h"
 
 namespace dkron::runner {
@@ -53,6 +54,8 @@ raft::Command done_command(std::uint64_t uid, model::Execution execution, Instan
   command.set_canceled_by(state::caller_text(execution.canceled_by));
   model::set_ending(execution, &command);
   command.set_output(std::move(execution.output));
+  if (const auto& original = execution.alert_output)
+    command.set_alert_output(std::string(model::tail_at_character(*original, kReportedOutputBytes)));
   command.set_output_bytes(execution.output_bytes);
   command.set_output_truncated(execution.output_truncated);
   command.set_retry_delay_ns(retry_delay(execution.attempt, random).count());

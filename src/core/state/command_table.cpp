@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "backfill.pb.h"
+#include "core/state/outbox/rules.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject.h"
@@ -51,6 +52,7 @@ Result<Outcome> apply_command(Txn& txn, const raft::CommandView& command) {
   }
   DK_TRY(advance_pipelines(txn));
   DK_TRY(disable_failing_jobs(txn));
+  DK_TRY(raise_notifications(txn, changes_before));
   return outcome;
 }
 

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "domain/model/jobs/job_fields.h"
+#include "domain/model/news.h"
 #include "lib/base/text/go_text.h"
 
 namespace dkron::state {
@@ -54,6 +55,10 @@ Requirement requirement_to_save(const model::Job& job, std::span<const JobField>
   if (zone && !zone->is_spelled_exactly()) highest = {4, "a time zone name in another case"};
   highest.raise_to(requirement_of_http(job));
   if (job.on_parent == "finally") highest.raise_to({kPipelineGraphVersion, "on_parent: finally"});
+  for (const std::string& word : job.notify_on) {
+    if (model::parse_news(word) >= model::News::PipelineFailed)
+      highest.raise_to({kOutboxVersion, "the event " + word});
+  }
   for (const JobField& field : fields) {
     if (field.is_set(job)) highest.raise_to(requirement_of_field(field));
   }

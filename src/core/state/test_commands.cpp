@@ -400,6 +400,15 @@ raft::Command RandomCommands::cluster_command() {
     return from_text(Kind::RecordDrill, "number: {} drill <finished_at_ns: {}>", below(3),
                      below(2));
   }
+  if (version_ >= kOutboxVersion && one_in(5)) {
+    if (one_in(3))
+      return from_text(Kind::RetryNotifications, "ids: {} discards: {} now {}", below(9), below(2),
+                       time());
+    return from_text(Kind::UpdateOutbox,
+                     "has_destinations: true updated <id: {} deliveries <>> erased: {} dropped: {} "
+                     "report_overflow_at {}",
+                     below(9), below(9), below(9), time());
+  }
   if (version_ >= 9 && one_in(3)) {
     if (one_in(4)) return from_text(Kind::RecordBacklog, "seen_at_ns: {}000000000", now_s_);
     if (one_in(2)) return from_text(Kind::SwitchRegion, "to: {}", name("r", 3));

@@ -9,6 +9,7 @@
 #include "domain/config/file.h"
 #include "domain/config/merge.h"
 #include "domain/config/mistakes.h"
+#include "domain/config/read_alerts.h"
 #include "domain/config/read_credentials.h"
 #include "domain/config/read_executors.h"
 #include "domain/config/read_login.h"
@@ -264,8 +265,6 @@ Result<void> read_notifications(const Settings& settings, Notifications* out) {
   out->mail_payload = text("mail-payload");
   out->mail_subject_prefix = text("mail-subject-prefix");
   out->cronitor_endpoint = text("cronitor-endpoint");
-  out->heartbeat_url = text("heartbeat-url");
-  out->findings = read_list(settings, "notify-findings");
   if (const std::string when = text("webhook-notify-on"); !when.empty()) {
     if (when != "always" && when != "success" && when != "failure" && when != "change")
       return undecodable("webhook-notify-on", "use always, success, failure or change");
@@ -423,6 +422,7 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   if (auto read = read_shell(*settings, &config.shell); !read) return fail(read.error());
   if (auto read = restrict_witness(&config, &loaded.warnings); !read) return fail(read.error());
   split_mail_host(&config.notifications, &loaded.warnings);
+  if (auto read = read_alerts(*settings, &config.notifications); !read) return fail(read.error());
   warn_of_incomplete_notifications(config.notifications, &loaded.warnings);
   warn_of_literal_values(*settings, &loaded.warnings);
   return loaded;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "domain/config/interfaces.h"
+#include "domain/config/read_alerts.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/edit_distance.h"
 #include "lib/base/text/go_text.h"
@@ -49,7 +50,8 @@ void check_endpoint(std::string_view name, const std::string& url,
 void check_webhook(std::string_view name, const Webhook& hook, std::string_view without_endpoint,
                    std::vector<std::string>* warnings) {
   check_endpoint(fmt::format("{}-endpoint", name), hook.endpoint, warnings);
-  if (!hook.endpoint.empty() && hook.payload.empty()) {
+  if (!hook.endpoint.empty() && hook.payload.empty() &&
+      chat_service_of(hook.endpoint) == ChatService::None) {
     warnings->push_back(fmt::format(
         "'{0}-endpoint' is set but '{0}-payload' is not, so the webhook is never called", name));
   }

@@ -61,6 +61,7 @@ std::optional<News> parse_news(std::string_view word) {
 
 News topic_of(News news) {
   switch (news) {
+    case News::Success:
     case News::Recovery: return News::Failure;
     case News::PipelineRecovered: return News::PipelineFailed;
     case News::FindingCleared: return News::Finding;
@@ -102,6 +103,8 @@ Result<void> validate_news(const Job& job) {
                      "deadline_missed or none");
     }
   }
+  if (job.is_child() && (names(job, News::PipelineFailed) || names(job, News::PipelineRecovered)))
+    return invalid("notify_on: a pipeline's events belong on its first job, which has no parent");
   if (auto valid = validate_limit(job, News::Late, "late_after", job.late_after); !valid)
     return valid;
   if (job.notify_after_failures > Job::kFailuresLimit)

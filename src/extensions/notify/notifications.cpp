@@ -1,11 +1,16 @@
 #include "extensions/notify/notifications.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <memory>
 
 #include "extensions/notify/json_payload.h"
 #include "extensions/notify/mail.h"
+#include "extensions/notify/messages/chat.h"
+#include "extensions/notify/messages/text.h"
 #include "extensions/notify/template.h"
+#include "lib/base/assert.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/base/text/go_text.h"
@@ -23,6 +28,7 @@ constexpr Duration kWebhookLimit = seconds(10);
 constexpr Duration kCronitorLimit = seconds(5);
 constexpr std::size_t kShownAnswerBytes = 1024;
 constexpr std::size_t kLoggedEntriesLimit = 10;
+constexpr int kRequestTimeout = 408;
 constexpr int kTooManyRequests = 429;
 // Parts of a URL that are shorter are words.
 constexpr std::size_t kSecretBytes = 8;
@@ -64,17 +70,14 @@ const char* subject_word(model::News news) {
     case model::News::Test: return "Test ";
     case model::News::Disabled: return "Disabled ";
     case model::News::NoSuccess: return "No success ";
-    default: return "";
+    default: return nullptr;
   }
-  return "";
 }
 
-// No two messages about a job have the same.
-std::string message_id(const Report& report) {
-  const model::Execution& e = report.execution;
-  return e.id() + "-" + std::to_string(e.attempt) + "-" +
-         std::to_string(e.scheduled_at.unix_nanos()) + "-" + std::to_string(report.job.uid) + "-" +
-         std::string(to_string(report.news)) + "@dkron";
+std::string subject_of(const std::string& prefix, const Report& report) {
+  const char* result = subject_word(report.news);
+  if (result == nullptr) return prefix + (prefix.empty() ? "" : " ") + title_of(report);
+  return prefix + result + report.execution.job_name + " execution report";
 }
 
 bool is_json(std::string_view payload) {
@@ -111,12 +114,17 @@ SendResult call(net::FetchOptions request, const char* what, const std::atomic<b
   log::debug(std::string("notifier: ") + what + " call response",
              {{"status", answer->status}, {"body", body}});
   std::string response = "status " + std::to_string(answer->status);
+  const bool is_redirect = answer->status / 100 == 3;
+  if (is_redirect) response += ", a redirect, so the message may not have arrived";
   if (!body.empty()) response += ": " + body;
-  if (answer->status < 400) return response;
-  const bool may_pass = answer->status >= 500 || answer->status == kTooManyRequests;
+  if (answer->status < 300) return response;
+  const bool may_pass = answer->status >= 500 || answer->status == kTooManyRequests ||
+                        answer->status == kRequestTimeout;
   SendError error{{may_pass ? ErrorCode::Unavailable : ErrorCode::Io,
                    net::url_origin(request.url) + ": " + response},
-                  net::requested_pause(*answer, system_clock().wall())};
+                  net::requested_pause(*answer, system_clock().wall()),
+                  body.size(),
+                  is_redirect};
   return tl::unexpected(std::move(error));
 }
 
@@ -153,63 +161,65 @@ std::string sign(const std::string& secret, const std::string& body) {
   return text;
 }
 
-bool has_own_webhook(const model::Job& job) {
-  return job.metadata && job.metadata->contains(model::kWebhookKey) &&
-         !job.metadata->at(model::kWebhookKey).empty();
-}
-
-// A job's own webhook gets neither the servers' headers nor their payload, which may hold a key.
-config::Webhook webhook_for(const model::Job& job, const config::Webhook& usual) {
-  if (!has_own_webhook(job)) return usual;
-  return {job.metadata->at(model::kWebhookKey),
-          "{\"job\":{{json .JobName}},\"news\":{{json .News}},\"success\":{{.IsSuccess}},"
-          "\"execution\":{{json .ExecutionID}},\"node\":{{json .NodeName}},"
-          "\"output\":{{json .Output}}}",
-          {},
-          usual.secret};
-}
-
-void add_webhook(const config::Webhook& hook, const Report& report, const char* what,
-                 std::vector<Notification>* out) {
-  if (hook.endpoint.empty() || hook.payload.empty()) return;
-  net::FetchOptions request = request_to(hook.endpoint, kWebhookLimit);
-  request.method = "POST";
-  request.headers = hook.headers;
-  request.body = render_or_say_why(hook.payload, template_data(report), Escaping::Json);
-  if (const auto error = find_json_payload_error(request.body)) {
+std::string webhook_body(const config::Webhook& hook, const Report& report) {
+  constexpr std::string_view kDefaultPayload =
+      "{\"job\":{{json .JobName}},\"news\":{{json .News}},\"success\":{{.IsSuccess}},"
+      "\"execution\":{{json .ExecutionID}},\"node\":{{json .NodeName}},"
+      "\"output\":{{json .Output}},\"reason\":{{json .Reason}},\"title\":{{json .Title}},"
+      "\"link\":{{json .Link}}}";
+  if (hook.payload.empty()) {
+    const config::ChatService service = config::chat_service_of(hook.endpoint);
+    if (service != config::ChatService::None) return chat_body(service, report);
+  }
+  std::string body = render_or_say_why(hook.payload.empty() ? kDefaultPayload : hook.payload,
+                                       template_data(report), Escaping::Json);
+  if (const auto error = find_json_payload_error(body)) {
     log::warning("notifier: The webhook's payload is not valid JSON; sending it anyway",
                  {{"job", report.execution.job_name}, {"error", *error}});
   }
+  return body;
+}
+
+Notification post_to(const config::Webhook& hook, std::string body, const Report& report,
+                     const char* what) {
+  net::FetchOptions request = request_to(hook.endpoint, kWebhookLimit);
+  request.method = "POST";
+  request.keeps_body = true;
+  request.headers = hook.headers;
+  request.body = std::move(body);
   if (net::find_header(request.headers, "Content-Type").empty() && is_json(request.body))
     request.headers.emplace_back("Content-Type", "application/json");
   if (net::find_header(request.headers, "User-Agent").empty())
     request.headers.emplace_back("User-Agent", "dkron");
-  if (hook.secret.empty())
-    return out->push_back(notification_of(what, hook.endpoint, std::move(request)));
+  if (hook.secret.empty()) {
+    if (net::find_header(request.headers, "webhook-id").empty())
+      request.headers.emplace_back("webhook-id", message_id(report));
+    return notification_of(what, hook.endpoint, std::move(request));
+  }
   request.headers.emplace_back("X-Hub-Signature-256", sign(hook.secret, request.body));
-  const std::string event =
-      message_id(report) + std::to_string(report.execution.group) + request.body;
-  out->push_back(
-      notification_of(what, hook.endpoint, std::move(request),
-                      net::parse_signing_secrets(hook.secret).value_or(std::vector{hook.secret}),
-                      "msg_" + net::sha256_hex(event).substr(0, 32)));
+  return notification_of(what, hook.endpoint, std::move(request),
+                         net::parse_signing_secrets(hook.secret).value_or(std::vector{hook.secret}),
+                         message_id(report));
 }
 
-void add_cronitor(const std::string& endpoint, const Report& report, const std::string& state,
-                  const std::string& message, std::vector<Notification>* out) {
-  if (endpoint.empty()) return;
+Notification cronitor_ping(const std::string& endpoint, const Report& report) {
   const model::Execution& e = report.execution;
+  const std::string state = report.news == model::News::Begin     ? "run"
+                            : report.news == model::News::Failure ? "fail"
+                                                                  : "complete";
+  const std::string message =
+      report.news == model::News::Test ? "Test by Dkron" : "Job " + state + " by Dkron";
   std::string url = endpoint + "/" + net::encode_segment(e.job_name) +
                     "?host=" + net::encode_query(e.node_name) +
                     "&message=" + net::encode_query(message) +
                     "&series=" + net::encode_query(e.id()) + "&state=" + state;
-  out->push_back(notification_of("cronitor", endpoint, request_to(std::move(url), kCronitorLimit)));
+  // Otherwise Cronitor would take a delayed result for the latest one.
+  if (!e.finished_at.is_zero() && system_clock().wall() - e.finished_at > minutes(1))
+    url += "&stamp=" + std::to_string(e.finished_at.unix_seconds());
+  return notification_of("cronitor", endpoint, request_to(std::move(url), kCronitorLimit));
 }
 
-void add_mail(const config::Notifications& settings, const Report& report,
-              std::vector<Notification>* out) {
-  if (settings.mail_host.empty() || settings.mail_port == 0 || report.job.owner_email.empty())
-    return;
+Mail mail_of(const config::Notifications& settings, const Report& report, const std::string& to) {
   const model::Execution& e = report.execution;
   Mail mail;
   mail.host = settings.mail_host;
@@ -217,62 +227,25 @@ void add_mail(const config::Notifications& settings, const Report& report,
   mail.username = settings.mail_username;
   mail.password = settings.mail_password;
   mail.from = settings.mail_from;
-  auto recipients = model::parse_mail_addresses(report.job.owner_email);
+  auto recipients = model::parse_mail_addresses(to);
   recipients.invalid.resize(std::min(recipients.invalid.size(), kLoggedEntriesLimit));
   for (const std::string& entry : recipients.invalid) {
     log::warning("notifier: Skipping an entry of owner_email that is not an address",
                  {{"job", e.job_name}, {"entry", entry}});
   }
   mail.to = std::move(recipients.valid);
-  mail.subject =
-      settings.mail_subject_prefix + subject_word(report.news) + e.job_name + " execution report";
-  mail.body = settings.mail_payload.empty()
-                  ? e.output
-                  : render_or_say_why(settings.mail_payload, template_data(report));
-  mail.message_id = message_id(report);
+  mail.subject = subject_of(settings.mail_subject_prefix, report);
+  // mail-payload is written for one job.
+  if (!settings.mail_payload.empty() && !e.job_name.empty()) {
+    mail.body = render_or_say_why(settings.mail_payload, template_data(report));
+  } else {
+    // The bodies of Dkron 4's reports change only on request.
+    const bool has_link = !settings.ui_url.empty() || subject_word(report.news) == nullptr;
+    mail.body = has_link ? e.output + "\n" + link_of(report) : e.output;
+  }
+  mail.message_id = message_id(report) + "@dkron";
   mail.date = system_clock().wall();
-  const std::size_t size_bytes = mail.body.size();
-  // Tries follow each other, each for those whom the last one did not reach.
-  auto addressees = std::make_shared<std::vector<std::string>>();
-  for (const model::MailAddress& recipient : mail.to) addressees->push_back(recipient.address);
-  std::string destination = "smtp://" + mail.host;
-  out->push_back({"email", std::move(destination), size_bytes,
-                  [mail = std::move(mail), addressees](const std::atomic<bool>& canceled) {
-                    return send_mail(mail, addressees.get(), canceled)
-                        .map([] { return std::string("accepted"); })
-                        .map_error([](const Error& error) { return SendError{error}; });
-                  }});
-}
-
-// Whether that many consecutive failures are too few for notify_after_failures. Failures that the
-// job does not count are always reported.
-bool is_below_threshold(const Report& report, std::uint32_t failures) {
-  const model::Execution& e = report.execution;
-  const bool is_counted = !e.finished_at.is_zero() && !e.is_backfill && !report.job.disabled;
-  return is_counted && std::max(failures, 1U) < report.job.notify_after_failures;
-}
-
-// webhook-notify-on filters only the results of runs, and only for the servers' webhook.
-bool passes_webhook_filter(std::string_view filter, const Report& report) {
-  const model::Execution& e = report.execution;
-  if (filter == "always" || e.finished_at.is_zero() || has_own_webhook(report.job)) return true;
-  if (filter != "change") return e.success == (filter == "success");
-  const bool was_failing =
-      report.follows_failure && !is_below_threshold(report, report.earlier_failures);
-  return e.success == was_failing;
-}
-
-void add_too_short(const config::Notifications& settings, const Report& success,
-                   std::vector<Notification>* out) {
-  const Duration length = success.execution.finished_at - success.execution.started_at;
-  if (!wants(success.job, model::News::TooShort) || length >= success.job.too_short_under) return;
-  Report report = success;
-  report.news = model::News::TooShort;
-  report.execution.output.insert(
-      0, "The run succeeded after only " + format_duration(length) + "; at least " +
-             format_duration(report.job.too_short_under) + " was expected.\n");
-  add_mail(settings, report, out);
-  add_webhook(webhook_for(report.job, settings.webhook), report, "Webhook", out);
+  return mail;
 }
 
 }  // namespace
@@ -296,6 +269,8 @@ Value template_data(const Report& report) {
                   // Dkron differs: what follows is ours.
                   {"News", to_string(report.news)},
                   {"Reason", report.reason},
+                  {"Title", title_of(report)},
+                  {"Link", link_of(report)},
                   {"ScheduledAt", e.scheduled_at},
                   {"DisplayName", job.displayname},
                   {"Owner", job.owner},
@@ -311,53 +286,51 @@ Value template_data(const Report& report) {
   return data;
 }
 
-std::vector<Notification> tell(const config::Notifications& settings, Report report) {
-  using model::News;
-  std::vector<Notification> all;
-  // To those who did not ask for recoveries it is a success like any other.
-  if (report.news == News::Recovery &&
-      (!wants(report.job, News::Recovery) || is_below_threshold(report, report.earlier_failures)))
-    report.news = News::Success;
-  const std::string& cronitor = settings.cronitor_endpoint;
-  switch (report.news) {
-    case News::Begin:
-      add_cronitor(cronitor, report, "run", "Job run by Dkron", &all);
-      add_webhook(settings.pre_webhook, report, "Pre Webhook", &all);
-      return all;
-    case News::Success:
-    case News::Recovery:
-      add_cronitor(cronitor, report, "complete", "Job complete by Dkron", &all);
-      add_too_short(settings, report, &all);
-      break;
-    case News::Failure:
-      add_cronitor(cronitor, report, "fail", "Job fail by Dkron", &all);
-      if (is_below_threshold(report, report.earlier_failures + 1)) return all;
-      break;
-    case News::Missed:
-    case News::Late:
-    case News::Disabled:
-    case News::NoSuccess:
-    case News::Test:
-    case News::TooShort:
-    default: break;
-    case News::NoLeader: add_webhook(settings.webhook, report, "Webhook", &all); return all;
+std::string message_id(const Report& report) {
+  const model::Execution& e = report.execution;
+  std::string event = std::to_string(report.digest_id);
+  if (report.digest_id == 0) {
+    event = fmt::format("{} {} {} {} {} {} {} {}", report.job.uid, to_string(report.news), e.id(),
+                        e.group, e.attempt, e.scheduled_at.unix_nanos(), e.finished_at.unix_nanos(),
+                        e.finished_at.is_zero() ? e.output : e.canceled_by);
   }
-  if (!wants(report.job, report.news)) return all;
-  add_mail(settings, report, &all);
-  if (!passes_webhook_filter(settings.webhook_notify_on, report)) return all;
-  add_webhook(webhook_for(report.job, settings.webhook), report, "Webhook", &all);
-  return all;
+  return "msg_" + net::sha256_hex(event).substr(0, 32);
 }
 
-std::vector<Notification> make_samples(const config::Notifications& settings,
-                                       const Report& report) {
-  std::vector<Notification> all;
-  add_mail(settings, report, &all);
-  add_webhook(webhook_for(report.job, settings.webhook), report, "webhook", &all);
-  if (report.job.uid != 0) return all;
-  add_webhook(settings.pre_webhook, report, "pre-webhook", &all);
-  add_cronitor(settings.cronitor_endpoint, report, "complete", "Test by Dkron", &all);
-  return all;
+Notification mail_notification(Mail mail) {
+  const std::size_t size_bytes = mail.body.size();
+  // Tries follow each other, each for those whom the last one did not reach.
+  auto addressees = std::make_shared<std::vector<std::string>>();
+  for (const model::MailAddress& recipient : mail.to) addressees->push_back(recipient.address);
+  std::string destination = "smtp://" + mail.host;
+  return {"email", std::move(destination), size_bytes,
+          [mail = std::move(mail), addressees](const std::atomic<bool>& canceled) {
+            return send_mail(mail, addressees.get(), canceled)
+                .map([] { return std::string("accepted"); })
+                .map_error([](const Error& error) { return SendError{error}; });
+          },
+          addressees};
+}
+
+Notification json_notification(const std::string& url, std::string body, const Report& report) {
+  return post_to({url, "", {}}, std::move(body), report, "Webhook");
+}
+
+Notification compose(const config::Notifications& settings, const Report& report,
+                     const Destination& destination) {
+  using enum Destination::Kind;
+  DK_ASSERT(destination.kind != Processor);
+  const auto post = [&report](const config::Webhook& hook, const char* what) {
+    return post_to(hook, webhook_body(hook, report), report, what);
+  };
+  switch (destination.kind) {
+    case Email: return mail_notification(mail_of(settings, report, destination.address));
+    case Cronitor: return cronitor_ping(destination.address, report);
+    case PreWebhook: return post(settings.pre_webhook, "Pre Webhook");
+    case ServersWebhook: return post(settings.webhook, "Webhook");
+    // Any other URL gets neither the servers' headers nor their payload, which may hold a key.
+    default: return post({destination.address, "", {}, settings.webhook.secret}, "Webhook");
+  }
 }
 
 }  // namespace dkron::notify

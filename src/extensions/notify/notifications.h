@@ -10,6 +10,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "domain/model/execution.h"
 #include "domain/model/jobs/job.h"
 #include "domain/model/news.h"
+#include "extensions/notify/mail.h"
 #include "extensions/notify/value.h"
 
 namespace dkron::notify {
@@ -31,11 +33,20 @@ struct Report {
   std::string reporting_node;
   std::uint32_t earlier_failures = 0;  // The job's consecutive_failures before this run.
   bool follows_failure = false;        // The job's previous run failed.
+  std::string base_url{};              // Of the web UI; see config::Notifications::ui_url.
+  std::string page{};                  // Empty: that of the execution or the job.
+  std::uint64_t digest_id = 0;
 };
 
 struct SendError : Error {
   // Set if the receiver is throttling its clients: the least time that it asks them to wait.
   std::optional<Duration> retry_after{};
+  std::size_t body_bytes = 0;  // At the end of the message: what the receiver wrote.
+  bool is_redirect = false;    // The receiver may or may not have the message.
+
+  bool is_temporary() const {
+    return code == ErrorCode::Unavailable || code == ErrorCode::OutcomeUnknown;
+  }
 };
 // On success, the response: "status 200: BODY" for an HTTP request.
 using SendResult = tl::expected<std::string, SendError>;
@@ -47,7 +58,34 @@ struct Notification {
   // Unavailable: another try may help, not before this one has ended. `canceled` ends it with
   // Canceled within a second or so.
   std::function<SendResult(const std::atomic<bool>& canceled)> send;
+  // Of an email: those whom the next try goes to.
+  std::shared_ptr<std::vector<std::string>> recipients{};
 };
+
+struct Destination {
+  enum class Kind : std::uint8_t { Email, Url, ServersWebhook, PreWebhook, Cronitor, Processor };
+  Kind kind = Kind::Url;
+  std::string channel;     // Names it among those of one report, whatever its address is.
+  std::string address;     // May hold secrets.
+  bool is_of_job = false;  // The job chose the address.
+};
+
+// Whether the settings name any destination for bad news.
+bool has_destinations(const config::Notifications& settings);
+inline const std::string& base_url_of(const config::Notifications& settings) {
+  return settings.ui_url.empty() ? settings.local_url : settings.ui_url;
+}
+// All that the report's job has, and those of them that want this event.
+std::vector<Destination> list_destinations(const config::Notifications& settings,
+                                           const Report& report);
+std::vector<Destination> route(const config::Notifications& settings, const Report& report);
+Notification compose(const config::Notifications& settings, const Report& report,
+                     const Destination& destination);
+
+// The same on every server and for every try, and different for any two events.
+std::string message_id(const Report& report);
+Notification mail_notification(Mail mail);
+Notification json_notification(const std::string& url, std::string body, const Report& report);
 
 // Faults in the templates, the headers and the sender, which would otherwise show at the first run.
 std::vector<std::string> find_faults(const config::Notifications& settings);

@@ -7,10 +7,12 @@
 
 #include "domain/model/unicode.h"
 #include "extensions/notify/mail.h"
+#include "extensions/notify/messages/text.h"
 #include "extensions/processor/pro_processors.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 
 namespace dkron::processor {
 namespace {
@@ -58,6 +60,39 @@ class EmailProcessor final : public AlertProcessor {
 
   Result<std::string> process(const model::Execution& execution,
                               const Settings& settings) override {
+    DK_ASSIGN(const notify::Mail mail, mail_of(execution, settings));
+    std::vector<std::string> addressees;
+    addressees.reserve(mail.to.size());
+    for (const model::MailAddress& one : mail.to) addressees.push_back(one.address);
+    const std::atomic<bool> is_canceled = false;
+    const Duration deadline = system_clock().steady() + kThrottlingLimit;
+    // Each try goes to those whom the last one did not reach.
+    for (Duration backoff = seconds(1);; backoff = std::min(2 * backoff, kLongestBackoff)) {
+      const auto sent = notify::send_mail(mail, &addressees, is_canceled);
+      if (sent) return "Output sent by email";
+      if (sent.error().code != ErrorCode::Unavailable || !retry_wait().wait(backoff, deadline))
+        return fail(sent.error());
+    }
+  }
+
+  Result<notify::Notification> compose(const notify::Report& report,
+                                       const Settings& settings) const override {
+    DK_ASSIGN(notify::Mail mail, mail_of(report.execution, settings));
+    if (report.news != model::News::Failure) {
+      DK_ASSIGN(const auto entry, entries_->find(name(), settings, "provider"));
+      mail.subject = fmt::format("{}[Dkron] {}", setting(entry, "subjectprefix"), title_of(report));
+      mail.body = report.execution.output;
+      mail.message_id = message_id(report) + "@dkron";
+    }
+    mail.body += "\n" + link_of(report);
+    return notify::mail_notification(std::move(mail));
+  }
+  std::string_view audience(const Settings& settings) const override {
+    return setting(settings, "emails");
+  }
+
+ private:
+  Result<notify::Mail> mail_of(const model::Execution& execution, const Settings& settings) const {
     const auto entry = entries_->find(name(), settings, "provider");
     const auto to = read_recipients(settings);
     if (!entry || !to) return fail(entry ? to.error() : entry.error());
@@ -73,28 +108,16 @@ class EmailProcessor final : public AlertProcessor {
     mail.body = report_of(execution, node_name_);
     mail.message_id = attempt_key(execution) + "@dkron";
     mail.date = system_clock().wall();
-    std::vector<std::string> addressees;
-    addressees.reserve(mail.to.size());
-    for (const model::MailAddress& one : mail.to) addressees.push_back(one.address);
-    const std::atomic<bool> is_canceled = false;
-    const Duration deadline = system_clock().steady() + kThrottlingLimit;
-    // Each try goes to those whom the last one did not reach.
-    for (Duration backoff = seconds(1);; backoff = std::min(2 * backoff, kLongestBackoff)) {
-      const auto sent = notify::send_mail(mail, &addressees, is_canceled);
-      if (sent) return "Output sent by email";
-      if (sent.error().code != ErrorCode::Unavailable || !retry_wait().wait(backoff, deadline))
-        return fail(sent.error());
-    }
+    return mail;
   }
 
- private:
   const EntriesPtr entries_;
   const std::string node_name_;
 };
 
 }  // namespace
 
-std::unique_ptr<Processor> make_email_processor(EntriesPtr entries, std::string node_name) {
+std::unique_ptr<AlertProcessor> make_email_processor(EntriesPtr entries, std::string node_name) {
   return std::make_unique<EmailProcessor>(std::move(entries), std::move(node_name));
 }
 

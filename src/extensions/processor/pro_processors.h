@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "domain/config/processor_files.h"
+#include "extensions/notify/notifications.h"
 #include "extensions/processor/processor.h"
 
 namespace dkron::processor {
@@ -27,17 +28,22 @@ class Entries {
 };
 using EntriesPtr = std::shared_ptr<const Entries>;
 
-// `node_name` is that of this server.
-std::unique_ptr<Processor> make_elasticsearch_processor(EntriesPtr entries, std::string node_name);
-std::unique_ptr<Processor> make_email_processor(EntriesPtr entries, std::string node_name);
-std::unique_ptr<Processor> make_slack_processor(EntriesPtr entries);
-
 // A processor that tells people of failures, and of successes only if the job asks for that.
 class AlertProcessor : public Processor {
  public:
   bool wants(const model::Execution& execution, const Settings& settings) const override;
   std::vector<std::string> warnings(const Settings& settings) const override;
+  // The message for a failure, a digest or an overflow, for a caller that does the retrying.
+  virtual Result<notify::Notification> compose(const notify::Report& report,
+                                               const Settings& settings) const = 0;
+  // Tells apart the audiences of one destination().
+  virtual std::string_view audience(const Settings& settings) const = 0;
 };
+
+// `node_name` is that of this server.
+std::unique_ptr<Processor> make_elasticsearch_processor(EntriesPtr entries, std::string node_name);
+std::unique_ptr<AlertProcessor> make_email_processor(EntriesPtr entries, std::string node_name);
+std::unique_ptr<AlertProcessor> make_slack_processor(EntriesPtr entries);
 
 // Different for every attempt of every job, and the same when a result is processed again.
 std::string attempt_key(const model::Execution& execution);

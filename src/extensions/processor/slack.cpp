@@ -3,29 +3,19 @@
 #include <utility>
 
 #include "domain/model/unicode.h"
+#include "extensions/notify/messages/chat.h"
+#include "extensions/notify/messages/text.h"
 #include "extensions/processor/http_delivery.h"
 #include "extensions/processor/pro_processors.h"
 #include "lib/base/text/ascii.h"
+#include "lib/base/try.h"
 
 namespace dkron::processor {
 namespace {
 
 constexpr std::size_t kSlackOutputBytes = 3'000;
 
-// Output must neither mention anybody nor end its code block.
-std::string slack_text(std::string_view text) {
-  std::string escaped;
-  for (const char c : model::to_valid_utf8(text)) {
-    switch (c) {
-      case '&': escaped += "&amp;"; break;
-      case '<': escaped += "&lt;"; break;
-      case '>': escaped += "&gt;"; break;
-      case '`': escaped += "`\xE2\x80\x8B"; break;  // With a zero-width space.
-      default: escaped += c;
-    }
-  }
-  return escaped;
-}
+using notify::slack_text;
 
 boost::json::object slack_attachment(const model::Execution& e) {
   const auto field = [](const char* title, const std::string& value) {
@@ -47,6 +37,16 @@ boost::json::object slack_attachment(const model::Execution& e) {
   const std::string_view tail = model::tail_at_character(e.output, kSlackOutputBytes);
   if (!tail.empty()) attachment["text"] = "```\n" + slack_text(tail) + "\n```";
   return attachment;
+}
+
+std::string slack_body(boost::json::object attachment, const config::ProcessorEntry& entry,
+                       const Settings& settings) {
+  boost::json::object message;
+  message["attachments"].emplace_array().push_back(std::move(attachment));
+  if (entry.contains("bot_name")) message["username"] = entry.at("bot_name");
+  if (const std::string_view channel = setting(settings, "channel"); !channel.empty())
+    message["channel"] = channel;
+  return boost::json::serialize(message);
 }
 
 class SlackProcessor final : public AlertProcessor {
@@ -72,14 +72,9 @@ class SlackProcessor final : public AlertProcessor {
                               const Settings& settings) override {
     const auto entry = entries_->find(name(), settings, "team");
     if (!entry) return fail(entry.error());
-    boost::json::object message;
-    message["attachments"].emplace_array().push_back(slack_attachment(execution));
-    if (entry->contains("bot_name")) message["username"] = entry->at("bot_name");
-    if (const std::string_view channel = setting(settings, "channel"); !channel.empty())
-      message["channel"] = channel;
     net::FetchOptions request;
     request.method = "POST";
-    request.body = boost::json::serialize(message);
+    request.body = slack_body(slack_attachment(execution), *entry, settings);
     const auto response =
         deliver(std::move(request), {entry->at("webhook_url")}, false, retry_wait());
     if (!response) return fail(response.error());
@@ -88,13 +83,30 @@ class SlackProcessor final : public AlertProcessor {
     return execution.output.size() > kSlackOutputBytes ? execution.output : "Output sent to Slack";
   }
 
+  Result<notify::Notification> compose(const notify::Report& report,
+                                       const Settings& settings) const override {
+    DK_ASSIGN(const auto entry, entries_->find(name(), settings, "team"));
+    boost::json::object attachment = slack_attachment(report.execution);
+    if (report.news != model::News::Failure) {
+      attachment.erase("fields");
+      attachment["fallback"] = attachment["title"] = slack_text(title_of(report));
+      attachment["text"] = "```\n" + slack_text(excerpt_of(report, kSlackOutputBytes)) + "\n```";
+    }
+    if (const std::string link = link_of(report); !link.empty()) attachment["title_link"] = link;
+    return json_notification(entry.at("webhook_url"),
+                             slack_body(std::move(attachment), entry, settings), report);
+  }
+  std::string_view audience(const Settings& settings) const override {
+    return setting(settings, "channel");
+  }
+
  private:
   const EntriesPtr entries_;
 };
 
 }  // namespace
 
-std::unique_ptr<Processor> make_slack_processor(EntriesPtr entries) {
+std::unique_ptr<AlertProcessor> make_slack_processor(EntriesPtr entries) {
   return std::make_unique<SlackProcessor>(std::move(entries));
 }
 

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "core/state/outbox/events.h"
 #include "core/state/views.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
@@ -58,6 +59,8 @@ void Processing::process(std::uint64_t uid, model::Execution execution, OnProces
   if (!is_new) return;
   const Duration age = system_clock().wall() - execution.finished_at;
   const Duration patience = std::clamp<Duration>(kLimit - age, kLimitOfOld, kLimit);
+  if (!execution.success && has_outbox_())
+    execution.alert_output = std::make_shared<const std::string>();
   item.execution = std::make_shared<const model::Execution>(std::move(execution));
   item.timer = loop_.make_timer();
   item.timer->start(slow_.contains(uid) ? Duration(0) : patience, [this, key] { on_late(key); });
@@ -72,7 +75,10 @@ void Processing::start(const Key& key, const ExecutionPtr& execution) {
   // Otherwise a node could send any text to the processors of any job.
   const bool is_awaited =
       state::awaits_result(store_.reader(), key.second, key.first).value_or(false);
-  const model::Job job = is_awaited && found && *found ? **found : model::Job();
+  model::Job job = is_awaited && found && *found ? **found : model::Job();
+  if (execution->alert_output != nullptr)
+    std::erase_if(job.processors,
+                  [](const auto& one) { return state::is_alert_processor(one.first); });
   processors_.process(
       job.processors, execution, lanes_,
       [&known = processors_, failures = failures_, name = execution->job_name](
@@ -107,6 +113,8 @@ void Processing::answer(const Key& key, std::optional<std::string> note) {
   const auto item = items_.extract(key);
   if (item.empty()) return;  // Its time was over.
   model::Execution execution = *item.mapped().execution;
+  if (note && execution.alert_output != nullptr)
+    execution.alert_output = std::make_shared<const std::string>(execution.output);
   if (note) execution.output = std::move(*note);
   for (const OnProcessed& done : item.mapped().waiting) done(execution);
 }

@@ -1,11 +1,9 @@
-// RunNews: has the leader's notifications sent, beside the way of the results, so that a mail
-// server that hangs delays nothing.
+// RunNews: sends the notifications that the outbox does not keep: starts, successes, those of a
+// server without a leader, and all of them below cluster version 10.
 //
-// All but the begin of runs hangs on commits, which the leader of that moment tells, so a new one
-// repeats nothing. On threads of its own, where who hangs holds up only what goes there; what
-// cannot be delivered is tried again, the last time after some minutes, since many mail servers
-// turn strangers away for that long. What is not delivered in the end is told in the log. At its
-// end there are kPartingLimit for what is under way. Main loop's thread.
+// They exist only in memory, so a new leader repeats nothing. Each destination has its own lane. A
+// temporary error is retried for some minutes, and what is given up is logged and counted. At
+// shutdown it waits kPartingLimit for those in progress. Main loop's thread.
 #pragma once
 
 #include <array>
@@ -51,22 +49,19 @@ class RunNews {
   void on_begin(std::uint64_t uid, const model::Execution& execution);
   // Nobody leads: this server tells in the leader's place.
   void on_no_leader(std::string why);
-  void send_now(const state::Alert& alert);
-  void on_change(const state::AttemptOpened& change);
-  void on_change(const state::RunTooLong& change);
+  // `skips_webhook` leaves out the servers' webhook.
+  void send_now(const state::Alert& alert, bool skips_webhook = false);
   void on_change(const state::AttemptFinished& change);
-  void on_change(const state::InstantsSkipped& change);
-  void on_change(const state::JobAutoDisabled& change);
-  void on_change(const state::SuccessOverdue& change);
+  void on_change(const state::NotificationRaised& change);
+  const telemetry::Counter& lost_counter() const { return *lost_; }
 
  private:
   using Settings = std::shared_ptr<const config::Notifications>;
   using LostCounter = std::shared_ptr<const telemetry::Counter>;
   struct Errand;
   using ErrandPtr = std::shared_ptr<Errand>;
-  // `report`: what the store does not have of it.
-  void tell(std::uint64_t uid, model::News news, model::Execution execution,
-            notify::Report report = {});
+  // If the report lacks its job, that and the output are read from the store.
+  void tell(std::uint64_t uid, notify::Report report);
   bool has_recipient(std::uint64_t uid) const;
   // On any thread.
   void send_all(std::vector<notify::Notification> all, const std::string& job_name);

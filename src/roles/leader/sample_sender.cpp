@@ -47,6 +47,7 @@ bool SampleSender::try_send(model::Job job, OnResults done) {
 std::vector<SampleResult> SampleSender::send(const config::Notifications& settings,
                                              const model::Job& job) {
   notify::Report report = sample_report(job, node_name_);
+  report.base_url = notify::base_url_of(settings);
   std::string& recipients = report.job.owner_email;
   std::vector<SampleResult> results;
   if (!recipients.empty() && (settings.mail_host.empty() || settings.mail_port == 0))

@@ -75,12 +75,12 @@ class ProProcessors(ServerTest):
         self.write("slack", {team: {"webhook_url": f"http://127.0.0.1:{web.port}/{team}"} for team in ("hook", "busy")})
         self.s.start()
         began = time.monotonic()
-        self.assertIn("exit status 1", self.output_of("exit 1", slack={"team": "hook"}))
+        self.assertIn("kept", self.output_of("echo kept", slack={"team": "hook", "onSuccess": "true"}))
         self.assertEqual(len({web.get()[2] for _ in range(5)}), 1)
         self.assertGreater(time.monotonic() - began, 11)
         self.assertNotIn("A processor failed", self.s.log())
 
-        self.s.set_job("job", "false", processors={"slack": {"team": "busy"}})
+        self.s.set_job("job", "true", processors={"slack": {"team": "busy", "onSuccess": "true"}})
         self.s.run("job", wait=False)
         web.get()
         self.assertEqual(self.s.stop(), 0)  # Its deadline is shorter than the wait.
@@ -91,11 +91,11 @@ class ProProcessors(ServerTest):
         mail.server.refusals = {"RCPT TO:<a@example.com>": [b"450 4.2.1 too many messages\r\n"]}
         self.write("email", {"ops": {"host": "127.0.0.1", "port": mail.port, "from": "cron@example.com"}})
         self.s.start()
-        self.output_of("exit 1", email={"provider": "ops", "emails": "a@example.com"})
+        self.output_of("echo out", email={"provider": "ops", "emails": "a@example.com", "onSuccess": "true"})
         self.assertEqual(mail.get()[0][1:], ["RCPT TO:<a@example.com>"])
 
         mail.server.drops_after_data = True
-        self.output_of("exit 1", email={"provider": "ops", "emails": "a@example.com"})
+        self.output_of("echo out", email={"provider": "ops", "emails": "a@example.com", "onSuccess": "true"})
         self.s.wait_log("A processor failed")
         self.assertEqual(len(mail.take_all()), 1)
 

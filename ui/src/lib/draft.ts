@@ -101,6 +101,8 @@ export const NEWS: [string, string][] = [
   ['late', 'Late start'],
   ['too_long', 'Long run'],
   ['too_short', 'Short run'],
+  ['pipeline_failed', 'Failed pipeline'],
+  ['pipeline_recovered', 'Recovered pipeline'],
 ];
 
 /** Without `notify_on` it is each end, or what the metadata say, as in the original. */

@@ -43,6 +43,10 @@ SettingTexts notification_texts(const config::Config& config) {
                      {"cronitor-endpoint", without_userinfo(settings.cronitor_endpoint)},
                      {"webhook-secret", presence_of(settings.webhook.secret)},
                      {"webhook-notify-on", settings.webhook_notify_on}};
+  std::string& findings = texts["notify-findings"];
+  for (const std::string& entry : settings.findings) findings += without_userinfo(entry) + " ";
+  texts["notify-digest"] = format_duration(settings.digest);
+  texts["heartbeat-url"] = without_userinfo(settings.heartbeat_url);
   add_webhook_texts("webhook", settings.webhook, &texts);
   add_webhook_texts("pre-webhook", settings.pre_webhook, &texts);
   std::string& entries = texts["dkron-processor-*.yml"];

@@ -22,8 +22,8 @@ TEST(SettingDigests, do_not_depend_on_credentials) {
 TEST(SettingDigests, cover_every_notification_and_backup_setting) {
   const SettingDigests digests = digest_settings({});
   for (const config::Option& option : config::agent_options()) {
-    for (const char* prefix :
-         {"mail-", "webhook-", "pre-webhook-", "cronitor-", "snapshot-", "drill-"}) {
+    for (const char* prefix : {"mail-", "webhook-", "pre-webhook-", "cronitor-", "notify-",
+                               "heartbeat-", "snapshot-", "drill-"}) {
       if (!option.name.starts_with(prefix) || option.name == "webhook-url") continue;
       EXPECT_TRUE(digests.contains(std::string(option.name))) << option.name;
     }

@@ -79,8 +79,10 @@ Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now) {
   // Otherwise a late result has corrected a finished run.
   const bool has_just_finished = !is_running(run) && !run.has_finished_at();
   const bool had_failed = !run.failed_step().empty();
+  const bool was_active = run.is_active();
   count_active(txn, is_running(run), &run, state.mutable_pipelines());
   run.clear_failed_step();
+  if (is_running(run) || (has_just_finished && !was_active)) run.set_had_failed(had_failed);
   if (is_running(run)) {
     run.clear_finished_at();
   } else {
@@ -90,8 +92,14 @@ Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now) {
     DK_TRY(report_to_backfill(txn, pipeline));
   }
   DK_TRY(pipeline->write(txn.batch()));
+  // A resume has already cleared the attention of its own run.
+  const std::int64_t failed_run =
+      has_just_finished && run.had_failed() ? run.root().group() : state.pipelines().failed_run();
   DK_TRY(update_attention(txn, run, state.mutable_pipelines()));
+  if (failed_run != 0 && has_succeeded(run) && state.pipelines().failed_run() == 0)
+    alert_pipeline_recovered(txn, definition, run, failed_run, now);
   if (has_just_finished) {
+    DK_TRY(alert_pipeline_failed(txn, definition, *pipeline, now));
     state.set_pipeline_runs(state.pipeline_runs() + 1);
     DK_TRY(trim_pipelines(txn, state, pipeline->graph().size()));
     if (state.is_queued() && definition.max_active_runs() != 0)

@@ -73,6 +73,13 @@ Result<void> block_below_missed_time(Txn& txn, std::uint64_t uid, const std::str
 // Stores an advanced run, with what follows for its root if it has begun or finished.
 Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now);
 
+// apply_alerts.cpp
+// These do nothing unless the root's notify_on lists the event.
+Result<void> alert_pipeline_failed(Txn& txn, const store::JobDefinition& root,
+                                   const Pipeline& pipeline, Instant now);
+void alert_pipeline_recovered(Txn& txn, const store::JobDefinition& root,
+                              const store::PipelineRun& run, std::int64_t failed_run, Instant now);
+
 // apply_retention.cpp
 // Call it when a run with this many steps has finished.
 Result<void> trim_pipelines(Txn& txn, const store::JobState& root, StepId steps);

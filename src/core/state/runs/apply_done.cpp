@@ -29,6 +29,19 @@ bool is_recovery(const store::JobState& state, std::string_view status) {
   return status == "success" && !state.status().empty() && state.status() != "success";
 }
 
+// A notification needs the output, which may be trimmed before the command is complete.
+void publish_result(Txn& txn, const store::DoneCommand& command,
+                    const store::JobDefinition& definition, AttemptFinished change) {
+  model::Execution& run = change.execution;
+  const Duration least(definition.too_short_under_ns());
+  change.is_too_short =
+      run.success && least > Duration(0) && run.finished_at - run.started_at < least;
+  if (!run.success) run.output = command.output();
+  if (command.has_alert_output())
+    run.alert_output = std::make_shared<const std::string>(command.alert_output());
+  txn.publish(std::move(change));
+}
+
 // A restored counter may stand at the end of its range.
 std::int32_t one_more(std::int32_t count) {
   return count == INT32_MAX ? count : count + 1;
@@ -164,8 +177,9 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
   } else if (group != nullptr && complete && speaks_for_job(*group)) {
     recovers = is_recovery(*state, status_of(*group));
   }
-  txn.publish(AttemptFinished{command.uid(), model::to_execution(replacement, {}), complete, true,
-                              false, recovers, nullptr, earlier_failures});
+  publish_result(txn, command, definition,
+                 {command.uid(), model::to_execution(replacement, {}), complete, true, false,
+                  recovers, nullptr, earlier_failures});
   if (group != nullptr) return keep_or_complete(txn, definition, *group, state);
   txn.put_state(definition, state);
   return Outcome{};
@@ -410,10 +424,10 @@ Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
     keep_values(command, group);
   }
   const bool counts = is_complete(*group) && speaks_for_job(*group);
-  txn.publish(AttemptFinished{command.uid(), model::to_execution(row, {}), is_complete(*group),
-                              false, row.has_retry(),
-                              counts && is_recovery(*state, status_of(*group)), nullptr,
-                              state->consecutive_failures(), was_waiting});
+  publish_result(txn, command, definition,
+                 {command.uid(), model::to_execution(row, {}), is_complete(*group), false,
+                  row.has_retry(), counts && is_recovery(*state, status_of(*group)), nullptr,
+                  state->consecutive_failures(), was_waiting});
   DK_TRY(trim_executions(txn, command, definition, state, row.is_backfill()));
   return keep_or_complete(txn, definition, *group, state);
 }

@@ -1,0 +1,178 @@
+// Which changes are notified. Plain successes and starts are not: the leader sends those itself.
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/state/outbox/events.h"
+#include "core/state/outbox/rules.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using model::News;
+
+// Not if the job's own settings skip the time, if its run only waits, or if it becomes a failure.
+bool is_notified_as_missed(store::LedgerRow::Reason reason) {
+  switch (reason) {
+    case store::LedgerRow::CONCURRENCY:
+    case store::LedgerRow::ACTIVE_RUNS:
+    case store::LedgerRow::OUTSIDE_WINDOW:
+    case store::LedgerRow::SUPERSEDED:
+    case store::LedgerRow::POLICY_SKIP:
+    case store::LedgerRow::OVERLOAD:
+    case store::LedgerRow::EDITED:
+    case store::LedgerRow::UNKNOWN_TIMEZONE:
+    case store::LedgerRow::PARENT_LOST:
+    case store::LedgerRow::FAILOVER:
+    case store::LedgerRow::RESTORED: return true;
+    default: return false;
+  }
+}
+
+bool has_alert_processor(const model::Job& job) {
+  return std::ranges::any_of(job.processors,
+                             [](const auto& one) { return is_alert_processor(one.first); });
+}
+
+class EventCollector {
+ public:
+  explicit EventCollector(Txn& txn) : txn_(txn) {}
+
+  Result<void> collect(const AttemptOpened& change) {
+    const model::Job& job = *change.job;
+    if (job.late_after == Duration(0) || change.attempt > 1 || change.scheduled_at.is_zero() ||
+        change.is_repetition)
+      return {};
+    const Duration lag =
+        std::max(change.admitted_at, Instant::from_unix_nanos(change.group)) - change.scheduled_at;
+    return lag > job.late_after ? add(job.uid, late_event(change, lag)) : Result<void>();
+  }
+  Result<void> collect(const RunTooLong& change) { return add(change.uid, event_of(change)); }
+  Result<void> collect(const JobAutoDisabled& change) { return add(change.uid, event_of(change)); }
+  Result<void> collect(const SuccessOverdue& change) { return add(change.uid, event_of(change)); }
+
+  Result<void> collect(const Alert& alert) {
+    DK_ASSIGN(const auto found, txn_.find_runnable_job(alert.uid));
+    if (!found) {
+      if (alert.uid == 0) events_.push_back(event_of(alert));
+      return {};
+    }
+    const model::Job& job = found->parsed->job;
+    const bool is_failure = alert.news == News::Missed &&
+                            (wants(job, News::Failure) || wants(job, News::PipelineFailed));
+    if (is_failure || alert.news == News::Overflow || wants(job, alert.news))
+      add_wanted(*found, event_of(alert));
+    return {};
+  }
+
+  Result<void> collect(const InstantsSkipped& change) {
+    if (change.first.is_zero() || !is_notified_as_missed(change.reason)) return {};
+    DK_ASSIGN(const auto found, txn_.find_runnable_job(change.uid));
+    if (!found) return {};
+    const model::Job& job = found->parsed->job;
+    // A missed root has no pipeline run that could fail.
+    const bool stops_pipeline =
+        wants(job, News::PipelineFailed) && change.reason != store::LedgerRow::SUPERSEDED;
+    if (stops_pipeline || wants(job, News::Missed)) {
+      add_wanted(*found, event_of(change));
+    } else if (change.reason == store::LedgerRow::UNKNOWN_TIMEZONE) {
+      // The job never runs again, so its default notifications apply too.
+      add(*found, event_of(change)).set_news(std::string(to_string(News::Failure)));
+    }
+    return {};
+  }
+
+  // Takes the outputs, which no subscriber needs, out of the change.
+  Result<void> collect(AttemptFinished& change) {
+    if (change.execution.success && !change.is_recovery && !change.is_too_short) return {};
+    model::Execution run = change.execution;
+    change.execution.alert_output.reset();
+    if (change.last_of == nullptr) std::string().swap(change.execution.output);
+    if (change.was_told && run.lost && run.canceled_by.empty()) return {};
+    DK_ASSIGN(const auto job, job_of(change));
+    if (!job) return {};
+    if (run.alert_output != nullptr && !run.success && has_alert_processor(job->parsed->job)) {
+      store::NotificationEvent& event = add(*job, event_of(News::Failure, run));
+      // It is empty unless another processor has replaced the output.
+      if (!run.alert_output->empty()) event.set_output(*run.alert_output);
+      event.set_is_for_processors(true);
+    }
+    if (change.has_retry) return {};
+    if (run.output.empty()) {
+      DK_ASSIGN(auto output, txn_.batch().get(store::keys::output(change.uid, run.group,
+                                                                  run.node_name, run.attempt)));
+      run.output = std::move(output).value_or("");
+    }
+    add_result(*job, change, std::move(run));
+    return {};
+  }
+
+  std::vector<store::NotificationEvent>& events() { return events_; }
+
+ private:
+  Result<std::optional<RunnableJob>> job_of(const AttemptFinished& change) {
+    if (change.last_of == nullptr) return txn_.find_runnable_job(change.uid);
+    const model::Job& deleted = *change.last_of;
+    return RunnableJob{std::make_shared<const DefinitionCache::Entry>(
+                           DefinitionCache::Entry{{}, model::to_definition(deleted), deleted}),
+                       model::to_restored(deleted)};
+  }
+
+  void add_result(const RunnableJob& found, const AttemptFinished& change, model::Execution run) {
+    const model::Job& job = found.parsed->job;
+    if (change.is_too_short) {
+      add(found, event_of(News::TooShort, run))
+          .set_output("The run succeeded after only " +
+                      format_duration(run.finished_at - run.started_at) + "; at least " +
+                      format_duration(job.too_short_under) + " was expected.\n" + run.output);
+    }
+    if (run.success && !change.is_recovery) return;
+    // It is a plain success for a job that does not ask for recoveries, but still ends an alert.
+    const bool is_plain =
+        !wants(job, News::Recovery) || is_below_threshold(job, run, change.earlier_failures);
+    const News news = !run.success ? News::Failure : is_plain ? News::Success : News::Recovery;
+    add(found, event_of(news, std::move(run))).set_earlier_failures(change.earlier_failures);
+  }
+
+  store::NotificationEvent& add(const RunnableJob& job, store::NotificationEvent event) {
+    attach_job(job.parsed->definition, &event);
+    event.set_job_status(job.state.status());
+    return events_.emplace_back(std::move(event));
+  }
+  Result<void> add(std::uint64_t uid, store::NotificationEvent event) {
+    DK_ASSIGN(const auto job, txn_.find_runnable_job(uid));
+    if (job) add(*job, std::move(event));
+    return {};
+  }
+  // For an event that is sent even if notify_on does not name it.
+  void add_wanted(const RunnableJob& job, store::NotificationEvent event) {
+    store::NotificationEvent& added = add(job, std::move(event));
+    added.mutable_job()->add_notify_on(added.news());
+  }
+
+  Txn& txn_;
+  std::vector<store::NotificationEvent> events_;
+};
+
+}  // namespace
+
+Result<void> raise_notifications(Txn& txn, std::size_t first) {
+  DK_ASSERT(first <= txn.changes().size());
+  EventCollector collector(txn);
+  const auto collect = [&collector](auto& change) -> Result<void> {
+    if constexpr (requires { collector.collect(change); }) {
+      return collector.collect(change);
+    } else {
+      return {};
+    }
+  };
+  for (std::size_t i = first; i < txn.changes().size(); ++i)
+    DK_TRY(std::visit(collect, txn.changes()[i]));
+  for (store::NotificationEvent& event : collector.events())
+    DK_TRY(queue_notification(txn, std::move(event)));
+  return {};
+}
+
+}  // namespace dkron::state

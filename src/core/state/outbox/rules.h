@@ -1,0 +1,30 @@
+// The apply rules of the outbox.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+#include "core/state/outbox/outbox.h"
+#include "core/state/txn.h"
+
+namespace dkron::state {
+
+// apply_events.cpp
+// Turns the changes from position `first` on into notifications. Call it when a command is
+// complete.
+Result<void> raise_notifications(Txn& txn, std::size_t first);
+
+// apply_queue.cpp
+// Stores the event. Below kOutboxVersion, or if it has no known destination, it is only published.
+Result<void> queue_notification(Txn& txn, store::NotificationEvent event);
+Result<Outcome> apply_update_outbox(Txn& txn, const store::UpdateOutboxCommand& command);
+Result<void> prepare_retry_notifications(const PrepareContext& context,
+                                         store::RetryNotificationsCommand* command);
+Result<Outcome> apply_retry_notifications(Txn& txn,
+                                          const store::RetryNotificationsCommand& command);
+
+// apply_overflow.cpp
+Result<void> count_overflow(Txn& txn, const std::string& job_name);
+Result<void> report_overflow(Txn& txn, Instant now);
+
+}  // namespace dkron::state

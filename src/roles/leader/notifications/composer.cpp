@@ -1,0 +1,146 @@
+#include "roles/leader/notifications/composer.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "core/state/outbox/outbox.h"
+#include "core/state/views.h"
+#include "extensions/notify/messages/digest.h"
+#include "extensions/notify/messages/text.h"
+#include "lib/base/checksum.h"
+#include "lib/net/http/http_url.h"
+#include "roles/leader/notifications/reports.h"
+
+namespace dkron::leader {
+namespace {
+
+constexpr std::size_t kTargetBytes = 200;
+
+std::string channel_of(const processor::Processor& processor) {
+  return std::string(processor.name()) + " processor";
+}
+
+std::string target_text(const notify::Destination& destination) {
+  using enum notify::Destination::Kind;
+  const bool is_url = destination.kind != Email && destination.kind != Processor;
+  return notify::shortened(is_url ? net::url_origin(destination.address) : destination.address,
+                           kTargetBytes);
+}
+
+Result<std::optional<store::NotificationEvent>> find_event(const store::Reader& reader,
+                                                           std::uint64_t id) {
+  return state::find_message<store::NotificationEvent>(
+      reader, state::notification_key(id, state::kNotificationEventRows));
+}
+
+}  // namespace
+
+Composer::Composer(std::shared_ptr<const config::Notifications> settings,
+                   const processor::EntriesPtr& entries, std::string node_name)
+    : settings_(std::move(settings)), node_name_(std::move(node_name)) {
+  processors_.push_back(processor::make_email_processor(entries, node_name_));
+  processors_.push_back(processor::make_slack_processor(entries));
+}
+
+std::vector<notify::Destination> Composer::processor_destinations(const model::Job& job) const {
+  std::vector<notify::Destination> all;
+  for (const auto& one : processors_) {
+    const auto used = job.processors.find(std::string(one->name()));
+    if (used == job.processors.end() || processor::setting(used->second, "only") == "success")
+      continue;
+    std::string address = one->destination(used->second);
+    if (const std::string_view audience = one->audience(used->second); !audience.empty())
+      address.append(": ").append(audience);
+    all.push_back({notify::Destination::Kind::Processor, channel_of(*one), address, true});
+  }
+  return all;
+}
+
+Result<void> Composer::route(const store::Reader& reader, store::Notification* notification) const {
+  DK_ASSIGN(const auto event, find_event(reader, notification->id()));
+  if (!event) return {};
+  notify::Report report = report_of(*event);
+  if (settings_->webhook_notify_on == "change") DK_TRY(add_run_history(reader, &report));
+  const bool is_overflow = report.news == model::News::Overflow;
+  std::vector<notify::Destination> all;
+  if (!event->is_for_processors()) all = notify::route(*settings_, report);
+  if (event->is_for_processors() || is_overflow)
+    std::ranges::move(processor_destinations(report.job), std::back_inserter(all));
+  for (const notify::Destination& one : all) {
+    store::Delivery& delivery = *notification->add_deliveries();
+    delivery.set_channel(one.channel);
+    delivery.set_destination(
+        checksum64(one.channel + (one.is_of_job ? "\njob\n" : "\n") + one.address));
+    delivery.set_target(target_text(one));
+    delivery.set_is_of_job(one.is_of_job);
+    delivery.set_can_merge(report.job.uid != 0 && !is_overflow &&
+                           report.news != model::News::Success &&
+                           one.kind != notify::Destination::Kind::Cronitor);
+  }
+  return {};
+}
+
+Result<notify::Destination> Composer::find_destination(const notify::Report& report,
+                                                       const std::string& channel) const {
+  for (const auto& all :
+       {list_destinations(*settings_, report), processor_destinations(report.job)}) {
+    const auto found = std::ranges::find(all, channel, &notify::Destination::channel);
+    if (found != all.end()) return *found;
+  }
+  return fail(ErrorCode::NotFound, "this destination is no longer configured on " + node_name_);
+}
+
+// One job must not redirect the messages of the others, so all of a digest have to agree.
+Result<void> Composer::update_addresses(const store::Reader& reader, const std::string& channel,
+                                        std::vector<notify::Report>* reports) const {
+  std::set<std::string> addresses;
+  notify::Report current;
+  for (const notify::Report& report : *reports) {
+    DK_ASSIGN(auto job, state::find_job(reader, report.job.uid));
+    // After a restore, the uid can be that of another job.
+    if (!job || job->name != report.job.name) return {};
+    current.job = std::move(*job);
+    const auto destination = find_destination(current, channel);
+    if (!destination) return {};
+    addresses.insert(destination->address);
+  }
+  if (addresses.size() != 1) return {};
+  model::Job& job = reports->front().job;
+  job.owner_email = current.job.owner_email;
+  job.metadata = current.job.metadata;
+  job.processors = current.job.processors;
+  return {};
+}
+
+Result<Composer::Composed> Composer::compose(const store::Reader& reader,
+                                             const OutgoingMessage& message) const {
+  std::vector<notify::Report> reports;
+  for (const std::uint64_t id : message.ids) {
+    DK_ASSIGN(const auto event, find_event(reader, id));
+    if (!event) continue;
+    notify::Report& report = reports.emplace_back(report_of(*event));
+    report.reporting_node = node_name_;
+    report.base_url = notify::base_url_of(*settings_);
+  }
+  if (reports.empty()) return fail(ErrorCode::NotFound, "the notification was discarded");
+  const store::Delivery& delivery = message.delivery;
+  if (delivery.is_of_job()) DK_TRY(update_addresses(reader, delivery.channel(), &reports));
+  DK_ASSIGN(const auto destination, find_destination(reports.front(), delivery.channel()));
+  notify::Report report = delivery.digest() > kNoDigest
+                              ? notify::make_digest(reports, delivery.digest())
+                              : reports.front();
+  DK_TRY(add_run_history(reader, &report));
+  Composed composed{{}, target_text(destination)};
+  for (const auto& one : processors_) {
+    if (channel_of(*one) != destination.channel) continue;
+    const auto& used = reports.front().job.processors.at(std::string(one->name()));
+    DK_ASSIGN(composed.notification, one->compose(report, used));
+    composed.notification.what = destination.channel;
+    return composed;
+  }
+  composed.notification = notify::compose(*settings_, report, destination);
+  return composed;
+}
+
+}  // namespace dkron::leader

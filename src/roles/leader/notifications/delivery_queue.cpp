@@ -1,0 +1,318 @@
+#include "roles/leader/notifications/delivery_queue.h"
+
+#include <algorithm>
+#include <queue>
+#include <utility>
+
+#include "core/state/outbox/outbox.h"
+#include "domain/model/news.h"
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
+
+namespace dkron::leader {
+namespace {
+
+bool resolves_bad_news(const store::Notification& row) {
+  const auto news = model::parse_news(row.news());
+  return news && topic_of(*news) != *news;
+}
+
+void record_try(const DeliveryResult& result, Instant now, store::Delivery* delivery) {
+  using enum DeliveryResult::Kind;
+  delivery->set_tries(delivery->tries() + 1);
+  model::set_time(delivery->mutable_last_try(), now);
+  delivery->set_last_response(result.response);
+  delivery->set_response_body(result.body);
+  if (!result.target.empty()) delivery->set_target(result.target);
+  delivery->mutable_reached()->Add(result.reached.begin(), result.reached.end());
+  delivery->set_is_throttled(result.kind == Temporary && result.retry_after > Duration(0));
+  if (result.kind == Temporary)
+    return model::set_time(delivery->mutable_next_try(),
+                           now + delivery_pause(delivery->tries(), result));
+  delivery->clear_next_try();
+  delivery->set_state(result.kind == Delivered ? store::Delivery::DONE : store::Delivery::FAILED);
+}
+
+}  // namespace
+
+void DeliveryQueue::adopt(store::Notification row, Instant now, Duration digest_window) {
+  const std::uint64_t id = row.id();
+  if (const auto known = rows_.find(id); known != rows_.end()) {
+    if (known->second.revision() == row.revision()) return;
+    known->second.set_revision(row.revision());
+    state::restart_deliveries(&known->second, now);
+    for (const store::Delivery& delivery : known->second.deliveries()) {
+      if (delivery.state() == store::Delivery::PENDING)
+        routes_[delivery.destination()].state.pause_until(now);
+    }
+    return on_changed(known->second);
+  }
+  if (edits_.contains(id)) return;  // It is about to be erased.
+  const bool is_new = !row.has_created_at();
+  if (is_new) {
+    model::set_time(row.mutable_created_at(), now);
+    state::restart_deliveries(&row, now);
+  }
+  for (store::Delivery& delivery : *row.mutable_deliveries()) {
+    if (delivery.state() != store::Delivery::PENDING) continue;
+    Route& route = routes_[delivery.destination()];
+    const Instant next_try = model::get_time(delivery.next_try());
+    if (delivery.is_throttled() && !is_pause_over(next_try, now)) route.state.pause_until(next_try);
+    if (!is_new) continue;
+    if (digest_window == Duration(0) || !delivery.can_merge()) {
+      delivery.set_digest(kNoDigest);
+      continue;
+    }
+    if (is_pause_over(route.window_end, now)) route.window_end = now + digest_window;
+    model::set_time(delivery.mutable_next_try(), route.window_end);
+  }
+  size_bytes_ += row.size_bytes();
+  store::Notification& kept = rows_[id] = std::move(row);
+  is_new ? on_changed(kept) : index(kept);
+}
+
+void DeliveryQueue::inherit(const store::FailingDestinations& failing) {
+  for (const auto& one : failing.list()) routes_[one.destination()].state.inherit(one);
+}
+
+void DeliveryQueue::index(store::Notification& row) {
+  failed_.insert(row.id());
+  for (store::Delivery& delivery : *row.mutable_deliveries()) {
+    if (delivery.state() == store::Delivery::FAILED)
+      routes_[delivery.destination()].failed.insert(row.id());
+    if (delivery.state() != store::Delivery::PENDING) continue;
+    routes_[delivery.destination()].pending[row.id()] = {&row, &delivery};
+    failed_.erase(row.id());
+  }
+}
+
+void DeliveryQueue::unindex(std::uint64_t id) {
+  failed_.erase(id);
+  for (const store::Delivery& delivery : rows_.at(id).deliveries()) {
+    const auto route = routes_.find(delivery.destination());
+    if (route == routes_.end()) continue;
+    route->second.pending.erase(id);
+    route->second.failed.erase(id);
+  }
+}
+
+void DeliveryQueue::forget(std::uint64_t id) {
+  edits_.erase(id);
+  const auto found = rows_.find(id);
+  if (found == rows_.end()) return;
+  unindex(id);
+  for (const store::Delivery& delivery : found->second.deliveries())
+    routes_[delivery.destination()].unsaved.erase(id);
+  size_bytes_ -= found->second.size_bytes();
+  rows_.erase(found);
+}
+
+void DeliveryQueue::remove(std::uint64_t id, Edit edit) {
+  forget(id);
+  edits_[id] = edit;
+}
+
+void DeliveryQueue::on_changed(store::Notification& row) {
+  const auto done =
+      std::ranges::count(row.deliveries(), store::Delivery::DONE, &store::Delivery::state);
+  if (done == row.deliveries_size()) return remove(row.id(), Edit::Erase);
+  unindex(row.id());
+  index(row);
+  edits_[row.id()] = Edit::Update;
+}
+
+// A resolution waits for the bad news before it. Probes alternate between the oldest message and
+// the newest, in case the receiver fails only for some.
+const DeliveryQueue::Item* DeliveryQueue::choose(const Route& route, Instant now) {
+  std::set<std::uint64_t> open_topics;
+  const Item* chosen = nullptr;
+  for (const auto& [id, item] : route.pending) {
+    const bool is_behind = !open_topics.insert(item.row->topic()).second;
+    if (!is_pause_over(model::get_time(item.delivery->next_try()), now)) continue;
+    if (is_behind && resolves_bad_news(*item.row)) continue;
+    chosen = &item;
+    if (!route.state.is_probing_newest()) break;
+  }
+  return chosen;
+}
+
+void DeliveryQueue::form_digest(Route& route) {
+  DK_ASSERT(route.unsaved.empty());
+  std::set<std::uint64_t> open_topics;  // Of earlier messages, which this one might pass.
+  for (const auto& [id, item] : route.pending) {
+    if (route.unsaved.size() == kDigestLimit) break;
+    if (item.delivery->digest() != kUndecidedDigest) {
+      open_topics.insert(item.row->topic());
+    } else if (!open_topics.contains(item.row->topic()) || !resolves_bad_news(*item.row)) {
+      route.unsaved.insert(id);
+    }
+  }
+  const std::uint64_t digest = route.unsaved.size() == 1 ? kNoDigest : random_.next() | 2U;
+  for (const std::uint64_t id : route.unsaved) {
+    route.pending.at(id).delivery->set_digest(digest);
+    edits_[id] = Edit::Update;
+  }
+}
+
+std::vector<OutgoingMessage> DeliveryQueue::take_due(Instant now,
+                                                     std::optional<std::uint64_t> only) {
+  std::vector<OutgoingMessage> messages;
+  auto [at, end] = only ? routes_.equal_range(*only) : std::pair(routes_.begin(), routes_.end());
+  for (; at != end; ++at) {
+    Route& route = at->second;
+    if (route.is_sending || !route.unsaved.empty() || !route.state.is_ready(now)) continue;
+    const Item* first = choose(route, now);
+    if (first == nullptr) continue;
+    const std::uint64_t digest = first->delivery->digest();
+    if (digest == kUndecidedDigest) {
+      form_digest(route);
+      continue;
+    }
+    OutgoingMessage message{{}, *first->delivery, first->row->job_name(), route.state.has_failed()};
+    if (digest == kNoDigest) {
+      message.ids = {first->row->id()};
+    } else {
+      for (const auto& [id, item] : route.pending) {
+        if (item.delivery->digest() == digest) message.ids.push_back(id);
+      }
+    }
+    route.is_sending = true;
+    messages.push_back(std::move(message));
+  }
+  return messages;
+}
+
+std::size_t DeliveryQueue::finish(const OutgoingMessage& message, const DeliveryResult& result,
+                                  Instant now) {
+  Route& route = routes_.at(message.delivery.destination());
+  DK_ASSERT(route.is_sending);
+  route.is_sending = false;
+  const bool is_delivered = result.kind == DeliveryResult::Kind::Delivered;
+  if (is_delivered && route.state.is_down()) hurry_route(route, now);
+  route.state.record(message, result, now);
+  std::size_t given_up = 0;
+  for (const std::uint64_t id : message.ids) {
+    if (!route.pending.contains(id)) continue;
+    const Item item = route.pending.at(id);
+    record_try(result, now, item.delivery);
+    given_up += item.delivery->state() == store::Delivery::FAILED ? 1U : 0U;
+    if (is_delivered) drop_outdated_resolutions(route, *item.row);
+    on_changed(*item.row);
+  }
+  if (result.kind == DeliveryResult::Kind::Temporary)
+    given_up += give_up_expired(route, result, now);
+  return given_up;
+}
+
+// Newer bad news has passed them, and "recovered" must not be the last word.
+void DeliveryQueue::drop_outdated_resolutions(Route& route, const store::Notification& delivered) {
+  if (resolves_bad_news(delivered)) return;
+  for (auto at = route.pending.begin(); at->first < delivered.id();) {
+    const Item item = (at++)->second;
+    if (item.row->topic() != delivered.topic() || !resolves_bad_news(*item.row)) continue;
+    if (item.row->news() == to_string(model::News::Success)) continue;  // It is only about its run.
+    item.delivery->set_state(store::Delivery::DONE);
+    on_changed(*item.row);
+  }
+}
+
+// Only after a failed try, so that neither an outage of the cluster nor a wrong clock loses any.
+std::size_t DeliveryQueue::give_up_expired(Route& route, const DeliveryResult& result,
+                                           Instant now) {
+  std::vector<Item> expired;
+  for (const auto& [id, item] : route.pending) {
+    if (model::get_time(item.delivery->expires_at()) <= now) expired.push_back(item);
+  }
+  for (const Item& item : expired) {
+    item.delivery->set_state(store::Delivery::FAILED);
+    item.delivery->clear_next_try();
+    if (item.delivery->tries() == 0) item.delivery->set_last_response(result.response);
+    on_changed(*item.row);
+  }
+  return expired.size();
+}
+
+void DeliveryQueue::hurry_route(Route& route, Instant now) {
+  bool is_throttled = false;
+  for (const auto& [id, item] : route.pending) {
+    is_throttled |= item.delivery->is_throttled();
+    if (item.delivery->tries() > 0 && !item.delivery->is_throttled())
+      model::set_time(item.delivery->mutable_next_try(), now);
+  }
+  if (!is_throttled) route.state.pause_until(now);
+}
+
+void DeliveryQueue::hurry(Instant now) {
+  for (auto& [destination, route] : routes_) hurry_route(route, now);
+}
+
+bool DeliveryQueue::has_room() const {
+  return rows_.size() < state::kOutboxLimit / 2 && size_bytes_ < state::kOutboxLimitBytes / 2;
+}
+
+// The destination with the longest queue loses its oldest, so that it cannot crowd out the others.
+void DeliveryQueue::trim(Instant now) {
+  const auto is_full = [this] {
+    return rows_.size() > state::kOutboxLimit || size_bytes_ > state::kOutboxLimitBytes;
+  };
+  while (!failed_.empty()) {
+    const std::uint64_t oldest = *failed_.begin();
+    const bool is_old = now - model::get_time(rows_.at(oldest).created_at()) > kFailedRetention;
+    if (!is_old && !is_full()) break;
+    remove(oldest, is_old ? Edit::Erase : Edit::Drop);
+  }
+  std::erase_if(routes_, [](const auto& entry) {
+    return !entry.second.is_sending && entry.second.pending.empty() && entry.second.failed.empty();
+  });
+  if (!is_full()) return;
+  std::priority_queue<std::pair<std::size_t, std::uint64_t>> longest;
+  for (const auto& [destination, route] : routes_)
+    longest.emplace(route.pending.size(), destination);
+  while (is_full() && !longest.empty()) {
+    const std::uint64_t destination = longest.top().second;
+    longest.pop();
+    const auto& pending = routes_.at(destination).pending;
+    const auto oldest = std::ranges::find_if(pending, [](const auto& entry) {
+      return entry.second.row->news() != to_string(model::News::Overflow);
+    });
+    if (oldest == pending.end()) continue;
+    remove(oldest->first, Edit::Drop);
+    longest.emplace(pending.size(), destination);
+  }
+}
+
+store::UpdateOutboxCommand DeliveryQueue::begin_update() {
+  store::UpdateOutboxCommand command;
+  for (int count = 0; count < state::kNotificationsPerCommand && !edits_.empty(); ++count) {
+    const auto [id, edit] = *edits_.begin();
+    edits_.erase(edits_.begin());
+    if (edit == Edit::Update) *command.add_updated() = rows_.at(id);
+    if (edit == Edit::Erase) command.add_erased(id);
+    if (edit == Edit::Drop) command.add_dropped(id);
+  }
+  return command;
+}
+
+void DeliveryQueue::end_update(const store::UpdateOutboxCommand& command, bool is_committed) {
+  for (const store::Notification& row : command.updated()) {
+    if (!is_committed && rows_.contains(row.id())) edits_[row.id()] = Edit::Update;
+    for (const store::Delivery& delivery : row.deliveries()) {
+      if (is_committed && delivery.digest() != kUndecidedDigest)
+        routes_[delivery.destination()].unsaved.erase(row.id());
+    }
+  }
+  if (is_committed) return;
+  for (const std::uint64_t id : command.erased()) edits_[id] = Edit::Erase;
+  for (const std::uint64_t id : command.dropped()) edits_[id] = Edit::Drop;
+}
+
+store::FailingDestinations DeliveryQueue::failing() const {
+  store::FailingDestinations all;
+  for (const auto& [destination, route] : routes_) {
+    if (all.list_size() >= kFailingDestinationsLimit && route.state.is_of_job()) continue;
+    if (const auto one = route.state.failing()) *all.add_list() = *one;
+  }
+  return all;
+}
+
+}  // namespace dkron::leader

@@ -1,0 +1,86 @@
+// DeliveryQueue: the leader's copy of the outbox. It decides what is sent when, and collects what
+// has to be committed. It does no I/O.
+//
+// Each destination gets one message at a time, oldest first. A digest is committed before its first
+// try, so that a later leader repeats it with the same members and the same ID.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "lib/base/random.h"
+#include "roles/leader/notifications/destination_state.h"
+
+namespace dkron::leader {
+
+class DeliveryQueue {
+ public:
+  static constexpr std::size_t kDigestLimit = 1'000;
+  static constexpr Duration kFailedRetention = hours(7 * 24);
+  static constexpr int kFailingDestinationsLimit = 100;
+
+  explicit DeliveryQueue(Random& random) : random_(random) {}
+
+  // Takes a routed row. Of a known notification, it takes only a user's retry.
+  void adopt(store::Notification row, Instant now, Duration digest_window);
+  void inherit(const store::FailingDestinations& failing);
+  // Its row is gone.
+  void forget(std::uint64_t id);
+
+  // Each must be followed by finish(). With `only`, other destinations are not considered.
+  std::vector<OutgoingMessage> take_due(Instant now, std::optional<std::uint64_t> only = {});
+  // Returns the number of deliveries that are given up.
+  std::size_t finish(const OutgoingMessage& message, const DeliveryResult& result, Instant now);
+  // Ends all pauses, except those that a receiver has asked for.
+  void hurry(Instant now);
+  // Enforces the limits on the size of the outbox and on the age of failed notifications.
+  void trim(Instant now);
+
+  // Some of the uncommitted changes. Call end_update() before the next call.
+  store::UpdateOutboxCommand begin_update();
+  void end_update(const store::UpdateOutboxCommand& command, bool is_committed);
+  store::FailingDestinations failing() const;
+
+  std::size_t size() const { return rows_.size(); }
+  bool has_pending() const { return rows_.size() > failed_.size(); }
+  bool has_room() const;
+
+ private:
+  struct Item {
+    store::Notification* row = nullptr;
+    store::Delivery* delivery = nullptr;
+  };
+  struct Route {
+    DestinationState state;
+    std::map<std::uint64_t, Item> pending;  // By ID.
+    std::set<std::uint64_t> failed;
+    std::set<std::uint64_t> unsaved;  // Members of a digest that is not yet committed.
+    Instant window_end;
+    bool is_sending = false;
+  };
+  enum class Edit : std::uint8_t { Update, Erase, Drop };
+
+  void index(store::Notification& row);
+  void unindex(std::uint64_t id);
+  void remove(std::uint64_t id, Edit edit);
+  // Call it after a change to the notification's deliveries. It may erase the notification.
+  void on_changed(store::Notification& row);
+  static const Item* choose(const Route& route, Instant now);
+  void form_digest(Route& route);
+  static void hurry_route(Route& route, Instant now);
+  void drop_outdated_resolutions(Route& route, const store::Notification& delivered);
+  std::size_t give_up_expired(Route& route, const DeliveryResult& result, Instant now);
+
+  Random& random_;
+  std::map<std::uint64_t, store::Notification> rows_;
+  std::size_t size_bytes_ = 0;
+  std::set<std::uint64_t> failed_;         // Notifications without a pending delivery.
+  std::map<std::uint64_t, Route> routes_;  // By destination.
+  std::map<std::uint64_t, Edit> edits_;
+};
+
+}  // namespace dkron::leader

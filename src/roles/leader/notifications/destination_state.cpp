@@ -1,0 +1,59 @@
+#include "roles/leader/notifications/destination_state.h"
+
+#include <algorithm>
+#include <array>
+
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
+
+namespace dkron::leader {
+namespace {
+
+constexpr Duration kLongestProbePause = seconds(30);
+constexpr std::uint32_t kFailuresUntilFinding = 3;
+constexpr Duration kTimeUntilFinding = seconds(30);
+
+}  // namespace
+
+Duration delivery_pause(std::uint32_t tries, const DeliveryResult& result) {
+  DK_ASSERT(tries > 0);
+  if (result.retry_after > Duration(0))
+    return std::clamp<Duration>(*result.retry_after, seconds(1), kLongestDeliveryPause);
+  constexpr std::array kSeconds{2, 4, 8, 16, 30, 60};
+  return seconds(kSeconds[std::min<std::size_t>(tries, kSeconds.size()) - 1]);
+}
+
+void DestinationState::record(const OutgoingMessage& message, const DeliveryResult& result,
+                              Instant now) {
+  using enum DeliveryResult::Kind;
+  if (result.kind == Delivered) {
+    *this = {};
+    return;
+  }
+  const store::Delivery& delivery = message.delivery;
+  if (!has_failed()) model::set_time(failing_.mutable_since(), now);
+  failing_.set_failures(failing_.failures() + 1);
+  failing_.set_destination(delivery.destination());
+  failing_.set_channel(delivery.channel());
+  failing_.set_target(result.target.empty() ? delivery.target() : result.target);
+  failing_.set_job_name(delivery.is_of_job() ? message.job_name : "");
+  failing_.set_last_response(result.response);
+  is_refusing_ = result.kind != Temporary;
+  const bool has_lasted = now - model::get_time(failing_.since()) >= kTimeUntilFinding;
+  failing_.set_keeps_failing(failing_.failures() >= kFailuresUntilFinding &&
+                             (is_refusing_ ? result.kind == Refused : has_lasted));
+  temporary_failures_ = is_refusing_ ? 0 : temporary_failures_ + 1;
+  if (is_refusing_) return;
+  if (result.retry_after) paused_until_ = now + delivery_pause(temporary_failures_, result);
+  if (is_down() && !result.retry_after)
+    paused_until_ =
+        now + std::min(kLongestProbePause,
+                       delivery_pause(temporary_failures_ - kFailuresUntilDown + 1, result));
+}
+
+std::optional<DestinationState::Failing> DestinationState::failing() const {
+  if (!has_failed() || (!is_refusing_ && !failing_.keeps_failing())) return std::nullopt;
+  return failing_;
+}
+
+}  // namespace dkron::leader

@@ -1,0 +1,41 @@
+#include "roles/leader/notifications/reports.h"
+
+#include <tuple>
+
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "lib/base/try.h"
+
+namespace dkron::leader {
+
+notify::Report report_of(const store::NotificationEvent& event) {
+  notify::Report report;
+  report.news = model::parse_news(event.news()).value_or(model::News::Failure);
+  report.reason = event.reason();
+  model::read_definition(event.job(), &report.job);
+  report.job.status = event.job_status();
+  report.execution = model::to_execution(event.execution(), event.output());
+  report.earlier_failures = event.earlier_failures();
+  report.page = event.page();
+  report.follows_failure = report.execution.success;  // No other success becomes an event.
+  return report;
+}
+
+Result<void> add_run_history(const store::Reader& reader, notify::Report* report) {
+  if (report->execution.finished_at.is_zero()) return {};
+  DK_ASSIGN(const auto all, state::list_executions(reader, report->job, UINT32_MAX));
+  const model::Execution* previous = nullptr;
+  for (const model::Execution& e : all) {
+    const bool is_earlier =
+        e.group < report->execution.group && !e.finished_at.is_zero() && !e.is_backfill;
+    if (is_earlier && (previous == nullptr || std::tie(e.group, e.finished_at) >
+                                                  std::tie(previous->group, previous->finished_at)))
+      previous = &e;
+    if (e.group == report->execution.group) report->group.push_back(e);
+  }
+  if (report->group.empty()) report->group = {report->execution};
+  if (previous != nullptr) report->follows_failure = !previous->success;
+  return {};
+}
+
+}  // namespace dkron::leader
