@@ -19,12 +19,16 @@
 //   --raft        terms, roles and groups of the servers, on stderr
 //   --verbose     the program's own log lines on stderr
 #include <chrono>
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <functional>
+#include <set>
 #include <string>
+#include <vector>
 
+#include "alerts/simulation.h"
 #include "backup/simulation.h"
 #include "bootstrap_simulation.h"
 #include "fencing_simulation.h"
@@ -48,13 +52,7 @@ struct Wish {
   std::uint64_t minutes = 10;
   std::string job;
   std::string promise;
-  bool replication = false;
-  bool bootstrap = false;
-  bool backup = false;
-  bool fencing = false;
-  bool recovery = false;
-  bool mixed = false;
-  bool pipelines = false;
+  std::set<std::string> scenarios;  // Their flags.
   bool regions = false;
   bool sites = false;
   bool all = false;
@@ -62,6 +60,26 @@ struct Wish {
   bool raft = false;
   bool verbose = false;
 };
+
+struct NamedScenario {
+  std::string flag;
+  std::function<std::string(std::uint64_t seed)> simulate;
+};
+
+std::vector<NamedScenario> scenarios_of(const Wish& wish) {
+  return {
+      {"--replication", simulate_replication},
+      {"--bootstrap", simulate_bootstrap},
+      {"--backup", simulate_backup},
+      {"--backup", simulate_drills},
+      {"--fencing", simulate_fencing},
+      {"--recovery", simulate_recovery},
+      {"--recovery", simulate_cut_link},
+      {"--mixed", simulate_mixed_nodes},
+      {"--alerts", simulate_alerts},
+      {"--pipelines", [&wish](std::uint64_t n) { return simulate_pipelines(n, wish.promise); }},
+  };
+}
 
 bool read_number(const char* argument, const char* name, std::uint64_t* value) {
   const std::size_t length = std::strlen(name);
@@ -78,20 +96,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
       wish->verbose = true;
     } else if (std::strcmp(argv[i], "--raft") == 0) {
       wish->raft = true;
-    } else if (std::strcmp(argv[i], "--replication") == 0) {
-      wish->replication = true;
-    } else if (std::strcmp(argv[i], "--bootstrap") == 0) {
-      wish->bootstrap = true;
-    } else if (std::strcmp(argv[i], "--backup") == 0) {
-      wish->backup = true;
-    } else if (std::strcmp(argv[i], "--fencing") == 0) {
-      wish->fencing = true;
-    } else if (std::strcmp(argv[i], "--recovery") == 0) {
-      wish->recovery = true;
-    } else if (std::strcmp(argv[i], "--mixed") == 0) {
-      wish->mixed = true;
-    } else if (std::strcmp(argv[i], "--pipelines") == 0) {
-      wish->pipelines = true;
+    } else if (std::ranges::count(scenarios_of(*wish), argv[i], &NamedScenario::flag) > 0) {
+      wish->scenarios.insert(argv[i]);
     } else if (std::strcmp(argv[i], "--regions") == 0) {
       wish->regions = true;
     } else if (std::strcmp(argv[i], "--sites") == 0) {
@@ -112,7 +118,7 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
                    "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--sites] "
                    "[--backup] [--mixed] [--all] [--promise=NAME] [--job=NAME] [--raft] "
-                   "[--pipelines] [--verbose]\n");
+                   "[--pipelines] [--alerts] [--verbose]\n");
       return false;
     }
   }
@@ -132,8 +138,7 @@ Summary simulate(std::uint64_t seed, const Wish& wish, Layout layout) {
 }
 
 bool runs_default(const Wish& wish) {
-  return wish.all || (!wish.backup && !wish.replication && !wish.bootstrap && !wish.fencing &&
-                      !wish.recovery && !wish.mixed && !wish.pipelines);
+  return wish.all || wish.scenarios.empty();
 }
 
 void announce(std::uint64_t seed, const std::string& flags) {
@@ -165,17 +170,8 @@ void run_cluster(std::uint64_t seed, const Wish& wish, Layout layout, Summary* t
 }
 
 void run(std::uint64_t seed, const Wish& wish, Summary* total) {
-  if (wish.replication || wish.all) run_scenario(seed, wish, "--replication", simulate_replication);
-  if (wish.bootstrap || wish.all) run_scenario(seed, wish, "--bootstrap", simulate_bootstrap);
-  if (wish.backup || wish.all) run_scenario(seed, wish, "--backup", simulate_backup);
-  if (wish.backup || wish.all) run_scenario(seed, wish, "--backup", simulate_drills);
-  if (wish.fencing || wish.all) run_scenario(seed, wish, "--fencing", simulate_fencing);
-  if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_recovery);
-  if (wish.recovery || wish.all) run_scenario(seed, wish, "--recovery", simulate_cut_link);
-  if (wish.mixed || wish.all) run_scenario(seed, wish, "--mixed", simulate_mixed_nodes);
-  if (wish.pipelines || wish.all) {
-    run_scenario(seed, wish, "--pipelines",
-                 [&wish](std::uint64_t n) { return simulate_pipelines(n, wish.promise); });
+  for (const auto& [flag, scenario] : scenarios_of(wish)) {
+    if (wish.all || wish.scenarios.contains(flag)) run_scenario(seed, wish, flag, scenario);
   }
   if (!runs_default(wish)) return;
   if ((!wish.regions && !wish.sites) || wish.all) run_cluster(seed, wish, Layout::OneSite, total);

@@ -39,6 +39,7 @@ class LoneLeader final : public Headquarters, private raft::Node {
   ~LoneLeader() override { loop_.kill(); }
 
   state::Control& control() { return leader_->control(); }
+  const runner::Services& runner_services() const { return leader_->runner_services(); }
   const std::string& name() const override { return name_; }
   void report(std::uint64_t uid, model::Execution execution,
               std::function<void(bool)> done) override;
