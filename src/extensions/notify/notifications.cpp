@@ -235,8 +235,9 @@ Mail mail_of(const config::Notifications& settings, const Report& report, const 
   }
   mail.to = std::move(recipients.valid);
   mail.subject = subject_of(settings.mail_subject_prefix, report);
-  // mail-payload is written for one job.
-  if (!settings.mail_payload.empty() && !e.job_name.empty()) {
+  // mail-payload is written for jobs, and may omit their output on purpose.
+  const bool is_about_jobs = !e.job_name.empty() || report.news == model::News::Digest;
+  if (!settings.mail_payload.empty() && is_about_jobs) {
     mail.body = render_or_say_why(settings.mail_payload, template_data(report));
   } else {
     // The bodies of Dkron 4's reports change only on request.
@@ -288,8 +289,8 @@ Value template_data(const Report& report) {
 
 std::string message_id(const Report& report) {
   const model::Execution& e = report.execution;
-  std::string event = std::to_string(report.digest_id);
-  if (report.digest_id == 0) {
+  std::string event = report.member_ids;
+  if (event.empty()) {
     event = fmt::format("{} {} {} {} {} {} {} {}", report.job.uid, to_string(report.news), e.id(),
                         e.group, e.attempt, e.scheduled_at.unix_nanos(), e.finished_at.unix_nanos(),
                         e.finished_at.is_zero() ? e.output : e.canceled_by);

@@ -35,7 +35,7 @@ struct Report {
   bool follows_failure = false;        // The job's previous run failed.
   std::string base_url{};              // Of the web UI; see config::Notifications::ui_url.
   std::string page{};                  // Empty: that of the execution or the job.
-  std::uint64_t digest_id = 0;
+  std::string member_ids{};            // Of a digest.
 };
 
 struct SendError : Error {

@@ -9,6 +9,7 @@
 #include "core/state/invariants.h"
 #include "core/state/outbox/outbox.h"
 #include "domain/model/rows.h"
+#include "extensions/notify/messages/digest.h"
 #include "recovery/lone_leader.h"
 #include "report.h"
 #include "roles/leader/notifications/composer.h"
@@ -155,7 +156,7 @@ class AlertHistory final : private leader::Transport {
       result = {Kind::Temporary, "status 429", "", milliseconds(4500)};
       receiver.quiet_until = time_.now() + *result.retry_after;
     } else {
-      for (const std::uint64_t id : message.ids) receive(message, id);
+      receive(message);
       if (!is_calm_ && happens(random_, 100))
         result.kind = happens(random_, 700) ? Kind::Temporary : Kind::Redirected;
     }
@@ -163,9 +164,20 @@ class AlertHistory final : private leader::Transport {
                 std::bind_front(std::move(done), result));
   }
 
-  void receive(const leader::OutgoingMessage& message, std::uint64_t id) {
-    notify::Report report = leader::report_of(must(state::read_message<store::NotificationEvent>(
-        store_->reader(), state::notification_key(id, state::kNotificationEventRows))));
+  void receive(const leader::OutgoingMessage& message) {
+    std::vector<notify::Report> reports;
+    reports.reserve(message.ids.size());
+    for (const std::uint64_t id : message.ids) {
+      reports.push_back(leader::report_of(must(state::read_message<store::NotificationEvent>(
+          store_->reader(), state::notification_key(id, state::kNotificationEventRows)))));
+    }
+    const bool is_digest = message.delivery.digest() > leader::kNoDigest;
+    const std::string id = message_id(is_digest ? notify::make_digest(reports) : reports.front());
+    for (const notify::Report& report : reports) receive_event(message, report, id);
+  }
+
+  void receive_event(const leader::OutgoingMessage& message, const notify::Report& report,
+                     const std::string& id) {
     const std::string& job = report.job.name;
     if (job.empty() || job.starts_with("team") != (message.delivery.target() == kTeamUrl))
       fail_simulation(fmt::format("\"{}\" is reported to {}", job, message.delivery.target()));
@@ -177,10 +189,8 @@ class AlertHistory final : private leader::Transport {
       }
       return;
     }
-    if (message.delivery.digest() > leader::kNoDigest) report.digest_id = message.delivery.digest();
-    const auto [first, is_new] = ids_.emplace(key, message_id(report));
-    if (first->second != message_id(report))
-      fail_simulation("a failure of " + job + " arrives under two IDs");
+    const auto [first, is_new] = ids_.emplace(key, id);
+    if (first->second != id) fail_simulation("a failure of " + job + " arrives under two IDs");
     repeats_ += is_new ? 0U : 1U;
     owed_.erase(key);
   }

@@ -59,12 +59,19 @@ std::string other_steps_line(const Pipeline& pipeline, StepId first, bool are_bl
   return count == 0 ? "" : (are_blocked ? "\nBlocked: " : "\nAlso unsuccessful: ") + names;
 }
 
+std::string webhook_url_of(const store::JobDefinition& job) {
+  const auto& metadata = job.metadata().entries();
+  return metadata.contains(model::kWebhookKey) ? metadata.at(model::kWebhookKey) : "";
+}
+
 // Whoever saves the root chooses its addresses, and may have no right to read the step's output.
 Result<bool> may_quote_step(Txn& txn, const store::JobDefinition& root, std::uint64_t step_uid) {
-  if (root.owner_email().empty() && !root.metadata().entries().contains(model::kWebhookKey))
-    return true;
   DK_ASSIGN(const auto step, txn.find_job(step_uid));
-  if (step && step->definition.changed_by() == root.changed_by()) return true;
+  if (!step) return false;
+  const std::string webhook = webhook_url_of(root);
+  if ((root.owner_email().empty() || root.owner_email() == step->definition.owner_email()) &&
+      (webhook.empty() || webhook == webhook_url_of(step->definition)))
+    return true;
   DK_ASSIGN(const bool has_policies,
             has_rows(txn.batch(), kPolicyRows, store::keys::end_of(kPolicyRows)));
   return !has_policies;
@@ -95,8 +102,8 @@ Result<void> alert_pipeline_failed(Txn& txn, const store::JobDefinition& root,
                                    const Pipeline& pipeline, Instant now) {
   if (!lists_event(root, model::News::PipelineFailed)) return {};
   const auto id = pipeline.first_failure();
-  if (!id) return {};
   const store::PipelineRun& run = pipeline.run();
+  if (!id || run.stop() == store::PipelineRun::RESTORED) return {};
   DK_ASSIGN(const auto step, pipeline.step(*id));
   Alert alert = pipeline_alert(model::News::PipelineFailed, run, now);
   alert.reason = "a step " + failure_phrase(step);
@@ -110,7 +117,7 @@ Result<void> alert_pipeline_failed(Txn& txn, const store::JobDefinition& root,
   if (!lines.empty()) {
     alert.text += may_quote
                       ? "\nLast lines:\n" + lines
-                      : "\nThe step's output is omitted, because another user saved that job.";
+                      : "\nThe step's output is omitted, because its job has other recipients.";
   }
   txn.publish(std::move(alert));
   return {};

@@ -78,12 +78,12 @@ std::vector<CauseGroup> group_by_cause(std::span<const Report> reports) {
 
 }  // namespace
 
-Report make_digest(std::span<const Report> reports, std::uint64_t id) {
+Report make_digest(std::span<const Report> reports) {
   DK_ASSERT(!reports.empty());
   const std::vector<CauseGroup> groups = group_by_cause(reports);
   Report digest;
   digest.news = model::News::Digest;
-  digest.digest_id = id;
+  for (const Report& report : reports) digest.member_ids += message_id(report);
   digest.reporting_node = reports.front().reporting_node;
   digest.base_url = reports.front().base_url;
   digest.page = "/runs";

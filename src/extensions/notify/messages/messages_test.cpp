@@ -33,15 +33,16 @@ TEST(Digest, groups_by_cause_with_the_largest_group_first) {
   }
   reports.emplace_back(failed_run("a", "")).news = model::News::Recovery;
   reports.push_back(reports.front());
-  const Report digest = make_digest(reports, 5);
+  const Report digest = make_digest(reports);
   EXPECT_THAT(digest.execution.output,
               testing::StartsWith("27 jobs failed: no node with kind=worker is available\n"
                                   "2 jobs failed: connection refused\n\n"));
   EXPECT_THAT(digest.execution.output, testing::HasSubstr("Jobs: a (2 times), b\n"));
+  reports.front().reporting_node = "another leader";
+  EXPECT_EQ(message_id(digest), message_id(make_digest(reports)));
   reports.pop_back();
-  EXPECT_THAT(make_digest(reports, 5).execution.output, testing::HasSubstr("\na recovered\n"));
-  EXPECT_EQ(message_id(digest), message_id(make_digest(reports, 5)));
-  EXPECT_NE(message_id(digest), message_id(make_digest(reports, 6)));
+  EXPECT_THAT(make_digest(reports).execution.output, testing::HasSubstr("\na recovered\n"));
+  EXPECT_NE(message_id(digest), message_id(make_digest(reports)));
 }
 
 TEST(Chat, services_are_recognized_by_their_webhook_urls) {

@@ -70,12 +70,10 @@ Result<void> Composer::route(const store::Reader& reader, store::Notification* n
   for (const notify::Destination& one : all) {
     store::Delivery& delivery = *notification->add_deliveries();
     delivery.set_channel(one.channel);
-    delivery.set_destination(
-        checksum64(one.channel + (one.is_of_job ? "\njob\n" : "\n") + one.address));
+    delivery.set_destination(checksum64(one.channel + (one.is_of_job ? "\n" + one.address : "")));
     delivery.set_target(target_text(one));
     delivery.set_is_of_job(one.is_of_job);
     delivery.set_can_merge(report.job.uid != 0 && !is_overflow &&
-                           report.news != model::News::Success &&
                            one.kind != notify::Destination::Kind::Cronitor);
   }
   return {};
@@ -102,8 +100,7 @@ Result<void> Composer::update_addresses(const store::Reader& reader, const std::
     if (!job || job->name != report.job.name) return {};
     current.job = std::move(*job);
     const auto destination = find_destination(current, channel);
-    if (!destination) return {};
-    addresses.insert(destination->address);
+    addresses.insert(destination ? destination->address : "");
   }
   if (addresses.size() != 1) return {};
   model::Job& job = reports->front().job;
@@ -127,9 +124,8 @@ Result<Composer::Composed> Composer::compose(const store::Reader& reader,
   const store::Delivery& delivery = message.delivery;
   if (delivery.is_of_job()) DK_TRY(update_addresses(reader, delivery.channel(), &reports));
   DK_ASSIGN(const auto destination, find_destination(reports.front(), delivery.channel()));
-  notify::Report report = delivery.digest() > kNoDigest
-                              ? notify::make_digest(reports, delivery.digest())
-                              : reports.front();
+  notify::Report report =
+      delivery.digest() > kNoDigest ? notify::make_digest(reports) : reports.front();
   DK_TRY(add_run_history(reader, &report));
   Composed composed{{}, target_text(destination)};
   for (const auto& one : processors_) {

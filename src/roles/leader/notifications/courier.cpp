@@ -56,7 +56,7 @@ Result<Courier::Stored> Courier::read_stored(const store::Reader& reader,
 }
 
 void Courier::start() {
-  term_ = std::make_shared<Term>(services_.random);
+  term_ = std::make_shared<Term>();
   term_->timer = services_.loop.make_timer();
   read();
 }

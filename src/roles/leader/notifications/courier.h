@@ -31,7 +31,6 @@ class Courier {
  private:
   struct Stored;
   struct Term {
-    explicit Term(Random& random) : queue(random) {}
     DeliveryQueue queue;
     std::unique_ptr<Timer> timer;
     std::optional<Duration> wakes_at;

@@ -188,6 +188,41 @@ TEST_F(CourierTest, a_recovery_is_never_the_last_word_about_a_failing_job) {
   EXPECT_TRUE(rows().empty());
 }
 
+TEST_F(CourierTest, a_message_between_two_that_always_fail_is_probed) {
+  responses_["a"] = responses_["b"] = {Kind::Temporary};
+  for (const char* job : {"a", "b", "a"}) finish(job);
+  pass(minutes(10), seconds(1));
+  responses_.erase("b");
+  pass(minutes(3), seconds(1));
+  EXPECT_THAT(delivered_, testing::ElementsAre("b failure"));
+}
+
+TEST_F(CourierTest, a_recovery_follows_its_failure_to_a_corrected_address) {
+  responses_["own"] = {Kind::Temporary};
+  finish("own");
+  pass(seconds(20));
+  responses_.clear();
+  store::JobDefinition job = bench_.definition("own");
+  (*job.mutable_metadata()->mutable_entries())[model::kWebhookKey] = "http://right.example";
+  bench_.set_job(job);
+  finish("own", true);
+  pass(minutes(1));
+  EXPECT_THAT(delivered_, testing::ElementsAre("own failure", "own recovery"));
+}
+
+TEST_F(CourierTest, large_notifications_do_not_displace_many_small_ones) {
+  responses_["a"] = responses_["own"] = {Kind::Temporary};
+  store::JobDefinition job = bench_.definition("own");
+  (*job.mutable_metadata()->mutable_entries())["notes"] = std::string(250'000, 'x');
+  bench_.set_job(job);
+  for (int i = 0; i < 280; ++i) {
+    for (const char* name : {"a", "a", "own"}) finish(name);
+  }
+  pass(seconds(1));
+  EXPECT_THAT(read<store::OutboxOverflow>(state::kOverflowKey).jobs(),
+              testing::ElementsAre(testing::Key("own")));
+}
+
 TEST_F(CourierTest, a_digest_collects_across_a_failover) {
   settings_->digest = seconds(30);
   finish("a");

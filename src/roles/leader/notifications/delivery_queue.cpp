@@ -12,6 +12,15 @@
 namespace dkron::leader {
 namespace {
 
+// These keep a command well below the size of a Raft entry, and quick to apply.
+constexpr std::size_t kUpdateBytes = std::size_t{512} * 1024;
+constexpr std::size_t kEditCostBytes = 256;
+
+// The notification's share of whichever limit it uses more of, in bytes.
+std::size_t share_of(const store::Notification& row) {
+  return std::max<std::size_t>(row.size_bytes(), state::kOutboxLimitBytes / state::kOutboxLimit);
+}
+
 bool resolves_bad_news(const store::Notification& row) {
   const auto news = model::parse_news(row.news());
   return news && topic_of(*news) != *news;
@@ -24,7 +33,6 @@ void record_try(const DeliveryResult& result, Instant now, store::Delivery* deli
   delivery->set_last_response(result.response);
   delivery->set_response_body(result.body);
   if (!result.target.empty()) delivery->set_target(result.target);
-  delivery->mutable_reached()->Add(result.reached.begin(), result.reached.end());
   delivery->set_is_throttled(result.kind == Temporary && result.retry_after > Duration(0));
   if (result.kind == Temporary)
     return model::set_time(delivery->mutable_next_try(),
@@ -52,6 +60,7 @@ void DeliveryQueue::adopt(store::Notification row, Instant now, Duration digest_
   if (is_new) {
     model::set_time(row.mutable_created_at(), now);
     state::restart_deliveries(&row, now);
+    if (resolves_bad_news(row)) follow_bad_news(&row);
   }
   for (store::Delivery& delivery : *row.mutable_deliveries()) {
     if (delivery.state() != store::Delivery::PENDING) continue;
@@ -66,9 +75,26 @@ void DeliveryQueue::adopt(store::Notification row, Instant now, Duration digest_
     if (is_pause_over(route.window_end, now)) route.window_end = now + digest_window;
     model::set_time(delivery.mutable_next_try(), route.window_end);
   }
+  by_topic_.emplace(row.topic(), id);
   size_bytes_ += row.size_bytes();
   store::Notification& kept = rows_[id] = std::move(row);
   is_new ? on_changed(kept) : index(kept);
+}
+
+// After a job's address was corrected, its pending failure is still queued under the old one.
+void DeliveryQueue::follow_bad_news(store::Notification* resolution) const {
+  const auto after = by_topic_.lower_bound({resolution->topic(), resolution->id()});
+  if (after == by_topic_.begin() || std::prev(after)->first != resolution->topic()) return;
+  for (const store::Delivery& earlier : rows_.at(std::prev(after)->second).deliveries()) {
+    for (store::Delivery& delivery : *resolution->mutable_deliveries()) {
+      if (earlier.state() != store::Delivery::PENDING || !earlier.is_of_job() ||
+          earlier.channel() != delivery.channel() ||
+          earlier.destination() == delivery.destination())
+        continue;
+      delivery.set_destination(earlier.destination());
+      delivery.set_can_merge(false);
+    }
+  }
 }
 
 void DeliveryQueue::inherit(const store::FailingDestinations& failing) {
@@ -103,6 +129,7 @@ void DeliveryQueue::forget(std::uint64_t id) {
   unindex(id);
   for (const store::Delivery& delivery : found->second.deliveries())
     routes_[delivery.destination()].unsaved.erase(id);
+  by_topic_.erase({found->second.topic(), id});
   size_bytes_ -= found->second.size_bytes();
   rows_.erase(found);
 }
@@ -121,23 +148,29 @@ void DeliveryQueue::on_changed(store::Notification& row) {
   edits_[row.id()] = Edit::Update;
 }
 
-// A resolution waits for the bad news before it. Probes alternate between the oldest message and
-// the newest, in case the receiver fails only for some.
+// A resolution waits for the bad news before it. The receiver may fail only for some messages, so a
+// probe is one of the least tried: in turn the oldest and the newest of those.
 const DeliveryQueue::Item* DeliveryQueue::choose(const Route& route, Instant now) {
   std::set<std::uint64_t> open_topics;
+  bool is_behind_digest = false;  // Only a probe passes one.
   const Item* chosen = nullptr;
   for (const auto& [id, item] : route.pending) {
     const bool is_behind = !open_topics.insert(item.row->topic()).second;
+    if (item.delivery->can_merge() && is_behind_digest) continue;
+    is_behind_digest |= item.delivery->digest() > kNoDigest && !route.state.is_probing_newest();
     if (!is_pause_over(model::get_time(item.delivery->next_try()), now)) continue;
     if (is_behind && resolves_bad_news(*item.row)) continue;
-    chosen = &item;
-    if (!route.state.is_probing_newest()) break;
+    if (!route.state.is_down()) return &item;
+    const std::uint32_t least = chosen == nullptr ? UINT32_MAX : chosen->delivery->tries();
+    if (item.delivery->tries() < least ||
+        (item.delivery->tries() == least && route.state.is_probing_newest()))
+      chosen = &item;
   }
   return chosen;
 }
 
 void DeliveryQueue::form_digest(Route& route) {
-  DK_ASSERT(route.unsaved.empty());
+  DK_ASSERT(route.unsaved.empty() && !route.pending.empty());
   std::set<std::uint64_t> open_topics;  // Of earlier messages, which this one might pass.
   for (const auto& [id, item] : route.pending) {
     if (route.unsaved.size() == kDigestLimit) break;
@@ -147,7 +180,8 @@ void DeliveryQueue::form_digest(Route& route) {
       route.unsaved.insert(id);
     }
   }
-  const std::uint64_t digest = route.unsaved.size() == 1 ? kNoDigest : random_.next() | 2U;
+  const std::uint64_t digest =
+      route.unsaved.size() == 1 ? kNoDigest : kNoDigest + *route.unsaved.begin();
   for (const std::uint64_t id : route.unsaved) {
     route.pending.at(id).delivery->set_digest(digest);
     edits_[id] = Edit::Update;
@@ -175,6 +209,7 @@ std::vector<OutgoingMessage> DeliveryQueue::take_due(Instant now,
       for (const auto& [id, item] : route.pending) {
         if (item.delivery->digest() == digest) message.ids.push_back(id);
       }
+      message.delivery = *route.pending.at(message.ids.front()).delivery;
     }
     route.is_sending = true;
     messages.push_back(std::move(message));
@@ -195,6 +230,8 @@ std::size_t DeliveryQueue::finish(const OutgoingMessage& message, const Delivery
     if (!route.pending.contains(id)) continue;
     const Item item = route.pending.at(id);
     record_try(result, now, item.delivery);
+    if (id == message.ids.front() && item.delivery->state() == store::Delivery::PENDING)
+      item.delivery->mutable_reached()->Add(result.reached.begin(), result.reached.end());
     given_up += item.delivery->state() == store::Delivery::FAILED ? 1U : 0U;
     if (is_delivered) drop_outdated_resolutions(route, *item.row);
     on_changed(*item.row);
@@ -210,7 +247,7 @@ void DeliveryQueue::drop_outdated_resolutions(Route& route, const store::Notific
   for (auto at = route.pending.begin(); at->first < delivered.id();) {
     const Item item = (at++)->second;
     if (item.row->topic() != delivered.topic() || !resolves_bad_news(*item.row)) continue;
-    if (item.row->news() == to_string(model::News::Success)) continue;  // It is only about its run.
+    if (item.delivery->digest() > kNoDigest) continue;  // Its members decide its ID.
     item.delivery->set_state(store::Delivery::DONE);
     on_changed(*item.row);
   }
@@ -266,26 +303,30 @@ void DeliveryQueue::trim(Instant now) {
   });
   if (!is_full()) return;
   std::priority_queue<std::pair<std::size_t, std::uint64_t>> longest;
-  for (const auto& [destination, route] : routes_)
-    longest.emplace(route.pending.size(), destination);
+  for (const auto& [destination, route] : routes_) {
+    std::size_t share = 0;
+    for (const auto& [id, item] : route.pending) share += share_of(*item.row);
+    longest.emplace(share, destination);
+  }
   while (is_full() && !longest.empty()) {
-    const std::uint64_t destination = longest.top().second;
+    const auto [share, destination] = longest.top();
     longest.pop();
     const auto& pending = routes_.at(destination).pending;
     const auto oldest = std::ranges::find_if(pending, [](const auto& entry) {
       return entry.second.row->news() != to_string(model::News::Overflow);
     });
     if (oldest == pending.end()) continue;
+    longest.emplace(share - share_of(*oldest->second.row), destination);
     remove(oldest->first, Edit::Drop);
-    longest.emplace(pending.size(), destination);
   }
 }
 
 store::UpdateOutboxCommand DeliveryQueue::begin_update() {
   store::UpdateOutboxCommand command;
-  for (int count = 0; count < state::kNotificationsPerCommand && !edits_.empty(); ++count) {
+  for (std::size_t cost = 0; cost < kUpdateBytes && !edits_.empty();) {
     const auto [id, edit] = *edits_.begin();
     edits_.erase(edits_.begin());
+    cost += kEditCostBytes + (edit == Edit::Update ? rows_.at(id).ByteSizeLong() : 0);
     if (edit == Edit::Update) *command.add_updated() = rows_.at(id);
     if (edit == Edit::Erase) command.add_erased(id);
     if (edit == Edit::Drop) command.add_dropped(id);

@@ -12,7 +12,6 @@
 #include <set>
 #include <vector>
 
-#include "lib/base/random.h"
 #include "roles/leader/notifications/destination_state.h"
 
 namespace dkron::leader {
@@ -22,8 +21,6 @@ class DeliveryQueue {
   static constexpr std::size_t kDigestLimit = 1'000;
   static constexpr Duration kFailedRetention = hours(7 * 24);
   static constexpr int kFailingDestinationsLimit = 100;
-
-  explicit DeliveryQueue(Random& random) : random_(random) {}
 
   // Takes a routed row. Of a known notification, it takes only a user's retry.
   void adopt(store::Notification row, Instant now, Duration digest_window);
@@ -64,6 +61,7 @@ class DeliveryQueue {
   };
   enum class Edit : std::uint8_t { Update, Erase, Drop };
 
+  void follow_bad_news(store::Notification* resolution) const;
   void index(store::Notification& row);
   void unindex(std::uint64_t id);
   void remove(std::uint64_t id, Edit edit);
@@ -75,8 +73,8 @@ class DeliveryQueue {
   void drop_outdated_resolutions(Route& route, const store::Notification& delivered);
   std::size_t give_up_expired(Route& route, const DeliveryResult& result, Instant now);
 
-  Random& random_;
   std::map<std::uint64_t, store::Notification> rows_;
+  std::set<std::pair<std::uint64_t, std::uint64_t>> by_topic_;  // With their IDs.
   std::size_t size_bytes_ = 0;
   std::set<std::uint64_t> failed_;         // Notifications without a pending delivery.
   std::map<std::uint64_t, Route> routes_;  // By destination.
