@@ -109,7 +109,7 @@ class LostServerData(ServerTest):
         server = self.server().start()
         server.set_job("old")
         data, copy = server.directory / "data", server.directory / "copy"
-        shutil.copytree(data, copy, ignore=shutil.ignore_patterns("audit.pending"))  # It comes and goes.
+        server.copy_data(copy)
         before = {path.relative_to(copy): path.stat().st_size for path in copy.glob("[rs][at]*/**/*")}
         server.set_job("new")
         data.rename(server.directory / "aside")

@@ -66,7 +66,7 @@ class Agents(ClusterTest):
                 server, agent = cluster.nodes.values()
                 data, copy = agent.directory / "data", agent.directory / "copy"
                 once, twice = cluster.directory / "once", cluster.directory / "twice"
-                shutil.copytree(data, copy)
+                agent.copy_data(copy)
                 server.set_job("long", tags={"kind": "worker"},
                                executor_config={"command": mark_once(once, twice) + "; sleep 600", "shell": "true"})
                 server.run("long", wait=False)

@@ -200,6 +200,15 @@ class Server:
     def signal(self, number):
         self.process.send_signal(number)
 
+    def copy_data(self, copy):
+        """Copies the data directory as a crash would leave it. A copy of a node that keeps writing can be torn."""
+        self.signal(signal.SIGSTOP)
+        try:
+            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+            shutil.copytree(self.directory / "data", copy)
+        finally:
+            self.signal(signal.SIGCONT)
+
     def kill(self):
         """SIGKILL, as a crash; the runs' processes stay."""
         self.process.kill()
