@@ -8,9 +8,11 @@
 #include "core/state/features.h"
 #include "core/state/machine.h"
 #include "core/state/pools/pools.h"
+#include "core/state/start/waiting_times.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "random_job.h"
+#include "starts/promise.h"
 #include "storage/store/keys.h"
 
 namespace dkron::sim {
@@ -244,6 +246,13 @@ void Promises::check_backfill_run(const std::string& payload) {
 void Promises::check_deadlines(Instant now) const {
   for (const model::Job& job : all_jobs(reader_)) {
     check_progress(job, now);
+    for (const store::WaitingTime& waiting : must(state::list_waiting_times(reader_, job.uid))) {
+      for (const model::Need& need : job.needs) {
+        if (std::ranges::count(waiting.met(), need.job, &store::Need::job) == 0 &&
+            now - get_time(waiting.since()) > max_wait_for(need, job) + kPromptly)
+          broken(job.uid, get_time(waiting.time()), "a time waits for a need beyond max_wait");
+      }
+    }
     // A node whose clock lags sets a deadline that has already passed.
     if (time_.now() - jobs_.at(job.uid).deadline_set_at < kPromptly) continue;
     const auto row = decode<store::JobState>(*must(reader_.get(store::keys::state(job.uid))));

@@ -149,6 +149,20 @@ constexpr Generator kGenerators[] = {
      [](Draw& d) {
        if (!d.job.is_child()) d.job.max_active_runs = d.count(3);
      }},
+    {"needs", 4,
+     [](Draw& d) {
+       if (d.job.is_child() || d.job.schedule == "@manually" || d.context.number == 0) return;
+       for (auto count = d.count(4) / 4 + 1; count > 0; --count) {
+         const std::string name = job_name(d.random.below(d.context.number));
+         const Duration within = seconds(d.count(90));
+         if (d.job.needs.empty() || d.job.needs.front().job != name)
+           d.job.needs.push_back({name, within, seconds(d.count(3) == 1 ? d.count(20) : 0)});
+       }
+     }},
+    {"max_wait", 1,
+     [](Draw& d) {
+       if (!d.job.needs.empty()) d.job.max_wait = seconds(d.count(20));
+     }},
     {"retries", 1, [](Draw& d) { d.job.retries = d.count(4) - 1; }},
     {"retry", 6,
      [](Draw& d) {

@@ -529,7 +529,8 @@ void Witness::check_nothing_open() const {
   const auto scanned =
       reader().scan("s/", keys::end_of("s/"), [](std::string_view, std::string_view value) {
         const auto state = decode<store::JobState>(std::string(value));
-        if (state.is_queued()) fail_simulation("a run waits for ever: " + state.ShortDebugString());
+        if (state.is_queued() || state.waiting_times() > 0)
+          fail_simulation("a run waits for ever: " + state.ShortDebugString());
         return true;
       });
   if (!scanned) fail_simulation("the witness cannot scan");

@@ -29,6 +29,7 @@ runner::DueJob read_due_job(Members* fields) {
   job.count_is_minimum = fields->flag("count_is_minimum");
   job.runs = static_cast<std::uint32_t>(fields->number("runs"));
   job.is_one_off = fields->flag("one_off");
+  if (!fields->value("needs").is_null()) job.needs = fields->text("needs");
   return job;
 }
 
@@ -93,7 +94,8 @@ Result<void> read_pending(const store::Reader& state, Outlook* outlook) {
       waiting.insert(group.uid());
   }
   return state::scan_prefix<store::JobState>(state, "s/", [&](std::string_view, const auto& job) {
-    if (job.is_queued() || waiting.contains(job.uid())) add(job.name(), "queued run");
+    if (job.is_queued() || job.waiting_times() > 0 || waiting.contains(job.uid()))
+      add(job.name(), "queued run");
     if (retrying.contains(job.uid())) add(job.name(), "retry");
     return true;
   });
@@ -160,6 +162,7 @@ std::string limited_lines(std::vector<std::string> lines, std::uint64_t total) {
 std::string describe_uncertain_job(const runner::DueJob& job, Instant deadline) {
   return job.name + (job.is_one_off ? " (one-off)" : "") + ": may run " +
          (job.runs == 1 ? "once" : "up to " + std::to_string(job.runs) + " times") +
+         (job.needs.empty() ? "" : " if job " + job.needs + " succeeds") +
          "; a run is missed unless the scheduler starts by " + format_rfc3339(deadline);
 }
 

@@ -89,6 +89,7 @@ class Selector {
 
   void add_job(const store::JobDefinition& job) {
     jobs_[job.name()] = {job.uid(), model::parents_of(job)};
+    for (const store::Need& need : job.needs()) jobs_[job.name()].parents.push_back(need.job());
     selection_.uids.insert(job.uid());
     if (job.ephemeral() && !present_.contains(store::keys::definition(job.name())))
       selection_.ephemeral_jobs.insert(job.name());

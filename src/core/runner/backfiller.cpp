@@ -7,6 +7,7 @@
 #include "core/runner/node_choice.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/commands.h"
+#include "core/state/needs/judge.h"
 #include "core/state/pipelines/pipeline.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -19,7 +20,20 @@ struct Backfiller::Next {
   bool has_pending = false;
   model::Job job{};
   store::Backfill backfill{};
-  std::vector<Instant> times{};  // Those that may start now.
+  std::vector<Instant> times{};              // Those that may start now.
+  std::vector<state::NeedStatuses> needs{};  // For each of them, if the job has any.
+
+  // Ends the times before the first one that has to wait for its needs.
+  Result<void> add_needs(const store::Reader& reader, const TimeZone& zone, Instant now) {
+    const store::JobDefinition definition = model::to_definition(job);
+    for (const Instant time : times) {
+      DK_ASSIGN(auto statuses, state::judge_needs(reader, definition, time, &zone));
+      if (state::weigh_needs(statuses, backfill, now).state == state::NeedsState::Unmet) break;
+      needs.push_back(std::move(statuses));
+    }
+    times.resize(needs.size());
+    return {};
+  }
 };
 
 Backfiller::Backfiller(Services services, GroupIds& groups)
@@ -101,6 +115,7 @@ Result<Backfiller::Next> Backfiller::read_next(const store::Reader& reader, std:
   for (std::size_t i = next.backfill.launched();
        i < times.size() && running + next.times.size() < parallel; ++i)
     next.times.push_back(times[i]);
+  if (!next.job.needs.empty()) DK_TRY(next.add_needs(reader, zone, now));
   if (next.times.empty() || next.backfill.request().from_step().empty()) return next;
   // Each time copies the other steps from its earlier run, which must have finished.
   DK_ASSIGN(const auto earlier, state::find_pipeline_at(reader, uid, next.times.front()));
@@ -134,6 +149,10 @@ void Backfiller::propose(std::uint64_t uid, const Result<Next>& next) {
     command.set_group(groups_.next());
     state::add_targets(&command, targets);
     command.set_has_limited_node(has_limited_node(services_.nodes, command.targets()));
+    if (!next->needs.empty()) {
+      command.set_job_revision(next->job.revision);
+      *command.mutable_needs() = next->needs[commands.size()];
+    }
     commands.push_back(state::make_command(state::Kind::BackfillRun, command));
     runs += targets.size();
   }

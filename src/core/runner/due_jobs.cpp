@@ -11,6 +11,7 @@
 #include "core/state/cluster/run_reports.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/machine.h"
+#include "core/state/needs/judge.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/start/policy.h"
 #include "core/state/views.h"
@@ -53,28 +54,30 @@ std::map<std::uint64_t, Admitted> list_admitted(const state::OpenWork& work, Ins
   return jobs;
 }
 
-// Counts the times that the missed-run policy launches, and that may then start.
-std::uint32_t count_launches(const model::Job& job, const cron::Schedule& schedule,
-                             const state::StartFacts& facts, Instant first, Instant now) {
-  if (first.is_zero() || first > now) return 0;
+// The times that the missed-run policy launches, and that may then start.
+std::vector<Instant> list_launches(const model::Job& job, const cron::Schedule& schedule,
+                                   const state::StartFacts& facts, Instant first, Instant now) {
+  if (first.is_zero() || first > now) return {};
   const model::MissedRuns missed = missed_runs_with_wait(job.missed(), job.wait_for_node);
   const scheduler::Step last =
       scheduler::plan({schedule, missed, first, now, job.expires_at}).back();
-  if (!last.is_launch) return 0;
+  if (!last.is_launch) return {};
   // With policy `all` the plan names only the oldest launch, and the later ones follow it.
   const Instant until = missed.policy == model::MissedPolicy::All ? now : last.first;
-  std::uint32_t runs = 0;
+  std::vector<Instant> runs;
   Instant time = last.first;
   for (std::uint32_t count = 0; count < scheduler::kCountLimit && !time.is_zero() && time <= until;
        ++count, time = scheduler::following(schedule, time)) {
-    if (state::may_start(facts, {state::RunKind::Scheduled, time, now}).starts()) ++runs;
+    if (state::may_start(facts, {state::RunKind::Scheduled, time, now}).starts())
+      runs.push_back(time);
   }
   return runs;
 }
 
 // `barred_until`: scheduled times up to here get an outcome, but never a run.
 DueJob assess_job(const model::Job& job, const cron::Schedule& schedule,
-                  const state::StartFacts& facts, Instant barred_until, Instant now) {
+                  const state::StartFacts& facts, Instant barred_until, Instant now,
+                  std::vector<Instant>* launches) {
   DueJob due{.name = job.name, .first_due = first_after(schedule, job.next, job.last_instant)};
   due.is_one_off =
       schedule.kind() == cron::Schedule::Kind::At || schedule.kind() == cron::Schedule::Kind::After;
@@ -83,7 +86,8 @@ DueJob assess_job(const model::Job& job, const cron::Schedule& schedule,
   due.due_count = range.count;
   due.count_is_minimum = range.count_is_minimum;
   const Instant first = first_after(schedule, due.first_due, barred_until);
-  due.runs = count_launches(job, schedule, facts, first, now);
+  *launches = list_launches(job, schedule, facts, first, now);
+  due.runs = static_cast<std::uint32_t>(launches->size());
   return due;
 }
 
@@ -94,11 +98,37 @@ void add_admitted(const Admitted& runs, const state::StartFacts& facts, DueJob* 
   }
 }
 
+// Adds the times that wait for the job's needs, and names a job that one of its runs waits for.
+Result<void> add_due_needs(const store::Reader& reader, const state::FoundJob& job,
+                           const state::StartFacts& facts, const std::vector<Instant>& launches,
+                           const TimeZone& zone, Instant now, DueJob* due) {
+  DK_ASSIGN(const auto times, state::list_waiting_times(reader, job.state.uid()));
+  for (const store::WaitingTime& waiting : times) {
+    state::StartRequest request{state::RunKind::Queued, model::get_time(waiting.time()), now};
+    DK_ASSIGN(const auto needs,
+              state::preview_needs(reader, job.definition, request.time, zone, now));
+    request.needs = needs.state;
+    add_admitted({request}, facts, due);
+    if (state::may_start(facts, request).reason != store::LedgerRow::AWAITING_NEEDS) continue;
+    ++due->runs;
+    due->needs = needs.unmet.need().job();
+  }
+  // The newest times are the likeliest to wait.
+  const auto end =
+      launches.rbegin() + std::min<std::ptrdiff_t>(std::ssize(launches), state::kWaitingTimesLimit);
+  for (auto time = launches.rbegin(); time != end && due->needs.empty(); ++time) {
+    DK_ASSIGN(const auto needs, state::preview_needs(reader, job.definition, *time, zone, now));
+    due->needs = needs.unmet.need().job();
+  }
+  return {};
+}
+
 std::string due_line(const DueJob& job) {
   std::string line = "  " + job.name + (job.is_one_off ? " (one-off): " : ": ");
   line += job.runs == 0   ? "will not run"
           : job.runs == 1 ? "will run once"
                           : "will run " + std::to_string(job.runs) + " times";
+  if (job.runs > 0 && !job.needs.empty()) line += " if job " + job.needs + " succeeds";
   line += job.due_count == 1 ? "; due at "
                              : "; due " + std::string(job.count_is_minimum ? "at least " : "") +
                                    std::to_string(job.due_count) + " times since ";
@@ -122,10 +152,12 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
 
   std::vector<DueJob> jobs;
   Result<std::optional<state::FoundJob>> rows;
+  Result<void> judged;
   DK_TRY(state::visit_jobs(reader, [&](model::Job job) {
     const auto waiting = admitted.find(job.uid);
     const bool is_due = !job.next.is_zero() && job.next <= now;
-    const bool may_be_queued = job.open_groups > 0 || !job.concurrency_key.empty();
+    const bool may_be_queued =
+        job.open_groups > 0 || job.waiting_times > 0 || !job.concurrency_key.empty();
     if (job.disabled || (!is_due && !may_be_queued && waiting == admitted.end())) return true;
     // The launcher leaves out a job whose schedule it cannot parse, too.
     const auto schedule = model::parse_schedule(job, server_zone);
@@ -133,15 +165,19 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
     if (!schedule || !rows || !*rows) return rows.has_value();
     facts.job = state::facts_of((*rows)->definition, (*rows)->state);
     job.missed_runs = state::missed_runs_at(job, work.scheduler.backlog(), now);
-    DueJob due = assess_job(job, *schedule, facts, barred_until, now);
+    std::vector<Instant> launches;
+    DueJob due = assess_job(job, *schedule, facts, barred_until, now, &launches);
+    if (!job.needs.empty() || job.waiting_times > 0)
+      judged = add_due_needs(reader, **rows, facts, launches, server_zone, now, &due);
     if (waiting != admitted.end()) add_admitted(waiting->second, facts, &due);
     if (const store::JobState& row = (*rows)->state; row.has_queued_instant())
       add_admitted({{state::RunKind::Queued, model::get_time(row.queued_instant()), now}}, facts,
                    &due);
     if (due.due_count > 0) jobs.push_back(std::move(due));
-    return true;
+    return judged.has_value();
   }));
   DK_TRY(rows);
+  DK_TRY(judged);
   return jobs;
 }
 
@@ -151,6 +187,7 @@ std::string due_jobs_json(const std::vector<DueJob>& jobs) {
     if (json.size() > 1) json += ',';
     json += "{\"runs\":" + std::to_string(job.runs);
     model::append_json_member(&json, "name", job.name);
+    if (!job.needs.empty()) model::append_json_member(&json, "needs", job.needs);
     model::append_json_member(&json, "first_due", format_rfc3339(job.first_due));
     json += ",\"due_count\":" + std::to_string(job.due_count);
     json += job.count_is_minimum ? ",\"count_is_minimum\":true" : ",\"count_is_minimum\":false";

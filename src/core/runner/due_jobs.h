@@ -22,6 +22,7 @@ struct DueJob {
   bool count_is_minimum = false;  // The limit was reached.
   std::uint32_t runs = 0;         // That start; 0: all are skipped or missed.
   bool is_one_off = false;        // Its schedule is @at or @after.
+  std::string needs{};            // A job that must still succeed for some of `runs`.
 };
 
 // The enabled jobs with a scheduled time at or before `now` that has no outcome yet, or whose run

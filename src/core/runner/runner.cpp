@@ -54,6 +54,7 @@ void Runner::start() {
   running_ = true;
   slots_ = std::make_unique<SlotQueue>(services_, [this] { return awaits_reports(); });
   triggers_ = std::make_unique<Triggers>(services_, groups_, [this] { return awaits_reports(); });
+  needs_ = std::make_unique<NeedsWatch>(services_, [this] { return awaits_reports(); });
 }
 
 std::map<std::string, state::PoolUsage> Runner::pool_usage() const {
@@ -72,6 +73,7 @@ void Runner::take_over(state::OpenWork work, OnTakenOver done) {
   on_change(state::SchedulerChanged{work.scheduler});
   for (const store::DeletedRun& run : work.deleted_runs.list()) dispatch(run);
   if (running_) slots_->load(work);
+  for (const std::uint64_t uid : work.jobs_awaiting_needs) on_change(state::NeedsAwaited{uid});
   auto take_over = std::make_shared<TakeOver>();
   take_over->term = term_;
   take_over->work = std::move(work);
@@ -160,6 +162,7 @@ void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const m
 
 void Runner::stop() {
   running_ = false;
+  needs_.reset();
   triggers_.reset();
   slots_.reset();
   ++term_;
@@ -346,8 +349,13 @@ void Runner::on_change(const state::PipelineChanged& change) {
   if (running_) triggers_->on_change(change);
 }
 
+void Runner::on_change(const state::NeedsAwaited& change) {
+  if (running_) needs_->on_change(change);
+}
+
 void Runner::on_change(const state::JobChanged& change) {
   if (running_) triggers_->on_change(change);
+  if (running_) needs_->on_change(change);
 }
 
 void Runner::on_change(const state::SchedulerChanged& change) {
@@ -356,6 +364,7 @@ void Runner::on_change(const state::SchedulerChanged& change) {
   pauses_ = change.state;
   arm_retries();
   if (running_) triggers_->on_change(change);
+  if (running_) needs_->on_change(change);
 }
 
 }  // namespace dkron::runner

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/runner/due/needs_watch.h"
 #include "core/runner/services.h"
 #include "core/runner/slots/slot_queue.h"
 #include "core/runner/time_limits.h"
@@ -56,6 +57,7 @@ class Runner {
   void on_change(const state::SchedulerChanged& change);
   void on_change(const state::AttemptWaiting& change);
   void on_change(const state::WaitEnded& change);
+  void on_change(const state::NeedsAwaited& change);
   void on_change(const state::PoolChanged& change) { update_slots(change); }
   void on_change(const state::ClusterVersionRaised& change) { update_slots(change); }
   void on_change(const state::JobChanged& change);
@@ -95,8 +97,9 @@ class Runner {
   Services services_;
   GroupIds& groups_;
   bool running_ = false;
-  std::unique_ptr<SlotQueue> slots_;  // These two are null unless it is running.
+  std::unique_ptr<SlotQueue> slots_;  // These three are null unless it is running.
   std::unique_ptr<Triggers> triggers_;
+  std::unique_ptr<NeedsWatch> needs_;
   std::uint64_t term_ = 0;     // Grows with each stop().
   TimeLimits allowed_times_;   // Behind which runs are ended,
   TimeLimits expected_times_;  // and told.

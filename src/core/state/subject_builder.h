@@ -21,6 +21,7 @@ Subject cluster_subject();
 Subject deadlines_subject();
 Subject history_subject();
 Subject jobs_subject();
+Subject needs_subject();
 Subject nodes_subject();
 Subject outbox_subject();
 Subject pipelines_subject();

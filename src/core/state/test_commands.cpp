@@ -9,6 +9,7 @@
 #include "core/state/pipelines/resume_plan.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/lost_attempts.h"
+#include "core/state/start/waiting_times.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
@@ -135,6 +136,8 @@ raft::Command RandomCommands::save_job() {
            : has_condition || one_in(2) ? " parents_needed: 'any'"
                                         : " on_parent: 'finally'";
   }
+  if (version_ >= kNeedsVersion && !is_child && one_in(4))
+    job += " max_wait_ns: 20000000000 needs <within_ns: 90000000000 job: " + name("j", 3) + ">";
   return from_text(Kind::SetJob, "definition <{}> now {} {} calendars_revision: {}", job, time(),
                    is_child ? "" : "next " + time(1),
                    has_calendar ? any<store::Calendar>("c/").revision() : 0);
@@ -183,6 +186,11 @@ raft::Command RandomCommands::job_command() {
   }
 }
 
+std::string RandomCommands::needs_text(const store::JobDefinition& job) {
+  return fmt::format(" job_revision: {} needs <state: {} need <job: 'j0' max_wait_ns: {}>>",
+                     job.revision(), one_in(2) ? "SUCCEEDED" : "FAILED", job.max_wait_ns());
+}
+
 raft::Command RandomCommands::launch_command() {
   std::string run = new_run() + " now " + time();
   if (one_in(4)) run += " other_journals: 1 others: " + name("n", 3);
@@ -190,6 +198,13 @@ raft::Command RandomCommands::launch_command() {
   if (const auto due = any<store::FollowUp>("f/"); !due.children().empty() && one_in(2)) {
     return from_text(Kind::DependentRun, "name: '{}' parent_uid: {} parent_group: {} {}",
                      due.children(0), due.uid(), due.group(), run);
+  }
+  if (version_ >= kNeedsVersion && one_in(4)) {
+    const auto waiting = any<store::WaitingTime>(std::string(kWaitingTimeRows));
+    if (const auto waiter = find_job_rows(state_, waiting.uid()).value()) {
+      return from_text(Kind::SettleNeeds, "uid: {} time <seconds: {}> now {} {}", waiting.uid(),
+                       waiting.time().seconds(), time(), needs_text(waiter->definition));
+    }
   }
   const auto job = any<store::JobDefinition>("j/");
   const auto state = any<store::JobState>(store::keys::state(job.uid()));
@@ -373,9 +388,12 @@ raft::Command RandomCommands::backfill_command() {
   }
   if (one_in(8))
     return from_text(Kind::CancelBackfill, "name: '{}' by: 'user' now {}", job.name(), time());
+  const auto rows = find_job_rows(state_, job.uid()).value();
+  const std::string needs =
+      rows && !rows->definition.needs().empty() ? needs_text(rows->definition) : "";
   return from_text(Kind::BackfillRun,
                    "uid: {0} id: {1} position: {2} scheduled_at <seconds: 1{2}> {3}", job.uid(),
-                   backfill.id(), backfill.launched(), new_run());
+                   backfill.id(), backfill.launched(), new_run() + needs);
 }
 
 raft::Command RandomCommands::calendar_command() {

@@ -50,6 +50,7 @@ class RandomCommands {
   // A time from now, in protobuf's text format.
   std::string time(std::int64_t ahead_s = 0) const;
   std::string new_run();
+  std::string needs_text(const store::JobDefinition& job);
   // An empty message if there is no such row.
   template <class Message>
   Message any(const std::string& prefix);

@@ -7,6 +7,7 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/features.h"
 #include "core/state/pools/pools.h"
+#include "core/state/start/waiting_times.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
@@ -360,6 +361,11 @@ Result<OpenWork> list_open_work(const store::Reader& reader) {
   DK_ASSIGN(work.scheduler, read_scheduler(reader));
   DK_ASSIGN(work.pools, list_pools(reader));
   DK_ASSIGN(work.cluster_version, read_cluster(reader).map(cluster_version_of));
+  DK_TRY(scan_prefix<store::WaitingTime>(reader, std::string(kWaitingTimeRows),
+                                         [&work](std::string_view, const auto& waiting) {
+                                           work.jobs_awaiting_needs.insert(waiting.uid());
+                                           return true;
+                                         }));
   return work;
 }
 

@@ -99,6 +99,7 @@ struct OpenWork {
   store::SchedulerState scheduler;
   std::vector<store::Pool> pools{};
   std::uint64_t cluster_version = 0;
+  std::set<std::uint64_t> jobs_awaiting_needs{};
 };
 Result<OpenWork> list_open_work(const store::Reader& reader);
 

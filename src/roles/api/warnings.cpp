@@ -1,7 +1,9 @@
 #include "roles/api/warnings.h"
 
+#include "core/state/needs/judge.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/pipeline_warnings.h"
+#include "domain/model/rows.h"
 #include "domain/secrets/vault.h"
 #include "extensions/executor/secret_settings.h"
 #include "lib/base/log.h"
@@ -22,6 +24,29 @@ bool may_be_oversized_root(const Services& services, const model::Job& job) {
          services.index.size() > model::kSupportedPipelineSteps;
 }
 
+// What will keep the job's next time from running, however long it waits.
+void add_need_warnings(const Services& services, const model::Job& job,
+                       std::vector<std::string>* warnings) {
+  const TimeZone zone = TimeZone::local();
+  const auto schedule = model::parse_schedule(job, zone);
+  if (!schedule) return;
+  const Instant next =
+      job.next.is_zero() ? model::next_activation(job, *schedule, services.clock.wall()) : job.next;
+  if (next.is_zero()) return;
+  const auto needs =
+      state::judge_needs(*services.store.snapshot(), model::to_definition(job), next, &zone);
+  for (const store::NeedStatus& need : needs.value_or(state::NeedStatuses())) {
+    const bool is_disabled = need.reason() == store::LedgerRow::DISABLED;
+    // A dry run can name a job that is yet to be created.
+    if (state::JobRef needed; services.index.find(need.need().job(), &needed) &&
+                              (is_disabled || need.state() == store::NeedStatus::NO_TIME)) {
+      warnings->push_back("its time " + format_rfc3339(next) + " will be skipped: " +
+                          (is_disabled ? "the schedule of job " + need.need().job() + " is disabled"
+                                       : state::describe_need(need)));
+    }
+  }
+}
+
 }  // namespace
 
 model::JobReview review_job(const Services& services, const model::Job& job) {
@@ -36,11 +61,12 @@ model::JobReview review_job(const Services& services, const model::Job& job) {
   auto warning = may_be_oversized_root(services, job) ? model::find_size_warning(job.name, children)
                                                       : model::find_blocking_warning(job, find);
   if (warning) review.other_warnings.push_back(std::move(*warning));
+  if (!job.needs.empty()) add_need_warnings(services, job, &review.other_warnings);
   return review;
 }
 
 bool is_quick_to_review(const Services& services, const model::Job& job) {
-  return job.on_parent != "always" && !may_be_oversized_root(services, job) &&
+  return job.on_parent != "always" && job.needs.empty() && !may_be_oversized_root(services, job) &&
          executor::is_quick_to_check(services.executors, job);
 }
 

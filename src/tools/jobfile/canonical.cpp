@@ -16,11 +16,14 @@ namespace {
 constexpr std::string_view kLeadingFields[] = {
     "name",   "displayname", "schedule", "schedules", "timezone", "dst_policy", "only_on",
     "not_on", "parent_job",  "parents",  "disabled",  "tags",     "executor",   "executor_config"};
-constexpr std::string_view kNestedDurations[] = {"window", "delay", "max_delay"};
+constexpr std::string_view kNestedDurations[] = {"window", "delay", "max_delay", "within"};
 
 void shorten_durations(codec::Node* map) {
   for (codec::Node& field : map->children) {
     if (field.key == "retry" || field.key == "missed_runs") shorten_durations(&field);
+    if (field.key == "needs") {
+      for (codec::Node& need : field.children) shorten_durations(&need);
+    }
     const model::JobField* row = model::find_job_field(field.key);
     if (row != nullptr ? row->type == model::FieldType::Interval
                        : std::ranges::count(kNestedDurations, field.key) > 0)
@@ -119,7 +122,9 @@ codec::Node canonical_calendar(const std::string& name, const model::Calendar& c
 std::string job_request_body(const model::Job& job) {
   codec::Node map = fields_with_values(job);
   // The list can be longer than a request may be.
-  std::erase_if(map.children, [](const codec::Node& f) { return f.key == "dependent_jobs"; });
+  std::erase_if(map.children, [](const codec::Node& f) {
+    return f.key == "dependent_jobs" || f.key == "needed_by";
+  });
   return to_compact_json(map);
 }
 

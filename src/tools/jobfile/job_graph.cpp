@@ -6,14 +6,17 @@
 
 namespace dkron::jobfile {
 
-void JobGraph::add(const std::string& name, std::vector<std::string> parents) {
+void JobGraph::add(const std::string& name, std::vector<std::string> parents,
+                   std::vector<std::string> needed) {
+  if (!needed.empty()) needed_.emplace(name, std::move(needed));
   if (parents_.emplace(name, std::move(parents)).second) names_.push_back(name);
   ancestry_.forget(name);
 }
 
 JobGraph::Order JobGraph::parents_first() const {
   model::JobOrder numbers;
-  for (const std::string& name : names_) numbers.add(name, parents_.at(name));
+  for (const std::string& name : names_)
+    numbers.add(name, (needed_.contains(name) ? needed_ : parents_).at(name));
   const model::JobOrder::Arrangement arranged = numbers.arrange();
   Order order;
   for (const auto job : arranged.jobs) order.names.push_back(names_[job]);

@@ -16,7 +16,9 @@ class JobGraph {
     std::vector<std::string> in_cycles;  // And the descendants of those.
   };
 
-  void add(const std::string& name, std::vector<std::string> parents);
+  // `needed` counts only for the order.
+  void add(const std::string& name, std::vector<std::string> parents,
+           std::vector<std::string> needed = {});
   bool contains(const std::string& name) const { return parents_.contains(name); }
 
   // Unrelated jobs stay in the order in which they were added.
@@ -28,6 +30,7 @@ class JobGraph {
  private:
   std::vector<std::string> names_;
   std::map<std::string, std::vector<std::string>> parents_;
+  std::map<std::string, std::vector<std::string>> needed_;  // Only of jobs without parents.
   mutable model::Ancestry ancestry_;
 };
 

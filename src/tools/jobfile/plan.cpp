@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "domain/model/calendars/dates.h"
+#include "domain/model/jobs/job_needs.h"
 #include "domain/model/jobs/pipeline_warnings.h"
 #include "lib/base/try.h"
 #include "tools/jobfile/canonical.h"
@@ -152,7 +153,7 @@ Result<void> Planner::add_job(const JobDefinition& definition) {
     graph_.add(job.name, {});
     return {};
   }
-  graph_.add(job.name, job.all_parents());
+  graph_.add(job.name, job.all_parents(), model::needed_jobs(job));
   DK_ASSIGN(auto stored, cluster_.find_job(job.name));
   JobStep step{Action::Create,          job.name, definition.source.file,
                std::move(stored.value), job,      stored.is_unknown};
@@ -252,7 +253,9 @@ Result<void> Planner::find_deletions() {
     if (!defined_.contains(job.name)) deleted_.emplace(job.name, job);
   }
   for (const auto& [name, job] : deleted_) {
-    for (const std::string& child : job.dependent_jobs) {
+    std::vector<std::string> dependents = job.dependent_jobs;
+    dependents.insert(dependents.end(), job.needed_by.begin(), job.needed_by.end());
+    for (const std::string& child : dependents) {
       if (defined_.contains(child) || deleted_.contains(child)) continue;
       plan_.errors.push_back(fmt::format(
           "job {} cannot be pruned, because job {} depends on it; change or delete that job first",
@@ -265,7 +268,7 @@ Result<void> Planner::find_deletions() {
 Result<void> Planner::load_ancestors() {
   std::vector<std::string> open;
   const auto visit = [&open](const model::Job& job) {
-    for (std::string& parent : job.all_parents()) open.push_back(std::move(parent));
+    for (std::string& parent : model::prerequisites_of(job)) open.push_back(std::move(parent));
   };
   for (const auto& [name, step] : steps_) visit(*step.after);
   std::set<std::string> seen;
@@ -278,7 +281,7 @@ Result<void> Planner::load_ancestors() {
     DK_ASSIGN(const auto stored, cluster_.find_job(name));
     if (stored.is_unknown) unknown_parents_.insert(name);
     if (!stored.value) continue;
-    graph_.add(name, stored.value->all_parents());
+    graph_.add(name, stored.value->all_parents(), model::needed_jobs(*stored.value));
     visit(*stored.value);
     ancestors_.emplace(name, *stored.value);
   }
@@ -287,13 +290,15 @@ Result<void> Planner::load_ancestors() {
 
 void Planner::check_parents(const JobDefinition& definition) {
   const model::Job& job = definition.job;
-  for (const std::string& parent : job.all_parents()) {
+  const std::string_view role = job.is_child() ? "parent" : "needed job";
+  for (const std::string& parent : model::prerequisites_of(job)) {
     if (unknown_parents_.contains(parent)) {
-      report(&plan_.warnings, definition,
-             fmt::format("its parent {} is not in the files, so it must be on the server", parent));
+      report(
+          &plan_.warnings, definition,
+          fmt::format("its {} {} is not in the files, so it must be on the server", role, parent));
     } else if (!graph_.contains(parent)) {
       report(&plan_.errors, definition,
-             fmt::format("its parent {} {}", parent,
+             fmt::format("its {} {} {}", role, parent,
                          deleted_.contains(parent) ? "would be pruned; add it to the files"
                                                    : "is neither in the files nor on the server"));
     }
@@ -329,13 +334,15 @@ void Planner::order_steps() {
   const JobGraph::Order order = graph_.parents_first();
   for (const std::string& name : order.in_cycles) {
     if (steps_.contains(name))
-      report(&plan_.errors, *defined_[name], "its ancestors form a cycle; remove one of the links");
+      report(&plan_.errors, *defined_[name],
+             fmt::format("its {} form a cycle; remove one of the links",
+                         defined_[name]->job.is_child() ? "ancestors" : "needs"));
   }
   for (const std::string& name : order.names) {
     if (auto step = steps_.extract(name)) plan_.jobs.push_back(std::move(step.mapped()));
   }
   JobGraph deletions;
-  for (const auto& [name, job] : deleted_) deletions.add(name, job.all_parents());
+  for (const auto& [name, job] : deleted_) deletions.add(name, model::prerequisites_of(job));
   const std::vector<std::string> names = deletions.parents_first().names;
   for (auto name = names.rbegin(); name != names.rend(); ++name)
     plan_.jobs.push_back({.action = Action::Delete, .name = *name, .before = deleted_[*name]});

@@ -13,12 +13,13 @@ constexpr std::size_t kEventsAhead = 24;
 constexpr std::size_t kEpisodeEvents = 512;
 constexpr std::size_t kEpisodeEventsPerJob = 128;
 
-// Node choices, the turns of several pools, and the time of a deletion depend on earlier episodes.
+// Node choices, the turns of several pools, needs, and the time of a deletion depend on earlier
+// episodes.
 bool has_independent_episodes(const Scenario& scenario, const JobGroup& group) {
   std::set<std::string_view> pools;
   for (const JobNumber number : group) {
     const model::Job& job = scenario.jobs[number].job;
-    if (job.delete_after > Duration(0)) return false;
+    if (job.delete_after > Duration(0) || !job.needs.empty()) return false;
     if (!job.pool.empty()) pools.insert(job.pool);
   }
   return scenario.nodes.empty() && pools.size() <= 1;

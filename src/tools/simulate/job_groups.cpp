@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "domain/model/jobs/job_needs.h"
 #include "domain/model/jobs/job_order.h"
 
 namespace dkron::simulate {
@@ -42,6 +43,11 @@ Result<void> check_job(const Scenario& scenario, const model::JobOrder& order,
     if (order.find(parent).empty())
       return invalid("its parent " + parent + " is not among the jobs; add its definition");
   }
+  for (const model::Need& need : job.needs) {
+    if (order.find(need.job).empty())
+      return invalid("it needs job " + need.job +
+                     ", which is not among the jobs; add its definition");
+  }
   if (!job.pool.empty() && !scenario.pools.contains(job.pool))
     return invalid("its pool is not defined; add --pool " + job.pool + ",max-running=N");
   for (const auto* names : {&job.only_on, &job.not_on}) {
@@ -60,7 +66,8 @@ Result<std::vector<JobGroup>> split_into_groups(const Scenario& scenario) {
     return invalid("there are more than 100000 jobs; simulate them in parts");
   if (scenario.nodes.size() > kNodesLimit) return invalid("there are more than 10000 nodes");
   model::JobOrder order;
-  for (const SimulatedJob& one : scenario.jobs) order.add(one.job.name, one.job.all_parents());
+  for (const SimulatedJob& one : scenario.jobs)
+    order.add(one.job.name, model::prerequisites_of(one.job));
   const model::JobOrder::Arrangement arranged = order.arrange();
 
   ConnectedJobs connected(scenario.jobs.size());

@@ -67,6 +67,21 @@ TEST_F(Simulation, includes_the_start_of_the_range_and_not_its_end) {
   EXPECT_EQ(report.peak, (Peak{2, scenario.from + hours(2)}));
 }
 
+TEST_F(Simulation, a_time_waits_for_its_needs_and_times_before_the_range_have_succeeded) {
+  const std::string needs = R"("needs":[{"job":"load","within":"2h"}])";
+  add("patient", "0 10 0-3 * * *", needs);
+  add("hasty", "0 10 0-3 * * *", needs + R"(,"max_wait":"5m")");
+  add("load", "", R"("parent_job":"export")", minutes(30));
+  EXPECT_NE(error(), "");
+  add("export", "0 0 1,23 * * *");
+  run();
+  EXPECT_EQ(ledger(0), (Lines{"00:10 launched", "01:10 late needs", "02:10 launched",
+                              "03:10 skipped needs not met"}));
+  EXPECT_EQ(ledger(1).at(1), "01:10 skipped needs not met");
+  EXPECT_EQ(ledger(3), Lines{"01:00 launched"});
+  EXPECT_EQ(failure("missed"), "missed: scheduled times are missed: patient, hasty");
+}
+
 TEST_F(Simulation, an_interval_keeps_the_phase_of_a_known_next_time) {
   for (const int days : {-3, 0, 3}) {
     scenario.jobs.clear();

@@ -11,7 +11,8 @@ namespace {
 // Whether a server's ledger shows both rows as one range.
 bool extends_range(const LedgerRow& range, const LedgerRow& row) {
   const bool has_run = row.outcome != Outcome::Skipped && row.outcome != Outcome::Missed;
-  return !has_run && row.reason != state::reason_name(store::LedgerRow::QUEUED) &&
+  return !has_run && row.reason != state::reason_name(store::LedgerRow::NEEDS_UNMET) &&
+         row.reason != state::reason_name(store::LedgerRow::QUEUED) &&
          range.outcome == row.outcome && range.reason == row.reason &&
          range.blocked_by == row.blocked_by && range.blocked_by_job == row.blocked_by_job;
 }
@@ -71,7 +72,8 @@ Result<void> Tally::add_row(JobNumber job, const LedgerRow& row) {
   Counts& counts = report_.jobs[job].counts;
   if (row.outcome == Outcome::Late) {
     ++counts.late;
-  } else if (row.outcome == Outcome::Missed) {
+  } else if (row.outcome == Outcome::Missed ||
+             row.reason == state::reason_name(store::LedgerRow::NEEDS_UNMET)) {
     counts.missed += row.count;
   } else if (row.outcome == Outcome::Skipped) {
     if (row.reason == state::reason_name(store::LedgerRow::CONCURRENCY) ||

@@ -11,11 +11,13 @@
 #include "core/state/features.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/pools/pools.h"
+#include "core/state/start/need_status.h"
 #include "core/state/txn.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
+#include "tools/simulate/needed_times.h"
 
 namespace dkron::simulate {
 namespace {
@@ -47,7 +49,8 @@ Instant first_time(model::Job job, const cron::Schedule& schedule, Instant from)
 }
 
 Outcome outcome_of(const store::LedgerRow& row) {
-  if (row.has_wait() && !row.wait().is_over()) return Outcome::Waiting;
+  if ((row.has_wait() && !row.wait().is_over()) || state::is_awaiting_needs(row))
+    return Outcome::Waiting;
   switch (row.outcome()) {
     case store::LedgerRow::LAUNCHED: return Outcome::Launched;
     case store::LedgerRow::LATE: return Outcome::Late;
@@ -186,6 +189,12 @@ Result<void> VirtualCluster::create_job(JobNumber number) {
     created.schedule = std::move(*schedule);
   }
   DK_TRY(submit(state::make_command(state::Kind::SetJob, command)));
+  if (!job.needs.empty()) {
+    has_needs_ = true;
+    DK_TRY(assume_earlier_successes(command.definition(), scenario.from, scenario.server_zone,
+                                    store_.batch()));
+    DK_TRY(store_.commit());
+  }
   if (is_held_at(job, now())) DK_TRY(hold_job(job));
   if (job.delete_after == Duration(0)) return {};
   if (!expiry_) expiry_ = std::make_unique<VirtualExpiry>(services_on(runner_lane_));
@@ -323,23 +332,30 @@ Result<void> VirtualCluster::take_ledger_rows() {
   for (const auto& [key, value] : batch.changes()) {
     if (key.starts_with(kStatisticsPrefix)) batch.erase(key);
     if (!key.starts_with(kLedgerPrefix)) continue;
+    store::LedgerRow row;
     if (!value) {
-      if (const auto queued = store_.rows().find(key); queued != store_.rows().end())
+      if (const auto queued = store_.rows().find(key); queued != store_.rows().end() &&
+                                                       row.ParseFromString(queued->second) &&
+                                                       !is_time_marker(row))
         batch.put(key, queued->second);
       continue;
     }
-    store::LedgerRow row;
     if (!row.ParseFromString(*value)) return fail(ErrorCode::Corrupt, "unreadable ledger row");
     if (row.outcome() == store::LedgerRow::SKIPPED && row.reason() == store::LedgerRow::QUEUED)
       continue;
     if (outcome_of(row) == Outcome::Waiting) continue;
     record_row(key, row);
-    batch.erase(key);
+    if (has_needs_) {
+      batch.put(key, state::to_row_bytes(time_marker(row.first(), row.last())));
+    } else {
+      batch.erase(key);
+    }
   }
   return {};
 }
 
 void VirtualCluster::record_row(std::string_view key, const store::LedgerRow& stored) {
+  if (is_time_marker(stored)) return;
   const std::uint64_t uid = store::keys::read_u64(key.substr(kLedgerPrefix.size()));
   record(Event::Kind::Decided, uid);
   LedgerRow& row = events_.back().row;

@@ -108,6 +108,7 @@ class VirtualCluster {
   std::map<runner::SlotKey, Instant> waiting_since_;
   std::size_t past_outages_ = 0;
   bool has_leader_ = false;
+  bool has_needs_ = false;
 
   VirtualLoop loop_;
   VirtualLoop::Lane outage_lane_{loop_, VirtualLoop::Rank::Outages};

@@ -25,6 +25,8 @@ EVERY_FIELD = [
      "expect_success_within": "48h", "wait_for_node": "5m", "max_active_runs": 2},
     {"name": "placed", "schedules": ["0 0 1 1 1 *", "@yearly"], "delete_after": "1h", "pool": "db", "priority": 5,
      "tags": {"v": "1:1"}, "placement": "sticky", "prefer_tags": {"disk": "ssd"}},
+    {"name": "after", "schedule": "@yearly", "max_wait": "2h",
+     "needs": [{"job": "placed", "within": "12h", "max_wait": "30m"}]},
     {"name": "left", "parent_job": "full", "on_parent": "always", "disable_after_failures": 3, "outputs": {"id": "/id"},
      "notify_after_failures": 2, "notify_on": ["failure", "too_short"], "too_short_under": "5s"},
     {"name": "last", "parents": ["full", "left"], "parents_needed": "any"}]

@@ -36,6 +36,7 @@ class BacklogOrderPromise final : public Promise {
     if (!seen_.insert(trigger.uid).second || trigger.scheduled_at > continued_at_ ||
         trigger.now < continued_at_ || trigger.now - continued_at_ > kTogether)
       return;
+    if (trigger.reason == store::LedgerRow::AWAITING_NEEDS) return;  // It has not queued yet.
     const auto job = must(state::find_job(reader(), trigger.uid));
     if (job && trigger.launched_job == nullptr && is_at_active_limit(*job)) return;
     if (job && !job->concurrency_key.empty() && job->concurrency_scope != "node")

@@ -1,7 +1,8 @@
 // A job's own deadline applies wherever its run has waited (docs/schedules.md, "Missed runs").
 //
 // A scheduled run of a job that sets `missed_runs` or uses `@after` never starts later than that
-// deadline, counted from its scheduled time. Other jobs have no deadline.
+// deadline, counted from its scheduled time. A job with `needs` gets its max_wait on top. Other
+// jobs have no deadline.
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -24,8 +25,10 @@ std::optional<Duration> find_deadline(const model::Job& job) {
   } else if (job.missed_runs->policy != model::MissedPolicy::Skip) {
     deadline = std::max(deadline, job.missed_runs->window);
   }
-  if (job.wait_for_node == Duration(0)) return deadline;
-  return std::max(deadline, job.wait_for_node + kShortestDeadline);
+  Duration wait{0};
+  for (const model::Need& need : job.needs) wait = std::max(wait, max_wait_for(need, job));
+  if (job.wait_for_node == Duration(0)) return deadline + wait;
+  return std::max(deadline, job.wait_for_node + kShortestDeadline) + wait;
 }
 
 class DeadlinePromise final : public Promise {

@@ -14,6 +14,7 @@
 #include "core/runner/due_jobs.h"
 #include "core/state/commands.h"
 #include "core/state/runs/open_run.h"
+#include "core/state/start/waiting_times.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "starts/promise.h"
@@ -47,6 +48,8 @@ class DuePreviewPromise final : public Promise {
       }
       const auto row = must(state::find_job_rows(reader(), job.job.uid)).value().state;
       if (row.has_queued_instant()) job.queued.insert(model::get_time(row.queued_instant()));
+      for (const store::WaitingTime& waiting : must(state::list_waiting_times(reader(), row.uid())))
+        job.queued.insert(model::get_time(waiting.time()));
       // A run that waits for a slot has been launched. The other promises follow it from there.
       for (const store::OpenGroup& run : work.groups) {
         if (run.uid() == job.job.uid && state::is_scheduled(run) && state::is_unstarted(run))
@@ -84,6 +87,8 @@ class DuePreviewPromise final : public Promise {
     if (trigger.was_queued ? job.queued.erase(trigger.scheduled_at) == 0 : !job.has_due_times)
       return;
     if (!trigger.was_queued) job.has_due_times = is_due(next_);
+    // It is counted when its wait ends.
+    if (trigger.reason == store::LedgerRow::AWAITING_NEEDS) job.queued.insert(trigger.scheduled_at);
     if (trigger.launched_job != nullptr || is_unpredicted(trigger.reason)) {
       ++job.granted;
     } else {

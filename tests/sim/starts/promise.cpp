@@ -30,6 +30,11 @@ std::string describe(const Trigger& trigger) {
   return start + "backfill" + run;
 }
 
+Duration max_wait_for(const model::Need& need, const model::Job& job) {
+  if (need.max_wait > Duration(0)) return need.max_wait;
+  return job.max_wait > Duration(0) ? job.max_wait : hours(1);
+}
+
 bool has_hold_at(const model::Job& job, Instant time) {
   return !job.held_since.is_zero() && (job.held_until.is_zero() || time < job.held_until);
 }

@@ -81,11 +81,13 @@ class Promise {
 // Such as "the queued run for 2030-01-01T00:00:00Z".
 std::string describe(const Trigger& trigger);
 bool has_hold_at(const model::Job& job, Instant time);
+Duration max_wait_for(const model::Need& need, const model::Job& job);
 
 std::unique_ptr<Promise> make_hold_promise(const Scene& scene);
 std::unique_ptr<Promise> make_order_promise(const Scene& scene);
 std::unique_ptr<Promise> make_backlog_order_promise(const Scene& scene);
 std::unique_ptr<Promise> make_deadline_promise(const Scene& scene);
+std::unique_ptr<Promise> make_needs_promise(const Scene& scene);
 std::unique_ptr<Promise> make_due_preview_promise(const Scene& scene);
 std::unique_ptr<Promise> make_resume_preview_promise(const Scene& scene);
 

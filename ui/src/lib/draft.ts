@@ -30,6 +30,8 @@ const COMPUTED = [
   'held_reason',
   'held_since',
   'held_until',
+  'needed_by',
+  'waiting_times',
   'etag',
 ];
 

@@ -21,6 +21,11 @@ const REASONS: Record<string, Reason> = {
     title: 'Too many runs were unfinished',
     text: 'The job was at its limit of active runs.',
   },
+  needs: { title: 'Waiting for a needed job', text: 'The run starts when that job has succeeded.' },
+  'needs not met': {
+    title: 'A needed job did not succeed',
+    text: 'This time was skipped after the maximum wait. Catch it up once that job has succeeded.',
+  },
   'pipeline cancelled': { title: 'The pipeline run was canceled', text: 'This step had not started yet.' },
   deleted: { title: 'The job was deleted', text: 'This step had not started yet.' },
   disabled: { title: 'The job was disabled', text: 'Enable the job to resume scheduled runs.' },
@@ -115,6 +120,15 @@ export function explainRow(row: LedgerRow): Reason {
   if (wait?.since) return { title: `Waiting for ${awaited(wait)}`, text: '' };
   if (wait?.seconds && ['launched', 'late'].includes(row.outcome))
     return { title: `Waited ${formatDuration(wait.seconds * 1000)} for ${awaited(wait)}`, text: '' };
+  if (row.need && row.outcome === 'late') return { title: `Waited for ${row.need.job}`, text: '' };
+  if (row.need && row.outcome === 'waiting')
+    return row.blocked_by_job ? { ...REASONS.needs!, title: `Waiting for ${row.need.job}` } : REASONS.queued!;
+  if (row.need?.state === 'no_time')
+    return {
+      title: `${row.need.job} had no scheduled time`,
+      text: 'Check its schedule, or widen the period in which it counts.',
+    };
+  if (row.need) return { ...REASONS['needs not met']!, title: `${row.need.job} did not succeed in time` };
   if (row.outcome === 'launched') return { title: 'Launched on time', text: '' };
   if (row.outcome === 'backfilled') return { title: 'Launched by a backfill', text: '' };
   if (row.outcome === 'waiting' && row.reason === 'overload')
@@ -162,6 +176,7 @@ export const isMissed = (reason: string) =>
     'node full',
     'unknown time zone',
     'parent lost',
+    'needs not met',
   ].includes(reason);
 
 export const reasonTitle = (reason: string) => REASONS[reason]?.title ?? reason;

@@ -20,7 +20,10 @@ export function DueJobs({ jobs, total, skipsAll }: { jobs: DueJob[]; total?: num
               <Moment at={job.first_due} />
             </small>
           </div>
-          <span>{describeRuns(skipsAll ? 0 : job.runs)}</span>
+          <span>
+            {describeRuns(skipsAll ? 0 : job.runs)}
+            {job.needs && job.runs > 0 && !skipsAll && ` if ${job.needs} succeeds`}
+          </span>
         </>
       )}
     </ShortList>

@@ -7,6 +7,7 @@
 #include "coordination/recover/json_members.h"
 #include "core/state/restrictions.h"
 #include "domain/model/jobs/job_json.h"
+#include "domain/model/jobs/job_needs.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 
@@ -92,7 +93,7 @@ void add_after_parents(const std::string& name, std::map<std::string, model::Job
                        std::vector<model::Job>* ordered) {
   auto entry = waiting->extract(name);
   if (entry.empty()) return;
-  for (const std::string& parent : entry.mapped().all_parents())
+  for (const std::string& parent : model::prerequisites_of(entry.mapped()))
     add_after_parents(parent, waiting, ordered);
   ordered->push_back(std::move(entry.mapped()));
 }
@@ -100,7 +101,7 @@ void add_after_parents(const std::string& name, std::map<std::string, model::Job
 Result<std::vector<model::Job>> order_jobs(const StateDiff& diff,
                                            std::map<std::string, model::Job> waiting) {
   for (const auto& [name, job] : waiting) {
-    for (const std::string& parent : job.all_parents()) {
+    for (const std::string& parent : model::prerequisites_of(job)) {
       if (is_new_job(diff, parent) && !waiting.contains(parent))
         return missing_parent(name, parent);
     }

@@ -77,7 +77,7 @@ Result<IdleSince> find_idle_since(const store::Reader& reader, const model::Job&
   DK_ASSIGN(const bool has_follow_up, state::has_rows(reader, keys::follow_up(job.uid, INT64_MIN),
                                                       keys::follow_up(job.uid, INT64_MAX)));
   DK_ASSIGN(const auto backfill, state::find_backfill(reader, job.uid));
-  if (row.is_queued() || has_follow_up ||
+  if (row.is_queued() || row.waiting_times() > 0 || has_follow_up ||
       (backfill && backfill->status() == store::Backfill::RUNNING))
     return std::nullopt;
 
@@ -112,7 +112,9 @@ Result<Instant> find_deletion_time(const store::Reader& reader, std::uint64_t ui
                                    const TimeZone& server_zone, Instant leading_since,
                                    Instant now) {
   DK_ASSIGN(const auto job, state::find_job(reader, uid));
-  if (!job || job->delete_after <= Duration(0) || !job->dependent_jobs.empty()) return Instant();
+  if (!job || job->delete_after <= Duration(0) || !job->dependent_jobs.empty() ||
+      !job->needed_by.empty())
+    return Instant();
   const bool is_scheduled = !job->next.is_zero() && job->next <= job->expires_at;
   if (is_scheduled || (job->disabled && job->disabled_reason.empty())) return Instant();
   DK_ASSIGN(const IdleSince since, find_family_idle_since(reader, *job, server_zone, now));

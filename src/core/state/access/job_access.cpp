@@ -44,7 +44,9 @@ Result<void> authorize_key(const store::Reader& reader, const auth::Grant& grant
 Result<void> authorize_save(const store::Reader& reader, const auth::Grant& grant,
                             const model::Job& job) {
   DK_TRY(grant.check_definition(job));
-  if (grant.principal().is_admin || (!job.is_child() && job.concurrency_key.empty())) return {};
+  if (grant.principal().is_admin ||
+      (!job.is_child() && job.needs.empty() && job.concurrency_key.empty()))
+    return {};
   DK_ASSIGN(const auto found, find_job(reader, job.name));
   const model::Job stored = found.value_or(model::Job());
   const std::vector<std::string> earlier_parents = stored.all_parents();
@@ -53,6 +55,13 @@ Result<void> authorize_save(const store::Reader& reader, const auth::Grant& gran
         !auth::may(grant.principal(), Capability::Write, parent)) {
       return auth::deny(grant.principal(), "needs the \"write\" capability on job " +
                                                go::quote(parent) + " to make it a parent");
+    }
+  }
+  for (const model::Need& need : job.needs) {
+    if (std::ranges::count(stored.needs, need) == 0 &&
+        !auth::may(grant.principal(), Capability::Read, need.job)) {
+      return auth::deny(grant.principal(), "needs the \"read\" capability on job " +
+                                               go::quote(need.job) + " to wait for it");
     }
   }
   // With "replace", a run would cancel those of the other jobs.
@@ -106,12 +115,14 @@ std::optional<model::Job> redacted(const auth::Grant& grant, const model::Job& j
   }
   const bool hides_blocker = !job.blocked_by.empty() && is_hidden(job.blocked_by);
   const bool hides_step = !job.failed_pipeline_step.empty() && is_hidden(job.failed_pipeline_step);
-  if (!hides_blocker && !hides_step && std::ranges::none_of(job.dependent_jobs, is_hidden))
+  if (!hides_blocker && !hides_step && std::ranges::none_of(job.dependent_jobs, is_hidden) &&
+      std::ranges::none_of(job.needed_by, is_hidden))
     return std::nullopt;
   model::Job visible = job;
   if (hides_blocker) visible.blocked_by = "(hidden)";
   if (hides_step) visible.failed_pipeline_step = "(hidden)";
   std::erase_if(visible.dependent_jobs, is_hidden);
+  std::ranges::replace_if(visible.needed_by, is_hidden, std::string("(hidden)"));
   return visible;
 }
 

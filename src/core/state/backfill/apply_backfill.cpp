@@ -17,6 +17,7 @@
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/runs/start_run.h"
+#include "core/state/start/need_status.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
@@ -79,6 +80,21 @@ void put_backfill(Txn& txn, const store::Backfill& backfill) {
   txn.publish(BackfillChanged{backfill.uid(), has_pending(backfill)});
 }
 
+void count_time_of(Txn& txn, bool has_succeeded, const store::Time& now,
+                   store::Backfill* backfill) {
+  if (has_succeeded) {
+    backfill->set_succeeded(backfill->succeeded() + 1);
+  } else {
+    backfill->set_failed(backfill->failed() + 1);
+  }
+  if (backfill->status() == store::Backfill::RUNNING && !has_pending(*backfill) &&
+      running_of(*backfill) == 0) {
+    backfill->set_status(store::Backfill::COMPLETED);
+    *backfill->mutable_finished_at() = now;
+  }
+  put_backfill(txn, *backfill);
+}
+
 // The job itself does not run, but what would delay its run delays this too.
 Result<Outcome> launch_at_step(Txn& txn, const store::BackfillRunCommand& command,
                                const FoundJob& job, const StartRequest& request,
@@ -89,6 +105,27 @@ Result<Outcome> launch_at_step(Txn& txn, const store::BackfillRunCommand& comman
   backfill->set_launched(backfill->launched() + 1);
   put_backfill(txn, *backfill);
   DK_TRY(call_hooks(&Hooks::backfill_started_at_step, txn, *backfill, command));
+  return Outcome{};
+}
+
+// The time counts as failed. It gets no row, so a catch-up still offers it.
+Result<Outcome> skip_for_needs(Txn& txn, const FoundJob& job, const StartRequest& request,
+                               Instant time, const store::NeedStatus& unmet,
+                               store::Backfill* backfill) {
+  constexpr std::uint32_t kNamedTimes = 10;
+  DK_ASSIGN(const auto facts, read_start_facts(txn.batch(), job.definition, job.state, request));
+  const Verdict verdict = may_start(facts, request);
+  if (verdict.action != Verdict::Action::Skip) return refusal_of(verdict, request.kind, job.state);
+  if (backfill->skipped() == 0) txn.publish(unmet_need_alert(job.state, unmet, time, request.now));
+  if (backfill->skipped() < kNamedTimes) {
+    backfill->add_warnings("skipped " + format_rfc3339(time) + ", because job " +
+                           unmet.need().job() + " did not succeed within max_wait");
+  }
+  backfill->set_skipped(backfill->skipped() + 1);
+  backfill->set_launched(backfill->launched() + 1);
+  store::Time now;
+  model::set_time(&now, request.now);
+  count_time_of(txn, false, now, backfill);
   return Outcome{};
 }
 
@@ -185,11 +222,21 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
   const Instant now = Instant::from_unix_nanos(command.group());
   NewRun launch = new_run(command, {RunKind::Backfill, now, now}, store::OpenGroup::BACKFILL);
   launch.request.is_at_parallel_limit = running_of(backfill) >= backfill.request().parallel();
+  if (!definition.needs().empty()) {
+    if (command.job_revision() != definition.revision())
+      return refuse(ErrorCode::Conflict, "the job was changed by another request");
+    const NeedsVerdict needs = weigh_needs(command.needs(), backfill, now);
+    launch.request.needs = needs.state;
+    if (needs.state == NeedsState::Overdue)
+      return skip_for_needs(txn, *job, launch.request, model::get_time(command.scheduled_at()),
+                            needs.unmet, &backfill);
+    model::set_time(backfill.mutable_progressed_at(), now);
+  }
   if (!backfill.request().from_step().empty())
     return launch_at_step(txn, command, *job, launch.request, &backfill);
   *launch.row.mutable_scheduled_at() = command.scheduled_at();
   DK_TRY_RULE(decide_start(txn, definition, &state, &launch));
-  DK_ASSERT(launch.verdict.starts());  // A backfill skips no time.
+  DK_ASSERT(launch.verdict.starts());  // A backfill skips a time only for its needs.
   DK_TRY_RULE(start_run(txn, definition, &state, &launch));
   DK_ASSIGN(const auto run,
             next_backfilled_run(txn, command.uid(), command.scheduled_at(), command.group()));
@@ -219,18 +266,8 @@ Result<void> count_backfilled_time(Txn& txn, std::uint64_t uid, bool has_succeed
                                    const store::Time& now) {
   DK_ASSIGN(auto found, find_backfill(txn.batch(), uid));
   if (!found || (found->request().include_dependents() && running_of(*found) == 0)) return {};
-  store::Backfill& backfill = *found;
-  if (has_succeeded) {
-    backfill.set_succeeded(backfill.succeeded() + 1);
-  } else {
-    backfill.set_failed(backfill.failed() + 1);
-  }
-  if (backfill.status() == store::Backfill::RUNNING && !has_pending(backfill) &&
-      running_of(backfill) == 0) {
-    backfill.set_status(store::Backfill::COMPLETED);
-    *backfill.mutable_finished_at() = now;
-  }
-  put_backfill(txn, backfill);
+  if (found->has_progressed_at()) *found->mutable_progressed_at() = now;
+  count_time_of(txn, has_succeeded, now, &*found);
   return {};
 }
 

@@ -57,18 +57,6 @@ Result<void> check_first_step(const store::Reader& reader, const model::Job& job
   return invalid("from_step must name a job below job " + job.name);
 }
 
-// An @every schedule has the phase of the job's regular runs. Without any, it starts at `from`.
-Instant first_time_from(Instant from, const model::Job& job, const cron::Schedule& schedule) {
-  using Kind = cron::Schedule::Kind;
-  if (schedule.kind() == Kind::At || schedule.kind() == Kind::After)
-    return schedule.instant() >= from ? schedule.instant() : Instant();
-  if (schedule.kind() != Kind::Every) return schedule.next_after(from - nanoseconds(1));
-  const Instant known = job.next.is_zero() ? job.last_instant : job.next;
-  if (known.is_zero()) return from;
-  const Duration offset = (known - from) % schedule.interval();
-  return from + (offset < Duration(0) ? offset + schedule.interval() : offset);
-}
-
 struct TimeRange {
   Instant first;
   Instant last;
@@ -128,11 +116,12 @@ void warn_about_period(const model::Job& job, BackfillPlan* plan) {
                            " before starts_at or after expires_at, which only a backfill runs");
 }
 
-// A queued time still gets its run, and the job itself excludes those outside its period.
+// A queued or waiting time still gets its run, and the job itself excludes those outside its
+// period.
 bool is_left_to_scheduler(const store::LedgerRow& row) {
   using Row = store::LedgerRow;
-  return row.group() == 0 && (row.reason() == Row::QUEUED || row.reason() == Row::NOT_STARTED_YET ||
-                              row.reason() == Row::EXPIRED);
+  return row.group() == 0 && (row.reason() == Row::QUEUED || row.reason() == Row::AWAITING_NEEDS ||
+                              row.reason() == Row::NOT_STARTED_YET || row.reason() == Row::EXPIRED);
 }
 
 // A disabled job gets no ledger rows, but its history shows when it was disabled. A job that was
@@ -184,6 +173,17 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
 
 }  // namespace
 
+Instant first_time_from(Instant from, const model::Job& job, const cron::Schedule& schedule) {
+  using Kind = cron::Schedule::Kind;
+  if (schedule.kind() == Kind::At || schedule.kind() == Kind::After)
+    return schedule.instant() >= from ? schedule.instant() : Instant();
+  if (schedule.kind() != Kind::Every) return schedule.next_after(from - nanoseconds(1));
+  const Instant known = job.next.is_zero() ? job.last_instant : job.next;
+  if (known.is_zero()) return from;
+  const Duration offset = (known - from) % schedule.interval();
+  return from + (offset < Duration(0) ? offset + schedule.interval() : offset);
+}
+
 Result<std::map<Instant, Work>> read_work(const store::Reader& reader, std::uint64_t uid) {
   DK_ASSIGN(const auto backfilled, list_backfilled_runs(reader, uid));
   DK_ASSIGN(const auto runs, list_runs(reader, uid));
@@ -224,6 +224,9 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
   if (!job.dependent_jobs.empty() && !request.include_dependents())
     plan.warnings.emplace_back(
         "a backfill does not trigger the jobs that depend on this one, unless it includes them");
+  if (!job.needs.empty())
+    plan.warnings.emplace_back(
+        "each time waits for the jobs that this one needs, and is skipped after max_wait");
   if (request.parallel() > 1 && job.concurrency != "allow") {
     plan.warnings.push_back("the job's concurrency is " + job.concurrency +
                             ", so the backfill runs one time after another");

@@ -29,4 +29,8 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
 // What runs, replays, backfills and run reports have done for each time that they know.
 Result<std::map<Instant, Work>> read_work(const store::Reader& reader, std::uint64_t uid);
 
+// The job's first scheduled time from `from` on, or zero.
+// An @every schedule has the phase of the job's regular runs. Without any, it starts at `from`.
+Instant first_time_from(Instant from, const model::Job& job, const cron::Schedule& schedule);
+
 }  // namespace dkron::state

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/definitions/max_wait.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_history.h"
 #include "domain/model/rows.h"
@@ -61,7 +62,7 @@ Result<LedgerRow::Reason> ask_missed_run_policy(Txn& txn, const store::JobDefini
   const JobFacts job = facts_of(definition, state);
   const Duration default_window =
       std::max<Duration>(model::MissedRuns().window, Duration(definition.wait_for_node_ns()));
-  if (now - time > job.max_delay.value_or(default_window))
+  if (now - time > job.max_delay.value_or(default_window + longest_wait_of(definition)))
     return job.skips_missed ? LedgerRow::POLICY_SKIP : LedgerRow::OUTSIDE_WINDOW;
   // With `replace`, the old time would cancel the run of a newer one. `queue` keeps times in order.
   const bool runs_all = definition.missed_runs().policy() == store::MissedRuns::ALL &&
@@ -69,19 +70,6 @@ Result<LedgerRow::Reason> ask_missed_run_policy(Txn& txn, const store::JobDefini
   if (runs_all && job.concurrency != Concurrency::Queue) return LedgerRow::NONE;
   DK_ASSIGN(const bool is_superseded, has_later_time(txn, state, time, now, !runs_all));
   return is_superseded ? LedgerRow::SUPERSEDED : LedgerRow::NONE;
-}
-
-Result<void> open_restart_turn(Txn& txn, const FoundJob& job, Instant time) {
-  DK_ASSIGN(const auto rivals, read_rivals(txn.batch(), job.definition, job.state));
-  store::FollowUp turn;
-  turn.set_uid(job.state.uid());
-  turn.set_group(-static_cast<std::int64_t>(ticket_of(rivals, {RunKind::Queued, time})));
-  turn.set_job_name(job.state.name());
-  turn.add_children(job.state.name());
-  model::set_time(turn.mutable_queued_instant(), time);
-  txn.put(store::keys::follow_up(turn.uid(), turn.group()), turn);
-  txn.publish(FollowUpOpened{std::move(turn)});
-  return {};
 }
 
 // The caller stores `row`, whose run never started.
@@ -102,7 +90,7 @@ Result<void> restart_or_miss(Txn& txn, const StartReport& report, LedgerRow* row
   if (reason == LedgerRow::NONE) {
     row->set_outcome(LedgerRow::SKIPPED);
     row->set_reason(LedgerRow::QUEUED);
-    return open_restart_turn(txn, *job, report.time);
+    return open_turn_for(txn, *job, report.time);
   }
   row->set_outcome(LedgerRow::MISSED);
   row->set_reason(reason);

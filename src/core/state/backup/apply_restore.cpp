@@ -19,6 +19,7 @@
 #include "core/state/runs/no_start.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
+#include "core/state/start/need_status.h"
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "storage/store/generations.h"
@@ -117,7 +118,8 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
 Result<void> note_if_queued(Txn& restored, std::string_view key, std::string_view value) {
   store::LedgerRow row;
   if (!key.starts_with("l/") || !parse_into(value, &row) ||
-      row.outcome() != store::LedgerRow::SKIPPED || row.reason() != store::LedgerRow::QUEUED)
+      row.outcome() != store::LedgerRow::SKIPPED ||
+      (row.reason() != store::LedgerRow::QUEUED && !is_awaiting_needs(row)))
     return {};
   return note_uncertain_times(restored, keys::read_u64(key.substr(2)), row.first());
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "core/state/definitions/max_wait.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
 #include "lib/cron/iso_duration.h"
@@ -32,6 +33,10 @@ void add_deadline(const store::JobDefinition& definition, JobFacts* facts) {
     const Duration window(skips ? 0 : definition.missed_runs().window_ns());
     facts->max_delay = std::max(window, node_wait + kOnTimeDelay);
   }
+  // The wait for `needs` has a limit of its own.
+  const Duration wait = longest_wait_of(definition);
+  if (facts->max_delay)
+    facts->max_delay = std::min(*facts->max_delay, Duration::max() - wait) + wait;
 }
 
 }  // namespace

@@ -98,8 +98,9 @@ RunSummary summarize_times(std::uint64_t uid, const std::string& job, const stor
 // A time whose lost run never started is already listed as that run.
 bool is_listed_without_run(const store::LedgerRow& row) {
   using store::LedgerRow;
-  constexpr std::array kOthers{LedgerRow::QUEUED, LedgerRow::NO_TARGET, LedgerRow::DRAINED,
-                               LedgerRow::POOL_FULL, LedgerRow::NODE_FULL};
+  constexpr std::array kOthers{LedgerRow::QUEUED,    LedgerRow::NO_TARGET,
+                               LedgerRow::DRAINED,   LedgerRow::POOL_FULL,
+                               LedgerRow::NODE_FULL, LedgerRow::AWAITING_NEEDS};
   return (row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED) &&
          !row.has_no_start() && std::ranges::count(kOthers, row.reason()) == 0;
 }

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/start/waiting_times.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 
@@ -19,6 +20,7 @@ class RunSearch {
     while (index_.series_size() < kRunSeriesCount)
       index_.add_series()->set_complete_since(index_time(query_.now) + 1);
     DK_TRY(add_open_runs());
+    DK_TRY(add_waiting_times());
     std::int64_t complete_since = 0;
     for (int series = 0; series < kRunSeriesCount; ++series) {
       if (series == kRoutineRuns && !query_.outcomes.empty() &&
@@ -77,6 +79,23 @@ class RunSearch {
       run.set_job(name.value_or(""));
       offer(run);
       open_.insert({run.time(), run.uid()});
+    }
+    return {};
+  }
+
+  Result<void> add_waiting_times() {
+    DK_ASSIGN(const auto times, list_messages<store::WaitingTime>(reader_, kWaitingTimeRows));
+    for (const store::WaitingTime& waiting : times) {
+      const Instant time = model::get_time(waiting.time());
+      if (index_time(time) < oldest_wanted()) continue;
+      DK_ASSIGN(const auto name, reader_.get(store::keys::name_of(waiting.uid())));
+      DK_ASSIGN(const auto row,
+                find_message<store::LedgerRow>(reader_, store::keys::ledger(waiting.uid(), time)));
+      if (!name || !row) continue;
+      store::RunSummary run = summarize_times(waiting.uid(), *name, *row);
+      run.set_outcome(store::RunSummary::WAITING);
+      run.set_length_ns(std::max(query_.now - time, Duration(0)).count());
+      offer(run);
     }
     return {};
   }

@@ -36,7 +36,7 @@ Result<void> erase_ephemeral_job(Txn& txn, const EndedRun& ended) {
       outcome_of(ended.run) != store::RunSummary::SUCCESS)
     return {};
   if (ended.state.dependent_jobs_size() > 0 || ended.state.open_groups() > 0 ||
-      ended.had_queued_run)
+      ended.had_queued_run || !ended.state.needed_by().empty() || ended.state.waiting_times() > 0)
     return {};
   DK_TRY(attach_job_to_results(txn, ended));
   return erase_job(txn, ended.definition);

@@ -7,6 +7,7 @@
 #include "core/state/definitions/job_versions.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
+#include "core/state/needs/rules.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
@@ -93,6 +94,7 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   store::JobDefinition definition = command.definition();
   DK_ASSIGN(auto stored, txn.find_job(definition.name()));
   DK_TRY_RULE(check_parents(txn, definition));
+  DK_TRY_RULE(check_needs(txn, stored, definition));
 
   store::JobState state;
   std::vector<std::string> old_parents;
@@ -148,6 +150,7 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   txn.put(keys::definition(definition.name()), definition);
   txn.put_state(definition, &state, true);
   DK_TRY(move_to_parents(txn, definition.name(), old_parents, model::parents_of(definition)));
+  DK_TRY(move_to_needed_jobs(txn, before, definition));
   return accept(answer_of(std::move(definition), std::move(state)));
 }
 
@@ -168,6 +171,12 @@ Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& comman
   if (found->state.dependent_jobs_size() > 0) {
     return refuse(ErrorCode::Conflict,
                   "store: could not delete job with dependent jobs, delete children first");
+  }
+  // The message names no job, because the caller may not be allowed to read it.
+  if (!found->state.needed_by().empty()) {
+    return refuse(ErrorCode::Conflict, "job " + command.name() +
+                                           " cannot be deleted while other jobs need it; first "
+                                           "remove it from the needs of the jobs in its needed_by");
   }
   DK_TRY(end_deleted_steps(txn, found->state));
   DK_ASSIGN(const auto running, list_deleted_runs(txn, *found));
@@ -192,6 +201,7 @@ Result<void> erase_job(Txn& txn, const store::JobDefinition& definition) {
   DK_TRY(move_to_calendars(txn, &definition, nullptr, std::nullopt));
   DK_TRY(move_to_pool(txn, definition.pool(), ""));
   DK_TRY(move_to_key(txn, uid, definition.concurrency_key(), ""));
+  DK_TRY(move_to_needed_jobs(txn, definition, store::JobDefinition::default_instance()));
   return move_to_parents(txn, definition.name(), model::parents_of(definition), {});
 }
 

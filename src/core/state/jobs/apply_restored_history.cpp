@@ -9,6 +9,7 @@
 #include "core/state/backup/partial_restore.h"
 #include "core/state/definitions/job_versions.h"
 #include "core/state/jobs/rules.h"
+#include "core/state/needs/rules.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject_builder.h"
@@ -111,6 +112,7 @@ bool is_history_kind(const RowKind& kind) {
 store::JobState with_archived_results(store::JobState saved, store::JobState archived) {
   archived.set_uid(saved.uid());
   archived.mutable_dependent_jobs()->Swap(saved.mutable_dependent_jobs());
+  archived.mutable_needed_by()->Swap(saved.mutable_needed_by());
   archived.set_allocated_next(saved.release_next());
   archived.set_allocated_success_deadline(saved.release_success_deadline());
   archived.clear_is_success_overdue();
@@ -133,6 +135,7 @@ Result<void> adopt_history(Txn& txn, const store::Reader& snapshot, const std::s
     if (kind->prefix == "l/") state.set_ledger_rows(static_cast<std::uint32_t>(rows.size()));
   }
   txn.put_state(job->definition, &state);
+  DK_TRY(adopt_needed_results(txn, state));
   store::JobDefinition version = archived->definition;  // The one that its latest runs had.
   version.set_uid(state.uid());
   DK_TRY(keep_version(version, &txn.batch()));

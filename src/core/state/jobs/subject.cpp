@@ -46,6 +46,7 @@ bool adapt_job_state(RestoredRow* row) {
   state.set_version(row->index);
   state.clear_open_groups();  // The restore records every open run as lost.
   if (row->version >= 9) stop_waiting(&state);
+  state.clear_waiting_times();
   row->value = to_row_bytes(state);
   return row->key == store::keys::state(state.uid());
 }

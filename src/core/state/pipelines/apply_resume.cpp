@@ -55,6 +55,9 @@ Result<void> record_mark(Txn& txn, const store::ResumePipelineCommand& command, 
   DK_TRY(pipeline->put(id, step));
   if (id == kRootStep) DK_TRY(claim_time(txn, pipeline->run(), true));
   DK_TRY(show_blocked(txn, pipeline->run(), step.job(), ""));
+  DK_TRY(call_hooks(&Hooks::step_marked, txn, step.uid(), pipeline->run().root(),
+                    model::get_time(pipeline->run().scheduled_at()),
+                    model::get_time(command.now())));
   DK_ASSIGN(auto job, txn.find_job(step.uid()));
   if (!job || step.group() == 0 || job->state.status_group() != step.group()) return {};
   job->state.set_status("success");

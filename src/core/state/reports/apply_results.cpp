@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/state/history/rules.h"
+#include "core/state/needs/rules.h"
 #include "core/state/reports/report_filter.h"
 #include "core/state/reports/rules.h"
 #include "core/state/runs/open_run.h"
@@ -116,6 +117,7 @@ Result<void> import_reported(Txn& txn, const store::ReportedRun& run, const stor
     state.set_status_group(run.group());
     if (state.status() == "success") count_success(job->definition, &state);
   }
+  DK_TRY(adopt_needed_results(txn, state, run.group()));
   DK_TRY(trim_executions(txn, *last, job->definition, &state, is_backfill));
   txn.put_state(job->definition, &state);
   return {};

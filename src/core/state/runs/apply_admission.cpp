@@ -3,6 +3,8 @@
 
 #include "core/state/machine.h"
 #include "core/state/runs/rules.h"
+#include "core/state/start/facts.h"
+#include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
@@ -39,6 +41,19 @@ Result<void> wait_for_turn(Txn& txn, const store::OpenGroup& run, std::uint64_t 
   state->set_queue_ticket(ticket);
   if (run.has_scheduled_at()) *state->mutable_queued_instant() = run.scheduled_at();
   if (run.has_root()) *state->mutable_queued_root() = run.root();
+  return {};
+}
+
+Result<void> open_turn_for(Txn& txn, const FoundJob& job, Instant time) {
+  DK_ASSIGN(const auto rivals, read_rivals(txn.batch(), job.definition, job.state));
+  store::FollowUp turn;
+  turn.set_uid(job.state.uid());
+  turn.set_group(-static_cast<std::int64_t>(ticket_of(rivals, {RunKind::Queued, time})));
+  turn.set_job_name(job.state.name());
+  turn.add_children(job.state.name());
+  model::set_time(turn.mutable_queued_instant(), time);
+  txn.put(keys::follow_up(turn.uid(), turn.group()), turn);
+  txn.publish(FollowUpOpened{std::move(turn)});
   return {};
 }
 

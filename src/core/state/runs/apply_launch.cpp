@@ -10,6 +10,8 @@
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"
 #include "core/state/runs/start_run.h"
+#include "core/state/start/need_status.h"
+#include "core/state/start/waiting_times.h"
 #include "core/state/subject.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -75,6 +77,19 @@ store::LedgerRow row_of(LedgerRow::Reason reason, const Holder& holder, const st
   row.set_blocked_by(holder.group);
   row.set_blocked_by_job(holder.job_name);
   return row;
+}
+
+// Adds the job's needs to the request. Returns the one that is not met, if any.
+Result<std::optional<store::NeedStatus>> ask_needs(Txn& txn, const RunnableJob& job,
+                                                   StartRequest* request) {
+  if (job.parsed->definition.needs().empty()) return std::nullopt;
+  store::NeedStatus unmet;
+  DK_TRY(call_hooks(&Hooks::needs_due, txn, job.parsed->definition, request->time, &unmet));
+  if (!unmet.has_need()) return std::nullopt;
+  const bool may_wait = job.state.waiting_times() < kWaitingTimesLimit;
+  request->needs = may_wait ? NeedsState::Unmet : NeedsState::Overdue;
+  if (!may_wait) unmet.mutable_need()->clear_max_wait_ns();
+  return unmet;
 }
 
 // On the first of the proposed nodes on which the run is not yet; else the target stays where it
@@ -153,6 +168,7 @@ Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
   run.are_nodes_drained = command.is_drained();
   run.why_no_target = command.why_no_target();
   run.job = {found->parsed, &found->parsed->job};
+  DK_ASSIGN(const auto unmet, ask_needs(txn, *found, &run.request));
   DK_TRY_RULE(decide_start(txn, definition, &state, &run));
   move_on(&state, command.instant(), command.next(), command.has_next());
   DK_TRY_RULE(start_run(txn, definition, &state, &run));
@@ -166,7 +182,14 @@ Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
     if (run.waits_for_slot) row.mutable_wait()->set_pool(definition.pool());
   } else {
     row.set_outcome(LedgerRow::SKIPPED);
-    txn.publish(InstantsSkipped{state.uid(), definition.name(), reason, 1, instant, instant});
+    if (reason != LedgerRow::AWAITING_NEEDS)
+      txn.publish(InstantsSkipped{state.uid(), definition.name(), reason, 1, instant, instant});
+  }
+  if (unmet && (reason == LedgerRow::AWAITING_NEEDS || reason == LedgerRow::NEEDS_UNMET)) {
+    *row.mutable_need() = *unmet;
+    row.set_blocked_by_job(unmet->need().job());
+    if (reason == LedgerRow::NEEDS_UNMET)
+      txn.publish(unmet_need_alert(state, *unmet, instant, run.request.now));
   }
   DK_TRY(add_ledger_row(txn, &state, row));
   txn.put_state(definition, &state);

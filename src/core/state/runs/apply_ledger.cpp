@@ -21,10 +21,10 @@ namespace {
 
 bool extends(const LedgerRow& newest, const LedgerRow& row) {
   const bool foldable = row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED;
-  // Each queued instant has an end of its own.
-  return foldable && row.reason() != LedgerRow::QUEUED && newest.outcome() == row.outcome() &&
-         newest.reason() == row.reason() && newest.blocked_by() == row.blocked_by() &&
-         newest.blocked_by_job() == row.blocked_by_job();
+  // Each queued or waiting time has an end of its own.
+  return foldable && !row.has_need() && row.reason() != LedgerRow::QUEUED &&
+         newest.outcome() == row.outcome() && newest.reason() == row.reason() &&
+         newest.blocked_by() == row.blocked_by() && newest.blocked_by_job() == row.blocked_by_job();
 }
 
 // Somebody wanted it to run, and something was in the way.
@@ -37,6 +37,7 @@ bool is_missed(LedgerRow::Reason reason) {
     case LedgerRow::OUTSIDE_WINDOW:
     case LedgerRow::SUPERSEDED:
     case LedgerRow::POLICY_SKIP:
+    case LedgerRow::NEEDS_UNMET:
     case LedgerRow::OVERLOAD: return true;
     default: return false;
   }
@@ -193,6 +194,7 @@ Result<void> settle_queued(Txn& txn, const store::Time& instant, LedgerRow::Reas
   if (group != 0) {
     row->set_outcome(LedgerRow::LATE);
     row->set_group(group);
+    if (row->has_need()) row->set_reason(LedgerRow::AWAITING_NEEDS);
     if (row->has_no_start()) row->set_reason(LedgerRow::LOST);
     row->clear_no_start();
   } else {

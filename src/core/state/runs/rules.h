@@ -16,6 +16,8 @@ namespace dkron::state {
 // `ticket` is its place, from kStartRulesVersion on; see ticket_of().
 Result<void> wait_for_turn(Txn& txn, const store::OpenGroup& run, std::uint64_t ticket,
                            store::JobState* state);
+// Has the leader start a time whose ledger row is queued, without the job's place in the queue.
+Result<void> open_turn_for(Txn& txn, const FoundJob& job, Instant time);
 void stop_waiting(store::JobState* state);
 Result<void> give_turns(Txn& txn, const store::JobDefinition& definition, store::JobState* state);
 Result<void> give_turns(Txn& txn, std::vector<FoundJob> rivals, store::JobState* held);

@@ -156,7 +156,12 @@ Result<Outcome> start_run(Txn& txn, const store::JobDefinition& definition, stor
   DK_ASSERT(run->row.targets().empty());
   DK_ASSERT(verdict.action != Verdict::Action::Wait && verdict.action != Verdict::Action::Refuse);
   if (verdict.starts()) return open_run(txn, definition, state, run);
-  if (verdict.action == Verdict::Action::Queue) {
+  if (verdict.reason == LedgerRow::AWAITING_NEEDS) {
+    // After an outage or a pause, the needed job is late too, and gets the whole max_wait.
+    const bool is_late = run->row.kind() == store::OpenGroup::LATE;
+    DK_TRY(call_hooks(&Hooks::needs_awaited, txn, definition, run->request.time,
+                      is_late ? run->request.now : run->request.time, state));
+  } else if (verdict.action == Verdict::Action::Queue) {
     DK_TRY(wait_for_turn(txn, run->row, run->ticket, state));
     const Holder& holder = verdict.holder;
     if (holder.is_backfill)

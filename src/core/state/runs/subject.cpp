@@ -2,6 +2,7 @@
 #include "core/state/runs/lost_attempts.h"
 #include "core/state/runs/no_start.h"
 #include "core/state/runs/rules.h"
+#include "core/state/start/need_status.h"
 #include "core/state/subject_builder.h"
 #include "domain/model/rows.h"
 
@@ -29,7 +30,8 @@ bool has_key_of_group(RestoredRow* row) {
 bool settle_restored_queue(RestoredRow* row) {
   auto time = parse_as<store::LedgerRow>(row->value);
   if (row->version >= 9 && time.outcome() == store::LedgerRow::SKIPPED &&
-      time.reason() == store::LedgerRow::QUEUED) {
+      (time.reason() == store::LedgerRow::QUEUED || is_awaiting_needs(time))) {
+    if (is_awaiting_needs(time)) time.clear_blocked_by_job();
     time.set_reason(store::LedgerRow::RESTORED);
     row->value = to_row_bytes(time);
   }

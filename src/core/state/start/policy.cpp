@@ -112,6 +112,11 @@ bool is_within_hold(const StartFacts& facts, const StartRequest& run) {
   return facts.job.is_on_hold(time) && !run.has_started;
 }
 
+template <NeedsState State>
+bool has_needs_in(const StartFacts&, const StartRequest& run) {
+  return run.needs == State;
+}
+
 template <bool SkipsMissed>
 bool is_too_late(const StartFacts& facts, const StartRequest& run) {
   const JobFacts& job = facts.job;
@@ -246,6 +251,14 @@ constexpr std::array kObstacles{
     Obstacle{is_within_hold, LedgerRow::HELD, "it is on hold", "",
         {kSkip,    kSkip,   kSkip,    kDeny,   kDeny,   kGo,     kGo,     kSkip},
         {kSkip,    kSkip,   kGo,      kGo,     kGo}},
+    Obstacle{has_needs_in<NeedsState::Unmet>, LedgerRow::AWAITING_NEEDS,
+             "a job that it needs has not succeeded", "a job that it needs to succeed",
+        {kQueue10, kWait10, kGo,      kGo,     kGo,     kGo,     kWait10, kGo},
+        {kGo,      kGo,     kGo,      kGo,     kGo}},
+    Obstacle{has_needs_in<NeedsState::Overdue>, LedgerRow::NEEDS_UNMET,
+             "a job that it needs did not succeed within max_wait", "",
+        {kSkip10,  kSkip10, kGo,      kGo,     kGo,     kGo,     kSkip10, kGo},
+        {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_too_late<true>, LedgerRow::POLICY_SKIP, "its missed-run policy is skip", "",
         {kGo,      kSkip10, kGo,      kGo,     kGo,     kGo,     kGo,     kGo},
         {kSkip10,  kGo,     kGo,      kGo,     kGo}},
@@ -267,7 +280,7 @@ constexpr std::array kObstacles{
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{would_replace_in_catch_up, LedgerRow::CONCURRENCY,
              "another of its runs is in progress", kEndOfRun,
-        {kGo,      kGo,     kWait10,  kGo,     kGo,     kGo,     kGo,     kGo},
+        {kGo,      kWait10, kWait10,  kGo,     kGo,     kGo,     kGo,     kGo},
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{awaits_earlier_turn, LedgerRow::CONCURRENCY, "an earlier run is about to start",
              "an earlier run to start",
@@ -278,7 +291,7 @@ constexpr std::array kObstacles{
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_excluded_in_catch_up, LedgerRow::CONCURRENCY, "a conflicting run is in progress",
              kEndOfRun,
-        {kWait9,   kGo,     kWait10,  kGo,     kGo,     kGo,     kGo,     kGo},
+        {kWait9,   kWait10, kWait10,  kGo,     kGo,     kGo,     kGo,     kGo},
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_excluded, LedgerRow::CONCURRENCY, "a conflicting run is in progress", "",
         {kSkip,    kSkip,   kSkip,    kDeny10, kDeny,   kGo,     kGo,     kGo},
@@ -287,7 +300,7 @@ constexpr std::array kObstacles{
         {kQueue10, kQueue10, kGo,      kGo,     kGo,     kGo,     kGo,     kGo},
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_at_limit_in_catch_up, LedgerRow::ACTIVE_RUNS, kAtLimit, kEndOfPipeline,
-        {kWait10,  kGo,     kGo,      kGo,     kGo,     kGo,     kGo,     kGo},
+        {kWait10,  kWait10, kGo,      kGo,     kGo,     kGo,     kGo,     kGo},
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_at_limit, LedgerRow::ACTIVE_RUNS, kAtLimit, kEndOfPipeline,
         {kSkip10,  kSkip10, kGo,      kGo,     kDeny10, kGo,     kWait10, kGo},

@@ -16,7 +16,7 @@ struct Verdict {
   enum class Action : std::uint8_t {
     Start,
     Wait,    // Nothing is recorded, and the leader asks again later.
-    Queue,   // The run takes the job's place in the queue.
+    Queue,   // The run takes the job's place in the queue, or joins its waiting times.
     Skip,    // The run never starts, and is recorded with the reason.
     Refuse,  // Nothing is recorded, and whoever asked gets an error.
   };

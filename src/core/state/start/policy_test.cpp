@@ -93,6 +93,8 @@ const std::map<std::string, Arrange> kSituations = {
      }},
     {"limit, catch-up",
      [](auto& facts, auto& run) { facts.job.is_at_active_limit = run.is_catching_up = true; }},
+    {"unmet need", [](auto&, auto& run) { run.needs = NeedsState::Unmet; }},
+    {"overdue need", [](auto&, auto& run) { run.needs = NeedsState::Overdue; }},
     {"pool pause", [](auto& facts, auto&) { facts.is_pool_paused = true; }},
 };
 
@@ -148,14 +150,16 @@ TEST(StartPolicy, has_these_cells_now_and_at_cluster_version_9) {
       {"turn of rival", {"QQQ.R.WW .....", "......WW ....."}},
       {"rival, queue", {"QQQ.R.WW .....", ""}},
       {"rival, forbid", {"SSSRR.WW .....", "SSS.R.WW ....."}},
-      {"rival, catch-up", {"WSWRR.WW .....", "WSS.R.WW ....."}},
+      {"rival, catch-up", {"WWWRR.WW .....", "WSS.R.WW ....."}},
       {"pipeline canceled", {"..S....S .....", "........ ....."}},
       {"behind", {"..S..... .....", "........ ....."}},
       {"behind, catch-up", {"..W....W .....", "........ ....."}},
-      {"own run, catch-up", {"..W..... .....", "........ ....."}},
+      {"own run, catch-up", {".WW..... .....", "........ ....."}},
       {"limit", {"SS..R.W. .....", "........ ....."}},
       {"limit, queue", {"QQ..R.W. .....", "........ ....."}},
-      {"limit, catch-up", {"WS..R.W. .....", "........ ....."}},
+      {"limit, catch-up", {"WW..R.W. .....", "........ ....."}},
+      {"unmet need", {"QW....W. .....", "........ ....."}},
+      {"overdue need", {"SS....S. .....", "........ ....."}},
       {"pool pause", {"........ WWWWW", "........ ....."}}};
   ASSERT_EQ(expected.size(), kSituations.size());
   for (const auto& [situation, rows] : expected) {

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <set>
 
+#include "domain/model/jobs/job_needs.h"
 #include "domain/model/news.h"
 #include "domain/model/pipeline_context.h"
 #include "domain/model/secrets.h"
@@ -224,6 +225,7 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
     if (auto pauses = validate(*job.retry_pauses); !pauses) return pauses;
   }
   const bool runs_by_itself = job.is_child() || kind != cron::Schedule::Kind::Manually;
+  DK_TRY(validate_needs(job, runs_by_itself && !job.is_child()));
   if (auto inputs = validate(job.inputs, runs_by_itself); !inputs) return inputs;
   if (auto secrets = validate_secrets(job); !secrets) return secrets;
   if (auto ends = validate_retry_on(job.retry_on); !ends) return ends;

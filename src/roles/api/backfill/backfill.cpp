@@ -11,6 +11,7 @@
 #include "core/runner/backfill_gap.h"
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/needs/judge.h"
 #include "core/state/views.h"
 #include "domain/model/calendars/dates.h"
 #include "domain/model/jobs/job_json.h"
@@ -22,6 +23,7 @@
 #include "roles/api/pipelines/step_starts.h"
 #include "roles/api/pools/wait_causes.h"
 #include "roles/api/routes.h"
+#include "roles/api/runs/explain_entry.h"
 
 namespace dkron::api {
 namespace {
@@ -149,10 +151,28 @@ std::string backfill_preview_json(const JobBackend& jobs, const model::Job& job,
   return body + "}";
 }
 
-Result<std::string> backfill_waits_for(const store::Reader& reader, const model::Job& job,
-                                       const store::Backfill& backfill, Instant now) {
+Result<std::string> backfill_need_text(const store::Reader& reader, const auth::Principal& caller,
+                                       const model::Job& job, const store::Backfill& backfill,
+                                       Instant now) {
+  DK_ASSIGN(const auto times, state::read_backfill_times(reader, job.uid));
+  if (backfill.launched() >= times.size()) return "";
+  const TimeZone zone = TimeZone::local();
+  DK_ASSIGN(const auto statuses, state::judge_needs(reader, model::to_definition(job),
+                                                    times[backfill.launched()], &zone));
+  auto needs = state::weigh_needs(statuses, backfill, now);
+  if (needs.state != state::NeedsState::Unmet) return "";
+  hide_need(caller, &needs.unmet);
+  return "the needs of " + format_rfc3339(times[backfill.launched()]) + ", until " +
+         format_rfc3339(needs.deadline.floor_seconds()) + ": " + state::describe_need(needs.unmet);
+}
+
+Result<std::string> backfill_waits_for(const store::Reader& reader, const auth::Principal& caller,
+                                       const model::Job& job, const store::Backfill& backfill,
+                                       Instant now) {
   if (!state::has_pending(backfill) || state::running_of(backfill) > 0) return "";
   auto obstacle = runner::find_backfill_obstacle(reader, job, TimeZone::local(), now);
+  if (obstacle && obstacle->empty() && !job.needs.empty())
+    obstacle = backfill_need_text(reader, caller, job, backfill, now);
   if (!obstacle || !obstacle->empty()) return obstacle;
   const Instant active_at =
       std::max({model::get_time(backfill.started_at()), job.last_success, job.last_error});
@@ -172,7 +192,8 @@ Result<std::string> backfill_json(const JobBackend& jobs, const store::Reader& r
   if (const std::string& step = found->request().from_step();
       !step.empty() && !auth::may(exchange.grant().principal(), auth::Capability::Read, step))
     backfill.mutable_request()->set_from_step("(hidden)");
-  DK_ASSIGN(const auto waits_for, backfill_waits_for(reader, job, backfill, now));
+  DK_ASSIGN(const auto waits_for,
+            backfill_waits_for(reader, exchange.grant().principal(), job, backfill, now));
   std::string body = backfill_json_head(name, backfill.request(), backfill.total());
   model::append_json_member(&body, "id", std::to_string(backfill.id()));
   model::append_json_member(&body, "status",
@@ -187,6 +208,7 @@ Result<std::string> backfill_json(const JobBackend& jobs, const store::Reader& r
                          std::min<std::uint64_t>(waiting.size(), state::running_of(backfill)));
   append_backfill_number(&body, "succeeded", backfill.succeeded());
   append_backfill_number(&body, "failed", backfill.failed());
+  if (backfill.skipped() > 0) append_backfill_number(&body, "skipped", backfill.skipped());
   model::append_json_member(&body, "started_at",
                             format_rfc3339(model::get_time(backfill.started_at())));
   model::append_json_member(&body, "started_by", backfill.started_by());

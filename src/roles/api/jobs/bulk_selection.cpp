@@ -4,7 +4,9 @@
 #include <map>
 #include <utility>
 
+#include "core/state/needs/results.h"
 #include "core/state/views.h"
+#include "domain/model/jobs/job_needs.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
@@ -41,7 +43,8 @@ Result<std::uint64_t> find_job_depth(const store::Reader& reader, const std::str
     const std::string current = open.back();
     DK_ASSIGN(const auto job, state::find_job_definition(reader, current));
     std::uint64_t& depth = (*known)[current];
-    for (const std::string& parent : job ? job->all_parents() : std::vector<std::string>()) {
+    for (const std::string& parent :
+         job ? model::prerequisites_of(*job) : std::vector<std::string>()) {
       if (const auto found = known->find(parent); found != known->end()) {
         depth = std::max(depth, found->second + 1);
       } else {
@@ -77,10 +80,12 @@ Result<BulkSelection> select_bulk_jobs(const Services& services, const Exchange&
   std::map<std::string, std::uint64_t> depths;
   std::vector<BulkJob> jobs;
   state::JobSummary summary;
+  DK_ASSIGN(const bool has_needs, state::is_any_job_needed(reader));
   for (state::JobRef& ref : page.jobs) {
     if (!reads_all && !exchange.grant().allows(auth::Capability::Read, ref.name)) continue;
     BulkJob job{0, std::move(ref.name), ref.uid};
-    if (children_first && services.index.find(job.uid, &summary) && summary.has_parent) {
+    if (children_first && services.index.find(job.uid, &summary) &&
+        (summary.has_parent || has_needs)) {
       DK_ASSIGN(job.depth, find_job_depth(reader, job.name, &depths));
     }
     if (is_handled_before(after, job)) jobs.push_back(std::move(job));

@@ -10,7 +10,7 @@ namespace {
 constexpr std::size_t kEntryOverheadBytes = 160;
 
 bool names_other_jobs(const model::Job& job) {
-  return !job.dependent_jobs.empty() || !job.blocked_by.empty() ||
+  return !job.dependent_jobs.empty() || !job.needed_by.empty() || !job.blocked_by.empty() ||
          !job.failed_pipeline_step.empty();
 }
 

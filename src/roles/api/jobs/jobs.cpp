@@ -191,6 +191,12 @@ void delete_job(const Services& services, const ExchangePtr& exchange) {
   });
 }
 
+void warn_if_needed(const ExchangePtr& exchange, const model::Job& job) {
+  if (!job.disabled || job.needed_by.empty()) return;
+  add_warning_header(exchange, {"other jobs need job " + job.name +
+                                ", and will skip the times that depend on its next runs"});
+}
+
 void submit_run(const Services& services, const ExchangePtr& exchange, const state::RunJob& request,
                 std::int64_t continued_run) {
   services.control.submit(request, [&services, exchange, continued_run,
@@ -199,6 +205,14 @@ void submit_run(const Services& services, const ExchangePtr& exchange, const sta
     exchange->add_header("Location", exchange->request().target);
     exchange->audit().detail = "group " + std::to_string(started->group);
     exchange->add_header("X-Dkron-Group", std::to_string(started->group));
+    if (!started->job.needs.empty()) {
+      add_warning_header(
+          exchange,
+          {"a manual run does not wait for the jobs that " + started->job.name + " needs" +
+           (started->job.waiting_times > 0
+                ? ", and does not replace the scheduled times that are waiting"
+                : "")});
+    }
     if (continued_run != 0) {
       exchange->audit().detail += ", continues pipeline run " + std::to_string(continued_run);
       exchange->add_header("X-Dkron-Pipeline-Run", std::to_string(continued_run));
@@ -298,6 +312,7 @@ void toggle_job(const Services& services, const ExchangePtr& exchange) {
                             if (!job) return exchange->error(job.error());
                             exchange->audit().detail = job->disabled ? "disabled" : "enabled";
                             exchange->audit().set_changed(job->schedule_revision != revision);
+                            warn_if_needed(exchange, *job);
                             exchange->add_header("Location", exchange->request().target);
                             answer_written(services, exchange, 200, *job);
                           });

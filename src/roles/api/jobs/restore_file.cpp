@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "domain/model/jobs/job_json.h"
+#include "domain/model/jobs/job_needs.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
 #include "lib/base/text/ascii.h"
@@ -79,20 +80,21 @@ Result<void> RestoreFile::add(const codec::JsonValue& value, TextPosition positi
   entries_.push_back({static_cast<Number>(value.offset_in(source_.json())),
                       static_cast<Number>(value.raw().size()),
                       static_cast<Number>(size_bytes + job->status.size())});
-  order_.add(job->name, job->all_parents());
+  order_.add(job->name, model::prerequisites_of(*job));
   return {};
 }
 
 Result<void> RestoreFile::check_parents(const Checks& checks) const {
   if (!arrangement_.in_cycles.empty()) {
-    return invalid(fmt::format("job {} is its own ancestor: its parents form a cycle",
+    return invalid(fmt::format("job {} is its own ancestor: its parents or needs form a cycle",
                                order_.name(arrangement_.in_cycles.front())));
   }
   for (const auto number : arrangement_.jobs) {
     for (const std::string_view parent : order_.parents(number)) {
       if (!order_.find(parent).empty() || checks.is_stored(std::string(parent))) continue;
       return invalid(
-          fmt::format("job {}: its parent {} is not in the file and does not exist in the cluster",
+          fmt::format("job {}: its parent or needed job {} is not in the file and does not exist "
+                      "in the cluster",
                       order_.name(number), shown_job_name(parent)));
     }
   }

@@ -5,6 +5,7 @@
 
 #include "core/state/changes.h"
 #include "core/state/cluster/scheduler_pause.h"
+#include "core/state/start/need_status.h"
 #include "domain/model/rows.h"
 
 namespace dkron::api {
@@ -64,6 +65,10 @@ std::string explain_launched(const LedgerRow& row, const model::Job& job) {
     return text + ", because its first run was lost before it started.";
   if (row.reason() == LedgerRow::QUEUED)
     return text + " after " + name_blocker(row, job) + " finished.";
+  if (row.reason() == LedgerRow::AWAITING_NEEDS) {
+    return text + ", " + format_duration(lateness_of(row)) + " late, after waiting for job " +
+           row.need().need().job() + ".";
+  }
   if (row.outcome() != LedgerRow::LATE) return text + ".";
   return text + ", " + format_duration(lateness_of(row)) + " late.";
 }
@@ -110,6 +115,12 @@ std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Insta
     return "It is waiting for an earlier run to finish, because of the job's max_active_runs.";
   if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
   if (entry.has_run()) return explain_launched(row, job);
+  if (row.reason() == LedgerRow::AWAITING_NEEDS)
+    return row.blocked_by_job().empty()
+               ? "It has waited for its needs, and is now waiting for its turn."
+               : "It is waiting for job " + row.need().need().job() + ", which it needs.";
+  if (row.reason() == LedgerRow::NEEDS_UNMET)
+    return "It was skipped " + state::describe_skip_for_need(row.need(), job.name, at);
   if (row.reason() == LedgerRow::QUEUED && row.has_no_start() && row.blocked_by() == 0) {
     return std::string("It is waiting to be launched again") +
            (scheduler.has_pause() ? " when the paused scheduler is resumed." : ".");
@@ -141,16 +152,25 @@ bool is_uncertain(const LedgerEntry& entry) {
 
 // Of a queued or recalled run, only the group has the time of the launch.
 Duration lateness_of(const LedgerRow& row) {
-  const Instant launched_at =
-      row.has_recorded_at() && row.blocked_by() == 0 && row.reason() != LedgerRow::QUEUED
-          ? model::get_time(row.recorded_at())
-          : Instant::from_unix_nanos(row.group());
+  const Instant launched_at = row.has_recorded_at() && row.blocked_by() == 0 &&
+                                      row.reason() != LedgerRow::QUEUED && !row.has_need()
+                                  ? model::get_time(row.recorded_at())
+                                  : Instant::from_unix_nanos(row.group());
   const Duration delay =
       launched_at + Duration(row.wait().length_ns()) - model::get_time(row.first());
   return std::chrono::floor<milliseconds>(std::max(delay, Duration(0)));
 }
 
+void hide_need(const auth::Principal& caller, store::NeedStatus* status) {
+  if (auth::may(caller, auth::Capability::Read, status->need().job())) return;
+  store::NeedStatus hidden;
+  *hidden.mutable_need() = status->need();
+  hidden.set_state(store::NeedStatus::UNKNOWN);
+  *status = hidden;
+}
+
 void hide_blocker(const auth::Principal& caller, LedgerRow* row) {
+  if (row->has_need()) hide_need(caller, row->mutable_need());
   if (!row->blocked_by_job().empty() &&
       !auth::may(caller, auth::Capability::Read, row->blocked_by_job()))
     row->set_blocked_by_job("(hidden)");

@@ -23,5 +23,7 @@ std::string explain_waiting(const WaitingRun& run);
 bool is_uncertain(const LedgerEntry& entry);
 Duration lateness_of(const store::LedgerRow& row);
 void hide_blocker(const auth::Principal& caller, store::LedgerRow* row);
+// Of a job that the caller may not read, only the name stays, which the definition shows too.
+void hide_need(const auth::Principal& caller, store::NeedStatus* status);
 
 }  // namespace dkron::api

@@ -7,6 +7,7 @@
 
 #include "core/scheduler/plan.h"
 #include "core/state/cluster/scheduler_pause.h"
+#include "core/state/start/need_status.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
@@ -61,7 +62,8 @@ Result<std::optional<LedgerEntry>> find_latest_entry(const store::Reader& reader
 
 std::string describe_effect(const LedgerEntry& entry) {
   if (is_uncertain(entry)) return "It has no recorded run after ";
-  const bool is_waiting = entry.is_pending || entry.row.reason() == store::LedgerRow::QUEUED;
+  const bool is_waiting = entry.is_pending || state::is_awaiting_needs(entry.row) ||
+                          entry.row.reason() == store::LedgerRow::QUEUED;
   return is_waiting ? "It is waiting for " : "It was blocked by ";
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/state/start/facts.h"
+#include "domain/auth/authorize.h"
 
 namespace dkron::api {
 
@@ -12,5 +13,9 @@ namespace dkron::api {
 // Otherwise empty. `kind` is Scheduled or Queued.
 Result<std::string> explain_coming_skip(const store::Reader& reader, std::uint64_t uid,
                                         state::RunKind kind, Instant time, Instant now);
+
+// Sentences about the needs that are not met for a time that is waiting or still to come.
+Result<std::string> explain_needs(const store::Reader& reader, const auth::Principal& caller,
+                                  const model::Job& job, Instant time, Instant now);
 
 }  // namespace dkron::api

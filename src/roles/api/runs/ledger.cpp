@@ -7,6 +7,7 @@
 #include "core/scheduler/plan.h"
 #include "core/state/changes.h"
 #include "core/state/cluster/scheduler_pause.h"
+#include "core/state/start/need_status.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
@@ -40,7 +41,7 @@ bool has_never_started(const LedgerEntry& entry) {
 
 std::string_view outcome_name(const LedgerEntry& entry) {
   if (entry.is_backfill) return "backfilled";
-  if (entry.awaits_first_slot()) return "waiting";
+  if (entry.awaits_first_slot() || state::is_awaiting_needs(entry.row)) return "waiting";
   if (entry.is_pending) return entry.row.reason() == LedgerRow::PAUSED ? "pending" : "waiting";
   // With the reason "restored", programs written for earlier releases expect "missed".
   if (is_uncertain(entry) && entry.row.reason() == LedgerRow::FAILOVER) return "unknown";
@@ -74,6 +75,21 @@ void append_wait(std::string* out, const LedgerEntry& entry) {
   *out += '}';
 }
 
+// The stored status is current only when the wait has ended without a run.
+void append_need(std::string* out, const LedgerRow& row) {
+  if (row.reason() != LedgerRow::AWAITING_NEEDS && row.reason() != LedgerRow::NEEDS_UNMET) return;
+  const store::NeedStatus& status = row.need();
+  *out += R"(,"need":{"job":)";
+  model::append_json_string(out, status.need().job());
+  if (row.reason() == LedgerRow::NEEDS_UNMET) {
+    model::append_json_member(out, "state", state::need_state_name(status.state()));
+    if (status.has_time())
+      model::append_json_member(out, "scheduled_at",
+                                format_rfc3339(model::get_time(status.time())));
+  }
+  *out += '}';
+}
+
 void append_row(std::string* out, const LedgerEntry& entry) {
   const LedgerRow& row = entry.row;
   *out += "{\"scheduled_at\":\"" + format_rfc3339(model::get_time(row.first())) + '"';
@@ -95,6 +111,7 @@ void append_row(std::string* out, const LedgerEntry& entry) {
   if (!row.blocked_by_job().empty())
     model::append_json_member(out, "blocked_by_job", row.blocked_by_job());
   append_wait(out, entry);
+  append_need(out, row);
   if (!entry.result.empty()) {
     model::append_json_member(out, "result", entry.result);
   } else if (entry.has_run()) {
@@ -245,7 +262,12 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
   }
   if (!text) return text;
   const bool is_queued = entry && !entry->has_run() && entry->row.reason() == LedgerRow::QUEUED;
-  if (is_queued || (entry ? entry->is_pending : at > now && is_activation(at, job))) {
+  const bool is_undecided = entry ? entry->is_pending : at > now && is_activation(at, job);
+  if (!job.needs.empty() && (is_undecided || (entry && state::is_awaiting_needs(entry->row)))) {
+    DK_ASSIGN(const auto needs, explain_needs(reader, caller, job, at, now));
+    *text += needs;
+  }
+  if (is_queued || is_undecided) {
     const auto kind = is_queued ? state::RunKind::Queued : state::RunKind::Scheduled;
     DK_ASSIGN(const auto prediction, explain_coming_skip(reader, job.uid, kind, at, now));
     *text += prediction;

@@ -66,8 +66,8 @@ bool is_intended_skip(const LedgerRow& row) {
   const LedgerRow::Reason reason = row.reason();
   if (row.group() != 0 || (row.has_no_start() && reason == LedgerRow::CONCURRENCY)) return false;
   return reason == LedgerRow::CONCURRENCY || reason == LedgerRow::QUEUED ||
-         reason == LedgerRow::ACTIVE_RUNS || reason == LedgerRow::NOT_STARTED_YET ||
-         reason == LedgerRow::EXPIRED;
+         reason == LedgerRow::AWAITING_NEEDS || reason == LedgerRow::ACTIVE_RUNS ||
+         reason == LedgerRow::NOT_STARTED_YET || reason == LedgerRow::EXPIRED;
 }
 
 struct MissedSearch {

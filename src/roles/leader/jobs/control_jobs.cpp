@@ -7,6 +7,7 @@
 #include "core/state/jobs/plan_save.h"
 #include "core/state/jobs/transaction.h"
 #include "core/state/views.h"
+#include "domain/model/jobs/job_needs.h"
 #include "domain/model/jobs/job_warnings.h"
 #include "domain/model/rows.h"
 #include "extensions/executor/secret_settings.h"
@@ -38,7 +39,7 @@ std::size_t count_links(const std::vector<model::Job>& jobs,
   std::set<std::string> outside;
   std::size_t links = 0;
   const auto add = [&](const model::Job& job) {
-    const std::vector<std::string> parents = job.all_parents();
+    const std::vector<std::string> parents = model::prerequisites_of(job);
     outside.insert(parents.begin(), parents.end());
     links += parents.size();
   };
@@ -226,7 +227,7 @@ void LeaderControl::execute(const state::DeleteJob& request, OnDone done) {
   if (!index.find(request.name, &ref) || !index.find(ref.uid, &summary) || !summary.has_parent)
     return start(std::move(done));
   read_job(request.name, [this, start, done = std::move(done)](const Result<model::Job>& job) {
-    pacer_.run(job ? job->all_parents().size() : LinkPacer::kLinksAtOnce, start, done);
+    pacer_.run(job ? model::prerequisites_of(*job).size() : LinkPacer::kLinksAtOnce, start, done);
   });
 }
 

@@ -50,7 +50,7 @@ std::string due_jobs_report(json::object& response, const std::string& heading) 
     jobs.push_back({text_of(*job, "name"),
                     parse_rfc3339(text_of(*job, "first_due")).value_or(Instant()),
                     number("due_count"), is_true(*job, "count_is_minimum"), number("runs"),
-                    is_true(*job, "one_off")});
+                    is_true(*job, "one_off"), text_of(*job, "needs")});
   }
   if (jobs.empty()) return "No job is due.\n";
   std::string text = heading + "\n" + runner::due_jobs_text(jobs);

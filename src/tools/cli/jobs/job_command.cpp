@@ -1,5 +1,6 @@
 // `dkron job`: jobs from the command line, over the REST API. The original has no such commands.
 
+#include "lib/base/try.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
@@ -29,8 +30,10 @@ Result<int> toggle_jobs(const Flags& flags, bool disable) {
   const ApiClient client = client_of(flags);
   const std::string action = disable ? "/toggle?disabled=true" : "/toggle?disabled=false";
   for (const std::string& name : flags.positional) {
-    if (auto answer = client.call("POST", job_path(name) + action); !answer)
-      return fail(answer.error());
+    DK_ASSIGN(const auto answer, client.ask("POST", job_path(name) + action));
+    if (!ApiClient::is_success(answer))
+      return fail(ErrorCode::Internal, ApiClient::error_text(answer));
+    print_warning_of(answer);
     print_line("job " + name + (disable ? " disabled" : " enabled"));
   }
   return 0;

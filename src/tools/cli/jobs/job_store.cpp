@@ -41,6 +41,8 @@ Result<model::Job> read_stored_job(const codec::JsonValue& value) {
     job->disabled_reason = reason.text();
   for (const auto& child : json_field(value, "dependent_jobs"))
     job->dependent_jobs.push_back(child.value.text());
+  for (const auto& other : json_field(value, "needed_by"))
+    job->needed_by.push_back(other.value.text());
   return job;
 }
 

@@ -46,12 +46,22 @@ std::string request_body(const codec::JsonValue& job, const JobUpload::Edits& ed
   return body + "}";
 }
 
+void add_needed_jobs(const codec::JsonValue& needs, std::vector<std::string>* names) {
+  for (const auto& need : needs) {
+    for (const auto& [key, value] : need.value) {
+      if (key.text() == "job") names->push_back(value.text());
+    }
+  }
+}
+
+// A needed job counts as a parent, because it must be uploaded first too.
 void read_name_and_parents(const codec::JsonValue& job, std::string* name,
                            std::vector<std::string>* parents) {
   for (const auto& [key, value] : job) {
     const std::string field = ascii_lower(key.text());
     if (field == "name") *name = value.text();
     if (field == "parent_job" && !value.text().empty()) parents->push_back(value.text());
+    if (field == "needs") add_needed_jobs(value, parents);
     if (field != "parents") continue;
     for (const auto& parent : value) parents->push_back(parent.value.text());
   }

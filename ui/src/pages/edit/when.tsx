@@ -12,6 +12,7 @@ import { Allowed } from '../../parts/allowed';
 import { DurationField, More, Select, Several, TextField } from '../../parts/fields';
 import { NextRuns } from '../../parts/next-runs';
 import { FurtherSchedules } from './further-schedules';
+import { Needs } from './needs';
 
 const EXAMPLES: [string, string][] = [
   ['0 30 4 * * *', 'Every night'], // Daylight saving changes clocks before 04:00.
@@ -232,6 +233,11 @@ export function When({ draft, put }: Props) {
       <More text="Dependencies" isSet={isChild}>
         <Parents draft={draft} put={put} />
       </More>
+      {(!isChild || draft.needs) && (
+        <More text="Wait for other jobs" isSet={!!draft.needs}>
+          <Needs draft={draft} put={put} />
+        </More>
+      )}
       <More
         text="Calendars, start and end dates"
         isSet={hasCalendar || !!(draft.starts_at || draft.expires_at)}

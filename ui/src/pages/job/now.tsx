@@ -13,6 +13,7 @@ import { StateIcon } from '../../parts/icon';
 import { Output } from '../../parts/output';
 import { jobAddress } from '../../parts/palette';
 import { Moment, Took, useNow, When } from '../../parts/time';
+import { WaitingTimes } from './needs';
 import { WriteButton } from '../../parts/write-button';
 import { CancelButton } from './run-details';
 
@@ -89,6 +90,7 @@ export function Alerts({ job }: { job: Job }) {
           <Link to={pipelineAddress(job.name, job.failed_pipeline_run)}>Open the pipeline run</Link>
         </p>
       )}
+      {!!job.waiting_times && <WaitingTimes job={job} />}
       {job.blocked_by && (
         <p className="notice warning">
           <span>

@@ -20,6 +20,7 @@ import { jobAddress } from '../../parts/palette';
 import { Scaled } from '../../parts/scale';
 import { Moment, useNow, When } from '../../parts/time';
 import { BackfillProgress } from './backfill-progress';
+import { NeedFacts } from './needs';
 import { Alerts, RunningNow, WaitingNow } from './now';
 
 /** A bar for each run, as high as it took, the newest at the right. */
@@ -188,6 +189,7 @@ function Facts({ job }: { job: Job }) {
           <Fact name="Success expected">within {shortDuration(job.expect_success_within)}</Fact>
         )}
         {job.wait_for_node && <Fact name="Waits for a node">up to {shortDuration(job.wait_for_node)}</Fact>}
+        <NeedFacts job={job} />
         <Fact name="Time zone">{job.timezone || 'same as the leader'}</Fact>
         <Fact name="Concurrency">
           {CONCURRENCY.find(([policy]) => policy === (job.concurrency || 'allow'))?.[1]}

@@ -30,6 +30,7 @@ export const detailsOf = (run: ListedRun) =>
   [
     run.count > 1 && `${run.count_is_minimum ? 'At least ' : ''}${formatCount(run.count)} times`,
     run.outcome === 'blocked' && run.blocked_by ? `By ${run.blocked_by}` : reasonTitle(run.reason),
+    run.reason.startsWith('needs') && run.blocked_by,
     KINDS[run.kind],
     run.marked_by && `Marked as done by ${run.marked_by}`,
     run.may_have_run && 'May have run',

@@ -1,0 +1,156 @@
+#include "core/runner/due/needs_watch.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/state/commands.h"
+#include "core/state/needs/judge.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
+#include "lib/base/log.h"
+
+namespace dkron::runner {
+
+struct NeedsWatch::Check {
+  static constexpr std::size_t kCommandsLimit = 32;
+
+  bool is_waiting = false;
+  std::vector<std::string> needed{};
+  std::vector<raft::Command> commands{};
+  Duration pause = kPollInterval;  // Until the next check, unless something changes.
+  int unmet_times = 0;
+};
+
+NeedsWatch::NeedsWatch(const Services& services, std::function<bool()> awaits_reports)
+    : services_(services), awaits_reports_(std::move(awaits_reports)) {}
+
+void NeedsWatch::on_change(const state::NeedsAwaited& change) {
+  if (!jobs_.contains(change.uid)) jobs_.emplace(change.uid, Job{services_.loop.make_timer()});
+  wake(change.uid);
+}
+
+void NeedsWatch::on_change(const state::JobChanged& change) {
+  if (jobs_.contains(change.summary.uid)) wake(change.summary.uid);
+  const auto waiting = waiting_for_.find(change.summary.name);
+  if (waiting == waiting_for_.end()) return;
+  for (const std::uint64_t uid : waiting->second) wake(uid);
+}
+
+void NeedsWatch::on_change(const state::SchedulerChanged&) {
+  for (const auto& job : jobs_) wake(job.first);
+}
+
+Result<NeedsWatch::Check> NeedsWatch::read(const store::Reader& reader, std::uint64_t uid,
+                                           const TimeZone& zone, Instant now) {
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, uid));
+  DK_ASSIGN(const auto times, state::list_waiting_times(reader, uid));
+  Check check{.is_waiting = job && !times.empty()};
+  if (!check.is_waiting) return check;
+  for (const store::Need& need : job->definition.needs()) check.needed.push_back(need.job());
+  for (const store::WaitingTime& waiting : times) {
+    store::SettleNeedsCommand command;
+    DK_ASSIGN(*command.mutable_needs(),
+              state::judge_needs(reader, job->definition, waiting, &zone));
+    const auto needs = state::weigh_needs(command.needs(), model::get_time(waiting.since()), now);
+    DK_ASSIGN(const auto verdict,
+              state::may_end_wait(reader, *job, model::get_time(waiting.time()), needs.state, now));
+    if (needs.state == state::NeedsState::Unmet) {
+      ++check.unmet_times;
+      check.pause = std::min(check.pause, needs.deadline - now);
+    } else if (verdict.reason != store::LedgerRow::PAUSED) {
+      check.pause = std::min(check.pause, kRetryInterval);
+    }
+    if (verdict.action == state::Verdict::Action::Wait &&
+        std::ranges::count_if(command.needs(), state::is_met) == waiting.met_size())
+      continue;
+    command.set_uid(uid);
+    command.set_job_revision(job->definition.revision());
+    *command.mutable_time() = waiting.time();
+    model::set_time(command.mutable_now(), now);
+    check.commands.push_back(state::make_command(state::Kind::SettleNeeds, command));
+    // The commands change the job, so another check follows.
+    if (verdict.starts() || check.commands.size() == Check::kCommandsLimit) break;
+  }
+  return check;
+}
+
+void NeedsWatch::wake(std::uint64_t uid) {
+  Job& job = jobs_.at(uid);
+  job.has_changed = true;
+  if (job.is_checking) return;
+  if (const Duration rest = job.not_before - services_.clock.steady(); rest > Duration(0))
+    return job.timer->start(rest, [this, uid] { wake(uid); });
+  job.timer->cancel();
+  job.is_checking = true;
+  ready_.push_back(uid);
+  start_checks();
+}
+
+void NeedsWatch::start_checks() {
+  for (; !ready_.empty() && in_flight_ < kChecksInFlight; ready_.pop_front()) {
+    const std::uint64_t uid = ready_.front();
+    const auto task = [this, uid, alive = std::weak_ptr(alive_), &store = services_.store,
+                       zone = services_.server_zone, now = services_.clock.wall(),
+                       post = services_.loop.poster()] {
+      post([this, uid, alive, check = read(store.reader(), uid, zone, now)]() mutable {
+        if (!alive.expired()) on_read(uid, std::move(check));
+      });
+    };
+    Job& job = jobs_.at(uid);
+    job.has_changed = false;
+    job.is_checking = !awaits_reports_() && services_.workers.try_post(task);
+    if (job.is_checking) {
+      ++in_flight_;
+    } else {
+      job.timer->start(kRetryInterval, [this, uid] { wake(uid); });
+    }
+  }
+}
+
+void NeedsWatch::on_read(std::uint64_t uid, Result<Check> check) {
+  if (!check) {
+    log::error("scheduler: Cannot check the needs of a job", {{"error", check.error()}});
+    return end_check(uid, kPollInterval);
+  }
+  set_needed(uid, std::move(check->needed));
+  jobs_.at(uid).not_before =
+      services_.clock.steady() + kPausePerUnmetTime * (check->unmet_times - kUnpacedTimes);
+  if (check->commands.empty()) return end_check(uid, check->pause, check->is_waiting);
+  services_.propose(
+      std::move(check->commands),
+      [this, uid, alive = std::weak_ptr(alive_)](const auto&) {
+        if (!alive.expired()) end_check(uid, kRetryInterval);
+      },
+      false);
+}
+
+void NeedsWatch::end_check(std::uint64_t uid, Duration pause, bool is_waiting) {
+  Job& job = jobs_.at(uid);
+  DK_ASSERT(job.is_checking && in_flight_ > 0);
+  job.is_checking = false;
+  --in_flight_;
+  if (job.has_changed) {
+    wake(uid);
+  } else if (is_waiting) {
+    job.timer->start(pause, [this, uid] { wake(uid); });
+  } else {
+    DK_ASSERT(job.needed.empty());
+    jobs_.erase(uid);
+  }
+  start_checks();
+}
+
+void NeedsWatch::set_needed(std::uint64_t uid, std::vector<std::string> needed) {
+  Job& job = jobs_.at(uid);
+  if (job.needed == needed) return;
+  for (const std::string& name : std::exchange(job.needed, std::move(needed))) {
+    waiting_for_[name].erase(uid);
+    if (waiting_for_[name].empty()) waiting_for_.erase(name);
+  }
+  for (const std::string& name : job.needed) waiting_for_[name].insert(uid);
+  // One of them may have changed during the read.
+  if (!job.needed.empty()) job.has_changed = true;
+}
+
+}  // namespace dkron::runner

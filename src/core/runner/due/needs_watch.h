@@ -1,0 +1,67 @@
+// NeedsWatch: ends the waits of scheduled times for their job's `needs`; the leader only.
+//
+// It checks a job's waiting times when that job or a needed one changes, and when a max_wait ends.
+// The times are in the replicated state, so it keeps nothing that a new leader would miss.
+// Main loop's thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/runner/services.h"
+
+namespace dkron::runner {
+
+class NeedsWatch {
+ public:
+  // After a failure, and for a time that only another job's run still delays.
+  static constexpr Duration kRetryInterval = seconds(1);
+  // For what changes neither job, such as a step of the clock or a canceled backfill.
+  static constexpr Duration kPollInterval = seconds(15);
+  // Between two checks of a job, so that a needed job that changes often costs little.
+  static constexpr Duration kPausePerUnmetTime = milliseconds(2);
+  static constexpr int kUnpacedTimes = 10;
+  static constexpr std::size_t kChecksInFlight = 16;
+
+  // No wait ends while `awaits_reports` is true: a node may still report the needed run.
+  NeedsWatch(const Services& services, std::function<bool()> awaits_reports);
+
+  void on_change(const state::NeedsAwaited& change);
+  void on_change(const state::JobChanged& change);
+  void on_change(const state::SchedulerChanged& change);
+
+ private:
+  struct Check;
+  struct Job {
+    std::unique_ptr<Timer> timer;
+    std::vector<std::string> needed{};
+    Duration not_before{0};  // Steady time.
+    bool is_checking = false;
+    bool has_changed = false;  // Since the current check began.
+  };
+
+  static Result<Check> read(const store::Reader& reader, std::uint64_t uid, const TimeZone& zone,
+                            Instant now);
+  void wake(std::uint64_t uid);
+  void start_checks();
+  void on_read(std::uint64_t uid, Result<Check> check);
+  void end_check(std::uint64_t uid, Duration pause, bool is_waiting = true);
+  void set_needed(std::uint64_t uid, std::vector<std::string> needed);
+
+  const Services& services_;
+  std::function<bool()> awaits_reports_;
+  std::map<std::uint64_t, Job> jobs_;  // Those with waiting times, by uid.
+  std::map<std::string, std::set<std::uint64_t>> waiting_for_;
+  std::deque<std::uint64_t> ready_;
+  std::size_t in_flight_ = 0;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+};
+
+}  // namespace dkron::runner

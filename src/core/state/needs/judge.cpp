@@ -1,0 +1,193 @@
+#include "core/state/needs/judge.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/definitions/max_wait.h"
+#include "core/state/needs/latest_time.h"
+#include "core/state/needs/results.h"
+#include "core/state/pipelines/pipeline.h"
+#include "core/state/runs/ledger_notes.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using store::NeedStatus;
+
+// Finds the result of the needed job for one scheduled time of its root, which may be itself.
+class TimeJudge {
+ public:
+  TimeJudge(const store::Reader& reader, const store::JobState& needed, const store::JobState& root,
+            const LatestTime& latest)
+      : reader_(reader), needed_(needed), root_(root), latest_(latest) {}
+
+  Result<NeedStatus> judge() {
+    model::set_time(status_.mutable_time(), latest_.time);
+    if (is_below_root()) status_.set_root(root_.name());
+    const bool is_unknown =
+        latest_.reason == store::LedgerRow::NONE || may_have_run(latest_.reason);
+    status_.set_state(is_unknown ? NeedStatus::UNKNOWN : NeedStatus::NOT_RUN);
+    status_.set_reason(latest_.reason);
+    if (latest_.is_pending) {
+      status_.set_state(NeedStatus::PENDING);
+      return status_;
+    }
+    // First, so that a run which ends between two reads is seen by one of them.
+    DK_TRY(add_unfinished());
+    if (order_ == kStillToCome) return status_;
+    DK_TRY(is_below_root() ? add_step() : add_backfilled_and_reported());
+    DK_TRY(add_results());
+    return status_;
+  }
+
+ private:
+  static constexpr std::int64_t kStillToCome = INT64_MAX;
+
+  bool is_below_root() const { return needed_.uid() != root_.uid(); }
+
+  // `order` is the launch of a run, as in its group. The latest one decides.
+  void consider(std::int64_t order, NeedStatus::State state) {
+    if (order == 0 || order < order_) return;
+    order_ = order;
+    status_.set_state(state);
+    if (state != NeedStatus::NOT_RUN) status_.clear_reason();
+  }
+
+  Result<void> add_step() {
+    DK_ASSIGN(auto run, find_pipeline_at(reader_, root_.uid(), latest_.time));
+    if (!run) return {};
+    DK_ASSIGN(const auto pipeline, Pipeline::read(reader_, std::move(*run)));
+    const auto id = pipeline.graph().find(needed_.name());
+    if (!id || pipeline.phase(*id) == StepPhase::LeftOut) return {};
+    if (is_running(pipeline.run()) && !pipeline.has(*id, StepFlag::Done)) {
+      consider(kStillToCome, NeedStatus::PENDING);
+      return {};
+    }
+    DK_ASSIGN(const auto step, pipeline.step(*id));
+    const std::int64_t launch = pipeline.run().root().group();
+    // The step's outcome speaks for all of its runs.
+    const std::int64_t end =
+        step.has_finished_at() ? model::get_time(step.finished_at()).unix_nanos() : 0;
+    consider(std::max({launch, step.group(), end}), need_state_of(step));
+    const bool is_blocked = step.outcome() == store::RunSummary::BLOCKED;
+    status_.set_reason(is_blocked ? store::LedgerRow::BLOCKED : step.reason());
+    if (is_unsuccessful(step)) status_.set_pipeline_run(launch);
+    return {};
+  }
+
+  Result<void> add_backfilled_and_reported() {
+    DK_ASSIGN(const auto backfilled,
+              read_message<store::BackfilledRun>(
+                  reader_, store::keys::backfilled(needed_.uid(), latest_.time)));
+    consider(backfilled.group(), need_state_of(backfilled.result()));
+    DK_ASSIGN(const auto reported, read_message<store::ReportedTime>(
+                                       reader_, reported_time_key(needed_.uid(), latest_.time)));
+    consider(reported.group(), need_state_of(reported.result()));
+    return {};
+  }
+
+  Result<void> add_results() {
+    const std::string key = need_row_key(kNeededResultRows, needed_.uid(), latest_.time);
+    DK_ASSIGN(const auto result, read_message<store::NeededResult>(reader_, key));
+    consider(result.group(), result.state());
+    DK_ASSIGN(const Instant manual,
+              find_latest_row_time(reader_, kManualSuccessRows, needed_.uid(), latest_.end));
+    if (manual >= latest_.time) consider(manual.unix_nanos(), NeedStatus::SUCCEEDED);
+    return {};
+  }
+
+  Result<void> add_unfinished() {
+    DK_ASSIGN(const auto backfill, find_backfill(reader_, root_.uid()));
+    if (backfill && has_pending(*backfill) &&
+        (!is_below_root() || backfill->request().include_dependents())) {
+      DK_ASSIGN(const bool is_planned, is_pending_in_backfill(reader_, root_.uid(), latest_.time));
+      if (is_planned) consider(kStillToCome, NeedStatus::PENDING);
+    }
+    if (needed_.open_groups() == 0) return {};
+    return scan_prefix<store::OpenGroup>(reader_, store::keys::groups_of(needed_.uid()),
+                                         [this](std::string_view, const auto& run) {
+                                           if (time_served_by(run) == latest_.time)
+                                             consider(kStillToCome, need_state_of(outcome_of(run)));
+                                           return true;
+                                         });
+  }
+
+  const store::Reader& reader_;
+  const store::JobState& needed_;
+  const store::JobState& root_;
+  const LatestTime& latest_;
+  NeedStatus status_;
+  std::int64_t order_ = 0;
+};
+
+// A step can have several roots. If they share the latest time, it must succeed below each.
+Result<NeedStatus> judge_need(const store::Reader& reader, const store::Need& need, Instant time,
+                              const TimeZone* zone) {
+  NeedStatus status;
+  DK_ASSIGN(const auto needed, find_job_rows(reader, need.job()));
+  if (!needed) return status;
+  const Instant from =
+      time - std::clamp(Duration(need.within_ns()), Duration(0), model::kNeedWindowLimit);
+  DK_ASSIGN(const auto names, with_ancestors(reader, {need.job()}));
+  for (const std::string& name : names) {
+    DK_ASSIGN(const auto root, find_job_rows(reader, name));
+    if (!root || !model::parents_of(root->definition).empty() ||
+        root->definition.schedule() == "@manually")
+      continue;
+    DK_ASSIGN(const auto latest, find_latest_time(reader, *root, from, time, zone));
+    if (!latest) {
+      status.Clear();
+      status.set_state(NeedStatus::UNKNOWN);
+      break;
+    }
+    const Instant other = model::get_time(status.time());
+    if (latest->time < other || (latest->time == other && !is_met(status))) continue;
+    DK_ASSIGN(status, TimeJudge(reader, needed->state, root->state, *latest).judge());
+  }
+  return status;
+}
+
+}  // namespace
+
+Result<NeedStatuses> judge_needs(const store::Reader& reader, const store::JobDefinition& job,
+                                 Instant time, const TimeZone* zone) {
+  store::WaitingTime waiting;
+  model::set_time(waiting.mutable_time(), time);
+  return judge_needs(reader, job, waiting, zone);
+}
+
+Result<NeedStatuses> judge_needs(const store::Reader& reader, const store::JobDefinition& job,
+                                 const store::WaitingTime& waiting, const TimeZone* zone) {
+  NeedStatuses statuses;
+  for (const store::Need& need : job.needs()) {
+    NeedStatus& status = *statuses.Add();
+    status.set_state(NeedStatus::SUCCEEDED);
+    const auto is_same = [&need](const store::Need& met) {
+      return met.job() == need.job() && met.within_ns() == need.within_ns();
+    };
+    if (std::ranges::none_of(waiting.met(), is_same)) {
+      DK_ASSIGN(status, judge_need(reader, need, model::get_time(waiting.time()), zone));
+    }
+    *status.mutable_need() = need;
+    status.mutable_need()->set_max_wait_ns(max_wait_of(job, need).count());
+  }
+  return statuses;
+}
+
+Result<NeedsVerdict> preview_needs(const store::Reader& reader, const store::JobDefinition& job,
+                                   Instant time, const TimeZone& zone, Instant now) {
+  if (job.needs().empty()) return NeedsVerdict();
+  DK_ASSIGN(auto waiting, read_message<store::WaitingTime>(
+                              reader, need_row_key(kWaitingTimeRows, job.uid(), time)));
+  model::set_time(waiting.mutable_time(), time);
+  DK_ASSIGN(const auto needs, judge_needs(reader, job, waiting, &zone));
+  return weigh_needs(
+      needs, waiting.has_since() ? model::get_time(waiting.since()) : std::max(time, now), now);
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,31 @@
+// A job that waits for another one.
+import { expect, test } from 'vitest';
+import { checkLook, finish } from './browser';
+import { useServer } from './single';
+
+const { server, open } = useServer();
+
+test('a need is added in the form, and the job page says why a time waits', async () => {
+  await server.set('export', 'true', { schedule: '@at 2099-01-01T00:00:00Z' });
+  await server.set('report', 'true', { schedule: '@every 2s' });
+  const seen = await open('/jobs/report/show/settings');
+  const { page } = seen;
+  await page.getByText('Wait for other jobs').click();
+  await page.getByRole('button', { name: 'Add needed job' }).click();
+  await page.getByLabel('Needed job').fill('export');
+  await page.getByLabel('Maximum wait', { exact: true }).fill('2h');
+  await checkLook(page, 'needs-form');
+  await page.getByRole('button', { name: 'Review and save' }).click();
+  await page.getByRole('button', { name: 'Save', exact: true }).click();
+  await expect
+    .poll(() => server.call('GET', '/v1/jobs/report'))
+    .toMatchObject({ needs: [{ job: 'export', within: '12h0m0s' }], max_wait: '2h0m0s' });
+  await finish(seen);
+
+  const shown = await open('/jobs/report/show');
+  await shown.page.getByText(/job export has no scheduled time/).waitFor();
+  await checkLook(shown.page, 'needs-waiting');
+  await shown.page.getByRole('link', { name: 'export', exact: true }).click();
+  await shown.page.getByText('Needed by').waitFor();
+  await finish(shown);
+});
