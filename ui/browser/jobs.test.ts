@@ -500,6 +500,28 @@ test('everything can be done by keyboard', async () => {
   await finish(seen);
 });
 
+test('Enter in the palette waits for the results of the current text', async () => {
+  await server.set('palette-early', 'true');
+  await server.set('palette-wanted', 'true');
+  const seen = await open('/');
+  const { page } = seen;
+  let respond = () => {};
+  const mayRespond = new Promise<void>((resolve) => (respond = resolve));
+  await page.route(/v1\/jobs\?.*palette-wanted/, (route) => mayRespond.then(() => route.continue()));
+  await page.getByRole('heading', { level: 1 }).waitFor();
+  await page.keyboard.press('Control+k');
+  const search = page.getByRole('combobox', { name: 'Search jobs and commands' });
+  await search.fill('run palette');
+  await page.getByRole('option', { name: /palette-early/ }).waitFor();
+  await search.fill('run palette-wanted');
+  expect(await page.getByRole('option', { name: /palette-early/ }).count()).toBe(0);
+  await page.keyboard.press('Enter');
+  respond();
+  await expect.poll(async () => (await server.call('GET', '/v1/jobs/palette-wanted')).success_count).toBe(1);
+  expect(await server.call('GET', '/v1/jobs/palette-early/executions')).toEqual([]);
+  await finish(seen);
+});
+
 test('what was due while no server ran stands under "Missed" and can be caught up', async () => {
   await server.set('hasty', 'true', { schedule: '* * * * * *', missed_runs: { policy: 'skip' } });
   await expect

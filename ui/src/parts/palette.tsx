@@ -1,8 +1,9 @@
 // Everything by keyboard: pages, actions and jobs by a few letters of their name.
+import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useLocation, useNavigate } from 'react-router-dom';
 import { useMayCall, useMayOnJob } from '../api/permissions';
-import { useJob, useJobCount, useJobs } from '../api/queries';
+import { jobsPage, useJob } from '../api/queries';
 import { runAddress } from '../lib/addresses';
 import { formatCount } from '../lib/count';
 import { filterAddress, searchOf } from '../lib/filter';
@@ -73,15 +74,25 @@ export function Palette({ onClose }: { onClose: () => void }) {
   const navigate = useNavigate();
   const [text, setText] = useState('');
   const [chosen, setChosen] = useState(0);
+  const [hasEntered, setHasEntered] = useState(false);
   const start = useStart();
   const mayRun = useMayCall()('POST /v1/jobs/:job/run');
   const toRun = mayRun ? /^run\s+(.+)/i.exec(text)?.[1] : undefined; // "run backup"
   const q = toRun ?? text;
-  const answer = useJobs(searchOf(q ? { q } : {}, q ? 'name' : 'last_error', q ? 'ASC' : 'DESC'), 0, 7).data;
+  // Unlike the lists, these queries do not keep the results of an earlier text.
+  const byName = useQuery(
+    jobsPage(searchOf(q ? { q } : {}, q ? 'name' : 'last_error', q ? 'ASC' : 'DESC'), 0, 7),
+  );
+  const answer = byName.data;
   const jobs = answer?.rows ?? [];
   // Looked for behind names only: the server reads every job for it.
   const owner = text.trim();
-  const owned = useJobCount(searchOf({ owner }), owner.length > 1 && answer?.total === 0) ?? 0;
+  const byOwner = useQuery({
+    ...jobsPage(searchOf({ owner }), 0, 0),
+    enabled: owner.length > 1 && answer?.total === 0,
+  });
+  const owned = byOwner.data?.total ?? 0;
+  const isSearching = !!text && (byName.isLoading || byOwner.isLoading);
   const words = text.toLowerCase().split(/\s+/);
   const commands = useCommands().filter((entry) =>
     words.every((word) => entry.text.toLowerCase().includes(word)),
@@ -116,6 +127,12 @@ export function Palette({ onClose }: { onClose: () => void }) {
     document.getElementById(`palette-${index}`)?.scrollIntoView({ block: 'nearest' });
   }, [index]);
 
+  useEffect(() => {
+    if (!hasEntered || isSearching) return;
+    setHasEntered(false);
+    choose(entries[0]);
+  });
+
   const onKeyDown = (event: React.KeyboardEvent) => {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) {
@@ -123,7 +140,9 @@ export function Palette({ onClose }: { onClose: () => void }) {
       setChosen((index + step + entries.length) % Math.max(1, entries.length));
     } else if (event.key === 'Enter') {
       event.preventDefault();
-      choose(entries[index]);
+      // The first entry is not known until the search has finished.
+      if (isSearching && index <= 0) setHasEntered(true);
+      else choose(entries[index]);
     }
   };
   return (
@@ -143,6 +162,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
             onChange={(event) => {
               setText(event.target.value);
               setChosen(0);
+              setHasEntered(false);
             }}
             onKeyDown={onKeyDown}
           />
@@ -166,7 +186,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
           ))}
           {entries.length === 0 && (
             <li role="option" aria-selected="false" className="soft">
-              No results.
+              {isSearching ? 'Searching …' : 'No results.'}
             </li>
           )}
         </ul>
