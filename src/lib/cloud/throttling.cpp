@@ -23,9 +23,7 @@ constexpr std::array<std::string_view, 11> kThrottlingTexts = {
 }  // namespace
 
 void Backoff::obey(const net::Headers& response_headers) {
-  requested_ =
-      net::retry_after(net::find_header(response_headers, "Retry-After"), system_clock().wall())
-          .value_or(Duration(0));
+  requested_ = net::retry_after(response_headers, system_clock().wall()).value_or(Duration(0));
 }
 
 Duration Backoff::next() {

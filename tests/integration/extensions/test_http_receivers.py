@@ -111,7 +111,7 @@ class OneServer(ServerTest):
         server = self.server().start()
         date = email.utils.formatdate(time.time() + 900, usegmt=True)
         for name, value, pause_s in (("date", date, 900), ("huge", "9" * 30, 3600), ("short", "1", 300),
-                                     ("invalid", "soon", 300)):
+                                     ("invalid", "soon", 300), ("fraction", "604.5", 604.5)):
             web = open_web(self, **{name: [(503, {"Retry-After": value})]})
             set_http_job(server, web.port, name, retries=1, retry={"delay": "5m", "max_delay": "5m", "jitter": 0})
             server.run(name, wait=False)

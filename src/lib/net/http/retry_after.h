@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <string_view>
 
 #include "lib/base/time.h"
 #include "lib/net/http/http_client.h"
@@ -12,8 +11,9 @@ namespace dkron::net {
 inline constexpr Duration kRetryAfterLimit = hours(24);
 
 // How long the server asks its client to wait, between zero and kRetryAfterLimit. The value is a
-// number of seconds or an HTTP date. Nullopt if it is neither.
-std::optional<Duration> retry_after(std::string_view header_value, Instant now);
+// number of seconds or an HTTP date. Nullopt if it is neither. The two clocks may differ, so a date
+// is relative to the Date header, and to `now` only without one.
+std::optional<Duration> retry_after(const Headers& headers, Instant now);
 
 // Nullopt unless the response throttles the client: by status 429, or by 5xx with Retry-After.
 std::optional<Duration> requested_pause(const FetchResult& response, Instant now);
