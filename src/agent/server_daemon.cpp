@@ -56,6 +56,7 @@ class ServerDaemon final : public Daemon {
     subscribe();
     recovery_->guard.start();
     leaderless_->start();
+    alerts_->start();
     founder_->start();
     relay_->check();
     return {};
@@ -84,6 +85,9 @@ class ServerDaemon final : public Daemon {
 
  private:
   const config::Config& config() const { return core_.config(); }
+  cluster::ClusterHealth assess() {
+ return assess_cluster(health_->facts(rpc_->raft_configuration()));
+ }
   Core::Deliver deliver_result() {
     return [this](auto result, auto done) {
       rpc_->deliver_result(std::move(result), std::move(done));
@@ -139,16 +143,16 @@ class ServerDaemon final : public Daemon {
         [this] { return locator_->is_stalled(); }, recovery_->guard, backup_entries_});
     leaderless_.emplace(cluster::Leaderless::Services{
         loop, system_clock(), raft, core_.peers(), name,
-        [this](std::string why) {
-          if (core_.peers().is_first_server(config().node_name))
-            parts_->notifications.on_no_leader(std::move(why));
-        },
+        [this](std::string why) { alerts_->on_lasting_outage(std::move(why)); },
         [this](const std::string& server) { return health_->monitor().rpc_error(server); }});
     drills_.emplace(core_, *replica_, submit);
+    alerts_.emplace(ServerAlerts::Services{core_, *replica_, *parts_, submit,
+        [this] { return assess(); }, [this] { return health_->monitor().announced_keys(); },
+        [this] { return shutdown_->is_stopping(); }});
     health_.emplace(ServerHealth::Services{
         core_, *replica_, *parts_, *leaderless_, recovery_->online.coordinator(),
         [this] { return managed_ ? managed_->findings() : cluster::Findings(); }, *drills_,
-        *rescue_});
+        *rescue_, *alerts_});
     locator_.emplace(
         server::LeaderLocator::Services{system_clock(), raft, core_.peers(), core_.client(), name,
                                         [this] { return parts_->leader.is_established(); },
@@ -172,6 +176,7 @@ class ServerDaemon final : public Daemon {
 
   void halt() {
     core_.options().service->suspend_watchdog("Recovering");
+    alerts_->stop();
     founder_->stop();
     parts_->leader.control().refuse_new();
     parts_->leader.stop_launching();
@@ -202,7 +207,7 @@ class ServerDaemon final : public Daemon {
         [this](const auto& name) { return core_.membership().serf().force_leave(name, false); }});
     metrics_.emplace(ServerMetrics::Services{
         core_, instruments_, *replica_, parts_->leader, parts_->snapshots,
-        [this] { return assess_cluster(health_->facts(rpc_->raft_configuration())); },
+        [this] { return assess(); },
         health_->regions()});
     auto opened = core_.open_calls(
         {&*node_calls_, &*rpc_,
@@ -332,6 +337,7 @@ class ServerDaemon final : public Daemon {
   std::optional<LeaderParts> parts_;
   std::optional<cluster::Leaderless> leaderless_;
   std::optional<ServerDrills> drills_;
+  std::optional<ServerAlerts> alerts_;
   std::optional<ServerHealth> health_;
   std::optional<server::LeaderLocator> locator_;
   std::optional<cluster::Founder> founder_;

@@ -7,6 +7,7 @@ import unittest
 import cases
 from cluster import ClusterTest
 from harness import eventually
+from hooks import Hook, wait_queue
 from mixed_cluster import CURRENT, DATES, RELEASE, RELEASED, LongRun, MixedCluster, Writer, manual_job
 from mixed_writes import MixedWrites  # noqa: F401 (its cases run with those of this file)
 from releases import CLUSTER_VERSIONS, FIRST_RELEASE
@@ -232,6 +233,40 @@ class RollingUpgrade(ClusterTest):
         self.nodes.append(empty)
         self.rejoin(empty, CURRENT)
         self.assert_nothing_is_lost()
+
+
+class MixedAlerts(ClusterTest):
+    cluster_class = MixedCluster
+
+    def test_each_failure_is_reported_once_and_outlives_its_leader_after_the_upgrade(self):
+        hook = Hook(self)
+        mixed = self.cluster(servers=3, agents=1, arguments=hook.flags).start()
+        names = []
+
+        def fail_under(server):
+            mixed.wait_voters({one.name for one in mixed.servers})
+            if mixed.wait_leader() is not server:
+                result = server.dkron("raft", "transfer-leadership", "--to", server.name)
+                self.assertEqual(result.returncode, 0, result.stderr)
+            eventually(lambda: mixed.wait_leader() is server and "agent1" in server.members(), f"{server.name} leads")
+            names.append(f"failure-{len(names)}")
+            server.set_job(names[-1], "false", tags={"node": "agent1"})
+            server.run(names[-1])
+            eventually(lambda: names[-1] in [request.message["job"] for request in hook.requests], "the first try")
+
+        for server in mixed.servers:
+            fail_under(server)
+            self.assertEqual(server.stop(), 0)
+            fail_under(server.start_program(CURRENT))
+        eventually(lambda: server.get("/v1/cluster/version")["cluster_version"] == CURRENT_VERSION, "the version rises")
+        wait_queue(server)
+        hook.status = 503
+        fail_under(server)
+        server.kill()
+        hook.status = 200
+        hook.wait("failure", names[-1])
+        wait_queue(mixed.wait_successor(server))
+        self.assertEqual([request.message["job"] for request in hook.requests if request.status == 200], names)
 
 
 class MixedRecovery(ClusterTest):

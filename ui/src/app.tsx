@@ -27,6 +27,7 @@ const CalendarsPage = later(() => import('./pages/calendars'));
 const ClusterPage = later(() => import('./pages/cluster'));
 const EditPage = later(async () => ({ default: (await import('./pages/edit')).EditPage }));
 const PipelinesPage = later(() => import('./pages/pipelines'));
+const NotificationsPage = later(() => import('./pages/notifications'));
 const PoolsPage = later(() => import('./pages/pools'));
 const RunsPage = later(() => import('./pages/runs'));
 const SecurityPage = later(() => import('./pages/security'));
@@ -148,6 +149,7 @@ const Pages = () => (
     <Route path="/busy" element={<BusyPage />} />
     <Route path="/cluster" element={<ClusterPage />} />
     <Route path="/calendars" element={<CalendarsPage />} />
+    <Route path="/notifications" element={<NotificationsPage />} />
     <Route path="/pools" element={<PoolsPage />} />
     <Route path="/security/:tab?" element={<SecurityPage />} />
     <Route path="/settings" element={<SettingsPage />} />

@@ -139,6 +139,8 @@ void ServerHealth::write_report(v1::NodeReport* report) const {
   report->mutable_setting_digests()->insert(settings_.begin(), settings_.end());
   cluster::write_loads(monitor_.loads(false), report);
   if (backup_) backup_->write_report(report);
+  for (const store::AnnouncedFinding& finding : services_.alerts.unrecorded().list())
+    report->add_announced_keys(finding.key());
 }
 
 void ServerHealth::on_change(const state::JobChanged& change) {
@@ -176,6 +178,7 @@ cluster::Findings ServerHealth::own_findings() const {
   if (backup_) add_findings(&found, backup_->findings(services_.replica.raft().status()));
   if (!services_.parts.leader.is_established()) return found;
   add_findings(&found, services_.credential_findings());
+  add_findings(&found, services_.alerts.leader_findings());
   add_findings(&found, check_standby_settings());
   add_findings(&found, check_delay(services_.parts.leader.launcher().delay()));
   add_findings(&found, check_schedule_clock(name, clock_check_));
@@ -211,6 +214,7 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
   const bool has_leader = services_.replica.raft().status().has_leader;
   if (has_leader) {
     add_findings(&facts.reported, coverage_.findings());
+    add_findings(&facts.reported, services_.alerts.outbox_findings());
     add_findings(&facts.reported, undecided_.findings());
     add_findings(&facts.reported, failed_pipelines_.findings());
     add_findings(&facts.reported, facts.regions->findings);

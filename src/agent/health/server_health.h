@@ -16,6 +16,7 @@
 #include "agent/directories/server_rescue.h"
 #include "agent/health/backup_health.h"
 #include "agent/health/failed_pipelines.h"
+#include "agent/health/server_alerts.h"
 #include "agent/health/undecided_times.h"
 #include "agent/leader_parts.h"
 #include "coordination/cluster/health/assessment.h"
@@ -40,6 +41,7 @@ class ServerHealth {
     std::function<cluster::Findings()> credential_findings;
     const ServerDrills& drills;
     const ServerRescue& rescue;
+    const ServerAlerts& alerts;
   };
   explicit ServerHealth(const Services& services);
 

@@ -427,6 +427,11 @@ raft::Command RandomCommands::cluster_command() {
                      "report_overflow_at {}",
                      below(9), below(9), below(9), time());
   }
+  if (version_ >= kAnnouncedFindingsVersion && one_in(8)) {
+    return from_text(Kind::AnnounceFindings,
+                     "updates <finding <key: {} code: 'disk_low'> is_cleared: {} text: 'low'>",
+                     name("k", 4), below(2));
+  }
   if (version_ >= 9 && one_in(3)) {
     if (one_in(4)) return from_text(Kind::RecordBacklog, "seen_at_ns: {}000000000", now_s_);
     if (one_in(2)) return from_text(Kind::SwitchRegion, "to: {}", name("r", 3));

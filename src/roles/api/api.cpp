@@ -13,7 +13,8 @@ bool reads_replicated_state(std::string_view route) {
   return route.starts_with("/v1/jobs") || route.starts_with("/v1/calendars") ||
          route == "/v1/stats" || route == "/v1/backup" || route == "/v1/scheduler" ||
          route == "/v1/secrets" || route == "/v1/recent-runs" || route.starts_with("/v1/pools") ||
-         route == "/v1/waiting" || route == "/v1/runs" || route == "/v1/missed";
+         route == "/v1/waiting" || route == "/v1/runs" || route == "/v1/missed" ||
+         route == "/v1/notifications";
 }
 
 // `services` outlives what it is given to.
@@ -62,6 +63,7 @@ Api::Api(Services services, Access access)
   add_calendar_routes(router_, services_);
   add_pool_routes(router_, services_);
   add_waiting_route(router_, services_);
+  add_outbox_routes(router_, services_);
   add_secret_routes(router_, services_);
   add_credential_routes(router_, services_);
   add_cluster_routes(router_, services_);

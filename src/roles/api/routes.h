@@ -12,6 +12,7 @@ void add_credential_routes(Router& router, const Services& services);
 void add_dismiss_route(Router& router, const Services& services);
 void add_missed_route(Router& router, const Services& services);
 void add_openapi_route(Router& router);
+void add_outbox_routes(Router& router, const Services& services);
 void add_pool_routes(Router& router, const Services& services);
 void add_secret_routes(Router& router, const Services& services);
 void add_ui_routes(Router& router);

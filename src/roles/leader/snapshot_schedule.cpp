@@ -104,6 +104,7 @@ void SnapshotSchedule::start() {
 void SnapshotSchedule::stop() {
   if (const auto work = std::exchange(work_, nullptr)) work->cancel();
   is_failing_ = false;
+  has_saved_ = false;
   failed_deletions_ = 0;
   facts_ = {};
   save_at_.reset();
@@ -159,6 +160,7 @@ void SnapshotSchedule::save() {
 void SnapshotSchedule::on_saved(const Result<Saved>& saved) {
   is_good_.set(saved ? 1 : 0);
   is_failing_ = !saved || saved->has_command_failed;
+  has_saved_ = has_saved_ || saved.has_value();
   if (!saved) {
     failures_.add();
     log::warning("agent: Could not save the automatic snapshot", {{"error", saved.error()}});

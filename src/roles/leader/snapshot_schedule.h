@@ -47,6 +47,9 @@ class SnapshotSchedule {
   void refresh_metrics() const;
   // Whether this server leads and its last snapshot, or the command for it, has failed.
   bool is_failing() const { return is_failing_; }
+  // Whether this server is to save snapshots, but has saved none since it became the leader.
+  bool awaits_first_save() const { return work_ != nullptr && !has_saved_; }
+  bool has_failed_deletion() const { return failed_deletions_ > 0; }
   // The time of the newest snapshot in S3, as far as this server knows.
   std::optional<Instant> last_upload() const {
     const bool is_remote = config::is_s3_url(settings_.directory.string());
@@ -78,6 +81,7 @@ class SnapshotSchedule {
   int failed_deletions_ = 0;
   Instant newest_at_;  // Zero: none is known here.
   bool is_failing_ = false;
+  bool has_saved_ = false;
   telemetry::Gauge age_;
   telemetry::Gauge size_;
   telemetry::Gauge is_good_;

@@ -12,6 +12,7 @@ import time
 import cases
 from cluster import ClusterTest
 from harness import DEADLINE_S, ServerTest, eventually
+from hooks import wait_queue
 from receivers import Receiver, Smtp, open_web
 
 
@@ -262,6 +263,7 @@ class AcrossTheCluster(ClusterTest):
         leader.set_job("long", command="sleep 1000", tags={"kind": "worker"}, notify_on=["too_long"], too_long_after="1s")
         leader.run("long", wait=False)
         self.assertEqual(web.get()[2], "long too_long")
+        wait_queue(leader)
         leader.kill()
         successor = cluster.wait_leader(among=[n for n in cluster.servers if n is not leader])
         successor.set_job("short", tags={"kind": "worker"})

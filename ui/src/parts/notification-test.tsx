@@ -1,5 +1,6 @@
 // Sends a sample notification to the destinations of a job or of the server, and shows each response.
 import { useMutation } from '@tanstack/react-query';
+import { Link } from 'react-router-dom';
 import { jobPath, post } from '../api/client';
 import type { Schemas } from '../api/types';
 import { StateBadge } from './icon';
@@ -19,6 +20,7 @@ export function NotificationTest({ job }: { job?: string }) {
         <WriteButton needs={job ? ['write', job] : undefined} disabled={isPending} onClick={() => mutate()}>
           {isPending ? 'Sending …' : 'Send a test notification'}
         </WriteButton>
+        <Link to="/notifications">Undelivered notifications</Link>
       </div>
       <div role="status">
         {error && <p className="note error">{error.message}</p>}

@@ -64,6 +64,7 @@ function useCommands(): Entry[] {
     mayCall('POST /v1/jobs') && go('plus', 'New job', '/jobs/create'),
     go('pipeline', 'Pipelines', '/pipelines'),
     mayCall('GET /v1/waiting') && go('busy', 'Pools', '/pools'),
+    mayCall('GET /v1/notifications') && go('cluster', 'Undelivered notifications', '/notifications'),
     mayCall('GET /v1/calendars') && go('calendar', 'Calendars', '/calendars'),
     entry('settings', 'Dark theme', 'Action', () => setPreferences({ theme: 'dark' })),
     entry('settings', 'Light theme', 'Action', () => setPreferences({ theme: 'light' })),

@@ -85,8 +85,10 @@ void HealthMonitor::record(const std::string& name, Duration sent_at, const Resu
     const Duration lacks_backup_since = node.lacks_backup_since.value_or(now);
     node = {.address = node.address, .is_server = node.is_server, .due_at = node.due_at};
     if (!result) return;
-    if (node.is_server)
+    if (node.is_server) {
       node.settings.insert(report.setting_digests().begin(), report.setting_digests().end());
+      node.announced_keys.insert(report.announced_keys().begin(), report.announced_keys().end());
+    }
     node.report = read_report(report, node.is_server ? "" : name);
     node.loads = read_loads(report, node.is_server ? "" : name);
     if (!report.has_backup()) node.lacks_backup_since = lacks_backup_since;
@@ -203,6 +205,13 @@ bool HealthMonitor::may_be_behind(Duration limit) const {
 SettingDigests HealthMonitor::settings_of(const std::string& server) const {
   const auto found = nodes_.find(server);
   return found == nodes_.end() ? SettingDigests() : found->second.settings;
+}
+
+std::set<std::string> HealthMonitor::announced_keys() const {
+  std::set<std::string> keys;
+  for (const auto& [name, node] : nodes_)
+    keys.insert(node.announced_keys.begin(), node.announced_keys.end());
+  return keys;
 }
 
 std::string HealthMonitor::rpc_error(const std::string& node) const {

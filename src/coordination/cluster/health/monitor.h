@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "coordination/cluster/health/finding.h"
@@ -57,6 +58,8 @@ class HealthMonitor {
   const Findings* find_report(const std::string& node) const;
   // Empty unless the server has reported them.
   SettingDigests settings_of(const std::string& server) const;
+  // The keys of the findings that the other servers own; see FindingAnnouncer.
+  std::set<std::string> announced_keys() const;
   // Why the latest check of the node failed, or empty.
   std::string rpc_error(const std::string& node) const;
   // Whether the server's reports have shown for kGrace that it has no continuous backup.
@@ -82,6 +85,7 @@ class HealthMonitor {
     bool is_unreachable = false;
     std::optional<Duration> lacks_backup_since{};
     MachineLoads loads{};
+    std::set<std::string> announced_keys{};
   };
 
   void tick();

@@ -1,6 +1,7 @@
 // The descriptor of the cluster itself, its scheduler and its nodes.
 #include <algorithm>
 
+#include "core/state/cluster/announced_findings.h"
 #include "core/state/cluster/rules.h"
 #include "core/state/subject_builder.h"
 #include "core/state/views.h"
@@ -21,6 +22,11 @@ Result<void> check_cluster(InvariantCheck& check) {
   check.expect(std::ranges::adjacent_find(drained.list(), std::greater_equal(),
                                           &store::DrainedNode::name) == drained.list().end(),
                "the drained nodes are not sorted and distinct");
+  DK_ASSIGN(const auto findings,
+            read_message<store::AnnouncedFindings>(check.reader, kAnnouncedFindingsKey));
+  check.expect(std::ranges::adjacent_find(findings.list(), std::greater_equal(),
+                                          &store::AnnouncedFinding::key) == findings.list().end(),
+               "the announced findings are not sorted and distinct");
   return {};
 }
 
@@ -74,12 +80,16 @@ Subject cluster_subject() {
       command_row<apply_switch_region, prepare_switch_region>(
           Kind::SwitchRegion, "SwitchRegion", 9, Origin::User,
           [](auto&, auto& c) { return "switch to region " + c.to() + " started"; }),
+      command_row<apply_announce_findings, prepare_as_sent>(
+          Kind::AnnounceFindings, "AnnounceFindings", kAnnouncedFindingsVersion, Origin::Cluster,
+          [](auto&, auto&) { return "health findings announced"; }),
   };
   subject.rows = {
       {.prefix = store::keys::kCluster,
        .restore = Restore::Dropped,
        .adapt = reserve_archived_uids},
       {.prefix = store::keys::kApplied, .restore = Restore::NotArchived},
+      {.prefix = kAnnouncedFindingsKey, .restore = Restore::NotArchived},
       {.prefix = store::keys::kDrained, .restore = Restore::NotArchived},
       {.prefix = store::keys::kFenced, .restore = Restore::NotArchived},
       {.prefix = store::keys::kRecoveries, .restore = Restore::NotArchived},

@@ -191,7 +191,8 @@ RunResult conclude(Exchange& exchange, Result<net::FetchResult>& answer) {
     output += answer->body;
     result.error = check_answer(exchange.plan, answer->status, answer->body);
     if (!result.error.empty()) {
-      result.retry_after = net::retry_after(answer->headers, system_clock().wall()).value_or(Duration(0));
+      result.retry_after =
+          net::retry_after(answer->headers, system_clock().wall()).value_or(Duration(0));
     }
     if (omitted > 0) {
       result.trailer = "Warning: the response body has " + std::to_string(exchange.tail.body_size) +

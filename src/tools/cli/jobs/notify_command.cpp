@@ -1,9 +1,10 @@
-// `dkron notify test`: sends a sample to each destination of notifications.
+// `dkron notify`: tests the destinations of notifications, and manages undelivered ones.
 #include <array>
 #include <boost/json.hpp>
 #include <string>
 #include <vector>
 
+#include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http_url.h"
 #include "tools/cli/api_command.h"
@@ -17,6 +18,77 @@ constexpr std::array kNotifyTestOptions{
     kApiAddr,
     Option{"email", Type::String, "", "Recipient of the sample email, instead of mail-from"},
     kFormat};
+
+constexpr Option kNotifyJob{"job", Type::String, "", "Select the notifications of this job"};
+constexpr std::array kNotifyListOptions{
+    kApiAddr, kFormat, kNotifyJob,
+    Option{"limit", Type::Int, "100", "Maximum number of deliveries to show, up to 1000"},
+    Option{"state", Type::String, "", "Show only pending or only failed deliveries"}};
+constexpr std::array kNotifyEditOptions{
+    Option{"all", Type::Bool, "", "Select all notifications that you may change"}, kApiAddr,
+    kNotifyJob};
+
+std::uint64_t queue_count(const json::object& object, std::string_view name) {
+  return whole_number<std::uint64_t>(text_of(object, name)).value_or(0);
+}
+
+void print_deliveries(const json::object& queue, const std::string& state) {
+  std::vector<std::vector<std::string>> rows;
+  for (const json::value& value : array_in(queue, "deliveries")) {
+    if (!value.is_object()) continue;
+    const json::object& one = value.get_object();
+    rows.push_back({text_of(one, "id"), time_of(one, "created_at"), text_or_dash(one, "job_name"),
+                    text_of(one, "event"), text_or_dash(one, "destination"),
+                    text_or_dash(one, "target"), text_of(one, "state"), text_of(one, "tries"),
+                    time_of(one, "next_try"), text_or_dash(one, "response")});
+  }
+  if (!rows.empty()) {
+    print_line(format_table({"ID", "CREATED", "JOB", "EVENT", "DESTINATION", "TARGET", "STATE",
+                             "TRIES", "NEXT TRY", "LAST RESPONSE"},
+                            rows));
+  }
+  const std::uint64_t total = state.empty()
+                                  ? queue_count(queue, "pending") + queue_count(queue, "failed")
+                                  : queue_count(queue, state);
+  print_line(text_of(queue, "pending") + " pending, " + text_of(queue, "failed") + " failed" +
+             (rows.size() < total ? "; showing the oldest " + std::to_string(rows.size()) : ""));
+  if (const std::uint64_t dropped = queue_count(queue, "dropped"); dropped > 0)
+    print_line("A full queue has dropped " + count_text(dropped, "notification") + " so far");
+}
+
+Result<int> list_undelivered(const Flags& flags) {
+  if (!flags.positional.empty()) return usage_error("expected no arguments; use --job for a job");
+  DK_ASSIGN(const bool as_data, wants_json(flags, kNotifyListOptions));
+  const auto limit = whole_number<std::uint64_t>(flags.get("limit", kNotifyListOptions));
+  if (!limit || *limit == 0 || *limit > 1'000) return usage_error("--limit must be from 1 to 1000");
+  const std::string state = flags.get("state", kNotifyListOptions);
+  const std::string path = "/v1/notifications?_end=" + std::to_string(*limit) +
+                           "&state=" + net::encode_query(state) +
+                           "&job=" + net::encode_query(flags.get("job", kNotifyListOptions));
+  DK_ASSIGN(const auto body, client_of(flags).call("GET", path));
+  DK_ASSIGN(const auto queue, parse(body));
+  if (as_data || !queue.is_object()) {
+    print_line(formatted(flags, body));
+  } else {
+    print_deliveries(queue.get_object(), state);
+  }
+  return 0;
+}
+
+Result<int> edit_undelivered(const Flags& flags, const std::string& action,
+                             const std::string& report) {
+  json::object request;
+  if (!flags.positional.empty()) request["ids"] = json::value_from(flags.positional);
+  if (flags.has("job")) request["job"] = flags.get("job", kNotifyEditOptions);
+  if (flags.is_on("all")) request["all"] = true;
+  if (request.size() != 1) return usage_error("expected either IDs, --job or --all");
+  DK_ASSIGN(const auto body,
+            client_of(flags).call("POST", "/v1/notifications/" + action, json::serialize(request)));
+  DK_ASSIGN(const auto result, parse(body));
+  if (!result.is_object()) return invalid("the server's response is not a JSON object");
+  print_line(report + " " + count_text(queue_count(result.get_object(), "count"), "notification"));
+  return 0;
+}
 
 Result<int> test_notifications(const Flags& flags) {
   if (flags.positional.size() > 1) return usage_error("expected at most one job name");
@@ -54,9 +126,30 @@ Result<int> test_notifications(const Flags& flags) {
 Command notify_command() {
   Command group;
   group.name = "notify";
-  group.summary = "Test notifications";
+  group.summary = "Test, list and retry notifications";
   group.is_ours = true;
   group.commands = {
+      {"discard",
+       "Delete pending and failed notifications",
+       "Deletes notifications from the queue without sending them.",
+       "[ID...]",
+       kNotifyEditOptions,
+       [](const Flags& flags) { return edit_undelivered(flags, "discard", "Discarded"); },
+       {}},
+      {"list",
+       "List pending and failed deliveries",
+       "Lists each destination that a notification has not reached, oldest first.",
+       "",
+       kNotifyListOptions,
+       list_undelivered,
+       {}},
+      {"retry",
+       "Try pending and failed notifications again now",
+       "Tries notifications for another day, at the destinations that have not accepted them.",
+       "[ID...]",
+       kNotifyEditOptions,
+       [](const Flags& flags) { return edit_undelivered(flags, "retry", "Retrying"); },
+       {}},
       {"test",
        "Send a sample to each destination and show the response",
        "Sends a sample to each destination of the job, or of the server if no job is given.\n"
@@ -66,6 +159,9 @@ Command notify_command() {
        test_notifications,
        {}},
   };
+  for (Command& command : group.commands) {
+    if (command.name != "test") command.target_flags = {"job"};
+  }
   return group;
 }
 

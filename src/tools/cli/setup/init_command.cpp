@@ -259,6 +259,10 @@ class ClusterInit {
           "\nMove the recovery kit off this machine, and then run:\n  dkron recovery-kit confirm");
     }
     print_line(
+        "\nTo be alerted to problems, add these to each server's configuration, and reload it:\n"
+        "  notify-findings: [URL]  # A webhook, such as Slack's\n"
+        "  heartbeat-url: URL      # A monitor that alerts you when the calls stop");
+    print_line(
         "\nTo add nodes, create a token, and run `dkron join TOKEN` on each of them:\n"
         "  dkron join-token create --server --uses 2\n"
         "  dkron join-token create --agent");

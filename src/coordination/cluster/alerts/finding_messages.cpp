@@ -1,0 +1,63 @@
+#include "coordination/cluster/alerts/finding_messages.h"
+
+#include <fmt/format.h>
+
+#include "domain/model/unicode.h"
+#include "lib/base/checksum.h"
+#include "lib/base/text/lists.h"
+
+namespace dkron::cluster {
+namespace {
+
+std::string announced_text(std::string_view text) {
+  constexpr std::size_t kLimitBytes = 1'000;
+  return model::to_valid_utf8(std::string(text.substr(0, kLimitBytes)));
+}
+
+std::string_view title_of_code(std::string_view code) {
+  const FindingKind* kind = find_kind(code);
+  return kind != nullptr ? kind->title : code;
+}
+
+}  // namespace
+
+bool is_about_backups(std::string_view code) {
+  return code.starts_with("backup_") || code == "continuous_backup_failing";
+}
+
+std::string announcement_key(const Finding& finding) {
+  if (finding.severity == Severity::Critical) return std::string(kOutageKey);
+  // These name whichever server does the work at the moment.
+  if (is_about_backups(finding.code) || finding.is("drill_failed")) return finding.code;
+  const std::string& subject = finding.is("insecure_setting") ? finding.cause : finding.node;
+  return fmt::format("{}/{:x}", finding.code, checksum64(subject));
+}
+
+state::FindingUpdate describe_appearance(const Finding& finding, Instant since) {
+  state::FindingUpdate update;
+  store::AnnouncedFinding& row = *update.mutable_finding();
+  row.set_key(announcement_key(finding));
+  row.set_code(finding.code);
+  row.set_node(announced_text(finding.node));
+  row.set_cause(announced_text(finding.cause));
+  row.set_since_ns(since.floor_seconds().unix_nanos());
+  const std::string jobs =
+      finding.jobs.empty() ? "" : "\nJobs include: " + announced_text(joined(finding.jobs));
+  update.set_text(fmt::format(
+      "{} ({}, {})\nCause: {}{}\nNext step: {}", title_of_code(finding.code), finding.code,
+      severity_name(finding.severity), row.cause(), jobs, announced_text(finding.next_step)));
+  return update;
+}
+
+state::FindingUpdate describe_clearing(const store::AnnouncedFinding& finding) {
+  state::FindingUpdate update;
+  *update.mutable_finding() = finding;
+  update.set_is_cleared(true);
+  update.set_text(fmt::format(
+      "Cleared: {} ({})\nIt began at {}: {}{}", title_of_code(finding.code()), finding.code(),
+      format_rfc3339(Instant::from_unix_nanos(finding.since_ns())), finding.cause(),
+      finding.key() == kOutageKey ? "\nNext step: See `dkron catch-up` for missed runs" : ""));
+  return update;
+}
+
+}  // namespace dkron::cluster

@@ -1,0 +1,22 @@
+// The identity of a finding across time, and the messages about it. Pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "coordination/cluster/health/finding.h"
+#include "core/state/cluster/announced_findings.h"
+
+namespace dkron::cluster {
+
+// All critical findings share this key, because the diagnosis of one outage changes as it goes on.
+inline constexpr std::string_view kOutageKey = "outage";
+
+// Equal for two findings about the same problem, also if another leader reports it.
+std::string announcement_key(const Finding& finding);
+bool is_about_backups(std::string_view code);
+
+state::FindingUpdate describe_appearance(const Finding& finding, Instant since);
+state::FindingUpdate describe_clearing(const store::AnnouncedFinding& finding);
+
+}  // namespace dkron::cluster
