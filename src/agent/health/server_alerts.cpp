@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/state/typed_rows.h"
+#include "lib/base/log.h"
 
 namespace dkron::agent {
 namespace {
@@ -25,7 +26,7 @@ bool would_get_outage_twice(const config::Notifications& settings) {
 
 ServerAlerts::ServerAlerts(Services services)
     : services_(std::move(services)),
-      stored_(services_.core.loop(), services_.core.request_workers(),
+      sample_(services_.core.loop(), services_.core.request_workers(),
               [&store = services_.replica.store()] { return read_stored(store); }),
       file_(services_.core.loop(), services_.core.request_workers(),
             services_.core.config().data_dir),
@@ -37,33 +38,44 @@ ServerAlerts::ServerAlerts(Services services)
                                              "Deliveries in the queue that were given up.")),
       timer_(services_.core.loop().make_timer()) {}
 
-std::optional<ServerAlerts::Stored> ServerAlerts::read_stored(const store::Store& store) {
+Result<ServerAlerts::Stored> ServerAlerts::read_stored(const store::Store& store) {
   const auto reader = store.snapshot();
   auto outbox = cluster::read_outbox_status(*reader, system_clock().wall());
   auto announced =
       state::read_message<store::AnnouncedFindings>(*reader, state::kAnnouncedFindingsKey);
-  if (!outbox || !announced) return std::nullopt;
+  if (!outbox || !announced) return fail(outbox ? announced.error() : outbox.error());
   return Stored{std::move(*outbox), std::move(*announced)};
+}
+
+void ServerAlerts::take_sample(const Result<Stored>& sample) {
+  if (sample) {
+    stored_ = *sample;
+  } else if (!is_store_failing_) {
+    log::error("agent: Could not read the state of notifications", {{"error", sample.error()}});
+  }
+  is_store_failing_ = !sample;
 }
 
 void ServerAlerts::tick() {
   timer_->start(kTick, [this] { tick(); });
-  if (!stored_.value() || services_.is_stopping()) return;
-  pending_.set(static_cast<double>(stored_.value()->outbox.pending));
-  failed_.set(static_cast<double>(stored_.value()->outbox.failed));
+  if (!sample_.value() || services_.is_stopping()) return;
+  take_sample(*sample_.value());
+  pending_.set(static_cast<double>(stored_.outbox.pending));
+  failed_.set(static_cast<double>(stored_.outbox.failed));
   const auto settings = services_.parts.notifications.settings();
   const std::string url = services_.parts.leader.is_established() ? settings->heartbeat_url : "";
   if (url.empty() && settings->findings.empty()) return heartbeat_.tick(url, false);
   const cluster::ClusterHealth health = services_.assess();
   heartbeat_.tick(url, is_scheduling_well(health));
-  if (!health.leader.empty()) has_sent_no_leader_ = false;
+  if (!health.leader.empty()) no_leader_sent_at_.reset();
   if (!settings->findings.empty()) announce(health);
 }
 
 // If alerts cannot get out, the silence of the heartbeat is the only way left to say so.
 bool ServerAlerts::is_scheduling_well(const cluster::ClusterHealth& health) const {
   return health.status == cluster::ClusterHealth::Status::Healthy &&
-         !services_.replica.is_scheduler_paused() && !stored_.value()->outbox.is_cut_off;
+         !services_.replica.is_scheduler_paused() && !stored_.outbox.is_cut_off &&
+         !is_store_failing_;
 }
 
 // A server that has never joined the cluster misses no leader, and one with a full disk may not
@@ -103,7 +115,7 @@ void ServerAlerts::announce(const cluster::ClusterHealth& health) {
        .is_leader = services_.parts.leader.is_established(),
        .reports_outages = reports_outages(health),
        .can_record = services_.replica.cluster_version() >= state::kAnnouncedFindingsVersion,
-       .recorded = stored_.value()->announced,
+       .recorded = stored_.announced,
        .owned_by_others = services_.announced_by_others(),
        .unchecked_codes = unchecked_codes()});
   file_.save(announcer_.owned());
@@ -124,22 +136,29 @@ void ServerAlerts::send_from_memory(const state::FindingUpdate& update,
   const bool is_no_leader = update.finding().key() == cluster::kOutageKey &&
                             health.leader.empty() &&
                             would_get_outage_twice(*notifications.settings());
-  if (is_no_leader && !std::exchange(has_sent_no_leader_, true))
-    notifications.on_no_leader(health.findings.at(0).text());
-  notifications.send_now(state::make_finding_alert(update, system_clock().wall()), is_no_leader);
+  if (is_no_leader) send_no_leader_once(health.findings.at(0).text());
+  const bool is_duplicate =
+      is_no_leader && system_clock().steady() - *no_leader_sent_at_ < minutes(1);
+  notifications.send_now(state::make_finding_alert(update, system_clock().wall()), is_duplicate);
+}
+
+void ServerAlerts::send_no_leader_once(std::string why) {
+  if (no_leader_sent_at_) return;
+  no_leader_sent_at_ = system_clock().steady();
+  services_.parts.notifications.on_no_leader(std::move(why));
 }
 
 void ServerAlerts::on_lasting_outage(std::string why) {
   leader::RunNews& notifications = services_.parts.notifications;
-  const bool is_due =
-      would_get_outage_twice(*notifications.settings())
-          ? reports_outages(services_.assess()) && !std::exchange(has_sent_no_leader_, true)
-          : services_.core.peers().is_first_server(services_.core.config().node_name);
-  if (is_due) notifications.on_no_leader(std::move(why));
+  if (would_get_outage_twice(*notifications.settings())) {
+    if (reports_outages(services_.assess())) send_no_leader_once(std::move(why));
+  } else if (services_.core.peers().is_first_server(services_.core.config().node_name)) {
+    notifications.on_no_leader(std::move(why));
+  }
 }
 
 cluster::Findings ServerAlerts::outbox_findings() const {
-  return stored_.value() ? stored_.value()->outbox.findings : cluster::Findings();
+  return stored_.outbox.findings;
 }
 
 cluster::Findings ServerAlerts::leader_findings() const {

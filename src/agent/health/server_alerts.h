@@ -51,9 +51,11 @@ class ServerAlerts {
     cluster::OutboxStatus outbox;
     store::AnnouncedFindings announced;
   };
-  static std::optional<Stored> read_stored(const store::Store& store);
+  static Result<Stored> read_stored(const store::Store& store);
 
   void tick();
+  void take_sample(const Result<Stored>& sample);
+  void send_no_leader_once(std::string why);
   bool is_scheduling_well(const cluster::ClusterHealth& health) const;
   bool reports_outages(const cluster::ClusterHealth& health) const;
   std::set<std::string> unchecked_codes() const;
@@ -61,14 +63,16 @@ class ServerAlerts {
   void send_from_memory(const state::FindingUpdate& update, const cluster::ClusterHealth& health);
 
   Services services_;
-  Sampled<std::optional<Stored>> stored_;
+  Sampled<std::optional<Result<Stored>>> sample_;
+  Stored stored_;  // The last good sample: a failing store must not silence the alerts.
+  bool is_store_failing_ = false;
   AnnouncementFile file_;
   cluster::FindingAnnouncer announcer_;
   Heartbeat heartbeat_;
   telemetry::Gauge pending_;
   telemetry::Gauge failed_;
   bool is_recording_ = false;
-  bool has_sent_no_leader_ = false;  // In this outage.
+  std::optional<Duration> no_leader_sent_at_;  // In this outage. Steady time.
   std::unique_ptr<Timer> timer_;
 };
 

@@ -3,6 +3,7 @@
 import json
 
 import cases
+from administered_server import AdministeredServer
 from golden_schema import call_described
 from harness import ServerTest, eventually, run_dkron
 from hooks import RESPONSE_BODY, Hook, wait_queue
@@ -76,6 +77,19 @@ class Permissions(AccessTest):
             self.assertEqual(team.ok("POST", path, {"all": True}), {"count": 1})
         self.assertCountEqual([row["job_name"] for row in admin.ok("GET", ROUTE)["deliveries"]], ["readable", "hidden"])
         eventually(lambda: "notifications/discard" in admin.call("GET", "/v1/audit?target=own").text, "the record")
+
+    def test_a_team_cannot_discard_what_the_operators_have_yet_to_get(self):
+        server = AdministeredServer(*Hook(self, 404).flags)
+        self.addCleanup(server.close)
+        server.start().set_job("own", "false")
+        server.run("own")
+        wait_queue(server, failed=1)
+        server.call("POST", "/v1/acl/policies/team", {"job": {"own": {"capabilities": ["read", "write"]}}})
+        secret = server.call("POST", "/v1/acl/tokens", {"policies": ["team"]}).json["secret"]
+        team = {"Authorization": "Bearer " + secret}
+        self.assert_denied(server.call("POST", ROUTE + "/discard", {"job": "own"}, team), "may not discard")
+        self.assertEqual(server.call("POST", ROUTE + "/discard", {"all": True}, team).json, {"count": 0})
+        self.assertEqual(server.call("POST", ROUTE + "/retry", {"all": True}, team).json, {"count": 1})
 
 
 if __name__ == "__main__":

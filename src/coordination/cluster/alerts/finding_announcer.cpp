@@ -103,8 +103,9 @@ void FindingAnnouncer::follow_findings(const View& view, Duration elapsed) {
   }
   for (auto& [key, history] : histories_) {
     if (history.weight == Duration(0)) history.since = view.wall;
-    history.weight = std::clamp(history.weight + (history.present ? elapsed : -elapsed),
-                                Duration(0), kAppearAfter);
+    history.weight =
+        std::clamp(history.weight + (history.present ? elapsed : -elapsed / kDecayDivisor),
+                   Duration(0), kAppearAfter);
     if (view.now - history.last_open_at > kRelapseTime) history.last_clear_after = Duration(0);
     if (!history.present) continue;
     history.absent_for = Duration(0);
@@ -139,6 +140,7 @@ void FindingAnnouncer::add_clearings(const View& view, Duration elapsed, Actions
                            !is_awaiting_check(view, finding);
     history.absent_for = is_absent ? history.absent_for + elapsed : Duration(0);
     if (history.absent_for < history.last_clear_after) continue;
+    history.weight = Duration(0);
     if (!view.can_record) {
       send_from_memory(describe_clearing(finding), actions);
     } else if (view.is_leader) {
@@ -147,12 +149,26 @@ void FindingAnnouncer::add_clearings(const View& view, Duration elapsed, Actions
   }
 }
 
+const store::AnnouncedFinding* FindingAnnouncer::find_open(const View& view,
+                                                           const std::string& key) const {
+  if (const auto* owned = state::find_announced(owned_, key)) return owned;
+  // The state of a server that has started during the outage can be of any age.
+  return has_seen_leader_ || key != kOutageKey ? state::find_announced(view.recorded, key)
+                                               : nullptr;
+}
+
 bool FindingAnnouncer::should_announce(const View& view, const std::string& key,
                                        const Finding& finding) const {
-  if (state::is_announced(owned_, key) || view.owned_by_others.contains(key)) return false;
-  // The state of a server that has started during the outage can be of any age.
-  const bool trusts_record = has_seen_leader_ || key != kOutageKey;
-  if (trusts_record && state::is_announced(view.recorded, key)) return false;
+  const bool is_owned = state::find_announced(owned_, key) != nullptr;
+  if (!is_owned && view.owned_by_others.contains(key)) return false;
+  if (const store::AnnouncedFinding* sent = find_open(view, key)) {
+    const Duration age = view.wall - Instant::from_unix_nanos(sent->sent_at_ns());
+    // A message from memory may have been lost, perhaps to the fault that it reports.
+    const bool is_repeated =
+        leader_.empty() && (is_owned || key == kOutageKey) && age >= kFindingRepeatInterval;
+    if (!is_repeated && !has_worsened(*sent, finding, age)) return false;
+    if (is_owned) return true;
+  }
   if (!leader_.empty()) return view.is_leader && leader_for_ >= kReportDelay;
   return view.reports_outages && finding.severity != Severity::Warning;
 }
@@ -163,10 +179,18 @@ void FindingAnnouncer::add_appearances(const View& view, Duration elapsed, Actio
     const Duration waited = std::exchange(history.unrecorded_for, Duration(0));
     if (!history.present || history.weight < kAppearAfter) continue;
     if (!should_announce(view, key, *history.present)) continue;
-    if (++open > kOpenLimit && key != kOutageKey) continue;
+    const store::AnnouncedFinding* sent = find_open(view, key);
+    if (sent == nullptr && ++open > kOpenLimit && key != kOutageKey) continue;
     state::FindingUpdate update = describe_appearance(*history.present, history.since);
-    update.mutable_finding()->set_clear_after_ns(
+    store::AnnouncedFinding& row = *update.mutable_finding();
+    row.set_sent_at_ns(view.wall.unix_nanos());
+    row.set_clear_after_ns(
         std::clamp(history.last_clear_after * kRelapseFactor, kClearAfter, kRelapseTime).count());
+    if (sent != nullptr) {
+      row.set_revision(sent->revision() + 1);
+      row.set_since_ns(sent->since_ns());
+      row.set_clear_after_ns(sent->clear_after_ns());
+    }
     if (leader_.empty() || !view.can_record || waited >= kRecordTimeout) {
       send_from_memory(std::move(update), actions);
     } else if (try_add_update(std::move(update), &actions->record)) {

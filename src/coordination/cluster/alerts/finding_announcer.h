@@ -21,7 +21,8 @@ namespace dkron::cluster {
 
 class FindingAnnouncer {
  public:
-  // By how much the time with a finding must exceed the time without it.
+  // The time without a finding, divided by kDecayDivisor, is subtracted from the time with it.
+  static constexpr int kDecayDivisor = 4;
   static constexpr Duration kAppearAfter = seconds(30);
   // Without a break, under one leader. This also covers the time in which a new one checks all
   // nodes.
@@ -79,6 +80,7 @@ class FindingAnnouncer {
   void add_clearings(const View& view, Duration elapsed, Actions* actions);
   void add_appearances(const View& view, Duration elapsed, Actions* actions);
   bool is_awaiting_check(const View& view, const store::AnnouncedFinding& finding) const;
+  const store::AnnouncedFinding* find_open(const View& view, const std::string& key) const;
   bool should_announce(const View& view, const std::string& key, const Finding& finding) const;
   void send_from_memory(state::FindingUpdate update, Actions* actions);
 

@@ -55,6 +55,10 @@ class Announcing : public testing::Test {
     sent += (update.is_cleared() ? "-" : "+") + update.finding().code();
     text = update.text();
     const std::string& key = update.finding().key();
+    if (!update.is_cleared() && update.finding().revision() > 0) {
+      EXPECT_TRUE(open.contains(key)) << text;
+      return;
+    }
     EXPECT_TRUE(update.is_cleared() ? open.erase(key) == 1 : open.insert(key).second) << text;
   }
 
@@ -170,6 +174,40 @@ TEST_F(Announcing, what_the_log_keeps_refusing_is_sent_from_memory) {
   commits = true;
   EXPECT_EQ(pass(minutes(1)), "");
   EXPECT_EQ(recorded.list_size(), 1);
+}
+
+TEST_F(Announcing, an_open_finding_does_not_hide_further_jobs) {
+  findings = {make_finding("jobs_without_node", "", "")};
+  findings[0].jobs = {"forgotten"};
+  EXPECT_EQ(pass(minutes(20)), "+jobs_without_node");
+  findings[0].jobs.emplace_back("billing");
+  EXPECT_EQ(pass(seconds(5)), "+jobs_without_node");
+  findings[0].jobs.emplace_back("export");
+  leader = 1;
+  EXPECT_EQ(pass(minutes(14)), "");
+  EXPECT_EQ(pass(minutes(2)), "+jobs_without_node");
+  findings[0].jobs.pop_back();
+  EXPECT_EQ(pass(minutes(20)), "");
+}
+
+TEST_F(Announcing, a_lasting_outage_escalates_and_is_repeated) {
+  leader = kNobody;
+  findings = {make_finding("election", "", "")};
+  EXPECT_EQ(pass(minutes(1)), "+election");
+  findings = {lost_quorum};
+  EXPECT_EQ(pass(minutes(10)), "+quorum_lost");
+  first = 0;
+  EXPECT_EQ(pass(minutes(10)), "+quorum_lost");
+}
+
+TEST_F(Announcing, short_faults_add_up) {
+  for (int i = 0; i < 3; ++i) {
+    findings.clear();
+    pass(seconds(35));
+    findings = {make_finding("voter_down", "s9", "")};
+    pass(seconds(25));
+  }
+  EXPECT_NE(text, "");
 }
 
 // receive() checks that the two messages of each finding alternate.

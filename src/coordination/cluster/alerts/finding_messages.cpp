@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "domain/model/unicode.h"
 #include "lib/base/checksum.h"
 #include "lib/base/text/lists.h"
@@ -33,6 +35,18 @@ std::string announcement_key(const Finding& finding) {
   return fmt::format("{}/{:x}", finding.code, checksum64(subject));
 }
 
+bool has_worsened(const store::AnnouncedFinding& sent, const Finding& finding, Duration age) {
+  // With this many examples, further jobs may show only in the count in the cause.
+  constexpr std::size_t kManyExamples = 5;
+  if (finding.is("quorum_lost") && sent.code() != finding.code) return age >= minutes(2);
+  const bool has_new_job = std::ranges::any_of(finding.jobs, [&sent](const std::string& job) {
+    return std::ranges::count(sent.job_hashes(), checksum64(job)) == 0;
+  });
+  if (has_new_job) return age >= kFindingRepeatInterval;
+  return finding.jobs.size() >= kManyExamples && age >= hours(1) &&
+         announced_text(finding.cause) != sent.cause();
+}
+
 state::FindingUpdate describe_appearance(const Finding& finding, Instant since) {
   state::FindingUpdate update;
   store::AnnouncedFinding& row = *update.mutable_finding();
@@ -41,6 +55,7 @@ state::FindingUpdate describe_appearance(const Finding& finding, Instant since) 
   row.set_node(announced_text(finding.node));
   row.set_cause(announced_text(finding.cause));
   row.set_since_ns(since.floor_seconds().unix_nanos());
+  for (const std::string& job : finding.jobs) row.add_job_hashes(checksum64(job));
   const std::string jobs =
       finding.jobs.empty() ? "" : "\nJobs include: " + announced_text(joined(finding.jobs));
   update.set_text(fmt::format(

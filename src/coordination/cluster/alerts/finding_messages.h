@@ -16,6 +16,10 @@ inline constexpr std::string_view kOutageKey = "outage";
 std::string announcement_key(const Finding& finding);
 bool is_about_backups(std::string_view code);
 
+inline constexpr Duration kFindingRepeatInterval = minutes(15);
+// Whether an open finding has become worse, so that its last message would hide a new problem.
+bool has_worsened(const store::AnnouncedFinding& sent, const Finding& finding, Duration age);
+
 state::FindingUpdate describe_appearance(const Finding& finding, Instant since);
 state::FindingUpdate describe_clearing(const store::AnnouncedFinding& finding);
 

@@ -15,19 +15,22 @@ int position_of_finding(const store::AnnouncedFindings& announced, std::string_v
 
 }  // namespace
 
-bool is_announced(const store::AnnouncedFindings& announced, std::string_view key) {
+const store::AnnouncedFinding* find_announced(const store::AnnouncedFindings& announced,
+                                              std::string_view key) {
   const int position = position_of_finding(announced, key);
-  return position < announced.list_size() && announced.list(position).key() == key;
+  const bool exists = position < announced.list_size() && announced.list(position).key() == key;
+  return exists ? &announced.list(position) : nullptr;
 }
 
 bool update_announced(const FindingUpdate& update, store::AnnouncedFindings* announced) {
-  if (is_announced(*announced, update.finding().key()) != update.is_cleared()) return false;
+  const store::AnnouncedFinding* open = find_announced(*announced, update.finding().key());
+  const bool is_open = open != nullptr;
+  if (is_open && !update.is_cleared() && update.finding().revision() <= open->revision())
+    return false;
   const int position = position_of_finding(*announced, update.finding().key());
   auto& list = *announced->mutable_list();
-  if (update.is_cleared()) {
-    list.DeleteSubrange(position, 1);
-    return true;
-  }
+  if (is_open) list.DeleteSubrange(position, 1);
+  if (update.is_cleared()) return is_open;
   *list.Add() = update.finding();
   for (int i = list.size() - 1; i > position; --i) list.SwapElements(i, i - 1);
   return true;

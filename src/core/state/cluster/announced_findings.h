@@ -19,7 +19,8 @@ inline constexpr int kAnnouncedFindingsLimit = 1'000;
 inline constexpr int kFindingUpdatesPerCommand = 64;
 inline constexpr std::size_t kFindingUpdateLimitBytes = 16'384;
 
-bool is_announced(const store::AnnouncedFindings& announced, std::string_view key);
+const store::AnnouncedFinding* find_announced(const store::AnnouncedFindings& announced,
+                                              std::string_view key);
 // Returns false if the list was already in that state.
 bool update_announced(const FindingUpdate& update, store::AnnouncedFindings* announced);
 Alert make_finding_alert(const FindingUpdate& update, Instant at);

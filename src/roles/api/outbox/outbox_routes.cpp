@@ -137,6 +137,13 @@ struct OutboxEdit {
   std::uint64_t changed = 0;
 };
 
+bool may_be_for_operators(const store::Notification& notification) {
+  return notification.deliveries().empty() ||
+         std::ranges::any_of(notification.deliveries(), [](const store::Delivery& delivery) {
+           return !delivery.is_of_job() && delivery.state() != store::Delivery::DONE;
+         });
+}
+
 // An ID that the caller may not see gets the same error as one that does not exist.
 Result<void> select_notifications(const store::Reader& reader, const auth::Grant& grant,
                                   const OutboxSelector& selector, OutboxEdit* edit) {
@@ -149,6 +156,12 @@ Result<void> select_notifications(const store::Reader& reader, const auth::Grant
     if (!selector.job.empty() && job != selector.job) continue;
     if (!selector.ids.empty() && !selector.ids.contains(one.id())) continue;
     if (may_change_notification(grant, job)) {
+      if (edit->discards && may_be_for_operators(one) && !administers_outbox(grant)) {
+        if (selector.ids.empty() && selector.job.empty()) continue;
+        return auth::deny(grant.principal(),
+                          "may not discard notification " + std::to_string(one.id()) +
+                              ", which a destination of the servers has yet to get");
+      }
       missing.erase(one.id());
       edit->ids.push_back(one.id());
       edit->jobs.insert(job.empty() ? "(cluster)" : job);
