@@ -10,6 +10,7 @@
 //   --recovery    simulate recoveries under load instead (recovery/simulation.h, cut_link.h)
 //   --backup      simulate backups, copies and drills instead (backup/simulation.h)
 //   --pipelines   simulate busy pipelines and their users instead (pipelines/simulation.h)
+//   --deadlines   measure the warnings of finish_by instead (deadlines/simulation.h)
 //   --regions     add a standby region, and switch between the two (switches.cpp)
 //   --sites       use three sites, with a witness server and leader-priority (site_losses.cpp)
 //   --all         run every simulation with each seed
@@ -41,6 +42,7 @@
 #include "replication_simulation.h"
 #include "report.h"
 #include "simulation.h"
+#include "deadlines/simulation.h"
 
 namespace dkron::sim {
 namespace {
@@ -73,6 +75,7 @@ std::vector<NamedScenario> scenarios_of(const Wish& wish) {
       {"--backup", simulate_backup},
       {"--backup", simulate_drills},
       {"--fencing", simulate_fencing},
+      {"--deadlines", simulate_deadlines},
       {"--recovery", simulate_recovery},
       {"--recovery", simulate_cut_link},
       {"--mixed", simulate_mixed_nodes},
@@ -118,7 +121,7 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
                    "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--sites] "
                    "[--backup] [--mixed] [--all] [--promise=NAME] [--job=NAME] [--raft] "
-                   "[--pipelines] [--alerts] [--verbose]\n");
+                   "[--pipelines] [--alerts] [--deadlines] [--verbose]\n");
       return false;
     }
   }

@@ -5,6 +5,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/commands.h"
+#include "core/state/deadlines/deadline_rows.h"
 #include "core/state/features.h"
 #include "core/state/machine.h"
 #include "core/state/pools/pools.h"
@@ -243,9 +244,19 @@ void Promises::check_backfill_run(const std::string& payload) {
     broken(run.uid(), time, "a backfill repeats a time, or runs it out of order");
 }
 
+void Promises::check_finish_by(const model::Job& job, Instant now) const {
+  const auto row = must(state::find_deadlines(reader_, job.uid));
+  if (!row) return;
+  for (const store::Deadline& open : row->open()) {
+    if (now - Instant::from_unix_nanos(open.finish_by()) > kEditDelay + kPromptly)
+      broken(job.uid, Instant::from_unix_nanos(open.finish_by()), "a deadline is not decided");
+  }
+}
+
 void Promises::check_deadlines(Instant now) const {
   for (const model::Job& job : all_jobs(reader_)) {
     check_progress(job, now);
+    check_finish_by(job, now);
     for (const store::WaitingTime& waiting : must(state::list_waiting_times(reader_, job.uid))) {
       for (const model::Need& need : job.needs) {
         if (std::ranges::count(waiting.met(), need.job, &store::Need::job) == 0 &&

@@ -71,6 +71,7 @@ class Promises {
   };
 
   void forget_future(Instant now);
+  void check_finish_by(const model::Job& job, Instant now) const;
   void check_launch(const store::LaunchCommand& launch, const store::LaunchAnswer& answer);
   void check_catch_up(const model::Job& job, const store::LaunchCommand& launch,
                       const store::LaunchAnswer& answer);

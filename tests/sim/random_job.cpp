@@ -179,6 +179,10 @@ constexpr Generator kGenerators[] = {
      [](Draw& d) {
        if (!d.job.stop_on_failure) d.job.disable_after_failures = d.count(4);
      }},
+    {"finish_by", 5,
+     [](Draw& d) {
+       if (d.job.schedule != "@manually") d.job.finish_by = d.pick({"3s", "20s", "2m", "00:00"});
+     }},
     {"expect_success_within", 5,
      [](Draw& d) { d.job.expect_success_within = seconds(d.count(120)); }},
     {"notify_on", 4,

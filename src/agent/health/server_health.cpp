@@ -127,7 +127,7 @@ ServerHealth::ServerHealth(const Services& services)
   services.parts.leader.add_duty(
       {[this] { clock_check_.start(); }, [this] { clock_check_.stop(); }});
   services.parts.leader.add_duty({[this] { leading_since_ = system_clock().steady(); }});
-  failed_pipelines_.load(services.replica.index());
+  job_findings_.load(services.replica.index());
   services.replica.subscribe(server::Replica::Stage::AfterIndex,
                              [this](const state::Change& change) { state::notify(*this, change); });
   services.parts.leader.add_duty(leader::Duty::of(steering_, true));
@@ -144,7 +144,7 @@ void ServerHealth::write_report(v1::NodeReport* report) const {
 }
 
 void ServerHealth::on_change(const state::JobChanged& change) {
-  failed_pipelines_.update(change.summary);
+  job_findings_.update(change.summary);
   if (!change.definition_changed) return;
   coverage_.on_job_saved(change.summary.name);
   regions_.on_jobs_changed();
@@ -216,7 +216,7 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
     add_findings(&facts.reported, coverage_.findings());
     add_findings(&facts.reported, services_.alerts.outbox_findings());
     add_findings(&facts.reported, undecided_.findings());
-    add_findings(&facts.reported, failed_pipelines_.findings());
+    add_findings(&facts.reported, job_findings_.findings());
     add_findings(&facts.reported, facts.regions->findings);
   } else {
     facts.no_leader = services_.leaderless.finding();

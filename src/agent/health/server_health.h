@@ -15,7 +15,7 @@
 #include "agent/core.h"
 #include "agent/directories/server_rescue.h"
 #include "agent/health/backup_health.h"
-#include "agent/health/failed_pipelines.h"
+#include "agent/health/job_findings.h"
 #include "agent/health/server_alerts.h"
 #include "agent/health/undecided_times.h"
 #include "agent/leader_parts.h"
@@ -53,12 +53,12 @@ class ServerHealth {
 
   void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted& change) {
-    failed_pipelines_.erase(change.name);
+    job_findings_.erase(change.name);
     coverage_.on_job_deleted();
     regions_.on_jobs_changed();
   }
   void on_change(const state::StateReplaced&) {
-    failed_pipelines_.load(services_.replica.index());
+    job_findings_.load(services_.replica.index());
     coverage_.on_state_replaced();
     regions_.on_jobs_changed();
   }
@@ -82,7 +82,7 @@ class ServerHealth {
   cluster::RegionMonitor regions_;
   runner::ClockCheck clock_check_;
   UndecidedTimes undecided_;
-  FailedPipelines failed_pipelines_;
+  JobFindings job_findings_;
   cluster::LeaderSteering steering_;
   cluster::SettingDigests settings_;
   Duration leading_since_{0};           // Steady time.

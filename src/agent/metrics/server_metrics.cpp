@@ -31,11 +31,27 @@ void ServerMetrics::on_change(const state::InstantsSkipped& change) {
   if (services_.leader.is_established()) services_.instruments.on_change(change);
 }
 
+void ServerMetrics::on_change(const state::Alert& change) {
+  const bool is_deadline =
+      change.news == model::News::DeadlineAtRisk || change.news == model::News::DeadlineMissed;
+  if (is_deadline && services_.leader.is_established()) deadline_events(change.news).add(1);
+}
+
+telemetry::Counter ServerMetrics::deadline_events(model::News event) {
+  return services_.core.metrics().counter(
+      "dkron.deadline_events_total",
+      "Reports of deadlines that are at risk or missed. Leader only.",
+      {{"event", std::string(to_string(event))}});
+}
+
 void ServerMetrics::refresh_server_gauges() {
   leader::Leader& leader = services_.leader;
   const raft::Status status = services_.replica.raft().status();
   const cluster::ClusterHealth health = services_.assess();
   show_findings(services_.core.metrics(), health.findings);
+  // They exist from the start, so that their first increase shows.
+  deadline_events(model::News::DeadlineAtRisk);
+  deadline_events(model::News::DeadlineMissed);
   gauges_.show(services_.regions.status(), leader.pool_usage());
   services_.instruments.show({status, leader.is_established(), services_.replica.index().size(),
                               services_.core.own_runs().runs().active(),

@@ -36,6 +36,7 @@ class ServerMetrics final : public api::MetricsBackend {
   void on_change(const state::JobDeleted& change);
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::InstantsSkipped& change);
+  void on_change(const state::Alert& change);
 
   // The gauges that only servers have.
   void refresh_server_gauges();
@@ -44,6 +45,8 @@ class ServerMetrics final : public api::MetricsBackend {
   std::string text() const override { return services_.core.metrics().text(); }
 
  private:
+  telemetry::Counter deadline_events(model::News event);
+
   Services services_;
   ChangingGauges gauges_{services_.core.metrics()};
 };

@@ -1,9 +1,12 @@
 #include "coordination/recover/outlook.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
 #include "coordination/recover/json_members.h"
+#include "core/runner/deadlines/deadline_list.h"
 #include "core/runner/node_waits.h"
 #include "core/scheduler/plan.h"
 #include "core/state/cluster/backlog.h"
@@ -101,6 +104,35 @@ Result<void> read_pending(const store::Reader& state, Outlook* outlook) {
   });
 }
 
+Result<void> read_endangered(const store::Reader& state, runner::ForecastOptions::Resume resume,
+                             Outlook* outlook) {
+  DK_ASSIGN(const auto list, runner::list_deadlines(
+                                 state, {.forecast = {outlook->read_at, TimeZone::local(), resume},
+                                         .limit = kOutlookJobsLimit,
+                                         .only_in_danger = true}));
+  outlook->endangered_total = list.total;
+  outlook->endangered.clear();
+  for (const runner::DeadlineView& view : list.deadlines) {
+    std::string cause = runner::describe_cause(view);
+    if (!view.expected_end.is_zero())
+      cause += "; expected end " + format_rfc3339(view.expected_end);
+    outlook->endangered.push_back({view.job, view.finish_by, std::move(cause)});
+  }
+  return {};
+}
+
+void parse_endangered(Members* fields, Outlook* outlook) {
+  if (fields->value("endangered").is_null()) return;
+  for (const json::value& element : fields->list("endangered")) {
+    Members entry(element);
+    outlook->endangered.push_back({entry.text("job"),
+                                   parse_rfc3339(entry.text("finish_by")).value_or(Instant()),
+                                   entry.text("cause")});
+    fields->take_error(entry);
+  }
+  outlook->endangered_total = fields->number("endangered_total");
+}
+
 Result<void> count_objects(const store::Reader& state, Outlook* outlook) {
   for (const state::RowKind* kind : state::object_kinds())
     outlook->objects[std::string(kind->json_name)] = 0;
@@ -173,6 +205,16 @@ std::string describe_pending(const Outlook& outlook) {
   for (const Outlook::Pending& run : outlook.pending) lines.push_back(run.job + ": " + run.kind);
   return "Pending runs, which start unless a reachable node has run them (--paused holds them):\n" +
          limited_lines(lines, outlook.pending_total);
+}
+
+std::string describe_endangered(const Outlook& outlook) {
+  if (outlook.endangered.empty()) return {};
+  std::vector<std::string> lines;
+  lines.reserve(outlook.endangered.size());
+  for (const auto& [job, finish_by, cause] : outlook.endangered)
+    lines.push_back(fmt::format("{}: finish by {}; {}", job, format_rfc3339(finish_by), cause));
+  return "Deadlines in danger, even if scheduling starts now:\n" +
+         limited_lines(lines, outlook.endangered_total);
 }
 
 std::string describe_due_jobs(const Outlook& outlook, Instant now) {
@@ -257,6 +299,8 @@ Result<Outlook> read_outlook(const store::Reader& state, const std::vector<raft:
   }
   DK_TRY(read_pending(state, &outlook));
   DK_TRY(count_objects(state, &outlook));
+  outlook.read_at = now;
+  DK_TRY(read_endangered(state, runner::ForecastOptions::Resume::ByPolicy, &outlook));
   if (!outlook.is_paused) DK_TRY(read_deadlines(state, now, &outlook));
   return outlook;
 }
@@ -274,6 +318,7 @@ Result<void> read_takeover(const store::Reader& state, const std::string& surviv
     if (takeover.from == takeover.to) takeover.from = server.region();
   }
   outlook->deadlines.clear();
+  DK_TRY(read_endangered(state, runner::ForecastOptions::Resume::SkipsDue, outlook));
   for (runner::DueJob& job : outlook->due_jobs) job.runs = 0;
   return state::scan_prefix<store::JobState>(state, "s/", [&](std::string_view, const auto& job) {
     if (job.open_groups() > 0) takeover.running.push_back(job.name());
@@ -302,6 +347,14 @@ json::value to_value(const Outlook& outlook) {
       {"paused", outlook.is_paused},
       {"objects", json::value_from(outlook.objects)},
       {"secrets_by_key", json::value_from(outlook.secrets)}};
+  json::array endangered;
+  for (const auto& [job, finish_by, cause] : outlook.endangered)
+    endangered.push_back(
+        {{"job", job}, {"finish_by", format_rfc3339(finish_by)}, {"cause", cause}});
+  if (!endangered.empty()) {
+    fields["endangered"] = std::move(endangered);
+    fields["endangered_total"] = outlook.endangered_total;
+  }
   if (const auto& takeover = outlook.takeover) {
     fields["takeover"] = {{"from", takeover->from},
                           {"to", takeover->to},
@@ -326,6 +379,7 @@ Result<Outlook> parse_outlook(const json::value& value) {
     fields.take_error(run);
   }
   read_later_fields(&fields, &outlook);
+  parse_endangered(&fields, &outlook);
   if (auto read = fields.result(); !read) return fail(read.error());
   return outlook;
 }
@@ -355,10 +409,11 @@ std::string describe_objects(const Outlook& outlook) {
 
 std::string describe(const Outlook& outlook, const std::vector<raft::Server>& lost, Instant now) {
   if (outlook.takeover)
-    return describe_takeover(outlook, *outlook.takeover) + describe_pending(outlook);
+    return describe_takeover(outlook, *outlook.takeover) + describe_pending(outlook) +
+           describe_endangered(outlook);
   if (outlook.is_known) {
     return describe_due_jobs(outlook, now) + describe_pending(outlook) +
-           describe_interrupted(outlook, lost);
+           describe_interrupted(outlook, lost) + describe_endangered(outlook);
   }
   return "Jobs that will run at once:\n  unknown; to check them first, recover with --paused\n";
 }

@@ -51,6 +51,7 @@ struct Outlook {
   };
   std::vector<EndangeredDeadline> endangered{};  // The earliest come first.
   std::uint64_t endangered_total = 0;
+  Instant read_at{};  // Zero if it comes from a report.
   bool is_paused = false;
   std::map<std::string, std::uint64_t> objects{};  // How many, by state::RowKind::json_name.
   state::SecretsByKey secrets{};

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/runner/backfiller.h"
+#include "core/runner/deadlines/deadline_watch.h"
 #include "core/runner/expiry/job_expiry.h"
 #include "core/runner/launcher.h"
 #include "core/runner/runner.h"
@@ -30,6 +31,7 @@ class LeaderFixture : public testing::Test {
     launcher_.start(decided);
     backfiller_.start();
     success_watch_.start();
+    deadline_watch_.start();
     job_expiry_.start();
   }
   void step_down() {
@@ -37,6 +39,7 @@ class LeaderFixture : public testing::Test {
     launcher_.stop();
     backfiller_.stop();
     success_watch_.stop();
+    deadline_watch_.stop();
     job_expiry_.stop();
   }
   void publish() {
@@ -46,6 +49,7 @@ class LeaderFixture : public testing::Test {
       state::notify(runner_, change);
       state::notify(backfiller_, change);
       state::notify(success_watch_, change);
+      state::notify(deadline_watch_, change);
       state::notify(job_expiry_, change);
       published_.push_back(change);
     }
@@ -121,6 +125,7 @@ class LeaderFixture : public testing::Test {
   Runner runner_{leader_.services(), groups_};
   Backfiller backfiller_{leader_.services(), groups_};
   SuccessWatch success_watch_{leader_.services()};
+  DeadlineWatch deadline_watch_{leader_.services()};
   JobExpiry job_expiry_{leader_.services()};
   std::vector<state::Change> published_;
   int steps_limit_ = 100;  // Of settle(). More steps are taken for an endless loop.

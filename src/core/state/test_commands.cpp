@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "backfill.pb.h"
+#include "core/state/deadlines/deadline_rows.h"
 #include "core/state/pipelines/resume_plan.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/lost_attempts.h"
@@ -121,6 +122,7 @@ raft::Command RandomCommands::save_job() {
   }
   if (version_ >= 7 && one_in(5)) job += " disable_after_failures: 2";
   if (version_ >= 7 && one_in(4)) job += " expect_success_within_ns: 9000000000";
+  if (version_ >= kDeadlinesVersion && one_in(4)) job += " finish_by: '9s'";
   if (version_ >= 9 && one_in(4)) job += " pool: " + name("p", 2);
   if (version_ >= 9 && one_in(8)) job += " placement: 'sticky'";
   if (one_in(12)) job += " expires_at " + time(60);
@@ -145,6 +147,15 @@ raft::Command RandomCommands::save_job() {
 
 raft::Command RandomCommands::job_command() {
   const auto job = any<store::JobDefinition>("j/");
+  if (!job.finish_by().empty() && one_in(3)) {
+    return from_text(Kind::UpdateDeadlines,
+                     "uid: {0} job_revision: {1} now: {3}000000000 deadlines <revision: {2} "
+                     "cursor: {3}000000000 open <scheduled_at: {3}000000000 is_at_risk: {4}>> "
+                     "reports <text: 'late'>",
+                     job.uid(), job.revision(),
+                     any<store::JobDeadlines>(deadlines_key(job.uid())).revision(), now_s_,
+                     one_in(2));
+  }
   switch (below(14)) {
     case 0: return from_text(Kind::DeleteJob, "name: '{}'", job.name());
     case 1:

@@ -14,7 +14,7 @@ bool reads_replicated_state(std::string_view route) {
          route == "/v1/stats" || route == "/v1/backup" || route == "/v1/scheduler" ||
          route == "/v1/secrets" || route == "/v1/recent-runs" || route.starts_with("/v1/pools") ||
          route == "/v1/waiting" || route == "/v1/runs" || route == "/v1/missed" ||
-         route == "/v1/notifications";
+         route == "/v1/notifications" || route == "/v1/deadlines";
 }
 
 // `services` outlives what it is given to.
@@ -59,6 +59,7 @@ Api::Api(Services services, Access access)
   add_run_routes(router_, services_);
   add_backfill_routes(router_, services_);
   add_missed_route(router_, services_);
+  add_deadline_routes(router_, services_);
   add_dismiss_route(router_, services_);
   add_calendar_routes(router_, services_);
   add_pool_routes(router_, services_);

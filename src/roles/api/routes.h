@@ -9,6 +9,7 @@ void add_backfill_routes(Router& router, const Services& services);
 void add_backup_routes(Router& router, const Services& services);
 void add_calendar_routes(Router& router, const Services& services);
 void add_credential_routes(Router& router, const Services& services);
+void add_deadline_routes(Router& router, const Services& services);
 void add_dismiss_route(Router& router, const Services& services);
 void add_missed_route(Router& router, const Services& services);
 void add_openapi_route(Router& router);

@@ -61,12 +61,15 @@ model::JobReview review_job(const Services& services, const model::Job& job) {
   auto warning = may_be_oversized_root(services, job) ? model::find_size_warning(job.name, children)
                                                       : model::find_blocking_warning(job, find);
   if (warning) review.other_warnings.push_back(std::move(*warning));
+  if (auto unused = model::find_deadline_warning(job, find))
+    review.other_warnings.push_back(std::move(*unused));
   if (!job.needs.empty()) add_need_warnings(services, job, &review.other_warnings);
   return review;
 }
 
 bool is_quick_to_review(const Services& services, const model::Job& job) {
   return job.on_parent != "always" && job.needs.empty() && !may_be_oversized_root(services, job) &&
+         (job.finish_by.empty() || !job.is_child()) &&
          executor::is_quick_to_check(services.executors, job);
 }
 

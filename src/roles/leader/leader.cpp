@@ -22,6 +22,7 @@ Leader::Leader(Services services)
       runner_(runner_services_, groups_),
       backfiller_(runner_services_, groups_),
       success_watch_(runner_services_),
+      deadline_watch_(runner_services_),
       job_expiry_(runner_services_),
       recall_({runner_services_, services_.own_server, services_.peers, services_.client, launcher_,
                runner_}),
@@ -29,7 +30,7 @@ Leader::Leader(Services services)
           {runner_services_, services_.own_server, services_.peers, services_.client, recall_}),
       lost_runs_(runner_services_, services_.peers, services_.client),
       office_({services_.raft, runner_services_, launcher_, runner_, backfiller_, success_watch_,
-               job_expiry_, [this] { start_duties(); }, [this] { stop_duties(); },
+               deadline_watch_, job_expiry_, [this] { start_duties(); }, [this] { stop_duties(); },
                &services_.timings, std::bind_front(&RunRecall::start, &recall_),
                services_.on_elected}),
       control_({runner_services_, groups_, services_.executors, services_.peers,
@@ -131,6 +132,7 @@ void Leader::on_applied(const state::Change& change) {
   state::notify(runner_, change);
   state::notify(backfiller_, change);
   state::notify(success_watch_, change);
+  state::notify(deadline_watch_, change);
   state::notify(job_expiry_, change);
   if (std::holds_alternative<state::StateReplaced>(change)) office_.on_state_replaced();
   if (is_established()) log_change(change);
@@ -172,6 +174,13 @@ void Leader::log_change(const state::Change& change) const {
   if (const auto* overdue = std::get_if<state::SuccessOverdue>(&change)) {
     log::warning("job: No successful run within the expected time",
                  {{"job", overdue->job_name}, {"within", format_duration(overdue->within)}});
+  }
+  if (const auto* alert = std::get_if<state::Alert>(&change)) {
+    const bool is_missed = alert->news == model::News::DeadlineMissed;
+    if (is_missed || alert->news == model::News::DeadlineAtRisk) {
+      log::warning(is_missed ? "job: Missed a deadline" : "job: A deadline is at risk",
+                   {{"job", alert->job_name}, {"reason", alert->reason}});
+    }
   }
   const auto* skipped = std::get_if<state::InstantsSkipped>(&change);
   if (skipped != nullptr && skipped->reason == store::LedgerRow::CONCURRENCY) {

@@ -136,6 +136,7 @@ class Leader {
   runner::Runner runner_;
   runner::Backfiller backfiller_;
   runner::SuccessWatch success_watch_;
+  runner::DeadlineWatch deadline_watch_;
   runner::JobExpiry job_expiry_;
   RunRecall recall_;
   JournalReports journals_;

@@ -111,6 +111,7 @@ void Office::enter(std::size_t open_runs) {
     state_cleaner_.start();
     services_.backfiller.start();
     services_.success_watch.start();
+    services_.deadline_watch.start();
     services_.job_expiry.start();
   }
   observe(&telemetry::Timings::establish, elected_at_);
@@ -144,6 +145,7 @@ void Office::stop_proposers() {
   state_cleaner_.stop();
   services_.backfiller.stop();
   services_.success_watch.stop();
+  services_.deadline_watch.stop();
   services_.job_expiry.stop();
 }
 

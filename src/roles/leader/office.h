@@ -21,6 +21,7 @@
 #include "core/runner/success_watch.h"
 #include "lib/telemetry/timings.h"
 #include "storage/raft/node.h"
+#include "core/runner/deadlines/deadline_watch.h"
 
 namespace dkron::leader {
 
@@ -33,6 +34,7 @@ class Office {
     runner::Runner& runs;
     runner::Backfiller& backfiller;
     runner::SuccessWatch& success_watch;
+    runner::DeadlineWatch& deadline_watch;
     runner::JobExpiry& job_expiry;
     std::function<void()> on_taken;
     std::function<void()> on_lost;  // After on_taken only, and when taking it ended early.

@@ -38,6 +38,7 @@ Command notify_command();
 Command plugins_command();
 Command pipeline_command();
 Command runs_command();
+Command deadlines_command();
 Command pool_command();
 Command raft_command();
 Command recover_command();

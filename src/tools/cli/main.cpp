@@ -44,6 +44,7 @@ int main(int argc, char** argv) {
                    dkron::cli::region_command(),
                    dkron::cli::rotate_command(),
                    dkron::cli::runs_command(),
+                   dkron::cli::deadlines_command(),
                    dkron::cli::scheduler_command(),
                    dkron::cli::secret_command(),
                    dkron::cli::simulate_command(),

@@ -323,6 +323,8 @@ void Planner::check_pipelines() {
   for (const auto& [name, step] : steps_) {
     if (const auto warning = model::find_blocking_warning(*step.after, find))
       report(&plan_.warnings, *defined_[name], *warning);
+    if (const auto warning = model::find_deadline_warning(*step.after, find))
+      report(&plan_.warnings, *defined_[name], *warning);
     if (step.after->is_child() || !children.contains(name)) continue;
     // A server gets the root before its new steps, so it cannot give this warning.
     if (const auto warning = model::find_size_warning(name, list_children))

@@ -13,7 +13,7 @@ namespace dkron::simulate {
 
 class Check {
  public:
-  // "overlap", "missed", "cancelled", "dropped", "dst", "never", "idle" or "peak=N".
+  // "overlap", "missed", "cancelled", "dropped", "deadline", "dst", "never", "idle" or "peak=N".
   static Result<Check> parse(std::string_view text);
 
   // What is wrong, starting with the name of the condition; nullopt if the report passes.

@@ -14,12 +14,12 @@ constexpr std::size_t kEpisodeEvents = 512;
 constexpr std::size_t kEpisodeEventsPerJob = 128;
 
 // Node choices, the turns of several pools, needs, and the time of a deletion depend on earlier
-// episodes.
+// episodes. A deadline can outlast its episode.
 bool has_independent_episodes(const Scenario& scenario, const JobGroup& group) {
   std::set<std::string_view> pools;
   for (const JobNumber number : group) {
     const model::Job& job = scenario.jobs[number].job;
-    if (job.delete_after > Duration(0) || !job.needs.empty()) return false;
+    if (job.delete_after > Duration(0) || !job.needs.empty() || !job.finish_by.empty()) return false;
     if (!job.pool.empty()) pools.insert(job.pool);
   }
   return scenario.nodes.empty() && pools.size() <= 1;

@@ -77,6 +77,14 @@ struct Idleness {
   friend bool operator==(const Idleness&, const Idleness&) = default;
 };
 
+// The deadlines of `finish_by` that a job misses.
+struct MissedDeadlines {
+  std::uint64_t count = 0;
+  Instant scheduled_at;  // These two are from the first report.
+  std::string cause;
+  friend bool operator==(const MissedDeadlines&, const MissedDeadlines&) = default;
+};
+
 struct JobReport {
   Counts counts;
   Peak peak;
@@ -85,6 +93,7 @@ struct JobReport {
   Instant stopped_at;  // When the cluster deleted or disabled the job; zero: it did not.
   std::vector<ClockChange> clock_changes;
   std::optional<Idleness> idleness;
+  MissedDeadlines missed_deadlines;
   std::vector<LedgerRow> ledger;  // Oldest first; only with SimulatedJob::keeps_ledger.
   friend bool operator==(const JobReport&, const JobReport&) = default;
 };

@@ -101,6 +101,7 @@ Result<Report> simulate(const Scenario& scenario, const OnProgress& on_progress)
     explain_idle_jobs(scenario, group.jobs(), &report);
     for (const ClusterJob& job : group.jobs()) {
       JobReport& found = report.jobs[job.number];
+      found.missed_deadlines = job.missed_deadlines;
       const Instant until = found.stopped_at.is_zero() ? scenario.to : found.stopped_at;
       if (job.schedule)
         found.clock_changes = find_clock_changes(job.job, *job.schedule, scenario.from, until);

@@ -14,6 +14,7 @@
 #include "core/state/start/need_status.h"
 #include "core/state/txn.h"
 #include "core/state/views.h"
+#include "deadlines.pb.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
@@ -186,6 +187,9 @@ Result<void> VirtualCluster::create_job(JobNumber number) {
     if (!schedule) return fail(schedule.error());
     job.next = first_time(job, *schedule, scenario.from);
     if (!job.next.is_zero()) model::set_time(command.mutable_next(), job.next);
+    // Its ledger is not kept, so nothing else shows that @every has no time at the very start.
+    if (job.next > scenario.from)
+      model::set_time(command.mutable_definition()->mutable_changed_at(), scenario.from);
     created.schedule = std::move(*schedule);
   }
   DK_TRY(submit(state::make_command(state::Kind::SetJob, command)));
@@ -196,6 +200,11 @@ Result<void> VirtualCluster::create_job(JobNumber number) {
     DK_TRY(store_.commit());
   }
   if (is_held_at(job, now())) DK_TRY(hold_job(job));
+  if (!job.finish_by.empty() && !deadlines_) {
+    // Only misses are listed, so it needs no regular forecasts. Results arrive without delay.
+    deadlines_ = std::make_unique<runner::DeadlineWatch>(
+        services_on(runner_lane_), runner::DeadlinePace{kRangeLimit, kRangeLimit, Duration(0)});
+  }
   if (job.delete_after == Duration(0)) return {};
   if (!expiry_) expiry_ = std::make_unique<VirtualExpiry>(services_on(runner_lane_));
   return expiry_->watch(jobs_.size(), job);
@@ -226,6 +235,7 @@ void VirtualCluster::await_outage() {
     runner_.stop();
     launcher_.stop();
     if (expiry_) expiry_->set_leading(false);
+    if (deadlines_) deadlines_->stop();
     nodes_.lose_leader();
     outage_timer_->start(outage.to - now(), [this] {
       nodes_.find_leader();
@@ -246,6 +256,7 @@ void VirtualCluster::take_over() {
     if (!taken) status_ = taken;
     launcher_.start();
     if (expiry_) expiry_->set_leading(true);
+    if (deadlines_) deadlines_->start();
     if (start_interval_ > Duration(0)) last_start_ = now();
     has_leader_ = true;
     await_outage();
@@ -315,6 +326,8 @@ Result<std::vector<raft::Outcome>> VirtualCluster::apply(std::span<const raft::C
     outcomes.push_back(std::move(*outcome));
     const auto kind = static_cast<state::Kind>(command.kind);
     if (kind == state::Kind::Launch || kind == state::Kind::DependentRun) last_launch_ = now();
+    if (kind == state::Kind::UpdateDeadlines && outcomes.back().code == ErrorCode::Ok)
+      count_missed_deadlines(command.payload);
   }
   txn.finish();
   if (auto taken = take_ledger_rows(); !taken) return fail(taken.error());
@@ -393,6 +406,18 @@ void VirtualCluster::track_waits(const state::Changes& changes) {
   }
 }
 
+void VirtualCluster::count_missed_deadlines(const std::string& update) {
+  store::UpdateDeadlinesCommand command;
+  command.ParseFromString(update);
+  for (const auto& report : command.reports()) {
+    if (!report.is_missed()) continue;
+    MissedDeadlines& missed = jobs_[command.uid() - 1].missed_deadlines;
+    if (missed.count == 0)
+      missed = {0, Instant::from_unix_nanos(report.scheduled_at()), report.reason()};
+    missed.count += report.count();
+  }
+}
+
 void VirtualCluster::record_wait(std::uint64_t uid, Duration length) {
   if (length <= Duration(0)) return;
   record(Event::Kind::Waited, uid);
@@ -418,6 +443,7 @@ void VirtualCluster::publish(const state::Change& change) {
   }
   state::notify(launcher_, change);
   state::notify(runner_, change);
+  if (deadlines_) state::notify(*deadlines_, change);
 }
 
 void VirtualCluster::record(Event::Kind kind, std::uint64_t uid) {

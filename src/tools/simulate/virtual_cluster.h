@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/runner/deadlines/deadline_watch.h"
 #include "core/runner/launcher.h"
 #include "core/runner/runner.h"
 #include "core/state/definitions/definition_cache.h"
@@ -39,6 +40,7 @@ struct ClusterJob {
   model::Job job;                            // As it was created, with its calendars' days.
   std::optional<cron::Schedule> schedule{};  // Absent for a child.
   Instant next{};                            // Its oldest scheduled time without an outcome.
+  MissedDeadlines missed_deadlines{};
 };
 
 // Whether a job of a live cluster has a hold that has not ended by `time`.
@@ -92,6 +94,7 @@ class VirtualCluster {
   Result<void> take_ledger_rows();
   void record_row(std::string_view key, const store::LedgerRow& stored);
   void track_waits(const state::Changes& changes);
+  void count_missed_deadlines(const std::string& update);
   void record_wait(std::uint64_t uid, Duration length);
   void publish(const state::Change& change);
   void record(Event::Kind kind, std::uint64_t uid);
@@ -122,7 +125,8 @@ class VirtualCluster {
   runner::GroupIds group_ids_{loop_};
   runner::Launcher launcher_;
   runner::Runner runner_;
-  std::unique_ptr<VirtualExpiry> expiry_;  // Null unless a job has delete_after.
+  std::unique_ptr<VirtualExpiry> expiry_;             // Null unless a job has delete_after.
+  std::unique_ptr<runner::DeadlineWatch> deadlines_;  // Null unless a job has finish_by.
   std::unique_ptr<Timer> outage_timer_;
   std::vector<std::unique_ptr<Timer>> release_timers_;
 };

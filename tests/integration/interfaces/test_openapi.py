@@ -77,6 +77,7 @@ class OpenApi(unittest.TestCase):
                      "/v1/jobs/first/next", f"/v1/jobs/first/runs/{execution['group_id']}",
                      "/v1/jobs/first/explain?at=2030-01-01T00:00:00Z", "/v1/nodes/load", "/v1/pipelines",
                      "/v1/runs", "/v1/missed", "/v1/jobs/first/pipeline-runs", "/v1/jobs/first/pipeline-runs/latest",
+                     "/v1/deadlines", "/v1/jobs/first/deadlines",
                      f"/v1/jobs/first/executions/{execution['id']}"):
             with self.subTest(path):
                 call_described(s, "GET", path)

@@ -9,6 +9,7 @@
 
 #include "core/runner/expiry/interruptions.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/deadlines/deadline_rows.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -120,6 +121,10 @@ Result<Instant> find_deletion_time(const store::Reader& reader, std::uint64_t ui
   DK_ASSIGN(const IdleSince since, find_family_idle_since(reader, *job, server_zone, now));
   // A job that is not idle now cannot be due any sooner.
   if (!since) return now + job->delete_after;
+  if (!job->finish_by.empty()) {  // Its deadline would pass without a report.
+    DK_ASSIGN(const auto deadlines, state::find_deadlines(reader, uid));
+    if (deadlines && !deadlines->open().empty()) return now + job->delete_after;
+  }
   DK_ASSIGN(const bool is_done, is_work_done(reader, *job));
   if (is_done) return *since + job->delete_after;
   DK_ASSIGN(const auto period, restart_after_interruptions(reader, {*since, job->delete_after},

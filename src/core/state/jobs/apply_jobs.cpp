@@ -15,6 +15,7 @@
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
+#include "core/state/deadlines/rules.h"
 
 namespace dkron::state {
 
@@ -140,6 +141,7 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   const store::JobDefinition& before =
       stored ? stored->definition : store::JobDefinition::default_instance();
   adopt_failure_options(before, definition, get_time(command.now()), &state);
+  DK_TRY(arm_deadlines(txn, before, definition, get_time(command.now()), &state));
   DK_TRY(note_dependency_edit(txn, before, definition));
   DK_TRY_RULE(move_to_pool(txn, stored ? stored->definition.pool() : "", definition.pool()));
   if (stored) DK_TRY(update_waiting(txn, stored->definition, definition, state));
@@ -230,6 +232,7 @@ Result<Outcome> apply_toggle_job(Txn& txn, const store::ToggleJobCommand& comman
   definition.set_revision(txn.index());
   definition.set_schedule_revision(txn.index());
   set_next_row(&found->state, command.next_if_enabled(), !disable && command.has_next_if_enabled());
+  DK_TRY(arm_deadlines(txn, definition, definition, get_time(command.now()), &found->state));
   txn.put(keys::definition(definition.name()), definition);
   txn.put_state(definition, &found->state, true);
   DK_TRY(update_waiting(txn, definition, definition, found->state));

@@ -7,6 +7,7 @@
 
 #include "backfill.pb.h"
 #include "core/state/backup/partial_restore.h"
+#include "core/state/deadlines/rules.h"
 #include "core/state/definitions/job_versions.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/needs/rules.h"
@@ -103,9 +104,10 @@ class HistoryCopier {
 };
 
 // The job has its own state and name rows, and no run of the snapshot still waits for a parent.
+// Its deadlines start with the restore.
 bool is_history_kind(const RowKind& kind) {
   return kind.owner != Owner::None && kind.prefix != "s/" && kind.prefix != "u/" &&
-         kind.prefix != "p/";
+         kind.prefix != "p/" && kind.prefix != kDeadlineRows && kind.prefix != kDeadlineSuccessRows;
 }
 
 // Saving the job has decided its identity, its next time and when it must next succeed.
@@ -116,6 +118,7 @@ store::JobState with_archived_results(store::JobState saved, store::JobState arc
   archived.set_allocated_next(saved.release_next());
   archived.set_allocated_success_deadline(saved.release_success_deadline());
   archived.clear_is_success_overdue();
+  archived.clear_deadline_status();
   return archived;
 }
 
@@ -134,6 +137,8 @@ Result<void> adopt_history(Txn& txn, const store::Reader& snapshot, const std::s
     if (kind->prefix == "x/") state.set_execution_count(static_cast<std::uint32_t>(rows.size()));
     if (kind->prefix == "l/") state.set_ledger_rows(static_cast<std::uint32_t>(rows.size()));
   }
+  const Instant now = model::get_time(job->definition.changed_at());
+  DK_TRY(arm_deadlines(txn, job->definition, job->definition, now, &state));
   txn.put_state(job->definition, &state);
   DK_TRY(adopt_needed_results(txn, state));
   store::JobDefinition version = archived->definition;  // The one that its latest runs had.
@@ -141,7 +146,6 @@ Result<void> adopt_history(Txn& txn, const store::Reader& snapshot, const std::s
   DK_TRY(keep_version(version, &txn.batch()));
   DK_ASSIGN(const auto runs,
             list_messages<store::PipelineRun>(txn.batch(), pipelines_of(state.uid())));
-  const Instant now = model::get_time(job->definition.changed_at());
   for (const store::PipelineRun& run : runs) {
     if (run.is_active()) DK_TRY(end_copied_pipeline(txn, run.root(), now));
   }

@@ -12,6 +12,7 @@
 #include "domain/model/values.h"
 #include "lib/base/checksum.h"
 #include "lib/base/try.h"
+#include "domain/model/jobs/finish_by.h"
 
 namespace dkron::model {
 namespace {
@@ -227,6 +228,11 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
   const bool runs_by_itself = job.is_child() || kind != cron::Schedule::Kind::Manually;
   DK_TRY(validate_needs(job, runs_by_itself && !job.is_child()));
   if (auto inputs = validate(job.inputs, runs_by_itself); !inputs) return inputs;
+  if (!job.finish_by.empty()) {
+    DK_TRY(FinishBy::parse(job.finish_by));
+    if (!runs_by_itself)
+      return invalid("finish_by counts from a scheduled time; for @manually, use too_long_after");
+  }
   if (auto secrets = validate_secrets(job); !secrets) return secrets;
   if (auto ends = validate_retry_on(job.retry_on); !ends) return ends;
   if (!job.retry_node.empty() && job.retry_node != "same" && job.retry_node != "other")

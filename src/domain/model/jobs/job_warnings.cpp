@@ -116,6 +116,9 @@ void warn_about_unused_fields(const Job& job, Warnings* warnings) {
         "concurrency \"queue\" to let it wait");
   if (job.retries == 0 && (job.retry_pauses || !job.retry_on.empty() || job.retry_node == "other"))
     warnings->emplace_back("the retry settings are ignored; also set retries");
+  const auto is_deadline_event = [](const auto& word) { return word.starts_with("deadline_"); };
+  if (job.finish_by.empty() && std::ranges::any_of(job.notify_on, is_deadline_event))
+    warnings->emplace_back("the deadline events in notify_on are never sent; also set finish_by");
 }
 
 void warn_about_tags(const StringMap& tags, Warnings* warnings) {

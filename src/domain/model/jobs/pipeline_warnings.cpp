@@ -50,6 +50,20 @@ std::optional<std::string> find_blocking_warning(const Job& job, const FindDefin
          " fails; use \"finally\" to run it in any case";
 }
 
+std::optional<std::string> find_deadline_warning(const Job& job, const FindDefinition& find) {
+  if (job.finish_by.empty() || !job.is_child()) return std::nullopt;
+  std::set<std::string> seen;
+  for (std::vector<std::string> open = job.all_parents(); !open.empty();) {
+    const auto [name, is_new] = seen.insert(open.back());
+    open.pop_back();
+    if (!is_new) continue;
+    const auto above = seen.size() <= Job::kParentsLimit ? find(*name) : std::nullopt;
+    if (!above || (!above->is_child() && above->schedule != "@manually")) return std::nullopt;
+    for (std::string& parent : above->all_parents()) open.push_back(std::move(parent));
+  }
+  return "finish_by has no effect, because no job above it has a schedule";
+}
+
 std::optional<std::string> find_size_warning(const std::string& root,
                                              const ListChildren& children) {
   std::set<std::string> seen{root};

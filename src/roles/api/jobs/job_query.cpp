@@ -154,11 +154,13 @@ AttentionTest attention_test(std::string_view name) {
   if (name == "missed") return kMissed;
   if (name == "auto_disabled") return [](Job j) { return j.is_auto_disabled; };
   if (name == "overdue") return [](Job j) { return j.is_overdue; };
+  if (name == "deadline_at_risk") return [](Job j) { return j.is_deadline_at_risk; };
+  if (name == "deadline_missed") return [](Job j) { return j.has_missed_deadline; };
   if (name == "held") return [](Job j) { return j.is_held; };
   if (name != "any") return nullptr;
   return [](Job j) {
     return j.is_auto_disabled || j.is_overdue || kFailing(j) || kBlocked(j) || kMissed(j) ||
-           kPipelineFailed(j);
+           kPipelineFailed(j) || j.is_deadline_at_risk || j.has_missed_deadline;
   };
 }
 
@@ -198,7 +200,8 @@ Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
   const AttentionTest test = attention_test(exchange.query("attention"));
   if (test == nullptr && !exchange.query("attention").empty())
     return invalid(
-        "attention must be any, failing, pipeline_failed, auto_disabled, blocked, overdue, missed "
+        "attention must be any, failing, pipeline_failed, auto_disabled, blocked, overdue, "
+ "deadline_at_risk, deadline_missed, missed "
         "or held");
   if (query.ids.empty() && since->is_zero() && test == nullptr) return query;
   query.index.filter = [ids = query.ids, since = *since, test](const state::JobSummary& job) {

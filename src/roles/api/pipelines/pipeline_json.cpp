@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 
+#include "core/runner/deadlines/review.h"
 #include "core/state/definitions/job_versions.h"
 #include "core/state/history/run_index.h"
 #include "core/state/typed_rows.h"
@@ -150,6 +151,39 @@ Result<boost::json::array> list_step_changes(const PipelineView& view, boost::js
   return changes;
 }
 
+// Sets `expected_end` and `finish_by` in the steps, and `expected_end` in the run.
+Result<void> add_expected_ends(const PipelineView& view, Instant now, boost::json::array* steps,
+                               boost::json::object* json) {
+  const store::PipelineRun& run = view.pipeline().run();
+  if (!state::is_running(run)) return {};
+  runner::DurationHistory history;
+  runner::Forecaster forecaster(view.reader(), {now, TimeZone::local()}, history);
+  DK_ASSIGN(const auto forecast, forecaster.forecast(view.pipeline()));
+  DK_ASSIGN(const auto* root, forecaster.find_job(run.root().uid()));
+  const bool has_deadlines = run.has_scheduled_at() && !run.is_backfill() && root != nullptr &&
+                             model::parents_of(root->definition).empty();
+  Instant last;
+  bool is_known = true;
+  for (state::StepId id = 0; id < forecast.size(); ++id) {
+    const runner::StepForecast& step = forecast[id];
+    if (step.is_final || step.fate != runner::StepForecast::Fate::Succeeds) continue;
+    last = std::max(last, step.expected_end());
+    is_known = is_known && step.is_end_known;
+    const auto& node = view.pipeline().graph()[id];
+    if (id >= steps->size() || !view.is_shown(node.job())) continue;
+    boost::json::object& row = (*steps)[id].get_object();
+    if (step.is_end_known) row["expected_end"] = format_rfc3339(step.expected_end());
+    DK_ASSIGN(const auto* job, forecaster.find_job(node.uid()));
+    if (!has_deadlines || job == nullptr || job->definition.finish_by().empty()) continue;
+    DK_ASSIGN(const auto deadline,
+              runner::locate_deadline(forecaster, job->definition, run.root().uid(),
+                                      model::get_time(run.scheduled_at())));
+    row["finish_by"] = format_rfc3339(deadline.finish_by);
+  }
+  if (is_known && !last.is_zero()) (*json)["expected_end"] = format_rfc3339(last);
+  return {};
+}
+
 Result<void> add_possible_actions(const PipelineView& view, const store::PipelineRun& run,
                                   Instant now, boost::json::object* json) {
   const state::Pipeline& pipeline = view.pipeline();
@@ -195,6 +229,7 @@ Result<boost::json::object> pipeline_run_json(const store::Reader& reader,
     steps.push_back(pipeline_step_json(view, id, is_full));
   if (is_full) {
     DK_ASSIGN(json["changes"], list_step_changes(view, &steps));
+    DK_TRY(add_expected_ends(view, now, &steps, &json));
   }
   json["omitted_steps"] = view.pipeline().graph().size() - steps.size();
   json["steps"] = std::move(steps);

@@ -7,6 +7,8 @@
 #include "lib/base/text/numbers.h"
 #include "roles/api/paging.h"
 #include "roles/api/runs/routes.h"
+#include "core/runner/deadlines/durations.h"
+#include "core/state/definitions/job_rows.h"
 
 namespace dkron::api {
 namespace {
@@ -57,7 +59,24 @@ Result<std::string> list_page(const store::Reader& reader, const model::Job& job
   return body + "]";
 }
 
-void answer_busy(const ExchangePtr& exchange, Busy busy) {
+// Zero if the job has no recent success.
+using ExpectedEnd = std::function<Instant(const Execution&)>;
+
+// On a worker thread.
+ExpectedEnd make_busy_forecast(const Services& services) {
+  return [&services, history = runner::DurationHistory()](const Execution& run) mutable {
+    const store::Reader& reader = services.store.reader();
+    const auto job = state::find_job_rows(reader, run.job_name).value_or(std::nullopt);
+    if (!job || run.started_at.is_zero()) return Instant();
+    const auto durations = history.read(reader, job->state);
+    if (!durations || !durations->is_known()) return Instant();
+    return runner::forecast_attempt(*durations, run.started_at, {services.clock.wall()});
+  };
+}
+
+void answer_busy(const ExchangePtr& exchange, Busy busy, const ExpectedEnd& forecast = nullptr) {
+  constexpr std::size_t kForecastsLimit = 1'000;
+  std::size_t forecasts = 0;
   std::erase_if(busy.executions, [&exchange](const Execution& run) {
     return !exchange->grant().allows(auth::Capability::Read, run.job_name);
   });
@@ -69,6 +88,9 @@ void answer_busy(const ExchangePtr& exchange, Busy busy) {
       execution.output.clear();
     if (body.size() > 1) body += ',';
     model::append_execution(&body, execution, TimeZone::utc());
+    const Instant end = forecast && ++forecasts <= kForecastsLimit ? forecast(execution) : Instant();
+    if (end.is_zero()) continue;
+    body.insert(body.size() - 1, ",\"expected_end\":\"" + format_rfc3339(end.floor_seconds()) + '"');
   }
   exchange->add_header("X-Total-Count", std::to_string(busy.executions.size()));
   if (!busy.partial_because.empty()) {
@@ -167,10 +189,10 @@ void add_execution_routes(Router& router, const Services& services) {
       [&services](const ExchangePtr& exchange) {
         services.runs.busy([&services, exchange](Busy busy) {
           const auto shared = std::make_shared<Busy>(std::move(busy));
-          if (!shared->only_node.empty()) {
+          if (!shared->only_node.empty() || exchange->flag("forecast")) {
             return on_worker(services, exchange, [&services, shared](const ExchangePtr& e) {
-              add_recorded_attempts(services.store.reader(), shared.get());
-              answer_busy(e, std::move(*shared));
+              if (!shared->only_node.empty()) add_recorded_attempts(services.store.reader(), shared.get());
+              answer_busy(e, std::move(*shared), e->flag("forecast") ? make_busy_forecast(services) : nullptr);
             });
           }
           respond_about_jobs(services, exchange, shared->executions.size(),

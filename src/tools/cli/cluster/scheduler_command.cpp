@@ -8,6 +8,8 @@
 #include "core/runner/due_jobs.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/history/deadlines_command.h"
+#include "tools/cli/jobs/job_support.h"
 
 namespace dkron::cli {
 namespace {
@@ -105,8 +107,19 @@ Result<int> preview_resume(const Flags& flags, const std::string& missed, bool a
   if (missed == "skip") {
     for (json::object* job : due_jobs_in(*response)) (*job)["runs"] = 0;
   }
+  json::array deadlines;
+  if (is_true(*response, "paused")) {
+    // An older server lacks the route, and an operator's token may not read any job.
+    const auto found = fetch_deadlines(client_of(flags), "in_danger=true&resume=" + missed);
+    if (!found && found.error().code != ErrorCode::NotFound)
+      print_notes("warning: ", {"deadlines are not shown: " + found.error().message});
+    deadlines = found.value_or(json::array());
+  }
+  if (!deadlines.empty()) (*response)["deadlines"] = deadlines;
   print_line(as_json ? formatted(flags, json::serialize(*response))
                      : scheduler_report(*response, missed));
+  if (!as_json && !deadlines.empty())
+    print_line("Deadlines in danger:\n" + deadlines_table(deadlines));
   if (!as_json) print_line("Dry run: nothing was changed.");
   return 0;
 }

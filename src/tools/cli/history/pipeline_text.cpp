@@ -97,6 +97,13 @@ class StepTree {
   std::vector<std::vector<std::string>> rows_;
 };
 
+std::string step_deadline_text(const json::object& step) {
+  std::string text = "Deadline of " + text_of(step, "job") + ": " + time_of(step, "finish_by");
+  if (step.contains("expected_end")) text += ", expected end " + time_of(step, "expected_end");
+  if (instant_of(step, "expected_end") > instant_of(step, "finish_by")) text += " (too late)";
+  return text;
+}
+
 std::string pipeline_notes(const json::object& run) {
   std::string text;
   if (text_of(run, "omitted_steps") != "0")
@@ -104,6 +111,8 @@ std::string pipeline_notes(const json::object& run) {
   for (const json::value& value : array_in(run, "steps")) {
     if (const json::object* step = value.if_object(); step && step->contains("warning"))
       text += "\nWarning for " + text_of(*step, "job") + ": " + text_of(*step, "warning");
+    if (const json::object* step = value.if_object(); step && step->contains("finish_by"))
+      text += "\n" + step_deadline_text(*step);
   }
   std::map<std::string, std::vector<std::string>> changed;
   for (const json::value& value : array_in(run, "changes")) {
@@ -170,6 +179,7 @@ std::string pipeline_text(const json::object& run, const std::string& job) {
             time_of(run, "scheduled_at");
   if (run.contains("from_step")) text += ", from step " + text_of(run, "from_step");
   if (text_of(run, "resumes") != "0") text += "\nResumed by " + text_of(run, "resumed_by");
+  if (run.contains("expected_end")) text += "\nExpected end: " + time_of(run, "expected_end");
   if (!text_of(run, "cause").empty()) text += "\nCause: " + text_of(run, "cause");
   text += "\n\n" + StepTree(array_in(run, "steps")).text() + pipeline_notes(run);
   for (const std::string& line : resume_advice(run, job)) text += "\n" + line;

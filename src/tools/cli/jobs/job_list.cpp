@@ -10,6 +10,7 @@
 #include "lib/base/text/go_text.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
+#include "tools/cli/history/deadlines_command.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/table.h"
@@ -28,8 +29,8 @@ constexpr std::array kJobListOptions{
     Option{"status", Type::String, "",
            "Show only jobs that are running, disabled or enabled, or whose last result is\n"
            "success, failed, partially_failed or untriggered. Use attention for all jobs that are\n"
-           "failing, pipeline_failed, auto_disabled, blocked, overdue or missed, or one of these\n"
-           "words, or held."},
+           "failing, pipeline_failed, auto_disabled, blocked, overdue, deadline_at_risk,\n"
+           "deadline_missed or missed, or one of these words, or held."},
     Option{"limit", Type::Int, "", "Maximum number of jobs to show. By default, all are shown."}};
 constexpr std::array kExecutionsOptions{
     kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
@@ -63,7 +64,7 @@ JobNames find_waiting_jobs(const Flags& flags) {
 }
 
 std::string job_table(const json::array& jobs, const JobNames& running,
-                      const JobNames& waiting = {}) {
+                      const JobNames& waiting = {}, const ExpectedEnds& ends = {}) {
   const Instant now = system_clock().wall();
   std::vector<std::vector<std::string>> rows;
   bool has_attention = false;
@@ -84,9 +85,13 @@ std::string job_table(const json::array& jobs, const JobNames& running,
     has_attention |= !attention.empty();
     rows.push_back({name, job_trigger(*job), status.empty() ? "-" : status, time_of(*job, "next"),
                     text_of(*job, "success_count"), text_of(*job, "error_count"),
-                    relative_time(last, now), attention.empty() ? "-" : attention});
+                    relative_time(last, now)});
+    if (!ends.empty())
+      rows.back().push_back(ends.contains(name) ? readable_time(ends.at(name)) : "-");
+    rows.back().push_back(attention.empty() ? "-" : attention);
   }
   std::vector<std::string> head{"NAME", "SCHEDULE", "STATUS", "NEXT", "OK", "FAILED", "LAST"};
+  if (!ends.empty()) head.emplace_back("EXPECTED-END");
   if (has_attention) head.emplace_back("ATTENTION");
   for (std::vector<std::string>& row : rows) row.resize(head.size());
   return format_table(head, rows);
@@ -97,7 +102,8 @@ Result<std::string> status_query(const std::string& status) {
       std::to_array<std::string_view>({"success", "failed", "partially_failed", "untriggered"});
   if (std::ranges::count(kResults, status) > 0) return "&status=" + status;
   constexpr auto kReasons = std::to_array<std::string_view>(
-      {"failing", "pipeline_failed", "auto_disabled", "blocked", "overdue", "missed", "held"});
+      {"failing", "pipeline_failed", "auto_disabled", "blocked", "overdue", "deadline_at_risk",
+       "deadline_missed", "missed", "held"});
   if (std::ranges::count(kReasons, status) > 0) return "&attention=" + status;
   if (status == "attention") return "&attention=any";
   if (status == "disabled") return "&disabled=true";
@@ -105,7 +111,7 @@ Result<std::string> status_query(const std::string& status) {
   return usage_error("invalid value " + go::quote(status) +
                      " for --status: use running, disabled, enabled, success, failed, "
                      "partially_failed, untriggered, attention, failing, auto_disabled, blocked, "
-                     "pipeline_failed, overdue, missed or held");
+                     "pipeline_failed, overdue, deadline_at_risk, deadline_missed, missed or held");
 }
 
 // The server cannot filter by the running state.
@@ -121,7 +127,8 @@ Result<int> list_running_jobs(const Flags& flags, const std::string& path) {
         std::ssize(jobs) < limit)
       jobs.push_back(std::move(job));
   }
-  print_line(as_json ? formatted(flags, json::serialize(jobs)) : job_table(jobs, running));
+  print_line(as_json ? formatted(flags, json::serialize(jobs))
+                     : job_table(jobs, running, {}, fetch_expected_ends(client_of(flags))));
   return 0;
 }
 

@@ -8,6 +8,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
+#include "tools/cli/history/deadlines_command.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/table.h"
@@ -84,6 +85,12 @@ std::string job_status_text(const json::object& status, Instant now) {
   add_status_line(&text, skips_next ? "Next skip:" : "Next run:", status_time(job, "next", now));
   for (const json::value& execution : status.at("running").as_array())
     add_status_line(&text, "Now:", describe_attempt(execution.as_object(), now));
+  if (status.contains("expected_end"))
+    add_status_line(&text, "Expected end:", status_time(status, "expected_end", now));
+  for (const json::value& deadline : array_in(status, "deadlines")) {
+    if (deadline.is_object())
+      add_status_line(&text, "Deadline:", deadline_summary(deadline.get_object()));
+  }
   add_waiting_lines(&text, status, now);
   if (const json::object* last = status.at("last_execution").if_object())
     add_status_line(&text, "Last attempt:", describe_attempt(*last, now));
@@ -140,13 +147,18 @@ Result<int> show_job_status(const Flags& flags) {
                       : job.contains("held_since")         ? "held"
                       : is_waiting_for_node(client, *name) ? "waiting"
                                                            : "idle";
-  const json::object status{{"state", state},
-                            {"job", job},
-                            {"running", std::move(running)},
-                            {"waiting", waiting},
-                            {"waiting_count", waiting_count},
-                            {"last_execution", std::move(last)},
-                            {"backfill", backfill ? json::value(*backfill) : json::value()}};
+  const ExpectedEnds ends = running.empty() ? ExpectedEnds() : fetch_expected_ends(client);
+  json::object status{{"state", state},
+                      {"job", job},
+                      {"running", std::move(running)},
+                      {"waiting", waiting},
+                      {"waiting_count", waiting_count},
+                      {"last_execution", std::move(last)},
+                      {"backfill", backfill ? json::value(*backfill) : json::value()}};
+  if (ends.contains(*name)) status["expected_end"] = format_rfc3339(ends.at(*name));
+  if (job.contains("finish_by")) {
+    DK_ASSIGN(status["deadlines"], array_from(client.call("GET", job_path(*name) + "/deadlines")));
+  }
   print_line(as_json ? formatted(flags, json::serialize(status))
                      : job_status_text(status, system_clock().wall()));
   return 0;

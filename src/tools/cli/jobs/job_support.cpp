@@ -81,6 +81,8 @@ std::string job_attention(const json::object& job) {
   if (is_enabled && job.contains("blocked_by"))
     reasons.push_back("blocked by " + text_of(job, "blocked_by"));
   if (is_true(job, "success_overdue")) reasons.emplace_back("overdue");
+  if (const std::string status = text_of(job, "deadline_status"); !status.empty())
+    reasons.emplace_back(status == "missed" ? "deadline missed" : "deadline at risk");
   if (is_enabled && instant_of(job, "last_missed") > instant_of(job, "last_success"))
     reasons.emplace_back("missed");
   return joined(reasons);

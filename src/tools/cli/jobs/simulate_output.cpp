@@ -147,6 +147,12 @@ json::object simulated_job_json(const SimulationResult& result, std::size_t numb
     object["no_run"] = json::object{{"cause", name_of_cause(found.idleness->cause)},
                                     {"text", found.idleness->text}};
   }
+  if (const simulate::MissedDeadlines& missed = found.missed_deadlines;
+      !job.job.finish_by.empty()) {
+    object["missed_deadlines"] = json::object{{"count", missed.count},
+                                              {"scheduled_at", time_or_null(missed.scheduled_at)},
+                                              {"cause", missed.cause}};
+  }
   if (job.keeps_ledger) object["ledger"] = simulated_ledger_json(result.scenario, found.ledger);
   return object;
 }
@@ -160,6 +166,7 @@ std::string simulation_text(const SimulationResult& result) {
   TableRows stopped;
   TableRows ledger;
   TableRows waits;
+  TableRows deadlines;
   TableRows nodes;
   for (const auto& [name, node] : result.report.nodes)
     nodes.push_back({name, std::to_string(node.runs), std::to_string(node.peak)});
@@ -177,6 +184,11 @@ std::string simulation_text(const SimulationResult& result) {
                        format_duration(std::chrono::ceil<milliseconds>(counts.longest_wait)),
                        std::to_string(counts.dropped)});
     }
+    if (const simulate::MissedDeadlines& missed = found.missed_deadlines; missed.count > 0) {
+      deadlines.push_back({name, result.scenario.jobs[number].job.finish_by,
+                           std::to_string(missed.count), format_rfc3339(missed.scheduled_at),
+                           missed.cause});
+    }
     if (found.idleness) idle.push_back({name, found.idleness->text});
     if (!found.stopped_at.is_zero()) stopped.push_back({name, format_rfc3339(found.stopped_at)});
     for (const simulate::LedgerRow& row : found.ledger)
@@ -188,6 +200,8 @@ std::string simulation_text(const SimulationResult& result) {
                       jobs) +
          titled_table("Runs that wait for a slot", {"JOB", "POOL", "WAITED", "LONGEST", "DROPPED"},
                       waits) +
+         titled_table("Deadlines in danger", {"JOB", "FINISH BY", "MISSED", "EXAMPLE", "CAUSE"},
+                      deadlines) +
          titled_table("Nodes", {"NODE", "RUNS", "PEAK"}, nodes) +
          titled_table("Daylight saving time",
                       {"JOB", "LOCAL TIME", "ZONE", "TIMES", "LOST", "EFFECT"}, changes) +

@@ -1,4 +1,4 @@
-// FailedPipelines: the enabled roots that have a pipeline run that needs attention. It follows the
+// JobFindings: the jobs whose pipeline runs or deadlines need attention. It follows the
 // changes of jobs, so that a health check does not visit them all. Main loop's thread.
 #pragma once
 
@@ -10,16 +10,18 @@
 
 namespace dkron::agent {
 
-class FailedPipelines {
+class JobFindings {
  public:
   void load(const state::JobIndex& index);
   void update(const state::JobSummary& job);
-  void erase(const std::string& job) { roots_.erase(job); }
+  void erase(const std::string& job);
 
   cluster::Findings findings() const;
 
  private:
-  std::set<std::string> roots_;
+  std::set<std::string> failed_roots_;
+  std::set<std::string> at_risk_;
+  std::set<std::string> missed_;
 };
 
 }  // namespace dkron::agent

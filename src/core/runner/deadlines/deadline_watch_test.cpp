@@ -1,0 +1,281 @@
+#include "core/runner/deadlines/deadline_list.h"
+#include "core/runner/pipeline_fixture.h"
+#include "core/state/deadlines/deadline_rows.h"
+
+namespace dkron::runner::testing_support {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+// The root "a" is due at the seconds 100, 200 and so on.
+class Deadlines : public PipelineFixture {
+ protected:
+  void root(const std::string& fields = "", std::int64_t first = 100,
+            const std::string& schedule = "@every 100s") {
+    const std::string now = std::to_string(leader_.clock.wall().unix_seconds());
+    save("a", fields + " changed_at <seconds: " + now + ">", first, schedule);
+  }
+  void chain(const std::string& last = "") {
+    root();
+    step("b", "a");
+    step("c", "b", "finish_by: '50s' " + last);
+  }
+  // Each step of the chain takes ten seconds.
+  void run_chain(std::int64_t start) {
+    for (const char* job : {"a", "b", "c"}) {
+      pass_until(start += 10);
+      end(job);
+    }
+  }
+  // "JOB@TIME risk|missed: REASON" for each report.
+  Texts reports() const {
+    Texts texts;
+    for (const state::Alert& alert : published<state::Alert>()) {
+      const bool is_missed = alert.news == model::News::DeadlineMissed;
+      if (!is_missed && alert.news != model::News::DeadlineAtRisk) continue;
+      texts.push_back(alert.job_name + "@" +
+                      std::to_string(alert.scheduled_at.unix_seconds() - kStart) +
+                      (is_missed ? " missed: " : " risk: ") + alert.reason);
+    }
+    return texts;
+  }
+  std::string last_text() const { return published<state::Alert>().back().text; }
+  std::string status(const std::string& job) const { return bench_.state(job).deadline_status(); }
+  void outage_until(std::int64_t second) {
+    step_down();
+    leader_.loop.pass(at(kStart + second) - leader_.clock.wall());
+    fail_over();
+  }
+  std::vector<DeadlineView> preview(ForecastOptions::Resume resume) const {
+    return list_deadlines(bench_.store.reader(), {{leader_.clock.wall(), {}, resume}, 10, true})
+        ->deadlines;
+  }
+};
+
+TEST_F(Deadlines, a_met_deadline_is_silent_and_leaves_no_rows) {
+  chain();
+  run_chain(100);
+  run_chain(200);
+  pass_until(299);
+  EXPECT_THAT(reports(), IsEmpty());
+  EXPECT_EQ(state::count_rows(bench_.store.reader(), state::kDeadlineSuccessRows).value(), 0U);
+}
+
+TEST_F(Deadlines, a_failure_above_warns_at_once_and_failovers_repeat_nothing) {
+  chain();
+  pass_until(105);
+  fail("a");
+  pass_until(106);
+  EXPECT_THAT(reports(), ElementsAre("c@100 risk: step a failed"));
+  EXPECT_THAT(last_text(), HasSubstr("Critical path: a -> b -> c"));
+  EXPECT_EQ(status("c"), "at_risk");
+  fail_over();
+  pass_until(152);
+  fail_over();
+  pass_until(160);
+  EXPECT_THAT(reports(), ElementsAre("c@100 risk: step a failed", "c@100 missed: step a failed"));
+  EXPECT_EQ(status("c"), "missed");
+  resume_run();
+  run_chain(160);
+  pass_until(192);
+  EXPECT_EQ(status("c"), "");
+}
+
+TEST_F(Deadlines, a_resume_or_a_mark_meets_it) {
+  chain();
+  pass_until(101);
+  fail("a");
+  pass_until(103);
+  resume_run();
+  run_chain(103);
+  pass_until(201);
+  end("ab");
+  fail("c");
+  pass_until(203);
+  resume_run("marked_step: 'c' mark_reason: 'done'", 1);
+  pass_until(299);
+  EXPECT_THAT(reports(), ElementsAre("c@100 risk: step a failed", "c@200 risk: it failed"));
+  EXPECT_EQ(status("c"), "");
+}
+
+TEST_F(Deadlines, a_hold_warns_before_its_step_is_reached) {
+  chain();
+  hold("b");
+  pass_until(99);
+  EXPECT_THAT(reports(), IsEmpty());
+  pass_until(102);
+  EXPECT_THAT(reports(), ElementsAre("c@100 risk: step b will not start, because it is on hold"));
+}
+
+TEST_F(Deadlines, warns_when_the_remaining_steps_no_longer_fit) {
+  chain();
+  run_chain(100);
+  pass_until(215);
+  EXPECT_THAT(reports(), IsEmpty());
+  pass_until(230);
+  EXPECT_THAT(reports(), ElementsAre("c@200 risk: step a is taking longer than its recent runs"));
+  EXPECT_THAT(last_text(), HasSubstr("Expected end: 20"));
+}
+
+TEST_F(Deadlines, a_step_that_need_not_run_has_none) {
+  chain("on_parent: 'failure'");
+  pass_until(101);
+  end("ab");
+  pass_until(201);
+  end("a");
+  fail("b");
+  pass_until(260);
+  EXPECT_THAT(reports(), ElementsAre("c@200 missed: it has not finished"));
+}
+
+TEST_F(Deadlines, a_finally_step_is_not_endangered_by_a_failure) {
+  chain("on_parent: 'finally'");
+  pass_until(101);
+  fail("a");
+  pass_until(110);
+  end("c");
+  pass_until(160);
+  EXPECT_THAT(reports(), IsEmpty());
+}
+
+TEST_F(Deadlines, each_root_gives_its_own) {
+  root();
+  save("b", "", 120);
+  step("c", "ab", "parents_needed: 'any' finish_by: '10s'");
+  pass_until(101);
+  end("ac");
+  pass_until(140);
+  EXPECT_THAT(reports(), ElementsAre("c@120 missed: it has not finished"));
+}
+
+TEST_F(Deadlines, fires_during_a_pause_and_shows_in_its_preview) {
+  root("finish_by: '50s'");
+  pause();
+  pass_until(110);
+  EXPECT_THAT(preview(ForecastOptions::Resume::ByPolicy), IsEmpty());
+  EXPECT_EQ(preview(ForecastOptions::Resume::SkipsDue).size(), 1U);
+  pass_until(152);
+  EXPECT_THAT(reports(), ElementsAre(HasSubstr("risk: it is waiting for the scheduler"),
+                                     HasSubstr("missed: it is waiting for the scheduler")));
+}
+
+TEST_F(Deadlines, an_outage_gives_one_report_with_a_count) {
+  root("finish_by: '50s'");
+  outage_until(1'080);
+  pass_until(1'085);
+  EXPECT_THAT(reports(), ElementsAre("a@1000 missed: it did not run (outside window)"));
+  EXPECT_THAT(last_text(), HasSubstr("10 of its deadlines were missed"));
+}
+
+TEST_F(Deadlines, a_result_that_arrives_after_an_outage_is_judged_by_its_end) {
+  root("finish_by: '50s'");
+  pass_until(105);
+  outage_until(160);
+  pass_until(170);
+  store::DoneCommand done = bench_.done_of("a", 0, true, "n1", 1);
+  done.set_group(open_runs("a").at(0).group());
+  model::set_time(done.mutable_finished_at(), at(kStart + 149));
+  model::set_time(done.mutable_now(), leader_.clock.wall());
+  bench_.apply(state::Kind::Done, done);
+  pass_until(199);
+  EXPECT_THAT(reports(), IsEmpty());
+}
+
+TEST_F(Deadlines, the_real_result_of_a_lost_step_counts) {
+  chain();
+  pass_until(101);
+  end("ab");
+  const std::int64_t group = open_runs("c").at(0).group();
+  end("c", "lost: true");
+  pass_until(110);
+  report("c", group, "success: true");
+  pass_until(160);
+  EXPECT_THAT(reports(), ElementsAre("c@100 risk: it was lost"));
+}
+
+TEST_F(Deadlines, earlier_times_and_backfills_have_none) {
+  root();
+  pass_until(101);
+  fail("a");
+  root("finish_by: '50s'");
+  backfill("a");
+  pass_until(110);
+  fail("a");
+  pass_until(199);
+  EXPECT_THAT(reports(), IsEmpty());
+}
+
+TEST_F(Deadlines, an_edit_moves_an_open_deadline_and_invents_no_times) {
+  root("finish_by: '20s'");
+  pass_until(110);
+  root("finish_by: '40s'", 113, "@every 3s");
+  root("finish_by: '40s'", 1'110, "@every 1000s");
+  pass_until(139);
+  EXPECT_THAT(reports(), IsEmpty());
+  pass_until(300);
+  EXPECT_THAT(reports(), ElementsAre("a@100 missed: it has not finished"));
+}
+
+TEST_F(Deadlines, disabling_ends_them_but_a_failure_limit_does_not) {
+  root("finish_by: '20s' stop_on_failure: true");
+  step("b", "a", "finish_by: '20s'");
+  pass_until(103);
+  apply<store::ToggleJobCommand>(state::Kind::ToggleJob, "name: 'b'");
+  fail("a");
+  pass_until(230);
+  step("b", "a", "finish_by: '20s'");
+  pass_until(240);
+  EXPECT_THAT(reports(), ElementsAre("a@100 risk: it failed", "a@100 missed: it failed",
+                                     "a@200 risk: it will not start, because it is disabled",
+                                     "a@200 missed: it will not start, because it is disabled"));
+}
+
+TEST_F(Deadlines, an_expired_job_has_none) {
+  root("finish_by: '20s' expires_at <seconds: " + std::to_string(kStart + 50) + ">");
+  pass_until(250);
+  EXPECT_THAT(reports(), IsEmpty());
+}
+
+TEST_F(Deadlines, a_one_off_job_is_not_deleted_before_its_report) {
+  root("finish_by: '20s' delete_after_ns: 2000000000", 100,
+       "@at " + format_rfc3339(at(kStart + 100)));
+  pass_until(101);
+  fail("a");
+  pass_until(130);
+  EXPECT_THAT(reports(), ElementsAre("a@100 risk: it failed", "a@100 missed: it failed"));
+  EXPECT_EQ(published<state::JobDeleted>().size(), 1U);
+}
+
+TEST_F(Deadlines, an_ephemeral_job_that_ends_just_too_late_is_reported) {
+  root("finish_by: '20s' ephemeral: true");
+  pass_until(121);
+  end("a");
+  pass_until(130);
+  EXPECT_THAT(reports(), ElementsAre("a@100 missed: it finished late"));
+}
+
+TEST_F(Deadlines, a_wait_for_a_slot_or_a_node_is_named) {
+  fill_pool();
+  root("finish_by: '40s' pool: 'p'");
+  leader_.nodes.dead = {"n2"};
+  save("b", "finish_by: '40s' tags <entries <key: 'node' value: 'n2'>>", 100);
+  pass_until(130);
+  EXPECT_THAT(reports(), ElementsAre(HasSubstr("b@100 risk: it did not run (no "),
+                                     "a@100 risk: it is waiting for a slot"));
+}
+
+TEST_F(Deadlines, none_is_lost_beyond_the_limit_of_open_ones) {
+  root("finish_by: '100s' expires_at <seconds: " + std::to_string(kStart + 80) + ">", 1,
+       "@every 1s");
+  hold("a");
+  pass_until(90);
+  EXPECT_EQ(state::find_deadlines(bench_.store.reader(), 1).value()->open_size(),
+            kOpenDeadlinesLimit);
+  pass_until(190);
+  EXPECT_THAT(reports().back(), HasSubstr("a@80 missed"));
+}
+
+}  // namespace
+}  // namespace dkron::runner::testing_support

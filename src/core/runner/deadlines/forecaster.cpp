@@ -1,0 +1,260 @@
+#include "core/runner/deadlines/forecaster.h"
+
+#include <algorithm>
+
+#include "core/runner/node_waits.h"
+#include "core/state/cluster/backlog.h"
+#include "core/state/cluster/run_reports.h"
+#include "core/state/runs/run_history.h"
+#include "core/state/typed_rows.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+
+namespace dkron::runner {
+namespace {
+
+StepFacts stopped_step(std::string cause) {
+  return {.phase = StepFacts::Phase::Stopped, .cause = std::move(cause)};
+}
+
+std::string skip_cause(store::LedgerRow::Reason reason) {
+  if (reason == store::LedgerRow::NONE) return "did not run";
+  return (state::may_have_run(reason) ? "has no known result (" : "did not run (") +
+         std::string(state::reason_name(reason)) + ")";
+}
+
+StepFacts facts_of_ended_step(const store::PipelineStep& step) {
+  const Instant end = model::get_time(step.finished_at());
+  const state::StepPhase phase = state::phase_of(step);
+  if (phase == state::StepPhase::Succeeded) return {StepFacts::Phase::Succeeded, end};
+  if (phase == state::StepPhase::Replaced) return stopped_step("was replaced by a newer run");
+  if (phase != state::StepPhase::Failed) return stopped_step(skip_cause(step.reason()));
+  const char* cause = step.never_started() ? "could not be started on any node" : "failed";
+  if (step.is_lost()) cause = "was lost";
+  if (step.outcome() == store::RunSummary::CANCELED) cause = "was canceled";
+  return {StepFacts::Phase::Failed, end, cause};
+}
+
+}  // namespace
+
+ForecastTime Forecaster::time() const {
+  return {options_.now, options_.resume == ForecastOptions::Resume::No};
+}
+
+Result<const state::FoundJob*> Forecaster::find_job(std::uint64_t uid) {
+  if (!jobs_.contains(uid)) {
+    DK_ASSIGN(auto job, state::find_job_rows(reader_, uid));
+    if (job) job->definition.clear_executor_config();  // It can be large.
+    jobs_.emplace(uid, std::move(job));
+  }
+  const auto& job = jobs_.at(uid);
+  return job ? &*job : nullptr;
+}
+
+// Without recursion, because a chain can have thousands of steps.
+Result<const Forecaster::Roots*> Forecaster::roots_of(std::uint64_t uid) {
+  std::set<std::uint64_t> entered;
+  for (std::vector<std::uint64_t> stack{uid}; !stack.empty();) {
+    const std::uint64_t current = stack.back();
+    DK_ASSIGN(const auto* job, find_job(current));
+    if (job == nullptr || roots_.contains(current)) {
+      stack.pop_back();
+      continue;
+    }
+    const bool is_first_visit = entered.insert(current).second;
+    const std::vector<std::string> parents = model::parents_of(job->definition);
+    Roots roots = parents.empty() ? Roots{current} : Roots();
+    for (const std::string& name : parents) {
+      if (!parent_uids_.contains(name)) {
+        DK_ASSIGN(const auto parent, state::read_message<store::JobDefinition>(
+                                         reader_, store::keys::definition(name)));
+        parent_uids_[name] = parent.uid();
+      }
+      if (is_first_visit) {
+        stack.push_back(parent_uids_[name]);
+      } else if (const auto above = roots_.find(parent_uids_[name]); above != roots_.end()) {
+        roots.insert(above->second.begin(), above->second.end());
+      }
+    }
+    if (!is_first_visit) roots_[current] = std::move(roots);
+  }
+  return &roots_[uid];
+}
+
+Result<const RootSchedule*> Forecaster::schedule_of(std::uint64_t root_uid) {
+  if (!schedules_.contains(root_uid)) {
+    DK_ASSIGN(const auto* root, find_job(root_uid));
+    DK_ASSERT(root != nullptr);
+    DK_ASSIGN(auto schedule, RootSchedule::read(reader_, *root, options_.server_zone));
+    schedules_.emplace(root_uid, std::move(schedule));
+  }
+  return &schedules_.at(root_uid);
+}
+
+Result<const std::vector<store::OpenGroup>*> Forecaster::open_runs_of(const store::JobState& job) {
+  if (job.open_groups() > 0 && !open_runs_.contains(job.uid())) {
+    DK_ASSIGN(open_runs_[job.uid()],
+              state::list_messages<store::OpenGroup>(reader_, store::keys::groups_of(job.uid())));
+  }
+  return &open_runs_[job.uid()];
+}
+
+Result<StepFacts> Forecaster::read_running(const store::JobState& job,
+                                           const store::OpenGroup& run) {
+  DK_ASSIGN(const auto durations, history_.read(reader_, job));
+  StepFacts facts{.phase = StepFacts::Phase::Running,
+                  .time = forecast_run(durations, run, time()),
+                  .has_durations = durations.is_known()};
+  for (const store::Target& target : run.targets()) {
+    const Instant start =
+        std::max(state::admission_time(run, target), model::get_time(target.started_at()));
+    if (target.phase() == store::Target::WAITING) {
+      facts.cause = "is waiting for a slot";
+    } else if (target.phase() == store::Target::RETRY_PENDING || target.attempt() > 1) {
+      facts.cause = "is being retried";
+    } else if (durations.is_known() && now() - start > durations.attempts.back()) {
+      facts.cause = "is taking longer than its recent runs";
+    }
+  }
+  return facts;
+}
+
+// For a step that has no outcome. It is running if it has a run below `root_run`.
+Result<StepFacts> Forecaster::read_pending(const state::PipelineGraph::Step& step,
+                                           std::int64_t root_run) {
+  DK_ASSIGN(const auto* job, find_job(step.uid()));
+  if (job == nullptr) {  // It may have been created again.
+    DK_ASSIGN(const auto again, state::find_job_rows(reader_, step.job()));
+    if (!again) return stopped_step("was deleted");
+    DK_ASSIGN(job, find_job(again->state.uid()));
+  }
+  DK_ASSIGN(const auto durations, history_.read(reader_, job->state));
+  StepFacts facts{.typical = durations.typical,
+                  .has_durations = durations.is_known(),
+                  .job = state::facts_of(job->definition, job->state)};
+  DK_ASSIGN(const auto* runs, open_runs_of(job->state));
+  for (const store::OpenGroup& run : *runs) {
+    if (state::root_of(run).group() == root_run) return read_running(job->state, run);
+    if (facts.job.concurrency != state::Concurrency::Queue) continue;
+    facts.time = std::max(facts.time, forecast_run(durations, run, time()));
+    facts.cause = "is waiting for an earlier run";
+  }
+  if (job->state.is_queued()) facts.cause = "is waiting for an earlier run";
+  return facts;
+}
+
+Result<StepFacts> Forecaster::read_step(const state::Pipeline& pipeline, state::StepId id) {
+  const state::StepPhase phase = pipeline.phase(id);
+  if (phase == state::StepPhase::Blocked) return StepFacts{StepFacts::Phase::Blocked};
+  if (phase == state::StepPhase::NotNeeded) return StepFacts{StepFacts::Phase::NotNeeded};
+  if (phase == state::StepPhase::LeftOut) return StepFacts{StepFacts::Phase::Succeeded};
+  if (phase > state::StepPhase::Started) return pipeline.step(id).map(facts_of_ended_step);
+  return read_pending(pipeline.graph()[id], pipeline.run().root().group());
+}
+
+Result<std::vector<StepForecast>> Forecaster::forecast(const state::Pipeline& pipeline) {
+  std::vector<StepFacts> facts(pipeline.graph().size());
+  for (state::StepId id = 0; id < facts.size(); ++id) {
+    DK_ASSIGN(facts[id], read_step(pipeline, id));
+  }
+  work_ += facts.size();
+  const Instant launch = Instant::from_unix_nanos(pipeline.run().root().group());
+  return forecast_steps(pipeline.graph(), facts, launch, time());
+}
+
+// A running scheduler gives the time its outcome soon, or has a reason to wait.
+Result<StepFacts> Forecaster::judge_undecided(std::uint64_t uid, Instant scheduled_at,
+                                              StepFacts pending) {
+  using Resume = ForecastOptions::Resume;
+  if (scheduled_at > now()) return pending;
+  DK_ASSIGN(const auto pauses, state::read_scheduler(reader_));
+  DK_ASSIGN(const auto* root, schedule_of(uid));
+  const model::Job& job = root->job();
+  if (options_.resume == Resume::No) {
+    pending.cause = "has not been launched";
+    if (job.wait_for_node > Duration(0)) pending.cause = "is waiting for a node";
+    if (!pauses.has_pause()) return pending;
+    pending.cause = "is waiting for the scheduler to be resumed";
+  }
+  DK_ASSIGN(const bool awaits_reports, state::awaits_run_reports(reader_));
+  if (awaits_reports || options_.resume == Resume::SkipsDue)
+    return stopped_step("will not be launched for this time");
+  const model::MissedRuns missed =
+      missed_runs_with_wait(state::missed_runs_at(job, pauses.backlog(), now()), job.wait_for_node);
+  // A plan counts all the times that it covers, so it is made only where it can launch this one.
+  const Instant newer = scheduler::following(root->schedule(), scheduled_at);
+  const bool is_newest = newer.is_zero() || newer > now();
+  const bool is_launched =
+      is_newest
+          ? scheduler::plan({root->schedule(), missed, scheduled_at, now(), job.expires_at})
+                .front()
+                .is_launch
+          : missed.policy == model::MissedPolicy::All && now() - scheduled_at <= missed.window;
+  if (is_launched) return pending;
+  return stopped_step(std::string("was due during ") +
+                      (pauses.has_pause() ? "a pause" : "an outage") +
+                      ", and its missed_runs will not make up for that");
+}
+
+// For a time that has no pipeline run.
+Result<StepFacts> Forecaster::read_root(Instant scheduled_at, TimeForecast* result) {
+  const state::PipelineGraph::Step& step = result->graph()[state::kRootStep];
+  DK_ASSIGN(const auto* root, find_job(step.uid()));
+  DK_ASSIGN(const auto* runs, open_runs_of(root->state));
+  for (const store::OpenGroup& run : *runs) {
+    if (model::get_time(run.scheduled_at()) == scheduled_at) return read_running(root->state, run);
+  }
+  DK_ASSIGN(StepFacts pending, read_pending(step, 0));
+  DK_ASSIGN(const auto row, state::find_outcome(reader_, step.uid(), scheduled_at));
+  if (!row) {
+    const bool is_passed = scheduled_at <= model::get_time(root->state.last_instant()) ||
+                           scheduled_at < model::get_time(root->state.next());
+    if (is_passed) return stopped_step("did not run or did not succeed");
+    return judge_undecided(step.uid(), scheduled_at, std::move(pending));
+  }
+  if (row->group() == 0 && row->reason() == store::LedgerRow::AWAITING_NEEDS) {
+    pending.cause = "is waiting for a job that it needs";
+    return pending;
+  }
+  if (row->group() == 0) {
+    return row->reason() == store::LedgerRow::QUEUED ? pending
+                                                     : stopped_step(skip_cause(row->reason()));
+  }
+  result->root_run = row->group();
+  // The pipeline run is no longer kept, so its steps are unknown.
+  if (result->graph().size() > 1) return stopped_step("has a pipeline run that is no longer kept");
+  return StepFacts{.phase = StepFacts::Phase::Failed, .cause = "failed"};
+}
+
+Result<const TimeForecast*> Forecaster::forecast(std::uint64_t root_uid, Instant scheduled_at) {
+  const std::pair key(root_uid, scheduled_at);
+  if (forecasts_.contains(key)) return &forecasts_.at(key);
+  DK_ASSIGN(const auto* root, find_job(root_uid));
+  DK_ASSERT(root != nullptr);
+  TimeForecast result;
+  DK_ASSIGN(auto run, root->state.dependent_jobs().empty()
+                          ? std::optional<store::PipelineRun>()
+                          : state::find_pipeline_at(reader_, root_uid, scheduled_at));
+  if (run) {
+    result.root_run = run->root().group();
+    DK_ASSIGN(result.pipeline, state::Pipeline::read(reader_, std::move(*run)));
+    DK_ASSIGN(result.steps, forecast(*result.pipeline));
+    return &forecasts_.emplace(key, std::move(result)).first->second;
+  }
+  if (graphs_[root_uid] == nullptr) {
+    DK_ASSIGN(graphs_[root_uid], state::read_current_graph(reader_, root->state.name()));
+  }
+  result.current_graph = graphs_[root_uid];
+  // If the root runs without a pipeline run, as in a plain backfill, no step follows it.
+  std::vector<StepFacts> facts(result.graph().size(), {StepFacts::Phase::Blocked});
+  DK_ASSIGN(facts.front(), read_root(scheduled_at, &result));
+  const bool will_start = facts.front().phase == StepFacts::Phase::Pending;
+  for (state::StepId id = 1; will_start && id < facts.size(); ++id) {
+    DK_ASSIGN(facts[id], read_pending(result.graph()[id], 0));
+  }
+  work_ += facts.size();
+  result.steps = forecast_steps(result.graph(), facts, scheduled_at, time());
+  return &forecasts_.emplace(key, std::move(result)).first->second;
+}
+
+}  // namespace dkron::runner
