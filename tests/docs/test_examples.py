@@ -68,6 +68,9 @@ class Examples(PageTest):
     def test_pipelines(self):
         self.follow("docs/pipelines.md", self.one_server()[0])
 
+    def test_deadlines(self):
+        self.follow("docs/deadlines.md", self.one_server()[0])
+
     def test_jobs_as_code(self):
         self.follow("docs/jobs-as-code.md", self.one_server()[0])
 

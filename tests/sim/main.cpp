@@ -32,6 +32,7 @@
 #include "alerts/simulation.h"
 #include "backup/simulation.h"
 #include "bootstrap_simulation.h"
+#include "deadlines/simulation.h"
 #include "fencing_simulation.h"
 #include "lib/base/log.h"
 #include "mixed/simulation.h"
@@ -42,7 +43,6 @@
 #include "replication_simulation.h"
 #include "report.h"
 #include "simulation.h"
-#include "deadlines/simulation.h"
 
 namespace dkron::sim {
 namespace {

@@ -80,6 +80,19 @@ TEST_F(OutlookTest, a_takeover_lists_what_may_have_run_and_launches_none_of_it) 
   EXPECT_THAT(describe(outlook, {}, second(25)), testing::HasSubstr("due: due 3 times since"));
 }
 
+TEST_F(OutlookTest, lists_the_deadlines_that_the_outage_endangers) {
+  store::SetJobCommand save;
+  *save.mutable_definition() = state::testing_support::job_named("report");
+  save.mutable_definition()->set_schedule("@every 24h");
+  save.mutable_definition()->set_finish_by("4h");
+  model::set_time(save.mutable_now(), second(-1));
+  model::set_time(save.mutable_next(), second(0));
+  bench_.apply(state::Kind::SetJob, save);
+  EXPECT_EQ(outlook_at(second(10)).endangered_total, 0U);
+  EXPECT_THAT(describe(outlook_at(second(600)), {}, second(600)),
+              testing::ContainsRegex("report: finish by .*; it was due during an outage"));
+}
+
 TEST_F(OutlookTest, lists_child_runs_queued_runs_and_retries) {
   add("a", "@hourly", store::MissedRuns::LATEST);
   store::OpenGroup group;

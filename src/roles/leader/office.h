@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "core/runner/backfiller.h"
+#include "core/runner/deadlines/deadline_watch.h"
 #include "core/runner/expiry/job_expiry.h"
 #include "core/runner/launcher.h"
 #include "core/runner/ledger_cleaner.h"
@@ -21,7 +22,6 @@
 #include "core/runner/success_watch.h"
 #include "lib/telemetry/timings.h"
 #include "storage/raft/node.h"
-#include "core/runner/deadlines/deadline_watch.h"
 
 namespace dkron::leader {
 

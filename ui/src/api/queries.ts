@@ -57,7 +57,7 @@ export const useJobCount = (search: string, enabled = true) =>
 export const useBusy = () =>
   useQuery({
     queryKey: ['busy'],
-    queryFn: ({ signal }) => getPage<Execution>('v1/busy', signal),
+    queryFn: ({ signal }) => getPage<Execution>('v1/busy?forecast=true', signal),
   });
 
 export const useExecutions = (job: string, count: number, outputBytes = 0, enabled = true) =>

@@ -23,6 +23,7 @@ const COMPUTED = [
   'consecutive_failures',
   'disabled_reason',
   'success_overdue',
+  'deadline_status',
   'blocked_by',
   'failed_pipeline_run',
   'failed_pipeline_step',

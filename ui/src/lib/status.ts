@@ -20,6 +20,8 @@ export type State =
   | 'blocked'
   | 'unneeded'
   | 'overdue'
+  | 'endangered'
+  | 'breached'
   | 'held'
   | 'stopped'
   | 'new'
@@ -43,6 +45,8 @@ export const STATE_NAMES: Record<State, string> = {
   blocked: 'Blocked',
   unneeded: 'Not needed',
   overdue: 'Overdue',
+  endangered: 'Deadline at risk',
+  breached: 'Deadline missed',
   held: 'On hold',
   stopped: 'Auto-disabled',
   new: 'Never run',
@@ -104,6 +108,7 @@ export function jobState(job: Job, facts: Facts): State {
   if (job.status === 'partially_failed') return 'partial';
   if (job.failed_pipeline_run) return 'incomplete';
   if (job.blocked_by) return 'blocked';
+  if (job.deadline_status) return job.deadline_status === 'missed' ? 'breached' : 'endangered';
   if (job.success_overdue) return 'overdue';
   if (hasMissed(job)) return 'missed';
   return job.status === 'success' ? 'success' : 'new';

@@ -9,6 +9,8 @@ export const ATTENTION: [string, State][] = [
   ['pipeline_failed', 'incomplete'],
   ['blocked', 'blocked'],
   ['overdue', 'overdue'],
+  ['deadline_missed', 'breached'],
+  ['deadline_at_risk', 'endangered'],
   ['missed', 'missed'],
   ['held', 'held'],
 ];

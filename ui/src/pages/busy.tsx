@@ -44,6 +44,9 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
             <th scope="col">Job</th>
             <th scope="col">Running for</th>
             <th scope="col" className="wide-only">
+              Expected end
+            </th>
+            <th scope="col" className="wide-only">
               Started
             </th>
             <th scope="col" className="wide-only">
@@ -65,6 +68,9 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
               </td>
               <td className="number">
                 <Took from={run.started_at} />
+              </td>
+              <td className="wide-only">
+                <Moment at={run.expected_end} since={run.started_at} />
               </td>
               <td className="soft wide-only">
                 <Moment at={run.started_at} />

@@ -12,6 +12,7 @@ import { noLeaderTitle } from '../lib/leaderless';
 import { describeLoss } from '../lib/peers';
 import { isLate, type State, STATE_NAMES } from '../lib/status';
 import { Allowed } from '../parts/allowed';
+import { UrgentDeadlines } from '../parts/deadlines';
 import { FirstJob } from '../parts/first-job';
 import { StateIcon } from '../parts/icon';
 import { jobAddress } from '../parts/palette';
@@ -155,6 +156,9 @@ export function Overview() {
           <JustNow />
         </div>
         <div className="stack">
+          <Allowed to="GET /v1/deadlines">
+            <UrgentDeadlines />
+          </Allowed>
           <Running />
           <Coming due={due.filter((job) => !isLate(job, now))} isLed={isLed} isPaused={isPaused} />
           <Allowed to="GET /v1/members">

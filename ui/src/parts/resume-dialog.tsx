@@ -4,6 +4,7 @@ import { change } from '../api/client';
 import { useScheduler } from '../api/cluster';
 import { makeStore } from '../lib/store';
 import { useActions } from './actions';
+import { DeadlinesAfterResume } from './deadlines';
 import { DueJobs } from './due-jobs';
 import { Choice } from './fields';
 import { Dialog } from './overlay';
@@ -45,6 +46,7 @@ function Resume() {
               ]}
             />
             <DueJobs jobs={status.due_jobs ?? []} skipsAll={missed === 'skip'} />
+            <DeadlinesAfterResume missed={missed} />
             {status.may_have_run && (
               <p className="note">
                 These times may have run: the old servers have not reported their runs. After the resume,

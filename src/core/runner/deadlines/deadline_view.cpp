@@ -61,7 +61,7 @@ store::UpdateDeadlinesCommand::Report make_report(const std::vector<DeadlineView
   report.set_count(static_cast<std::uint32_t>(views.size()));
   report.set_scheduled_at(view.scheduled_at.unix_nanos());
   report.set_reason(describe_cause(view));
-  report.set_page("/jobs/" + view.job);
+  report.set_page("/jobs/" + view.job + "/show");
   std::string text = "Job " + view.job + (report.is_missed() ? " missed" : " may miss") +
                      " its deadline of " + local_text(view, view.finish_by) + ": " +
                      report.reason() + ".\nScheduled time: " + local_text(view, view.scheduled_at);

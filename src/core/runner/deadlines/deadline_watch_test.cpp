@@ -256,6 +256,30 @@ TEST_F(Deadlines, an_ephemeral_job_that_ends_just_too_late_is_reported) {
   EXPECT_THAT(reports(), ElementsAre("a@100 missed: it finished late"));
 }
 
+TEST_F(Deadlines, an_ephemeral_job_that_an_outage_made_late_is_reported) {
+  root("finish_by: '20s' ephemeral: true");
+  pass_until(5);
+  outage_until(130);
+  end("a");
+  pass_until(140);
+  EXPECT_THAT(reports(), ElementsAre("a@100 missed: it finished late"));
+}
+
+TEST_F(Deadlines, a_restore_reports_only_those_that_pass_after_it) {
+  root("finish_by: '50s'");
+  pass_until(105);
+  step_down();
+  leader_.loop.pass(seconds(905));
+  store::RestoreState restore;
+  model::set_time(restore.mutable_decided_until(), leader_.clock.wall());
+  bench_.store.batch().put(store::keys::kRestore, state::to_row_bytes(restore));
+  ASSERT_TRUE(bench_.store.commit());
+  fail_over();
+  pass_until(1'060);
+  EXPECT_THAT(reports(), ElementsAre(HasSubstr("a@1000 missed")));
+  EXPECT_THAT(last_text(), testing::Not(HasSubstr("In total")));
+}
+
 TEST_F(Deadlines, a_wait_for_a_slot_or_a_node_is_named) {
   fill_pool();
   root("finish_by: '40s' pool: 'p'");

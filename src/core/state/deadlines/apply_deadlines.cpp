@@ -39,7 +39,10 @@ Result<std::int64_t> keep_success(Txn& txn, const store::JobDeadlines& row, std:
 void report_late_ephemeral(Txn& txn, const EndedRun& ended, std::int64_t time, std::int64_t end,
                            store::JobDeadlines row) {
   const auto open = std::ranges::find(row.open(), time, &store::Deadline::scheduled_at);
-  if (open == row.open().end() || end <= open->finish_by()) return;
+  const bool is_open = open != row.open().end();
+  // After an outage, a short run can end before its deadline has even been opened.
+  const std::int64_t deadline = is_open ? open->finish_by() : row.next_finish_by();
+  if ((!is_open && time <= row.cursor()) || deadline < time || end <= deadline) return;
   const std::string& job = ended.definition.name();
   txn.publish(Alert{.news = model::News::DeadlineMissed,
                     .uid = ended.run.uid(),
@@ -48,9 +51,11 @@ void report_late_ephemeral(Txn& txn, const EndedRun& ended, std::int64_t time, s
                     .scheduled_at = Instant::from_unix_nanos(time),
                     .reason = "it finished late",
                     .text = "Job " + job + " missed its deadline of " +
-                            format_rfc3339(Instant::from_unix_nanos(open->finish_by())) +
+                            format_rfc3339(Instant::from_unix_nanos(deadline)) +
                             ": it finished late."});
-  row.mutable_open()->erase(open);
+  if (is_open) row.mutable_open()->erase(open);
+  row.set_cursor(std::max(row.cursor(), time));
+  txn.batch().erase(deadline_success_key(ended.run.uid(), time));
   row.set_revision(txn.index());
   txn.put(deadlines_key(ended.run.uid()), row);
 }
@@ -111,7 +116,8 @@ Result<void> note_deadline_success(Txn& txn, const EndedRun& ended) {
   const std::int64_t time = index_time(
       model::get_time(run.has_scheduled_at() ? run.scheduled_at() : run.step().scheduled_at()));
   DK_ASSIGN(const std::int64_t end, keep_success(txn, *row, run.uid(), run.group(), time));
-  if (ended.definition.ephemeral()) report_late_ephemeral(txn, ended, time, end, *row);
+  if (ended.definition.ephemeral() && ended.state.dependent_jobs().empty())
+    report_late_ephemeral(txn, ended, time, end, *row);
   return {};
 }
 

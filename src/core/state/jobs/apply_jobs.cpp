@@ -4,6 +4,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backup/rules.h"
 #include "core/state/calendars/rules.h"
+#include "core/state/deadlines/rules.h"
 #include "core/state/definitions/job_versions.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
@@ -15,7 +16,6 @@
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
-#include "core/state/deadlines/rules.h"
 
 namespace dkron::state {
 

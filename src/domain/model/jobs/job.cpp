@@ -5,6 +5,7 @@
 #include <set>
 
 #include "domain/model/jobs/job_needs.h"
+#include "domain/model/jobs/finish_by.h"
 #include "domain/model/news.h"
 #include "domain/model/pipeline_context.h"
 #include "domain/model/secrets.h"
@@ -12,7 +13,6 @@
 #include "domain/model/values.h"
 #include "lib/base/checksum.h"
 #include "lib/base/try.h"
-#include "domain/model/jobs/finish_by.h"
 
 namespace dkron::model {
 namespace {

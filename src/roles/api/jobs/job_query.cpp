@@ -201,7 +201,7 @@ Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
   if (test == nullptr && !exchange.query("attention").empty())
     return invalid(
         "attention must be any, failing, pipeline_failed, auto_disabled, blocked, overdue, "
- "deadline_at_risk, deadline_missed, missed "
+        "deadline_at_risk, deadline_missed, missed "
         "or held");
   if (query.ids.empty() && since->is_zero() && test == nullptr) return query;
   query.index.filter = [ids = query.ids, since = *since, test](const state::JobSummary& job) {

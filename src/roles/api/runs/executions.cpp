@@ -1,14 +1,14 @@
 // Executions of a job, and what runs now (spec rest-api 5, 6.6).
 #include <algorithm>
 
+#include "core/runner/deadlines/durations.h"
+#include "core/state/definitions/job_rows.h"
 #include "core/state/machine.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/text/numbers.h"
 #include "roles/api/paging.h"
 #include "roles/api/runs/routes.h"
-#include "core/runner/deadlines/durations.h"
-#include "core/state/definitions/job_rows.h"
 
 namespace dkron::api {
 namespace {
@@ -88,9 +88,11 @@ void answer_busy(const ExchangePtr& exchange, Busy busy, const ExpectedEnd& fore
       execution.output.clear();
     if (body.size() > 1) body += ',';
     model::append_execution(&body, execution, TimeZone::utc());
-    const Instant end = forecast && ++forecasts <= kForecastsLimit ? forecast(execution) : Instant();
+    const Instant end =
+        forecast && ++forecasts <= kForecastsLimit ? forecast(execution) : Instant();
     if (end.is_zero()) continue;
-    body.insert(body.size() - 1, ",\"expected_end\":\"" + format_rfc3339(end.floor_seconds()) + '"');
+    body.insert(body.size() - 1,
+                ",\"expected_end\":\"" + format_rfc3339(end.floor_seconds()) + '"');
   }
   exchange->add_header("X-Total-Count", std::to_string(busy.executions.size()));
   if (!busy.partial_because.empty()) {
@@ -191,8 +193,10 @@ void add_execution_routes(Router& router, const Services& services) {
           const auto shared = std::make_shared<Busy>(std::move(busy));
           if (!shared->only_node.empty() || exchange->flag("forecast")) {
             return on_worker(services, exchange, [&services, shared](const ExchangePtr& e) {
-              if (!shared->only_node.empty()) add_recorded_attempts(services.store.reader(), shared.get());
-              answer_busy(e, std::move(*shared), e->flag("forecast") ? make_busy_forecast(services) : nullptr);
+              if (!shared->only_node.empty())
+                add_recorded_attempts(services.store.reader(), shared.get());
+              answer_busy(e, std::move(*shared),
+                          e->flag("forecast") ? make_busy_forecast(services) : nullptr);
             });
           }
           respond_about_jobs(services, exchange, shared->executions.size(),

@@ -133,6 +133,14 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
           .map(({ job, at }) => `${job}: ${at}`)}
       />
       <Listing
+        title="Deadlines in danger"
+        text="These are missed or at risk, even if scheduling starts now."
+        items={(plan.outlook?.endangered ?? []).map(
+          ({ job, finish_by, cause }) => `${job}: finish by ${finish_by}; ${cause}`,
+        )}
+        total={plan.outlook?.endangered_total}
+      />
+      <Listing
         title="Pending runs"
         text="They start unless a reachable node has run them."
         items={(plan.outlook?.pending ?? []).map(({ job, kind }) => `${job}: ${kind}`)}

@@ -58,6 +58,12 @@ export function Who({ draft, put, isNew }: { draft: Draft; isNew: boolean; put: 
           hint="For example, 1h30m. Measured from the launch. The run continues."
         />
       )}
+      <TextField
+        label="Finish by"
+        value={draft.finish_by ?? ''}
+        onChange={(text) => put({ finish_by: text.trim() || undefined })}
+        hint="A time of day such as 06:00, or a duration after the scheduled time such as 90m. Notifies when it is at risk, and when it is missed."
+      />
       <DurationField
         label="Expect a success within"
         value={draft.expect_success_within}

@@ -36,6 +36,12 @@ export function RunningNow({ job }: { job: Job }) {
         <span className="soft spring">
           on {execution.node_name}
           {execution.attempt > 1 && `, attempt ${execution.attempt}`}
+          {execution.expected_end && (
+            <>
+              , expected end{' '}
+              <Moment at={execution.expected_end} since={execution.started_at} zone={job.timezone} />
+            </>
+          )}
         </span>
         {others.length > 0 && (
           <Link to={jobAddress(job.name, 'executions')}>{formatCount(others.length)} more running</Link>

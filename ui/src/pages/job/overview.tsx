@@ -1,5 +1,6 @@
 // What the job does, how its last runs went, and when it runs next.
 import { Allowed } from '../../parts/allowed';
+import { JobDeadlines } from '../../parts/deadlines';
 import { Fact } from '../../parts/fact';
 import { countOf, formatCount } from '../../lib/count';
 import { Link } from 'react-router-dom';
@@ -185,6 +186,12 @@ function Facts({ job }: { job: Job }) {
         {!!failureLimit && (
           <Fact name="Disabled after">{countOf(failureLimit, 'failed run', 'failed runs in a row')}</Fact>
         )}
+        {job.finish_by && (
+          <Fact name="Finish by">
+            {job.finish_by}
+            {!job.finish_by.includes(':') && ' after the scheduled time'}
+          </Fact>
+        )}
         {job.expect_success_within && (
           <Fact name="Success expected">within {shortDuration(job.expect_success_within)}</Fact>
         )}
@@ -243,6 +250,7 @@ export function JobOverview({ job }: { job: Job }) {
     <div className="columns">
       <div className="stack">
         <Alerts job={job} />
+        <JobDeadlines job={job} />
         <WaitingNow job={job} />
         <RunningNow job={job} />
         <BackfillProgress job={job} onlyRunning />

@@ -108,6 +108,16 @@ function StepDetails({ step }: { step: Step }) {
           <Moment at={step.started_at} />
         </Fact>
       )}
+      {step.expected_end && (
+        <Fact name="Expected end">
+          <Moment at={step.expected_end} />
+        </Fact>
+      )}
+      {step.finish_by && (
+        <Fact name="Finish by">
+          <Moment at={step.finish_by} />
+        </Fact>
+      )}
       {step.run_id && (
         <Allowed to={['logs', step.job]}>
           <Fact name="Output">
@@ -149,6 +159,12 @@ function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepNam
         <StateBadge state={run.status} />
         <span className="soft spring">
           <Took from={run.started_at} to={run.finished_at ?? undefined} />
+          {run.expected_end && (
+            <>
+              {' '}
+              · expected end <Moment at={run.expected_end} since={run.started_at} />
+            </>
+          )}
           {run.resumes > 0 &&
             ` · resumed ${countOf(run.resumes, 'time', 'times')}${run.resumed_by && `, last by ${run.resumed_by}`}`}
           {run.from_step && ` · from ${run.from_step}`}

@@ -67,6 +67,8 @@ function Trouble({ job, now }: { job: Job; now: number }) {
     missed: ['Missed a run', 'was due', job.last_missed],
     incomplete: [`Pipeline failed at ${job.failed_pipeline_step}`, 'last run', job.last_success],
     blocked: [`Blocked by ${job.blocked_by}`, 'last success', job.last_success],
+    endangered: ['Deadline at risk', 'last success', job.last_success],
+    breached: ['Deadline missed', 'last success', job.last_success],
     overdue: [
       `No success within ${shortDuration(job.expect_success_within ?? '')}`,
       'last success',
@@ -96,7 +98,7 @@ function Trouble({ job, now }: { job: Job; now: number }) {
         {event} <When at={time} empty="never" />
       </span>
       {stopped && <ResumeButton job={job.name} id={stopped} isSmall />}
-      {!stopped && !isAboutPipeline && !job.held_since && (
+      {!stopped && !isAboutPipeline && !job.held_since && state !== 'endangered' && state !== 'breached' && (
         <WriteButton
           needs={['trigger', job.name]}
           className="small"

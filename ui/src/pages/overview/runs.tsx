@@ -44,6 +44,11 @@ export function Running() {
               <Link to={runAddress(run.job_name, run.id)}>{run.job_name}</Link>
               <span className="soft">
                 <Took from={run.started_at} />
+                {run.expected_end && (
+                  <>
+                    , ends <When at={run.expected_end} isDue />
+                  </>
+                )}
               </span>
             </li>
           ))}

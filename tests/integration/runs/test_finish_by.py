@@ -1,0 +1,111 @@
+"""Deadlines with real processes (docs/deadlines.md). Their rules are tested in core/runner/deadlines."""
+
+import json
+
+import cases
+from cluster import ClusterTest
+from harness import ServerTest, eventually, run_dkron
+from receivers import open_web
+
+
+def shell_job(name, command="true", **fields):
+    return {"name": name, "executor": "shell", "executor_config": {"command": command}, **fields}
+
+
+class Deadlines(ServerTest):
+    def setUp(self):
+        self.node = self.server().start()
+
+    def dkron(self, *arguments):
+        result = run_dkron(*arguments, "--api-addr", self.node.address)
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+        return result.stdout + result.stderr
+
+    def schedule_once(self, name, command, **fields):
+        """The job runs for exactly one scheduled time, however slow the machine is."""
+        self.dkron("scheduler", "pause")
+        fields.update(schedule="@every 2s", missed_runs={"policy": "all", "window": "1h"})
+        self.node.set_job(name, command, **fields)
+        self.node.set_job(name, command, expires_at=self.node.get(f"/v1/jobs/{name}")["next"], **fields)
+
+    def test_a_failed_step_warns_and_the_command_in_the_message_repairs_it(self):
+        web = open_web(self)
+        fixed = self.node.directory / "fixed"
+        report = dict(schedule="", parent_job="export", notify_on=["none"],
+                      metadata={"notify_webhook": f"http://127.0.0.1:{web.port}/"})
+        self.node.set_job("export")
+        self.node.set_job("report", finish_by="1h", **report)
+        self.schedule_once("export", f"test -e {fixed}")
+        self.dkron("scheduler", "resume")
+        warning = json.loads(web.get()[2])
+        self.assertEqual((warning["job"], warning["news"]), ("report", "deadline_at_risk"))
+        self.assertRegex(self.dkron("deadlines", "--in-danger"), r"report +at_risk .*export failed \(export -> report")
+        self.assertIn("deadline at risk", self.dkron("job", "list", "--status", "deadline_at_risk"))
+
+        self.node.set_job("report", finish_by="1s", **report)
+        self.assertEqual(json.loads(web.get()[2])["news"], "deadline_missed")
+        eventually(lambda: "[deadlines_missed]\n  Job: report" in self.dkron("status"), "the finding")
+        fixed.touch()
+        self.dkron(*warning["output"].split("cause: dkron ")[1].splitlines()[0].split(), "--wait")
+        eventually(lambda: "deadlines_missed" not in self.dkron("status"), "the end of the finding")
+        self.assertRegex(self.dkron("job", "status", "report"), "Deadline: .*, late: finished at")
+
+    def test_a_preview_lists_a_paused_time_and_a_replay_meets_it(self):
+        self.schedule_once("report", "false", finish_by="1h")
+        eventually(lambda: "Deadlines in danger" in self.dkron("scheduler", "resume", "--dry-run", "--missed=skip"),
+                   "the preview")
+        self.assertNotIn("Deadlines", self.dkron("scheduler", "resume", "--dry-run"))
+        self.dkron("scheduler", "resume")
+        (failed,) = self.node.wait_finished("report")
+        job = self.node.get("/v1/jobs/report")
+        self.node.call("POST", "/v1/jobs", {**job, "executor_config": {"command": "true"}})
+        self.dkron("job", "replay", "report", failed["id"], "--wait")
+        self.assertRegex(self.dkron("deadlines", "report"), "report +met")
+
+    def test_running_jobs_show_an_expected_end_without_finish_by(self):
+        self.node.set_job("export")
+        self.node.set_job("report", schedule="", parent_job="export")
+        self.dkron("job", "run", "export", "--wait")
+        self.node.set_job("export", "sleep 600")
+        self.dkron("job", "run", "export")
+        eventually(lambda: "Expected end:" in self.dkron("job", "status", "export"), "the forecast")
+        self.assertIn("EXPECTED-END", self.dkron("job", "list", "--status", "running"))
+        self.assertIn("Expected end:", self.dkron("pipeline", "show", "export"))
+        self.assertNotIn("expected_end", self.node.get("/v1/busy")[0])
+        self.dkron("pipeline", "cancel", "export")
+
+    def test_job_files_and_their_simulation(self):
+        file = self.node.directory / "jobs.yaml"
+        text = "{name: a, schedule: '%s', timezone: UTC, executor: shell, executor_config: {command: x}}\n---\n" \
+               "name: b\nparent_job: a\nfinish_by: 16:30\nexecutor: shell\nexecutor_config: {command: x}\n"
+        file.write_text(text % "@manually")
+        self.assertIn("finish_by has no effect", self.dkron("job", "apply", "-f", file))
+        self.assertEqual(self.node.get("/v1/jobs/b")["finish_by"], "16:30")
+        file.write_text(text % "@daily")
+        result = run_dkron("simulate", "-f", file, "--from=2027-01-01T00:00:00Z", "--to=+9d", "--format=json",
+                           "--outage=2027-01-02T23:00:00Z/60h", "--fail-on=deadline")
+        self.assertEqual((result.returncode, json.loads(result.stdout)["jobs"][1]["missed_deadlines"]["count"]), (1, 3))
+
+
+class Teams(ClusterTest):
+    def test_a_token_sees_nothing_of_the_jobs_that_it_may_not_read(self):
+        server = self.cluster(servers=1, arguments=["--acl-enabled"])["server1"]
+        server.start()
+        admin = eventually(lambda: (a := server.call("POST", "/v1/acl/bootstrap")).status < 300 and a.json, "a token")
+
+        def call(token, method, path, body=None):
+            return server.call(method, path, body, {"Authorization": "Bearer " + token["secret"]})
+
+        call(admin, "PUT", "/v1/acl/policies/bi", {"job": {"bi-*": {"capabilities": ["read"]}}})
+        team = call(admin, "POST", "/v1/acl/tokens", {"policies": ["bi"]}).json
+        call(admin, "POST", "/v1/jobs", shell_job("payroll", "false", schedule="@every 1s", finish_by="1h"))
+        call(admin, "POST", "/v1/jobs", shell_job("bi-report", parent_job="payroll", finish_by="1h"))
+        eventually(lambda: "step payroll" in call(admin, "GET", "/v1/deadlines").text, "the risk")
+        for path in ("/v1/deadlines", "/v1/jobs/bi-report/deadlines"):
+            response = call(team, "GET", path)
+            self.assertIn("a step above blocks it", response.text)
+            self.assertNotIn("payroll", response.text)
+
+
+if __name__ == "__main__":
+    cases.main()
