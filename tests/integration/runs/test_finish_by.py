@@ -50,6 +50,13 @@ class Deadlines(ServerTest):
         eventually(lambda: "deadlines_missed" not in self.dkron("status"), "the end of the finding")
         self.assertRegex(self.dkron("job", "status", "report"), "Deadline: .*, late: finished at")
 
+    def test_an_ephemeral_job_that_ends_late_is_reported(self):
+        web = open_web(self)
+        self.schedule_once("once", "sleep 1.2", finish_by="1s", ephemeral=True, notify_on=["deadline_missed"],
+                           metadata={"notify_webhook": f"http://127.0.0.1:{web.port}/"})
+        self.dkron("scheduler", "resume")
+        self.assertEqual(json.loads(web.get()[2])["news"], "deadline_missed")
+
     def test_a_preview_lists_a_paused_time_and_a_replay_meets_it(self):
         self.schedule_once("report", "false", finish_by="1h")
         eventually(lambda: "Deadlines in danger" in self.dkron("scheduler", "resume", "--dry-run", "--missed=skip"),

@@ -179,6 +179,10 @@ void DeadlineWatch::commit(Batch batch) {
     for (const std::uint64_t root : batch.roots.at(job.uid)) watched_[root].insert(job.uid);
   }
   for (auto& [uid, roots] : batch.roots) roots_[uid].merge(roots);
+  state::JobSummary summary;
+  for (const Batch::Job& job : batch.jobs) {
+    if (!services_.index.find(job.uid, &summary)) on_change(state::JobDeleted{job.uid, ""});
+  }
   const Duration pause = std::clamp<Duration>(services_.clock.steady() - batch.started_at,
                                               milliseconds(1), seconds(5));
   if (batch.commands.empty()) return rest(pause);

@@ -54,7 +54,7 @@ class EventCollector {
   Result<void> collect(const SuccessOverdue& change) { return add(change.uid, event_of(change)); }
 
   Result<void> collect(const Alert& alert) {
-    DK_ASSIGN(const auto found, txn_.find_runnable_job(alert.uid));
+    DK_ASSIGN(const auto found, job_of(alert));
     if (!found) {
       if (alert.uid == 0) events_.push_back(event_of(alert));
       return {};
@@ -118,6 +118,17 @@ class EventCollector {
     return RunnableJob{std::make_shared<const DefinitionCache::Entry>(
                            DefinitionCache::Entry{{}, model::to_definition(deleted), deleted}),
                        model::to_restored(deleted)};
+  }
+
+  // The run that an alert is about may have deleted its ephemeral job.
+  Result<std::optional<RunnableJob>> job_of(const Alert& alert) {
+    DK_ASSIGN(auto found, txn_.find_runnable_job(alert.uid));
+    if (found) return found;
+    for (const Change& change : txn_.changes()) {
+      const auto* end = std::get_if<AttemptFinished>(&change);
+      if (end != nullptr && end->uid == alert.uid && end->last_of != nullptr) return job_of(*end);
+    }
+    return std::nullopt;
   }
 
   void add_result(const RunnableJob& found, const AttemptFinished& change, model::Execution run) {
