@@ -61,9 +61,9 @@ class NightCluster final : private runner::Nodes {
   store::MemoryStore store_;
   state::JobIndex index_;
   runner::GroupIds groups_{loop_};
-  // The clock never steps here, so neither of these needs to poll it.
+  // The clock never steps here, so these two rarely need to read it.
   runner::Launcher launcher_{services(), groups_, {.recheck = hours(1)}};
-  runner::DeadlineWatch watch_{services(), {.clock_check = hours(1)}};
+  runner::DeadlineWatch watch_{services(), {.clock_check = minutes(1)}};
   runner::Runner runner_{services(), groups_};
   std::vector<std::unique_ptr<Timer>> timers_;
   std::set<std::int64_t> started_;

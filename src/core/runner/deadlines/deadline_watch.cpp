@@ -38,7 +38,7 @@ struct DeadlineWatch::Batch {
       job.next_review = found->next_event;
       if (found->has_open) {
         // A deadline that is close needs its warning sooner.
-        const Duration pause = std::max((found->next_event - now) / 4, pace.clock_check);
+        const Duration pause = std::max((found->next_event - now) / 12, pace.clock_check);
         job.next_review = std::min(job.next_review, now + std::min(pause, pace.forecast));
       }
       if (!found->command) continue;

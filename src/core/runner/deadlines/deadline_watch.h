@@ -21,7 +21,7 @@ namespace dkron::runner {
 class DurationHistory;
 
 struct DeadlinePace {
-  Duration forecast = seconds(30);    // The longest time between two forecasts of an open deadline.
+  Duration forecast = minutes(3);     // The longest time between two forecasts of an open deadline.
   Duration clock_check = seconds(1);  // Bounds the delay after a step of the wall clock.
   Duration settle = seconds(30);      // For nodes to deliver their results to a new leader.
 };
