@@ -16,7 +16,7 @@ namespace dkron::sim {
 namespace {
 
 // An outage affects all pipelines of a cluster, so many small clusters give steadier figures.
-constexpr int kNightClusters = 24;
+constexpr int kNightClusters = 64;
 constexpr int kNightPipelines = 3;
 constexpr int kNights = 12;
 constexpr Duration kUsefulLead = minutes(10);

@@ -82,9 +82,11 @@ Instant ForecastTime::end_of_delay(Instant since) const {
 Instant forecast_attempt(const RecentDurations& durations, Instant start, ForecastTime time) {
   const std::vector<Duration>& all = durations.attempts;
   if (all.empty()) return std::max(start, time.now);
-  const auto longer = std::ranges::lower_bound(all, time.now - start);
-  if (longer == all.end()) return time.end_of_delay(start + all.back());
-  return start + longer[(all.end() - longer - 1) / 2];
+  // One attempt that hung last week must not make every slightly slow one look hopeless.
+  const auto outliers = std::ranges::upper_bound(all, all[(all.size() - 1) / 2] * 3 / 2);
+  const auto longer = std::lower_bound(all.begin(), outliers, time.now - start);
+  if (longer == outliers) return time.end_of_delay(start + outliers[-1]);
+  return start + longer[(outliers - longer - 1) / 2];
 }
 
 Instant forecast_run(const RecentDurations& durations, const store::OpenGroup& run,
