@@ -19,7 +19,8 @@ bool has_independent_episodes(const Scenario& scenario, const JobGroup& group) {
   std::set<std::string_view> pools;
   for (const JobNumber number : group) {
     const model::Job& job = scenario.jobs[number].job;
-    if (job.delete_after > Duration(0) || !job.needs.empty() || !job.finish_by.empty()) return false;
+    if (job.delete_after > Duration(0) || !job.needs.empty() || !job.finish_by.empty())
+      return false;
     if (!job.pool.empty()) pools.insert(job.pool);
   }
   return scenario.nodes.empty() && pools.size() <= 1;

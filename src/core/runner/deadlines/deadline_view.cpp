@@ -75,7 +75,11 @@ store::UpdateDeadlinesCommand::Report make_report(const std::vector<DeadlineView
   }
   if (view.root != view.job && !view.critical_path.empty())
     text += "\nCritical path: " + joined(view.critical_path, " -> ");
-  if (view.needs_help) text += "\nAfter fixing the cause: " + repair_command(view);
+  if (view.awaits_needs) {
+    text += "\nTo see what it needs: dkron job explain " + view.root;
+  } else if (view.needs_help) {
+    text += "\nAfter fixing the cause: " + repair_command(view);
+  }
   if (views.size() > 1) {
     text += "\nIn total, " + std::to_string(views.size()) + " of its deadlines " +
             (report.is_missed() ? "were missed" : "are at risk") + ", starting with " +

@@ -47,6 +47,7 @@ struct DeadlineWatch::Batch {
       bytes += commands.back().payload.size();
     }
     roots = forecaster.known_roots();
+    for (const auto& [needed, waiting] : forecaster.known_waits()) roots[needed].insert(waiting);
   }
 };
 

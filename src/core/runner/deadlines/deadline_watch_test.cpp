@@ -290,6 +290,18 @@ TEST_F(Deadlines, a_wait_for_a_slot_or_a_node_is_named) {
                                      "a@100 risk: it is waiting for a slot"));
 }
 
+TEST_F(Deadlines, a_needed_job_counts_like_a_step_above) {
+  root();
+  save("b", "finish_by: '30s' needs <job: 'a' within_ns: 90000000000>", 201);
+  pass_until(125);
+  end("a");
+  pass_until(222);
+  EXPECT_THAT(reports(), IsEmpty());
+  fail("a");
+  pass_until(225);
+  EXPECT_THAT(reports(), ElementsAre("b@201 risk: it needs a job that has failed or will not run"));
+}
+
 TEST_F(Deadlines, none_is_lost_beyond_the_limit_of_open_ones) {
   root("finish_by: '100s' expires_at <seconds: " + std::to_string(kStart + 80) + ">", 1,
        "@every 1s");

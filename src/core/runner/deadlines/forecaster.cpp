@@ -5,6 +5,7 @@
 #include "core/runner/node_waits.h"
 #include "core/state/cluster/backlog.h"
 #include "core/state/cluster/run_reports.h"
+#include "core/state/needs/judge.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -18,7 +19,7 @@ StepFacts stopped_step(std::string cause) {
 }
 
 std::string skip_cause(store::LedgerRow::Reason reason) {
-  if (reason == store::LedgerRow::NONE) return "did not run";
+  if (reason == store::LedgerRow::NONE) return "did not succeed";
   return (state::may_have_run(reason) ? "has no known result (" : "did not run (") +
          std::string(state::reason_name(reason)) + ")";
 }
@@ -196,6 +197,33 @@ Result<StepFacts> Forecaster::judge_undecided(std::uint64_t uid, Instant schedul
                       ", and its missed_runs will not make up for that");
 }
 
+// The job starts when the job that it waits for is expected to end.
+Result<StepFacts> Forecaster::follow_need(const store::JobDefinition& job, Instant scheduled_at,
+                                          StepFacts pending) {
+  DK_ASSIGN(const auto needs,
+            state::preview_needs(reader_, job, scheduled_at, options_.server_zone, now()));
+  const store::NeedStatus& need = needs.unmet;
+  pending.cause = "is waiting for a job that it needs";
+  if (!need.has_need() || need_depth_ == kNeedDepthLimit) return pending;
+  StepFacts stopped = stopped_step("needs a job that has failed or will not run");
+  if (need.state() != store::NeedStatus::PENDING && need.state() != store::NeedStatus::RUNNING)
+    return stopped;
+  DK_ASSIGN(const auto root,
+            state::find_job_rows(reader_, need.root().empty() ? need.need().job() : need.root()));
+  if (!root || !model::parents_of(root->definition).empty()) return pending;
+  ++need_depth_;
+  const auto needed = forecast(root->state.uid(), model::get_time(need.time()));
+  --need_depth_;
+  DK_TRY(needed);
+  const auto id = (*needed)->graph().find(need.need().job());
+  if (!id) return pending;
+  waits_.emplace((*needed)->graph()[*id].uid(), job.uid());
+  const StepForecast& step = (*needed)->steps[*id];
+  if (step.fate == StepForecast::Fate::Blocked) return stopped;
+  pending.time = std::max(pending.time, step.expected_end());
+  return pending;
+}
+
 // For a time that has no pipeline run.
 Result<StepFacts> Forecaster::read_root(Instant scheduled_at, TimeForecast* result) {
   const state::PipelineGraph::Step& step = result->graph()[state::kRootStep];
@@ -209,12 +237,12 @@ Result<StepFacts> Forecaster::read_root(Instant scheduled_at, TimeForecast* resu
   if (!row) {
     const bool is_passed = scheduled_at <= model::get_time(root->state.last_instant()) ||
                            scheduled_at < model::get_time(root->state.next());
-    if (is_passed) return stopped_step("did not run or did not succeed");
+    if (is_passed) return stopped_step("did not succeed");
     return judge_undecided(step.uid(), scheduled_at, std::move(pending));
   }
-  if (row->group() == 0 && row->reason() == store::LedgerRow::AWAITING_NEEDS) {
-    pending.cause = "is waiting for a job that it needs";
-    return pending;
+  if (state::is_awaiting_needs(*row)) {
+    result->awaits_needs = true;
+    return follow_need(root->definition, scheduled_at, std::move(pending));
   }
   if (row->group() == 0) {
     return row->reason() == store::LedgerRow::QUEUED ? pending

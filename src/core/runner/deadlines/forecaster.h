@@ -33,6 +33,7 @@ struct TimeForecast {
   std::optional<state::Pipeline> pipeline{};
   std::vector<StepForecast> steps{};
   std::int64_t root_run = 0;  // 0: the time was not launched.
+  bool awaits_needs = false;
 
   const state::PipelineGraph& graph() const {
     return pipeline ? pipeline->graph() : *current_graph;
@@ -61,9 +62,12 @@ class Forecaster {
   Result<std::vector<StepForecast>> forecast(const state::Pipeline& pipeline);
   // Of the jobs that roots_of() was asked about, and of all jobs above them.
   const std::map<std::uint64_t, Roots>& known_roots() const { return roots_; }
+  // Each job that a forecast has found to be needed, with the root that waits for it.
+  const std::set<std::pair<std::uint64_t, std::uint64_t>>& known_waits() const { return waits_; }
 
  private:
   static constexpr std::size_t kWorkLimit = 50'000;  // Steps forecast.
+  static constexpr int kNeedDepthLimit = 16;  // Beyond it, a wait for a need is like any other.
 
   ForecastTime time() const;
   Result<const std::vector<store::OpenGroup>*> open_runs_of(const store::JobState& job);
@@ -71,15 +75,19 @@ class Forecaster {
   Result<StepFacts> read_running(const store::JobState& job, const store::OpenGroup& run);
   Result<StepFacts> read_step(const state::Pipeline& pipeline, state::StepId id);
   Result<StepFacts> read_root(Instant scheduled_at, TimeForecast* result);
+  Result<StepFacts> follow_need(const store::JobDefinition& job, Instant scheduled_at,
+                                StepFacts pending);
   Result<StepFacts> judge_undecided(std::uint64_t uid, Instant scheduled_at, StepFacts pending);
 
   const store::Reader& reader_;
   const ForecastOptions options_;
   DurationHistory& history_;
   std::size_t work_ = 0;
+  int need_depth_ = 0;
   std::map<std::uint64_t, std::optional<state::FoundJob>> jobs_;
   std::map<std::string, std::uint64_t> parent_uids_;  // 0: there is no such job.
   std::map<std::uint64_t, Roots> roots_;
+  std::set<std::pair<std::uint64_t, std::uint64_t>> waits_;
   std::map<std::uint64_t, RootSchedule> schedules_;
   std::map<std::uint64_t, state::PipelineGraphPtr> graphs_;
   std::map<std::uint64_t, std::vector<store::OpenGroup>> open_runs_;

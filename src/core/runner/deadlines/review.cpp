@@ -45,6 +45,7 @@ Result<void> add_forecast(const TimeForecast& forecast, Instant now, DeadlineVie
     return {};
   }
   view->root_run = forecast.root_run;
+  view->awaits_needs = forecast.awaits_needs;
   view->has_pipeline_run = forecast.pipeline.has_value();
   DK_ASSIGN(const auto row,
             forecast.pipeline ? forecast.pipeline->step(*id) : store::PipelineStep());
