@@ -22,7 +22,8 @@ bool is_job_path(std::string_view path) {
   return path.starts_with("/v1/jobs") || path.starts_with("/v1/busy") || path == "/v1/restore" ||
          path == "/v1/backup" || path == "/v1/events" || path == "/v1/stats" ||
          path == "/v1/waiting" || path == "/v1/runs" || path == "/v1/missed" ||
-         path.starts_with("/v1/bulk/jobs") || path == "/v1/notifications" || path == "/v1/deadlines";
+         path.starts_with("/v1/bulk/jobs") || path == "/v1/notifications" ||
+         path == "/v1/deadlines";
 }
 
 class PolicyReader {

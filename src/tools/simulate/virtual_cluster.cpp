@@ -188,7 +188,7 @@ Result<void> VirtualCluster::create_job(JobNumber number) {
     job.next = first_time(job, *schedule, scenario.from);
     if (!job.next.is_zero()) model::set_time(command.mutable_next(), job.next);
     // Its ledger is not kept, so nothing else shows that @every has no time at the very start.
-    if (job.next > scenario.from)
+    if (job.next > scenario.from || job.disabled)
       model::set_time(command.mutable_definition()->mutable_changed_at(), scenario.from);
     created.schedule = std::move(*schedule);
   }

@@ -46,7 +46,7 @@ class Deadlines(ServerTest):
         self.assertEqual(json.loads(web.get()[2])["news"], "deadline_missed")
         eventually(lambda: "[deadlines_missed]\n  Job: report" in self.dkron("status"), "the finding")
         fixed.touch()
-        self.dkron(*warning["output"].split("cause: dkron ")[1].splitlines()[0].split(), "--wait")
+        self.dkron(*warning["output"].split("done: dkron ")[1].splitlines()[0].split(), "--wait")
         eventually(lambda: "deadlines_missed" not in self.dkron("status"), "the end of the finding")
         self.assertRegex(self.dkron("job", "status", "report"), "Deadline: .*, late: finished at")
 

@@ -10,6 +10,9 @@
 namespace dkron::runner {
 namespace {
 
+// After a long outage, the first times of a job are enough to show that it is in danger.
+constexpr std::size_t kListedTimes = 16;
+
 using Urgency = std::tuple<DeadlineView::Status, Instant>;
 
 // As the leader last saw it. It spares the forecasts of the jobs beyond the limit.
@@ -53,8 +56,11 @@ Result<DeadlineList> list_deadlines(const store::Reader& reader, const DeadlineQ
     if (!query.only_in_danger && list.deadlines.size() == query.limit) break;
     if (forecaster == nullptr || forecaster->is_exhausted())
       forecaster = std::make_unique<Forecaster>(reader, query.forecast, history);
-    DK_ASSIGN(auto review,
-              review_deadlines(*forecaster, job.second, {.includes_next = !query.only_in_danger}));
+    // One job that cannot be read must not cost a recovery its plan. The leader logs the error.
+    auto review =
+        review_deadlines(*forecaster, job.second,
+                         {.includes_next = !query.only_in_danger, .times_limit = kListedTimes})
+            .value_or(DeadlineReview());
     const auto first = std::ranges::min_element(review.views, {}, rank_within_job);
     if (first == review.views.end() || (query.only_in_danger && !first->is_in_danger())) {
       --list.total;

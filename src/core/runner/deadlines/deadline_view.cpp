@@ -10,7 +10,6 @@ std::string local_text(const DeadlineView& view, Instant time) {
   return format_rfc3339(time.floor_seconds(), view.zone.to_civil(time).utc_offset_seconds);
 }
 
-// A plain manual run has no scheduled time, so it would not count.
 std::string repair_command(const DeadlineView& view) {
   const std::string run = std::to_string(view.root_run);
   if (view.has_pipeline_run) return "dkron pipeline resume " + view.root + " " + run;
@@ -77,8 +76,8 @@ store::UpdateDeadlinesCommand::Report make_report(const std::vector<DeadlineView
     text += "\nCritical path: " + joined(view.critical_path, " -> ");
   if (view.awaits_needs) {
     text += "\nTo see what it needs: dkron job explain " + view.root;
-  } else if (view.needs_help) {
-    text += "\nAfter fixing the cause: " + repair_command(view);
+  } else if (view.is_stopped) {
+    text += "\nIf the work is still to be done: " + repair_command(view);
   }
   if (views.size() > 1) {
     text += "\nIn total, " + std::to_string(views.size()) + " of its deadlines " +

@@ -34,6 +34,7 @@ struct DeadlineView {
   std::vector<std::string> critical_path{};
   std::int64_t root_run = 0;  // 0: the time was not launched.
   bool has_pipeline_run = false;
+  bool is_stopped = false;    // Removing the cause is not enough to make it run.
   bool awaits_needs = false;  // Its root starts by itself once they are met.
 
   bool is_in_danger() const { return status <= Status::AtRisk; }

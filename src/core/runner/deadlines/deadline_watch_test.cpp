@@ -294,12 +294,59 @@ TEST_F(Deadlines, a_needed_job_counts_like_a_step_above) {
   root();
   save("b", "finish_by: '30s' needs <job: 'a' within_ns: 90000000000>", 201);
   pass_until(125);
-  end("a");
+  end("a", "success: true started_at <seconds: " + std::to_string(kStart + 100) + ">");
   pass_until(222);
   EXPECT_THAT(reports(), IsEmpty());
   fail("a");
   pass_until(225);
   EXPECT_THAT(reports(), ElementsAre("b@201 risk: it needs a job that has failed or will not run"));
+}
+
+TEST_F(Deadlines, a_preview_knows_that_a_needed_job_has_failed) {
+  root();
+  save("b", "finish_by: '1h' needs <job: 'a' within_ns: 90000000000>", 110);
+  pass_until(101);
+  fail("a");
+  pause();
+  pass_until(112);
+  EXPECT_EQ(preview(ForecastOptions::Resume::ByPolicy).size(), 1U);
+}
+
+TEST_F(Deadlines, a_manual_run_stands_for_the_latest_time) {
+  chain();
+  run("a");
+  end("abc");
+  pass_until(101);
+  fail("a");
+  pass_until(105);
+  run("a");
+  end("abc");
+  pass_until(160);
+  EXPECT_THAT(reports(), ElementsAre("c@100 risk: step a failed"));
+}
+
+TEST_F(Deadlines, a_step_that_is_reported_after_a_recovery_counts) {
+  chain();
+  pass_until(5);
+  outage_until(120);
+  const std::string group = " group: " + std::to_string(at(kStart + 105).unix_nanos());
+  apply<store::ReportRunsCommand>(
+      state::Kind::ReportRuns,
+      "reporter: 'n1' runs <uid: 3 job: 'c'" + group + " attempts <row <node: 'n1' attempt: 1" +
+          group + " success: true finished_at <seconds: " + std::to_string(kStart + 110) + ">>>>");
+  pass_until(190);
+  EXPECT_THAT(reports(), IsEmpty());
+}
+
+TEST_F(Deadlines, neither_a_disabled_root_nor_a_new_one_silences_a_step) {
+  chain();
+  apply<store::ToggleJobCommand>(state::Kind::ToggleJob, "name: 'a'");
+  pass_until(105);
+  save("x", "", 1'000);
+  step("b", "x");
+  pass_until(260);
+  EXPECT_THAT(reports(), ElementsAre("c@100 risk: step a will not start, because it is disabled",
+                                     HasSubstr("c@100 missed")));
 }
 
 TEST_F(Deadlines, none_is_lost_beyond_the_limit_of_open_ones) {

@@ -197,30 +197,48 @@ Result<StepFacts> Forecaster::judge_undecided(std::uint64_t uid, Instant schedul
                       ", and its missed_runs will not make up for that");
 }
 
-// The job starts when the job that it waits for is expected to end.
-Result<StepFacts> Forecaster::follow_need(const store::JobDefinition& job, Instant scheduled_at,
-                                          StepFacts pending) {
-  DK_ASSIGN(const auto needs,
-            state::preview_needs(reader_, job, scheduled_at, options_.server_zone, now()));
-  const store::NeedStatus& need = needs.unmet;
-  pending.cause = "is waiting for a job that it needs";
-  if (!need.has_need() || need_depth_ == kNeedDepthLimit) return pending;
-  StepFacts stopped = stopped_step("needs a job that has failed or will not run");
-  if (need.state() != store::NeedStatus::PENDING && need.state() != store::NeedStatus::RUNNING)
-    return stopped;
+// Null if it cannot be forecast.
+Result<const StepForecast*> Forecaster::forecast_need(const store::NeedStatus& need,
+                                                      std::uint64_t waiting_uid) {
   DK_ASSIGN(const auto root,
             state::find_job_rows(reader_, need.root().empty() ? need.need().job() : need.root()));
-  if (!root || !model::parents_of(root->definition).empty()) return pending;
+  if (!root || !model::parents_of(root->definition).empty() || need_depth_ == kNeedDepthLimit)
+    return nullptr;
   ++need_depth_;
   const auto needed = forecast(root->state.uid(), model::get_time(need.time()));
   --need_depth_;
   DK_TRY(needed);
   const auto id = (*needed)->graph().find(need.need().job());
-  if (!id) return pending;
-  waits_.emplace((*needed)->graph()[*id].uid(), job.uid());
-  const StepForecast& step = (*needed)->steps[*id];
-  if (step.fate == StepForecast::Fate::Blocked) return stopped;
-  pending.time = std::max(pending.time, step.expected_end());
+  if (!id) return nullptr;
+  waits_.emplace((*needed)->graph()[*id].uid(), waiting_uid);
+  return &(*needed)->steps[*id];
+}
+
+// The job starts when the last of the jobs that it needs is expected to end.
+Result<StepFacts> Forecaster::follow_needs(const store::JobDefinition& job, Instant scheduled_at,
+                                           StepFacts pending, TimeForecast* result) {
+  if (job.needs().empty() || pending.phase != StepFacts::Phase::Pending) return pending;
+  DK_ASSIGN(auto waiting,
+            state::read_message<store::WaitingTime>(
+                reader_, state::need_row_key(state::kWaitingTimeRows, job.uid(), scheduled_at)));
+  model::set_time(waiting.mutable_time(), scheduled_at);
+  const Instant since =
+      waiting.has_since() ? model::get_time(waiting.since()) : std::max(scheduled_at, now());
+  DK_ASSIGN(const auto needs, state::judge_needs(reader_, job, waiting, &options_.server_zone));
+  for (const store::NeedStatus& need : needs) {
+    if (state::is_met(need)) continue;
+    result->awaits_needs = true;
+    pending.cause = "is waiting for a job that it needs";
+    const bool is_coming =
+        need.state() == store::NeedStatus::PENDING || need.state() == store::NeedStatus::RUNNING;
+    DK_ASSIGN(const auto* step, is_coming ? forecast_need(need, job.uid()) : nullptr);
+    if (!is_coming || (step != nullptr && step->fate == StepForecast::Fate::Blocked))
+      return stopped_step("needs a job that has failed or will not run");
+    if (step == nullptr || step->expected_end().is_zero()) continue;
+    if (step->end - since > Duration(need.need().max_wait_ns()))
+      return stopped_step("needs a job that is not expected to end within max_wait");
+    pending.time = std::max(pending.time, step->end);
+  }
   return pending;
 }
 
@@ -238,11 +256,11 @@ Result<StepFacts> Forecaster::read_root(Instant scheduled_at, TimeForecast* resu
     const bool is_passed = scheduled_at <= model::get_time(root->state.last_instant()) ||
                            scheduled_at < model::get_time(root->state.next());
     if (is_passed) return stopped_step("did not succeed");
-    return judge_undecided(step.uid(), scheduled_at, std::move(pending));
+    DK_ASSIGN(auto judged, judge_undecided(step.uid(), scheduled_at, std::move(pending)));
+    return follow_needs(root->definition, scheduled_at, std::move(judged), result);
   }
   if (state::is_awaiting_needs(*row)) {
-    result->awaits_needs = true;
-    return follow_need(root->definition, scheduled_at, std::move(pending));
+    return follow_needs(root->definition, scheduled_at, std::move(pending), result);
   }
   if (row->group() == 0) {
     return row->reason() == store::LedgerRow::QUEUED ? pending

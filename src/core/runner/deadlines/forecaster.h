@@ -75,8 +75,10 @@ class Forecaster {
   Result<StepFacts> read_running(const store::JobState& job, const store::OpenGroup& run);
   Result<StepFacts> read_step(const state::Pipeline& pipeline, state::StepId id);
   Result<StepFacts> read_root(Instant scheduled_at, TimeForecast* result);
-  Result<StepFacts> follow_need(const store::JobDefinition& job, Instant scheduled_at,
-                                StepFacts pending);
+  Result<const StepForecast*> forecast_need(const store::NeedStatus& need,
+                                            std::uint64_t waiting_uid);
+  Result<StepFacts> follow_needs(const store::JobDefinition& job, Instant scheduled_at,
+                                 StepFacts pending, TimeForecast* result);
   Result<StepFacts> judge_undecided(std::uint64_t uid, Instant scheduled_at, StepFacts pending);
 
   const store::Reader& reader_;

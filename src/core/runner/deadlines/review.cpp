@@ -60,6 +60,7 @@ Result<void> add_forecast(const TimeForecast& forecast, Instant now, DeadlineVie
   view->expected_end = step.expected_end();
   view->critical_path = name_critical_path(forecast, *id);
   view->needs_help = step.is_final || step.fate != StepForecast::Fate::Succeeds;
+  view->is_stopped = view->needs_help && forecast.steps[step.culprit].is_final;
   if (!has_passed && !view->needs_help && step.end <= view->finish_by) return {};
   view->status = has_passed ? Status::Missed : Status::AtRisk;
   view->cause = forecast.steps[step.culprit].cause;
@@ -82,6 +83,11 @@ class DeadlineReviewer {
   Result<DeadlineReview> run() {
     const std::string before = row_.SerializeAsString();
     DK_TRY(move_cursor());
+    if (now_ < options_.settles_at) {
+      DK_ASSIGN(const auto recoveries, state::read_recoveries(forecaster_.reader()));
+      is_recovering_ = !recoveries.list().empty() &&
+                       now_ - model::get_time(recoveries.list().rbegin()->at()) < hours(1);
+    }
     DK_TRY(update_roots());
     const std::vector<store::Deadline> open(row_.open().begin(), row_.open().end());
     row_.clear_open();
@@ -107,7 +113,8 @@ class DeadlineReviewer {
   }
 
   bool is_valid(const store::Deadline& deadline) const {
-    return !is_ahead(deadline.scheduled_at()) && roots_->contains(deadline.root_uid());
+    return !is_ahead(deadline.scheduled_at()) &&
+           (roots_->contains(deadline.root_uid()) || job_.definition.on_parent() != "failure");
   }
 
   void expect_event(Instant time) {
@@ -143,6 +150,11 @@ class DeadlineReviewer {
   }
 
   Result<DeadlineView> locate(const store::Deadline& deadline) {
+    if (!roots_->contains(deadline.root_uid())) {
+      return DeadlineView{job_.state.name(), job_.state.name(), TimeZone::utc(),
+                          Instant::from_unix_nanos(deadline.scheduled_at()),
+                          Instant::from_unix_nanos(deadline.finish_by())};
+    }
     return locate_deadline(forecaster_, job_.definition, deadline.root_uid(),
                            Instant::from_unix_nanos(deadline.scheduled_at()));
   }
@@ -155,6 +167,13 @@ class DeadlineReviewer {
                                                  deadline.scheduled_at()));
     if (end != 0) {
       set_finished(Instant::from_unix_nanos(end), view);
+      return {};
+    }
+    // An edit has moved the job below another root. The deadline stays, without a forecast.
+    if (!roots_->contains(deadline.root_uid())) {
+      if (deadline.is_at_risk()) view->status = Status::AtRisk;
+      if (now_ >= view->finish_by) view->status = Status::Missed;
+      if (view->is_in_danger()) view->cause = "it has not succeeded, and its pipeline was changed";
       return {};
     }
     DK_ASSIGN(const auto* forecast, forecaster_.forecast(deadline.root_uid(), view->scheduled_at));
@@ -190,8 +209,9 @@ class DeadlineReviewer {
     if (view.finish_by <= restored_at_) return {};
     deadline.set_finish_by(state::index_time(view.finish_by));
     DK_TRY(assess(deadline, &view));
-    // Only a run in progress can have succeeded without the leader knowing it.
-    const bool may_have_ended = !view.needs_help && job_.state.open_groups() > 0;
+    // Only a run in progress, or one that a recovery has lost, can have succeeded unnoticed.
+    const bool may_have_ended =
+        is_recovering_ || (!view.needs_help && job_.state.open_groups() > 0);
     const Instant verdict_at = may_have_ended
                                    ? std::max(view.finish_by + kResultGrace, options_.settles_at)
                                    : view.finish_by;
@@ -202,7 +222,8 @@ class DeadlineReviewer {
     }
     expect_event(verdict_at);
     // Just after an election, a step may look slow only because its result has yet to arrive.
-    if (view.status == Status::AtRisk && !view.needs_help && now_ < options_.settles_at) {
+    if (view.status == Status::AtRisk && (is_recovering_ || !view.needs_help) &&
+        now_ < options_.settles_at) {
       expect_event(options_.settles_at);
     } else if (view.status != Status::Missed) {
       deadline.set_is_at_risk(view.status == Status::AtRisk);
@@ -216,7 +237,7 @@ class DeadlineReviewer {
     return {};
   }
 
-  // The first kTimesPerReview of them are complete.
+  // The first `times_limit` of them are complete.
   Result<std::vector<RootTime>> list_times() {
     const state::JobFacts own = state::facts_of(job_.definition, job_.state);
     std::vector<RootTime> times;
@@ -224,7 +245,7 @@ class DeadlineReviewer {
       Instant after = Instant::from_unix_nanos(std::max(row_.cursor(), root.since()));
       if (own.starts_at && *own.starts_at > after) after = *own.starts_at - nanoseconds(1);
       DK_ASSIGN(const auto* schedule, forecaster_.schedule_of(root.uid()));
-      DK_ASSIGN(const auto listed, schedule->list_times(after, now_, kTimesPerReview + 1));
+      DK_ASSIGN(const auto listed, schedule->list_times(after, now_, options_.times_limit + 1));
       for (const Instant time : listed) {
         if (state::index_time(time) < state::kLastIndexTime - 1 &&
             time <= own.expires_at.value_or(time))
@@ -239,6 +260,7 @@ class DeadlineReviewer {
     if (row_.open_size() >= kOpenDeadlinesLimit) return {};
     DK_ASSIGN(const auto times, list_times());
     row_.clear_next_finish_by();
+    row_.clear_next_scheduled_at();
     std::size_t taken = 0;
     for (const auto& [time, root_uid] : times) {
       store::Deadline deadline;
@@ -248,7 +270,7 @@ class DeadlineReviewer {
       // The cursor cannot stop between two roots that have the same time.
       if (deadline.scheduled_at() != row_.cursor()) {
         if (row_.open_size() >= kOpenDeadlinesLimit) break;
-        if (taken >= kTimesPerReview || (taken > 0 && forecaster_.is_exhausted())) {
+        if (taken >= options_.times_limit || (taken > 0 && forecaster_.is_exhausted())) {
           expect_event(now_);
           break;
         }
@@ -264,6 +286,7 @@ class DeadlineReviewer {
     DK_ASSIGN(auto view, locate(next));
     expect_event(view.scheduled_at);
     row_.set_next_finish_by(state::index_time(view.finish_by));
+    row_.set_next_scheduled_at(next.scheduled_at());
     if (!options_.includes_next) return {};
     DK_TRY(assess(next, &view));
     view.status = Status::Upcoming;
@@ -293,6 +316,7 @@ class DeadlineReviewer {
   store::JobDeadlines row_;
   const Forecaster::Roots* roots_ = nullptr;
   Instant restored_at_;
+  bool is_recovering_ = false;  // Nodes may still report runs that the state lacks.
   std::optional<DeadlineView> last_;
   std::vector<DeadlineView> missed_;  // These two are new, and must be reported.
   std::vector<DeadlineView> warned_;

@@ -16,7 +16,6 @@ namespace dkron::runner {
 
 // Of one job. Later times are looked at when these are decided.
 inline constexpr int kOpenDeadlinesLimit = 64;
-inline constexpr std::size_t kTimesPerReview = 1'000;
 // The result of a run that ends just before its deadline needs a moment to be recorded.
 inline constexpr Duration kResultGrace = seconds(2);
 
@@ -32,6 +31,7 @@ struct ReviewOptions {
   // Until then, results from before this leader's election may still arrive.
   Instant settles_at{};
   bool includes_next = false;
+  std::size_t times_limit = 1'000;  // Of scheduled times that it opens.
 };
 
 // Empty for a job whose deadlines are not watched.

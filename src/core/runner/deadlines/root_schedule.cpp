@@ -30,8 +30,8 @@ Result<RootSchedule> RootSchedule::read(const store::Reader& reader, const state
       since = std::max(since, model::get_time(calendar.changed_at()));
     }
   }
-  // The work is still expected of a job that its failure limit has disabled.
-  if (!job.disabled_reason.empty()) {
+  // The work is still expected, whoever has disabled the root, while a deadline is watched.
+  if (job.disabled) {
     job.disabled = false;
     job.next = model::next_activation(job, schedule, std::max(since, job.last_instant));
   }

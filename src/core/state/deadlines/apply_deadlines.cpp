@@ -4,6 +4,7 @@
 
 #include "core/state/deadlines/rules.h"
 #include "core/state/history/run_index.h"
+#include "core/state/needs/rules.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/runs/late_outcome.h"
 #include "core/state/runs/run_outcome.h"
@@ -15,6 +16,20 @@ namespace {
 bool awaits_success(const store::JobDeadlines& row, std::int64_t time) {
   return time > row.cursor() || (is_last_unfinished(row) && row.last().scheduled_at() == time) ||
          std::ranges::count(row.open(), time, &store::Deadline::scheduled_at) > 0;
+}
+
+// A run without a scheduled time stands for the latest one before the launch of its root.
+Result<std::int64_t> find_served_time(Txn& txn, const store::JobDeadlines& row,
+                                      const store::Root& root, const store::RunInputs& inputs) {
+  DK_ASSIGN(const bool counts, had_default_inputs(txn, root, inputs));
+  std::int64_t latest = 0;
+  const auto consider = [&](std::int64_t time) {
+    if (counts && time <= root.group()) latest = std::max(latest, time);
+  };
+  for (const store::Deadline& open : row.open()) consider(open.scheduled_at());
+  consider(row.last().scheduled_at());
+  consider(row.next_scheduled_at());
+  return latest;
 }
 
 // Returns the end of the run, or 0 if no deadline depends on it.
@@ -113,8 +128,11 @@ Result<void> note_deadline_success(Txn& txn, const EndedRun& ended) {
     return {};
   DK_ASSIGN(const auto row, find_deadlines(txn.batch(), run.uid()));
   if (!row) return {};
-  const std::int64_t time = index_time(
+  std::int64_t time = index_time(
       model::get_time(run.has_scheduled_at() ? run.scheduled_at() : run.step().scheduled_at()));
+  if (time == 0 && !run.lacks_inputs()) {
+    DK_ASSIGN(time, find_served_time(txn, *row, root_of(run), run.inputs()));
+  }
   DK_ASSIGN(const std::int64_t end, keep_success(txn, *row, run.uid(), run.group(), time));
   if (ended.definition.ephemeral() && ended.state.dependent_jobs().empty())
     report_late_ephemeral(txn, ended, time, end, *row);
@@ -127,12 +145,19 @@ Result<void> note_late_deadline_success(Txn& txn, const store::JobState& state,
   if (!deadlines) return {};
   DK_ASSIGN(const auto outcome, find_corrected_outcome(txn, state.uid(), row));
   if (outcome != store::RunSummary::SUCCESS) return {};
-  Instant time = model::get_time(row.scheduled_at());
+  Instant time =
+      model::get_time(row.has_scheduled_at() ? row.scheduled_at() : row.step().scheduled_at());
   if (time.is_zero() && row.root_uid() != 0) {
     DK_ASSIGN(const auto pipeline, txn.read<store::PipelineRun>(pipeline_key(root_of(row))));
     time = model::get_time(pipeline.scheduled_at());
   }
-  DK_TRY(keep_success(txn, *deadlines, state.uid(), row.group(), index_time(time)));
+  store::Root root;
+  root.set_uid(row.root_uid() != 0 ? row.root_uid() : state.uid());
+  root.set_group(row.root_group() != 0 ? row.root_group() : row.group());
+  DK_ASSIGN(const std::int64_t served, time.is_zero()
+                                           ? find_served_time(txn, *deadlines, root, row.inputs())
+                                           : index_time(time));
+  DK_TRY(keep_success(txn, *deadlines, state.uid(), row.group(), served));
   return {};
 }
 

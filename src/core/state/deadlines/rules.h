@@ -18,6 +18,7 @@ Result<void> arm_deadlines(Txn& txn, const store::JobDefinition& before,
                            const store::JobDefinition& after, Instant now, store::JobState* state);
 
 Result<void> note_deadline_success(Txn& txn, const EndedRun& ended);
+// For the real result of a lost run, and for a run that is reported after a recovery.
 Result<void> note_late_deadline_success(Txn& txn, const store::JobState& state,
                                         const store::DoneCommand& result,
                                         const store::Execution& row);

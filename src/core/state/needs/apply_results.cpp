@@ -66,11 +66,8 @@ bool are_default_inputs(const store::RunInputs& inputs, const store::JobDefiniti
 // `root` is the manual run, or that of the job's pipeline.
 Result<void> put_manual_success(Txn& txn, std::uint64_t uid, const store::Root& root,
                                 const store::RunInputs& own_inputs) {
-  DK_ASSIGN(const auto pipeline, find_pipeline(txn.batch(), root));
-  DK_ASSIGN(const auto started, txn.find_job(root.uid()));
-  if (!started || (pipeline && pipeline->lacks_inputs()) ||
-      !are_default_inputs(pipeline ? pipeline->inputs() : own_inputs, started->definition))
-    return {};
+  DK_ASSIGN(const bool counts, had_default_inputs(txn, root, own_inputs));
+  if (!counts) return {};
   txn.put(need_row_key(kManualSuccessRows, uid, Instant::from_unix_nanos(root.group())),
           needed_result(root.group(), NeedStatus::SUCCEEDED));
   return keep_first_rows(txn, need_rows_of(kManualSuccessRows, uid), kManualSuccessesLimit);
@@ -95,6 +92,14 @@ Result<NeedStatus::State> state_of_ended_run(Txn& txn, const EndedRun& ended) {
 }
 
 }  // namespace
+
+Result<bool> had_default_inputs(Txn& txn, const store::Root& root,
+                                const store::RunInputs& own_inputs) {
+  DK_ASSIGN(const auto pipeline, find_pipeline(txn.batch(), root));
+  DK_ASSIGN(const auto started, txn.find_job(root.uid()));
+  return started && !(pipeline && pipeline->lacks_inputs()) &&
+         are_default_inputs(pipeline ? pipeline->inputs() : own_inputs, started->definition);
+}
 
 Result<void> record_needed_run(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& run = ended.run;

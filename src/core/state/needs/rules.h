@@ -29,6 +29,9 @@ Result<void> record_needed_mark(Txn& txn, std::uint64_t uid, const store::Root& 
 Result<void> adopt_needed_results(Txn& txn, const store::JobState& state,
                                   std::int64_t first_group = 0);
 void erase_needed_results(Txn& txn, std::uint64_t uid);
+// Whether a manual run can stand for a scheduled one. `root` is that run, or that of its pipeline.
+Result<bool> had_default_inputs(Txn& txn, const store::Root& root,
+                                const store::RunInputs& own_inputs);
 
 // apply_waits.cpp
 Result<void> find_unmet_need(Txn& txn, const store::JobDefinition& definition, Instant time,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/state/deadlines/rules.h"
 #include "core/state/history/rules.h"
 #include "core/state/needs/rules.h"
 #include "core/state/reports/report_filter.h"
@@ -118,6 +119,7 @@ Result<void> import_reported(Txn& txn, const store::ReportedRun& run, const stor
     if (state.status() == "success") count_success(job->definition, &state);
   }
   DK_TRY(adopt_needed_results(txn, state, run.group()));
+  DK_TRY(note_late_deadline_success(txn, state, *last, attempts.back()));
   DK_TRY(trim_executions(txn, *last, job->definition, &state, is_backfill));
   txn.put_state(job->definition, &state);
   return {};

@@ -4,8 +4,8 @@
 #include <charconv>
 #include <set>
 
-#include "domain/model/jobs/job_needs.h"
 #include "domain/model/jobs/finish_by.h"
+#include "domain/model/jobs/job_needs.h"
 #include "domain/model/news.h"
 #include "domain/model/pipeline_context.h"
 #include "domain/model/secrets.h"
