@@ -1,6 +1,7 @@
 #include "core/runner/deadlines/deadline_list.h"
 #include "core/runner/pipeline_fixture.h"
 #include "core/state/deadlines/deadline_rows.h"
+#include "reports.pb.h"
 
 namespace dkron::runner::testing_support {
 namespace {
