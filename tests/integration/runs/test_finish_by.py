@@ -30,12 +30,11 @@ class Deadlines(ServerTest):
 
     def test_a_failed_step_warns_and_the_command_in_the_message_repairs_it(self):
         web = open_web(self)
-        fixed = self.node.directory / "fixed"
         report = dict(schedule="", parent_job="export", notify_on=["none"],
                       metadata={"notify_webhook": f"http://127.0.0.1:{web.port}/"})
         self.node.set_job("export")
         self.node.set_job("report", finish_by="1h", **report)
-        self.schedule_once("export", f"test -e {fixed}")
+        self.schedule_once("export", "false")
         self.dkron("scheduler", "resume")
         warning = json.loads(web.get()[2])
         self.assertEqual((warning["job"], warning["news"]), ("report", "deadline_at_risk"))
@@ -45,7 +44,7 @@ class Deadlines(ServerTest):
         self.node.set_job("report", finish_by="1s", **report)
         self.assertEqual(json.loads(web.get()[2])["news"], "deadline_missed")
         eventually(lambda: "[deadlines_missed]\n  Job: report" in self.dkron("status"), "the finding")
-        fixed.touch()
+        self.node.set_job("export")
         self.dkron(*warning["output"].split("done: dkron ")[1].splitlines()[0].split(), "--wait")
         eventually(lambda: "deadlines_missed" not in self.dkron("status"), "the end of the finding")
         self.assertRegex(self.dkron("job", "status", "report"), "Deadline: .*, late: finished at")
