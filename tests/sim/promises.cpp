@@ -25,6 +25,8 @@ using store::LedgerRow;
 constexpr Duration kPromptly = seconds(5);
 // A launch that was planned before an edit can be committed this long after it.
 constexpr Duration kEditDelay = seconds(30);
+// For a needed run that is unfinished when an outage or a pause ends.
+constexpr Duration kNeedsGrace = seconds(30);
 
 std::vector<model::Job> all_jobs(const store::Reader& reader) {
   std::vector<model::Job> jobs;
@@ -260,7 +262,7 @@ void Promises::check_deadlines(Instant now) const {
     for (const store::WaitingTime& waiting : must(state::list_waiting_times(reader_, job.uid))) {
       for (const model::Need& need : job.needs) {
         if (std::ranges::count(waiting.met(), need.job, &store::Need::job) == 0 &&
-            now - get_time(waiting.since()) > max_wait_for(need, job) + kPromptly)
+            now - get_time(waiting.since()) > max_wait_for(need, job) + kNeedsGrace + kPromptly)
           broken(job.uid, get_time(waiting.time()), "a time waits for a need beyond max_wait");
       }
     }

@@ -107,7 +107,8 @@ Result<void> add_due_needs(const store::Reader& reader, const state::FoundJob& j
     state::StartRequest request{state::RunKind::Queued, model::get_time(waiting.time()), now};
     DK_ASSIGN(const auto needs,
               state::preview_needs(reader, job.definition, request.time, zone, now));
-    request.needs = needs.state;
+    // An unfinished run still gets NeedsWatch::kResultGrace.
+    request.needs = state::may_still_succeed(needs.unmet) ? state::NeedsState::Unmet : needs.state;
     add_admitted({request}, facts, due);
     if (state::may_start(facts, request).reason != store::LedgerRow::AWAITING_NEEDS) continue;
     ++due->runs;

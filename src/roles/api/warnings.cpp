@@ -24,6 +24,12 @@ bool may_be_oversized_root(const Services& services, const model::Job& job) {
          services.index.size() > model::kSupportedPipelineSteps;
 }
 
+std::string jitter_warning(const std::string& needed) {
+  return "jitter delays the scheduled times of job " + needed +
+         ", so a job that needs it and is due before the delayed time is judged by the previous "
+         "one";
+}
+
 // What will keep the job's next time from running, however long it waits.
 void add_need_warnings(const Services& services, const model::Job& job,
                        std::vector<std::string>* warnings) {
@@ -36,6 +42,10 @@ void add_need_warnings(const Services& services, const model::Job& job,
   const auto needs =
       state::judge_needs(*services.store.snapshot(), model::to_definition(job), next, &zone);
   for (const store::NeedStatus& need : needs.value_or(state::NeedStatuses())) {
+    const auto root = state::find_job_definition(
+        services.store.reader(), need.root().empty() ? need.need().job() : need.root());
+    if (root && *root && (*root)->jitter > Duration(0))
+      warnings->push_back(jitter_warning(need.need().job()));
     const bool is_disabled = need.reason() == store::LedgerRow::DISABLED;
     // A dry run can name a job that is yet to be created.
     if (state::JobRef needed; services.index.find(need.need().job(), &needed) &&
@@ -64,6 +74,8 @@ model::JobReview review_job(const Services& services, const model::Job& job) {
   if (auto unused = model::find_deadline_warning(job, find))
     review.other_warnings.push_back(std::move(*unused));
   if (!job.needs.empty()) add_need_warnings(services, job, &review.other_warnings);
+  if (!job.needed_by.empty() && job.jitter > Duration(0))
+    review.other_warnings.push_back(jitter_warning(job.name));
   return review;
 }
 

@@ -83,6 +83,8 @@ class Needs(ServerTest):
             self.assertIn(error, answer.text)
         saved = self.node.call("POST", "/v1/jobs", job("report", needs=NEEDS))
         self.assertIn("job export has no scheduled time", saved.headers["X-Dkron-Warning"])
+        for fields in (job("export", jitter="5m"), job("report", needs=NEEDS)):
+            self.assertIn("jitter delays", self.node.call("POST", "/v1/jobs", fields).headers["X-Dkron-Warning"])
         self.assertIn("other jobs need it", self.dkron("job", "delete", "export", status=1))
         self.assertIn("other jobs need job export", self.dkron("job", "disable", "export"))
 

@@ -19,7 +19,7 @@ struct NeedsWatch::Check {
   std::vector<std::string> needed{};
   std::vector<raft::Command> commands{};
   Duration pause = kPollInterval;  // Until the next check, unless something changes.
-  int unmet_times = 0;
+  int judged_times = 0;
 };
 
 NeedsWatch::NeedsWatch(const Services& services, std::function<bool()> awaits_reports)
@@ -37,18 +37,20 @@ void NeedsWatch::on_change(const state::JobChanged& change) {
   for (const std::uint64_t uid : waiting->second) wake(uid);
 }
 
-void NeedsWatch::on_change(const state::SchedulerChanged&) {
+void NeedsWatch::on_change(const state::SchedulerChanged& change) {
+  if (std::exchange(is_paused_, change.state.has_pause())) awake_since_ = services_.clock.steady();
   for (const auto& job : jobs_) wake(job.first);
 }
 
 Result<NeedsWatch::Check> NeedsWatch::read(const store::Reader& reader, std::uint64_t uid,
-                                           const TimeZone& zone, Instant now) {
+                                           const TimeZone& zone, Instant now, Duration awake) {
   DK_ASSIGN(const auto job, state::find_job_rows(reader, uid));
   DK_ASSIGN(const auto times, state::list_waiting_times(reader, uid));
   Check check{.is_waiting = job && !times.empty()};
   if (!check.is_waiting) return check;
   for (const store::Need& need : job->definition.needs()) check.needed.push_back(need.job());
   for (const store::WaitingTime& waiting : times) {
+    ++check.judged_times;
     store::SettleNeedsCommand command;
     DK_ASSIGN(*command.mutable_needs(),
               state::judge_needs(reader, job->definition, waiting, &zone));
@@ -56,11 +58,13 @@ Result<NeedsWatch::Check> NeedsWatch::read(const store::Reader& reader, std::uin
     DK_ASSIGN(const auto verdict,
               state::may_end_wait(reader, *job, model::get_time(waiting.time()), needs.state, now));
     if (needs.state == state::NeedsState::Unmet) {
-      ++check.unmet_times;
       check.pause = std::min(check.pause, needs.deadline - now);
     } else if (verdict.reason != store::LedgerRow::PAUSED) {
       check.pause = std::min(check.pause, kRetryInterval);
     }
+    if (verdict.reason == store::LedgerRow::NEEDS_UNMET && state::may_still_succeed(needs.unmet) &&
+        awake < kResultGrace && needs.deadline <= now - awake)
+      continue;
     if (verdict.action == state::Verdict::Action::Wait &&
         std::ranges::count_if(command.needs(), state::is_met) == waiting.met_size())
       continue;
@@ -92,8 +96,9 @@ void NeedsWatch::start_checks() {
     const std::uint64_t uid = ready_.front();
     const auto task = [this, uid, alive = std::weak_ptr(alive_), &store = services_.store,
                        zone = services_.server_zone, now = services_.clock.wall(),
+                       awake = services_.clock.steady() - awake_since_,
                        post = services_.loop.poster()] {
-      post([this, uid, alive, check = read(store.reader(), uid, zone, now)]() mutable {
+      post([this, uid, alive, check = read(store.reader(), uid, zone, now, awake)]() mutable {
         if (!alive.expired()) on_read(uid, std::move(check));
       });
     };
@@ -115,7 +120,7 @@ void NeedsWatch::on_read(std::uint64_t uid, Result<Check> check) {
   }
   set_needed(uid, std::move(check->needed));
   jobs_.at(uid).not_before =
-      services_.clock.steady() + kPausePerUnmetTime * (check->unmet_times - kUnpacedTimes);
+      services_.clock.steady() + kPausePerTime * (check->judged_times - kUnpacedTimes);
   if (check->commands.empty()) return end_check(uid, check->pause, check->is_waiting);
   services_.propose(
       std::move(check->commands),

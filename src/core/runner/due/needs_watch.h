@@ -26,8 +26,10 @@ class NeedsWatch {
   // For what changes neither job, such as a step of the clock or a canceled backfill.
   static constexpr Duration kPollInterval = seconds(15);
   // Between two checks of a job, so that a needed job that changes often costs little.
-  static constexpr Duration kPausePerUnmetTime = milliseconds(2);
+  static constexpr Duration kPausePerTime = milliseconds(2);
   static constexpr int kUnpacedTimes = 10;
+  // If max_wait has ended during an outage or a pause, a result may be about to arrive.
+  static constexpr Duration kResultGrace = seconds(30);
   static constexpr std::size_t kChecksInFlight = 16;
 
   // No wait ends while `awaits_reports` is true: a node may still report the needed run.
@@ -48,7 +50,7 @@ class NeedsWatch {
   };
 
   static Result<Check> read(const store::Reader& reader, std::uint64_t uid, const TimeZone& zone,
-                            Instant now);
+                            Instant now, Duration awake);
   void wake(std::uint64_t uid);
   void start_checks();
   void on_read(std::uint64_t uid, Result<Check> check);
@@ -61,6 +63,8 @@ class NeedsWatch {
   std::map<std::string, std::set<std::uint64_t>> waiting_for_;
   std::deque<std::uint64_t> ready_;
   std::size_t in_flight_ = 0;
+  bool is_paused_ = false;
+  Duration awake_since_ = services_.clock.steady();  // The election, or the last resume.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 

@@ -8,6 +8,7 @@
 #include "core/runner/pipeline_fixture.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/needs/judge.h"
+#include "reports.pb.h"
 
 namespace dkron::runner {
 namespace {
@@ -263,6 +264,79 @@ TEST_F(JobNeeds, a_backfill_follows_that_of_the_needed_job_and_skips_what_fails_
   EXPECT_EQ(row.status(), store::Backfill::COMPLETED);
   EXPECT_EQ(row.skipped(), 1U);
   EXPECT_EQ(published<state::Alert>().size(), 1U);
+}
+
+TEST_F(JobNeeds, a_result_that_arrives_just_after_an_outage_still_counts) {
+  save("a", "", 10);
+  save("r", need_of("a"), 11);
+  pass_until(11);
+  step_down();
+  pass_until(100);
+  fail_over();
+  pass_until(105);
+  end("a");
+  EXPECT_EQ(times(), Texts{"11 run"});
+}
+
+TEST_F(JobNeeds, a_need_that_was_met_is_judged_again_after_a_replay) {
+  save("a", "", 10);
+  save("c", "", 10);
+  save("r", need_of("a") + need_of("c"), 11);
+  pass_until(11);
+  end("a");
+  run_with("repeats: 'x' scheduled_at <seconds: " + std::to_string(kStart + 10) + ">");
+  fail("a");
+  end("c");
+  EXPECT_EQ(times(), Texts{"11 needs"});
+}
+
+TEST_F(JobNeeds, a_released_time_waits_for_a_rival_only_until_max_wait) {
+  save("a", "", 10);
+  save("r", need_of("a") + "concurrency: 'forbid'", 10);
+  run("r");
+  pass_until(10);
+  end("a");
+  pass_until(41);
+  EXPECT_EQ(times(), Texts{"10 concurrency"});
+}
+
+TEST_F(JobNeeds, a_manual_run_from_before_the_need_counts) {
+  save("a", "", 10);
+  pass_until(11);
+  fail("a");
+  run("a");
+  end("a");
+  save("r", need_of("a"), 20);
+  EXPECT_EQ(status(20), "met");
+}
+
+TEST_F(JobNeeds, one_slow_run_costs_a_backfill_one_time) {
+  save("a", "", 1'000, "@every 1000s");
+  save("r", need_of("a"), 1'001, "@every 1000s");
+  backfill_times("a", {at(kStart - 2'000), at(kStart - 1'000)});
+  backfill_times("r", {at(kStart - 1'999), at(kStart - 999)});
+  pass_until(40);
+  end("aa");
+  pass_until(41);
+  EXPECT_EQ(dispatched().back(), -999);
+}
+
+TEST_F(JobNeeds, each_part_of_a_reported_run_updates_its_result) {
+  save("a", "", 1'000, "@every 1000s");
+  save("r", need_of("a"), 20);
+  const auto report_part = [this](const std::string& fields) {
+    const std::string group = " group: " + std::to_string(at(kStart).unix_nanos());
+    const std::string time = " <seconds: " + std::to_string(kStart) + "> ";
+    apply<store::ReportRunsCommand>(
+        state::Kind::ReportRuns,
+        "reporter: 'n' runs <job: 'a' uid: " + std::to_string(bench_.state("a").uid()) + group +
+            " attempts <row <attempt: 1" + group + " scheduled_at" + time + "finished_at" + time +
+            fields + ">>>");
+  };
+  report_part("node: 'n1' success: true");
+  EXPECT_EQ(status(20), "met");
+  report_part("node: 'n2'");
+  EXPECT_EQ(status(20), "partially_failed@0");
 }
 
 TEST_F(JobNeeds, unknown_jobs_cycles_and_deleting_a_needed_job_are_refused) {

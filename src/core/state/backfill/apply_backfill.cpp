@@ -125,6 +125,8 @@ Result<Outcome> skip_for_needs(Txn& txn, const FoundJob& job, const StartRequest
   backfill->set_launched(backfill->launched() + 1);
   store::Time now;
   model::set_time(&now, request.now);
+  // One slow run must not use up the wait of all later times.
+  if (may_still_succeed(unmet)) *backfill->mutable_progressed_at() = now;
   count_time_of(txn, false, now, backfill);
   return Outcome{};
 }

@@ -178,7 +178,8 @@ Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& comman
   if (!found->state.needed_by().empty()) {
     return refuse(ErrorCode::Conflict, "job " + command.name() +
                                            " cannot be deleted while other jobs need it; first "
-                                           "remove it from the needs of the jobs in its needed_by");
+                                           "remove it from the needs of the jobs in its needed_by, "
+                                           "or ask an administrator if they are hidden");
   }
   DK_TRY(end_deleted_steps(txn, found->state));
   DK_ASSIGN(const auto running, list_deleted_runs(txn, *found));

@@ -1,6 +1,7 @@
 // Recording the results of needed jobs (results.h).
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "core/state/needs/results.h"
 #include "core/state/needs/rules.h"
@@ -36,12 +37,15 @@ Result<void> keep_first_rows(Txn& txn, const std::string& rows, std::uint32_t co
   return {};
 }
 
-// It replaces only the result of an earlier run.
+// It never replaces the result of a later run. After a recovery, nodes report one run in parts.
 Result<void> put_needed_result(Txn& txn, std::uint64_t uid, Instant time,
-                               const store::NeededResult& result) {
+                               store::NeededResult result) {
   const std::string key = need_row_key(kNeededResultRows, uid, time);
   DK_ASSIGN(const auto earlier, txn.find<store::NeededResult>(key));
-  if (!earlier || earlier->group() < result.group()) txn.put(key, result);
+  const bool is_update =
+      earlier && earlier->group() == result.group() && result.state() != NeedStatus::UNKNOWN;
+  if (is_update) result.set_targets(std::max(result.targets(), earlier->targets()));
+  if (!earlier || earlier->group() < result.group() || is_update) txn.put(key, result);
   if (earlier) return {};
   DK_ASSIGN(auto rows, txn.read<store::NeededResults>(need_rows_of(kNeededJobRows, uid)));
   rows.set_count(rows.count() + 1);
@@ -71,6 +75,18 @@ Result<void> put_manual_success(Txn& txn, std::uint64_t uid, const store::Root& 
   txn.put(need_row_key(kManualSuccessRows, uid, Instant::from_unix_nanos(root.group())),
           needed_result(root.group(), NeedStatus::SUCCEEDED));
   return keep_first_rows(txn, need_rows_of(kManualSuccessRows, uid), kManualSuccessesLimit);
+}
+
+// Only if it is the run that gave the job its status.
+Result<void> adopt_manual_success(Txn& txn, const store::JobState& state) {
+  DK_ASSIGN(const auto attempts, read_attempts(txn.batch(), state.uid(), state.status_group()));
+  if (state.status() != "success" || attempts.empty() || attempts[0].has_scheduled_at() ||
+      attempts[0].step().has_scheduled_at() || attempts[0].root_group() != 0)
+    return {};
+  store::Root run;
+  run.set_uid(state.uid());
+  run.set_group(state.status_group());
+  return put_manual_success(txn, state.uid(), run, attempts[0].inputs());
 }
 
 // A step that runs several times has the worst of their outcomes.
@@ -109,7 +125,7 @@ Result<void> record_needed_run(Txn& txn, const EndedRun& ended) {
     store::NeededResult result = needed_result(run.group(), state);
     result.set_targets(static_cast<std::uint32_t>(
         run.targets_size() - std::ranges::count_if(run.targets(), is_retired)));
-    return put_needed_result(txn, run.uid(), time, result);
+    return put_needed_result(txn, run.uid(), time, std::move(result));
   }
   if (state != NeedStatus::SUCCEEDED || run.lacks_inputs()) return {};
   return put_manual_success(txn, run.uid(), root_of(run), run.inputs());
@@ -166,7 +182,8 @@ Result<void> adopt_needed_results(Txn& txn, const store::JobState& state,
     if (run.group == state.status_group()) result = need_state_of(state.status());
     DK_TRY(put_needed_result(txn, state.uid(), time, needed_result(run.group, result)));
   }
-  return {};
+  // A run that a node has reported may have had inputs that are not known.
+  return first_group == 0 ? adopt_manual_success(txn, state) : Result<void>();
 }
 
 void erase_needed_results(Txn& txn, std::uint64_t uid) {

@@ -166,13 +166,14 @@ Result<NeedStatuses> judge_needs(const store::Reader& reader, const store::JobDe
   NeedStatuses statuses;
   for (const store::Need& need : job.needs()) {
     NeedStatus& status = *statuses.Add();
-    status.set_state(NeedStatus::SUCCEEDED);
+    DK_ASSIGN(status, judge_need(reader, need, model::get_time(waiting.time()), zone));
     const auto is_same = [&need](const store::Need& met) {
       return met.job() == need.job() && met.within_ns() == need.within_ns();
     };
-    if (std::ranges::none_of(waiting.met(), is_same)) {
-      DK_ASSIGN(status, judge_need(reader, need, model::get_time(waiting.time()), zone));
-    }
+    const bool is_forgotten =
+        status.state() == NeedStatus::UNKNOWN || status.state() == NeedStatus::NO_TIME;
+    if (is_forgotten && std::ranges::any_of(waiting.met(), is_same))
+      status.set_state(NeedStatus::SUCCEEDED);
     *status.mutable_need() = need;
     status.mutable_need()->set_max_wait_ns(max_wait_of(job, need).count());
   }

@@ -14,7 +14,7 @@ namespace dkron::state {
 // depends on a schedule is then not met; the leader judges it a moment later.
 Result<NeedStatuses> judge_needs(const store::Reader& reader, const store::JobDefinition& job,
                                  Instant time, const TimeZone* zone);
-// The same, but what the time has already found to be met stays so.
+// The same, but a need that was met stays so when its records have been trimmed.
 Result<NeedStatuses> judge_needs(const store::Reader& reader, const store::JobDefinition& job,
                                  const store::WaitingTime& waiting, const TimeZone* zone);
 

@@ -10,10 +10,6 @@ namespace {
 
 using store::NeedStatus;
 
-bool may_still_succeed(const NeedStatus& status) {
-  return status.state() == NeedStatus::PENDING || status.state() == NeedStatus::RUNNING;
-}
-
 std::string_view need_state_phrase(NeedStatus::State state) {
   switch (state) {
     case NeedStatus::SUCCEEDED: return "succeeded";
@@ -54,6 +50,10 @@ NeedsVerdict weigh_needs(const NeedStatuses& needs, const store::Backfill& backf
 
 bool is_met(const NeedStatus& status) {
   return status.state() == NeedStatus::SUCCEEDED;
+}
+
+bool may_still_succeed(const NeedStatus& status) {
+  return status.state() == NeedStatus::PENDING || status.state() == NeedStatus::RUNNING;
 }
 
 bool is_awaiting_needs(const store::LedgerRow& row) {

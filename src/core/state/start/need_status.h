@@ -25,6 +25,8 @@ NeedsVerdict weigh_needs(const NeedStatuses& needs, Instant since, Instant now,
 NeedsVerdict weigh_needs(const NeedStatuses& needs, const store::Backfill& backfill, Instant now);
 
 bool is_met(const store::NeedStatus& status);
+// Without anybody's help: its run is in progress or still to come.
+bool may_still_succeed(const store::NeedStatus& status);
 // Whether the time of this row is waiting for its needs.
 bool is_awaiting_needs(const store::LedgerRow& row);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/definitions/max_wait.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 
@@ -31,7 +32,12 @@ Result<Verdict> may_end_wait(const store::Reader& reader, const FoundJob& job, I
   if (time > model::get_time(job.state.last_instant())) return Verdict{Verdict::Action::Skip};
   StartRequest request{RunKind::Queued, time, now};
   request.needs = needs;
-  request.is_catching_up = true;
+  DK_ASSIGN(const auto waiting, read_message<store::WaitingTime>(
+                                    reader, need_row_key(kWaitingTimeRows, job.state.uid(), time)));
+  // After max_wait, `concurrency` decides as usual. But an old time never replaces a newer run.
+  request.is_catching_up =
+      now < model::get_time(waiting.since()) + longest_wait_of(job.definition) ||
+      concurrency_of(job.definition) == Concurrency::Replace;
   request.ignores_rivals = needs != NeedsState::Met;
   DK_ASSIGN(const auto facts, read_start_facts(reader, job.definition, job.state, request));
   // Its nodes are not chosen yet, so a rival on any node may be in its way.
