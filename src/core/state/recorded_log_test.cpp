@@ -56,9 +56,12 @@ class LogReplica {
       Machine::open(*store_, [this](const Changes& changes, std::uint64_t) {
         // New kinds of change come before StateReplaced, which the recording knows by this number.
         constexpr std::size_t kStateReplaced = 22;
-        for (const Change& change : changes)
+        for (const Change& change : changes) {
+          // It follows from the others. The leaders of these releases derived it themselves.
+          if (std::holds_alternative<NotificationRaised>(change)) continue;
           changes_ += static_cast<char>(
               std::holds_alternative<StateReplaced>(change) ? kStateReplaced : change.index());
+        }
       }).value();
 };
 

@@ -5,7 +5,6 @@ left outside of the cluster (`life_jobs`, `life_checks`, `life_effects`). `--rou
 """
 
 import argparse
-import json
 import random
 import threading
 import time
@@ -32,7 +31,7 @@ class KilledLife(ClusterTest):
         self.sinks = {name: open_sink(self) for name in ("fluent", "syslog")}
 
     def live(self, rounds, kinds, agent_away_s=LONGEST_S, arguments=()):
-        """All that happens; gives the checks of it, the clients, and from when to when nobody led since a leader died."""
+        """All that happens; gives the checks of it, and the clients."""
         cluster = self.cluster_with_worker(servers=3, workers=2, arguments=arguments)
         sinks = {name: sink.port for name, sink in self.sinks.items()}
         life = Life(cluster.directory, self.answers.port, self.hook.port, sinks)
@@ -40,7 +39,8 @@ class KilledLife(ClusterTest):
         self.assertEqual(leader.call("PUT", "/v1/calendars/closed", {"dates": []}).status, 200)
         life.define(leader)
         clients = start_clients(cluster, self.chance.random())
-        troubles = [self.kill_some(cluster, kinds, agent_away_s) for _ in range(rounds)]
+        for _ in range(rounds):
+            self.kill_some(cluster, kinds, agent_away_s)
         # The faults may have hit every run that these jobs depend on, and the checks need at least one of each.
         for child in ("merge", "repair"):
             cluster.wait_leader().wait_finished(child)
@@ -61,11 +61,12 @@ class KilledLife(ClusterTest):
         eventually(lambda: not leader.get("/v1/busy"), "all runs end")
         checks = Checks(self, life, leader, promised_runs(clients), clients.watcher.lost, ended_at, bool(arguments))
         clients.watcher.end()
+        eventually(lambda: not leader.get("/v1/notifications")["pending"], "all failures are notified")
         eventually(lambda: not life.processes(), "no process of a job is left")
-        return checks, clients, [trouble for trouble in troubles if trouble]
+        return checks, clients
 
     def test_every_run_has_the_life_that_its_job_says(self):
-        checks, clients, troubles = self.live(
+        checks, clients = self.live(
             ROUNDS, ["leader", "leader and successor", "leader and agent", "follower", "agent", "all"])
         self.check_runs(checks, clients)
         checks.check_limits()
@@ -73,10 +74,10 @@ class KilledLife(ClusterTest):
         check_followed(checks, clients.follower.followed)
         check_lines(checks)
         check_processed(checks, self.sinks)
-        check_news(checks, [json.loads(body) for _, _, body in self.hook.take_all()], clients.watcher, troubles)
+        check_news(checks, self.hook.take_all())
 
     def test_runs_that_are_taken_for_lost_do_no_harm(self):
-        checks, clients, _ = self.live(ROUNDS // 3, ["agent", "leader and agent"], 5, ["--lost-run-timeout=1s"])
+        checks, clients = self.live(ROUNDS // 3, ["agent", "leader and agent"], 5, ["--lost-run-timeout=1s"])
         self.assertTrue(clients.watcher.lost)
         self.check_runs(checks, clients)
 
@@ -92,15 +93,14 @@ class KilledLife(ClusterTest):
         check_events(checks, clients.watcher)
 
     def kill_some(self, cluster, kinds, agent_away_s):
-        """One round; from when to when the cluster had no leader, if that one died."""
+        """One round."""
         chance, pause = self.chance, threading.Event()
         leader, agents = cluster.wait_leader(), [n for n in cluster.nodes.values() if not n.is_server]
         kind = chance.choice(kinds)
         victims = {"follower": cluster.followers()[:1], "agent": [chance.choice(agents)], "leader": [leader],
                    "leader and agent": [leader, chance.choice(agents)], "all": list(cluster.nodes.values())}
         pause.wait(chance.uniform(0, LONGEST_S))  # Any moment is as good as another.
-        begin = time.time()
-        killed, leads = victims.get(kind, [leader]), kind not in ("follower", "agent")
+        killed = victims.get(kind, [leader])
         for victim in killed:
             victim.kill()
         if kind == "leader and successor":
@@ -110,11 +110,9 @@ class KilledLife(ClusterTest):
         pause.wait(chance.uniform(0, agent_away_s if "agent" in kind else LONGEST_S))
         start_together(killed)
         leader = cluster.wait_leader()
-        end = time.time()
         # Any server can lead next, and needs this agent while the other one is down.
         eventually(lambda: all(sum(m["Status"] == 1 for m in server.get("/v1/members")) == len(cluster.nodes)
                                for server in cluster.servers), "all members")
-        return (begin, end) if leads else None
 
 
 if __name__ == "__main__":

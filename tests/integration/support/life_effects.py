@@ -1,6 +1,7 @@
 """What runs of `life_jobs` did beside their processes: outputs, news, and what clients were promised of them."""
 
 import collections
+import json
 
 from harness import parse_time
 from life_jobs import LINES, was_withdrawn
@@ -95,19 +96,11 @@ def check_events(checks, watcher):
     checks.test.assertEqual(ends - set(watcher.finished), set(), "ends of attempts that no event told")
 
 
-def check_news(checks, told, watcher, troubles):
-    """Each failed run is told once. Only a leader that dies then may leave its news out; `troubles`: from when to when."""
-    failed = {run[-1]["id"]: run[-1] for run in checks.books["flaky"].runs.values() if not run[-1]["success"]}
-    counts = collections.Counter(news["execution"] for news in told)
-    checks.test.assertLessEqual(set(counts), set(failed), "news of runs that did not fail")
-    checks.test.assertEqual([n for n, count in counts.items() if count > 1], [], "news that were told twice")
-    unexplained = []
-    for e in (e for number, e in failed.items() if number not in counts):
-        heard_at = watcher.finished.get(("flaky", e["group_id"], e["attempt"]), 0)
-        if not any(begin - 0.5 < heard_at < end + 0.5 for begin, end in troubles):
-            unexplained.append(e)
-    print(f"news: {len(failed)} failed runs, {len(counts)} told")
-    checks.test.assertEqual(unexplained, [], "failures that nobody was told of")
+def check_news(checks, requests):
+    """Every failed run is notified, and always under the same ID."""
+    failed = [run[-1]["id"] for run in checks.books["flaky"].runs.values() if not run[-1]["success"]]
+    messages = {headers["webhook-id"]: json.loads(body)["execution"] for _, headers, body in requests if body}
+    checks.test.assertCountEqual(messages.values(), failed)
 
 
 def check_lines(checks):
