@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "agent/core.h"
 #include "agent/metrics/instruments.h"

@@ -55,7 +55,8 @@ raft::Command done_command(std::uint64_t uid, model::Execution execution, Instan
   model::set_ending(execution, &command);
   command.set_output(std::move(execution.output));
   if (const auto& original = execution.alert_output)
-    command.set_alert_output(std::string(model::tail_at_character(*original, kReportedOutputBytes)));
+    command.set_alert_output(
+        std::string(model::tail_at_character(*original, kReportedOutputBytes)));
   command.set_output_bytes(execution.output_bytes);
   command.set_output_truncated(execution.output_truncated);
   command.set_retry_delay_ns(retry_delay(execution.attempt, random).count());

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "domain/config/interfaces.h"
-#include "domain/config/read_alerts.h"
+#include "domain/config/sections/read_alerts.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/edit_distance.h"
 #include "lib/base/text/go_text.h"

@@ -3,6 +3,7 @@
 // Pure functions of values.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string_view>
 

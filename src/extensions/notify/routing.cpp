@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "domain/config/read_alerts.h"
+#include "domain/config/sections/read_alerts.h"
 #include "extensions/notify/notifications.h"
 
 namespace dkron::notify {

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "domain/config/read_alerts.h"
+#include "domain/config/sections/read_alerts.h"
 #include "extensions/notify/notifications.h"
 
 namespace dkron::notify {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "core/runner/services.h"
 #include "roles/leader/notifications/delivery_queue.h"

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "lib/net/lanes.h"
 #include "lib/telemetry/metrics.h"

@@ -1,4 +1,4 @@
-#include "domain/config/read_executors.h"
+#include "domain/config/sections/read_executors.h"
 
 #include <algorithm>
 #include <set>

@@ -1,4 +1,4 @@
-#include "domain/config/read_credentials.h"
+#include "domain/config/sections/read_credentials.h"
 
 #include "lib/base/try.h"
 

@@ -1,4 +1,4 @@
-#include "domain/config/read_alerts.h"
+#include "domain/config/sections/read_alerts.h"
 
 #include <re2/re2.h>
 

@@ -1,10 +1,10 @@
-#include "domain/config/read_security.h"
+#include "domain/config/sections/read_security.h"
 
 #include <re2/re2.h>
 
 #include <algorithm>
 
-#include "domain/config/read_credentials.h"
+#include "domain/config/sections/read_credentials.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 

@@ -1,4 +1,4 @@
-#include "domain/config/read_login.h"
+#include "domain/config/sections/read_login.h"
 
 #include <gmock/gmock.h>
 

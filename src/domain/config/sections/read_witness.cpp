@@ -1,4 +1,4 @@
-#include "domain/config/read_witness.h"
+#include "domain/config/sections/read_witness.h"
 
 namespace dkron::config {
 
