@@ -92,7 +92,8 @@ TEST(Validate, news_have_known_words_and_their_limits) {
   job.notify_on = {"failure", "often"};
   EXPECT_EQ(error_of(job),
             "notify_on: \"often\" is not valid; use success, failure, recovery, missed, late, "
-            "too_long, too_short or none");
+            "too_long, too_short, pipeline_failed, pipeline_recovered, deadline_at_risk, "
+            "deadline_missed or none");
   job.notify_on = {"late", "missed"};
   EXPECT_EQ(error_of(job), "late_after and \"late\" in notify_on must be set together");
   job.late_after = seconds(1);
