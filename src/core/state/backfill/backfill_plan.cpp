@@ -174,10 +174,10 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
 }  // namespace
 
 Instant first_time_from(Instant from, const model::Job& job, const cron::Schedule& schedule) {
-  using Kind = cron::Schedule::Kind;
-  if (schedule.kind() == Kind::At || schedule.kind() == Kind::After)
+  using enum cron::Schedule::Kind;
+  if (schedule.kind() == At || schedule.kind() == After)
     return schedule.instant() >= from ? schedule.instant() : Instant();
-  if (schedule.kind() != Kind::Every) return schedule.next_after(from - nanoseconds(1));
+  if (schedule.kind() != Every) return schedule.next_after(from - nanoseconds(1));
   const Instant known = job.next.is_zero() ? job.last_instant : job.next;
   if (known.is_zero()) return from;
   const Duration offset = (known - from) % schedule.interval();
