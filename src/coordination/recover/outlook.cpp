@@ -97,7 +97,9 @@ Result<void> read_pending(const store::Reader& state, Outlook* outlook) {
       waiting.insert(group.uid());
   }
   return state::scan_prefix<store::JobState>(state, "s/", [&](std::string_view, const auto& job) {
-    if (job.is_queued() || job.waiting_times() > 0 || waiting.contains(job.uid()))
+    // Otherwise the times that wait for `needs` are among the due jobs.
+    const bool awaits_needs = outlook->is_paused && job.waiting_times() > 0;
+    if (job.is_queued() || awaits_needs || waiting.contains(job.uid()))
       add(job.name(), "queued run");
     if (retrying.contains(job.uid())) add(job.name(), "retry");
     return true;

@@ -259,6 +259,7 @@ Value template_data(const Report& report) {
   Object data;
   data.is_structure = true;
   const Duration length = e.finished_at.is_zero() ? Duration(0) : e.finished_at - e.started_at;
+  const bool has_attempt = !e.started_at.is_zero() && (e.group != 0 || !e.finished_at.is_zero());
   data.members = {{"Report", report_text(report)},
                   {"JobName", e.job_name},
                   {"ReportingNode", report.reporting_node},
@@ -280,7 +281,7 @@ Value template_data(const Report& report) {
                   {"Schedule", model::schedule_text(job)},
                   {"Attempt", Value(std::int64_t{e.attempt})},
                   {"Group", std::to_string(e.group)},
-                  {"ExecutionID", e.id()},
+                  {"ExecutionID", has_attempt ? e.id() : ""},
                   {"Duration", format_duration(length)},
                   {"IsSuccess", Value(e.success)},
                   {"Metadata", std::move(metadata)}};

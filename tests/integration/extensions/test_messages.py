@@ -78,6 +78,13 @@ class Messages(ServerTest):
             # Repeating a step of a successful run is no recovery.
             self.assertEqual(self.dkron("pipeline", "resume", "export", "--from=send", "--wait").returncode, 0)
 
+    def test_a_root_without_children_reports_its_own_results(self):
+        self.start()
+        for command, event in (("false", "failure"), ("true", "recovery")):
+            self.s.set_job("alone", command, notify_on=["pipeline_failed", "pipeline_recovered"])
+            self.s.run("alone")
+            self.assertEqual(self.message()["news"], event)
+
     def test_a_corrected_address_gets_the_pending_message(self):
         self.start(typo=[503] * 100)
         self.s.set_job("job", "false", metadata={"notify_webhook": self.url + "/typo"})

@@ -77,7 +77,9 @@ store::UpdateDeadlinesCommand::Report make_report(const std::vector<DeadlineView
   if (view.awaits_needs) {
     text += "\nTo see what it needs: dkron job explain " + view.root;
   } else if (view.is_stopped) {
-    text += "\nIf the work is still to be done: " + repair_command(view);
+    text += "\nIf the work is still to be done: ";
+    if (view.cause.ends_with("(held)")) text += "dkron job release " + view.culprit + ", and then ";
+    text += repair_command(view);
   }
   if (views.size() > 1) {
     text += "\nIn total, " + std::to_string(views.size()) + " of its deadlines " +

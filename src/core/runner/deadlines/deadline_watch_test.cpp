@@ -300,7 +300,8 @@ TEST_F(Deadlines, a_needed_job_counts_like_a_step_above) {
   EXPECT_THAT(reports(), IsEmpty());
   fail("a");
   pass_until(225);
-  EXPECT_THAT(reports(), ElementsAre("b@201 risk: it needs a job that has failed or will not run"));
+  EXPECT_THAT(reports(),
+              ElementsAre("b@201 risk: it needs job a, which has failed or will not run"));
 }
 
 TEST_F(Deadlines, a_preview_knows_that_a_needed_job_has_failed) {
@@ -311,6 +312,25 @@ TEST_F(Deadlines, a_preview_knows_that_a_needed_job_has_failed) {
   pause();
   pass_until(112);
   EXPECT_EQ(preview(ForecastOptions::Resume::ByPolicy).size(), 1U);
+}
+
+TEST_F(Deadlines, the_advice_for_a_held_step_begins_with_its_release) {
+  chain();
+  hold("b");
+  pass_until(101);
+  end("a");
+  pass_until(160);
+  EXPECT_THAT(last_text(),
+              testing::HasSubstr("dkron job release b, and then dkron pipeline resume a"));
+}
+
+TEST_F(Deadlines, a_preview_does_not_blame_the_pause_for_a_held_root) {
+  chain();
+  hold("a");
+  pause();
+  pass_until(110);
+  EXPECT_EQ(preview(ForecastOptions::Resume::SkipsDue).at(0).cause,
+            "will not start, because it is on hold");
 }
 
 TEST_F(Deadlines, a_manual_run_stands_for_the_latest_time) {

@@ -7,6 +7,7 @@
 #include "core/state/cluster/run_reports.h"
 #include "core/state/needs/judge.h"
 #include "core/state/runs/run_history.h"
+#include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -167,7 +168,11 @@ Result<std::vector<StepForecast>> Forecaster::forecast(const state::Pipeline& pi
 Result<StepFacts> Forecaster::judge_undecided(std::uint64_t uid, Instant scheduled_at,
                                               StepFacts pending) {
   using Resume = ForecastOptions::Resume;
-  if (scheduled_at > now()) return pending;
+  // A job that is disabled or held would not have run anyway, which the forecast then says.
+  const state::StartRequest request{state::RunKind::Dependent, scheduled_at, now()};
+  if (scheduled_at > now() ||
+      state::may_start({.job = pending.job}, request).action == state::Verdict::Action::Skip)
+    return pending;
   DK_ASSIGN(const auto pauses, state::read_scheduler(reader_));
   DK_ASSIGN(const auto* root, schedule_of(uid));
   const model::Job& job = root->job();
@@ -228,15 +233,18 @@ Result<StepFacts> Forecaster::follow_needs(const store::JobDefinition& job, Inst
   for (const store::NeedStatus& need : needs) {
     if (state::is_met(need)) continue;
     result->awaits_needs = true;
-    pending.cause = "is waiting for a job that it needs";
+    const std::string needs_job = "needs job " + need.need().job();
+    if (need.state() == store::NeedStatus::NO_TIME)
+      return stopped_step(needs_job + ", which has no scheduled time in the window");
+    pending.cause = "is waiting for job " + need.need().job();
     const bool is_coming =
         need.state() == store::NeedStatus::PENDING || need.state() == store::NeedStatus::RUNNING;
     DK_ASSIGN(const auto* step, is_coming ? forecast_need(need, job.uid()) : nullptr);
     if (!is_coming || (step != nullptr && step->fate == StepForecast::Fate::Blocked))
-      return stopped_step("needs a job that has failed or will not run");
+      return stopped_step(needs_job + ", which has failed or will not run");
     if (step == nullptr || step->expected_end().is_zero()) continue;
     if (step->end - since > Duration(need.need().max_wait_ns()))
-      return stopped_step("needs a job that is not expected to end within max_wait");
+      return stopped_step(needs_job + ", which is not expected to end within max_wait");
     pending.time = std::max(pending.time, step->end);
   }
   return pending;

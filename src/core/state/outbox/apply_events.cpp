@@ -140,11 +140,17 @@ class EventCollector {
                       format_duration(job.too_short_under) + " was expected.\n" + run.output);
     }
     if (run.success && !change.is_recovery) return;
+    // A job without children has no pipeline runs, so its own result stands for theirs.
+    const bool is_pipeline =
+        found.state.dependent_jobs().empty() &&
+        wants(job, run.success ? News::PipelineRecovered : News::PipelineFailed);
     // It is a plain success for a job that does not ask for recoveries, but still ends an alert.
-    const bool is_plain =
-        !wants(job, News::Recovery) || is_below_threshold(job, run, change.earlier_failures);
+    const bool is_plain = (!is_pipeline && !wants(job, News::Recovery)) ||
+                          is_below_threshold(job, run, change.earlier_failures);
     const News news = !run.success ? News::Failure : is_plain ? News::Success : News::Recovery;
-    add(found, event_of(news, std::move(run))).set_earlier_failures(change.earlier_failures);
+    store::NotificationEvent& event = add(found, event_of(news, std::move(run)));
+    event.set_earlier_failures(change.earlier_failures);
+    if (is_pipeline && news != News::Success) event.mutable_job()->add_notify_on(event.news());
   }
 
   store::NotificationEvent& add(const RunnableJob& job, store::NotificationEvent event) {

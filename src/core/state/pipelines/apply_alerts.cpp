@@ -106,12 +106,14 @@ Result<void> alert_pipeline_failed(Txn& txn, const store::JobDefinition& root,
   if (!id || run.stop() == store::PipelineRun::RESTORED) return {};
   DK_ASSIGN(const auto step, pipeline.step(*id));
   Alert alert = pipeline_alert(model::News::PipelineFailed, run, now);
-  alert.reason = "a step " + failure_phrase(step);
+  alert.reason = "the step " + run.failed_step() + " " + failure_phrase(step);
   alert.text +=
       fmt::format(" did not succeed: the step {} {}.{}{}", run.failed_step(), failure_phrase(step),
                   other_steps_line(pipeline, *id, false), other_steps_line(pipeline, *id, true));
-  alert.text +=
-      fmt::format("\nTo continue: dkron pipeline resume {} {}", run.job(), run.root().group());
+  alert.text += "\nTo continue: ";
+  if (step.reason() == store::LedgerRow::HELD)
+    alert.text += "dkron job release " + run.failed_step() + ", and then ";
+  alert.text += fmt::format("dkron pipeline resume {} {}", run.job(), run.root().group());
   DK_ASSIGN(const bool may_quote, may_quote_step(txn, root, step.uid()));
   DK_ASSIGN(const std::string lines, read_last_lines(txn, step));
   if (!lines.empty()) {

@@ -84,8 +84,8 @@ std::string advise_on_need(const NeedStatus& status) {
   if (is_met(status) || may_still_succeed(status) || !status.has_time()) return {};
   const Instant time = model::get_time(status.time());
   const std::string start = status.reason() == store::LedgerRow::HELD
-                                ? " To meet the need, end the hold, and "
-                                : " To meet the need, ";
+                                ? " If that is still so, end the hold, and "
+                                : " If that is still so, ";
   if (status.pipeline_run() != 0) {
     return start + "run `dkron pipeline resume " + job + " " +
            std::to_string(status.pipeline_run()) + "`.";

@@ -5,6 +5,7 @@
 #include "extensions/notify/messages/chat.h"
 #include "extensions/notify/messages/digest.h"
 #include "extensions/notify/messages/text.h"
+#include "extensions/notify/template.h"
 
 namespace dkron::notify {
 namespace {
@@ -38,6 +39,7 @@ TEST(Digest, groups_by_cause_with_the_largest_group_first) {
               testing::StartsWith("27 jobs failed: no node with kind=worker is available\n"
                                   "2 jobs failed: connection refused\n\n"));
   EXPECT_THAT(digest.execution.output, testing::HasSubstr("Jobs: a (2 times), b\n"));
+  EXPECT_EQ(render_or_say_why("{{.ExecutionID}}", template_data(digest)), "");
   reports.front().reporting_node = "another leader";
   EXPECT_EQ(message_id(digest), message_id(make_digest(reports)));
   reports.pop_back();
