@@ -10,7 +10,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "core/runner/services.h"
 #include "roles/leader/notifications/delivery_queue.h"
@@ -21,7 +20,7 @@ class Courier {
  public:
   // `lost` counts the deliveries that are given up or dropped.
   Courier(const runner::Services& services, Transport& transport, telemetry::Counter lost)
-      : services_(services), transport_(transport), lost_(std::move(lost)) {}
+      : services_(services), transport_(transport), lost_(lost) {}
 
   void start();
   void stop() { term_.reset(); }
