@@ -189,6 +189,11 @@ void GroupChanges::turn() {
     raft_.legacy.change = nullptr;
     on_step(RAFT_NOSPACE);
   }
+  // A spare gets no entries. The leadership has changed between the two steps of its addition.
+  for (unsigned i = 0; i < raft_.configuration.n && !current_ && queue_.empty(); ++i) {
+    const struct raft_server& server = raft_.configuration.servers[i];
+    if (server.role == RAFT_SPARE) add_server(name_of(server), "", nullptr);
+  }
   advance_promotions();
   advance();
 }
@@ -289,10 +294,6 @@ std::optional<Result<void>> GroupChanges::advance_promotion(Promotion& promotion
   }
   if (server == nullptr) return std::nullopt;
   if (server->role == RAFT_VOTER) return Result<void>();
-  // The leadership changed between the two steps of its addition, so it gets no entries yet.
-  if (server->role == RAFT_SPARE && !current_ && queue_.empty()) {
-    add_server(promotion.node_name, "", nullptr);
-  }
   const Duration now = clock_.steady();
   raft_index match_index = 0;
   raft_match_index(&raft_, promotion.id, &match_index);
