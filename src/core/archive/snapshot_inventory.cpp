@@ -48,8 +48,12 @@ std::vector<SnapshotFile> SnapshotInventory::expired(std::size_t keep, const Pat
   DK_ASSERT(keep > 0);
   const Instant recently = now - kInheritedFilesTime;
   const store::Tenure& leader = lineage_.current();
-  const bool is_new_leader =
-      std::chrono::abs(now - Instant::from_unix_nanos(leader.began_at_ns())) < kNewLeaderTime;
+  // At this leader's first snapshot, that of a production may be just about to follow.
+  const bool has_saved_before = std::ranges::any_of(snapshots_, [&](const StoredSnapshot& one) {
+    return is_own(one) && one.meta->tenure == leader.id() && one.file.path.filename() != saved;
+  });
+  const Duration age = std::chrono::abs(now - Instant::from_unix_nanos(leader.began_at_ns()));
+  const bool is_new_leader = age < (has_saved_before ? kNewLeaderTime : kWriterSilence);
   std::vector<SnapshotFile> files;
   std::size_t count = 1;
   bool has_copy = false;
