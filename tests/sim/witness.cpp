@@ -351,7 +351,7 @@ void Witness::forget_future(Watched* w, Instant now) {
 
 // Whether an edit leaves a job that has an activation ahead its schedule, but for the jitter.
 bool Witness::keeps_its_times(const Watched& before, const model::Job& job, Instant now) {
-  return before.schedule && before.next == before.schedule->next_after(now) &&
+  return before.schedule && before.next >= before.schedule->next_after(now) &&
          before.job.schedule == job.schedule && before.job.schedules == job.schedules &&
          before.job.timezone == job.timezone && before.job.dst_policy == job.dst_policy &&
          before.job.starts_at == job.starts_at && before.job.only_on == job.only_on &&
@@ -384,7 +384,8 @@ void Witness::check_first(const Watched& before, const model::Job& job, Instant 
         // it went on.
         right = next == schedule->next_after(from) ||
                 (keeps_its_times(before, job, now) &&
-                 next - schedule->delay() == before.next - before.schedule->delay());
+                 next - schedule->delay() ==
+                     before.schedule->next_after(now) - before.schedule->delay());
         break;
     }
   }
