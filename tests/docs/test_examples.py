@@ -115,7 +115,7 @@ class Examples(PageTest):
         text = (ROOT / "docs/notifications.md").read_text()
         for setting, value in (("mail-host", server.ip), ("mail-port", mail.port),
                                ("webhook-endpoint", f"http://{server.ip}:{web.port}/dkron")):
-            text, count = re.subn(rf"(?m)^{setting}: .*$", f"{setting}: {value}", text)
+            text, count = re.subn(rf"(?m)^{setting}: (?!.*slack).*$", f"{setting}: {value}", text)
             self.assertEqual(count, 1, setting)
         page = server.directory / "notifications.md"
         page.write_text(text)
