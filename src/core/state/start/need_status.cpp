@@ -44,8 +44,12 @@ NeedsVerdict weigh_needs(const NeedStatuses& needs, Instant since, Instant now,
 }
 
 NeedsVerdict weigh_needs(const NeedStatuses& needs, const store::Backfill& backfill, Instant now) {
-  return weigh_needs(needs, model::get_time(backfill.started_at()), now,
-                     model::get_time(backfill.progressed_at()));
+  // If the clock was set back, the wait ends rather than grow by that step.
+  const auto past = [now](const store::Time& stored) {
+    const Instant time = model::get_time(stored);
+    return time > now + minutes(1) ? Instant::from_unix(0) : time;
+  };
+  return weigh_needs(needs, past(backfill.started_at()), now, past(backfill.progressed_at()));
 }
 
 bool is_met(const NeedStatus& status) {
