@@ -227,6 +227,7 @@ constexpr Generator kGenerators[] = {
        d.job.processors = {{"log", model::StringMap{{"forward", "true"}}}};
      }},
     {"owner", 1, [](Draw& d) { d.job.owner = d.context.mark; }},
+    {"description", 8, [](Draw& d) { d.job.description = d.context.mark; }},
     {"owner_email", 8, [](Draw& d) { d.job.owner_email = "ops@example.com"; }},
     {"metadata", 8,
      [](Draw& d) {

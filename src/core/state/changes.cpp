@@ -74,6 +74,8 @@ void summarize_state(const store::JobState& state, JobSummary* summary) {
   summary->has_children = !state.dependent_jobs().empty();
   summary->is_overdue = state.is_success_overdue();
   summary->is_held = state.has_hold();
+  summary->is_queued = state.is_queued();
+  summary->has_ignored_http_status = state.ignored_http_status() != 0;
   summary->success_count = state.success_count();
   summary->error_count = state.error_count();
   summary->status = parse_status(state.status());

@@ -32,7 +32,9 @@ Status parse_status(std::string_view text);
 
 struct JobFlags {
   Status status = Status::None;
-  bool disabled = false;
+  bool disabled : 1 = false;
+  bool is_queued : 1 = false;
+  bool has_ignored_http_status : 1 = false;
   bool has_parent : 1 = false;
   bool has_delete_after : 1 = false;
   bool has_expiry : 1 = false;

@@ -94,6 +94,7 @@ enum class Kind : std::uint16_t {
   AnnounceFindings = 84,
   UpdateDeadlines = 86,
   SettleNeeds = 90,
+  ReportOutage = 93,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

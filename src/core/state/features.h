@@ -55,6 +55,8 @@ inline constexpr ClusterVersion kOutboxVersion = 10;
 // A pipeline run keeps its graph, and can be limited, canceled, marked and resumed from a step.
 inline constexpr ClusterVersion kPipelineGraphVersion = 10;
 inline constexpr ClusterVersion kNeedsVersion = 10;
+inline constexpr ClusterVersion kHttpStatusVersion = 10;
+inline constexpr ClusterVersion kOutagesVersion = 10;
 
 // The version that a request needs, and the feature of it that needs that version.
 struct Requirement {

@@ -21,6 +21,7 @@ struct KnownRun {
   bool success = false;
   bool lost = false;
   bool has_values = false;
+  std::uint32_t http_status = 0;
 };
 
 }  // namespace dkron::model

@@ -36,11 +36,13 @@ template <class Message>
 void set_ending(const Execution& execution, Message* message) {
   if (execution.exit_code) message->set_exit_code(*execution.exit_code);
   message->set_timed_out(execution.timed_out);
+  message->set_http_status(execution.http_status);
 }
 template <class Message>
 void read_ending(const Message& message, Execution* execution) {
   if (message.has_exit_code()) execution->exit_code = message.exit_code();
   execution->timed_out = message.timed_out();
+  execution->http_status = message.http_status();
 }
 
 template <class Message>

@@ -78,6 +78,7 @@ struct RunResult {
   bool timed_out = false;
   std::optional<std::string> output{};  // The whole output of a run that has no spool file.
   Duration retry_after{0};              // See model::Execution.
+  std::uint32_t http_status = 0;
 };
 
 // Of a run that is lost because its node was away when it ended.

@@ -27,6 +27,7 @@ struct EndedRun {
   model::RunOrigin origin{};
   bool was_canceled = false;
   std::shared_ptr<const model::Values> values{};
+  std::uint32_t http_status = 0;
 };
 
 class EndedRuns {

@@ -88,7 +88,7 @@ std::string definition_json(model::Job job) {
   job.held_since = job.held_until = Instant();
   job.dependent_jobs.clear();
   job.needed_by.clear();
-  job.waiting_times = 0;
+  job.waiting_times = job.ignored_http_status = 0;
   std::string text;
   model::append_job(&text, job);
   return text;

@@ -29,7 +29,8 @@ EVERY_FIELD = [
      "needs": [{"job": "placed", "within": "12h", "max_wait": "30m"}]},
     {"name": "left", "parent_job": "full", "on_parent": "always", "disable_after_failures": 3, "outputs": {"id": "/id"},
      "notify_after_failures": 2, "notify_on": ["failure", "too_short"], "too_short_under": "5s"},
-    {"name": "last", "parents": ["full", "left"], "parents_needed": "any", "finish_by": "06:00"}]
+    {"name": "last", "parents": ["full", "left"], "parents_needed": "any", "finish_by": "06:00",
+     "description": "Sends the report.\nSee the runbook."}]
 
 
 def ask_oracle(topic, questions):

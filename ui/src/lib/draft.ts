@@ -33,6 +33,7 @@ const COMPUTED = [
   'held_until',
   'needed_by',
   'waiting_times',
+  'ignored_http_status',
   'etag',
 ];
 

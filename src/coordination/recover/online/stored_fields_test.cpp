@@ -35,7 +35,7 @@ std::vector<StoredSample> stored_samples() {
        "is_queued queued_instant queued_root last_fence queue_ticket last_missed "
        "consecutive_failures disabled_reason success_deadline is_success_overdue recalled_until "
        "recalled_at erased_group sticky_nodes blocked_by blocked_run pipeline_runs released_at "
-       "deadline_status needed_by waiting_times pipelines hold.by hold.since"},
+       "deadline_status needed_by waiting_times ignored_http_status pipelines hold.by hold.since"},
       {"i/a", "Pool", "name: 'a'", "jobs changed_at changed_by resumed_at pause.by pause.since"},
       {"c/a", "Calendar", "", "revision jobs changed_at changed_by recurrence.expanded_until"},
       // A key rotation changes the stored value. An operator's change also sets changed_at.
@@ -58,7 +58,7 @@ constexpr std::string_view kUncomparedRows =
     "a/ b/ d/ e/ f/ g/ h/ k/ l/ n/ o/ p/ q/ r/ t/ u/ v/!usage w/ x/ y/index y/p/ y/r/ y/s/ "
     "y/e/ y/f/ y/nc/ y/nm/ y/nr/ y/nw/ "
     "m/applied m/audit m/audit/ m/deleted-runs/ m/deleted-until m/fenced m/recoveries m/restore "
-    "m/regions m/revoked m/revoked/ m/revoked-at/ z/n/ z/r/ m/join/ m/outbox/ m/findings";
+    "m/regions m/revoked m/revoked/ m/revoked-at/ z/n/ z/r/ m/join/ m/outbox/ m/findings m/outages";
 
 bool has_word(std::string_view words, std::string_view word) {
   return (" " + std::string(words) + " ").find(" " + std::string(word) + " ") != std::string::npos;

@@ -184,6 +184,13 @@ bool has_node_count(const Job& job) {
          });
 }
 
+bool accepts_any_http_status(const Job& job) {
+  if (job.executor != "http" || job.secrets.config.contains("expectCode")) return false;
+  if (!job.executor_config) return true;
+  const auto expected = job.executor_config->find("expectCode");
+  return expected == job.executor_config->end() || expected->second.empty();
+}
+
 Result<void> validate(const Job& job, const TimeZone& server_zone) {
   if (auto name = validate_name(job.name); !name) return name;
   if (auto parents = validate_parents(job); !parents) return parents;
@@ -208,6 +215,8 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
   if (job.keep_executions > kKeepExecutionsLimit) {
     return invalid("keep_executions must not exceed " + std::to_string(kKeepExecutionsLimit));
   }
+  if (job.description.size() > Job::kDescriptionLimitBytes)
+    return invalid("description must not exceed 4096 bytes");
   if (job.max_run_time < Duration(0)) return invalid("max_run_time must not be negative");
   if (auto placement = validate_placement(job); !placement) return placement;
   if (auto news = validate_news(job); !news) return news;

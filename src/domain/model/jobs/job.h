@@ -129,6 +129,8 @@ struct Job {
   std::string finish_by{};                  // See finish_by.h; "": no deadline.
   std::vector<Need> needs{};
   Duration max_wait{0};  // For `needs`; 0: the default.
+  static constexpr std::size_t kDescriptionLimitBytes = 4096;
+  std::string description{};
   // Saved by a confined caller. Its runs may not read the credentials of their node.
   bool is_confined = false;
 
@@ -164,6 +166,7 @@ struct Job {
   std::vector<std::string> sticky_nodes{};  // Where a job with sticky placement last ran.
   std::vector<std::string> needed_by{};
   std::uint32_t waiting_times = 0;  // Scheduled times that wait for `needs`.
+  std::uint32_t ignored_http_status = 0;  // See store::JobState.
   // What the calendars come to, when it was read from the store; null: every day.
   std::shared_ptr<const cron::Days> days;
   std::uint64_t calendars_revision = 0;
@@ -192,6 +195,9 @@ std::string schedule_text(const Job& job);
 
 // Whether the job has `schedules`, and all of them are @at.
 bool has_only_fixed_times(const Job& job);
+
+// Whether it is an `http` job without expectCode.
+bool accepts_any_http_status(const Job& job);
 
 // `schedule` or the union of `schedules`, with exactly these options.
 Result<cron::Schedule> parse_expressions(const Job& job, const cron::Options& options);

@@ -180,6 +180,9 @@ DK_JOB_SETTING("needs", needs, Needs, 10, kNotSensitive,
     "before it, has succeeded.")
 DK_JOB_SETTING("max_wait", max_wait, Interval, 10, kNotSensitive,
     "How long a scheduled time waits for `needs` before it is skipped. The default is one hour.")
+DK_JOB_SETTING("description", description, Text, 10, 0,
+    "What the job does, for lists and alerts. At most 4096 bytes.",
+    .schema = R"("$ref": "#/definitions/text")")
 DK_JOB_STATUS("consecutive_failures", consecutive_failures, Number, 7, kNotSensitive,
     "Failed runs since the last success. Counted only for a job with a failure limit or "
     "`notify_after_failures`, and omitted if 0.")
@@ -199,6 +202,9 @@ DK_JOB_STATUS("needed_by", needed_by, List, 10, kNotSensitive,
     "Present if the `needs` of other jobs name this one.")
 DK_JOB_STATUS("waiting_times", waiting_times, Number, 10, kNotSensitive,
     "Present while scheduled times wait for `needs`: their number.")
+DK_JOB_STATUS("ignored_http_status", ignored_http_status, Number, 10, kNotSensitive,
+    "Present if the last run counts as a success only because `expectCode` is not set: its "
+    "HTTP status of 400 or above.")
 DK_JOB_STATUS("held_by", held_by, Text, 9, 0,
     "Who put the job on hold.")
 DK_JOB_STATUS("held_reason", held_reason, Text, 9, 0,

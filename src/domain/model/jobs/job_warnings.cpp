@@ -169,4 +169,10 @@ std::vector<std::string> job_warnings(const Job& job, const TimeZone& server_zon
   return warnings;
 }
 
+std::vector<std::string> job_notices(const Job& job) {
+  if (!accepts_any_http_status(job)) return {};
+  return {
+      "any HTTP status counts as a success, even 500; set expectCode to 2xx in executor_config"};
+}
+
 }  // namespace dkron::model

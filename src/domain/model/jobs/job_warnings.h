@@ -13,4 +13,7 @@ namespace dkron::model {
 
 std::vector<std::string> job_warnings(const Job& job, const TimeZone& server_zone, Instant now);
 
+// Advice on a default that is kept for compatibility. Unlike a warning, it fails no strict check.
+std::vector<std::string> job_notices(const Job& job);
+
 }  // namespace dkron::model
