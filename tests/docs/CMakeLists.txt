@@ -7,4 +7,6 @@ endfunction()
 
 dkron_docs_test(reference reference.py)
 dkron_docs_test(examples test_examples.py)
+set_property(TEST docs.examples APPEND PROPERTY ENVIRONMENT DKRON_TEST_PLUGINS=${CMAKE_BINARY_DIR}/tests/plugins)
 dkron_docs_test(links links.py)
+dkron_docs_test(structure structure.py)

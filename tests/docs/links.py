@@ -1,5 +1,7 @@
-"""Checks the links, anchors and repository paths in the README, the changelog, docs/ and the alert rules."""
+"""Checks the links, anchors and repository paths in the README, the changelog, docs/ and the alert rules, and
+the sections of the manual that the program and the web UI name."""
 
+import functools
 import pathlib
 import re
 import sys
@@ -9,9 +11,11 @@ FENCED = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
 LINK = re.compile(r'\]\(([^)\s]+)\)|\bsrc(?:set)?="([^"]+)"')
 RUNBOOK = re.compile(r"^ +runbook: (.*)$", re.MULTILINE)
 PATH = re.compile(r"(?<![\w/.<>-])(?:src|tests|docs|ui|proto|packaging|cmake)/[\w./*-]*(?![\w./*<{-])")
+SECTION = re.compile(r"(?<![\w/])docs/[\w/-]+\.md(?:#[\w-]+)?")
 BUILD_PRODUCTS = ("ui/node_modules", "ui/dist")
 
 
+@functools.cache
 def anchors(page):
     headings = re.findall(r"^#+ (.*)$", FENCED.sub("", page.read_text()), re.MULTILINE)
     return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
@@ -33,6 +37,14 @@ def problems_of_alerts():
         yield from (f"alert {rule.split()[0]}: {problem}" for problem in found)
 
 
+def problems_of_sources():
+    for file in sorted([*(ROOT / "src").rglob("*"), *(ROOT / "ui/src").rglob("*")]):
+        if file.suffix in (".h", ".cpp", ".inc", ".ts", ".tsx"):
+            for section in SECTION.findall(file.read_text()):
+                for problem in problems_of_link(ROOT / "README.md", section):
+                    yield f"{file.relative_to(ROOT)}: {problem}"
+
+
 def problems_of(page):
     text = page.read_text()
     for link in LINK.finditer(FENCED.sub("", text)):
@@ -50,6 +62,7 @@ def main():
     pages = [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").rglob("*.md"))]
     problems = [f"{page.relative_to(ROOT)}: {problem}" for page in pages for problem in problems_of(page)]
     problems += problems_of_alerts()
+    problems += problems_of_sources()
     print(*problems, f"{len(pages)} pages, {len(problems)} problems", sep="\n")
     return 1 if problems else 0
 

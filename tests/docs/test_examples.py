@@ -5,9 +5,11 @@ commands with `shell_command`.
 """
 
 import json
+import os
 import pathlib
 import re
 import shlex
+import shutil
 import socketserver
 import sys
 import unittest
@@ -20,6 +22,7 @@ from pages import BLOCK, PageTest, configure, localize, systemctl  # noqa: E402
 from receivers import Receiver, Web, WebServer  # noqa: E402
 from receivers import Smtp  # noqa: E402
 
+PLUGINS = pathlib.Path(os.environ.get("DKRON_TEST_PLUGINS", ROOT / "build/release/tests/plugins"))
 # Unlike BLOCK, this also finds the indented blocks of a numbered list.
 ANY_BLOCK = re.compile(r"^ *```(\w+)[^\n]*\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 
@@ -61,9 +64,18 @@ class Examples(PageTest):
         self.follow("README.md", cluster, {"the job has run": lambda: server.wait_finished("hello")})
 
     def test_jobs(self):
-        self.follow("docs/pools.md", self.one_server()[0])
         self.follow("docs/runs.md", self.one_server()[0])
         self.follow("docs/jobs.md", self.one_server()[0])
+
+    def test_pools_values_executors_and_plugins(self):
+        cluster, server = self.one_server()
+        self.follow("docs/pools.md", cluster, {"stock has run": lambda: server.wait_finished("stock")})
+        self.follow("docs/values.md", cluster)
+        self.follow("docs/executors.md", cluster)
+        self.follow("docs/containers.md", cluster)
+        self.run_command("dkron job validate --strict hello.yaml", server)
+        shutil.copy(PLUGINS / "dkron-executor-hello", server.directory)
+        self.follow("docs/plugins.md", cluster)
 
     def test_pipelines(self):
         self.follow("docs/pipelines.md", self.one_server()[0])
@@ -81,7 +93,9 @@ class Examples(PageTest):
             server.wait_log("secrets: Loaded the keys")
             eventually(lambda: server.call("DELETE", "/v1/secrets/none").status == 404, "cluster version 5")
 
-        self.follow("docs/operations/secrets.md", cluster, {"the key is loaded": wait_for_key})
+        page, setup = "docs/operations/secrets.md", "Creating the key"
+        self.follow(page, cluster, {"the key is loaded": wait_for_key}, sections=lambda heading: heading == setup)
+        self.follow(page, cluster, sections=lambda heading: heading != setup)
 
     def test_schedules(self):
         cluster, server = self.one_server()
@@ -121,6 +135,7 @@ class Examples(PageTest):
         page.write_text(text)
 
         self.follow(page, cluster)
+        mail.get()  # The test message.
         envelope, message = mail.get()
         self.assertIn("RCPT TO:<ops@example.com>", envelope)
         self.assertIn("Subject: " + re.search(r"with the subject `(.*?)`", text)[1], message)
@@ -159,7 +174,11 @@ class Examples(PageTest):
             path = configure(node, example.replace("server1", node.name).replace("1:8946", f"{number}:8946"))
             configure(node, f"advertise-addr: {node.ip}:8946\n")  # A loopback address is not advertised by default.
             node.command = [BINARY, "agent", f"--config={path}", f"--http-addr={node.ip}:8080"].copy
+            configure(node, f"datacenter: {('east', 'west', 'north')[number - 1]}\n")
         cluster.start()
+        eventually(lambda: cluster["server1"].get("/v1/cluster/health")["failure_tolerance"] == 1, "three voters work")
+        self.follow("docs/operations/discovery.md", cluster)
+        self.follow("docs/operations/sites.md", cluster)
 
     def test_cluster(self):
         cluster = self.cluster(servers=3).start()
@@ -277,6 +296,8 @@ class Examples(PageTest):
                              [running])
         self.run_command(shell_command(page, "--source-only").replace("old-server", old.ip), new)
         self.assertFalse(old.get("/v1/jobs/report")["disabled"])
+        new.call("DELETE", "/v1/jobs/report")
+        self.run_block(bodies(page, "console")[0].replace("old-server", old.ip), new)
 
     def test_tls(self):
         cluster, server = self.one_server()
