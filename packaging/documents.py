@@ -9,7 +9,7 @@ import sys
 
 COMPLETIONS = {"bash": "bash-completion/completions/dkron", "zsh": "zsh/vendor-completions/_dkron",
                "fish": "fish/vendor_completions.d/dkron.fish"}
-HEADINGS = {"Usage:": "SYNOPSIS", "Available Commands:": "COMMANDS", "Flags:": "OPTIONS",
+HEADINGS = {"Usage:": "SYNOPSIS", "Aliases:": "ALIASES", "Examples:": "EXAMPLES", "Flags:": "OPTIONS",
             "Global Flags:": "GLOBAL OPTIONS"}
 
 
@@ -29,6 +29,10 @@ def split_help(text: str) -> dict[str, list[str]]:
     for line in text.splitlines():
         if line in HEADINGS:
             lines = sections.setdefault(HEADINGS[line], [])
+        elif re.fullmatch(r"\w[\w ]* Commands:", line):
+            lines = sections.setdefault("COMMANDS", [])
+        elif link := re.fullmatch(r"Manual: \S*/(?:docs|html)/(\S+)", line):
+            sections["MANUAL"] = [f"See /docs/{link[1]} on any server."]
         elif not line.startswith('Use "dkron'):
             lines.append(line)
     return sections
@@ -48,7 +52,7 @@ def format_list(lines: list[str]) -> list[str]:
 def format_text(lines: list[str]) -> list[str]:
     """Indented lines are examples, and keep their line breaks."""
     return [".PP" if not line else f".nf\n{escape(line)}\n.fi" if line[0].isspace() else escape(line)
-            for line in "\n".join(lines).strip().splitlines()]
+            for line in "\n".join(lines).strip("\n").splitlines()]
 
 
 def write_pages(program: str, words: list[str], summary: str, version: str, directory: pathlib.Path) -> None:
@@ -57,9 +61,9 @@ def write_pages(program: str, words: list[str], summary: str, version: str, dire
     commands = [line.split(None, 1) for line in sections.get("COMMANDS", []) if line.strip()]
     page = [f'.TH {name.upper()} 1 "" "dkron {version}" "dkron manual"', ".nh", ".ad l",
             ".SH NAME", rf"{escape(name)} \- {escape(summary)}"]
-    for heading in ("SYNOPSIS", "DESCRIPTION", "COMMANDS", "OPTIONS", "GLOBAL OPTIONS"):
+    for heading in ("SYNOPSIS", "DESCRIPTION", "ALIASES", "COMMANDS", "OPTIONS", "GLOBAL OPTIONS", "EXAMPLES", "MANUAL"):
         if heading in sections:
-            format_lines = format_text if heading in ("SYNOPSIS", "DESCRIPTION") else format_list
+            format_lines = format_list if heading.endswith(("COMMANDS", "OPTIONS")) else format_text
             page += [f".SH {heading}", *format_lines(sections[heading])]
     related = ["-".join(["dkron", *words[:-1]])] if words else []
     related += [f"{name}-{command}" for command, _ in commands]

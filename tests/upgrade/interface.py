@@ -11,6 +11,7 @@ import tempfile
 
 import golden_grpc
 from harness import Server, eventually, run_dkron
+from help_pages import subcommands
 
 PROTO_FILES = ("*.proto", "types/**/*.proto")
 # Settings that cannot be empty.
@@ -29,9 +30,8 @@ def command_facts(words=("dkron",)):
         yield f"flag {command} {name} {kind or 'bool'}"
         if short:
             yield f"flag {command} {short} for {name}"
-    listed = text.partition("Available Commands:\n")[2].partition("\n\n")[0]
-    for line in listed.splitlines():
-        yield from command_facts((*words, line.split()[0]))
+    for name in subcommands(text):
+        yield from command_facts((*words, name))
 
 
 def setting_facts(keys):

@@ -10,6 +10,7 @@
 #include "lib/base/file.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
 #include "tools/cli/contexts.h"
 #include "tools/cli/credentials.h"
@@ -19,6 +20,20 @@
 #include "tools/jobfile/tree.h"
 
 namespace dkron::cli {
+namespace {
+
+// Returns whether it has removed any entry.
+bool drop_ended_before(Instant since, std::string_view end_field, json::array* entries) {
+  const auto old = std::remove_if(entries->begin(), entries->end(), [&](const json::value& entry) {
+    const Instant end = entry.is_object() ? instant_of(entry.get_object(), end_field) : Instant();
+    return !end.is_zero() && end < since;
+  });
+  const bool has_old = old != entries->end();
+  entries->erase(old, entries->end());
+  return has_old;
+}
+
+}  // namespace
 
 ApiClient client_of(const Flags& flags) {
   const auto selected = selected_api_address(flags);
@@ -187,22 +202,28 @@ void print_line(std::string text) {
 }
 
 Result<int> print_list(const Flags& flags, std::span<const Option> options, const std::string& path,
-                       const std::function<std::string(const json::array&)>& to_table) {
+                       const std::function<std::string(const json::array&)>& to_table,
+ std::string_view end_field) {
   const auto as_json = wants_json(flags, options);
   if (!as_json) return fail(as_json.error());
+  std::optional<Instant> since;
+  if (!end_field.empty() && flags.has(kSince.name)) {
+    DK_ASSIGN(since, read_time_argument(flags.get(kSince.name, options)));
+  }
   const auto list = client_of(flags).get_list(path);
   if (!list) return fail(list.error());
-  const auto value = parse(list->body);
+  auto value = parse(list->body);
   if (!value) return fail(value.error());
   if (!value->is_array()) return fail(ErrorCode::Corrupt, "the server's response is not a list");
+  const bool is_cut = since && drop_ended_before(*since, end_field, &value->get_array());
   if (*as_json) {
-    print_line(formatted(flags, list->body));
+    print_line(formatted(flags, is_cut ? json::serialize(*value) : list->body));
   } else {
     print(to_table(value->as_array()));
   }
   const auto shown = static_cast<std::int64_t>(value->as_array().size());
   const std::int64_t total = config::read_int(net::find_header(list->headers, "X-Total-Count"));
-  if (shown < total) {
+  if (shown < total && !is_cut) {
     std::fflush(stdout);
     const std::string note = "note: showing " + std::to_string(shown) + " of " +
                              std::to_string(total) + "; raise --limit to see more\n";

@@ -29,6 +29,8 @@ inline constexpr Option kFormat{"format", Type::String, "table",
                                 "Output format: table, json or yaml"};
 inline constexpr Option kDocumentFormat{"format", Type::String, "json",
                                         "Output format: json or yaml"};
+inline constexpr Option kSince{"since", Type::String, "",
+ "Omit what ended before this time, such as 2h, yesterday or a date"};
 inline constexpr std::array kPlainOptions{kApiAddr};
 inline constexpr std::array kDocumentOptions{kApiAddr, kDocumentFormat};
 
@@ -64,8 +66,10 @@ Result<std::string> read_input(const std::string& file);  // "-": standard input
 std::string count_text(std::uint64_t count, std::string_view noun);
 void print(const std::string& text);
 void print_line(std::string text);  // Ends with one line break; escapes control characters.
-// What a GET of `path` lists: by `to_table`, or as it came, as --format says. Gives 0.
+// What a GET of `path` lists: by `to_table`, or as it came, as --format says. Gives 0. For a
+// command with kSince, the list is newest first, and `end_field` has the end of each entry.
 Result<int> print_list(const Flags& flags, std::span<const Option> options, const std::string& path,
-                       const std::function<std::string(const json::array&)>& to_table);
+                       const std::function<std::string(const json::array&)>& to_table,
+ std::string_view end_field = {});
 
 }  // namespace dkron::cli

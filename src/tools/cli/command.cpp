@@ -1,14 +1,22 @@
 #include "tools/cli/command.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdio>
 
 #include "domain/config/mistakes.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
 #include "tools/cli/api_addresses.h"
-#include "tools/cli/credentials.h"
+#include "tools/cli/conventions/context_flag.h"
+#include "tools/cli/conventions/misspellings.h"
+#include "tools/cli/conventions/operands.h"
+#include "tools/cli/conventions/spellings.h"
+#include "tools/cli/conventions/watch.h"
 #include "tools/cli/default_addresses.h"
+#include "tools/cli/help/manual_links.h"
 #include "tools/cli/usage.h"
 
 namespace dkron::cli {
@@ -22,14 +30,29 @@ std::string hint(const Found& found) {
   return "Run '" + found.path + " --help' for usage.\n";
 }
 
-// The usage text is long: it would push a message about a value out of sight.
-int report(const Found& found, const Error& error, bool is_about_flags) {
+// The usage text is long, so only the commands of Dkron 4 print it.
+int report_flag_error(const Found& found, const Error& error) {
+  constexpr std::string_view kUnknown = "unknown flag: --";
+  std::string message = escape_control_characters_in_lines(error.message);
+  if (found.is_ours && message.starts_with(kUnknown)) {
+    std::vector<std::string> names;
+    for (const config::Option& option : found.options()) names.emplace_back(option.name);
+    message = with_suggestion(message, nearest_names(message.substr(kUnknown.size()), names, "--"));
+  }
+  print_to(stderr, "Error: " + message + "\n" + (found.is_ours ? hint(found) : usage_text(found)));
+  return found.command->error_status;
+}
+
+int report(const Found& found, const config::Flags& flags, const Error& error) {
   if (error.message.empty()) return found.command->error_status;
-  const bool is_usage_error = is_about_flags || error.code == ErrorCode::InvalidArgument;
-  print_to(stderr, "Error: " + escape_control_characters_in_lines(error.message) + "\n" +
-                       (is_about_flags && !found.is_ours ? usage_text(found)
-                        : is_usage_error                 ? hint(found)
-                                                         : ""));
+  std::string text = "Error: " + error.message + "\n";
+  if (error.code == ErrorCode::InvalidArgument) {
+    text += hint(found);
+  } else if (found.is_ours || ::isatty(STDERR_FILENO) == 1) {
+    // A script gets the errors of Dkron 4's commands without an additional line.
+    text += "Manual: " + error_link(found, flags, error) + "\n";
+  }
+  print_to(stderr, escape_control_characters_in_lines(text));
   return found.command->error_status;
 }
 
@@ -40,40 +63,25 @@ int report_unknown(const Found& group, const std::string& word) {
 }
 
 // Accepts "-n x", "-n=x" and "-nx". A TIME argument such as -2h becomes now-2h, which is no flag.
-void expand_short_flags(const Command& command, std::span<const config::Option> options,
-                        std::vector<std::string>* arguments) {
-  const auto short_flags = short_flags_of(command);
+void expand_short_flags(const Found& found, std::vector<std::string>* arguments) {
+  const Command& command = *found.command;
+  const std::vector<config::Option> options = found.options();
+  const auto short_flags = short_flags_of(found);
   if (short_flags.empty()) return;
   for (std::size_t i = 0; i < arguments->size() && (*arguments)[i] != "--"; ++i) {
     std::string& word = (*arguments)[i];
     if (word.size() > 1 && word[0] == '-' && word[1] >= '0' && word[1] <= '9' &&
         command.arguments.find("TIME") != std::string::npos)
       word.insert(0, "now");
-    if (const auto found = short_flags.find(word.substr(0, 2)); found != short_flags.end()) {
+    if (const auto flag = short_flags.find(word.substr(0, 2)); flag != short_flags.end()) {
       if (word.size() > 2 && word[2] != '=') word.insert(2, "=");
-      word.replace(0, 2, found->second);
+      word.replace(0, 2, flag->second);
     }
     const bool is_boolean = std::ranges::any_of(options, [&word](const config::Option& option) {
       return option.type == config::Type::Bool && word == std::string("--").append(option.name);
     });
     if (word.starts_with("--") && word.find('=') == std::string::npos && !is_boolean) ++i;
   }
-}
-
-Result<config::Flags> read_flags(const Found& found, std::vector<std::string> arguments) {
-  if (found.command->takes == Command::Arguments::Raw) {
-    config::Flags flags;
-    flags.positional = std::move(arguments);
-    return flags;
-  }
-  expand_short_flags(*found.command, found.options(), &arguments);
-  auto flags = config::parse_flags(arguments, found.options());
-  if (!flags || flags->wants_help || flags->positional.empty()) return flags;
-  if (found.command->takes == Command::Arguments::None) {
-    return usage_error("unknown command " + go::quote(flags->positional.front()) + " for " +
-                       go::quote(found.path));
-  }
-  return flags;
 }
 
 Result<void> check_argument_count(const Found& found, const config::Flags& flags) {
@@ -89,16 +97,9 @@ Result<void> check_argument_count(const Found& found, const config::Flags& flags
 }
 
 Result<void> check_flag_rules(const Found& found, const config::Flags& flags) {
-  const std::vector<config::Option> options = found.options();
-  const auto is_set = [&](const std::string& name) {
-    const auto option = std::ranges::find_if(
-        options, [&name](const config::Option& candidate) { return candidate.name == name; });
-    if (option == options.end() || !flags.has(name)) return false;
-    return option->type != config::Type::Bool || config::read_bool(flags.get(name, options));
-  };
   for (const FlagRule& rule : found.command->rules) {
     const bool is_required = rule.kind == FlagRule::Kind::Requires;
-    if (!is_set(rule.flag) || is_set(rule.other) == is_required) continue;
+    if (!found.is_set(flags, rule.flag) || found.is_set(flags, rule.other) == is_required) continue;
     return usage_error("--" + rule.flag +
                        (is_required ? " requires --" : " cannot be used with --") + rule.other);
   }
@@ -109,7 +110,9 @@ Result<void> check_flag_rules(const Found& found, const config::Flags& flags) {
 Result<void> check_targets(const Found& found, const config::Flags& flags) {
   for (const auto& [name, values] : flags.given) {
     const bool is_address_list = name == "api-addr";
-    if (!is_address_list && std::ranges::count(found.command->target_flags, name) == 0) continue;
+    if (!is_address_list && name != "context" &&
+        std::ranges::count(found.command->target_flags, name) == 0)
+      continue;
     if (std::ranges::count(values, values.front()) != std::ssize(values)) {
       return usage_error("--" + name + " is given more than once: " +
                          (is_address_list ? "separate several addresses with commas"
@@ -145,25 +148,49 @@ void warn_of_missing_units(const Found& found, const config::Flags& flags) {
   for (const std::string& warning : warnings) print_to(stderr, "warning: " + warning + "\n");
 }
 
+// A list such as `dkron runs` has no subcommands, but accepts `ls` unless a job has that name.
+void drop_list_word(const Found& found, config::Flags* flags) {
+  if (!is_view(found) || found.words() != found.command->name || flags->positional.empty()) return;
+  const std::string& word = flags->positional.front();
+  if (word != "ls" && word != "list") return;
+  const auto operand = find_name_operand(found, argument_word(*found.command, 0));
+  if (operand && name_exists(found, *flags, operand->kind, word).value_or(true)) return;
+  flags->positional.erase(flags->positional.begin());
+}
+
+// Checks the command line, and rewrites it into the form that the command reads.
+Result<void> prepare_flags(const Found& found, config::Flags* flags) {
+  DK_TRY(apply_context_flag(found, *flags));
+  drop_list_word(found, flags);
+  DK_TRY(check_argument_count(found, *flags));
+  DK_TRY(rename_range_flags(found, flags));
+  sign_time_offsets(found, flags);
+  if (found.command->takes_api_variable) DK_TRY(add_api_variable(*found.command, flags));
+  DK_TRY(check_flag_rules(found, *flags));
+  return check_targets(found, *flags);
+}
+
+Result<int> run_prepared(const Found& found, const config::Flags& flags) {
+  DK_TRY(check_filter_names(found, flags));
+  if (is_view(found) && flags.is_on(kWatchOption.name)) return watch_command(found, flags);
+  return found.command->run(flags);
+}
+
 int run_command(const Found& found, std::vector<std::string> arguments) {
   auto flags = read_flags(found, std::move(arguments));
-  if (!flags) return report(found, flags.error(), true);
+  if (!flags) return report_flag_error(found, flags.error());
   if (flags->wants_help || !found.command->run) {
-    print_to(stdout, help_text(found));
+    print_to(stdout, help_text(found, *flags));
     return 0;
   }
-  auto checked = check_argument_count(found, *flags);
-  if (checked && found.command->takes_api_variable)
-    checked = add_api_variable(*found.command, &*flags);
-  if (checked) checked = check_flag_rules(found, *flags);
-  if (checked) checked = check_targets(found, *flags);
-  if (!checked) return report(found, checked.error(), false);
+  if (const auto prepared = prepare_flags(found, &*flags); !prepared)
+    return report(found, *flags, prepared.error());
   // Refusing it would break wrappers that pass --config to every command.
   if (flags->has("config") && !found.command->reads_config)
     print_to(stderr, "warning: ignoring --config: `" + found.path + "` reads no settings\n");
   warn_of_missing_units(found, *flags);
-  const auto status = found.command->run(*flags);
-  return status ? *status : report(found, status.error(), false);
+  const auto status = run_prepared(found, *flags);
+  return status ? *status : report(found, *flags, suggest_names(found, *flags, status.error()));
 }
 
 const config::Option* find_option(std::span<const config::Option> options, std::string_view name) {
@@ -180,12 +207,7 @@ Found enter(const Found& group, const Command& sub) {
   std::erase_if(found.inherited, [&sub](const config::Option& option) {
     return find_option(sub.options, option.name) != nullptr;
   });
-  const std::vector<config::Option> options = found.options();
-  if (find_option(options, "api-addr") == nullptr && find_option(options, "rpc-addr") == nullptr)
-    return found;
-  for (const config::Option& option : kCredentialOptions) {
-    if (find_option(options, option.name) == nullptr) found.inherited.push_back(option);
-  }
+  add_conventional_flags(&found);
   return found;
 }
 
@@ -195,9 +217,26 @@ tl::unexpected<Error> usage_error(std::string message) {
   return fail(ErrorCode::InvalidArgument, std::move(message));
 }
 
-std::map<std::string, std::string> short_flags_of(const Command& command) {
-  std::map<std::string, std::string> flags = command.short_flags;
-  if (find_option(command.options, "format") != nullptr) flags.emplace("-o", "--format");
+std::map<std::string, std::string> short_flags_of(const Found& found) {
+  std::map<std::string, std::string> flags = found.command->short_flags;
+  if (found.has_option("format")) flags.emplace("-o", "--format");
+  if (found.has_option("watch")) flags.emplace("-w", "--watch");
+  return flags;
+}
+
+Result<config::Flags> read_flags(const Found& found, std::vector<std::string> arguments) {
+  if (found.command->takes == Command::Arguments::Raw) {
+    config::Flags flags;
+    flags.positional = std::move(arguments);
+    return flags;
+  }
+  expand_short_flags(found, &arguments);
+  auto flags = config::parse_flags(arguments, found.options());
+  if (!flags || flags->wants_help || flags->positional.empty()) return flags;
+  if (found.command->takes == Command::Arguments::None) {
+    return usage_error("unknown command " + go::quote(flags->positional.front()) + " for " +
+                       go::quote(found.path));
+  }
   return flags;
 }
 
@@ -216,10 +255,36 @@ std::vector<std::string> list_values(const config::Flags& flags, std::string_vie
 }
 
 std::vector<config::Option> Found::options() const {
-  std::vector<config::Option> all(command->options.begin(), command->options.end());
-  all.insert(all.end(), command->shared.begin(), command->shared.end());
+  std::vector<config::Option> all = own_options();
   all.insert(all.end(), inherited.begin(), inherited.end());
   return all;
+}
+
+std::vector<config::Option> Found::own_options() const {
+  std::vector<config::Option> own(command->options.begin(), command->options.end());
+  own.insert(own.end(), command->shared.begin(), command->shared.end());
+  own.insert(own.end(), added.begin(), added.end());
+  return own;
+}
+
+bool Found::has_option(std::string_view name) const {
+  return find_option(options(), name) != nullptr;
+}
+
+bool Found::is_set(const config::Flags& flags, std::string_view name) const {
+  const std::vector<config::Option> all = options();
+  const config::Option* option = find_option(all, name);
+  if (option == nullptr || !flags.has(name)) return false;
+  return option->type != config::Type::Bool || flags.is_on(name);
+}
+
+std::string_view Found::words() const {
+  const std::size_t space = path.find(' ');
+  return space == path.npos ? std::string_view() : std::string_view(path).substr(space + 1);
+}
+
+bool Found::is_within(std::string_view scope) const {
+  return scope.empty() || words() == scope || words().starts_with(std::string(scope) + " ");
 }
 
 std::size_t find_word(std::span<const std::string> words, std::span<const config::Option> options) {
@@ -243,8 +308,11 @@ Found find_command(const Command& root, std::vector<std::string>* words) {
     const std::size_t at = find_word(*words, found.options());
     if (at == words->size()) break;
     const auto& commands = found.command->commands;
-    const std::string name = (*words)[at] == "ls" ? "list" : (*words)[at];
-    const auto sub = std::ranges::find(commands, name, &Command::name);
+    const std::string& name = (*words)[at];
+    const auto sub = std::ranges::find_if(commands, [&](const Command& one) {
+      return one.name == name ||
+             std::ranges::count(aliases_of(found.path + " " + one.name), name) > 0;
+    });
     if (sub == commands.end()) break;
     words->erase(words->begin() + static_cast<std::ptrdiff_t>(at));
     found = enter(found, *sub);

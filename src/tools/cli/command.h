@@ -3,13 +3,15 @@
 // The tree is built in main.cpp; dispatch() finds the command, reads its flags and runs it, or
 // prints help. Layout and words follow the reference's (spec cli 1, 2); an error is printed once,
 // on stderr, with the usage text only when the flags were wrong; commands that the reference does
-// not have name their --help instead.
+// not have name their --help instead. What all commands have in common is in conventions/, and
+// their examples and links to the manual are in help/.
 #pragma once
 
 #include <functional>
 #include <map>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "domain/config/flags.h"
@@ -55,10 +57,8 @@ struct Command {
   int error_status = 1;  // For a command whose status 1 means something else.
   // DKRON_API_ADDR or the context counts as --api-addr, unless `rules` forbid that.
   bool takes_api_variable = false;
+  bool takes_context = true;  // False: it has connection flags, but no context can apply.
 };
-
-// Those that the command declares, and -o if it has --format.
-std::map<std::string, std::string> short_flags_of(const Command& command);
 
 // A command and what leads to it.
 struct Found {
@@ -66,9 +66,22 @@ struct Found {
   std::string path;                       // "dkron raft list-peers"
   std::vector<config::Option> inherited;  // Shared flags of the commands above.
   bool is_ours = false;
+  std::vector<config::Option> added{};  // Flags that it has by convention, such as --watch.
 
   std::vector<config::Option> options() const;  // All that it takes.
+  std::vector<config::Option> own_options() const;  // Those that are not inherited.
+  bool has_option(std::string_view name) const;
+  // Whether the flag is given, and is not a Boolean one that is set to false.
+  bool is_set(const config::Flags& flags, std::string_view name) const;
+  std::string_view words() const;  // "raft list-peers"
+  // Whether it is the command with these words, or one below that.
+  bool is_within(std::string_view scope) const;
 };
+
+// Those that the command declares, -o if it has --format, and -w if it has --watch.
+std::map<std::string, std::string> short_flags_of(const Found& found);
+// `arguments` are what find_command() has left.
+Result<config::Flags> read_flags(const Found& found, std::vector<std::string> arguments);
 
 // Follows `words`, among which flags may stand; those that lead to a command are taken out. Stops
 // at the first word that names none.

@@ -8,6 +8,7 @@
 #include "lib/base/file.h"
 #include "lib/base/text/ascii.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/help/examples.h"
 #include "tools/cli/usage.h"
 
 namespace dkron::cli {
@@ -34,15 +35,14 @@ std::string block(const std::string& text) {
 std::string page_of(const Found& found, const Found* parent) {
   const Command& command = *found.command;
   const std::string slug = slug_of(found.path);
-  std::vector<Option> own(command.options.begin(), command.options.end());
-  own.insert(own.end(), command.shared.begin(), command.shared.end());
   std::string text = "---\ndate: " + format_rfc3339(system_clock().wall()).substr(0, 10) +
                      "\ntitle: \"" + found.path + "\"\nslug: " + slug + "\nurl: /cli/" +
                      ascii_lower(slug) + "/\n---\n## " + found.path + "\n\n" + command.summary +
                      "\n\n### Synopsis\n\n" +
                      (command.description.empty() ? command.summary : command.description) +
-                     "\n\n" + block(usage_line(found)) + "### Options\n\n" +
-                     block(config::describe_flags(own, command.name));
+                     "\n\n" + block(usage_line(found)) + "### Examples\n\n" +
+                     block(examples_text(found, "")) + "### Options\n\n" +
+                     block(config::describe_flags(found.own_options(), command.name));
   if (!found.inherited.empty()) {
     text += "### Options inherited from parent commands\n\n" +
             block(config::describe_flags(found.inherited, ""));

@@ -23,7 +23,7 @@ Command help_command(const Command& root) {
     const bool is_unknown = !words.empty();
     const std::string text =
         is_unknown ? "Unknown help topic [`" + words.front() + "`]\n" + usage_text(found)
-                   : help_text(found);
+                   : help_text(found, flags);
     std::fwrite(text.data(), 1, text.size(), is_unknown ? stderr : stdout);
     return is_unknown ? 1 : 0;
   };

@@ -31,9 +31,13 @@ std::string with_date_for_day(const std::string& text, Instant now, const TimeZo
 
 }  // namespace
 
-std::string readable_time(Instant time) {
+bool prints_to_terminal() {
   static const bool is_terminal = ::isatty(STDOUT_FILENO) == 1;
-  if (!is_terminal) return format_rfc3339(time.floor_seconds());
+  return is_terminal;
+}
+
+std::string readable_time(Instant time) {
+  if (!prints_to_terminal()) return format_rfc3339(time.floor_seconds());
   const std::string text =
       format_rfc3339(time.floor_seconds(), TimeZone::local().to_civil(time).utc_offset_seconds);
   return text.substr(0, 10) + " " + text.substr(11, 8) + " " +
@@ -83,7 +87,7 @@ Result<Instant> read_time_argument(const std::string& text, const TimeZone& zone
   if (const auto time = parse_time_argument(text, now, now, zone)) return *time;
   return invalid(
       "invalid time " + go::quote(text) +
-      ": write 2026-03-01T02:00:00Z, 2026-03-01, yesterday, \"today 02:00\", now, -2h or +2h");
+      ": write 2026-03-01T02:00:00Z, 2026-03-01, yesterday, \"today 02:00\", now, 2h, -2h or +2h");
 }
 
 }  // namespace dkron::cli

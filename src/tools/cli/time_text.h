@@ -9,6 +9,9 @@
 
 namespace dkron::cli {
 
+// Whether standard output was a terminal at the first call. --watch redirects it afterwards.
+bool prints_to_terminal();
+
 // To the second. On a terminal it is the local time, such as "2026-12-27 06:00:00 +01:00". For a
 // program that splits the columns of a table it is RFC 3339, which is one word.
 std::string readable_time(Instant time);

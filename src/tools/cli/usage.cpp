@@ -4,6 +4,10 @@
 #include <cctype>
 
 #include "lib/base/text/edit_distance.h"
+#include "lib/base/text/lists.h"
+#include "tools/cli/conventions/spellings.h"
+#include "tools/cli/help/examples.h"
+#include "tools/cli/help/manual_links.h"
 
 namespace dkron::cli {
 namespace {
@@ -11,39 +15,55 @@ namespace {
 constexpr std::size_t kNameColumn = 11;  // Least width of the names in a list of commands.
 constexpr std::size_t kSuggestionDistance = 2;
 
-std::string list_commands(const Command& group) {
+struct HelpGroup {
+  std::string_view parent;
+  const char* title;
+  std::string_view commands;
+};
+
+constexpr HelpGroup kHelpGroups[] = {
+    {"", "Setup", "demo init join agent context import"},
+    {"", "Job", "job runs pipeline deadlines catch-up pool calendar secret notify simulate"},
+    {"", "Cluster", "status members node scheduler raft region leave plugins stop-jobs"},
+    {"", "Backup and Recovery", "snapshot drill recover recovery-kit debug"},
+    {"", "Security", "login logout acl audit join-token rotate tls keys keygen"},
+    {"job", "Basic", "create list get edit delete"},
+    {"job", "Run", "run cancel replay backfill enable disable hold release"},
+    {"job", "Inspection", "status explain logs executions ledger next history"},
+    {"job", "Job File", "apply diff validate export convert rollback schema"}};
+
+std::string list_commands(const Found& found) {
   std::size_t width = kNameColumn;
-  for (const Command& sub : group.commands) {
-    if (!sub.is_hidden) width = std::max(width, sub.name.size());
-  }
-  std::string text;
-  for (const Command& sub : group.commands) {
+  std::vector<const Command*> rest;
+  for (const Command& sub : found.command->commands) {
     if (sub.is_hidden) continue;
-    text += "  " + sub.name + std::string(width - sub.name.size() + 1, ' ') + sub.summary + "\n";
+    width = std::max(width, sub.name.size());
+    rest.push_back(&sub);
   }
-  return text;
+  const auto line = [width](const Command* sub) {
+    return "  " + sub->name + std::string(width - sub->name.size() + 1, ' ') + sub->summary + "\n";
+  };
+  std::string text;
+  for (const HelpGroup& group : kHelpGroups) {
+    if (group.parent != found.words()) continue;
+    text.append("\n").append(group.title).append(" Commands:\n");
+    for (const std::string_view name : split_at(group.commands, ' ')) {
+      const auto sub = std::ranges::find(rest, name, &Command::name);
+      if (sub == rest.end()) continue;
+      text += line(*sub);
+      rest.erase(sub);
+    }
+  }
+  if (rest.empty()) return text;
+  return text + (text.empty() ? "\nAvailable" : "\nOther") + " Commands:\n" +
+         joined(rest, "", line);
 }
 
-std::vector<config::Option> own_options(const Command& command) {
-  std::vector<config::Option> options(command.options.begin(), command.options.end());
-  options.insert(options.end(), command.shared.begin(), command.shared.end());
-  return options;
-}
-
-}  // namespace
-
-std::string usage_line(const Found& found) {
+std::string commands_and_flags(const Found& found) {
   const Command& command = *found.command;
-  if (!command.commands.empty()) return found.path + " [command]";
-  return found.path + (command.arguments.empty() ? "" : " " + command.arguments) + " [flags]";
-}
-
-std::string usage_text(const Found& found) {
-  const Command& command = *found.command;
-  std::string text = "Usage:\n  " + usage_line(found) + "\n";
-  if (!command.commands.empty()) text += "\nAvailable Commands:\n" + list_commands(command);
-  text += "\nFlags:\n" + config::describe_flags(own_options(command), command.name);
-  for (const auto& [letter, name] : short_flags_of(command)) {
+  std::string text = list_commands(found);
+  text += "\nFlags:\n" + config::describe_flags(found.own_options(), command.name);
+  for (const auto& [letter, name] : short_flags_of(found)) {
     const std::size_t at = text.find(std::string("\n      ").append(name).append(" "));
     if (at != std::string::npos) text.replace(at + 3, 3, letter + ",");
   }
@@ -55,10 +75,27 @@ std::string usage_text(const Found& found) {
   return text;
 }
 
-std::string help_text(const Found& found) {
+}  // namespace
+
+std::string usage_line(const Found& found) {
   const Command& command = *found.command;
-  return (command.description.empty() ? command.summary : command.description) + "\n\n" +
-         usage_text(found);
+  if (!command.commands.empty()) return found.path + " [command]";
+  return found.path + (command.arguments.empty() ? "" : " " + command.arguments) + " [flags]";
+}
+
+std::string usage_text(const Found& found) {
+  return "Usage:\n  " + usage_line(found) + "\n" + commands_and_flags(found);
+}
+
+std::string help_text(const Found& found, const config::Flags& flags) {
+  const Command& command = *found.command;
+  std::string text = command.description.empty() ? command.summary : command.description;
+  text += "\n\nUsage:\n  " + usage_line(found) + "\n";
+  if (const auto aliases = aliases_of(found.path); !aliases.empty())
+    text += "\nAliases:\n  " + command.name + ", " + joined(aliases) + "\n";
+  if (const std::string examples = examples_text(found, "  "); !examples.empty())
+    text += "\nExamples:\n" + examples;
+  return text + commands_and_flags(found) + "\nManual: " + help_link(found, flags) + "\n";
 }
 
 std::string suggestions(const Command& group, const std::string& word) {
@@ -67,6 +104,12 @@ std::string suggestions(const Command& group, const std::string& word) {
     const bool is_near =
         edit_distance(sub.name, word) <= kSuggestionDistance || sub.name.starts_with(word);
     if (is_near && !sub.is_hidden) text += "\t" + sub.name + "\n";
+    // The user may have left out the noun, as in `dkron logs`.
+    for (const Command& verb : sub.commands) {
+      const auto aliases = aliases_of(" " + sub.name + " " + verb.name);
+      if (sub.is_ours && (verb.name == word || std::ranges::count(aliases, word) > 0))
+        text.append("\t").append(sub.name).append(" ").append(word).append("\n");
+    }
   }
   return text.empty() ? "" : "\nDid you mean this?\n" + text + "\n";
 }

@@ -188,7 +188,7 @@ class Life(ServerTest):
 class Commands(ServerTest):
     def test_help_and_errors_of_the_command_line(self):
         self.assertEqual(run_dkron().returncode, 0)
-        self.assertIn("Available Commands:", run_dkron("--help").stdout)
+        self.assertIn("Job Commands:", run_dkron("--help").stdout)
         result = run_dkron("agnt")
         self.assertEqual(result.returncode, 1)
         self.assertIn('unknown command "agnt" for "dkron"\n\nDid you mean this?\n\tagent\n', result.stderr)

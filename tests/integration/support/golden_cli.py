@@ -58,7 +58,7 @@ def parse_usage(usage, output):
     in_commands, last = False, None
     for line in usage.splitlines():
         if line and not line.startswith(" "):
-            in_commands = line == "Available Commands:"
+            in_commands = line.endswith(" Commands:")
         elif in_commands and line.strip():
             output.commands.add(line.split()[0])
         elif match := FLAG.match(line):

@@ -35,7 +35,8 @@ constexpr std::array kTokenCreateOptions{
     Option{"type", Type::String, "client", "Type of the token: client or management"},
     Option{"policy", Type::Strings, "default", "Policy of a client token. Can be repeated."},
     Option{"ttl", Type::String, "", "How long the token is valid, such as 30m or 720h"},
-    Option{"expires", Type::String, "", "When the token expires, such as 2030-01-02T03:04:05Z"},
+    Option{"expires", Type::String, "",
+           "When the token expires, such as 30d or 2030-01-02T03:04:05Z"},
     kFormat};
 
 // The argument, or the flag that can replace it.

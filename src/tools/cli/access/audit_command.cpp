@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "lib/base/try.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/table.h"
@@ -55,7 +56,8 @@ Result<int> run_audit(const Flags& flags) {
     std::string value = flags.get(filter.name, audit_options());
     if (value.empty()) continue;
     if (filter.name == "since" || filter.name == "until") {
-      if (const auto time = read_time_argument(value)) value = format_rfc3339(*time);
+      DK_ASSIGN(const Instant time, read_time_argument(value));
+      value = format_rfc3339(time);
     }
     path += path.find('?') == std::string::npos ? '?' : '&';
     path.append(filter.name).append("=").append(net::encode_query(value));

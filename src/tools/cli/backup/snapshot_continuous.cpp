@@ -44,8 +44,6 @@ Result<archive::Moment> read_backup_moment(const Flags& flags, const std::string
   const std::string text = flags.get(name, kSnapshotLogOptions);
   if (const auto index = whole_number(text)) return archive::Moment{.index = index};
   if (const auto time = read_time_argument(text)) return archive::Moment{.time = *time};
-  if (const auto age = parse_duration(text); age && *age > Duration(0))
-    return archive::Moment{.time = system_clock().wall() - *age};
   return usage_error(
       "--" + name +
       " must be an index, a time such as 2026-03-01T09:30:00Z, or an age such as 15m");

@@ -98,6 +98,7 @@ std::function<Result<int>(const Flags&)> change(const std::string& method) {
 Command keys_command() {
   Command group;
   group.name = "keys";
+  group.is_ours = true;
   group.summary = "Manage gossip encryption keys";
   group.description =
       "Lists and changes the gossip encryption keys on all members. To rotate a key, install\n"

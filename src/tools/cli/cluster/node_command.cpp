@@ -9,6 +9,7 @@
 #include "lib/net/http/http.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/conventions/names.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/table.h"
 
@@ -105,6 +106,7 @@ Command node_command() {
        kNodeOptions,
        [](const Flags& flags) { return change_drain(flags, "drain"); },
        {}},
+      get_entry_command(NameKind::Node, "Show the address, status and tags of a node"),
       {"list",
        "List the nodes that have joined, and when their certificates expire",
        "",

@@ -6,6 +6,7 @@
 
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/conventions/names.h"
 #include "tools/cli/table.h"
 
 namespace dkron::cli {
@@ -39,6 +40,7 @@ Command plugins_command() {
   group.summary = "Show executor and processor plugins";
   group.is_ours = true;
   group.commands = {
+      get_entry_command(NameKind::Plugin, "Show a plugin"),
       {"list",
        "List the plugins of a server",
        "Lists the plugin files that the server found when it started, and their state.\n"

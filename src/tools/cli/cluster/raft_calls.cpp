@@ -15,11 +15,6 @@
 namespace dkron::cli {
 namespace {
 
-bool selects_api(const Flags& flags) {
-  if (uses_context(flags)) return !has_rpc_address(flags);
-  return flags.has("api-addr") || (!api_address_variable().empty() && !has_rpc_address(flags));
-}
-
 Result<ApiClient> open_raft_client(const Flags& flags) {
   log::configure({log::Level::Info, log::Format::Text, {}});
   ApiClient client = client_of(flags);
@@ -94,8 +89,13 @@ Result<model::RaftConfiguration> read_raft_configuration(const json::value& valu
 
 }  // namespace
 
+bool raft_uses_api(const Flags& flags) {
+  if (uses_context(flags)) return !has_rpc_address(flags);
+  return flags.has("api-addr") || (!api_address_variable().empty() && !has_rpc_address(flags));
+}
+
 Result<model::RaftConfiguration> fetch_raft_configuration(const Flags& flags) {
-  if (!selects_api(flags)) {
+  if (!raft_uses_api(flags)) {
     return call_node<rpc::RaftConfiguration>(
         flags, "RaftGetConfiguration", [](rpc::Client& client, const std::string& to, auto done) {
           client.raft_configuration(to, std::move(done));
@@ -109,7 +109,7 @@ Result<void> request_peer_removal(const Flags& flags, const std::string& id, boo
   const auto announce = [&id](const std::string& address) {
     log::info("Removing peer", {{"peer", id}, {"server_addr", address}});
   };
-  if (!selects_api(flags)) {
+  if (!raft_uses_api(flags)) {
     return call_node<void>(flags, "RaftRemovePeerByID",
                            [&](rpc::Client& client, const std::string& to, auto done) {
                              announce(to);
@@ -123,7 +123,7 @@ Result<void> request_peer_removal(const Flags& flags, const std::string& id, boo
 }
 
 Result<void> request_leadership_transfer(const Flags& flags, const std::string& to) {
-  if (!selects_api(flags)) {
+  if (!raft_uses_api(flags)) {
     return call_node<void>(flags, kPlainErrors,
                            [&](rpc::Client& client, const std::string& address, auto done) {
                              client.transfer_leadership(address, to, std::move(done));
@@ -138,7 +138,7 @@ Result<void> request_node_removal(const Flags& flags, const std::string& node, b
   const auto announce = [&node](const std::string& address) {
     log::info("Removing failed node " + node, {{"server_addr", address}});
   };
-  if (!selects_api(flags)) {
+  if (!raft_uses_api(flags)) {
     return call_node<void>(flags, kPlainErrors,
                            [&](rpc::Client& client, const std::string& to, auto done) {
                              announce(to);
@@ -167,8 +167,12 @@ Result<std::string> request_leave(const Flags& flags, bool force) {
     }
     announce(shown_servers(client));
     left = send_cluster_change(client, "POST", "/v1/leave" + force_query(force));
+  } else if (flags.has("context")) {
+    return usage_error(
+        "--context does not say which node should leave. Add --api-addr with the address of that "
+        "server, or remove a failed node with --node NAME");
   } else {
-    if (selects_api(flags)) {
+    if (raft_uses_api(flags)) {
       std::fprintf(stderr, "warning: ignoring %s: without an address, the local node leaves\n",
                    uses_context(flags) ? "the context" : "DKRON_API_ADDR");
     }

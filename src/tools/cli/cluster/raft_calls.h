@@ -14,6 +14,7 @@
 
 namespace dkron::cli {
 
+bool raft_uses_api(const config::Flags& flags);
 Result<model::RaftConfiguration> fetch_raft_configuration(const config::Flags& flags);
 Result<void> request_peer_removal(const config::Flags& flags, const std::string& id, bool force);
 // If `to` is empty, the leader picks its successor.

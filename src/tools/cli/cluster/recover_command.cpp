@@ -121,6 +121,7 @@ Command recover_command() {
       "chose keeps its data and becomes a single-server cluster. Any other survivor is reset,\n"
       "and copies the state from it. The replaced files are kept in recovery.backup-<time>/.";
   apply.options = apply_options();
+  apply.takes_context = false;
   apply.run = apply_recovery;
   Command group;
   group.name = "recover";

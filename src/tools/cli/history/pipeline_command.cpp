@@ -18,7 +18,7 @@ constexpr Option kPipelineWait{
 constexpr Option kPipelineDryRun{"dry-run", Type::Bool, "",
                                  "List the steps that would start, and run nothing"};
 constexpr std::array kPipelineListOptions{
-    kApiAddr, kFormat, kWhere,
+    kApiAddr, kFormat, kWhere, kSince,
     Option{"limit", Type::Int, "20", "With JOB, the maximum number of runs, up to 100"}};
 constexpr std::array kPipelineShowOptions{kApiAddr, kFormat, kPipelineWait};
 constexpr std::array kPipelineResumeOptions{
@@ -46,6 +46,7 @@ Result<PipelineRunRef> named_pipeline_run(const Flags& flags) {
 }
 
 Result<int> list_all_pipelines(const Flags& flags) {
+  if (flags.has("since")) return usage_error("--since needs a job name");
   if (flags.has("limit")) return usage_error("--limit needs a job name");
   DK_ASSIGN(const bool as_json, wants_json(flags, kPipelineListOptions));
   DK_ASSIGN(const std::string filters, where_query(flags));
@@ -69,7 +70,7 @@ Result<int> list_pipelines(const Flags& flags) {
   return print_list(
       flags, kPipelineListOptions,
       job_path(name) + "/pipeline-runs?limit=" + flags.get("limit", kPipelineListOptions),
-      pipeline_runs_table);
+      pipeline_runs_table, "finished_at");
 }
 
 Result<int> show_pipeline(const Flags& flags) {

@@ -18,7 +18,7 @@ constexpr std::array kRunsOptions{
     kApiAddr,
     kFormat,
     kWhere,
-    Option{"since", Type::String, "", "Start of the range: a time, a date, yesterday or -2h"},
+    Option{"since", Type::String, "", "Start of the range: a time, a date, yesterday or 2h"},
     Option{"until", Type::String, "",
            "End of the range, in the same forms. A day means its start."},
     Option{"outcome", Type::String, "",

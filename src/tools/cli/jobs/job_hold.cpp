@@ -12,7 +12,7 @@ namespace {
 constexpr std::array kHoldOptions{
     kApiAddr, Option{"reason", Type::String, "", "Why the job is held, in at most 500 bytes"},
     Option{"until", Type::String, "",
-           "When the hold ends by itself, such as +2h, tomorrow or a date"}};
+           "When the hold ends by itself, such as 2h, tomorrow or a date"}};
 constexpr std::array kReleaseOptions{
     kApiAddr, Option{"resume", Type::Bool, "",
                      "Resume the pipeline runs that the hold blocked, without asking"}};

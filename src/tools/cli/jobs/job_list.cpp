@@ -33,7 +33,8 @@ constexpr std::array kJobListOptions{
            "deadline_missed or missed, or one of these words, or held."},
     Option{"limit", Type::Int, "", "Maximum number of jobs to show. By default, all are shown."}};
 constexpr std::array kExecutionsOptions{
-    kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
+    kApiAddr, kFormat, kSince,
+    Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
     Option{"output", Type::Bool, "", "Also show the output of each execution"}};
 
 using JobNames = std::set<std::string>;
@@ -191,7 +192,8 @@ Result<int> list_executions(const Flags& flags) {
   return print_list(
       flags, kExecutionsOptions,
       job_path(name) + "/executions?_start=0&_end=" + flags.get("limit", kExecutionsOptions),
-      [with_output](const json::array& found) { return execution_table(found, with_output); });
+      [with_output](const json::array& found) { return execution_table(found, with_output); },
+      "finished_at");
 }
 
 }  // namespace
@@ -204,7 +206,7 @@ std::vector<Command> job_list_commands() {
            kExecutionsOptions,
            list_executions,
            {}},
-          {"list", "List jobs (also: ls)", "", "", kJobListOptions, list_jobs, {}}};
+          {"list", "List jobs", "", "", kJobListOptions, list_jobs, {}}};
 }
 
 }  // namespace dkron::cli

@@ -12,6 +12,7 @@
 #include "lib/base/text/go_text.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/conventions/misspellings.h"
 #include "tools/cli/default_addresses.h"
 #include "tools/cli/jobs/simulate_capacity.h"
 #include "tools/cli/jobs/simulate_input.h"
@@ -120,7 +121,11 @@ Result<void> check_simulated_job(const simulate::Scenario& scenario, const std::
                                  const std::string& name) {
   const auto has_name = [&name](const simulate::SimulatedJob& one) { return one.job.name == name; };
   if (name == kEveryJob || std::ranges::any_of(scenario.jobs, has_name)) return {};
-  return usage_error("--" + flag + ": there is no job " + go::quote(name));
+  std::vector<std::string> names;
+  names.reserve(scenario.jobs.size());
+  for (const simulate::SimulatedJob& one : scenario.jobs) names.push_back(one.job.name);
+  return usage_error(with_suggestion("--" + flag + ": there is no job " + go::quote(name),
+                                     nearest_names(name, names)));
 }
 
 Result<void> choose_ledgers(const Flags& flags, simulate::Scenario* scenario) {

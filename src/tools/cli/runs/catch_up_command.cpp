@@ -26,7 +26,7 @@ constexpr std::array kCatchUpOptions{
     kWhere,
     Option{"all", Type::Bool, "", "Catch up all jobs"},
     Option{"since", Type::String, "",
-           "Start of the range, such as yesterday or -3d. By default, 24 hours before its end."},
+           "Start of the range, such as yesterday or 3d. By default, 24 hours before its end."},
     Option{"until", Type::String, "", "End of the range. By default, now."},
     Option{"latest", Type::Bool, "", "Run only the latest missed time of each job"},
     Option{"include-dependents", Type::Bool, "", "Also run the jobs that depend on each job"},

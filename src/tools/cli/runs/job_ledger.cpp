@@ -15,7 +15,7 @@ namespace dkron::cli {
 namespace {
 
 constexpr std::array kJobLedgerOptions{
-    kApiAddr, kFormat, Option{"limit", Type::Int, "20", "Maximum number of rows to show"}};
+    kApiAddr, kFormat, kSince, Option{"limit", Type::Int, "20", "Maximum number of rows to show"}};
 constexpr std::array kJobExplainOptions{
     kApiAddr, kFormat, Option{"at", Type::String, "", "The same as the argument TIME"}};
 constexpr std::array kJobHistoryOptions{kApiAddr, kFormat};
@@ -58,7 +58,7 @@ Result<int> show_ledger(const Flags& flags) {
   return print_list(
       flags, kJobLedgerOptions,
       job_path(name) + "/ledger?_start=0&_end=" + flags.get("limit", kJobLedgerOptions),
-      ledger_table);
+      ledger_table, "until");
 }
 
 // Of a day, and without any time, it is the latest one that the ledger has, or that the job's

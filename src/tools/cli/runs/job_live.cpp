@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 
 #include "lib/base/try.h"
+#include "tools/cli/api_addresses.h"
 #include "tools/cli/jobs/job_support.h"
 
 namespace dkron::cli {
@@ -12,7 +13,8 @@ namespace {
 
 constexpr std::array kCancelOptions{
     kApiAddr, Option{"all", Type::Bool, "", "Cancel the runs of all jobs"},
-    Option{"node", Type::String, "", "Cancel only the runs on this node"}, kWhere};
+    Option{"node", Type::String, "", "Cancel only the runs on this node"}, kWhere,
+    Option{"yes", Type::Bool, "", "With --all, do not ask for confirmation on a terminal"}};
 
 std::string user_name() {
   const char* name = ::getlogin();
@@ -36,6 +38,12 @@ Result<int> cancel_selected(const Flags& flags) {
   if (flags.has("all")) filters += "&all=" + flags.get("all", kCancelOptions);
   if (flags.has("node")) filters += "&node=" + net::encode_query(flags.get("node", kCancelOptions));
   if (filters.empty()) return usage_error("expected a job name, --where, --node or --all");
+  // Scripts have always canceled without --yes.
+  if (flags.is_on("all") && !flags.is_on("yes") && ::isatty(STDIN_FILENO) == 1) {
+    DK_TRY(confirm_bulk("cancel the runs of all jobs" +
+                        (flags.has("node") ? " on node " + flags.get("node", {}) : "") + " at " +
+                        without_credentials(client_of(flags).base_url())));
+  }
   const auto answer = post_cancel(flags, "/v1/busy/cancel", filters);
   if (!answer) return fail(answer.error());
   print_line("canceling " + count_in(*answer, "cancelled", "run") + " of " +

@@ -6,6 +6,7 @@
 #include "lib/base/text/go_text.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/conventions/names.h"
 #include "tools/cli/secrets/secret_input.h"
 #include "tools/cli/table.h"
 
@@ -102,6 +103,7 @@ Command secret_command() {
   group.is_ours = true;
   group.commands = {
       {"delete", "Delete secrets", "", "NAME...", kPlainOptions, delete_secrets, {}},
+      get_entry_command(NameKind::Secret, "Show a secret, without its value"),
       {"list", "List secrets, without their values", "", "", kSecretListOptions, list_secrets, {}},
       {"rotate",
        "Encrypt every secret with the first key",

@@ -18,6 +18,7 @@
 namespace dkron::cli {
 namespace {
 
+constexpr std::array kContextGetOptions{kDocumentFormat};
 constexpr std::array kContextListOptions{kFormat};
 constexpr std::array kContextAddOptions{
     Option{"api-addr", Type::String, "", kApiAddr.usage},
@@ -85,9 +86,23 @@ Result<int> add_context(const Flags& flags) {
   return 0;
 }
 
+// Without its token, and without the passwords in its addresses.
+json::object shown_context(const ClusterContext& context) {
+  return {{"name", context.name},
+          {"current", context.name == current_context_name()},
+          {"api_addr", joined(split_api_addresses(context.addresses), ",", without_credentials)},
+          {"trusted_ca_file", context.trusted_file}};
+}
+
+Result<int> show_context(const Flags& flags) {
+  DK_TRY(wants_json(flags, kContextGetOptions));
+  DK_ASSIGN(const auto context, context_argument(flags).and_then(read_context));
+  print_line(formatted(flags, json::serialize(shown_context(context))));
+  return 0;
+}
+
 Result<int> list_contexts(const Flags& flags) {
   DK_ASSIGN(const bool as_json, wants_json(flags, kContextListOptions));
-  const std::string current = current_context_name();
   json::array items;
   std::vector<std::vector<std::string>> rows;
   for (const std::string& name : context_names()) {
@@ -96,13 +111,9 @@ Result<int> list_contexts(const Flags& flags) {
       std::fprintf(stderr, "warning: %s\n", context.error().message.c_str());
       continue;
     }
-    const auto addresses =
-        joined(split_api_addresses(context->addresses), ",", without_credentials);
-    items.push_back(json::object{{"name", name},
-                                 {"current", name == current},
-                                 {"api_addr", addresses},
-                                 {"trusted_ca_file", context->trusted_file}});
-    rows.push_back({name, name == current ? "yes" : "no", addresses});
+    const json::object item = shown_context(*context);
+    items.push_back(item);
+    rows.push_back({name, is_true(item, "current") ? "yes" : "no", text_of(item, "api_addr")});
   }
   print_line(as_json ? formatted(flags, json::serialize(items))
                      : format_table({"NAME", "CURRENT", "ADDRESSES"}, rows));
@@ -136,7 +147,7 @@ Command context_command() {
   group.description =
       "Commands use the current context, or the one that DKRON_CONTEXT names. Flags, environment\n"
       "variables and --config take precedence. A context's token and CA are used only for its\n"
-      "own addresses.";
+      "own addresses. --context selects one for a single command, and overrides the environment.";
   group.is_ours = true;
   group.commands = {{"add", "Save a context", "", "NAME", kContextAddOptions, add_context, {}},
                     {"delete",
@@ -146,9 +157,19 @@ Command context_command() {
                      {},
                      remove_context,
                      {}},
+                    {"get",
+                     "Show a context, without its token",
+                     "",
+                     "NAME",
+                     kContextGetOptions,
+                     show_context,
+                     {}},
                     {"list", "List the contexts", "", "", kContextListOptions, list_contexts, {}},
                     {"use", "Select the current context", "", "NAME", {}, select_context, {}}};
-  for (Command& command : group.commands) command.reads_config = false;
+  for (Command& command : group.commands) {
+    command.reads_config = false;
+    command.takes_context = false;
+  }
   return group;
 }
 

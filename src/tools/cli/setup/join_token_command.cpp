@@ -7,6 +7,7 @@
 #include "lib/net/http/http.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/conventions/names.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/table.h"
 
@@ -96,6 +97,7 @@ Command join_token_command() {
        kJoinTokenOptions,
        create_join_token,
        {}},
+      get_entry_command(NameKind::JoinToken, "Show a join token, without its secret", "ID"),
       {"list", "List the join tokens", "", "", kJoinTokenListOptions, list_join_tokens, {}},
       {"revoke", "Revoke a join token", "", "ID", kPlainOptions, revoke_join_token, {}}};
   return group;

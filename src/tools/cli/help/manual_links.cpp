@@ -1,0 +1,169 @@
+#include "tools/cli/help/manual_links.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "lib/base/file.h"
+#include "lib/base/text/manual.h"
+#include "tools/cli/api_addresses.h"
+#include "tools/cli/credentials.h"
+#include "tools/cli/default_addresses.h"
+
+namespace dkron::cli {
+namespace {
+
+struct SectionRow {
+  std::string_view key;
+  std::string_view section;
+};
+
+// By command. The first row that the command is within wins, and the last one fits all.
+constexpr SectionRow kCommandSections[] = {
+    {"acl policy", "docs/operations/access-control.md#policies"},
+    {"acl", "docs/operations/access-control.md#tokens"},
+    {"agent", "docs/reference/configuration.md"},
+    {"audit", "docs/operations/access-control.md#audit-log"},
+    {"calendar", "docs/schedules.md#calendars"},
+    {"catch-up", "docs/schedules.md#catching-up"},
+    {"completion", "docs/reference/cli.md#completion"},
+    {"context", "docs/operations/install.md#connecting-to-the-cluster"},
+    {"deadlines", "docs/deadlines.md"},
+    {"debug", "docs/operations/monitoring.md#support-archive"},
+    {"doc", "docs/reference/cli.md"},
+    {"drill", "docs/operations/drills.md"},
+    {"health", "docs/operations/container-image.md#health-check"},
+    {"help", "docs/reference/cli.md"},
+    {"import", "docs/migrating-from-dkron.md#procedure"},
+    {"init", "docs/operations/install.md#2-create-the-cluster"},
+    {"job apply", "docs/jobs-as-code.md#applying"},
+    {"job backfill", "docs/schedules.md#backfill"},
+    {"job cancel", "docs/jobs.md#canceling-runs"},
+    {"job convert", "docs/jobs-as-code.md#converting"},
+    {"job create", "docs/jobs.md#creating-a-job"},
+    {"job diff", "docs/jobs-as-code.md#reviewing-changes"},
+    {"job edit", "docs/jobs.md#creating-a-job"},
+    {"job executions", "docs/jobs.md#executions-and-output"},
+    {"job explain", "docs/schedules.md#the-ledger"},
+    {"job export", "docs/jobs-as-code.md#exporting"},
+    {"job history", "docs/jobs-as-code.md#rolling-back"},
+    {"job hold", "docs/jobs.md#holding-a-job"},
+    {"job ledger", "docs/schedules.md#the-ledger"},
+    {"job logs", "docs/jobs.md#executions-and-output"},
+    {"job next", "docs/schedules.md"},
+    {"job release", "docs/jobs.md#holding-a-job"},
+    {"job replay", "docs/jobs.md#replaying-a-run"},
+    {"job rollback", "docs/jobs-as-code.md#rolling-back"},
+    {"job run", "docs/jobs.md#running-a-job-manually"},
+    {"job schema", "docs/jobs-as-code.md#job-files"},
+    {"job validate", "docs/jobs-as-code.md#validating"},
+    {"job", "docs/jobs.md"},
+    {"join", "docs/operations/install.md#3-add-servers"},
+    {"join-token", "docs/operations/credentials.md#join-tokens"},
+    {"keygen", "docs/operations/tls.md#gossip-encryption"},
+    {"keys", "docs/operations/tls.md#rotating-the-key"},
+    {"leave", "docs/operations/cluster.md#removing-a-node"},
+    {"login", "docs/operations/single-sign-on.md#log-in"},
+    {"logout", "docs/operations/single-sign-on.md#log-in"},
+    {"members", "docs/operations/cluster.md#checking-the-servers"},
+    {"node drain", "docs/operations/cluster.md#draining-a-node"},
+    {"node undrain", "docs/operations/cluster.md#draining-a-node"},
+    {"node list", "docs/operations/credentials.md"},
+    {"node remove", "docs/operations/credentials.md#removing-a-node"},
+    {"node", "docs/operations/cluster.md"},
+    {"notify test", "docs/notifications.md#send-a-test"},
+    {"notify", "docs/notifications.md#delivery"},
+    {"pipeline cancel", "docs/pipelines.md#canceling-and-cleaning-up"},
+    {"pipeline mark", "docs/pipelines.md#work-that-was-done-by-hand"},
+    {"pipeline resume", "docs/pipelines.md#resuming"},
+    {"pipeline", "docs/pipelines.md#running-and-watching"},
+    {"plugins", "docs/plugins.md#state-and-failures"},
+    {"pool", "docs/pools.md"},
+    {"raft remove-peer", "docs/operations/cluster.md#removing-a-failed-server"},
+    {"raft transfer-leadership", "docs/operations/cluster.md#transferring-leadership"},
+    {"raft", "docs/operations/cluster.md#checking-the-servers"},
+    {"recover apply", "docs/operations/outage-recovery.md#4-apply-the-plan"},
+    {"recover diff", "docs/operations/outage-recovery.md#fenced-servers"},
+    {"recover forget", "docs/operations/outage-recovery.md#fenced-servers"},
+    {"recover inspect", "docs/operations/outage-recovery.md#2-inspect-every-survivor"},
+    {"recover merge", "docs/operations/outage-recovery.md#fenced-servers"},
+    {"recover plan", "docs/operations/outage-recovery.md#3-make-a-plan"},
+    {"recover rejoin", "docs/operations/outage-recovery.md#fenced-servers"},
+    {"recover", "docs/operations/outage-recovery.md#recovering-from-lost-quorum"},
+    {"recovery-kit", "docs/operations/credentials.md#the-recovery-kit"},
+    {"region", "docs/operations/regions.md"},
+    {"rotate", "docs/operations/credentials.md#rotating-keys"},
+    {"runs", "docs/runs.md"},
+    {"scheduler", "docs/schedules.md#pausing-the-scheduler"},
+    {"secret rotate", "docs/operations/secrets.md#rotating-the-key"},
+    {"secret", "docs/operations/secrets.md#managing-secrets"},
+    {"simulate", "docs/simulation.md"},
+    {"snapshot build", "docs/operations/backup.md#going-back-in-time"},
+    {"snapshot inspect", "docs/operations/backup.md#checking-a-snapshot"},
+    {"snapshot jobs", "docs/operations/backup.md#restoring-single-jobs"},
+    {"snapshot log", "docs/operations/backup.md#going-back-in-time"},
+    {"snapshot restore", "docs/operations/backup.md#restoring-a-running-cluster"},
+    {"snapshot save", "docs/operations/backup.md#saving-a-snapshot"},
+    {"snapshot verify", "docs/operations/backup.md#checking-a-snapshot"},
+    {"snapshot", "docs/operations/backup.md"},
+    {"status", "docs/operations/monitoring.md#cluster-status"},
+    {"stop-jobs", "docs/operations/install.md#the-systemd-service"},
+    {"tls cert revoke", "docs/operations/tls.md#revoking-a-certificate"},
+    {"tls", "docs/operations/tls.md#certificates"},
+    {"version", "docs/operations/upgrade.md#checking-the-version"},
+    {"", "docs/reference/cli.md"}};
+
+// By a part of the message, which is the same over REST and gRPC.
+constexpr SectionRow kErrorSections[] = {
+    {kCredentialsAdvice, "docs/operations/access-control.md#tokens"},
+    {"permission denied: ", "docs/operations/access-control.md#policies"},
+    {"no leader", "docs/operations/outage-recovery.md#diagnosing-the-outage"},
+    {"cluster version", "docs/operations/upgrade.md#the-cluster-version"},
+    {"no managed credentials", "docs/operations/credentials.md#adopting-managed-credentials"},
+    {"there is no context", "docs/operations/install.md#connecting-to-the-cluster"},
+    {"the HTTP API at", "docs/operations/install.md#connecting-to-the-cluster"},
+    {"cannot reach the node", "docs/operations/install.md#connecting-to-the-cluster"}};
+
+// Empty if the program was not installed with its manual.
+std::string installed_link(std::string_view section) {
+  std::error_code error;
+  const Path program = std::filesystem::read_symlink("/proc/self/exe", error);
+  const Path directory = program.parent_path().parent_path() / "share/doc/dkron/html";
+  if (error || !std::filesystem::is_directory(directory, error)) return "";
+  return "file://" + directory.string() + manual_path(section).substr(section.find('/'));
+}
+
+std::string section_link(std::string_view section, const config::Flags& flags) {
+  std::string addresses =
+      flags.has("api-addr") ? flags.get("api-addr", {}) : selected_api_address(flags).value_or("");
+  if (addresses.empty()) {
+    if (std::string link = installed_link(section); !link.empty()) return link;
+    addresses = local_api_address(flags);
+  }
+  return manual_url(without_credentials(split_api_addresses(addresses).front()), section);
+}
+
+}  // namespace
+
+std::string manual_section_of(const Found& found) {
+  const auto fits = [&found](const SectionRow& row) { return found.is_within(row.key); };
+  return std::string(std::ranges::find_if(kCommandSections, fits)->section);
+}
+
+std::string help_link(const Found& found, const config::Flags& flags) {
+  return section_link(manual_section_of(found), flags);
+}
+
+std::string error_link(const Found& found, const config::Flags& flags, const Error& error) {
+  const SectionRow* row = std::ranges::find_if(kErrorSections, [&error](const SectionRow& one) {
+    return error.message.find(one.key) != std::string::npos;
+  });
+  const std::string section =
+      row == std::end(kErrorSections) ? manual_section_of(found) : std::string(row->section);
+  const bool has_server = error.code != ErrorCode::Unavailable && !flags.has("rpc-addr") &&
+                          error.message.find("cannot reach") == std::string::npos;
+  if (has_server) return section_link(section, flags);
+  const std::string link = installed_link(section);
+  return link.empty() ? section : link;
+}
+
+}  // namespace dkron::cli
