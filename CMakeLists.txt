@@ -17,6 +17,7 @@ include(dkron_targets)
 
 enable_testing()
 set(DKRON_UI_PACK ${CMAKE_BINARY_DIR}/ui/ui.pack)
+set(DKRON_MANUAL ${CMAKE_BINARY_DIR}/ui/manual)
 add_subdirectory(ui)
 add_subdirectory(proto)
 add_subdirectory(src)

@@ -9,6 +9,7 @@ string(TIMESTAMP build_date "%a, %d %b %Y %H:%M:%S +0000" UTC)
 configure_file(debian/changelog.in changelog @ONLY)
 install(FILES debian/copyright ${CMAKE_CURRENT_BINARY_DIR}/changelog DESTINATION share/doc/dkron)
 install(FILES ${PROJECT_SOURCE_DIR}/CHANGELOG.md DESTINATION share/doc/dkron RENAME NEWS)
+install(DIRECTORY ${DKRON_MANUAL}/ DESTINATION share/doc/dkron/html)
 install(CODE "set(program \"$<TARGET_FILE:dkron>\")\nset(root \"${PROJECT_SOURCE_DIR}\")")
 install(CODE [[
   set(share "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share")

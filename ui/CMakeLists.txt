@@ -25,6 +25,21 @@ add_custom_target(ui_packages DEPENDS ${installed})
 add_custom_target(ui DEPENDS ${DKRON_UI_PACK})
 add_dependencies(ui ui_packages)
 
+# The manual's site. The packages install the directory, and the program embeds the pack.
+file(GLOB_RECURSE manual_sources CONFIGURE_DEPENDS
+  ${PROJECT_SOURCE_DIR}/deploy/monitoring/* ${PROJECT_SOURCE_DIR}/docs/* ${source}/manual/*)
+add_custom_command(
+  OUTPUT ${DKRON_MANUAL}.pack
+  COMMAND ${CMAKE_COMMAND} -E rm -rf ${DKRON_MANUAL}
+  COMMAND ${DKRON_NPM} run --silent manual -- --output=${DKRON_MANUAL}
+  COMMAND ${DKRON_NODE} pack.mjs ${DKRON_MANUAL} ${DKRON_MANUAL}.pack --manual
+  DEPENDS ${installed} ${manual_sources} ../CHANGELOG.md ../CMakeLists.txt pack.mjs public/favicon.svg
+          src/styles/tokens.css
+  WORKING_DIRECTORY ${source}
+  COMMENT "Building the manual")
+add_custom_target(manual DEPENDS ${DKRON_MANUAL}.pack)
+add_dependencies(manual ui_packages)
+
 if(DKRON_TESTS)
   add_test(NAME ui.unit COMMAND ${DKRON_NPM} test --silent WORKING_DIRECTORY ${source})
   add_test(NAME ui.browser COMMAND ${DKRON_NPM} run --silent test:browser -- --exclude browser/first-paint.test.ts

@@ -1,6 +1,7 @@
-// Packs the files of a folder into one, which the program embeds (src/roles/api/ui.cpp reads it):
+// Packs the files of a folder into one, which the program embeds (src/roles/api/pages reads it):
 // a line "name <tab> content type <tab> size <tab> compressed size" for each file, an empty line, then the
-// contents in this order, each as it is and compressed.
+// contents in this order, each as it is and compressed. Images have no compressed copy.
+// With --manual, the web UI's licences and size limit do not apply.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, sep } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -10,13 +11,16 @@ const TYPES = {
   html: 'text/html; charset=utf-8',
   js: 'text/javascript; charset=utf-8',
   json: 'application/json',
+  png: 'image/png',
   svg: 'image/svg+xml',
   txt: 'text/plain; charset=utf-8',
   woff2: 'font/woff2',
+  yml: 'text/plain; charset=utf-8',
 };
 const LIMIT_BYTES = 200 * 1024; // What a first visit may load.
 
-const [folder, target] = process.argv.slice(2);
+const [folder, target, flag] = process.argv.slice(2);
+const isUi = flag !== '--manual';
 
 // The licences of what the page is made of ask to go with it.
 const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'));
@@ -27,7 +31,7 @@ const licences = Object.entries(packages)
     if (!file) throw new Error(`pack: ${path} has no licence`);
     return `${path.replace('node_modules/', '')} ${version}\n\n${readFileSync(join(path, file), 'utf8').trim()}\n`;
   });
-writeFileSync(join(folder, 'licences.txt'), licences.join(`\n${'-'.repeat(80)}\n\n`));
+if (isUi) writeFileSync(join(folder, 'licences.txt'), licences.join(`\n${'-'.repeat(80)}\n\n`));
 
 const files = readdirSync(folder, { recursive: true, withFileTypes: true })
   .filter((entry) => entry.isFile())
@@ -41,11 +45,11 @@ for (const file of files) {
   const type = TYPES[file.split('.').pop()];
   if (!type) throw new Error(`pack: no content type is known for ${file}`);
   const plain = readFileSync(join(folder, file));
-  const packed = gzipSync(plain, { level: 9 });
+  const packed = file.endsWith('.png') ? Buffer.alloc(0) : gzipSync(plain, { level: 9 });
   if (!file.endsWith('.txt') && !file.includes('later-')) loaded += packed.length;
   head += `${file.split(sep).join('/')}\t${type}\t${plain.length}\t${packed.length}\n`;
   contents.push(plain, packed);
 }
-if (loaded > LIMIT_BYTES) throw new Error(`pack: ${loaded} bytes, at most ${LIMIT_BYTES}`);
+if (isUi && loaded > LIMIT_BYTES) throw new Error(`pack: ${loaded} bytes, at most ${LIMIT_BYTES}`);
 writeFileSync(target, Buffer.concat([Buffer.from(`${head}\n`), ...contents]));
 console.log(`${target}: ${files.length} files, ${Math.round(loaded / 1024)} KiB compressed`);

@@ -11,6 +11,7 @@ import { Banners } from './parts/banners';
 import { Icon, type IconName, Logo } from './parts/icon';
 import { later, updateTitle } from './parts/later';
 import { Overlays } from './parts/overlay';
+import { PageHelp } from './parts/page-help';
 import { Palette } from './parts/palette';
 import { ResumeDialog } from './parts/resume-dialog';
 import { ResumeRunDialogs } from './parts/resume-run';
@@ -210,6 +211,7 @@ function SignedIn() {
           <Pages key={view} />
         </Guard>
       </main>
+      <PageHelp />
       {hasPalette && <Palette onClose={() => setPalette(false)} />}
       <RunDialogs />
       <ResumeDialog />
@@ -233,6 +235,7 @@ export function App() {
             </div>
           </header>
           <main>{status === 'out' && <SignInPage />}</main>
+          {status === 'out' && <PageHelp section="docs/operations/single-sign-on.md#log-in" />}
         </>
       )}
       <Overlays />

@@ -73,6 +73,7 @@ Api::Api(Services services, Access access)
   router_.add(net::Method::Get, "/v1/events", auth::on_some_jobs(auth::Capability::Read),
               [this](const ExchangePtr& exchange) { events_.serve(exchange); });
   add_openapi_route(router_);
+  add_manual_routes(router_);
   if (services_.ui_enabled) add_ui_routes(router_);
 }
 

@@ -4,6 +4,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/text/unknown_outcome.h"
 #include "lib/net/http/http_response.h"
+#include "roles/api/pages/help_link.h"
 
 namespace dkron::api {
 
@@ -103,6 +104,7 @@ void Exchange::error(const Error& error) {
 void Exchange::send(net::Response response) {
   for (auto& header : headers_) response.headers.push_back(std::move(header));
   headers_.clear();
+  add_help_link(request_.path, &response);
   if (const auto on_answer = std::exchange(on_answer_, nullptr)) on_answer(response);
   responder_(std::move(response));
 }

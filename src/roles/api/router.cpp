@@ -5,6 +5,7 @@
 #include "domain/model/unicode.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/lists.h"
+#include "roles/api/pages/help_link.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -339,7 +340,9 @@ void Router::answer_unmatched(net::Request request, const net::Responder& respon
     if (single && leads_on) {
       responder(redirect(request, other));
     } else {
-      responder(plain(404, "404 page not found"));
+      net::Response missing = plain(404, "404 page not found");
+      add_help_link(request.path, &missing);
+      responder(std::move(missing));
     }
     return;
   }

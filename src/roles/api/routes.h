@@ -17,6 +17,7 @@ void add_outbox_routes(Router& router, const Services& services);
 void add_pool_routes(Router& router, const Services& services);
 void add_secret_routes(Router& router, const Services& services);
 void add_ui_routes(Router& router);
+void add_manual_routes(Router& router);
 void add_waiting_route(Router& router, const Services& services);
 
 }  // namespace dkron::api

@@ -56,6 +56,7 @@ class Portable(unittest.TestCase):
         # debootstrap adds CA roots if the mirror uses HTTPS.
         shutil.rmtree(self.root / "etc/ssl", ignore_errors=True)
         run("tar", "-C", self.root / "opt", "--strip-components=1", "-xf", self.archive)
+        self.assertTrue((self.root / "opt/share/doc/dkron/html/index.html").is_file())
         certificate = self.directory / "web.pem"
         request = {"executor": "http", "executor_config": {"method": "GET", "url": self.serve_https(certificate)}}
 

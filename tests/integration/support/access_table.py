@@ -8,6 +8,7 @@ CALLERS = ("anonymous", "expired", "read-only", "job-scoped", "agent", "administ
 
 REST = {
     "......": """GET /, GET /health, GET /health/live, GET /health/ready, GET /ui/:path, GET /v1/auth/methods,
+        GET /docs/:path,
         POST /v1/auth/login, POST /v1/auth/logout, GET /v1/auth/oidc/start, POST /v1/auth/oidc/start,
         GET /v1/auth/oidc/callback, POST /v1/auth/oidc/token""",
     "ffffff": "POST /v1/acl/bootstrap",

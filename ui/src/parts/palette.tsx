@@ -5,6 +5,7 @@ import { useLocation, useNavigate } from 'react-router-dom';
 import { useMayCall, useMayOnJob } from '../api/permissions';
 import { jobsPage, useJob } from '../api/queries';
 import { runAddress } from '../lib/addresses';
+import { manualHref } from '../lib/manual';
 import { formatCount } from '../lib/count';
 import { filterAddress, searchOf } from '../lib/filter';
 import { setPreferences } from '../lib/preferences';
@@ -66,6 +67,7 @@ function useCommands(): Entry[] {
     mayCall('GET /v1/waiting') && go('busy', 'Pools', '/pools'),
     mayCall('GET /v1/notifications') && go('cluster', 'Undelivered notifications', '/notifications'),
     mayCall('GET /v1/calendars') && go('calendar', 'Calendars', '/calendars'),
+    entry('search', 'Help and manual', 'Go to', () => window.open(manualHref('docs/index.md'))),
     entry('settings', 'Dark theme', 'Action', () => setPreferences({ theme: 'dark' })),
     entry('settings', 'Light theme', 'Action', () => setPreferences({ theme: 'light' })),
   ].filter((one) => !!one);

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "coordination/cluster/health/finding.h"
+#include "lib/base/text/manual.h"
 
 namespace dkron::api {
 
@@ -15,7 +16,8 @@ inline boost::json::object finding_json(const cluster::Finding& finding) {
           {"title", kind != nullptr ? std::string(kind->title) : finding.code},
           {"node", finding.node},
           {"cause", finding.cause},
-          {"next_step", finding.next_step}};
+          {"next_step", finding.next_step},
+          {"manual", manual_path(finding_section(finding.code))}};
 }
 
 }  // namespace dkron::api

@@ -3,8 +3,10 @@ import { change } from '../../api/client';
 import { useHealth } from '../../api/cluster';
 import type { Finding } from '../../api/types';
 import { countOf } from '../../lib/count';
+import { findingSection } from '../../lib/manual';
 import { useActions } from '../../parts/actions';
 import { StateIcon } from '../../parts/icon';
+import { ManualLink } from '../../parts/manual-link';
 import { askResume } from '../../parts/resume-dialog';
 import { WriteButton } from '../../parts/write-button';
 
@@ -15,7 +17,10 @@ export function Findings({ findings = [] }: { findings?: Finding[] }) {
         <p key={`${code} ${node} ${cause}`} className={severity === 'warning' ? 'note' : 'note error'}>
           <span>
             {severity === 'warning' ? 'Warning' : 'Issue'}: {cause}
-            {jobs && `, such as ${jobs.join(', ')}`}. {next_step}. <span className="mono">[{code}]</span>
+            {jobs && `, such as ${jobs.join(', ')}`}. {next_step}.{' '}
+            <span className="mono">
+              [<ManualLink section={findingSection(code)}>{code}</ManualLink>]
+            </span>
           </span>
         </p>
       ))}

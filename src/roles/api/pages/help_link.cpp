@@ -1,0 +1,110 @@
+#include "roles/api/pages/help_link.h"
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include "lib/base/text/manual.h"
+
+namespace dkron::api {
+namespace {
+
+// A deeper path gets no link, so that a request cannot inflate the header.
+constexpr std::ptrdiff_t kHelpLinkDepthLimit = 32;
+
+struct HelpTopic {
+  std::string_view prefix;
+  std::string_view section;
+};
+
+// Below /v1/jobs/NAME.
+constexpr auto kJobHelpTopics = std::to_array<HelpTopic>({
+    {"/backfill", "docs/schedules.md#backfill"},
+    {"/cancel", "docs/jobs.md#canceling-runs"},
+    {"/dismiss", "docs/schedules.md#catching-up"},
+    {"/executions", "docs/jobs.md#executions-and-output"},
+    {"/explain", "docs/schedules.md#the-ledger"},
+    {"/hold", "docs/jobs.md#holding-a-job"},
+    {"/ledger", "docs/schedules.md#the-ledger"},
+    {"/pipeline", "docs/pipelines.md"},
+    {"/run", "docs/jobs.md#running-a-job-manually"},
+});
+
+constexpr auto kHelpTopics = std::to_array<HelpTopic>({
+    {"/v1/acl/polic", "docs/operations/access-control.md#policies"},
+    {"/v1/acl", "docs/operations/access-control.md#tokens"},
+    {"/v1/audit", "docs/operations/access-control.md#audit-log"},
+    {"/v1/auth", "docs/operations/single-sign-on.md#log-in"},
+    {"/v1/bulk", "docs/jobs.md#changing-many-jobs"},
+    {"/v1/calendars", "docs/schedules.md#calendars"},
+    {"/v1/credentials", "docs/operations/credentials.md"},
+    {"/v1/deadlines", "docs/deadlines.md"},
+    {"/v1/jobs", "docs/jobs.md#fields"},
+    {"/v1/join", "docs/operations/credentials.md#join-tokens"},
+    {"/v1/missed", "docs/schedules.md#catching-up"},
+    {"/v1/nodes", "docs/operations/cluster.md"},
+    {"/v1/notif", "docs/notifications.md#delivery"},
+    {"/v1/peers", "docs/operations/cluster.md#removing-a-failed-server"},
+    {"/v1/pipelines", "docs/pipelines.md"},
+    {"/v1/pools", "docs/pools.md#pools"},
+    {"/v1/recovery", "docs/operations/outage-recovery.md"},
+    {"/v1/regions", "docs/operations/regions.md#switching-regions"},
+    {"/v1/runs", "docs/runs.md"},
+    {"/v1/schedule/", "docs/schedules.md#cron-expressions"},
+    {"/v1/secrets", "docs/operations/secrets.md#managing-secrets"},
+    {"/v1/snapshot", "docs/operations/backup.md"},
+});
+
+constexpr std::string_view kErrorsSection = "docs/reference/api.md#errors";
+
+std::string_view help_section_of_path(std::string_view path) {
+  constexpr std::string_view kJobPrefix = "/v1/jobs/";
+  const std::size_t after_name = path.find('/', kJobPrefix.size());
+  if (path.starts_with(kJobPrefix) && after_name != std::string_view::npos) {
+    for (const HelpTopic& topic : kJobHelpTopics) {
+      if (path.substr(after_name).starts_with(topic.prefix)) return topic.section;
+    }
+  }
+  for (const HelpTopic& topic : kHelpTopics) {
+    if (path.starts_with(topic.prefix)) return topic.section;
+  }
+  return kErrorsSection;
+}
+
+// Status 503 has several causes, which only the message tells apart.
+std::string_view help_section_of_unavailable(std::string_view body) {
+  if (body.find("is fenced") != std::string_view::npos)
+    return "docs/operations/outage-recovery.md#fenced-servers";
+  if (body.find("no leader") != std::string_view::npos)
+    return "docs/operations/outage-recovery.md#diagnosing-the-outage";
+  return kErrorsSection;
+}
+
+std::string_view help_section(std::string_view path, const net::Response& response) {
+  switch (response.status) {
+    case 400:
+    case 409:
+    case 422: return help_section_of_path(path);
+    case 401: return "docs/operations/access-control.md#tokens";
+    case 403: return "docs/operations/access-control.md";
+    case 412: return "docs/reference/api.md#conditional-writes";
+    case 413:
+    case 429: return "docs/reference/limits.md";
+    case 503: return help_section_of_unavailable(response.body);
+    default: return kErrorsSection;
+  }
+}
+
+}  // namespace
+
+void add_help_link(std::string_view path, net::Response* response) {
+  if (response->status < 400) return;
+  const std::ptrdiff_t depth = std::ranges::count(path, '/');
+  if (depth > kHelpLinkDepthLimit) return;
+  std::string link = "<";
+  for (std::ptrdiff_t level = 1; level < depth; ++level) link += "../";
+  link += manual_path(help_section(path, *response));
+  response->headers.emplace_back("Link", link + ">; rel=\"help\"");
+}
+
+}  // namespace dkron::api
