@@ -166,7 +166,7 @@ std::string webhook_body(const config::Webhook& hook, const Report& report) {
       "{\"job\":{{json .JobName}},\"news\":{{json .News}},\"success\":{{.IsSuccess}},"
       "\"execution\":{{json .ExecutionID}},\"node\":{{json .NodeName}},"
       "\"output\":{{json .Output}},\"reason\":{{json .Reason}},\"title\":{{json .Title}},"
-      "\"link\":{{json .Link}}}";
+      "\"link\":{{json .Link}}{{if .Description}},\"description\":{{json .Description}}{{end}}}";
   if (hook.payload.empty()) {
     const config::ChatService service = config::chat_service_of(hook.endpoint);
     if (service != config::ChatService::None) return chat_body(service, report);
@@ -243,6 +243,7 @@ Mail mail_of(const config::Notifications& settings, const Report& report, const 
     // The bodies of Dkron 4's reports change only on request.
     const bool has_link = !settings.ui_url.empty() || subject_word(report.news) == nullptr;
     mail.body = has_link ? e.output + "\n" + link_of(report) : e.output;
+    if (!report.job.description.empty()) mail.body.insert(0, report.job.description + "\n\n");
   }
   mail.message_id = message_id(report) + "@dkron";
   mail.date = system_clock().wall();
@@ -275,6 +276,7 @@ Value template_data(const Report& report) {
                   {"Link", link_of(report)},
                   {"ScheduledAt", e.scheduled_at},
                   {"DisplayName", job.displayname},
+                  {"Description", job.description},
                   {"Owner", job.owner},
                   {"OwnerEmail", job.owner_email},
                   {"Status", job.status},

@@ -84,6 +84,7 @@ class EmailProcessor final : public AlertProcessor {
       mail.body = report.execution.output;
       mail.message_id = message_id(report) + "@dkron";
     }
+    if (!report.job.description.empty()) mail.body.insert(0, report.job.description + "\n\n");
     mail.body += "\n" + link_of(report);
     return notify::mail_notification(std::move(mail));
   }

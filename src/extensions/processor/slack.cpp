@@ -92,6 +92,8 @@ class SlackProcessor final : public AlertProcessor {
       attachment["fallback"] = attachment["title"] = slack_text(title_of(report));
       attachment["text"] = "```\n" + slack_text(excerpt_of(report, kSlackOutputBytes)) + "\n```";
     }
+    if (const std::string line = description_line(report); !line.empty())
+      attachment["pretext"] = slack_text(line.substr(1));
     if (const std::string link = link_of(report); !link.empty()) attachment["title_link"] = link;
     return json_notification(entry.at("webhook_url"),
                              slack_body(std::move(attachment), entry, settings), report);

@@ -132,6 +132,7 @@ function JobHead({ job }: { job: Job }) {
           {job.displayname && <span className="mono">{job.name}</span>}
         </p>
         <h1>{job.displayname || job.name}</h1>
+        {job.description && <p className="job-description">{job.description}</p>}
         <p className="job-sub">
           <StateBadge state={state} />
           {schedules.length > 0 ? (

@@ -96,6 +96,7 @@ void attach_job(const store::JobDefinition& definition, store::NotificationEvent
   job.set_uid(definition.uid());
   job.set_name(definition.name());
   job.set_displayname(definition.displayname());
+  job.set_description(definition.description());
   job.set_owner(definition.owner());
   job.set_owner_email(definition.owner_email());
   job.set_disabled(definition.disabled());

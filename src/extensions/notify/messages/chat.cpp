@@ -31,19 +31,25 @@ std::string code_block(const std::string& escaped) {
 
 boost::json::object slack_message(const Report& report) {
   std::string text = "*" + slack_text(title_of(report)) + "*" +
+                     slack_text(description_line(report)) +
                      code_block(slack_text(excerpt_of(report, kSlackExcerptBytes)));
   if (const std::string link = link_of(report); !link.empty())
     text += "\n<" + slack_text(link) + "|Open in dkron>";
   return {{"text", text}, {"unfurl_links", false}};
 }
 
-boost::json::object discord_message(const Report& report) {
-  std::string title = "**";
-  for (const char c : shortened(title_of(report), kDiscordTitleBytes)) {
-    if (std::string_view("\\*_~`|[]<>").find(c) != std::string_view::npos) title += '\\';
-    title += c;
+std::string discord_text(std::string_view text) {
+  std::string escaped;
+  for (const char c : text) {
+    if (std::string_view("\\*_~`|[]<>").find(c) != std::string_view::npos) escaped += '\\';
+    escaped += c;
   }
-  title += "**";
+  return escaped;
+}
+
+boost::json::object discord_message(const Report& report) {
+  const std::string title = "**" + discord_text(shortened(title_of(report), kDiscordTitleBytes)) +
+                            "**" + discord_text(description_line(report));
   std::string link = link_of(report);
   link = link.empty() || link.size() > kDiscordLinkBytes ? "" : "\n<" + link + ">";
   const std::size_t room = kDiscordContentLimit - title.size() - link.size();

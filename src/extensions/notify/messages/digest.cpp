@@ -47,9 +47,9 @@ struct CauseGroup {
 
   std::string example() const {
     const bool is_output = !latest->execution.finished_at.is_zero();
-    return fmt::format("{}: {}\n{}", latest->execution.job_name,
+    return fmt::format("{}: {}{}\n{}", latest->execution.job_name,
                        excerpt_of(*latest, is_output ? kExampleOutputBytes : kExampleTextBytes),
-                       link_of(*latest));
+                       description_line(*latest), link_of(*latest));
   }
 };
 

@@ -47,6 +47,17 @@ TEST(Digest, groups_by_cause_with_the_largest_group_first) {
   EXPECT_NE(message_id(digest), message_id(make_digest(reports)));
 }
 
+TEST(Chat, messages_have_the_first_line_of_the_description) {
+  Report report = failed_run("a", "");
+  report.job.description = "Sends <invoices>\nSecond line";
+  EXPECT_THAT(chat_body(config::ChatService::Slack, report),
+              testing::HasSubstr("\\nSends &lt;invoices&gt;\\n<"));
+  EXPECT_THAT(make_digest(std::vector{report}).execution.output, testing::HasSubstr("Sends <"));
+  report.job.description = report.execution.output = std::string(4'096, '*');
+  const auto message = boost::json::parse(chat_body(config::ChatService::Discord, report));
+  EXPECT_LE(message.at("content").as_string().size(), 2'000U);
+}
+
 TEST(Chat, services_are_recognized_by_their_webhook_urls) {
   using enum config::ChatService;
   for (const auto& [url, service] : {std::pair{"https://hooks.slack.com/services/T1/B2/x", Slack},

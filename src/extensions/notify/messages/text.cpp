@@ -1,12 +1,14 @@
 #include "extensions/notify/messages/text.h"
 
 #include "domain/model/unicode.h"
+#include "lib/base/text/go_text.h"
 #include "lib/net/http/http.h"
 
 namespace dkron::notify {
 namespace {
 
 constexpr std::size_t kCauseBytes = 150;
+constexpr std::size_t kDescriptionBytes = 200;
 
 std::string_view first_line_of(std::string_view text) {
   return text.substr(0, text.find_first_of("\r\n"));
@@ -85,6 +87,11 @@ std::string title_of(const Report& report) {
   title.append(" ").append(event_phrase(report.news));
   const std::string cause = cause_of(report);
   return cause.empty() ? title : title + ": " + cause;
+}
+
+std::string description_line(const Report& report) {
+  const std::string_view line = first_line_of(go::trim_space(report.job.description));
+  return line.empty() ? "" : "\n" + shortened(line, kDescriptionBytes);
 }
 
 std::string link_of(const Report& report) {

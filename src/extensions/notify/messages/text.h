@@ -15,6 +15,8 @@ std::string_view event_phrase(model::News news);
 std::string cause_of(const Report& report);
 // One line: "backup failed: exit code 2".
 std::string title_of(const Report& report);
+// The start of the job's description after a line break, or empty.
+std::string description_line(const Report& report);
 // The address of the event in the web UI. Empty if there is no UI.
 std::string link_of(const Report& report);
 // The end of a run's output, or the beginning of any other text, as valid UTF-8.

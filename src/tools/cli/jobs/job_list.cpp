@@ -6,8 +6,10 @@
 #include <set>
 #include <utility>
 
+#include "extensions/notify/messages/text.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/history/deadlines_command.h"
@@ -64,6 +66,21 @@ JobNames find_waiting_jobs(const Flags& flags) {
   return names;
 }
 
+// Only if a job has a description. It comes last, so that scripts find the other columns.
+void add_description_column(const json::array& jobs, std::vector<std::string>* head,
+                            std::vector<std::vector<std::string>>* rows) {
+  constexpr std::size_t kShownBytes = 60;
+  std::vector<std::string> cells;
+  for (const json::value& job : jobs) {
+    if (!job.is_object()) continue;
+    const auto lines = split_trimmed(text_of(job.get_object(), "description"), '\n');
+    cells.push_back(lines.empty() ? "-" : notify::shortened(lines.front(), kShownBytes));
+  }
+  if (std::ranges::count(cells, "-") == std::ssize(cells)) return;
+  head->emplace_back("DESCRIPTION");
+  for (std::size_t i = 0; i < cells.size(); ++i) rows->at(i).push_back(std::move(cells[i]));
+}
+
 std::string job_table(const json::array& jobs, const JobNames& running,
                       const JobNames& waiting = {}, const ExpectedEnds& ends = {}) {
   const Instant now = system_clock().wall();
@@ -95,6 +112,7 @@ std::string job_table(const json::array& jobs, const JobNames& running,
   if (!ends.empty()) head.emplace_back("EXPECTED-END");
   if (has_attention) head.emplace_back("ATTENTION");
   for (std::vector<std::string>& row : rows) row.resize(head.size());
+  add_description_column(jobs, &head, &rows);
   return format_table(head, rows);
 }
 

@@ -66,7 +66,7 @@ export const JobRow = memo(function JobRow({
   const hasMissed = isTime(job.last_missed) && Date.now() - new Date(job.last_missed!).getTime() < DAY_MS;
   const isSelected = selection.has(job.name);
   const runs = job.success_count + job.error_count;
-  const below = [job.displayname && job.name, job.owner].filter(Boolean).join(' · ');
+  const below = [job.displayname && job.name, job.owner, job.description].filter(Boolean).join(' · ');
   return (
     <div
       role="row"
@@ -85,7 +85,7 @@ export const JobRow = memo(function JobRow({
       </div>
       <div role="cell" className="two">
         <Link to={jobAddress(job.name)}>{job.displayname || job.name}</Link>
-        <small>{below}</small>
+        <small title={job.description}>{below}</small>
       </div>
       <div role="cell" className="two">
         <span title={words}>{words || schedule}</span>
