@@ -223,6 +223,18 @@ TEST_F(Convert, forbid_starts_a_blocked_time_late_and_all_containers_are_kept) {
   EXPECT_THAT(setting(0, "template"), testing::AllOf(HasSubstr("\"i\""), HasSubstr("\"b\"")));
 }
 
+TEST_F(Convert, a_helm_template_is_recognized) {
+  for (const std::string& text :
+       {std::string("{{- if $enabled }}\nkind: CronJob\n{{- end }}\n"),
+        std::string("kind: CronJob\nmetadata:\n  name: {{ include \"app.name\" . }}\n"),
+        cron_job("", "containers: [{name: a, image: x, args: ['{{ .Values.mode }}']}]")})
+    convert_cron_jobs({"k", text}, &conversion);
+  EXPECT_THAT(conversion.errors(), Contains(HasSubstr("is a Helm template")).Times(3));
+  convert_cron_jobs({"k", cron_job("", "containers: [{name: a, image: x, args: ['{{.ID}}']}]")},
+                    &conversion);
+  EXPECT_EQ(conversion.job_count(), 1U);
+}
+
 TEST_F(Convert, a_pod_that_kubernetes_would_refuse_is_an_error) {
   for (const std::string fields :
        {"", "image: '{{ .Values.image }}'", "image: 'app:${TAG}'", "image: x, args: [5]",

@@ -8,6 +8,7 @@
 #include "domain/model/jobs/job_file.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/lists.h"
 #include "tools/jobfile/convert/conversion.h"
 #include "tools/jobfile/tree.h"
 
@@ -266,6 +267,27 @@ void convert_manifest(const std::string& file, const codec::Node& node, std::str
   }
 }
 
+// The line of the first action of a Helm template, or 0. Braces alone prove nothing, because a
+// rendered manifest can pass a Go template to a program, as in `docker ps --format {{.ID}}`.
+std::size_t find_helm_action(std::string_view text, bool is_valid_yaml) {
+  static constexpr std::string_view kHelmWords[] = {".Values",        ".Release.",  ".Chart.",
+                                                    ".Capabilities.", "include \"", "toYaml "};
+  const std::vector<std::string_view> lines = split_at(text, '\n');
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    const std::size_t open = lines[i].find("{{");
+    if (open == text.npos || go::trim_space(lines[i]).starts_with('#')) continue;
+    const auto is_used = [&](std::string_view word) {
+      return lines[i].find(word, open) != text.npos;
+    };
+    const std::string_view before = go::trim_space(lines[i].substr(0, open));
+    const bool is_structure = before.empty() || before.ends_with(':');
+    if (std::ranges::any_of(kHelmWords, is_used) ||
+        (!is_valid_yaml && is_structure && is_used("}}")))
+      return i + 1;
+  }
+  return 0;
+}
+
 }  // namespace
 
 void convert_cron_jobs(const InputFile& file, Conversion* conversion) {
@@ -280,6 +302,14 @@ void convert_cron_jobs(const InputFile& file, Conversion* conversion) {
       codec::read_documents(may_be_json ? codec::Format::Json : codec::Format::Yaml, *text);
   if (may_be_json && (!documents || documents->late_error) && !file.name.ends_with(".json"))
     documents = codec::read_documents(codec::Format::Yaml, *text);
+  // Helm marks its output, in which a ConfigMap may still hold such text.
+  const bool is_rendered = text->find("\n# Source: ") != text->npos;
+  if (const std::size_t line = find_helm_action(*text, documents && !documents->late_error);
+      line != 0 && !is_rendered) {
+    return conversion->add_error({file.name, line},
+                                 "this is a Helm template; render it first: `helm template CHART | "
+                                 "dkron job convert --from kubernetes -`");
+  }
   if (!documents) return conversion->add_error({file.name, 0}, documents.error().message);
   if (documents->late_error) conversion->add_error({file.name, 0}, documents->late_error->message);
   for (const std::string& warning : documents->warnings.all())
