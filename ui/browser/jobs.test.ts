@@ -30,6 +30,28 @@ test('a job is created, run, and its output is read as text', async () => {
   await finish(seen);
 });
 
+test('the form makes safe choices, and the description is shown', async () => {
+  const seen = await open('/jobs/create');
+  const { page } = seen;
+  await page.getByLabel('Name', { exact: true }).fill('safe');
+  await page.getByLabel('Description').fill('Checks the shop');
+  await page.getByLabel('Executor', { exact: true }).selectOption('http');
+  await page.getByLabel('URL', { exact: true }).fill(`${server.address}/health`);
+  await page.getByLabel('Schedule', { exact: true }).fill('@daily');
+  await page.getByText('starts up to 12h late').waitFor();
+  await page.getByRole('button', { name: 'Create job' }).click();
+  await page.getByText('Checks the shop').waitFor();
+  expect(await server.call('GET', '/v1/jobs/safe')).toMatchObject({
+    tags: { role: 'dkron:1' },
+    executor_config: { expectCode: '2xx' },
+    missed_runs: { policy: 'latest', window: '12h0m0s' },
+    notify_on: ['failure', 'missed'],
+  });
+  await page.getByRole('link', { name: 'Jobs', exact: true }).first().click();
+  await page.getByRole('row').getByText('Checks the shop').waitFor();
+  await finish(seen);
+});
+
 test('the form has a field for every setting that the server describes', async () => {
   const seen = await open('/jobs/create');
   const { page } = seen;

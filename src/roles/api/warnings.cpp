@@ -1,5 +1,7 @@
 #include "roles/api/warnings.h"
 
+#include <algorithm>
+
 #include "core/state/needs/judge.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/pipeline_warnings.h"
@@ -97,6 +99,16 @@ std::optional<std::string> find_run_obstacle(const Services& services, const mod
                                              const model::JobReview& review) {
   if (auto obstacle = services.jobs.find_run_obstacle(job, review)) return obstacle;
   return find_secret_obstacle(services, job);
+}
+
+std::vector<std::string> find_save_warnings(const Services& services, const model::Job& stored,
+                                            const model::JobReview& review) {
+  std::vector<std::string> warnings = find_warnings(services, stored, review);
+  if (stored.disabled) return warnings;
+  auto obstacle = services.jobs.find_run_obstacle(stored, review);
+  if (obstacle && std::ranges::count(warnings, *obstacle) == 0)
+    warnings.push_back(std::move(*obstacle));
+  return warnings;
 }
 
 void log_warnings(const std::string& job_name, const std::vector<std::string>& warnings) {

@@ -32,6 +32,10 @@ std::vector<std::string> find_warnings(const Services& services, const model::Jo
 std::optional<std::string> find_run_obstacle(const Services& services, const model::Job& job,
                                              const model::JobReview& review);
 
+// find_warnings(), and why no node can run the job unless it is disabled.
+std::vector<std::string> find_save_warnings(const Services& services, const model::Job& stored,
+                                            const model::JobReview& review);
+
 // `job_name` may be "": of no single job.
 void log_warnings(const std::string& job_name, const std::vector<std::string>& warnings);
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/pools/pool_fields.h"
+#include "core/state/pools/pools.h"
 #include "domain/model/calendars/dates.h"
 #include "domain/model/jobs/job_fields.h"
 #include "domain/model/jobs/job_json.h"
@@ -14,9 +16,9 @@ namespace {
 
 // These come first. The others follow in the order of the REST API.
 constexpr std::string_view kLeadingFields[] = {
-    "name",     "displayname", "description", "schedule", "schedules",
-    "timezone", "dst_policy",  "only_on",     "not_on",   "parent_job",
-    "parents",  "disabled",    "tags",        "executor", "executor_config"};
+    "name",     "displayname", "description", "description",    "schedule",   "schedules",
+    "timezone", "dst_policy",  "only_on",     "not_on",         "parent_job", "parents",
+    "disabled", "tags",        "executor",    "executor_config"};
 constexpr std::string_view kNestedDurations[] = {"window", "delay", "max_delay", "within"};
 
 void shorten_durations(codec::Node* map) {
@@ -133,6 +135,24 @@ std::string calendar_request_body(const model::Calendar& calendar) {
   std::string body = "{";
   model::append_calendar_fields(&body, calendar.days, calendar.recurrence);
   return body + '}';
+}
+
+std::string pool_request_body(const store::Pool& pool) {
+  std::string body = "{";
+  model::append_json_member(&body, "name", pool.name());
+  if (pool.max_running() != 0) body += ",\"max_running\":" + std::to_string(pool.max_running());
+  if (pool.max_starts_per_second() != 0)
+    body += ",\"max_starts_per_second\":" + state::start_rate_text(pool);
+  if (const Duration wait = state::max_wait_of(pool); wait != state::kDefaultMaxWait)
+    model::append_json_member(&body, "max_wait", short_duration(format_duration(wait)));
+  return body + '}';
+}
+
+codec::Node canonical_pool(const store::Pool& pool) {
+  const std::string body = pool_request_body(pool);
+  codec::Node map = tree_of_json(codec::JsonValue(body));
+  map.children.insert(map.children.begin(), make_text("kind", "pool"));
+  return map;
 }
 
 std::string write_job_file(std::vector<FileEntry> entries, bool as_json) {

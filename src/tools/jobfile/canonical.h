@@ -1,4 +1,5 @@
-// The canonical form of a job or calendar: what an export writes, and what a comparison compares.
+// The canonical form of a job, calendar or pool: what an export writes, and what a comparison
+// compares.
 //
 // It has the fields that users set, in a fixed order, without those that have their default value.
 // Pure functions, thread-safe.
@@ -11,6 +12,7 @@
 #include "domain/model/calendars/calendar.h"
 #include "domain/model/jobs/job.h"
 #include "lib/codec/document.h"
+#include "store.pb.h"
 
 namespace dkron::jobfile {
 
@@ -27,6 +29,7 @@ bool is_same_job(const model::Job& a, const model::Job& b);
 // Leaves out the days that follow from the calendar's recurring events.
 codec::Node canonical_calendar(const std::string& name, const model::Calendar& calendar,
                                Instant now);
+codec::Node canonical_pool(const store::Pool& pool);
 // "2026-12-25" or "2026-12-28..2026-12-31" for each range.
 std::vector<std::string> date_texts(const cron::Days& days);
 
@@ -34,6 +37,7 @@ std::vector<std::string> date_texts(const cron::Days& days);
 // which a server keeps when it creates the job.
 std::string job_request_body(const model::Job& job);
 std::string calendar_request_body(const model::Calendar& calendar);
+std::string pool_request_body(const store::Pool& pool);
 
 struct FileEntry {
   codec::Node definition;

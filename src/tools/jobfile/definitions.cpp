@@ -1,16 +1,22 @@
 #include "tools/jobfile/definitions.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <cmath>
 #include <filesystem>
 #include <map>
 #include <system_error>
 #include <utility>
 
+#include "core/state/pools/pool_fields.h"
 #include "domain/model/jobs/job_file.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/file.h"
 #include "lib/base/text/ascii.h"
+#include "lib/base/text/numbers.h"
 #include "lib/codec/document.h"
+#include "tools/jobfile/tree.h"
 
 namespace dkron::jobfile {
 namespace {
@@ -55,6 +61,7 @@ class DefinitionReader {
   Result<void> add_entries(const std::string& file, std::string_view bytes);
   void add_entry(const Source& source, const codec::JsonValue& entry);
   void add_calendar(const Source& source, const std::string& name, std::string_view text);
+  void add_pool(const Source& source, const std::string& name, const codec::JsonValue& entry);
   void add_error(const std::string& where, const std::string& why) {
     result_.errors.push_back(where + ": " + why);
   }
@@ -149,6 +156,7 @@ void DefinitionReader::add_entry(const Source& source, const codec::JsonValue& e
   }
   fields += '}';
   if (kind == "calendar") return add_calendar(source, name, fields);
+  if (kind == "pool") return add_pool(source, name, entry);
   if (kind == "cronjob" && name.empty()) {
     return add_error(source.to_string(),
                      "this is a Kubernetes manifest; use `dkron job convert --from kubernetes`");
@@ -176,7 +184,34 @@ void DefinitionReader::add_calendar(const Source& source, const std::string& nam
   result_.calendars.push_back({source, name, std::move(*calendar)});
 }
 
+void DefinitionReader::add_pool(const Source& source, const std::string& name,
+                                const codec::JsonValue& entry) {
+  if (name.empty()) return add_error(source.to_string(), "a pool needs a name");
+  const std::string where = source.to_string() + ": pool " + name.substr(0, model::kNameLimitBytes);
+  codec::Node limits = tree_of_json(entry);
+  std::erase_if(limits.children, [](const codec::Node& field) {
+    const std::string key = ascii_lower(field.key);
+    return key == "kind" || key == "name" || key == "$schema" || key.starts_with("x-");
+  });
+  // In YAML, only the fields of jobs have types, so these numbers arrive as text.
+  for (codec::Node& field : limits.children) {
+    const auto number = whole_number<double>(field.text);
+    if (!number || !std::isfinite(*number)) continue;
+    field.kind = codec::ValueKind::Number;
+    field.text = fmt::format("{}", *number);
+  }
+  auto pool = state::parse_pool(name, to_compact_json(limits));
+  if (!pool) return add_error(where, pool.error().message);
+  if (find_field(&limits, "pause") != nullptr)
+    add_warnings(where, {"pause is ignored; use `dkron pool pause`"});
+  result_.pools.push_back({source, std::move(*pool)});
+}
+
 Definitions DefinitionReader::finish() {
+  drop_replaced(
+      &result_.pools, "pool",
+      [](const PoolDefinition& d) -> const std::string& { return d.pool.name(); },
+      &result_.warnings);
   drop_replaced(
       &result_.jobs, "job", [](const JobDefinition& d) -> const std::string& { return d.job.name; },
       &result_.warnings);

@@ -1,9 +1,10 @@
-// Reads the jobs and calendars that FILE, DIR and `-` arguments name.
+// Reads the jobs, calendars and pools that FILE, DIR and `-` arguments name.
 //
 // A file holds jobs in JSON or YAML (model/job_file.h). An entry with `kind: calendar` is a
-// calendar, and so is an .ics file, which is named after its calendar. A directory is searched
-// recursively for such files. Reading continues after an error, so that one run reports them all.
-// Jobs are parsed, but not validated: that is model::validate(). Blocks; no shared state.
+// calendar, and so is an .ics file, which is named after its calendar. `kind: pool` marks a pool. A
+// directory is searched recursively for such files. Reading continues after an error, so that one
+// run reports them all. Jobs are parsed, but not validated: that is model::validate(). Blocks; no
+// shared state.
 #pragma once
 
 #include <cstddef>
@@ -17,6 +18,7 @@
 #include "domain/model/jobs/job.h"
 #include "lib/base/error.h"
 #include "lib/base/time.h"
+#include "store.pb.h"
 
 namespace dkron::jobfile {
 
@@ -45,10 +47,16 @@ struct CalendarDefinition {
   model::Calendar calendar;
 };
 
+struct PoolDefinition {
+  Source source;
+  store::Pool pool;
+};
+
 struct Definitions {
   // In the order of the arguments. Names are unique: the last definition counts, with a warning.
   std::vector<JobDefinition> jobs;
   std::vector<CalendarDefinition> calendars;
+  std::vector<PoolDefinition> pools;
   // Each starts with the file's name. If there are errors, the lists above are incomplete.
   std::vector<std::string> warnings;
   std::vector<std::string> errors;

@@ -32,7 +32,7 @@ void flatten(const codec::Node& map, const std::string& prefix, FlatJob* flat) {
     const std::string path = prefix + field.key;
     if (field.kind == codec::ValueKind::Map && !field.children.empty()) {
       flatten(field, path + '.', flat);
-    } else if (path != "name") {
+    } else if (path != "name" && path != "kind") {
       flat->paths.push_back(path);
       flat->values[path] = to_compact_json(field);
     }
@@ -78,15 +78,17 @@ bool holds_credentials(const JobStep& step, std::string_view path, std::string_v
          is_secret_setting(step.after, key, executors);
 }
 
-std::string describe_fields(const JobStep& step, const executor::Registry& executors) {
+template <class IsHidden>
+std::string describe_changes(const codec::Node& old_map, const codec::Node& new_map,
+                             IsHidden is_hidden) {
   FlatJob before;
   FlatJob after;
-  if (step.before) flatten(canonical_job(*step.before), "", &before);
-  flatten(canonical_job(*step.after), "", &after);
+  flatten(old_map, "", &before);
+  flatten(new_map, "", &after);
   std::string text;
   const auto add = [&](char sign, const std::string& path, const std::string& value) {
     text += fmt::format("  {} {}: {}\n", sign, escape_control_characters(path),
-                        holds_credentials(step, path, value, executors) ? "(hidden)" : value);
+                        is_hidden(path, value) ? "(hidden)" : value);
   };
   for (const std::string& path : after.paths) {
     const auto old = before.values.find(path);
@@ -100,6 +102,13 @@ std::string describe_fields(const JobStep& step, const executor::Registry& execu
     if (!after.values.contains(path)) add('-', path, before.values[path]);
   }
   return text;
+}
+
+std::string describe_fields(const JobStep& step, const executor::Registry& executors) {
+  return describe_changes(step.before ? canonical_job(*step.before) : codec::Node(),
+                          canonical_job(*step.after), [&](const auto& path, const auto& value) {
+                            return holds_credentials(step, path, value, executors);
+                          });
 }
 
 std::string list_runs(const model::Job& job, const DiffContext& context) {
@@ -146,6 +155,21 @@ std::string step_heading(Action action, std::string_view noun, const std::string
 
 }  // namespace
 
+std::string describe_step(const PoolStep& step) {
+  if (step.action == Action::Keep) return "";
+  return step_heading(step.action, "pool", step.name, step.file) +
+         describe_changes(step.before ? canonical_pool(*step.before) : codec::Node(),
+                          canonical_pool(step.after),
+                          [](const auto&, const auto&) { return false; });
+}
+
+std::string describe_step(const CalendarStep& step) {
+  if (step.action == Action::Keep) return "";
+  const std::string dates = describe_dates('+', step.added) + describe_dates('-', step.removed);
+  return step_heading(step.action, "calendar", step.name, step.file) +
+         (dates.empty() && step.action == Action::Update ? "  ~ recurrence\n" : dates);
+}
+
 std::string describe_step(const JobStep& step, const DiffContext& context) {
   std::string heading = step_heading(step.action, "job", step.name, step.file);
   if (step.action == Action::Delete) return heading;
@@ -158,12 +182,8 @@ std::string describe_step(const JobStep& step, const DiffContext& context) {
 
 std::string describe_plan(const Plan& plan, const DiffContext& context) {
   std::string text;
-  for (const CalendarStep& step : plan.calendars) {
-    if (step.action == Action::Keep) continue;
-    const std::string dates = describe_dates('+', step.added) + describe_dates('-', step.removed);
-    text += step_heading(step.action, "calendar", step.name, step.file);
-    text += dates.empty() && step.action == Action::Update ? "  ~ recurrence\n" : dates;
-  }
+  for (const PoolStep& step : plan.pools) text += describe_step(step);
+  for (const CalendarStep& step : plan.calendars) text += describe_step(step);
   for (const JobStep& step : plan.jobs) text += describe_step(step, context);
   return text;
 }

@@ -20,6 +20,8 @@ struct DiffContext {
 };
 
 // Lines of text. Empty if nothing changes.
+std::string describe_step(const PoolStep& step);
+std::string describe_step(const CalendarStep& step);
 std::string describe_step(const JobStep& step, const DiffContext& context);
 std::string describe_plan(const Plan& plan, const DiffContext& context);
 

@@ -10,6 +10,7 @@
 
 #include "domain/model/calendars/dates.h"
 #include "domain/model/jobs/job_needs.h"
+#include "domain/model/jobs/job_warnings.h"
 #include "domain/model/jobs/pipeline_warnings.h"
 #include "lib/base/try.h"
 #include "tools/jobfile/canonical.h"
@@ -84,11 +85,12 @@ class Planner {
   Result<Plan> run();
 
  private:
+  Result<void> add_pool(const PoolDefinition& definition);
   Result<void> load_calendar(const std::string& name);
   Result<void> add_job(const JobDefinition& definition);
   void keep_server_fields(const JobDefinition& definition, JobStep* step);
   Result<void> link_calendars(const JobDefinition& definition, JobStep* step);
-  Result<void> check_pool(const JobDefinition& definition);
+  Result<void> check_pool(const JobDefinition& definition, JobStep* step);
   Result<void> find_deletions();
   Result<void> load_ancestors();
   void check_parents(const JobDefinition& definition);
@@ -108,7 +110,8 @@ class Planner {
   Plan plan_;
   Calendars calendars_before_;
   Calendars calendars_after_;
-  std::map<std::string, Stored<std::monostate>> pools_;
+  std::map<std::string, Stored<store::Pool>> pools_;
+  std::set<std::string> new_pools_;
   std::map<std::string, const JobDefinition*> defined_;
   std::map<std::string, JobStep> steps_;
   std::map<std::string, model::Job> deleted_;
@@ -118,10 +121,12 @@ class Planner {
 };
 
 Result<Plan> Planner::run() {
+  for (const PoolDefinition& pool : definitions_.pools) DK_TRY(add_pool(pool));
   for (const CalendarDefinition& calendar : definitions_.calendars) {
     DK_TRY(load_calendar(calendar.name));
     plan_.calendars.push_back(
         compare_calendar(calendar, calendars_before_[calendar.name].value, options_.now));
+    plan_.calendars.back().is_unreadable = calendars_before_[calendar.name].is_denied;
     calendars_after_[calendar.name] = {calendar.calendar};
   }
   for (const JobDefinition& definition : definitions_.jobs) {
@@ -136,6 +141,22 @@ Result<Plan> Planner::run() {
   check_pipelines();
   order_steps();
   return std::move(plan_);
+}
+
+Result<void> Planner::add_pool(const PoolDefinition& definition) {
+  const store::Pool& pool = definition.pool;
+  DK_ASSIGN(const auto stored, cluster_.find_pool(pool.name()));
+  PoolStep step{Action::Create, pool.name(), definition.source.file,
+                stored.value,   pool,        stored.is_denied};
+  if (step.before) {
+    const bool is_same = pool_request_body(*step.before) == pool_request_body(pool);
+    step.action = is_same ? Action::Keep : Action::Update;
+  } else {
+    new_pools_.insert(pool.name());
+  }
+  pools_[pool.name()] = {pool};
+  plan_.pools.push_back(std::move(step));
+  return {};
 }
 
 Result<void> Planner::load_calendar(const std::string& name) {
@@ -165,7 +186,7 @@ Result<void> Planner::add_job(const JobDefinition& definition) {
            "a confined token saved it; unless yours is confined too, this update lets its file "
            "settings name the node's credentials, so review them");
   }
-  DK_TRY(check_pool(definition));
+  DK_TRY(check_pool(definition, &step));
   DK_TRY(link_calendars(definition, &step));
   for (const std::string& warning : find_job_warnings(*step.after, executors_, options_.now))
     report(&plan_.warnings, definition, warning);
@@ -203,17 +224,19 @@ void Planner::keep_server_fields(const JobDefinition& definition, JobStep* step)
   if (step->stays_disabled) after.disabled = true;
 }
 
-// Files cannot define a pool, so a warning about an unknown one would always fail --strict.
-Result<void> Planner::check_pool(const JobDefinition& definition) {
+// A team may not define the pool that is its quota, so an unknown one must not fail --strict.
+Result<void> Planner::check_pool(const JobDefinition& definition, JobStep* step) {
   const std::string& name = definition.job.pool;
   if (!model::validate_name(name)) return {};
+  step->has_new_pool = new_pools_.contains(name);
   if (!pools_.contains(name)) {
     DK_ASSIGN(pools_[name], cluster_.find_pool(name));
   }
   if (pools_[name].is_absent()) {
-    report(
-        &plan_.errors, definition,
-        fmt::format("pool {0} is not on the server; create it with `dkron pool apply {0}`", name));
+    report(&plan_.errors, definition,
+           fmt::format("pool {0} is not on the server; create it with `dkron pool apply {0}`, or "
+                       "add it to the files with \"kind: pool\"",
+                       name));
   }
   return {};
 }
@@ -225,6 +248,9 @@ Result<void> Planner::link_calendars(const JobDefinition& definition, JobStep* s
     if (calendar.is_absent()) {
       report(&plan_.errors, definition,
              fmt::format("calendar {} is neither in the files nor on the server", name));
+    } else if (calendar.is_denied) {
+      report(&plan_.warnings, definition,
+             describe_denial("calendar", name) + ", so the next runs are unknown");
     } else if (calendar.is_unknown) {
       report(&plan_.warnings, definition,
              fmt::format("calendar {} is not in the files, so it must be on the server", name));
@@ -352,9 +378,32 @@ void Planner::order_steps() {
 
 }  // namespace
 
+std::string describe_denial(std::string_view noun, std::string_view name) {
+  return fmt::format("{0} {1} cannot be read without the \"read\" capability on /v1/{0}s/{1}", noun,
+                     name);
+}
+
 std::size_t Plan::count(Action action) const {
-  return static_cast<std::size_t>(std::ranges::count(calendars, action, &CalendarStep::action) +
+  return static_cast<std::size_t>(std::ranges::count(pools, action, &PoolStep::action) +
+                                  std::ranges::count(calendars, action, &CalendarStep::action) +
                                   std::ranges::count(jobs, action, &JobStep::action));
+}
+
+std::vector<std::string> Plan::notices() const {
+  std::map<std::string, std::vector<std::string>> names;
+  for (const JobStep& step : jobs) {
+    if (step.action == Action::Keep || !step.after) continue;
+    for (const std::string& notice : model::job_notices(*step.after))
+      names[notice].push_back(step.name);
+  }
+  std::vector<std::string> texts;
+  texts.reserve(names.size());
+  for (const auto& [notice, all] : names) {
+    texts.push_back(fmt::format("job {}{}: {}", all.front(),
+                                all.size() == 1 ? "" : fmt::format(" and {} more", all.size() - 1),
+                                notice));
+  }
+  return texts;
 }
 
 Result<Plan> make_plan(const Definitions& definitions, const PlanOptions& options,

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
+#include <string_view>
 #include <vector>
 
 #include "extensions/executor/registry.h"
@@ -18,6 +18,7 @@ template <class T>
 struct Stored {
   std::optional<T> value{};
   bool is_unknown = false;  // It may exist: the caller may not read it, or there is no server.
+  bool is_denied = false;   // It is unknown for the first of these reasons.
 
   bool is_absent() const { return !value && !is_unknown; }
 };
@@ -29,8 +30,8 @@ class ClusterView {
   virtual Result<Stored<model::Job>> find_job(const std::string& name) = 0;
   virtual Result<Stored<model::Calendar>> find_calendar(const std::string& name) = 0;
   virtual Result<std::vector<model::Job>> list_set(const std::string& set) = 0;
-  virtual Result<Stored<std::monostate>> find_pool(const std::string& /*name*/) {
-    return Stored<std::monostate>{.is_unknown = true};
+  virtual Result<Stored<store::Pool>> find_pool(const std::string& /*name*/) {
+    return Stored<store::Pool>{.is_unknown = true};
   }
   // Whether the server makes the caller the owner of a job that has none.
   virtual bool fills_in_owner() { return false; }
@@ -47,6 +48,7 @@ struct JobStep {
   std::optional<model::Job> after{};
   bool may_exist = false;       // A creation may replace a job that the caller cannot read.
   bool stays_disabled = false;  // By its failure limit; the file does not set `disabled`.
+  bool has_new_pool = false;    // The same plan creates its pool.
 };
 
 struct CalendarStep {
@@ -56,10 +58,21 @@ struct CalendarStep {
   cron::Days added{};
   cron::Days removed{};
   model::Calendar after{};
+  bool is_unreadable = false;  // It may exist, and may be the same.
+};
+
+struct PoolStep {
+  Action action = Action::Keep;
+  std::string name;
+  std::string file;
+  std::optional<store::Pool> before{};
+  store::Pool after{};
+  bool is_unreadable = false;
 };
 
 struct Plan {
-  // In the order in which they can be carried out: calendars, parents, children, deletions.
+  // In the order in which they can be carried out: pools, calendars, parents, children, deletions.
+  std::vector<PoolStep> pools;
   std::vector<CalendarStep> calendars;
   std::vector<JobStep> jobs;
   // Each starts with a file and line, if it has one. With errors, the steps must not be used.
@@ -69,6 +82,8 @@ struct Plan {
   std::vector<std::string> file_warnings;
 
   std::size_t count(Action action) const;
+  // Advice about the jobs that would be saved, each text once. It never fails --strict.
+  std::vector<std::string> notices() const;
 };
 
 struct PlanOptions {
@@ -77,6 +92,9 @@ struct PlanOptions {
   Instant now{};
   bool allow_empty = false;  // Prune even if the files define no job.
 };
+
+// Names the permission that the caller lacks for a "calendar" or a "pool".
+std::string describe_denial(std::string_view noun, std::string_view name);
 
 // Fails only if the cluster cannot be read.
 Result<Plan> make_plan(const Definitions& definitions, const PlanOptions& options,

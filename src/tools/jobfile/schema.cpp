@@ -14,7 +14,7 @@ constexpr std::string_view kSchemaBeforeFields = R"json(
 {
   "$schema": "http://json-schema.org/draft-07/schema#",
   "title": "dkron job file",
-  "description": "A job, a calendar, or a list of them.",
+  "description": "A job, a calendar, a pool, or a list of them.",
   "if": {"type": "array"},
   "then": {"items": {"$ref": "#/definitions/entry"}},
   "else": {"$ref": "#/definitions/entry"},
@@ -22,7 +22,11 @@ constexpr std::string_view kSchemaBeforeFields = R"json(
     "entry": {
       "if": {"properties": {"kind": {"enum": ["calendar", "Calendar"]}}, "required": ["kind"]},
       "then": {"$ref": "#/definitions/calendar"},
-      "else": {"$ref": "#/definitions/job"}
+      "else": {
+        "if": {"properties": {"kind": {"enum": ["pool", "Pool"]}}, "required": ["kind"]},
+        "then": {"$ref": "#/definitions/pool"},
+        "else": {"$ref": "#/definitions/job"}
+      }
     },
     "job": {
       "type": "object",
@@ -62,6 +66,23 @@ constexpr std::string_view kSchemaAfterFields = R"json(
               "type": "string"}
           }
         }
+      }
+    },
+    "pool": {
+      "type": "object",
+      "required": ["kind", "name"],
+      "additionalProperties": false,
+      "patternProperties": {"^x-": {}},
+      "properties": {
+        "$schema": {"type": "string"},
+        "kind": {"enum": ["pool", "Pool"]},
+        "name": {"$ref": "#/definitions/name"},
+        "max_running": {"description": "Attempts that may run at once; 0 for no limit.",
+          "type": "integer", "minimum": 0, "maximum": 1000000},
+        "max_starts_per_second": {"description": "From 0.01, or 0 for no limit.",
+          "type": "number", "minimum": 0, "maximum": 100000},
+        "max_wait": {"description": "How long a run may wait for a slot. The default is 1h.",
+          "$ref": "#/definitions/duration"}
       }
     },
     "name": {"type": ["string", "integer"], "maxLength": 255,

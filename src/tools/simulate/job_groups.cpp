@@ -49,7 +49,8 @@ Result<void> check_job(const Scenario& scenario, const model::JobOrder& order,
                      ", which is not among the jobs; add its definition");
   }
   if (!job.pool.empty() && !scenario.pools.contains(job.pool))
-    return invalid("its pool is not defined; add --pool " + job.pool + ",max-running=N");
+    return invalid("its pool is not defined; add --pool " + job.pool +
+                   ",max-running=N, or an entry with \"kind: pool\" to the files");
   for (const auto* names : {&job.only_on, &job.not_on}) {
     for (const std::string& name : *names) {
       if (!scenario.calendars.contains(name))

@@ -36,6 +36,7 @@ REST = {
         GET /v1/calendars, GET /v1/calendars/:calendar, GET /metrics, GET /v1/regions,
         GET /v1/pools, GET /v1/pools/:pool, GET /v1/nodes/load""",
     "uuffu.": """PUT /v1/calendars/:calendar, DELETE /v1/calendars/:calendar, POST /v1/pause, POST /v1/unpause,
+        PUT /v1/dry-run/pools/:pool,
         PUT /v1/dry-run/calendars/:calendar, POST /v1/regions/switch, PUT /v1/pools/:pool, DELETE /v1/pools/:pool,
         POST /v1/pools/:pool/pause, POST /v1/pools/:pool/resume,
         POST /v1/scheduler/pause, POST /v1/scheduler/resume, POST /v1/nodes/:name/drain, POST /v1/nodes/:name/undrain,

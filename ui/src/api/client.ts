@@ -175,7 +175,7 @@ export async function change<T>(
   path: string,
   body?: unknown,
   condition: Record<string, string> = {},
-): Promise<{ value: T; etag: string; warning: string; group: string }> {
+): Promise<{ value: T; etag: string; warning: string; notice: string; group: string }> {
   const sent = encode(body);
   const response = await checked(path, { method, ...sent, headers: { ...sent.headers, ...condition } });
   changedAt = performance.now();
@@ -184,6 +184,7 @@ export async function change<T>(
     value: text ? JSON.parse(text) : undefined,
     etag: response.headers.get('ETag') ?? '',
     warning: response.headers.get('X-Dkron-Warning') ?? '',
+    notice: response.headers.get('X-Dkron-Notice') ?? '',
     group: response.headers.get('X-Dkron-Group') ?? '', // Of the run that the request started.
   };
 }

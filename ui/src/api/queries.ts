@@ -1,5 +1,5 @@
 // What the pages read, by name. Keys begin with the words that live.ts makes stale.
-import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { keepPreviousData, queryOptions, useQuery } from '@tanstack/react-query';
 import { get, getAnyway, getPage, getText, getVersioned, isMissing, jobPath } from './client';
 import { pollInterval } from './live';
 import type {
@@ -186,7 +186,7 @@ export const useMetrics = () =>
 export type Timed = Pick<Job, 'name'> &
   Partial<Pick<Job, 'schedule' | 'schedules' | 'timezone' | 'dst_policy' | 'only_on' | 'not_on'>>;
 
-export function usePreview(job: Timed, count: number) {
+export function previewQuery(job: Timed, count: number) {
   const schedules = schedulesOf(job).filter(Boolean);
   const search = new URLSearchParams({
     timezone: job.timezone ?? '',
@@ -197,7 +197,7 @@ export function usePreview(job: Timed, count: number) {
   });
   for (const schedule of schedules)
     search.append(schedules.length > 1 ? 'schedules' : 'schedule', withoutHash(schedule, job.name));
-  return useQuery({
+  return queryOptions({
     queryKey: ['preview', String(search)],
     queryFn: ({ signal }) => get<Preview>(`v1/schedule/preview?${search}`, signal),
     enabled: schedules.length > 0,
@@ -205,6 +205,8 @@ export function usePreview(job: Timed, count: number) {
     placeholderData: keepPreviousData,
   });
 }
+
+export const usePreview = (job: Timed, count: number) => useQuery(previewQuery(job, count));
 
 /** A server's executors do not change while it runs. */
 export const useExecutors = () =>

@@ -20,7 +20,8 @@ export type Job = Omit<Schemas['Job'], 'id'> & { etag?: string };
 export type DeclaredInput = NonNullable<NonNullable<Job['inputs']>[string]>;
 export type JobVersion = Schemas['JobVersion'];
 export type Calendar = Schemas['Calendar'];
-export type Preview = Required<Pick<ResponseOf<'previewSchedule'>, 'next' | 'notes'>>;
+export type Preview = Required<Pick<ResponseOf<'previewSchedule'>, 'next' | 'notes'>> &
+  Pick<ResponseOf<'previewSchedule'>, 'missed_run_window'>;
 export type Executor = Schemas['Executor'];
 export type ExecutorSetting = Executor['settings'][number];
 

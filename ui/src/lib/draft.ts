@@ -49,8 +49,16 @@ export const EMPTY_JOB: Draft = {
   disabled: false,
 };
 
+/** The form makes the same choices as `dkron job create`. */
+export const NEW_JOB: Draft = { ...EMPTY_JOB, notify_on: ['failure', 'missed'] };
+
+export const withSuggestedWindow = (draft: Draft, window?: string): Draft =>
+  window && !draft.missed_runs && schedulesOf(draft).length > 0
+    ? { ...draft, missed_runs: { policy: 'latest', window } }
+    : draft;
+
 export const EXAMPLE_JOB: Draft = {
-  ...EMPTY_JOB,
+  ...NEW_JOB,
   name: 'hello',
   schedule: '@every 1m',
   executor_config: { command: 'echo "Hello from $(uname -n)"', shell: 'true' },

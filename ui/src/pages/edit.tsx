@@ -3,7 +3,7 @@ import { useEffect, useState } from 'react';
 import { Link, useNavigate, useSearchParams } from 'react-router-dom';
 import { useQueryClient } from '@tanstack/react-query';
 import { change, isOvertaken, jobPath } from '../api/client';
-import { useJob } from '../api/queries';
+import { previewQuery, useJob } from '../api/queries';
 import { session } from '../api/session';
 import type { Job } from '../api/types';
 import {
@@ -14,8 +14,11 @@ import {
   findDraft,
   hasDraft,
   keepDraft,
+  NEW_JOB,
   parseDraft,
+  schedulesOf,
   toText,
+  withSuggestedWindow,
   writtenPart,
 } from '../lib/draft';
 import { onOneNode } from '../lib/targets';
@@ -33,6 +36,7 @@ interface FormProps {
   base: Draft; // What it is compared with.
   etag?: string; // Of the version that `base` is; it is changed only while it is still that one.
   isNew: boolean;
+  suggestsWindow?: boolean; // Whether the form chooses a missed-run window unless the user does.
   onSaved: (job: Job) => void;
 }
 
@@ -50,7 +54,7 @@ function ManagedWarning({ draft }: { draft: Draft }) {
   );
 }
 
-function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
+function Form({ slot, base, etag, isNew, suggestsWindow = false, onSaved }: FormProps) {
   const client = useQueryClient();
   const baseText = toText(base);
   const [text, setText] = useState(() => findDraft(slot, baseText) ?? baseText);
@@ -91,12 +95,20 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
     setRestored(false);
     setRound(round + 1);
   };
+  // JSON is saved as it is written. If the schedule is invalid, saving reports that.
+  const completed = async (draft: Draft) => {
+    if (!suggestsWindow || asJson || schedulesOf(draft).length === 0) return draft;
+    const preview = await client
+      .fetchQuery({ ...previewQuery(draft, 1), retry: false })
+      .catch(() => undefined);
+    return withSuggestedWindow(draft, preview?.missed_run_window);
+  };
   const save = async () => {
     if ('error' in parsed) return;
     setSaving(true);
     try {
       const answer = isNew
-        ? await change<Job>('POST', 'v1/jobs', parsed.draft, { 'If-None-Match': '*' })
+        ? await change<Job>('POST', 'v1/jobs', await completed(parsed.draft), { 'If-None-Match': '*' })
         : await change<Job>(
             'PUT',
             jobPath(slot),
@@ -104,7 +116,7 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
             etag ? { 'If-Match': etag } : {},
           );
       const value = { ...answer.value, etag: answer.etag };
-      const { warning } = answer;
+      const warning = [answer.warning, answer.notice].filter(Boolean).join('; ');
       dropDraft(slot);
       tell(`${value.name} was saved.${warning ? ` ${warning}` : ''}`, warning !== '');
       client.setQueryData(['job', value.name], value);
@@ -157,7 +169,13 @@ function Form({ slot, base, etag, isNew, onSaved }: FormProps) {
       {asJson || 'error' in parsed ? (
         <JsonEditor text={text} onChange={put} />
       ) : (
-        <Sections key={round} draft={parsed.draft} isNew={isNew} onChange={(next) => put(toText(next))} />
+        <Sections
+          key={round}
+          draft={parsed.draft}
+          isNew={isNew}
+          suggestsWindow={suggestsWindow}
+          onChange={(next) => put(toText(next))}
+        />
       )}
       <div className="save-bar">
         {problem && (
@@ -245,7 +263,7 @@ export function EditPage() {
   if (from && model.isPending) return null;
   const isExample = parameters.has('example');
   const slot = from ? `*${from}` : isExample ? '**' : '*';
-  const fresh = isExample ? EXAMPLE_JOB : EMPTY_JOB;
+  const fresh = isExample ? EXAMPLE_JOB : NEW_JOB;
   // A clone that stayed in the set would be deleted by the next `job apply --prune`.
   const metadata = Object.fromEntries(
     Object.entries(model.data?.metadata ?? {}).filter(([name]) => name !== 'dkron_set'),
@@ -268,6 +286,7 @@ export function EditPage() {
         slot={slot}
         base={base}
         isNew
+        suggestsWindow={!from}
         onSaved={(job) => navigate(jobAddress(job.name), { replace: true })}
       />
     </div>

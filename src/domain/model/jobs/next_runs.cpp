@@ -1,6 +1,7 @@
 #include "domain/model/jobs/next_runs.h"
 
 #include <algorithm>
+#include <chrono>
 
 namespace dkron::model {
 
@@ -20,6 +21,17 @@ std::vector<Instant> next_runs(const Job& job, const TimeZone& server_zone, Inst
     now = std::max(now, run);
   }
   return runs;
+}
+
+std::optional<Duration> suggest_missed_window(Job job, Instant now) {
+  constexpr std::size_t kRunsCompared = 16;
+  job.timezone.clear();  // A change of daylight saving time must not affect the result.
+  const std::vector<Instant> runs = next_runs(job, TimeZone::utc(), now, kRunsCompared);
+  if (runs.empty() || job.schedule.find("@after") != std::string::npos) return std::nullopt;
+  Duration window = hours(runs.size() == 1 ? 1 : 24);
+  for (std::size_t i = 1; i < runs.size(); ++i)
+    window = std::min(window, (runs[i] - runs[i - 1]) / 2);
+  return std::max<Duration>(std::chrono::floor<minutes>(window), MissedRuns::kDefaultWindow);
 }
 
 }  // namespace dkron::model

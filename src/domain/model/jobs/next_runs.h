@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "domain/model/jobs/job.h"
@@ -11,5 +12,10 @@ namespace dkron::model {
 // The first `count` scheduled times after `now`. An @every job keeps the phase of its `next`.
 std::vector<Instant> next_runs(const Job& job, const TimeZone& server_zone, Instant now,
                                std::size_t count);
+
+// The missed-run window for a new job: half the shortest time between its runs, from a minute to a
+// day, so that a late run is not closely followed by the next. A job that runs once gets an hour.
+// Nullopt if the job has no scheduled time, or a grace period of its own.
+std::optional<Duration> suggest_missed_window(Job job, Instant now);
 
 }  // namespace dkron::model

@@ -13,9 +13,7 @@
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
-namespace {
 
-// Gives the exchange the grant that the real route would. False after it has responded.
 bool authorize_as(const ExchangePtr& exchange, const auth::Action& action) {
   auto grant = auth::authorize(exchange->grant().shared_principal(), action);
   if (!grant) {
@@ -37,6 +35,8 @@ void answer_dry_run(const Services& services, const ExchangePtr& exchange,
   model::append_texts(&body, warnings);
   exchange->json(200, body + "}");
 }
+
+namespace {
 
 void try_delete_job(const Services& services, const ExchangePtr& exchange) {
   const std::string& name = exchange->parameter(0);
@@ -62,10 +62,11 @@ void try_set_calendar(const Services& services, const ExchangePtr& exchange) {
 
 }  // namespace
 
-Result<model::JobReview> try_definition(const Services& services, model::Job job) {
+Result<model::JobReview> try_definition(const Services& services, model::Job job,
+                                        std::string_view new_pool) {
   DK_TRY(services.jobs.validate(job));
   DK_TRY(model::check_size(job));
-  if (!job.pool.empty()) {
+  if (!job.pool.empty() && job.pool != new_pool) {
     DK_ASSIGN(const auto pool, state::find_pool(services.store.reader(), job.pool));
     if (!pool) return fail(ErrorCode::NotFound, "pool " + job.pool + " not found");
   }
@@ -77,7 +78,7 @@ Result<model::JobReview> try_definition(const Services& services, model::Job job
 void answer_dry_save(const Services& services, const ExchangePtr& exchange, model::Job job,
                      const model::JobReview& review, std::vector<std::string> warnings) {
   if (services.jobs.is_paused()) return exchange->error(503, kPausedText);
-  for (std::string& found : find_warnings(services, job, review))
+  for (std::string& found : find_save_warnings(services, job, review))
     warnings.push_back(std::move(found));
   executor::drop_needless_confinement(services.executors, &job);
   answer_dry_run(services, exchange, state::requirement_to_save(job), warnings);

@@ -12,7 +12,15 @@
 namespace dkron::api {
 
 // Reviews the job as a save would, or fails as the save would. On a worker thread.
-Result<model::JobReview> try_definition(const Services& services, model::Job job);
+// `new_pool` need not exist yet.
+Result<model::JobReview> try_definition(const Services& services, model::Job job,
+                                        std::string_view new_pool = {});
+
+// Gives the exchange the grant that the real route would. False after it has responded.
+bool authorize_as(const ExchangePtr& exchange, const auth::Action& action);
+void answer_dry_run(const Services& services, const ExchangePtr& exchange,
+                    const state::Requirement& requirement,
+                    const std::vector<std::string>& warnings);
 // Takes the place of submitting a job that has passed the checks of POST /v1/jobs.
 void answer_dry_save(const Services& services, const ExchangePtr& exchange, model::Job job,
                      const model::JobReview& review, std::vector<std::string> warnings);

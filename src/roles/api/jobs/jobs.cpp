@@ -63,7 +63,7 @@ void answer_created(const Services& services, const ExchangePtr& exchange, const
       services, !is_quick_to_review(services, *job),
       [&services, job] { return review_job(services, *job); },
       [&services, exchange, job, warnings](const model::JobReview& review) mutable {
-        for (std::string& found : find_warnings(services, *job, review))
+        for (std::string& found : find_save_warnings(services, *job, review))
           warnings.push_back(std::move(found));
         if (model::has_malformed_characters(exchange->request().body))
           warnings.emplace_back(kMalformedText);
@@ -122,7 +122,10 @@ void try_job(const Services& services, const ExchangePtr& exchange, model::Job j
              std::vector<std::string> warnings) {
   const auto shared = std::make_shared<const model::Job>(std::move(job));
   compute(
-      services, true, [&services, shared] { return try_definition(services, *shared); },
+      services, true,
+      [&services, exchange, shared] {
+        return try_definition(services, *shared, exchange->query("new_pool"));
+      },
       [&services, exchange, shared, warnings](const Result<model::JobReview>& review) {
         if (!review) return answer_refusal(exchange, review.error());
         answer_dry_save(services, exchange, *shared, *review, warnings);

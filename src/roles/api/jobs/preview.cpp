@@ -6,6 +6,7 @@
 
 #include "core/state/calendars/calendars.h"
 #include "domain/model/jobs/job_json.h"
+#include "domain/model/jobs/next_runs.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
 #include "roles/api/jobs/expected_load.h"
@@ -99,6 +100,7 @@ void preview(const Services& services, const ExchangePtr& exchange) {
   std::vector<std::string> next;
   std::vector<std::string> notes = schedule->warnings();
   Instant last = services.clock.wall();
+  const auto window = model::suggest_missed_window(job, last);
   std::int32_t offset = zone.to_civil(last).utc_offset_seconds;
   for (std::int64_t i = 0; i < std::clamp<std::int64_t>(wanted, 1, kCountLimit); ++i) {
     const Instant instant = model::next_activation(job, *schedule, last);
@@ -125,6 +127,7 @@ void preview(const Services& services, const ExchangePtr& exchange) {
   model::append_texts(&body, next);
   body += ",\"notes\":";
   model::append_texts(&body, notes);
+  if (window) model::append_json_member(&body, "missed_run_window", format_duration(*window));
   if (go::parse_bool(exchange->query("load")).value_or(false)) {
     const auto load = expected_load(reader, services.index, services.clock.wall());
     if (!load) return exchange->error(load.error());

@@ -1,13 +1,12 @@
 // /v1/pools: named limits on the runs of jobs.
 #include "core/state/pools/pools.h"
 
-#include <array>
-#include <boost/json.hpp>
-#include <charconv>
-
+#include "core/state/command_table.h"
+#include "core/state/pools/pool_fields.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "roles/api/cluster/body_fields.h"
+#include "roles/api/jobs/dry_run.h"
 #include "roles/api/routes.h"
 
 namespace dkron::api {
@@ -15,19 +14,11 @@ namespace {
 
 constexpr std::size_t kPoolBodyLimitBytes = 4'096;
 
-// Boost.JSON would write the rate 10 as 1E1.
-std::string start_rate_text(const store::Pool& pool) {
-  std::array<char, 32> text{};
-  const auto written = std::to_chars(text.begin(), text.end(), pool.max_starts_per_second(),
-                                     std::chars_format::general, 15);
-  return {text.data(), written.ptr};
-}
-
 std::string pool_json(const store::Pool& pool, const state::PoolUsage& usage) {
   std::string body = "{\"name\":";
   model::append_json_string(&body, pool.name());
   body += ",\"max_running\":" + std::to_string(pool.max_running());
-  body += ",\"max_starts_per_second\":" + start_rate_text(pool);
+  body += ",\"max_starts_per_second\":" + state::start_rate_text(pool);
   model::append_json_member(&body, "max_wait", format_duration(state::max_wait_of(pool)));
   body += ",\"jobs\":" + std::to_string(pool.jobs());
   body += ",\"running\":" + std::to_string(usage.running);
@@ -46,35 +37,12 @@ std::string pool_json(const store::Pool& pool, const state::PoolUsage& usage) {
   return body + "}";
 }
 
-// The read-only fields are ignored, so that a client can send back what it has read.
 Result<store::Pool> read_pool_request(const Exchange& exchange) {
   if (exchange.request().body.size() > kPoolBodyLimitBytes)
     return fail(ErrorCode::TooLarge, "a pool must be at most 4 KiB");
   if (exchange.request().body.empty())
     return invalid(R"(the body must be a JSON object, such as {"max_running": 10})");
-  DK_ASSIGN(
-      const auto fields,
-      read_fields(exchange, {"name", "max_running", "max_starts_per_second", "max_wait", "jobs",
-                             "running", "waiting", "changed_at", "changed_by", "pause"}));
-  store::Pool pool;
-  pool.set_name(exchange.parameter(0));
-  DK_ASSIGN(const auto name, read_text_field(fields, "name"));
-  if (!name.empty() && name != pool.name()) return invalid("name in path and body differ");
-  boost::system::error_code error;
-  if (const auto* value = fields.if_contains("max_running"))
-    pool.set_max_running(value->to_number<std::uint32_t>(error));
-  if (error) return invalid("max_running must be a whole number between 0 and 1000000");
-  if (const auto* value = fields.if_contains("max_starts_per_second"))
-    pool.set_max_starts_per_second(value->to_number<double>(error));
-  if (error) return invalid("max_starts_per_second must be a number");
-  if (fields.contains("max_wait")) {
-    const auto wait = read_text_field(fields, "max_wait").and_then(parse_duration);
-    if (!wait || *wait <= Duration(0))
-      return invalid(R"(max_wait must be a duration between 1s and 168h, such as "30m")");
-    pool.set_max_wait_ns(wait->count());
-  }
-  DK_TRY(state::validate_pool(pool));
-  return pool;
+  return state::parse_pool(exchange.parameter(0), exchange.request().body);
 }
 
 void get_pools(const Services& services, const ExchangePtr& exchange) {
@@ -106,11 +74,21 @@ void put_pool(const Services& services, const ExchangePtr& exchange) {
   auto pool = read_pool_request(*exchange);
   if (!pool) return exchange->error(pool.error());
   exchange->audit().detail = "max_running " + std::to_string(pool->max_running()) +
-                             ", max_starts_per_second " + start_rate_text(*pool) + ", max_wait " +
-                             format_duration(state::max_wait_of(*pool));
+                             ", max_starts_per_second " + state::start_rate_text(*pool) +
+                             ", max_wait " + format_duration(state::max_wait_of(*pool));
   submit_and_respond<store::Pool>(
       services, exchange, state::Kind::SetPool, *pool,
       [&services, exchange](const auto&) { worker_handler(services, get_pool)(exchange); });
+}
+
+void try_put_pool(const Services& services, const ExchangePtr& exchange) {
+  if (!authorize_as(exchange, {auth::kByPath, bit(auth::Verb::Update),
+                               "/v1/pools/" + auth::as_one_segment(exchange->parameter(0))}))
+    return;
+  const auto pool = read_pool_request(*exchange);
+  if (!pool) return exchange->error(pool.error());
+  const state::Write write{state::Kind::SetPool, pool->SerializeAsString()};
+  answer_dry_run(services, exchange, state::requirement_of(write), {});
 }
 
 template <bool kPaused>
@@ -144,6 +122,8 @@ void add_pool_routes(Router& router, const Services& services) {
   router.add(Method::Get, "/v1/pools", auth::kByPath, worker_handler(services, get_pools));
   router.add(Method::Get, "/v1/pools/:pool", auth::kByPath, worker_handler(services, get_pool));
   router.add(Method::Put, "/v1/pools/:pool", auth::kByPath, loop_handler(services, put_pool));
+  router.add(Method::Put, "/v1/dry-run/pools/:pool", auth::kAuthenticated,
+             loop_handler(services, try_put_pool), {.audit_kind = auth::AuditKind::Read});
   router.add(Method::Delete, "/v1/pools/:pool", auth::kByPath, loop_handler(services, delete_pool));
   router.add(Method::Post, "/v1/pools/:pool/pause", auth::kByPath,
              loop_handler(services, set_pool_paused<true>));

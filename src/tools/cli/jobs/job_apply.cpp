@@ -10,6 +10,7 @@
 #include <set>
 
 #include "lib/base/clock.h"
+#include "lib/base/try.h"
 #include "tools/cli/cluster/recover_support.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_store.h"
@@ -80,6 +81,21 @@ Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Insta
               "found " + count_text(errors, "error") + "; nothing was changed");
 }
 
+// Removes the steps for what the caller may not read, because they may not be changes at all.
+std::vector<std::string> take_unreadable_steps(jobfile::Plan* plan) {
+  std::vector<std::string> notes;
+  const auto take = [&notes](std::string_view noun, auto& steps) {
+    for (const auto& step : steps) {
+      if (step.is_unreadable)
+        notes.push_back(step.file + ": " + jobfile::describe_denial(noun, step.name));
+    }
+    std::erase_if(steps, [](const auto& step) { return step.is_unreadable; });
+  };
+  take("pool", plan->pools);
+  take("calendar", plan->calendars);
+  return notes;
+}
+
 // Returns whether anything would change.
 bool show_job_plan(const jobfile::Plan& plan, const JobStore& store, Instant now) {
   print_notes("warning: ", plan.warnings);
@@ -136,14 +152,16 @@ Result<std::size_t> try_steps(const JobStore& store, std::string_view noun,
   return refused;
 }
 
+Result<std::size_t> count_refusals(const jobfile::Plan& plan, const JobStore& store) {
+  DK_ASSIGN(const std::size_t pools, try_steps(store, "pool", plan.pools, {}));
+  DK_ASSIGN(const std::size_t calendars, try_steps(store, "calendar", plan.calendars, {}));
+  DK_ASSIGN(const std::size_t jobs, try_steps(store, "job", plan.jobs, plan.warnings));
+  return pools + calendars + jobs;
+}
+
 Result<int> try_job_plan(const jobfile::Plan& plan, const JobStore& store) {
   std::fflush(stdout);
-  const auto refused =
-      try_steps(store, "calendar", plan.calendars, {}).and_then([&](std::size_t calendars) {
-        return try_steps(store, "job", plan.jobs, plan.warnings).map([=](std::size_t jobs) {
-          return calendars + jobs;
-        });
-      });
+  const auto refused = count_refusals(plan, store);
   if (!refused && refused.error().code == ErrorCode::Unsupported) {
     print_notes("warning: ", {refused.error().message});
     return 0;
@@ -171,6 +189,7 @@ Result<void> apply_step(const JobStore& store, std::string_view noun, const Step
 }
 
 Result<int> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
+  for (const jobfile::PoolStep& step : plan.pools) DK_TRY(apply_step(store, "pool", step));
   for (const jobfile::CalendarStep& step : plan.calendars) {
     if (auto done = apply_step(store, "calendar", step); !done) return fail(done.error());
   }
@@ -187,7 +206,7 @@ Result<int> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
                        "disabled to true in the file");
     }
   }
-  if (plan.calendars.size() + plan.jobs.size() == 1) return 0;
+  if (plan.pools.size() + plan.calendars.size() + plan.jobs.size() == 1) return 0;
   const std::size_t deletions = plan.count(Action::Delete);
   print_line(fmt::format("{} created, {} updated, {}{} unchanged", plan.count(Action::Create),
                          plan.count(Action::Update),
@@ -205,8 +224,11 @@ Result<int> apply_job_files(const Flags& flags) {
   JobStore store(client_of(flags), now);
   const auto plan = plan_from_flags(flags, store, now);
   if (!plan) return fail(plan.error());
+  print_notes("notice: ", plan->notices());
   if (is_dry_run) {
-    show_job_plan(*plan, store, now);
+    jobfile::Plan compared = *plan;
+    print_notes("warning: not compared: ", take_unreadable_steps(&compared));
+    show_job_plan(compared, store, now);
     return try_job_plan(*plan, store);
   }
   if (must_ask && !is_prune_confirmed(*plan))
@@ -230,11 +252,9 @@ bool print_job_plan_data(const Flags& flags, const jobfile::Plan& plan,
                                    {"file", step.file},
                                    {"text", text}});
   };
-  for (const jobfile::CalendarStep& step : plan.calendars) {
-    jobfile::Plan one;
-    one.calendars = {step};
-    add("calendar", step, jobfile::describe_plan(one, context));
-  }
+  for (const jobfile::PoolStep& step : plan.pools) add("pool", step, jobfile::describe_step(step));
+  for (const jobfile::CalendarStep& step : plan.calendars)
+    add("calendar", step, jobfile::describe_step(step));
   for (const jobfile::JobStep& step : plan.jobs)
     add("job", step, jobfile::describe_step(step, context));
   print_notes("warning: ", plan.warnings);
@@ -247,11 +267,14 @@ Result<int> diff_job_files(const Flags& flags) {
   if (!as_json) return fail(as_json.error());
   const Instant now = system_clock().wall();
   JobStore store(client_of(flags), now);
-  return plan_from_flags(flags, store, now).map([&](const jobfile::Plan& plan) {
+  return plan_from_flags(flags, store, now).map([&](jobfile::Plan plan) {
+    const std::vector<std::string> unreadable = take_unreadable_steps(&plan);
     const bool differs =
         *as_json ? print_job_plan_data(flags, plan,
                                        {executors_for_checks(), store.guess_server_zone(), now})
                  : show_job_plan(plan, store, now);
+    print_notes("error: not compared: ", unreadable);
+    if (!unreadable.empty()) return kDiffErrorStatus;
     return differs ? 1 : 0;
   });
 }
@@ -271,16 +294,22 @@ Result<int> validate_job_files(const Flags& flags) {
   if (!definitions) return fail(definitions.error());
   const jobfile::Plan plan = jobfile::make_offline_plan(*definitions, now, executors_for_checks());
   print_notes("warning: ", plan.warnings);
+  print_notes("notice: ", plan.notices());
   print_notes("error: ", plan.errors);
   const std::size_t errors = definitions->errors.size() + plan.errors.size();
   const std::size_t warnings = definitions->warnings.size() + plan.warnings.size();
   const json::object report{{"jobs", definitions->jobs.size()},
                             {"calendars", definitions->calendars.size()},
+                            {"pools", definitions->pools.size()},
+                            {"notices", notes_of(plan.notices(), {})},
                             {"errors", notes_of(definitions->errors, plan.errors)},
                             {"warnings", notes_of(definitions->warnings, plan.warnings)}};
   print_line(*as_json ? formatted(flags, json::serialize(report))
-                      : fmt::format("{}, {}: {}, {}", count_text(definitions->jobs.size(), "job"),
+                      : fmt::format("{}, {}{}: {}, {}", count_text(definitions->jobs.size(), "job"),
                                     count_text(definitions->calendars.size(), "calendar"),
+                                    definitions->pools.empty()
+                                        ? ""
+                                        : ", " + count_text(definitions->pools.size(), "pool"),
                                     count_text(errors, "error"), count_text(warnings, "warning")));
   return errors > 0 || (warnings > 0 && flags.is_on("strict")) ? 1 : 0;
 }
@@ -292,11 +321,12 @@ std::vector<Command> job_apply_commands() {
   const FlagRule empty_needs_prune{"allow-empty", FlagRule::Kind::Requires, "prune"};
   std::vector<Command> commands{
       {.name = "apply",
-       .summary = "Create or update jobs and calendars from files",
+       .summary = "Create or update jobs, calendars and pools from files",
        .description =
-           "Creates or updates the jobs and calendars in JSON or YAML files. Each FILE, like each\n"
-           "-f, is a file, a directory, or - for standard input. All files are checked first, and\n"
-           "nothing is changed if one has an error. Omitted fields return to their defaults.",
+           "Creates or updates the jobs, calendars and pools in JSON or YAML files. Each FILE,\n"
+           "like each -f, is a file, a directory, or - for standard input. All files are checked\n"
+           "first, and nothing is changed if one has an error. Omitted fields return to their\n"
+           "defaults.",
        .arguments = "[FILE...]",
        .options = kJobApplyOptions,
        .run = apply_job_files,

@@ -25,17 +25,6 @@ constexpr std::array kJobConvertOptions{
     Option{"instance", Type::String, "",
            "Convert template timers, such as a@.timer, for this instance. Can be repeated"}};
 
-Result<model::StringMap> read_node_tags(const std::vector<std::string>& pairs) {
-  model::StringMap tags;
-  for (const std::string& pair : pairs) {
-    const std::size_t equals = pair.find('=');
-    if (equals == 0 || equals == pair.npos) return usage_error("--tag must be key=value");
-    const bool has_count = pair.find(':', equals) != pair.npos;
-    tags[pair.substr(0, equals)] = pair.substr(equals + 1).append(has_count ? "" : ":1");
-  }
-  return tags;
-}
-
 Result<jobfile::ConvertOptions> read_convert_options(const Flags& flags, const std::string& from) {
   if (from != "crontab" && from != "systemd" && from != "kubernetes")
     return usage_error("--from must be crontab, systemd or kubernetes");
@@ -54,9 +43,7 @@ Result<jobfile::ConvertOptions> read_convert_options(const Flags& flags, const s
     return usage_error("--timezone: " + zone.error().message);
   if (flags.has("system"))
     options.has_user_field = config::read_bool(flags.get("system", kJobConvertOptions));
-  if (!flags.has("tag")) return options;
-  DK_ASSIGN(auto tags, read_node_tags(list_values(flags, "tag")));
-  options.tags = std::move(tags);
+  DK_ASSIGN(options.tags, read_one_node_tags(flags));
   return options;
 }
 

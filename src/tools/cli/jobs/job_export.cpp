@@ -24,14 +24,20 @@ constexpr std::array kJobRollbackOptions{
     kApiAddr, Option{"to", Type::String, "", "The revision to return to, from the job's history"},
     Option{"dry-run", Type::Bool, "", "Show what would change, and change nothing"}};
 
+// The jobs can be applied to the same cluster without what the caller may not read.
 template <class T>
-Result<T> require_stored(Result<jobfile::Stored<T>> stored, std::string_view noun,
-                         const std::string& name) {
-  if (!stored) return fail(stored.error());
-  if (stored->value) return std::move(*stored->value);
-  return fail(ErrorCode::NotFound,
-              fmt::format("{} {} {}", noun, name,
-                          stored->is_unknown ? "cannot be read: permission denied" : "not found"));
+Result<std::optional<T>> unless_denied(Result<jobfile::Stored<T>> stored, std::string_view noun,
+                                       const std::string& name) {
+  if (!stored || !stored->is_denied) return require_stored(std::move(stored), noun, name);
+  print_notes("warning: ", {jobfile::describe_denial(noun, name) + ", so it is left out"});
+  return std::nullopt;
+}
+
+std::set<std::string> list_exported_names(const JobStore& store, const std::string& kind) {
+  const auto all = store.list_names("/v1/" + kind);
+  if (all) return {all->begin(), all->end()};
+  print_notes("warning: ", {"unused " + kind + " are left out: " + all.error().message});
+  return {};
 }
 
 Result<std::vector<model::Job>> select_exported_jobs(const Flags& flags, JobStore& store) {
@@ -60,19 +66,24 @@ Result<int> export_jobs(const Flags& flags) {
   JobStore store(client_of(flags), now);
   DK_ASSIGN(auto jobs, select_exported_jobs(flags, store));
   std::set<std::string> calendars;
+  std::set<std::string> pools;
   if (flags.positional.empty() && !flags.has("set")) {
-    const auto all = store.list_calendar_names();
-    if (!all) print_notes("warning: ", {"unused calendars are left out: " + all.error().message});
-    if (all) calendars.insert(all->begin(), all->end());
+    calendars = list_exported_names(store, "calendars");
+    pools = list_exported_names(store, "pools");
   }
   for (const model::Job& job : jobs) {
     calendars.insert(job.only_on.begin(), job.only_on.end());
     calendars.insert(job.not_on.begin(), job.not_on.end());
+    if (!job.pool.empty()) pools.insert(job.pool);
   }
   std::vector<jobfile::FileEntry> entries;
+  for (const std::string& name : pools) {
+    DK_ASSIGN(const auto pool, unless_denied(store.find_pool(name), "pool", name));
+    if (pool) entries.push_back({jobfile::canonical_pool(*pool)});
+  }
   for (const std::string& name : calendars) {
-    DK_ASSIGN(const auto calendar, require_stored(store.find_calendar(name), "calendar", name));
-    entries.push_back({jobfile::canonical_calendar(name, calendar, now)});
+    DK_ASSIGN(const auto calendar, unless_denied(store.find_calendar(name), "calendar", name));
+    if (calendar) entries.push_back({jobfile::canonical_calendar(name, *calendar, now)});
   }
   for (model::Job& job : jobs) {
     jobfile::assign_set("", &job);
@@ -134,10 +145,10 @@ Result<int> print_job_schema(const Flags&) {
 std::vector<Command> job_export_commands() {
   return {
       {.name = "export",
-       .summary = "Print jobs and calendars as a job file",
+       .summary = "Print jobs, calendars and pools as a job file",
        .description =
-           "Prints the named jobs and the calendars that they use, without results or default\n"
-           "values. Without NAME or --set, prints all jobs and calendars.",
+           "Prints the named jobs and the calendars and pools that they use, without results or\n"
+           "default values. Without NAME or --set, prints all jobs, calendars and pools.",
        .arguments = "[NAME...]",
        .options = kJobExportOptions,
        .run = export_jobs,

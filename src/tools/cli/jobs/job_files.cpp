@@ -8,6 +8,7 @@
 
 #include "agent/executors.h"
 #include "lib/base/text/saved_text.h"
+#include "tools/jobfile/convert/conversion.h"
 
 namespace dkron::cli {
 namespace {
@@ -31,6 +32,8 @@ void add_job_file_commands(Command* group) {
   for (Command& command : job_apply_commands()) group->commands.push_back(std::move(command));
   for (Command& command : job_export_commands()) group->commands.push_back(std::move(command));
   group->commands.push_back(job_convert_command());
+  group->commands.push_back(job_create_command());
+  group->commands.push_back(job_edit_command());
   std::ranges::sort(group->commands, {}, &Command::name);
 }
 
@@ -38,6 +41,18 @@ Result<bool> wants_json_file(const Flags& flags) {
   const std::string format = flags.get("format", std::array{kJobFileFormat});
   if (format != "yaml" && format != "json") return usage_error("--format must be yaml or json");
   return format == "json";
+}
+
+Result<model::StringMap> read_one_node_tags(const Flags& flags) {
+  if (!flags.has("tag")) return jobfile::ConvertOptions().tags;
+  model::StringMap tags;
+  for (const std::string& pair : list_values(flags, "tag")) {
+    const std::size_t equals = pair.find('=');
+    if (equals == 0 || equals == pair.npos) return usage_error("--tag must be key=value");
+    const bool has_count = pair.find(':', equals) != pair.npos;
+    tags[pair.substr(0, equals)] = pair.substr(equals + 1).append(has_count ? "" : ":1");
+  }
+  return tags;
 }
 
 const executor::Registry& executors_for_checks() {

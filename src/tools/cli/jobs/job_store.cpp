@@ -2,6 +2,7 @@
 
 #include <boost/json.hpp>
 
+#include "core/state/pools/pool_fields.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
@@ -50,7 +51,8 @@ template <class T, class Read>
 Result<jobfile::Stored<T>> to_stored(const Result<net::FetchResult>& response, Read read) {
   if (!response) return fail(response.error());
   if (response->status == 404 || response->status == 403)
-    return jobfile::Stored<T>{.is_unknown = response->status == 403};
+    return jobfile::Stored<T>{.is_unknown = response->status == 403,
+                              .is_denied = response->status == 403};
   if (!ApiClient::is_success(*response))
     return fail(ErrorCode::Io, ApiClient::error_text(*response));
   return read(response->body).map([](T&& value) { return jobfile::Stored<T>{std::move(value)}; });
@@ -85,7 +87,9 @@ Result<std::string> warning_of_write(const Result<net::FetchResult>& response) {
 
 Result<std::vector<std::string>> warnings_of_dry_run(const Result<net::FetchResult>& response) {
   if (!response) return fail(ErrorCode::Unavailable, response.error().message);
-  if (response->status == 404 || response->status == 405) {
+  // A missing pool is also reported with status 404.
+  if ((response->status == 404 && !ApiClient::error_text(*response).starts_with("pool ")) ||
+      response->status == 405) {
     return fail(ErrorCode::Unsupported,
                 "the server is too old to check permissions, secrets and the cluster version");
   }
@@ -111,9 +115,15 @@ Result<jobfile::Stored<model::Calendar>> JobStore::find_calendar(const std::stri
       [this](const std::string& body) { return model::parse_calendar(body, now_); });
 }
 
-Result<jobfile::Stored<std::monostate>> JobStore::find_pool(const std::string& name) {
-  return to_stored<std::monostate>(client_.ask("GET", "/v1/pools/" + net::encode_segment(name)),
-                                   [](const std::string&) { return Result<std::monostate>(); });
+Result<jobfile::Stored<store::Pool>> JobStore::find_pool(const std::string& name) {
+  const auto read = [&name](const std::string& body) -> Result<store::Pool> {
+    DK_ASSIGN(json::object all, object_from(body));
+    json::object limits;  // A newer server may send fields that parse_pool() refuses.
+    for (const char* key : {"max_running", "max_starts_per_second", "max_wait"})
+      limits[key] = all[key];
+    return state::parse_pool(name, json::serialize(limits));
+  };
+  return to_stored<store::Pool>(client_.ask("GET", "/v1/pools/" + net::encode_segment(name)), read);
 }
 
 Result<std::vector<model::Job>> JobStore::list_set(const std::string& set) {
@@ -138,9 +148,9 @@ bool JobStore::fills_in_owner() {
   return *fills_in_owner_;
 }
 
-Result<std::vector<std::string>> JobStore::list_calendar_names() const {
-  return fetch_each<std::string>(client_, "/v1/calendars", [](const codec::JsonValue& calendar) {
-    return json_field(calendar, "name").text();
+Result<std::vector<std::string>> JobStore::list_names(const std::string& path) const {
+  return fetch_each<std::string>(client_, path, [](const codec::JsonValue& entry) {
+    return json_field(entry, "name").text();
   });
 }
 
@@ -172,6 +182,11 @@ TimeZone JobStore::guess_server_zone() const {
   return local;
 }
 
+Result<std::string> JobStore::carry_out(const jobfile::PoolStep& step) const {
+  return warning_of_write(client_.ask("PUT", "/v1/pools/" + net::encode_segment(step.name),
+                                      jobfile::pool_request_body(step.after)));
+}
+
 Result<std::string> JobStore::carry_out(const jobfile::CalendarStep& step) const {
   return warning_of_write(client_.ask("PUT", stored_calendar_path(step.name),
                                       jobfile::calendar_request_body(step.after)));
@@ -185,6 +200,12 @@ Result<std::string> JobStore::carry_out(const jobfile::JobStep& step) const {
                  : client_.ask("DELETE", job_path(step.name), {}, seconds(30), condition));
 }
 
+Result<std::vector<std::string>> JobStore::try_out(const jobfile::PoolStep& step) const {
+  return warnings_of_dry_run(client_.ask("PUT",
+                                         "/v1/dry-run/pools/" + net::encode_segment(step.name),
+                                         jobfile::pool_request_body(step.after)));
+}
+
 Result<std::vector<std::string>> JobStore::try_out(const jobfile::CalendarStep& step) const {
   return warnings_of_dry_run(client_.ask("PUT",
                                          "/v1/dry-run/calendars/" + net::encode_segment(step.name),
@@ -192,9 +213,12 @@ Result<std::vector<std::string>> JobStore::try_out(const jobfile::CalendarStep& 
 }
 
 Result<std::vector<std::string>> JobStore::try_out(const jobfile::JobStep& step) const {
+  const std::string query =
+      step.has_new_pool ? "?new_pool=" + net::encode_query(step.after->pool) : "";
   return warnings_of_dry_run(
-      step.after ? client_.ask("POST", "/v1/dry-run/jobs", jobfile::job_request_body(*step.after))
-                 : client_.ask("DELETE", "/v1/dry-run/jobs/" + net::encode_segment(step.name)));
+      step.after
+          ? client_.ask("POST", "/v1/dry-run/jobs" + query, jobfile::job_request_body(*step.after))
+          : client_.ask("DELETE", "/v1/dry-run/jobs/" + net::encode_segment(step.name)));
 }
 
 // A list has no revisions, so the job is read again for its ETag.

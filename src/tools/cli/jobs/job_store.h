@@ -1,13 +1,14 @@
-// JobStore: the jobs and calendars of a cluster, read and written over the REST API.
+// JobStore: the jobs, calendars and pools of a cluster, read and written over the REST API.
 //
 // A job is written only if it is still as the plan saw it. Blocks; one thread.
 #pragma once
+
+#include <fmt/format.h>
 
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "lib/base/time_zone.h"
@@ -27,20 +28,22 @@ class JobStore final : public jobfile::ClusterView {
 
   Result<jobfile::Stored<model::Job>> find_job(const std::string& name) override;
   Result<jobfile::Stored<model::Calendar>> find_calendar(const std::string& name) override;
-  Result<jobfile::Stored<std::monostate>> find_pool(const std::string& name) override;
+  Result<jobfile::Stored<store::Pool>> find_pool(const std::string& name) override;
   // An empty `set` gives all jobs. find_job() then needs no request for them.
   Result<std::vector<model::Job>> list_set(const std::string& set) override;
   bool fills_in_owner() override;
-  Result<std::vector<std::string>> list_calendar_names() const;
+  Result<std::vector<std::string>> list_names(const std::string& path) const;
   Result<std::vector<Revision>> list_revisions(const std::string& name) const;  // Newest first.
   // The local zone if the server's has the same offsets, or else the server's current offset.
   TimeZone guess_server_zone() const;
 
-  // Both return the server's warning, which may be empty.
+  // These return the server's warning, which may be empty.
+  Result<std::string> carry_out(const jobfile::PoolStep& step) const;
   Result<std::string> carry_out(const jobfile::CalendarStep& step) const;
   Result<std::string> carry_out(const jobfile::JobStep& step) const;
   // The server's warnings, or why it would refuse the step. Nothing is written. Unsupported if the
   // server is too old to tell.
+  Result<std::vector<std::string>> try_out(const jobfile::PoolStep& step) const;
   Result<std::vector<std::string>> try_out(const jobfile::CalendarStep& step) const;
   Result<std::vector<std::string>> try_out(const jobfile::JobStep& step) const;
 
@@ -52,5 +55,15 @@ class JobStore final : public jobfile::ClusterView {
   std::map<std::string, model::Job> listed_;
   std::optional<bool> fills_in_owner_;
 };
+
+template <class T>
+Result<T> require_stored(Result<jobfile::Stored<T>> stored, std::string_view noun,
+                         const std::string& name) {
+  if (!stored) return fail(stored.error());
+  if (stored->value) return std::move(*stored->value);
+  return fail(ErrorCode::NotFound,
+              fmt::format("{} {} {}", noun, name,
+                          stored->is_unknown ? "cannot be read: permission denied" : "not found"));
+}
 
 }  // namespace dkron::cli

@@ -71,6 +71,8 @@ Result<void> add_jobs_of_files(std::span<const std::string> paths, simulate::Sce
   }
   for (jobfile::CalendarDefinition& definition : definitions.calendars)
     scenario->calendars[definition.name] = std::move(definition.calendar.days);
+  for (const jobfile::PoolDefinition& definition : definitions.pools)
+    scenario->pools[definition.pool.name()] = definition.pool;
   if (definitions.errors.empty()) return {};
   std::string message =
       "the job files have " + count_text(definitions.errors.size(), "error") + ":";

@@ -53,7 +53,10 @@ function ExecutorChoice({ draft, put }: { draft: Draft; put: Put }) {
     earlier.current.set(executor, config);
     const settings = executors.find(({ name }) => name === next)?.settings ?? [];
     const shared = Object.entries(config).filter(([key]) => settings.some(({ name }) => name === key));
-    const fresh = { ...(next === 'http' && { method: 'GET' }), ...Object.fromEntries(shared) };
+    const fresh = {
+      ...(next === 'http' && { method: 'GET', expectCode: '2xx' }),
+      ...Object.fromEntries(shared),
+    };
     put({ executor: next, executor_config: earlier.current.get(next) ?? fresh });
   };
   return (

@@ -1,6 +1,6 @@
 // The form of a job.
 import { useState } from 'react';
-import { type Draft, EMPTY_JOB, type Put } from '../../lib/draft';
+import { type Draft, NEW_JOB, type Put } from '../../lib/draft';
 import { More, PairsField, ShortForm, TextField } from '../../parts/fields';
 import { Icon } from '../../parts/icon';
 import { ExecutorFields } from './executor-fields';
@@ -14,18 +14,20 @@ import { Who } from './who';
 interface Props {
   draft: Draft;
   isNew: boolean;
+  suggestsWindow: boolean;
   onChange: (draft: Draft) => void;
 }
 
-const SHORT_FIELDS = ['name', 'schedule', 'timezone', 'executor', 'executor_config', 'tags'];
+const SHORT_FIELDS = ['name', 'description', 'schedule', 'timezone', 'executor', 'executor_config', 'tags'];
 
 /** Whether the short form shows everything that the draft sets. */
 const fitsShortForm = (draft: Draft) =>
   Object.entries(draft).every(
-    ([name, value]) => SHORT_FIELDS.includes(name) || value === EMPTY_JOB[name as keyof Draft],
+    ([name, value]) =>
+      SHORT_FIELDS.includes(name) || JSON.stringify(value) === JSON.stringify(NEW_JOB[name as keyof Draft]),
   );
 
-export function Sections({ draft, isNew, onChange }: Props) {
+export function Sections({ draft, isNew, suggestsWindow, onChange }: Props) {
   const put: Put = (change) => onChange({ ...draft, ...change });
   const [isShort, setShort] = useState(() => isNew && fitsShortForm(draft));
   return (
@@ -48,6 +50,14 @@ export function Sections({ draft, isNew, onChange }: Props) {
               hint="You cannot change the name later."
             />
           )}
+          <TextField
+            label="Description"
+            wide
+            rows={String(draft.description).includes('\n') ? 3 : undefined}
+            value={draft.description ?? ''}
+            onChange={(description) => put({ description })}
+            hint="Shown in lists and alerts."
+          />
           <ExecutorFields draft={draft} put={put} />
           <SecretFields draft={draft} put={put} />
           <More text="Values for dependent jobs" isSet={!!draft.outputs}>
@@ -59,7 +69,7 @@ export function Sections({ draft, isNew, onChange }: Props) {
             />
           </More>
         </section>
-        <When draft={draft} put={put} />
+        <When suggestsWindow={suggestsWindow} draft={draft} put={put} />
         <Where draft={draft} put={put} />
         {isShort ? (
           <button type="button" onClick={() => setShort(false)}>

@@ -6,7 +6,7 @@ import { useCalendars, useJobs, usePreview } from '../../api/queries';
 import { fromCrontab } from '../../lib/crontab';
 import { type Draft, listOf, type Put, schedulesOf, withParents, withSchedules } from '../../lib/draft';
 import { searchOf } from '../../lib/filter';
-import { fromInput, localZone, toInput } from '../../lib/time';
+import { fromInput, localZone, toInput, shortDuration } from '../../lib/time';
 import { describeSchedule, parentsOf } from '../../lib/words';
 import { Allowed } from '../../parts/allowed';
 import { DurationField, More, Select, Several, TextField } from '../../parts/fields';
@@ -120,17 +120,19 @@ function Calendars({ draft, put }: Props) {
   );
 }
 
-function Missed({ draft, put }: Props) {
+function Missed({ draft, put, suggested }: Props & { suggested: string }) {
   return (
     <>
       <Select
         label="Missed-run policy"
         value={draft.missed_runs?.policy ?? ''}
         onChange={(policy) =>
-          put({ missed_runs: policy ? { window: '1m', ...draft.missed_runs, policy } : undefined })
+          put({
+            missed_runs: policy ? { window: suggested || '1m', ...draft.missed_runs, policy } : undefined,
+          })
         }
         options={[
-          ['', 'Default: latest, within 1 min'],
+          ['', suggested ? `Suggested: latest, within ${suggested}` : 'Default: latest, within 1 min'],
           ['latest', 'Latest: run the most recent'],
           ['all', 'All: run each, oldest first'],
           ['skip', 'Skip: do not catch up'],
@@ -166,12 +168,13 @@ function Missed({ draft, put }: Props) {
   );
 }
 
-export function When({ draft, put }: Props) {
+export function When({ draft, put, suggestsWindow }: Props & { suggestsWindow: boolean }) {
   const [schedule = '', ...others] = schedulesOf(draft);
   const setSchedule = (first: string) => put(withSchedules([first, ...others]));
   const zone = draft.timezone ?? '';
   const timed = { ...draft, only_on: listOf(draft.only_on), not_on: listOf(draft.not_on) };
   const preview = usePreview(timed, 5);
+  const suggested = shortDuration((suggestsWindow && schedule && preview.data?.missed_run_window) || '');
   const isChild = parentsOf(draft).length > 0;
   const hasCalendar = timed.only_on.length + timed.not_on.length > 0;
   const words = schedule && describeSchedule(schedule, draft.name, zone);
@@ -227,6 +230,9 @@ export function When({ draft, put }: Props) {
       {schedule && !converted && preview.data && (
         <div className="wide">
           <NextRuns job={timed} />
+          {suggested && !draft.missed_runs && (
+            <p className="soft">After an outage, the latest missed run starts up to {suggested} late.</p>
+          )}
         </div>
       )}
       <FurtherSchedules draft={draft} put={put} />
@@ -260,7 +266,7 @@ export function When({ draft, put }: Props) {
         text="Missed runs, daylight saving, jitter"
         isSet={!!(draft.missed_runs || draft.dst_policy || draft.jitter)}
       >
-        <Missed draft={draft} put={put} />
+        <Missed suggested={suggested} draft={draft} put={put} />
       </More>
     </section>
   );

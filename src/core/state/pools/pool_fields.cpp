@@ -1,0 +1,57 @@
+#include "core/state/pools/pool_fields.h"
+
+#include <algorithm>
+#include <array>
+#include <boost/json.hpp>
+#include <charconv>
+
+#include "core/state/pools/pools.h"
+#include "lib/base/try.h"
+#include "lib/codec/json_fields.h"
+
+namespace dkron::state {
+
+Result<store::Pool> parse_pool(const std::string& name, std::string_view json) {
+  static constexpr std::string_view kKnown[] = {"name",     "max_running", "max_starts_per_second",
+                                                "max_wait", "jobs",        "running",
+                                                "waiting",  "changed_at",  "changed_by",
+                                                "pause"};
+  boost::system::error_code error;
+  const boost::json::value document = boost::json::parse(json, error);
+  if (error || !document.is_object()) return invalid("the body must be a JSON object");
+  const boost::json::object& fields = document.get_object();
+  for (const auto& field : fields) {
+    if (std::ranges::count(kKnown, std::string_view(field.key())) == 0) {
+      return invalid("unknown field \"" + std::string(field.key()) +
+                     "\"; the limits are max_running, max_starts_per_second and max_wait");
+    }
+  }
+  if (fields.contains("name") && codec::find_text(&fields, "name") != name)
+    return invalid("name in path and body differ");
+  store::Pool pool;
+  pool.set_name(name);
+  if (const auto* value = fields.if_contains("max_running"))
+    pool.set_max_running(value->to_number<std::uint32_t>(error));
+  if (error) return invalid("max_running must be a whole number between 0 and 1000000");
+  if (const auto* value = fields.if_contains("max_starts_per_second"))
+    pool.set_max_starts_per_second(value->to_number<double>(error));
+  if (error) return invalid("max_starts_per_second must be a number");
+  if (fields.contains("max_wait")) {
+    const auto wait = parse_duration(codec::find_text(&fields, "max_wait"));
+    if (!wait || *wait <= Duration(0))
+      return invalid(R"(max_wait must be a duration between 1s and 168h, such as "30m")");
+    pool.set_max_wait_ns(wait->count());
+  }
+  DK_TRY(validate_pool(pool));
+  return pool;
+}
+
+// Boost.JSON would write the rate 10 as 1E1.
+std::string start_rate_text(const store::Pool& pool) {
+  std::array<char, 32> text{};
+  const auto written = std::to_chars(text.begin(), text.end(), pool.max_starts_per_second(),
+                                     std::chars_format::general, 15);
+  return {text.data(), written.ptr};
+}
+
+}  // namespace dkron::state

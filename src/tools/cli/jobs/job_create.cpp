@@ -1,0 +1,210 @@
+// `dkron job create`: a new job from flags, with safer choices than the defaults of the API.
+#include <fmt/format.h>
+
+#include <array>
+#include <utility>
+
+#include "domain/model/jobs/next_runs.h"
+#include "domain/model/unicode.h"
+#include "lib/base/clock.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/try.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/jobs/job_store.h"
+#include "tools/jobfile/canonical.h"
+#include "tools/jobfile/check.h"
+#include "tools/jobfile/convert/conversion.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr std::size_t kCreatedRunsShown = 3;
+constexpr std::array kJobCreateOptions{
+    kApiAddr,
+    Option{"format", Type::String, "", "Print the job file instead of a summary: yaml or json"},
+    Option{"schedule", Type::String, "",
+           "When to run, such as \"0 30 2 * * *\" (seconds first), \"@every 5m\" or @manually"},
+    Option{"timezone", Type::String, "", "Time zone of the schedule. Defaults to the leader's"},
+    Option{"description", Type::String, "", "What the job does, for lists and alerts"},
+    Option{"url", Type::String, "", "Request this URL instead of running a command"},
+    Option{"method", Type::String, "GET", "Method of the request"},
+    Option{"shell", Type::Bool, "", "Run the command, given as one argument, with /bin/sh"},
+    Option{"tag", Type::String, "",
+           "Run on one of the nodes with this tag, as key=value. Can be repeated"},
+    Option{"pool", Type::String, "", "Pool that limits the job's runs"},
+    Option{"timeout", Type::Duration, "", "Time limit for one attempt"},
+    Option{"retries", Type::Uint16, "0", "Further attempts after a failure"},
+    Option{"missed-window", Type::Duration, "",
+           "How late a run may start, as after an outage. Defaults to half the time\n"
+           "between runs, from 1m to 24h"},
+    Option{"owner-email", Type::String, "", "Who gets an email about failed and missed runs"},
+    Option{"dry-run", Type::Bool, "", "Create nothing. With --format, no server is needed"}};
+
+// JSON cannot hold other bytes, so the job would run a different command.
+Result<void> check_create_encoding(const Flags& flags) {
+  std::string all = joined(flags.positional);
+  for (const auto& [name, values] : flags.given) all.append(" ").append(joined(values));
+  if (model::to_valid_utf8(all) == all) return {};
+  return usage_error("the arguments must be valid UTF-8");
+}
+
+Result<model::StringMap> read_created_action(const Flags& flags) {
+  const auto words = std::span(flags.positional).subspan(1);
+  if (flags.has("url") == !words.empty())
+    return usage_error("give either a command after --, or --url");
+  if (flags.has("url")) {
+    const std::string url = flags.get("url", kJobCreateOptions);
+    if (!url.starts_with("http://") && !url.starts_with("https://"))
+      return usage_error("--url must start with http:// or https://");
+    return model::StringMap{
+        {"method", flags.get("method", kJobCreateOptions)}, {"url", url}, {"expectCode", "2xx"}};
+  }
+  const std::string& program = words.front();
+  if (program.empty()) return usage_error("the command is empty");
+  if (flags.is_on("shell")) {
+    if (words.size() > 1) return usage_error("with --shell, quote the command as one argument");
+    return model::StringMap{{"command", program}, {"shell", "true"}};
+  }
+  if (program.find_first_of(" \t\n|;=") != program.npos) {
+    const std::string advice = go::quote(program) +
+                               " counts as the name of a program; to run a shell's command line, "
+                               "add --shell";
+    if (!program.starts_with('/') && !program.starts_with("./")) return usage_error(advice);
+    print_notes("warning: ", {advice});
+  }
+  return model::StringMap{{"command", joined(words, " ", jobfile::shell_quote)}};
+}
+
+Result<Duration> read_positive_duration(const Flags& flags, const std::string& name) {
+  DK_ASSIGN(const Duration value, config::read_duration(flags.get(name, kJobCreateOptions)));
+  if (value <= Duration(0)) return usage_error("--" + name + " must be longer than 0s");
+  return value;
+}
+
+Result<model::Job> read_created_job(const Flags& flags, Instant now) {
+  const auto text = [&flags](const char* name) { return flags.get(name, kJobCreateOptions); };
+  if (flags.positional.empty()) return usage_error("expected a job name");
+  if (text("schedule").empty())
+    return usage_error("--schedule is required, such as @daily, \"@every 5m\" or @manually");
+  DK_TRY(check_create_encoding(flags));
+  model::Job job;
+  job.name = flags.positional.front();
+  job.description = text("description");
+  job.schedule = text("schedule");
+  job.timezone = text("timezone");
+  job.pool = text("pool");
+  job.owner_email = text("owner-email");
+  job.retries = static_cast<std::uint32_t>(config::read_int(text("retries")));
+  job.notify_on = {"failure", "missed"};
+  job.executor = flags.has("url") ? "http" : "shell";
+  DK_ASSIGN(job.executor_config, read_created_action(flags));
+  DK_ASSIGN(job.tags, read_one_node_tags(flags));
+  for (const auto& [key, value] : *job.tags) {
+    if (!value.ends_with(":1"))
+      return usage_error("--tag takes no count; to use several nodes, edit the job afterwards");
+  }
+  if (flags.has("timeout")) {
+    DK_ASSIGN(const Duration timeout, read_positive_duration(flags, "timeout"));
+    (*job.executor_config)["timeout"] = jobfile::short_duration(format_duration(timeout));
+  }
+  std::optional<Duration> window = model::suggest_missed_window(job, now);
+  if (flags.has("missed-window")) {
+    DK_ASSIGN(window, read_positive_duration(flags, "missed-window"));
+  }
+  if (window) job.missed_runs = model::MissedRuns{model::MissedPolicy::Latest, *window};
+  DK_TRY(jobfile::check_job(job, executors_for_checks()));
+  return job;
+}
+
+std::string describe_created_nodes(const model::StringMap& tags) {
+  if (tags == jobfile::ConvertOptions().tags) return "any one node";
+  return "one node with " + joined(tags, ", ", [](const auto& tag) {
+           return tag.first + "=" + tag.second.substr(0, tag.second.rfind(':'));
+         });
+}
+
+void print_created_job(const model::Job& job, const TimeZone& server_zone, Instant now) {
+  const auto row = [](const char* label, const std::string& text) {
+    print_line(fmt::format("  {:<13} {}", label, text));
+  };
+  row("Runs on:", describe_created_nodes(*job.tags));
+  row("Succeeds on:", job.executor == "http" ? "status 2xx" : "exit code 0");
+  if (job.missed_runs) {
+    row("If missed:", "runs the latest time, up to " +
+                          jobfile::short_duration(format_duration(job.missed_runs->window)) +
+                          " late");
+  }
+  row("Notifies:",
+      "of failed and missed runs, if the servers have a " +
+          std::string(job.owner_email.empty() ? "webhook" : "webhook or a mail server"));
+  const auto schedule = model::parse_schedule(job, server_zone);
+  const std::vector<Instant> runs = model::next_runs(job, server_zone, now, kCreatedRunsShown);
+  const char* label = "Next runs:";
+  if (runs.empty()) row(label, "none; start it with `dkron job run " + job.name + "`");
+  for (const Instant run : runs) {
+    row(std::exchange(label, ""),
+        format_rfc3339(run, schedule->zone().to_civil(run).utc_offset_seconds));
+  }
+}
+
+// Gives the server's warnings.
+Result<std::vector<std::string>> send_created_job(JobStore& store, const model::Job& job,
+                                                  bool is_dry_run) {
+  const Error exists{
+      ErrorCode::Conflict,
+      fmt::format("job {0} already exists; change it with `dkron job edit {0}`", job.name)};
+  const jobfile::JobStep step{.action = jobfile::Action::Create, .name = job.name, .after = job};
+  // The write is conditional too, but a dry run is not.
+  DK_ASSIGN(const auto stored, store.find_job(job.name));
+  if (stored.value) return fail(exists);
+  if (is_dry_run) return store.try_out(step);
+  const auto warning = store.carry_out(step);
+  if (!warning) return fail(warning.error().code == ErrorCode::Conflict ? exists : warning.error());
+  return warning->empty() ? std::vector<std::string>() : std::vector{*warning};
+}
+
+Result<int> create_job(const Flags& flags) {
+  const Instant now = system_clock().wall();
+  const bool is_dry_run = flags.is_on("dry-run");
+  DK_ASSIGN(const bool as_json, wants_json_file(flags));
+  DK_ASSIGN(model::Job job, read_created_job(flags, now));
+  const std::string file = jobfile::write_job_file({{jobfile::canonical_job(job)}}, as_json);
+  if (is_dry_run && flags.has("format")) {
+    print_notes("warning: ", jobfile::find_job_warnings(job, executors_for_checks(), now));
+    return print_job_file(file);
+  }
+  JobStore store(client_of(flags), now);
+  DK_ASSIGN(const auto warnings, send_created_job(store, job, is_dry_run));
+  if (flags.has("format")) {
+    DK_TRY(print_job_file(file));
+  } else {
+    // An interval counts from the moment at which the leader saved the job.
+    if (const auto stored = store.find_job(job.name); stored && stored->value)
+      job.next = stored->value->next;
+    print_line("job " + job.name + (is_dry_run ? " would be created" : " created"));
+    print_created_job(job, store.guess_server_zone(), now);
+  }
+  print_notes("warning: ", warnings);
+  return 0;
+}
+
+}  // namespace
+
+Command job_create_command() {
+  return {
+      .name = "create",
+      .summary = "Create a job that runs a command or requests a URL",
+      .description =
+          "Creates a job that runs on one node, makes up for a recently missed run, and notifies\n"
+          "of failed and missed runs. A request succeeds only with a 2xx status. The arguments\n"
+          "after -- reach the program unchanged. An existing job is never replaced.",
+      .arguments = "NAME [-- COMMAND...]",
+      .options = kJobCreateOptions,
+      .run = create_job,
+      .commands = {},
+      .rules = {{"method", FlagRule::Kind::Requires, "url"},
+                {"shell", FlagRule::Kind::Excludes, "url"}},
+      .target_flags = {"schedule", "url"}};
+}
+
+}  // namespace dkron::cli
