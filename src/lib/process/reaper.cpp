@@ -63,20 +63,25 @@ UniqueFd leave_parent(UniqueFd control) {
 
 }  // namespace
 
-Result<Reaper> Reaper::start() {
+Result<pid_t> start_helper(const std::function<void()>& body) {
   DK_ASSERT(has_one_thread());
-  auto ends = make_pair(SOCK_SEQPACKET);
-  if (!ends) return fail(ends.error());
-  auto& [own, other] = *ends;
   const pid_t pid = ::fork();
   if (pid < 0) return fail_errno("fork", errno);
-  if (pid == 0) {
-    own.reset();
+  if (pid > 0) return pid;
+  body();
+  ::_exit(0);
+}
+
+Result<Reaper> Reaper::start() {
+  auto ends = make_pair(SOCK_SEQPACKET);
+  if (!ends) return fail(ends.error());
+  const auto started = start_helper([&ends] {
+    ends->front().reset();
     take_title();
-    run_reaper(leave_parent(std::move(other)));
-    ::_exit(0);
-  }
-  return Reaper(std::move(own));
+    run_reaper(leave_parent(std::move(ends->back())));
+  });
+  if (!started) return fail(started.error());
+  return Reaper(std::move(ends->front()));
 }
 
 Result<UniqueFd> Reaper::connect(int guard) const {

@@ -16,6 +16,9 @@
 // to the output of one. `ps` shows it as "dkron reaper". For shutdowns, see interruption.h.
 #pragma once
 
+#include <sys/types.h>
+
+#include <functional>
 #include <utility>
 
 #include "lib/base/error.h"
@@ -43,5 +46,9 @@ class Reaper {
   explicit Reaper(UniqueFd control) : control_(std::move(control)) {}
   UniqueFd control_;
 };
+
+// Runs `body` in a copy of this process, such as the reaper, which exits afterwards. Only while
+// there is one thread, because the copy would inherit the locks of the others.
+Result<pid_t> start_helper(const std::function<void()>& body);
 
 }  // namespace dkron::process

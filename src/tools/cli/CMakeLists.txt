@@ -8,8 +8,19 @@ set_target_properties(dkron_commit PROPERTIES UNITY_BUILD OFF)
 target_include_directories(dkron_commit PRIVATE ${PROJECT_SOURCE_DIR}/src)
 add_dependencies(dkron_commit dkron_find_commit)
 
-dkron_library(cli COLD OMIT main.cpp UNITS setup
+dkron_library(cli COLD OMIT main.cpp UNITS demo setup
   DEPS dkron_agent dkron_archive dkron_commit dkron_dkron4 dkron_jobfile dkron_migrate dkron_simulate dkron_trust)
+
+# The example jobs of `dkron demo`.
+file(GLOB example_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/examples/jobs/*.yaml)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${example_files})
+foreach(file ${example_files})
+  get_filename_component(name ${file} NAME)
+  file(READ ${file} text)
+  string(APPEND example_rows "{\"${name}\", R\"example(${text})example\"},\n")
+endforeach()
+configure_file(demo/examples.cpp.in examples.cpp @ONLY)
+target_sources(dkron_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/examples.cpp)
 
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # At -Og, GCC loses track of an empty optional that is moved.

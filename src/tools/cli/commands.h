@@ -18,6 +18,7 @@ Command complete_command(const Command& root, bool with_texts);
 Command completion_command();
 Command context_command();
 Command debug_command();
+Command demo_command();
 Command doc_command(const Command& root);
 Command help_command(const Command& root);
 Command http_command();

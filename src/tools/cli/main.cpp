@@ -18,6 +18,7 @@ int main(int argc, char** argv) {
                    dkron::cli::completion_command(),
                    dkron::cli::context_command(),
                    dkron::cli::debug_command(),
+                   dkron::cli::demo_command(),
                    dkron::cli::doc_command(root),
                    dkron::cli::drill_command(),
                    dkron::cli::health_command(),

@@ -29,6 +29,7 @@ constexpr SectionRow kCommandSections[] = {
     {"context", "docs/operations/install.md#connecting-to-the-cluster"},
     {"deadlines", "docs/deadlines.md"},
     {"debug", "docs/operations/monitoring.md#support-archive"},
+    {"demo", "docs/demo.md"},
     {"doc", "docs/reference/cli.md"},
     {"drill", "docs/operations/drills.md"},
     {"health", "docs/operations/container-image.md#health-check"},

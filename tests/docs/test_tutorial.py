@@ -1,0 +1,102 @@
+"""Types the commands of the tutorial and of the demo's page into `dkron demo`, and compares the output.
+
+Times, durations, IDs and addresses may differ, and `...` stands for any text. A comment `<!-- test: NAME -->` waits
+for a condition of CONDITIONS, except that `numbers vary` lets all numbers in the next block differ.
+
+With --update, output that does not match is replaced on the page. Afterwards, put `...` back for what varies.
+"""
+
+import pathlib
+import re
+import sys
+import time
+import unittest
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "integration/support"))
+
+from demo import Demo  # noqa: E402
+from harness import ROOT, eventually, http, parse_time  # noqa: E402
+
+UPDATES = "--update" in sys.argv
+PART = re.compile(r"^<!-- test: (?P<note>.*?) -->$|^```console\n(?P<block>.*?)^```$", re.MULTILINE | re.DOTALL)
+STEP = re.compile(r"^(?P<prompt>\$ |demo> )(?P<line>(?:.*\\\n)*.*)\n(?P<shown>(?:(?!\$ |demo> ).*\n)*)", re.MULTILINE)
+VARYING = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z|\b[0-9a-f]{16,19}\b|dkron-demo-\w+|:18\d{3}"
+                     r"|\b(?:in )?(?:[\d.]+(?:ms|s|m|h|d))+\b(?! late)(?: ago)?|\bnow\b")
+
+
+def has_missed_two_ticks(demo):
+    return time.time() > parse_time(http("GET", demo.urls[0] + "/v1/jobs/tick").json["next"]).timestamp() + 15
+
+
+def prints(command, pattern):
+    return lambda demo: re.search(pattern, demo.type(command), re.DOTALL)
+
+
+CONDITIONS = {
+    "the cluster is healthy": prints("dkron status", r"Status: +healthy.*tolerance: +1"),
+    "two ticks are missed": has_missed_two_ticks,
+    "the loss is noticed": prints("dkron status", r"server2 +failed.*server3 +failed"),
+    "the ticks have run": lambda demo: http("GET", demo.urls[0] + "/v1/jobs/tick/backfill").json["status"] != "running",
+}
+
+
+def matches(shown, output, numbers_vary=False):
+    def plain(text):
+        text = re.sub(r" +", " ", VARYING.sub("*", text))
+        return re.sub(r"\d+", "*", text) if numbers_vary else text
+
+    parts = re.split(r"(?m)(^\.\.\.\n|\.\.\.)", plain(shown))
+    pattern = "".join({"...\n": r"(?:.*\n)*?", "...": ".*"}.get(part, re.escape(part)) for part in parts)
+    return re.fullmatch(pattern, plain(output)) is not None
+
+
+class Tutorial(unittest.TestCase):
+    def follow(self, name):
+        self.numbers_vary = False
+        page = ROOT / name
+        text = PART.sub(self.run_part, page.read_text())
+        if UPDATES:
+            page.write_text(text)
+
+    def run_part(self, part):
+        if part["note"] == "numbers vary":
+            self.numbers_vary = True
+        elif part["note"]:
+            eventually(lambda: CONDITIONS[part["note"]](self.demo), part["note"])
+        else:
+            self.assertEqual(STEP.sub("", part["block"]), "", "a block must start with a command")
+            block = STEP.sub(self.run_step, part["block"])
+            self.numbers_vary = False
+            return f"```console\n{block}```"
+        return part[0]
+
+    def run_step(self, step):
+        if step["prompt"] == "$ ":
+            self.assertEqual(step["line"], "dkron demo")
+            self.demo = self.enterContext(Demo())
+            output = self.demo.banner
+        elif step["line"] == "quit":
+            output = self.demo.quit()
+        else:
+            output = self.demo.type(step["line"])
+        output = output.replace(self.demo.address, "127.0.0.1").replace(str(self.demo.parent), "/tmp")
+        if matches(step["shown"], output, self.numbers_vary):
+            return step[0]
+        self.assertTrue(UPDATES, f"The page shows:\n{step[0]}\nThe command printed:\n{output}")
+        return f"{step['prompt']}{step['line']}\n{output}"
+
+    def test_tutorial(self):
+        self.follow("docs/tutorial.md")
+
+    def test_demo(self):
+        self.follow("docs/demo.md")
+
+    def test_the_comparison_notices_other_words_counts_and_lines(self):
+        shown = "1 failed  3s ago ...\n...\nend\n"
+        self.assertTrue(matches(shown, "1 failed now x\na\nb\nend\n"))
+        for output in ("2 failed now x\nend\n", "1 passed now x\nend\n", "1 failed now x\nend\nmore\n"):
+            self.assertFalse(matches(shown, output), output)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[word for word in sys.argv if word != "--update"], verbosity=2)
