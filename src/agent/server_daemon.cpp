@@ -7,6 +7,7 @@
 #include "agent/credentials/managed_server.h"
 #include "agent/directories/server_rescue.h"
 #include "agent/health/server_health.h"
+#include "agent/health/server_outages.h"
 #include "agent/leader_parts.h"
 #include "agent/metrics/http_watch.h"
 #include "agent/metrics/server_metrics.h"
@@ -57,6 +58,7 @@ class ServerDaemon final : public Daemon {
     recovery_->guard.start();
     leaderless_->start();
     alerts_->start();
+    outages_->start();
     founder_->start();
     relay_->check();
     return {};
@@ -149,6 +151,9 @@ class ServerDaemon final : public Daemon {
     alerts_.emplace(ServerAlerts::Services{core_, *replica_, *parts_, submit,
         [this] { return assess(); }, [this] { return health_->monitor().announced_keys(); },
         [this] { return shutdown_->is_stopping(); }});
+    outages_.emplace(ServerOutages::Services{
+        core_, *replica_, parts_->leader, *leaderless_, submit,
+        [this](rpc::OnDone done) { backend_->catch_up(std::move(done)); }});
     health_.emplace(ServerHealth::Services{
         core_, *replica_, *parts_, *leaderless_, recovery_->online.coordinator(),
         [this] { return managed_ ? managed_->findings() : cluster::Findings(); }, *drills_,
@@ -177,6 +182,7 @@ class ServerDaemon final : public Daemon {
   void halt() {
     core_.options().service->suspend_watchdog("Recovering");
     alerts_->stop();
+    outages_->stop();
     founder_->stop();
     parts_->leader.control().refuse_new();
     parts_->leader.stop_launching();
@@ -338,6 +344,7 @@ class ServerDaemon final : public Daemon {
   std::optional<cluster::Leaderless> leaderless_;
   std::optional<ServerDrills> drills_;
   std::optional<ServerAlerts> alerts_;
+  std::optional<ServerOutages> outages_;
   std::optional<ServerHealth> health_;
   std::optional<server::LeaderLocator> locator_;
   std::optional<cluster::Founder> founder_;

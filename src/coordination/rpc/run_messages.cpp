@@ -63,6 +63,7 @@ v1::ListRunsResponse to_message(const std::vector<model::KnownRun>& runs) {
     if (!run.scheduled_at.is_zero()) known->set_scheduled_at_ns(run.scheduled_at.unix_nanos());
     if (!run.finished_at.is_zero()) known->set_finished_at_ns(run.finished_at.unix_nanos());
     if (run.exit_code) known->set_exit_code(*run.exit_code);
+    known->set_http_status(run.http_status);
     known->set_success(run.success);
     known->set_lost(run.lost);
     known->set_has_values(run.has_values);
@@ -81,6 +82,7 @@ std::vector<model::KnownRun> to_known_runs(const v1::ListRunsResponse& message) 
     if (known.finished_at_ns() != 0)
       run.finished_at = Instant::from_unix_nanos(known.finished_at_ns());
     if (known.has_exit_code()) run.exit_code = known.exit_code();
+    run.http_status = known.http_status();
     run.success = known.success();
     run.lost = known.lost();
     run.has_values = known.has_values();

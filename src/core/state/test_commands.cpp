@@ -438,6 +438,12 @@ raft::Command RandomCommands::cluster_command() {
                      "report_overflow_at {}",
                      below(9), below(9), below(9), time());
   }
+  if (version_ >= kOutagesVersion && one_in(12)) {
+    return from_text(Kind::ReportOutage,
+                     "outage <since_ns: {}000000000 until_ns: {}000000000 until_term: 2 cause: {} "
+                     "servers: {}> is_from_leader: {}",
+                     1 + below(50), 1 + below(99), below(7), name("s", 3), below(2));
+  }
   if (version_ >= kAnnouncedFindingsVersion && one_in(8)) {
     return from_text(Kind::AnnounceFindings,
                      "updates <finding <key: {} code: 'disk_low'> is_cleared: {} text: 'low'>",

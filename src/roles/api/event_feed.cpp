@@ -35,6 +35,7 @@ std::string finished_data(const model::Execution& e, bool is_run_complete) {
                       : e.lost                 ? "lost"
                                                : "failed")
       .raw("run_complete", is_run_complete ? "true" : "false");
+  if (e.http_status != 0) data.raw("http_status", std::to_string(e.http_status));
   return data.take();
 }
 

@@ -35,6 +35,7 @@ std::optional<model::Execution> EndedRuns::find_result(const model::RunKey& key)
   execution.lost = run.lost;
   execution.exit_code = run.exit_code;
   execution.timed_out = run.timed_out;
+  execution.http_status = run.http_status;
   if (run.values) execution.values = *run.values;
   if (run.was_canceled) execution.canceled_by = "a request that was lost in an outage";
   return execution;

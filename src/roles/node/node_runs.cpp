@@ -396,7 +396,8 @@ void NodeRuns::acknowledge(const RunKey& key) {
                  run.result.timed_out,
                  run.order.origin,
                  run.was_canceled || !run.canceled_by.empty(),
-                 run.values};
+                 run.values,
+                 run.result.http_status};
   runs_.erase(found);
   --unrecorded_;
   journal_->append(ended_record(key, ended), false, nullptr);
@@ -556,7 +557,8 @@ std::vector<model::KnownRun> NodeRuns::list_known(Instant since) const {
     if (!run.finished_at.is_zero() &&
         std::max(run.finished_at, Instant::from_unix_nanos(key.group)) > since)
       known.push_back({key, run.job, run.scheduled_at, run.origin, run.started_at, run.finished_at,
-                       run.exit_code, run.success, run.lost, run.values != nullptr});
+                       run.exit_code, run.success, run.lost, run.values != nullptr,
+                       run.http_status});
   }
   std::ranges::sort(known, {}, &model::KnownRun::key);
   return known;
@@ -582,6 +584,7 @@ model::Execution NodeRuns::describe(const RunKey& key, const Run& run) const {
   execution.success = run.result.success;
   execution.exit_code = run.result.exit_code;
   execution.timed_out = run.result.timed_out;
+  execution.http_status = run.result.http_status;
   execution.retry_after = run.result.retry_after;
   if (run.values) execution.values = *run.values;
   execution.lost = run.result.lost;

@@ -98,6 +98,7 @@ journal::Record finished_record(const RunKey& key, Instant started_at, Instant f
   if (result.exit_code) finished->set_exit_code(*result.exit_code);
   finished->set_retry_after_ns(result.retry_after.count());
   finished->set_timed_out(result.timed_out);
+  finished->set_http_status(result.http_status);
   finished->set_canceled_by(canceled_by);
   if (result.output) finished->set_output(*result.output);
   return record;
@@ -119,6 +120,7 @@ journal::Record ended_record(const RunKey& key, const EndedRun& run) {
   ended->set_lost(run.lost);
   if (run.exit_code) ended->set_exit_code(*run.exit_code);
   ended->set_timed_out(run.timed_out);
+  ended->set_http_status(run.http_status);
   if (run.values) ended->mutable_values()->insert(run.values->begin(), run.values->end());
   return record;
 }
@@ -135,6 +137,7 @@ EndedRun to_ended(const journal::Ended& record) {
   run.lost = record.lost();
   if (record.has_exit_code()) run.exit_code = record.exit_code();
   run.timed_out = record.timed_out();
+  run.http_status = record.http_status();
   if (const auto& values = record.values(); !values.empty())
     run.values = std::make_shared<const model::Values>(values.begin(), values.end());
   return run;

@@ -84,6 +84,7 @@ void NodeRuns::take_up(const journal::Record& record) {
                     record.finished().trailer(), record.finished().lost()};
       if (record.finished().has_exit_code()) run.result.exit_code = record.finished().exit_code();
       run.result.timed_out = record.finished().timed_out();
+      run.result.http_status = record.finished().http_status();
       run.result.retry_after = Duration(record.finished().retry_after_ns());
       if (record.finished().has_output()) run.result.output = record.finished().output();
       run.canceled_by = record.finished().canceled_by();

@@ -43,7 +43,8 @@ class Deadlines(ServerTest):
 
         self.node.set_job("report", finish_by="1s", **report)
         self.assertEqual(json.loads(web.get()[2])["news"], "deadline_missed")
-        eventually(lambda: "[deadlines_missed]\n  Job: report" in self.dkron("status"), "the finding")
+        eventually(lambda: "deadlines_missed" in self.dkron("status", "--format=json"), "the finding")
+        self.assertRegex(self.dkron("status"), r"Job report: .* \[deadline_missed\]")
         self.node.set_job("export")
         self.dkron(*warning["output"].split("done: dkron ")[1].splitlines()[0].split(), "--wait")
         eventually(lambda: "deadlines_missed" not in self.dkron("status"), "the end of the finding")

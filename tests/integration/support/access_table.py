@@ -14,7 +14,7 @@ REST = {
     "ffffff": "POST /v1/acl/bootstrap",
     "uu..u.": """GET /v1/acl/self, GET /v1/openapi.json, GET /v1/jobs, GET /v1/backup, GET /v1/busy, GET /v1/events,
         GET /v1/recent-runs, GET /v1/waiting, GET /v1/runs, GET /v1/missed, GET /v1/pipelines,
-        GET /v1/deadlines, GET /v1/jobs/:job/deadlines,
+        GET /v1/attention, GET /v1/deadlines, GET /v1/jobs/:job/deadlines,
         GET /v1/jobs/:job/pipeline-runs, GET /v1/jobs/:job/pipeline-runs/:run,
         GET /v1/plugins/executors, GET /v1/notifications,
         GET /v1/executors, GET /v1/schedule/preview, GET /v1/jobs/:job, GET /v1/jobs/:job/history,

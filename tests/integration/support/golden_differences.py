@@ -62,6 +62,7 @@ TABLE = [Line(*line) for line in [
     ("*", "*", "*/failed_pipeline_*", ABSENT, '"*"', OURS),
     ("sched.*", "*", "*/scheduled_at", ABSENT, '"*"', OURS),
     ("*", "*", "*/exit_code", ABSENT, "*", OURS),
+    ("*", "*", "*/cause", ABSENT, "*", OURS),
     ("*", "*", "*/timed_out", ABSENT, "true", OURS),
     ("output.*", "*", "*/output_bytes", ABSENT, "*", OURS),
     ("output.*", "*", "*/output_truncated", "false", "true", "a list also tells of outputs of which only the end is stored"),

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/state/cluster/announced_findings.h"
+#include "core/state/cluster/outages.h"
 #include "core/state/cluster/rules.h"
 #include "core/state/subject_builder.h"
 #include "core/state/views.h"
@@ -27,6 +28,13 @@ Result<void> check_cluster(InvariantCheck& check) {
   check.expect(std::ranges::adjacent_find(findings.list(), std::greater_equal(),
                                           &store::AnnouncedFinding::key) == findings.list().end(),
                "the announced findings are not sorted and distinct");
+  DK_ASSIGN(const auto outages, read_message<store::Outages>(check.reader, kOutagesKey));
+  std::int64_t previous_end = 0;
+  for (const store::Outage& outage : outages.list()) {
+    check.expect(previous_end <= outage.since_ns() && outage.since_ns() < outage.until_ns(),
+                 "the outages overlap or are not in order");
+    previous_end = outage.until_ns();
+  }
   return {};
 }
 
@@ -83,6 +91,9 @@ Subject cluster_subject() {
       command_row<apply_announce_findings, prepare_as_sent>(
           Kind::AnnounceFindings, "AnnounceFindings", kAnnouncedFindingsVersion, Origin::Cluster,
           [](auto&, auto&) { return "health findings announced"; }),
+      command_row<apply_report_outage, prepare_as_sent>(
+          Kind::ReportOutage, "ReportOutage", kOutagesVersion, Origin::Cluster,
+          [](auto&, auto&) { return "outage recorded"; }),
   };
   subject.rows = {
       {.prefix = store::keys::kCluster,
@@ -90,6 +101,7 @@ Subject cluster_subject() {
        .adapt = reserve_archived_uids},
       {.prefix = store::keys::kApplied, .restore = Restore::NotArchived},
       {.prefix = kAnnouncedFindingsKey, .restore = Restore::NotArchived},
+      {.prefix = kOutagesKey, .is_readable = is_row_of<store::Outages>},
       {.prefix = store::keys::kDrained, .restore = Restore::NotArchived},
       {.prefix = store::keys::kFenced, .restore = Restore::NotArchived},
       {.prefix = store::keys::kRecoveries, .restore = Restore::NotArchived},

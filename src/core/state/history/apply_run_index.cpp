@@ -10,6 +10,7 @@
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_history.h"
+#include "core/state/runs/run_outcome.h"
 
 namespace dkron::state {
 namespace {
@@ -178,8 +179,11 @@ Result<void> correct_indexed_run(Txn& txn, const store::JobState& state, const s
                                  const store::Execution& result) {
   DK_ASSIGN(const auto outcome, find_corrected_outcome(txn, state.uid(), result));
   if (!outcome) return {};
-  return edit_indexed_run(txn, state.uid(), result.group(),
-                          [&outcome](store::RunSummary& run) { run.set_outcome(*outcome); });
+  DK_ASSIGN(const auto finished, read_finished_run(txn.batch(), state.uid(), result.group()));
+  return edit_indexed_run(txn, state.uid(), result.group(), [&](store::RunSummary& run) {
+    run.set_outcome(*outcome);
+    run.set_http_error(http_error_of(finished));
+  });
 }
 
 Result<void> supersede_lost_run(Txn& txn, std::uint64_t uid, Instant time) {

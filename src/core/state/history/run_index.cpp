@@ -37,6 +37,7 @@ RunSummary summarize_run(const std::string& job, const store::OpenGroup& run, In
   summary.set_time(index_time(Instant::from_unix_nanos(run.group())));
   summary.set_length_ns(std::max<std::int64_t>(index_time(end) - summary.time(), 0));
   summary.set_outcome(outcome_of(run));
+  summary.set_http_error(http_error_of(run));
   summary.set_kind(run.kind());
   summary.set_scheduled_at(index_time(model::get_time(run.scheduled_at())));
   for (const store::Target& target : run.targets()) {
@@ -92,6 +93,14 @@ RunSummary summarize_times(std::uint64_t uid, const std::string& job, const stor
   summary.set_blocked_by(row.blocked_by_job());
   if (row.reason() == store::LedgerRow::BLOCKED || is_canceled)
     summary.mutable_pipeline()->set_group(row.blocked_by());
+  return summary;
+}
+
+RunSummary summarize_waiting_times(std::uint64_t uid, const std::string& job,
+                                   const store::LedgerRow& row, Instant now) {
+  RunSummary summary = summarize_times(uid, job, row);
+  summary.set_outcome(RunSummary::WAITING);
+  summary.set_length_ns(std::max<std::int64_t>(index_time(now) - summary.time(), 0));
   return summary;
 }
 

@@ -37,6 +37,8 @@ store::RunSummary summarize_attempts(std::uint64_t uid, const std::string& job,
                                      const std::vector<store::Execution>& attempts);
 store::RunSummary summarize_times(std::uint64_t uid, const std::string& job,
                                   const store::LedgerRow& row);
+store::RunSummary summarize_waiting_times(std::uint64_t uid, const std::string& job,
+                                          const store::LedgerRow& row, Instant now);
 // False if the row's time is queued, or is listed as a run. One without a node is a failed run.
 bool is_listed_without_run(const store::LedgerRow& row);
 

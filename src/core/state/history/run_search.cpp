@@ -21,6 +21,7 @@ class RunSearch {
       index_.add_series()->set_complete_since(index_time(query_.now) + 1);
     DK_TRY(add_open_runs());
     DK_TRY(add_waiting_times());
+    for (const store::RunSummary& times : query_.due_times) offer(times);
     std::int64_t complete_since = 0;
     for (int series = 0; series < kRunSeriesCount; ++series) {
       if (series == kRoutineRuns && !query_.outcomes.empty() &&
@@ -91,11 +92,7 @@ class RunSearch {
       DK_ASSIGN(const auto name, reader_.get(store::keys::name_of(waiting.uid())));
       DK_ASSIGN(const auto row,
                 find_message<store::LedgerRow>(reader_, store::keys::ledger(waiting.uid(), time)));
-      if (!name || !row) continue;
-      store::RunSummary run = summarize_times(waiting.uid(), *name, *row);
-      run.set_outcome(store::RunSummary::WAITING);
-      run.set_length_ns(std::max(query_.now - time, Duration(0)).count());
-      offer(run);
+      if (name && row) offer(summarize_waiting_times(waiting.uid(), *name, *row, query_.now));
     }
     return {};
   }

@@ -30,6 +30,7 @@ struct RunQuery {
   std::function<bool(const store::RunSummary&)> filter{};
   // The jobs to read for the time before the index. Nullopt: they are too many.
   std::function<std::optional<std::vector<JobRef>>()> jobs{};
+  std::vector<store::RunSummary> due_times{};  // Further rows, which are not stored.
 };
 
 struct RunPage {

@@ -35,6 +35,7 @@ store::DoneCommand reported_result(const store::ReportedRun& run, const AttemptR
   done.set_output_truncated(row.output_truncated());
   if (row.has_exit_code()) done.set_exit_code(row.exit_code());
   done.set_timed_out(row.timed_out());
+  done.set_http_status(row.http_status());
   done.set_canceled_by(row.canceled_by());
   done.set_never_started(row.never_started());
   if (row.success()) *done.mutable_values() = run.values();
@@ -114,7 +115,7 @@ Result<void> import_reported(Txn& txn, const store::ReportedRun& run, const stor
     index_run(txn, summarize_attempts(run.uid(), state.name(), attempts));
   }
   if (!is_backfill && run.group() >= state.status_group()) {
-    state.set_status(std::string(status_of(finished_run_of(attempts))));
+    set_job_status(job->definition, finished_run_of(attempts), &state);
     state.set_status_group(run.group());
     if (state.status() == "success") count_success(job->definition, &state);
   }

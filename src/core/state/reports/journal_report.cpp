@@ -55,6 +55,7 @@ store::ReportedRun run_in_journal(const model::KnownRun& known, const std::strin
   row.set_lost(known.lost);
   row.set_output_bytes(kUnreportedOutput.size());
   if (known.exit_code) row.set_exit_code(*known.exit_code);
+  row.set_http_status(known.http_status);
   return run;
 }
 

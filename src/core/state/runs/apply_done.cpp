@@ -67,6 +67,7 @@ bool take_success(Txn& txn, const store::DoneCommand& command, store::OpenGroup*
     target.set_attempt(command.attempt());
     target.set_phase(store::Target::FINAL);
     target.set_success(true);
+    target.set_http_error(http_error_of(execution_row(command, {}, nullptr)));
     target.clear_retry_at();
     return true;
   }
@@ -173,6 +174,10 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
     DK_ASSIGN(auto status, recorded_status(txn, command.uid(), command.group()));
     recovers = is_recovery(*state, status);
     state->set_status(status);
+    if (version >= kHttpStatusVersion) {
+      DK_ASSIGN(const auto run, read_finished_run(txn.batch(), command.uid(), command.group()));
+      set_job_status(definition, run, state);
+    }
     if (status == "success") count_success(definition, state);
   } else if (group != nullptr && complete && speaks_for_job(*group)) {
     recovers = is_recovery(*state, status_of(*group));
@@ -314,6 +319,7 @@ store::Execution execution_row(const store::DoneCommand& command, const std::str
   }
   if (command.has_exit_code()) row.set_exit_code(command.exit_code());
   row.set_timed_out(command.timed_out());
+  row.set_http_status(command.http_status());
   if (command.success()) return row;
   row.set_canceled_by(command.canceled_by());
   if (group == nullptr) return row;
@@ -339,6 +345,14 @@ bool is_complete(const store::OpenGroup& group) {
 }
 
 Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command) {
+  if (command.http_status() != 0) {
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version < kHttpStatusVersion) {
+      store::DoneCommand earlier = command;
+      earlier.clear_http_status();
+      return apply_done(txn, earlier);
+    }
+  }
   DK_ASSIGN(auto found, txn.find_runnable_job(command.uid()));
   if (!found) {
     DK_ASSIGN(const auto was_listed, end_deleted_run(txn, command));
@@ -398,6 +412,7 @@ Result<Outcome> finish_attempt(Txn& txn, const store::DoneCommand& command,
                     !group->lacks_inputs() && is_retried(definition, *target, row));
   DK_TRY(store_result(txn, command, row, state));
   target->set_success(command.success() || has_succeeded);
+  if (command.success()) target->set_http_error(http_error_of(row));
   // A node may have canceled the attempt itself, and a success may have come first.
   if (target->canceled_by() != row.canceled_by() || has_succeeded) {
     DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
@@ -491,6 +506,7 @@ Result<void> record_without_node(Txn& txn, store::OpenGroup group, const store::
   const store::Execution row = execution_row(done, definition.name(), &group);
   DK_TRY(store_result(txn, done, row, state));
   state->set_status("failed");
+  state->clear_ignored_http_status();
   state->set_status_group(group.group());
   txn.publish(AttemptFinished{.uid = definition.uid(),
                               .execution = model::to_execution(row, {}),
@@ -510,7 +526,7 @@ Result<void> close_group(Txn& txn, const store::JobDefinition& definition,
   DK_ASSERT(state->open_groups() > 0);
   state->set_open_groups(state->open_groups() - 1);
   if (speaks_for_job(group)) {
-    state->set_status(std::string(status_of(group)));
+    set_job_status(definition, group, state);
     state->set_status_group(group.group());
   }
   DK_TRY(call_hooks(&Hooks::run_closed, txn,

@@ -58,6 +58,7 @@ Result<void> correct_target(Txn& txn, const store::Execution& row, store::OpenGr
     target.set_phase(store::Target::FINAL);
     target.clear_retry_at();
     target.set_success(recorded->success());
+    target.set_http_error(recorded->http_error());
     target.set_canceled_by(recorded->canceled_by());
     break;
   }

@@ -45,7 +45,9 @@ Result<void> merge_executions(const store::Reader& reader, std::uint64_t uid,
   const auto close_run = [&] {
     if (attempts.empty()) return;
     RunRecord& run = runs->at(attempts.front().group());
-    run.outcome = outcome_of(finished_run_of(std::exchange(attempts, {})));
+    const store::OpenGroup finished = finished_run_of(std::exchange(attempts, {}));
+    run.outcome = outcome_of(finished);
+    run.http_error = http_error_of(finished);
   };
   DK_TRY(scan_rows<store::Execution>(
       reader, store::keys::executions_from(uid, first_group),

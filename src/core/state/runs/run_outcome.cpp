@@ -6,6 +6,8 @@
 
 #include "core/state/runs/open_run.h"
 #include "core/state/typed_rows.h"
+#include "domain/model/execution_cause.h"
+#include "domain/model/rows.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
 
@@ -30,6 +32,7 @@ store::OpenGroup finished_run_of(std::vector<store::Execution> attempts) {
     target->set_attempt(attempt.attempt());
     target->set_phase(store::Target::FINAL);
     target->set_success(attempt.success());
+    target->set_http_error(http_error_of(attempt));
     target->set_canceled_by(attempt.canceled_by());
   }
   return run;
@@ -62,6 +65,26 @@ std::string_view status_of(const store::OpenGroup& run) {
   if (outcome != RunSummary::CANCELED) return result_name(outcome);
   return std::ranges::any_of(run.targets(), &store::Target::success) ? "partially_failed"
                                                                      : "failed";
+}
+
+void set_job_status(const store::JobDefinition& definition, const store::OpenGroup& run,
+                    store::JobState* state) {
+  state->set_status(std::string(status_of(run)));
+  const std::uint32_t error = http_error_of(run);
+  const bool is_ignored =
+      error != 0 && model::accepts_any_http_status(model::to_job(definition, *state));
+  state->set_ignored_http_status(is_ignored ? error : 0);
+}
+
+std::uint32_t http_error_of(const store::Execution& attempt) {
+  const bool is_error = attempt.success() && model::is_http_error(attempt.http_status());
+  return is_error ? attempt.http_status() : 0;
+}
+
+std::uint32_t http_error_of(const store::OpenGroup& run) {
+  std::uint32_t error = 0;
+  for (const store::Target& target : run.targets()) error = std::max(error, target.http_error());
+  return error != 0 && outcome_of(run) == RunSummary::SUCCESS ? error : 0;
 }
 
 }  // namespace dkron::state

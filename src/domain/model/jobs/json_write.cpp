@@ -1,5 +1,6 @@
 #include <charconv>
 
+#include "domain/model/execution_cause.h"
 #include "domain/model/jobs/job_fields.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/unicode.h"
@@ -217,6 +218,12 @@ void append_execution_tail(std::string* out, const Execution& e, std::string_vie
     append_number(out, *e.exit_code);
   }
   if (e.timed_out) *out += ",\"timed_out\":true";
+  if (e.http_status != 0) {
+    *out += ",\"http_status\":";
+    append_number(out, e.http_status);
+  }
+  if (const std::string cause = describe_cause(e); !cause.empty())
+    append_json_member(out, "cause", cause);
   if (e.inputs != nullptr) append_inputs(out, *e.inputs);
   if (!e.repeats.empty()) {
     *out += ",\"repeats\":";

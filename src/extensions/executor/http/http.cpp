@@ -189,6 +189,7 @@ RunResult conclude(Exchange& exchange, Result<net::FetchResult>& answer) {
     const std::size_t omitted =
         answer->body_truncated ? append_tail(&exchange.tail, &answer->body) : 0;
     output += answer->body;
+    result.http_status = static_cast<std::uint32_t>(answer->status);
     result.error = check_answer(exchange.plan, answer->status, answer->body);
     if (!result.error.empty()) {
       result.retry_after =

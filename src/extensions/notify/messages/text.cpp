@@ -1,5 +1,6 @@
 #include "extensions/notify/messages/text.h"
 
+#include "domain/model/execution_cause.h"
 #include "domain/model/unicode.h"
 #include "lib/base/text/go_text.h"
 #include "lib/net/http/http.h"
@@ -32,11 +33,8 @@ std::string failure_cause(const Report& report) {
   if (e.lost) return "lost on the node " + e.node_name;
   if (e.timed_out) return "timed out";
   if (e.exit_code.value_or(0) != 0) return "exit code " + std::to_string(*e.exit_code);
-  // A network error follows the URL, which differs from job to job.
-  const std::string_view line = first_line_of(e.output);
-  const std::size_t url_end = line.find("\": ");
-  const bool has_url = url_end != line.npos && line.find(" \"http") < url_end;
-  return std::string(has_url ? line.substr(url_end + 3) : line);
+  if (e.http_status >= 300) return model::http_status_text(e.http_status);
+  return std::string(model::error_line_of(e.output));
 }
 
 }  // namespace
@@ -76,6 +74,8 @@ std::string_view event_phrase(model::News news) {
 }
 
 std::string cause_of(const Report& report) {
+  if (report.execution.success && report.reason.empty())
+    return model::describe_cause(report.execution);
   const bool is_failed_run = report.news == model::News::Failure && report.reason.empty();
   return shortened(first_line_of(is_failed_run ? failure_cause(report) : report.reason),
                    kCauseBytes);

@@ -1,4 +1,4 @@
-// GET /v1/cluster/health. The status code is 200 whatever the state of the cluster is.
+// GET /v1/cluster/health and /v1/attention. The status code is 200 in any state of the cluster.
 #include <boost/json.hpp>
 #include <string>
 #include <utility>
@@ -8,9 +8,11 @@
 #include "core/state/backup/records.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/views.h"
+#include "roles/api/attention/attention_list.h"
 #include "roles/api/cluster/finding_json.h"
 #include "roles/api/cluster/region_routes.h"
 #include "roles/api/cluster/routes.h"
+#include "roles/api/jobs/job_query.h"
 
 namespace dkron::api {
 namespace {
@@ -36,13 +38,7 @@ void add_findings_json(const cluster::Findings& findings, const auth::Principal&
                        boost::json::object* body) {
   for (const char* list : {"findings", "issues", "warnings"}) (*body)[list].emplace_array();
   for (const cluster::Finding& finding : findings) {
-    boost::json::object row = finding_json(finding);
-    boost::json::array jobs;
-    for (const std::string& job : finding.jobs) {
-      if (auth::may(caller, auth::Capability::Read, job)) jobs.emplace_back(job);
-    }
-    if (!jobs.empty()) row["jobs"] = std::move(jobs);
-    body->at("findings").as_array().push_back(std::move(row));
+    body->at("findings").as_array().push_back(finding_json(finding, caller));
     const bool is_warning = finding.severity == cluster::Severity::Warning;
     body->at(is_warning ? "warnings" : "issues").as_array().emplace_back(finding.text());
   }
@@ -77,8 +73,9 @@ void add_drills_json(const store::Reader& reader, boost::json::object* body) {
     (*body)["last_passed_drill"] = drill_record_json(drills->last_passed());
 }
 
-std::string cluster_health_json(const ClusterFacts& facts, const Services& services,
-                                const auth::Principal& caller) {
+Result<boost::json::object> cluster_health_json(const Services& services, const Exchange& exchange,
+                                                const ClusterFacts& facts) {
+  const auth::Principal& caller = exchange.grant().principal();
   const ClusterHealth health = assess_cluster(facts);
   boost::json::array servers;
   for (const cluster::ServerHealth& server : health.servers) {
@@ -106,7 +103,23 @@ std::string cluster_health_json(const ClusterFacts& facts, const Services& servi
   if (facts.backup) body["backup"] = backup_status_json(*facts.backup);
   if (facts.last_snapshot) body["last_snapshot_at"] = format_rfc3339(*facts.last_snapshot);
   add_drills_json(services.store.reader(), &body);
-  return boost::json::serialize(body);
+  if (!exchange.flag("with_attention")) return body;
+  // The findings matter most on a server that cannot read its jobs.
+  if (auto attention = attention_json(services, exchange, health.findings)) {
+    body["attention"] = std::move(*attention);
+  } else {
+    body["attention_error"] = attention.error().message;
+  }
+  return body;
+}
+
+Result<boost::json::object> filtered_attention_json(const Services& services,
+                                                    const Exchange& exchange,
+                                                    const ClusterFacts& facts) {
+  const auto faults =
+      find_filter_faults(exchange, services.store.reader(), {"limit", "pretty", "consistent"});
+  if (!faults.empty()) return invalid(faults.front());
+  return attention_json(services, exchange, assess_cluster(facts).findings);
 }
 
 // Rows that cannot be read are left out: the report matters most on a damaged server.
@@ -118,13 +131,16 @@ void add_operator_state(const store::Reader& reader, ClusterFacts* facts) {
   }
 }
 
-void get_cluster_health(const Services& services, const ExchangePtr& exchange) {
+template <auto Render>
+void respond_with_facts(const Services& services, const ExchangePtr& exchange) {
   services.cluster.peers([&services, exchange](const model::RaftConfiguration& peers) {
     on_worker(
         services, exchange,
         [&services, facts = services.status.cluster_facts(peers)](const ExchangePtr& e) mutable {
           add_operator_state(services.store.reader(), &facts);
-          e->json(200, cluster_health_json(facts, services, e->grant().principal()));
+          const auto body = Render(services, *e, facts);
+          if (!body) return e->error(body.error());
+          e->json(200, boost::json::serialize(*body));
         });
   });
 }
@@ -133,7 +149,9 @@ void get_cluster_health(const Services& services, const ExchangePtr& exchange) {
 
 void add_cluster_health_route(Router& router, const Services& services) {
   router.add(net::Method::Get, "/v1/cluster/health", auth::kByPath,
-             loop_handler(services, get_cluster_health));
+             loop_handler(services, respond_with_facts<cluster_health_json>));
+  router.add(net::Method::Get, "/v1/attention", auth::on_some_jobs(auth::Capability::Read),
+             loop_handler(services, respond_with_facts<filtered_attention_json>));
 }
 
 }  // namespace dkron::api

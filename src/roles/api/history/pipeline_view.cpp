@@ -250,6 +250,14 @@ std::string PipelineView::describe(const PipelineStep& step) const {
   }
 }
 
+Result<std::string> PipelineView::cause_of(const PipelineStep& step) const {
+  // describe() says all about the others.
+  const bool has_result = step.open_runs() == 0 && step.group() != 0 && step.marked_by().empty() &&
+                          step.outcome() != RunSummary::CANCELED && !state::may_have_run(step);
+  if (!has_result || !is_shown(step.job())) return "";
+  return causes_.of_finished_run(step.uid(), step.group());
+}
+
 Result<std::string> PipelineView::find_cause() const {
   const store::PipelineRun& run = pipeline_.run();
   if (state::has_succeeded(run)) return "";

@@ -10,6 +10,7 @@
 
 #include "core/state/pipelines/resume_plan.h"
 #include "domain/auth/authorize.h"
+#include "roles/api/attention/run_causes.h"
 
 namespace dkron::api {
 
@@ -44,6 +45,8 @@ class PipelineView {
   std::vector<std::string> awaited_by(state::StepId step) const;
   // "blocked by extract", "waiting for left, right".
   std::string describe(const store::PipelineStep& step) const;
+  // "exit code 1: no such table", or "HTTP 500" for a success. It may be empty.
+  Result<std::string> cause_of(const store::PipelineStep& step) const;
   // "step load failed". Empty if no step is unsuccessful.
   Result<std::string> find_cause() const;
   // Why the plan leaves steps out: at most 20 sentences.
@@ -62,6 +65,7 @@ class PipelineView {
   std::map<state::StepId, std::string> waits_;  // Each completes "waiting for ...".
   mutable std::map<state::StepId, std::string> canceled_by_;
   mutable std::map<std::string, std::string> names_;
+  mutable RunCauses causes_{reader_, caller_};
 };
 
 }  // namespace dkron::api

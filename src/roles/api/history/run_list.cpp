@@ -8,10 +8,14 @@
 #include "core/state/pipelines/pipeline.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
+#include "domain/model/execution_cause.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/numbers.h"
+#include "roles/api/attention/due_times.h"
+#include "roles/api/attention/outage_log.h"
+#include "roles/api/attention/run_causes.h"
 #include "roles/api/history/routes.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/pools/wait_causes.h"
@@ -149,6 +153,27 @@ Result<void> add_step_marks(const store::Reader& reader, const RunSummary& run,
   return {};
 }
 
+Result<void> add_run_cause(const RunSummary& run, const OutageLog& outages, RunCauses& causes,
+                           boost::json::object* row) {
+  const bool is_run = run.count() == 0;
+  std::string cause;
+  if (run.http_error() != 0) {
+    (*row)["http_error"] = run.http_error();
+    cause = model::http_status_text(run.http_error());
+  } else if (run.outcome() == RunSummary::WAITING) {
+    DK_ASSIGN(cause, causes.of_wait(run));
+  } else if (is_run && run.outcome() > RunSummary::SUCCESS) {
+    DK_ASSIGN(cause, causes.of_finished_run(run.uid(), run.time()));
+  }
+  if (!cause.empty()) (*row)["cause"] = cause;
+  if (is_run && run.kind() != store::OpenGroup::LATE) return {};
+  const Instant first = Instant::from_unix_nanos(is_run ? run.scheduled_at() : run.time());
+  const Instant last = is_run ? first : first + Duration(run.length_ns());
+  if (const PastOutage* outage = outages.blame(first, last, run.reason()))
+    (*row)["outage"] = outage->to_json();
+  return {};
+}
+
 boost::json::object run_summary_json(const RunSelection& selection, const RunSummary& run) {
   const auto may_read = [&selection](const std::string& job) {
     return selection.grant.allows(auth::Capability::Read, job);
@@ -218,6 +243,11 @@ Result<std::string> run_list_json(const Services& services, const Exchange& exch
            (id.find('-') == id.npos || has_execution(*reader, run.uid(), run.time(), id));
   };
   query.jobs = std::bind_front(&RunSelection::few_jobs, &selection);
+  if (exchange.query("run").empty()) {
+    DK_ASSIGN(query.due_times, list_due_times(*reader, services.index, query));
+  }
+  DK_ASSIGN(const auto outages, OutageLog::read(*reader, query.now));
+  RunCauses causes(*reader, exchange.grant().principal());
   DK_ASSIGN(const auto page, state::search_runs(*reader, query));
   DK_ASSIGN(auto interruptions, list_interruptions(*reader, query));
   boost::json::object body;
@@ -225,6 +255,7 @@ Result<std::string> run_list_json(const Services& services, const Exchange& exch
   for (const RunSummary& run : page.runs) {
     boost::json::object row = run_summary_json(selection, run);
     DK_TRY(add_step_marks(*reader, run, &row));
+    DK_TRY(add_run_cause(run, outages, causes, &row));
     runs.push_back(std::move(row));
   }
   body["next_cursor"] = nullptr;
@@ -232,6 +263,8 @@ Result<std::string> run_list_json(const Services& services, const Exchange& exch
     body["next_cursor"] = std::to_string(page.next->time) + "-" + std::to_string(page.next->uid);
   body["complete_since"] = nanos_as_json(page.complete_since);
   body["interruptions"] = std::move(interruptions);
+  body["outages"] = outages.to_json(Instant::from_unix_nanos(query.ended_since),
+                                    Instant::from_unix_nanos(query.before.time));
   return boost::json::serialize(body);
 }
 

@@ -13,6 +13,8 @@
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/try.h"
+#include "roles/api/jobs/job_troubles.h"
 #include "roles/api/paging.h"
 
 namespace dkron::api {
@@ -133,38 +135,24 @@ bool read_state_conditions(const Exchange& exchange, state::JobConditions* condi
   return disabled.empty() || disabled == "true" || disabled == "false";
 }
 
-// Null for an unknown value of `attention`.
-using AttentionTest = bool (*)(const state::JobSummary&);
-AttentionTest attention_test(std::string_view name) {
+// Null if `name` is empty.
+using AttentionTest = std::function<bool(const state::JobSummary&)>;
+Result<AttentionTest> attention_test(std::string_view name, const store::Reader& reader,
+                                     Instant now) {
   using Job = const state::JobSummary&;
-  static constexpr AttentionTest kFailing = [](Job j) {
-    return !j.disabled &&
-           (j.status == state::Status::Failed || j.status == state::Status::PartiallyFailed);
-  };
-  static constexpr AttentionTest kBlocked = [](Job j) { return !j.disabled && j.is_blocked; };
-  static constexpr AttentionTest kMissed = [](Job j) {
-    return !j.disabled && j.last_missed > j.last_success;
-  };
-  static constexpr AttentionTest kPipelineFailed = [](Job j) {
-    return !j.disabled && j.has_failed_pipeline;
-  };
-  if (name == "pipeline_failed") return kPipelineFailed;
-  if (name == "failing") return kFailing;
-  if (name == "blocked") return kBlocked;
-  if (name == "missed") return kMissed;
-  if (name == "auto_disabled") return [](Job j) { return j.is_auto_disabled; };
-  if (name == "overdue") return [](Job j) { return j.is_overdue; };
-  if (name == "deadline_at_risk") return [](Job j) { return j.is_deadline_at_risk; };
-  if (name == "deadline_missed") return [](Job j) { return j.has_missed_deadline; };
-  if (name == "held") return [](Job j) { return j.is_held; };
-  if (name != "any") return nullptr;
-  return [](Job j) {
-    return j.is_auto_disabled || j.is_overdue || kFailing(j) || kBlocked(j) || kMissed(j) ||
-           kPipelineFailed(j) || j.is_deadline_at_risk || j.has_missed_deadline;
-  };
+  if (name.empty()) return AttentionTest();
+  if (name == "held") return AttentionTest([](Job job) { return job.is_held; });
+  DK_ASSIGN(const Instant late_before, read_late_before(reader, now));
+  if (name == "any")
+    return AttentionTest([=](Job job) { return worst_trouble(job, late_before) != nullptr; });
+  const auto kind = std::ranges::find(kTroubleKinds, name, &TroubleKind::code);
+  if (kind == kTroubleKinds.end())
+    return invalid("attention must be any, " + joined(kTroubleKinds, ", ", &TroubleKind::code) +
+                   " or held");
+  return AttentionTest([=](Job job) { return has_trouble(job, kind->trouble, late_before); });
 }
 
-Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
+Result<ListQuery> parse_query(const Exchange& exchange, const store::Reader& reader, Instant now) {
   ListQuery query;
   const auto since = missed_since(exchange, now);
   if (!since) return fail(since.error());
@@ -197,12 +185,7 @@ Result<ListQuery> parse_query(const Exchange& exchange, Instant now) {
   } else if (definition_field(query.sort) == nullptr) {
     return fail(ErrorCode::InvalidArgument, "cannot sort by " + query.sort);
   }
-  const AttentionTest test = attention_test(exchange.query("attention"));
-  if (test == nullptr && !exchange.query("attention").empty())
-    return invalid(
-        "attention must be any, failing, pipeline_failed, auto_disabled, blocked, overdue, "
-        "deadline_at_risk, deadline_missed, missed "
-        "or held");
+  DK_ASSIGN(const auto test, attention_test(exchange.query("attention"), reader, now));
   if (query.ids.empty() && since->is_zero() && test == nullptr) return query;
   query.index.filter = [ids = query.ids, since = *since, test](const state::JobSummary& job) {
     return job.last_missed >= since && (ids.empty() || ids.count(job.name) != 0) &&
@@ -273,6 +256,11 @@ Result<state::IndexPage> list_by_definitions(const ListQuery& query, const state
 
 }  // namespace
 
+Result<Instant> read_late_before(const store::Reader& reader, Instant now) {
+  DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
+  return pause ? Instant() : now - kLateAfter;
+}
+
 bool is_job_filter(std::string_view parameter) {
   static constexpr std::string_view kNames[] = {
       "id",   "q",      "owner",    "executor",      "parent_job",
@@ -318,7 +306,7 @@ Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobInd
                                    const store::Reader& reader, Instant now,
                                    auth::Capability capability,
                                    const std::function<bool(const state::JobSummary&)>& test) {
-  auto query = parse_query(exchange, now);
+  auto query = parse_query(exchange, reader, now);
   if (!query) return fail(query.error());
   if (!query->can_match) return state::IndexPage();
   if (test) {

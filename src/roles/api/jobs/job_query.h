@@ -17,6 +17,9 @@
 
 namespace dkron::api {
 
+// For has_trouble(). No job is late while the scheduler is paused.
+Result<Instant> read_late_before(const store::Reader& reader, Instant now);
+
 bool is_job_filter(std::string_view parameter);
 // A sentence for each of the first few parameters that are neither filters nor among `others`, are
 // repeated in vain, or have a value that no job can have.

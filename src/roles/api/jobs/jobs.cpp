@@ -5,6 +5,7 @@
 #include "domain/model/jobs/job_file.h"
 #include "domain/model/jobs/job_json.h"
 #include "extensions/executor/secret_settings.h"
+#include "domain/model/jobs/job_warnings.h"
 #include "lib/base/log.h"
 #include "roles/api/jobs/dry_run.h"
 #include "roles/api/jobs/routes.h"
@@ -69,6 +70,8 @@ void answer_created(const Services& services, const ExchangePtr& exchange, const
           warnings.emplace_back(kMalformedText);
         log_warnings(job->name, warnings);
         add_warning_header(exchange, warnings);
+        for (std::string& notice : model::job_notices(*job))
+          exchange->add_header("X-Dkron-Notice", std::move(notice));
         exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(job->name));
         answer_written(services, exchange, 201, *job);
       });

@@ -225,8 +225,11 @@ Result<boost::json::object> pipeline_run_json(const store::Reader& reader,
   json["cancelled_by"] = view.pipeline().run().canceled_by();
   if (!run.from_step().empty()) json["from_step"] = view.name_of(run.from_step());
   boost::json::array steps;
-  for (state::StepId id = 0; id < view.steps().size(); ++id)
+  for (state::StepId id = 0; id < view.steps().size(); ++id) {
     steps.push_back(pipeline_step_json(view, id, is_full));
+    DK_ASSIGN(const auto cause, is_full ? view.cause_of(view.steps()[id]) : std::string());
+    if (!cause.empty()) steps.back().get_object()["cause"] = cause;
+  }
   if (is_full) {
     DK_ASSIGN(json["changes"], list_step_changes(view, &steps));
     DK_TRY(add_expected_ends(view, now, &steps, &json));

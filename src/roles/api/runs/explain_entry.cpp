@@ -31,8 +31,8 @@ std::string_view reason_sentence(LedgerRow::Reason reason) {
     case LedgerRow::OUTSIDE_WINDOW:
       return "the cluster could not start it before the job's missed-run window had passed";
     case LedgerRow::SUPERSEDED:
-      return "it could not be launched before the next scheduled time (there was no leader, or the "
-             "leader could not commit), and the job's missed-run policy is latest";
+      return "it could not be launched before the next scheduled time, and the job's missed-run "
+             "policy is latest";
     case LedgerRow::POLICY_SKIP:
       return "it could not be started in time and the job's missed-run policy is skip";
     case LedgerRow::OVERLOAD: return "more runs were due than could be started";

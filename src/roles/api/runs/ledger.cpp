@@ -2,6 +2,7 @@
 //
 // Dkron differs: the original keeps no trace of an activation that did not run.
 #include <algorithm>
+#include <boost/json/serialize.hpp>
 #include <chrono>
 
 #include "core/scheduler/plan.h"
@@ -12,6 +13,8 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
+#include "roles/api/attention/outage_log.h"
+#include "roles/api/attention/run_causes.h"
 #include "roles/api/paging.h"
 #include "roles/api/pools/explain_wait.h"
 #include "roles/api/runs/explain_child.h"
@@ -90,7 +93,14 @@ void append_need(std::string* out, const LedgerRow& row) {
   *out += '}';
 }
 
-void append_row(std::string* out, const LedgerEntry& entry) {
+// Null unless an outage kept the entry's times from `first` to `last` from starting promptly.
+const PastOutage* outage_of(const LedgerEntry& entry, const OutageLog& outages, Instant first,
+                            Instant last) {
+  const bool is_on_time = entry.has_run() && entry.row.outcome() == LedgerRow::LAUNCHED;
+  return is_on_time ? nullptr : outages.blame(first, last, entry.row.reason());
+}
+
+void append_row(std::string* out, const LedgerEntry& entry, const OutageLog& outages) {
   const LedgerRow& row = entry.row;
   *out += "{\"scheduled_at\":\"" + format_rfc3339(model::get_time(row.first())) + '"';
   model::append_json_member(out, "until", format_rfc3339(model::get_time(row.last())));
@@ -112,6 +122,10 @@ void append_row(std::string* out, const LedgerEntry& entry) {
     model::append_json_member(out, "blocked_by_job", row.blocked_by_job());
   append_wait(out, entry);
   append_need(out, row);
+  if (const PastOutage* outage =
+          outage_of(entry, outages, model::get_time(row.first()), model::get_time(row.last())))
+    *out += ",\"outage\":" + boost::json::serialize(outage->to_json());
+  if (entry.http_error != 0) *out += ",\"http_error\":" + std::to_string(entry.http_error);
   if (!entry.result.empty()) {
     model::append_json_member(out, "result", entry.result);
   } else if (entry.has_run()) {
@@ -240,6 +254,7 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
   std::optional<LedgerEntry>& entry = found;
   if (entry && !is_instant_of(entry->row, at, job)) entry.reset();
   DK_ASSIGN(const auto backfilled, find_backfill_entry(reader, job, at));
+  DK_ASSIGN(const auto outages, OutageLog::read(reader, now));
   Result<std::string> text;
   ChildExplanation child;
   if (entry) {
@@ -247,7 +262,10 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
     DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
     DK_ASSIGN(const auto cause, no_target_cause(reader, job, entry->row, at));
     text = explain_entry(*entry, job, at, scheduler) + cause + explain_past_wait(entry->row) +
-           (backfilled ? "" : explain_no_start(*entry)) + recovery_caveat(*entry, at, recoveries);
+           (backfilled ? "" : explain_no_start(*entry));
+    const PastOutage* outage = outage_of(*entry, outages, at, at);
+    if (outage != nullptr) *text += " It was due in " + outage->text() + ".";
+    if (outage == nullptr || outage->has_recovery) *text += recovery_caveat(*entry, at, recoveries);
     if (entry->waiting && !entry->awaits_first_slot())
       *text += " Its next attempt " + explain_waiting(*entry->waiting);
     if (job.is_child() && !entry->has_run()) {
@@ -303,7 +321,12 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
   }
   if (entry) {
     body += ",\"row\":";
-    append_row(&body, *entry);
+    append_row(&body, *entry, outages);
+  }
+  if (entry && entry->has_run() && entry->result != "running" && !entry->waiting) {
+    DK_ASSIGN(const auto cause,
+              RunCauses(reader, caller).of_finished_run(job.uid, entry->row.group()));
+    if (!cause.empty()) model::append_json_member(&body, "cause", cause);
   }
   return body + "}";
 }
@@ -315,12 +338,14 @@ void get_ledger(const Services& services, const ExchangePtr& exchange) {
   if (!job) return exchange->error(job.error());
   auto entries = list_ledger_entries(*reader, *job, services.clock.wall());
   if (!entries) return exchange->error(entries.error());
+  const auto outages = OutageLog::read(*reader, services.clock.wall());
+  if (!outages) return exchange->error(outages.error());
   const Page page = read_page(*exchange, kLedgerPageLength);
   std::string body = "[";
   for (std::uint64_t i = page.start; i < page.end && i < entries->size(); ++i) {
     if (body.size() > 1) body += ',';
     hide_blocker(exchange->grant().principal(), &(*entries)[i].row);
-    append_row(&body, (*entries)[i]);
+    append_row(&body, (*entries)[i], *outages);
   }
   exchange->add_header("X-Total-Count", std::to_string(entries->size()));
   exchange->json(200, body + "]");

@@ -72,16 +72,42 @@ void sort_newest_first(std::vector<LedgerEntry>* entries) {
                            [](const LedgerEntry& entry) { return get_time(entry.row.last()); });
 }
 
+scheduler::Step range_of(const cron::Schedule& schedule, Instant first, Instant limit) {
+  return scheduler::missed_range(schedule, first, scheduler::newest_due(schedule, first, limit),
+                                 scheduler::MissReason::Paused);
+}
+
+Instant first_after(const cron::Schedule& schedule, Instant first, Instant limit) {
+  if (first.is_zero() || first > limit) return first;
+  return scheduler::following(schedule, scheduler::newest_due(schedule, first, limit));
+}
+
+Result<LedgerRow::Reason> find_due_obstacle(const store::Reader& reader, const model::Job& job,
+                                            Instant now) {
+  DK_ASSIGN(const auto launching, state::read_scheduler(reader));
+  const Duration delay = now - job.next;
+  if (launching.has_pause()) return LedgerRow::PAUSED;
+  if (delay <= kLaunchDelay) return LedgerRow::NONE;
+  if (job.max_active_runs > 0) {
+    DK_ASSIGN(const auto rows, state::find_job_rows(reader, job.uid));
+    if (rows && state::is_at_active_limit(rows->definition, rows->state))
+      return LedgerRow::ACTIVE_RUNS;
+  }
+  const bool is_behind = state::is_current(launching.backlog(), now) && job.open_groups == 0;
+  if (is_behind && delay > job.wait_for_node + kLaunchDelay) return LedgerRow::OVERLOAD;
+  return job.wait_for_node > Duration(0) ? LedgerRow::NO_TARGET : LedgerRow::NONE;
+}
+
 class LedgerCorrector {
  public:
   static Result<LedgerCorrector> read(const store::Reader& reader, const model::Job& job,
                                       Instant now) {
     DK_ASSIGN(const auto runs, state::list_runs(reader, job.uid));
-    DK_ASSIGN(const auto launching, state::read_scheduler(reader));
     LedgerCorrector corrector;
     // A run for a time in the future was launched by a wrong clock, and that time is still to come.
     for (const state::RunRecord& run : runs) {
       corrector.results_.emplace(run.group, run.result());
+      if (run.http_error != 0) corrector.http_errors_.emplace(run.group, run.http_error);
       if (run.work != state::Work::NotStarted && !run.scheduled_at.is_zero() &&
           run.scheduled_at <= now)
         corrector.runs_.emplace(run.scheduled_at, run.group);
@@ -93,22 +119,8 @@ class LedgerCorrector {
     if (auto schedule = model::parse_schedule(job, TimeZone::local()))
       corrector.schedule_.emplace(std::move(*schedule));
     corrector.decided_until_ = job.last_instant;
-    const Duration delay = now - job.next;
-    const bool is_behind = state::is_current(launching.backlog(), now) && job.open_groups == 0;
-    bool is_at_limit = false;
-    if (job.max_active_runs > 0) {
-      DK_ASSIGN(const auto rows, state::find_job_rows(reader, job.uid));
-      is_at_limit = rows && state::is_at_active_limit(rows->definition, rows->state);
-    }
-    if (launching.has_pause()) {
-      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::PAUSED);
-    } else if (is_at_limit && delay > kLaunchDelay) {
-      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::ACTIVE_RUNS);
-    } else if (is_behind && delay > job.wait_for_node + kLaunchDelay) {
-      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::OVERLOAD);
-    } else if (job.wait_for_node > Duration(0) && delay > kLaunchDelay) {
-      corrector.pending_ = corrector.find_pending(job, now, LedgerRow::NO_TARGET);
-    }
+    DK_ASSIGN(const auto due, find_due_range(reader, job, now));
+    if (due && due->reason() != LedgerRow::NONE) corrector.pending_ = {*due, true};
     return corrector;
   }
 
@@ -136,6 +148,8 @@ class LedgerCorrector {
     for (LedgerEntry& entry : entries) {
       const auto result = results_.find(entry.row.group());
       if (result != results_.end()) entry.result = result->second;
+      if (http_errors_.contains(entry.row.group()))
+        entry.http_error = http_errors_.at(entry.row.group());
       const auto* dismissal =
           state::find_dismissal(notes_, get_time(entry.row.first()), get_time(entry.row.last()));
       if (dismissal != nullptr) entry.dismissed_by = dismissal->by();
@@ -180,31 +194,10 @@ class LedgerCorrector {
     return {runs_.lower_bound(first), runs_.upper_bound(std::max(first, get_time(row.last())))};
   }
 
-  scheduler::Step range_of(Instant first, Instant limit) const {
-    return scheduler::missed_range(*schedule_, first,
-                                   scheduler::newest_due(*schedule_, first, limit),
-                                   scheduler::MissReason::Paused);
-  }
-
-  Instant first_after(Instant first, Instant limit) const {
-    if (first.is_zero() || first > limit) return first;
-    return scheduler::following(*schedule_, scheduler::newest_due(*schedule_, first, limit));
-  }
-
-  std::optional<LedgerEntry> find_pending(const model::Job& job, Instant now,
-                                          LedgerRow::Reason reason) const {
-    if (!schedule_ || job.disabled) return std::nullopt;
-    const Instant first = first_after(job.next, job.last_instant);
-    if (first.is_zero() || first > now) return std::nullopt;
-    LedgerEntry entry = with_range({.row = {}, .is_pending = true}, range_of(first, now));
-    entry.row.set_reason(reason);
-    return entry;
-  }
-
   // False when the schedule has been changed since the row was written.
   bool fits_schedule(const LedgerRow& row) const {
     if (!schedule_) return false;
-    const scheduler::Step range = range_of(get_time(row.first()), get_time(row.last()));
+    const scheduler::Step range = range_of(*schedule_, get_time(row.first()), get_time(row.last()));
     return range.last == get_time(row.last()) &&
            (row.count_is_minimum() || range.count == row.count());
   }
@@ -224,14 +217,16 @@ class LedgerCorrector {
       return;
     }
     for (auto run = begin; run != end; ++run) {
-      if (!next.is_zero() && next < run->first) add(range_of(next, run->first - nanoseconds(1)));
-      next = first_after(next, run->first);
+      if (!next.is_zero() && next < run->first)
+        add(range_of(*schedule_, next, run->first - nanoseconds(1)));
+      next = first_after(*schedule_, next, run->first);
     }
-    if (!next.is_zero() && next <= last) add(range_of(next, last));
+    if (!next.is_zero() && next <= last) add(range_of(*schedule_, next, last));
   }
 
   Runs runs_;
   std::map<std::int64_t, std::string> results_;  // By group.
+  std::map<std::int64_t, std::uint32_t> http_errors_;
   std::set<std::int64_t> uncertain_;  // Reported runs that are not known to have started.
   std::set<std::int64_t> started_;    // The other reported runs.
   store::LedgerNotes notes_;
@@ -241,6 +236,18 @@ class LedgerCorrector {
 };
 
 }  // namespace
+
+Result<std::optional<LedgerRow>> find_due_range(const store::Reader& reader, const model::Job& job,
+                                                Instant now) {
+  if (job.disabled || job.next.is_zero() || job.next > now) return std::nullopt;
+  const auto schedule = model::parse_schedule(job, TimeZone::local());
+  const Instant first = schedule ? first_after(*schedule, job.next, job.last_instant) : Instant();
+  if (first.is_zero() || first > now) return std::nullopt;
+  LedgerRow row = with_range({}, range_of(*schedule, first, now)).row;
+  DK_ASSIGN(const auto reason, find_due_obstacle(reader, job, now));
+  row.set_reason(reason);
+  return row;
+}
 
 Result<std::vector<LedgerEntry>> list_ledger_entries(const store::Reader& reader,
                                                      const model::Job& job, Instant now) {

@@ -11,6 +11,7 @@
 // Reads the disk: worker threads only.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -29,7 +30,8 @@ struct LedgerEntry {
   std::string
       result{};  // Of its run, as RunRecord::result(). Empty: there is none, or it is not kept.
   std::optional<WaitingRun> waiting{};
-  std::string dismissed_by{};  // Set if all its times were dismissed.
+  std::string dismissed_by{};    // Set if all its times were dismissed.
+  std::uint32_t http_error = 0;  // See store::Target.
 
   // Unlike a waiting retry, no part of the run has started.
   bool awaits_first_slot() const { return waiting && row.has_wait() && !row.wait().is_over(); }
@@ -39,6 +41,10 @@ struct LedgerEntry {
            (row.outcome() == store::LedgerRow::LAUNCHED || row.outcome() == store::LedgerRow::LATE);
   }
 };
+
+// The times that are due and have no row yet. The reason is NONE if the state shows no obstacle.
+Result<std::optional<store::LedgerRow>> find_due_range(const store::Reader& reader,
+                                                       const model::Job& job, Instant now);
 
 // Newest first.
 Result<std::vector<LedgerEntry>> list_ledger_entries(const store::Reader& reader,

@@ -18,6 +18,7 @@
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
+#include "roles/api/attention/outage_log.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/pipelines/step_starts.h"
 #include "roles/api/routes.h"
@@ -77,6 +78,7 @@ struct MissedSearch {
   Instant until;
   Instant now;
   bool is_paused = false;
+  OutageLog outages{};
 
   // The rows without a started run that overlap the range, oldest first.
   Result<std::vector<LedgerRow>> read_rows(std::uint64_t uid) const {
@@ -201,6 +203,14 @@ struct MissedSearch {
                               {"has_dependents", !job->dependent_jobs.empty()},
                               {"obstacle", obstacle.empty() ? times.obstacle : obstacle}};
     if (times.count > 0) entry["last_missed"] = format_rfc3339(times.last_missed);
+    const bool was_in_outage = std::ranges::any_of(rows, [&](const LedgerRow& row) {
+      const Instant first = std::max(times.first, model::get_time(row.first()));
+      const Instant last = std::min(times.last, model::get_time(row.last()));
+      return first <= last && outages.blame(first, last, row.reason()) != nullptr;
+    });
+    if (was_in_outage ||
+        (times.pending > 0 && outages.blame(job->next, times.last, LedgerRow::PAUSED) != nullptr))
+      entry["in_outage"] = true;
     jobs->push_back(std::move(entry));
     return {};
   }
@@ -226,8 +236,10 @@ Result<std::string> missed_page_json(const Services& services, const Exchange& e
   DK_ASSIGN(const auto pause, state::read_scheduler_pause(*reader));
   DK_ASSIGN(const auto page,
             find_jobs(exchange, services.index, *reader, now, auth::Capability::Read));
-  const MissedSearch search{*reader,          exchange.grant().principal(), since, until, now,
-                            pause.has_value()};
+  DK_ASSIGN(auto outages, OutageLog::read(*reader, now));
+  const MissedSearch search{
+      *reader,           exchange.grant().principal(), since, until, now, pause.has_value(),
+      std::move(outages)};
 
   boost::json::array jobs, unfinished;
   const Duration deadline = services.clock.steady() + kMissedPageTime;
@@ -240,12 +252,11 @@ Result<std::string> missed_page_json(const Services& services, const Exchange& e
     ++next;
     if (jobs.size() == kMissedPageJobs || services.clock.steady() > deadline) break;
   }
-  boost::json::object body{{"since", format_rfc3339(since)},
-                           {"until", format_rfc3339(until)},
-                           {"paused", search.is_paused},
-                           {"jobs", std::move(jobs)},
-                           {"unfinished_pipelines", std::move(unfinished)},
-                           {"next_cursor", nullptr}};
+  boost::json::object body{
+      {"since", format_rfc3339(since)}, {"until", format_rfc3339(until)},
+      {"paused", search.is_paused},     {"outages", search.outages.to_json(since, until)},
+      {"jobs", std::move(jobs)},        {"unfinished_pipelines", std::move(unfinished)},
+      {"next_cursor", nullptr}};
   if (next != page.jobs.end()) body["next_cursor"] = next->name;
   return boost::json::serialize(body);
 }

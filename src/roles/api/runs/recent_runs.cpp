@@ -27,6 +27,7 @@ Result<boost::json::array> list_recent_runs(const store::Reader& reader, std::ui
         {"finished_at", nullptr}};
     if (!record->is_in_progress())
       run["finished_at"] = format_rfc3339(launched_at + record->length);
+    if (record->http_error != 0) run["http_error"] = record->http_error;
     runs.push_back(std::move(run));
   }
   return runs;

@@ -16,7 +16,9 @@
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
+#include "tools/cli/api_addresses.h"
 #include "tools/cli/api_command.h"
+#include "tools/cli/cluster/attention_text.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/regions/region_text.h"
@@ -68,21 +70,16 @@ std::string status_notes(const json::object& health, std::string_view name,
   return text;
 }
 
-std::string status_findings(const json::object& health) {
+std::string status_findings(const json::object& health, const std::string& server_url) {
+  if (const json::object* attention = codec::find_object(&health, "attention"))
+    return attention_text(*attention, server_url);
   // Servers of release 1.0.0 report only sentences.
   if (!health.contains("findings"))
     return status_notes(health, "issues", "Issue: ") +
            status_notes(health, "warnings", "Warning: ");
-  std::string text;
-  for (const json::value& value : array_in(health, "findings")) {
-    const json::object* finding = value.if_object();
-    if (finding == nullptr) continue;
-    text += text_of(*finding, "severity") == "warning" ? "Warning: " : "Issue: ";
-    text += escape_control_characters(text_of(*finding, "cause"));
-    text += " [" + text_of(*finding, "code") + "]\n";
-    text += status_notes(*finding, "jobs", "  Job: ");
-    text += "  Next step: " + escape_control_characters(text_of(*finding, "next_step")) + "\n";
-  }
+  std::string text = attention_entries_text(array_in(health, "findings"), "");
+  if (health.contains("attention_error"))
+    text += "Warning: the jobs could not be checked: " + text_of(health, "attention_error") + "\n";
   return text;
 }
 
@@ -119,7 +116,7 @@ std::string status_drill(const json::object& health) {
   return text + "restore proven " + age_of(*passed) + ", in " + readable_duration(length) + "\n";
 }
 
-std::string status_report(const json::object& health) {
+std::string status_report(const json::object& health, const std::string& server_url) {
   std::vector<std::vector<std::string>> rows;
   for (const json::value& value : array_in(health, "servers")) {
     const json::object* server = value.if_object();
@@ -130,6 +127,8 @@ std::string status_report(const json::object& health) {
                     text_or_dash(*server, "witness")});
   }
   std::string text = "Status:             " + text_of(health, "status") + "\n";
+  const json::object* attention = codec::find_object(&health, "attention");
+  if (attention != nullptr) text += "Attention:          " + text_of(*attention, "headline") + "\n";
   text += "Leader:             " + escape_control_characters(text_or_dash(health, "leader")) + "\n";
   text += "Failure tolerance:  " + text_of(health, "failure_tolerance") + "\n";
   text += status_sites(array_in(health, "sites"));
@@ -138,23 +137,39 @@ std::string status_report(const json::object& health) {
   if (const json::object* backup = codec::find_object(&health, "backup"))
     text += status_backup(*backup);
   text += status_drill(health);
+  if (const json::object* outage = codec::find_object(attention, "last_outage"))
+    text += "Last outage:        " + outage_text(*outage) + "\n";
   if (!rows.empty())
     text += "\n" + table_with_optional_columns({"SERVER", "STATUS", "VOTER", "LAG", "VERSION",
                                                 "SITE", "PRIORITY", "WITNESS"},
                                                rows, 5);
   if (const json::object* federation = codec::find_object(&health, "federation"))
     text += "\n" + regions_table(*federation);
-  const std::string notes = status_findings(health);
+  const std::string notes = status_findings(health, server_url);
   return notes.empty() ? text : text + "\n" + notes;
 }
 
+// A team's token may read its jobs, but not the health of the cluster.
+void print_own_attention(const ApiClient& client) {
+  const auto attention = object_from(client.call("GET", "/v1/attention"));
+  if (!attention) return;
+  print_line(text_of(*attention, "headline") + "\n" +
+             attention_text(*attention, without_credentials(client.base_url())));
+  std::fflush(stdout);
+}
+
 Result<int> print_cluster_status(const Flags& flags, bool as_json) {
-  DK_ASSIGN(const auto body, client_of(flags).call("GET", "/v1/cluster/health"));
+  const ApiClient client = client_of(flags);
+  DK_ASSIGN(const auto response, client.ask("GET", "/v1/cluster/health?with_attention=true"));
+  if (response.status == 403 && !as_json) print_own_attention(client);
+  if (!ApiClient::is_success(response)) return fail(ErrorCode::Io, ApiClient::error_text(response));
+  const std::string& body = response.body;
   DK_ASSIGN(const auto value, parse(body));
   const json::object* health = value.if_object();
   if (health == nullptr || !health->contains("status"))
     return fail(ErrorCode::Corrupt, "the server's response has no status");
-  print_line(as_json ? formatted(flags, body) : status_report(*health));
+  print_line(as_json ? formatted(flags, body)
+                     : status_report(*health, without_credentials(client.base_url())));
   const std::string status = text_of(*health, "status");
   if (status == "healthy") return 0;
   return status == "degraded" ? kExitDegraded : kExitUnavailable;
@@ -228,9 +243,9 @@ Command status_command() {
   command.name = "status";
   command.summary = "Show the health of the cluster";
   command.description =
-      "Shows the leader, the servers, and how many more of them can fail. Exits with 0 if the\n"
-      "cluster is healthy, 1 if it is degraded, and 2 if it has no leader or the API is\n"
-      "unreachable. Warnings do not change the exit status.";
+      "Shows the leader, the servers, how many more of them can fail, and what needs attention,\n"
+      "the worst first. Exits with 0 if the cluster is healthy, 1 if it is degraded, and 2 if it\n"
+      "has no leader or the API is unreachable. Jobs and warnings do not change the exit status.";
   command.options = kStatusOptions;
   command.run = run_status;
   command.is_ours = true;

@@ -109,6 +109,8 @@ std::string pipeline_notes(const json::object& run) {
   if (text_of(run, "omitted_steps") != "0")
     text += "\nFurther steps, not shown: " + text_of(run, "omitted_steps");
   for (const json::value& value : array_in(run, "steps")) {
+    if (const json::object* step = value.if_object(); step && step->contains("cause"))
+      text += "\nResult of " + text_of(*step, "job") + ": " + text_of(*step, "cause");
     if (const json::object* step = value.if_object(); step && step->contains("warning"))
       text += "\nWarning for " + text_of(*step, "job") + ": " + text_of(*step, "warning");
     if (const json::object* step = value.if_object(); step && step->contains("finish_by"))

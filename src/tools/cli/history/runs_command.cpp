@@ -1,10 +1,14 @@
 // `dkron runs`: the runs and scheduled times of all jobs.
 #include <array>
 #include <boost/json.hpp>
+#include <set>
+#include <utility>
 
 #include "lib/base/clock.h"
 #include "lib/base/try.h"
+#include "lib/codec/json_fields.h"
 #include "lib/net/http/http.h"
+#include "tools/cli/cluster/attention_text.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
@@ -51,6 +55,14 @@ std::string run_note(const json::object& run) {
   std::string note = text_of(run, "reason");
   if (run.contains("blocked_by"))
     note = (note == "blocked" ? "by " : note + ": ") + text_of(run, "blocked_by");
+  const bool is_waiting = text_of(run, "outcome") == "waiting";
+  std::string cause = text_of(run, "cause");
+  if (is_waiting && !cause.empty()) {
+    note = std::exchange(cause, "");
+  } else if (run.contains("outage")) {
+    note = text_of(run, "run_id").empty() ? "outage" : "late after an outage";
+  }
+  if (text_of(run, "kind") == "superseded" || is_true(run, "may_have_run")) cause.clear();
   if (text_of(run, "kind") == "superseded") note = "lost, and launched again";
   if (run.contains("marked_by")) note = "marked as done by " + text_of(run, "marked_by");
   if (is_true(run, "may_have_run")) note = "lost; it may have run";
@@ -58,9 +70,10 @@ std::string run_note(const json::object& run) {
   if (note == "backfill") note += " of " + time_of(run, "scheduled_at");
   if (text_of(run, "count") != "1")
     note += ", " + text_of(run, "count") + (is_true(run, "count_is_minimum") ? "+" : "") +
-            " times until " + time_of(run, "until");
+            (is_waiting ? " times" : " times until " + time_of(run, "until"));
   if (const std::string attempts = text_of(run, "attempts"); attempts != "0" && attempts != "1")
     note += (note.empty() ? "attempt " : ", attempt ") + attempts;
+  if (!cause.empty()) note += (note.empty() ? "" : ", ") + cause;
   return note.empty() ? "-" : note;
 }
 
@@ -100,7 +113,12 @@ Result<int> list_all_runs(const Flags& flags) {
       is_paused |= pause.is_object() && text_of(pause.get_object(), "until").empty();
   } while (!text_of(page, "next_cursor").empty() && std::ssize(runs) < limit);
   print_line(as_json ? formatted(flags, json::serialize(runs)) : runs_table(runs));
-  std::vector<std::string> notes;
+  std::set<std::string> outages;
+  for (const json::value& run : runs) {
+    if (const json::object* outage = codec::find_object(run.if_object(), "outage"))
+      outages.insert("outage from " + outage_text(*outage));
+  }
+  std::vector<std::string> notes(outages.rbegin(), outages.rend());
   if (!text_of(page, "next_cursor").empty())
     notes.emplace_back("there are earlier runs; raise --limit, or narrow the filter");
   if (!text_of(page, "complete_since").empty())

@@ -32,7 +32,7 @@ constexpr std::array kJobListOptions{
            "Show only jobs that are running, disabled or enabled, or whose last result is\n"
            "success, failed, partially_failed or untriggered. Use attention for all jobs that are\n"
            "failing, pipeline_failed, auto_disabled, blocked, overdue, deadline_at_risk,\n"
-           "deadline_missed or missed, or one of these words, or held."},
+           "deadline_missed, late, missed or http_error, or one of these words, or held."},
     Option{"limit", Type::Int, "", "Maximum number of jobs to show. By default, all are shown."}};
 constexpr std::array kExecutionsOptions{
     kApiAddr, kFormat, kSince,
@@ -122,7 +122,7 @@ Result<std::string> status_query(const std::string& status) {
   if (std::ranges::count(kResults, status) > 0) return "&status=" + status;
   constexpr auto kReasons = std::to_array<std::string_view>(
       {"failing", "pipeline_failed", "auto_disabled", "blocked", "overdue", "deadline_at_risk",
-       "deadline_missed", "missed", "held"});
+       "deadline_missed", "late", "missed", "http_error", "held"});
   if (std::ranges::count(kReasons, status) > 0) return "&attention=" + status;
   if (status == "attention") return "&attention=any";
   if (status == "disabled") return "&disabled=true";
@@ -130,7 +130,8 @@ Result<std::string> status_query(const std::string& status) {
   return usage_error("invalid value " + go::quote(status) +
                      " for --status: use running, disabled, enabled, success, failed, "
                      "partially_failed, untriggered, attention, failing, auto_disabled, blocked, "
-                     "pipeline_failed, overdue, deadline_at_risk, deadline_missed, missed or held");
+                     "pipeline_failed, overdue, deadline_at_risk, deadline_missed, late, missed, "
+                     "http_error or held");
 }
 
 // The server cannot filter by the running state.
@@ -190,18 +191,23 @@ std::string execution_table(const json::array& executions, bool with_output) {
   const Instant now = system_clock().wall();
   std::vector<std::vector<std::string>> rows;
   std::string outputs;
+  bool has_cause = false;
   for (const json::value& value : executions) {
     const json::object* e = value.if_object();
     if (e == nullptr) continue;
     rows.push_back({text_of(*e, "id"), time_of(*e, "started_at"), time_of(*e, "finished_at"),
                     text_of(*e, "node_name"), text_of(*e, "attempt"), execution_result(*e),
                     execution_duration(*e, now),
-                    e->contains("exit_code") ? text_of(*e, "exit_code") : "-"});
+                    e->contains("exit_code") ? text_of(*e, "exit_code") : "-",
+                    text_or_dash(*e, "cause")});
+    has_cause |= e->contains("cause");
     if (with_output) outputs.append(output_title(*e)).append(text_of(*e, "output")).append("\n");
   }
-  return format_table(
-             {"ID", "STARTED", "FINISHED", "NODE", "ATTEMPT", "RESULT", "DURATION", "EXIT"}, rows) +
-         outputs;
+  std::vector<std::string> head{"ID",      "STARTED", "FINISHED", "NODE",
+                                "ATTEMPT", "RESULT",  "DURATION", "EXIT"};
+  if (has_cause) head.emplace_back("CAUSE");
+  for (std::vector<std::string>& row : rows) row.resize(head.size());
+  return format_table(head, rows) + outputs;
 }
 
 Result<int> list_executions(const Flags& flags) {

@@ -34,8 +34,8 @@ std::string status_time(const json::object& object, std::string_view field, Inst
 }
 
 std::string describe_attempt(const json::object& execution, Instant now) {
-  std::string text = execution_result(execution);
-  if (execution.contains("exit_code"))
+  std::string text = execution_result(execution) + cause_suffix(execution);
+  if (execution.contains("exit_code") && !execution.contains("cause"))
     text += " (exit code " + text_of(execution, "exit_code") + ")";
   if (execution.contains("node_name")) text += " on " + text_of(execution, "node_name");
   text += (instant_of(execution, "finished_at").is_zero() ? " for " : " after ") +

@@ -3,6 +3,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "lib/base/text/saved_text.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
@@ -57,6 +58,11 @@ std::string execution_result(const json::object& execution) {
   return is_true(execution, "lost") ? "lost" : "failed";
 }
 
+std::string cause_suffix(const json::object& object) {
+  if (!object.contains("cause")) return "";
+  return " (" + escape_control_characters(text_of(object, "cause")) + ")";
+}
+
 std::string execution_duration(const json::object& execution, Instant now) {
   const Instant started = instant_of(execution, "started_at");
   const Instant finished = instant_of(execution, "finished_at");
@@ -85,6 +91,8 @@ std::string job_attention(const json::object& job) {
     reasons.emplace_back(status == "missed" ? "deadline missed" : "deadline at risk");
   if (is_enabled && instant_of(job, "last_missed") > instant_of(job, "last_success"))
     reasons.emplace_back("missed");
+  if (is_enabled && job.contains("ignored_http_status"))
+    reasons.push_back("HTTP " + text_of(job, "ignored_http_status") + " counted as a success");
   return joined(reasons);
 }
 

@@ -23,6 +23,8 @@ std::string job_path(const std::string& name);
 Result<std::string> single_name(const Flags& flags);  // The one positional argument.
 // "running", "success", "cancelled", "lost" or "failed".
 std::string execution_result(const json::object& execution);
+// " (timed out after 30s)", or empty if it has no `cause`.
+std::string cause_suffix(const json::object& object);
 // Up to `now` while it is running.
 std::string execution_duration(const json::object& execution, Instant now);
 // Its schedule, or its parents.

@@ -10,6 +10,7 @@
 #include "lib/base/text/lists.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
+#include "tools/cli/cluster/attention_text.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/history/pipeline_text.h"
 #include "tools/cli/jobs/job_files.h"
@@ -86,6 +87,7 @@ std::string catch_up_preview(const Flags& flags, const json::object& missed) {
   for (const json::value& value : array_in(missed, "jobs")) {
     const json::object& job = value.get_object();
     std::vector<std::string> reasons;
+    if (is_true(job, "in_outage")) reasons.emplace_back("outage");
     for (const json::value& reason : array_in(job, "reasons")) {
       if (reason.is_string()) reasons.emplace_back(reason.get_string());
     }
@@ -105,6 +107,9 @@ std::string catch_up_preview(const Flags& flags, const json::object& missed) {
       "Missed " + range + ":\n" +
       format_table({"JOB", "MISSED", "UNKNOWN", "PENDING", "TO-RUN", "FIRST", "LAST", "REASON"},
                    rows);
+  for (const json::value& outage : array_in(missed, "outages")) {
+    if (outage.is_object()) text += "Outage from " + outage_text(outage.get_object()) + ".\n";
+  }
   if (flags.is_on("dismiss")) return text;
   if (has_uncertain && !flags.is_on("include-may-have-run"))
     text +=

@@ -42,13 +42,16 @@ std::string ledger_table(const json::array& ledger) {
     const json::object* row = value.if_object();
     if (row == nullptr) continue;
     const bool is_range = text_of(*row, "until") != text_of(*row, "scheduled_at");
-    rows.push_back({time_of(*row, "scheduled_at"), is_range ? time_of(*row, "until") : "-",
-                    text_of(*row, "count") + (is_true(*row, "count_is_minimum") ? "+" : ""),
-                    row->contains("dismissed_by")   ? "dismissed"
-                    : is_true(*row, "may_have_run") ? "may have run"
-                                                    : text_of(*row, "outcome"),
-                    text_or_dash(*row, "result"), text_or_dash(*row, "group"),
-                    ledger_reason(*row)});
+    rows.push_back(
+        {time_of(*row, "scheduled_at"), is_range ? time_of(*row, "until") : "-",
+         text_of(*row, "count") + (is_true(*row, "count_is_minimum") ? "+" : ""),
+         row->contains("dismissed_by")   ? "dismissed"
+         : is_true(*row, "may_have_run") ? "may have run"
+                                         : text_of(*row, "outcome"),
+         text_or_dash(*row, "result") +
+             (row->contains("http_error") ? " (HTTP " + text_of(*row, "http_error") + ")" : ""),
+         text_or_dash(*row, "group"),
+         ledger_reason(*row) + (row->contains("outage") ? ", in an outage" : "")});
   }
   return format_table({"SCHEDULED", "UNTIL", "COUNT", "OUTCOME", "RESULT", "RUN", "REASON"}, rows);
 }
@@ -108,7 +111,8 @@ std::string explanation_text(const json::object& explanation) {
   const json::value* row = explanation.if_contains("row");
   const std::string result =
       row != nullptr && row->is_object() ? text_of(row->get_object(), "result") : "";
-  if (!result.empty() && result != "waiting") text += " Result: " + result + ".";
+  if (!result.empty() && result != "waiting")
+    text += " Result: " + result + cause_suffix(explanation) + ".";
   return text;
 }
 

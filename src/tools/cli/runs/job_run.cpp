@@ -58,8 +58,10 @@ std::map<std::string, std::string> show_executions(const json::array& executions
     const json::object* execution = value.if_object();
     if (execution == nullptr || text_of(*execution, "group_id") != group) continue;
     print_line(describe_execution(*execution));
-    if (!is_true(*execution, "success") && execution->contains("exit_code")) {
-      std::fflush(stdout);
+    std::fflush(stdout);
+    if (execution->contains("cause")) {
+      print_notes("  ", {text_of(*execution, "cause")});
+    } else if (!is_true(*execution, "success") && execution->contains("exit_code")) {
       print_notes("  exit code ", {text_of(*execution, "exit_code")});
     }
     const std::string node = text_of(*execution, "node_name");

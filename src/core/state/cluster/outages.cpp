@@ -1,0 +1,110 @@
+#include "core/state/cluster/outages.h"
+
+#include <algorithm>
+
+#include "core/state/machine.h"
+#include "core/state/txn.h"
+#include "lib/base/text/lists.h"
+
+namespace dkron::state {
+namespace {
+
+using store::Outage;
+
+constexpr std::size_t kOutageReportLimitBytes = 8'192;
+
+bool is_long_enough(const Outage& outage) {
+  return Duration(outage.until_ns() - outage.since_ns()) >= kShortestOutage;
+}
+
+// The servers of these causes are those that were unavailable.
+bool is_about_availability(const Outage& outage) {
+  return outage.cause() <= Outage::QUORUM_LOST;
+}
+
+void add_outage(Outage outage, store::Outages* outages) {
+  auto& list = *outages->mutable_list();
+  // Such an outage was measured by a clock that was ahead.
+  while (!list.empty() && Duration(list.rbegin()->until_ns() - outage.until_ns()) > kClockBack)
+    list.RemoveLast();
+  if (!list.empty()) outage.set_since_ns(std::max(outage.since_ns(), list.rbegin()->until_ns()));
+  if (is_long_enough(outage)) *list.Add() = std::move(outage);
+  if (list.size() > kOutagesLimit) list.DeleteSubrange(0, 1);
+}
+
+// The new leader may have been away for longer than the cluster was without one.
+void correct_outage(const Outage& seen, store::Outages* outages) {
+  if (outages->list().empty()) return;
+  Outage& outage = *outages->mutable_list()->rbegin();
+  if (seen.since_term() >= outage.until_term() || seen.until_term() < outage.until_term() ||
+      Duration(seen.since_ns() - outage.until_ns()) > kClockBack)
+    return;
+  if (Duration(seen.since_ns() - outage.since_ns()) > kOutagePrecision)
+    outage.set_since_ns(seen.since_ns());
+  if (is_about_availability(seen)) merge_outage_cause(seen, &outage);
+  if (!is_long_enough(outage)) outages->mutable_list()->RemoveLast();
+}
+
+}  // namespace
+
+void merge_outage_cause(const Outage& seen, Outage* outage) {
+  const bool is_same_kind = seen.cause() == outage->cause() ||
+                            (is_about_availability(seen) && is_about_availability(*outage));
+  if (!is_same_kind && seen.cause() < outage->cause()) return;
+  if (!is_same_kind) outage->clear_servers();
+  outage->set_cause(std::max(outage->cause(), seen.cause()));
+  for (const std::string& server : seen.servers()) {
+    if (outage->servers_size() < kOutageServersLimit &&
+        std::ranges::count(outage->servers(), server) == 0)
+      outage->add_servers(server);
+  }
+  std::sort(outage->mutable_servers()->begin(), outage->mutable_servers()->end());
+}
+
+bool merge_outage_report(const store::ReportOutageCommand& report, store::Outages* outages) {
+  const Outage& seen = report.outage();
+  if (seen.since_ns() <= 0 || seen.until_ns() < seen.since_ns()) return false;
+  const std::string before = outages->SerializeAsString();
+  if (!report.is_from_leader()) {
+    correct_outage(seen, outages);
+  } else if (is_long_enough(seen)) {
+    add_outage(seen, outages);
+  }
+  return outages->SerializeAsString() != before;
+}
+
+std::string_view outage_cause_name(Outage::Cause cause) {
+  switch (cause) {
+    case Outage::SUSPENDED: return "suspended";
+    case Outage::STOPPED: return "stopped";
+    case Outage::WITNESS_LEADING: return "witness_leading";
+    case Outage::QUORUM_LOST: return "quorum_lost";
+    case Outage::REGION_UNREACHABLE: return "active_region_unreachable";
+    case Outage::DISK_FULL: return "disk_full";
+    default: return "no_leader";
+  }
+}
+
+std::string describe_outage_cause(const Outage& outage) {
+  const std::string servers = joined(outage.servers());
+  const std::string were = servers + (outage.servers_size() == 1 ? " was" : " were");
+  switch (outage.cause()) {
+    case Outage::SUSPENDED: return were + " suspended or blocked";
+    case Outage::STOPPED: return were + " not running";
+    case Outage::WITNESS_LEADING: return "only a witness had the current state";
+    case Outage::QUORUM_LOST: return "quorum was lost (" + servers + " down or unreachable)";
+    case Outage::REGION_UNREACHABLE: return "the active region was unreachable";
+    case Outage::DISK_FULL: return "the disk of " + servers + " was full";
+    default: return "no leader was able to schedule";
+  }
+}
+
+Result<Outcome> apply_report_outage(Txn& txn, const store::ReportOutageCommand& command) {
+  if (command.ByteSizeLong() > kOutageReportLimitBytes)
+    return refuse(ErrorCode::TooLarge, "the report of an outage exceeds 8 KiB");
+  DK_ASSIGN(auto outages, txn.read<store::Outages>(kOutagesKey));
+  if (merge_outage_report(command, &outages)) txn.put(kOutagesKey, outages);
+  return Outcome{};
+}
+
+}  // namespace dkron::state

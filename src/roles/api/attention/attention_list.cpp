@@ -1,0 +1,193 @@
+#include "roles/api/attention/attention_list.h"
+
+#include <algorithm>
+#include <array>
+#include <boost/json.hpp>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "lib/base/try.h"
+#include "roles/api/attention/job_advice.h"
+#include "roles/api/cluster/finding_json.h"
+#include "roles/api/history/routes.h"
+#include "roles/api/jobs/job_query.h"
+
+namespace dkron::api {
+namespace {
+
+using cluster::Finding;
+using cluster::Severity;
+
+constexpr std::size_t kDefaultTroubledJobs = 10;
+constexpr std::size_t kTroubledJobsLimit = 200;
+
+bool stops_scheduling(const Finding& finding) {
+  return finding.severity == Severity::Critical || finding.is("scheduler_paused");
+}
+
+bool ranks_above_jobs(const Finding& finding) {
+  return finding.severity != Severity::Warning || stops_scheduling(finding) ||
+         finding.is("agent_failed");
+}
+
+// A caller who may not read the cluster's health still learns that no runs start.
+void select_findings(const auth::Grant& grant, cluster::Findings* findings) {
+  std::erase_if(*findings, [](const Finding& one) {  // Their jobs are listed one by one.
+    return one.is("pipelines_failed") || one.is("deadlines_at_risk") || one.is("deadlines_missed");
+  });
+  std::ranges::stable_sort(*findings, {}, [](const Finding& one) {
+    return std::tuple(!stops_scheduling(one), one.severity, !ranks_above_jobs(one));
+  });
+  const auth::Action health{auth::kByPath, auth::bit(auth::Verb::Read), "/v1/cluster/health"};
+  if (auth::authorize(grant.shared_principal(), health)) return;
+  std::erase_if(*findings, [](const Finding& one) { return !stops_scheduling(one); });
+  for (Finding& one : *findings)
+    one = {one.code, one.severity, "", "no scheduled runs start", "Ask the cluster's operator"};
+}
+
+struct TroubledJobs {
+  struct Job {
+    Instant last_event;
+    std::uint64_t uid = 0;
+  };
+  // Each job is under its worst trouble, the most recent first.
+  std::array<std::vector<Job>, kTroubleKinds.size()> by_kind{};
+  std::array<std::size_t, kTroubleKinds.size()> counts{};  // As the filter `attention` counts.
+  std::size_t held = 0;
+  std::size_t total = 0;
+
+  void add(const state::JobSummary& job, Instant late_before) {
+    bool is_listed = false;
+    for (std::size_t kind = 0; kind < kTroubleKinds.size(); ++kind) {
+      if (!has_trouble(job, kTroubleKinds.at(kind).trouble, late_before)) continue;
+      ++counts.at(kind);
+      if (!std::exchange(is_listed, true))
+        by_kind.at(kind).push_back({std::max(job.last_error, job.last_missed), job.uid});
+    }
+    total += is_listed ? 1 : 0;
+    held += job.is_held ? 1 : 0;
+  }
+
+  // The kinds take turns, so that a common one hides no other.
+  void keep(std::size_t limit) {
+    std::array<std::size_t, kTroubleKinds.size()> shares{};
+    for (std::size_t left = std::min(limit, total), turn = 0; left > 0; ++turn) {
+      const std::size_t kind = turn % shares.size();
+      if (shares.at(kind) == by_kind.at(kind).size()) continue;
+      ++shares.at(kind);
+      --left;
+    }
+    for (std::size_t kind = 0; kind < shares.size(); ++kind) {
+      std::ranges::stable_sort(by_kind.at(kind), std::greater<>(), &Job::last_event);
+      by_kind.at(kind).resize(shares.at(kind));
+    }
+  }
+};
+
+Result<TroubledJobs> find_troubled_jobs(const Services& services, const Exchange& exchange,
+                                        const store::Reader& reader, Instant now) {
+  DK_ASSIGN(const Instant late_before, read_late_before(reader, now));
+  DK_ASSIGN(const auto page, find_jobs(exchange, services.index, reader, now,
+                                       auth::Capability::Read, [=](const state::JobSummary& job) {
+                                         return job.is_held ||
+                                                worst_trouble(job, late_before) != nullptr;
+                                       }));
+  TroubledJobs jobs;
+  state::JobSummary job;
+  for (const state::JobRef& ref : page.jobs) {
+    if (services.index.find(ref.uid, &job)) jobs.add(job, late_before);
+  }
+  return jobs;
+}
+
+boost::json::object job_entry_json(const state::FoundJob& job, const TroubleKind& kind,
+                                   const JobAdvice& advice) {
+  boost::json::object entry{{"code", kind.code},      {"severity", "job"},
+                            {"title", kind.title},    {"job", job.state.name()},
+                            {"cause", advice.cause},  {"next_step", advice.next_step},
+                            {"action", advice.action}};
+  if (!job.definition.displayname().empty()) entry["displayname"] = job.definition.displayname();
+  if (!job.definition.description().empty()) entry["description"] = job.definition.description();
+  if (!advice.time.is_zero()) entry["time"] = format_rfc3339(advice.time);
+  if (advice.run != 0) entry["run_id"] = std::to_string(advice.run);
+  if (advice.pipeline_run != 0) entry["pipeline_run"] = std::to_string(advice.pipeline_run);
+  return entry;
+}
+
+Result<void> add_job_entries(const JobAdviser::Context& context, const TroubledJobs& jobs,
+                             boost::json::array* entries) {
+  JobAdviser adviser(context);
+  for (std::size_t kind = 0; kind < kTroubleKinds.size(); ++kind) {
+    for (const TroubledJobs::Job& listed : jobs.by_kind.at(kind)) {
+      DK_ASSIGN(const auto job, state::find_job_rows(context.reader, listed.uid));
+      // The store may be ahead of the index.
+      const Trouble trouble = kTroubleKinds.at(kind).trouble;
+      if (!job || !has_trouble(state::summarize(job->definition, job->state), trouble, context.now))
+        continue;
+      DK_ASSIGN(const auto advice, adviser.advise(*job, trouble));
+      entries->push_back(job_entry_json(*job, kTroubleKinds.at(kind), advice));
+    }
+  }
+  return {};
+}
+
+std::string attention_headline(const cluster::Findings& findings, const TroubledJobs& jobs) {
+  const bool are_all_failing =
+      jobs.total == jobs.counts.at(static_cast<std::size_t>(Trouble::Failing));
+  std::string about_jobs = std::to_string(jobs.total);
+  if (jobs.total == 1) about_jobs += are_all_failing ? " job is failing" : " job needs attention";
+  if (jobs.total > 1) about_jobs += are_all_failing ? " jobs are failing" : " jobs need attention";
+  if (findings.empty() || !ranks_above_jobs(findings.front()))
+    return jobs.total == 0 ? "No jobs need attention" : about_jobs;
+  const Finding& worst = findings.front();
+  std::string text = worst.is("scheduler_paused") ? "Scheduled runs are paused" : title_of(worst);
+  if (worst.severity == Severity::Critical) return text;
+  const bool has_other = std::ranges::any_of(findings, [&worst](const Finding& one) {
+    return one.severity == Severity::Degraded && one.code != worst.code;
+  });
+  if (has_other && worst.severity == Severity::Degraded) {
+    text = "The cluster is degraded";
+  } else if (has_other) {
+    text += jobs.total == 0 ? ", and the cluster is degraded" : ", the cluster is degraded";
+  }
+  return jobs.total == 0 ? text : text + ", and " + about_jobs;
+}
+
+}  // namespace
+
+Result<boost::json::object> attention_json(const Services& services, const Exchange& exchange,
+                                           cluster::Findings findings) {
+  const Instant now = services.clock.wall();
+  const auth::Principal& caller = exchange.grant().principal();
+  DK_ASSIGN(const auto limit, read_limit(exchange, kDefaultTroubledJobs, kTroubledJobsLimit));
+  DK_ASSIGN(auto jobs, find_troubled_jobs(services, exchange, services.store.reader(), now));
+  jobs.keep(limit);
+  select_findings(exchange.grant(), &findings);
+  const auto reader = services.store.snapshot();
+  DK_ASSIGN(const auto outages, OutageLog::read(*reader, now));
+  const bool has_leader = findings.empty() || findings.front().severity != Severity::Critical;
+
+  boost::json::array entries;
+  const auto add_ranked = [&](bool is_above) {
+    for (const Finding& finding : findings) {
+      if (ranks_above_jobs(finding) != is_above) continue;
+      entries.push_back(finding_json(finding, caller));
+      if (!is_above) entries.back().get_object()["advice"] = true;
+    }
+  };
+  add_ranked(true);
+  DK_TRY(add_job_entries({*reader, caller, outages, now, has_leader}, jobs, &entries));
+  add_ranked(false);
+  boost::json::object counts{{"any", jobs.total}, {"held", jobs.held}};
+  for (std::size_t kind = 0; kind < kTroubleKinds.size(); ++kind)
+    counts[kTroubleKinds.at(kind).code] = jobs.counts.at(kind);
+  boost::json::object body{{"headline", attention_headline(findings, jobs)},
+                           {"entries", std::move(entries)},
+                           {"counts", std::move(counts)}};
+  if (!outages.all().empty()) body["last_outage"] = outages.all().back().to_json();
+  return body;
+}
+
+}  // namespace dkron::api

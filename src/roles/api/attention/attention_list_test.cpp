@@ -1,0 +1,84 @@
+#include <boost/json.hpp>
+
+#include "lib/base/text/lists.h"
+#include "roles/api/api_fixture.h"
+
+namespace dkron::api {
+namespace {
+
+class AttentionRoute : public testing_support::ApiTest {
+ protected:
+  cluster::ClusterFacts cluster_facts(const model::RaftConfiguration&) const override {
+    cluster::ClusterFacts facts{.reported = findings_};
+    auto& server = facts.peers.servers.emplace_back();
+    server.node_name = server.id = "node1";
+    server.is_leader = server.is_voter = true;
+    server.member_status = "alive";
+    return facts;
+  }
+
+  void run_once(const std::string& name, bool success, std::uint32_t http_status = 0,
+                const std::string& expected = "") {
+    store::JobDefinition job = state::testing_support::job_named(name);
+    job.set_schedule("@manually");
+    job.set_executor("http");
+    (*job.mutable_executor_config()->mutable_entries())["expectCode"] = expected;
+    store::SetJobCommand save;
+    *save.mutable_definition() = job;
+    bench_.apply(state::Kind::SetJob, save);
+    follow();
+    store::ManualRunCommand run;
+    run.set_name(name);
+    run.set_group(++group_);
+    run.add_targets("n1");
+    bench_.apply(state::Kind::ManualRun, run);
+    store::DoneCommand done = bench_.done_of(name, 0, success);
+    done.set_group(group_);
+    done.set_http_status(http_status);
+    ASSERT_EQ(bench_.apply(state::Kind::Done, done).code, ErrorCode::Ok);
+    follow();
+  }
+  boost::json::value get(const std::string& target) {
+    return boost::json::parse(ask(net::Method::Get, target).body);
+  }
+  std::string codes(const std::string& query = "") {
+    return joined(get("/v1/attention" + query).at("entries").as_array(), " ",
+                  [](const auto& entry) { return std::string(entry.at("code").as_string()); });
+  }
+
+  cluster::Findings findings_;
+  std::int64_t group_ = 1'000;
+};
+
+TEST_F(AttentionRoute, one_late_job_hides_neither_the_others_nor_the_cluster) {
+  for (int i = 0; i < 21; ++i) run_once("failing" + std::to_string(i), false);
+  bench_.set_job(state::testing_support::job_named("late"));
+  follow();
+  bench_.aim_at("late", -1'000'000'000);
+  follow();
+  findings_ = {cluster::make_finding("backup_off", "", "none"),
+               cluster::make_finding("clock_skew", "node1", "ahead")};
+  EXPECT_EQ(get("/v1/attention").at("headline"), "A clock is wrong, and 22 jobs need attention");
+  EXPECT_EQ(codes("?limit=3"), "clock_skew failing failing late backup_off");
+  EXPECT_EQ(get("/v1/jobs?attention=any").as_array().size(), 22U);
+  EXPECT_EQ(get("/v1/cluster/health?with_attention=true").at("attention"), get("/v1/attention"));
+  bench_.pause(0);
+  EXPECT_EQ(codes("?limit=2"), "scheduler_paused clock_skew failing failing backup_off");
+  EXPECT_EQ(ask(net::Method::Get, "/v1/attention?ownr=a").status, 400);
+}
+
+TEST_F(AttentionRoute, an_http_error_needs_attention_unless_the_job_expects_it) {
+  run_once("a", true, 500);
+  EXPECT_EQ(codes(), "") << "a server of an earlier release would store no status";
+  bench_.raise_version(state::kHttpStatusVersion);
+  run_once("a", true, 500);
+  run_once("gone", true, 404, "404");
+  EXPECT_EQ(codes(), "http_error");
+  EXPECT_EQ(get("/v1/jobs/a").at("ignored_http_status"), 500);
+  EXPECT_EQ(get("/v1/recent-runs?job=gone").at("gone").at(0).at("http_error"), 404);
+  run_once("a", true, 200);
+  EXPECT_EQ(get("/v1/attention").at("headline"), "No jobs need attention");
+}
+
+}  // namespace
+}  // namespace dkron::api

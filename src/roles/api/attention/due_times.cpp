@@ -1,0 +1,77 @@
+#include "roles/api/attention/due_times.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "core/state/typed_rows.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "roles/api/jobs/job_troubles.h"
+#include "roles/api/runs/ledger_entries.h"
+
+namespace dkron::api {
+namespace {
+
+Result<std::optional<store::RunSummary>> find_queued_time(const store::Reader& reader,
+                                                          std::uint64_t uid, Instant now) {
+  DK_ASSIGN(const auto job, state::read_message<store::JobState>(reader, store::keys::state(uid)));
+  if (!job.is_queued() || !job.has_queued_instant()) return std::nullopt;
+  DK_ASSIGN(const auto row,
+            state::find_outcome(reader, uid, model::get_time(job.queued_instant())));
+  if (!row || row->reason() != store::LedgerRow::QUEUED) return std::nullopt;
+  return state::summarize_waiting_times(uid, job.name(), *row, now);
+}
+
+}  // namespace
+
+Result<std::optional<store::RunSummary>> find_due_times(const store::Reader& reader,
+                                                        std::uint64_t uid, Instant now) {
+  DK_ASSIGN(const auto job, state::find_job(reader, uid));
+  if (!job) return std::nullopt;
+  DK_ASSIGN(const auto due, find_due_range(reader, *job, now));
+  if (!due || (due->reason() == store::LedgerRow::NONE && now - job->next <= kLateAfter))
+    return std::nullopt;
+  return state::summarize_waiting_times(uid, job->name, *due, now);
+}
+
+Result<std::vector<store::RunSummary>> list_due_times(const store::Reader& reader,
+                                                      const state::JobIndex& index,
+                                                      const state::RunQuery& query) {
+  std::vector<store::RunSummary> times;
+  if (!query.outcomes.empty() && !query.outcomes.contains(store::RunSummary::WAITING)) return times;
+  std::vector<state::RunPosition> due;
+  std::vector<std::uint64_t> queued;
+  store::RunSummary probe;
+  probe.set_count(1);
+  const auto collect = [&](const state::JobSummary& job) {
+    const bool is_due = !job.disabled && !job.next.is_zero() && job.next < query.now - seconds(1);
+    if (!is_due && !job.is_queued) return;
+    probe.set_uid(job.uid);
+    probe.set_job(job.name);
+    if (query.filter && !query.filter(probe)) return;
+    const state::RunPosition position{state::index_time(job.next), job.uid};
+    if (is_due && position < query.before) due.push_back(position);
+    if (job.is_queued) queued.push_back(job.uid);
+  };
+  if (const auto few = query.jobs ? query.jobs() : std::nullopt) {
+    for (const state::JobRef& ref : *few) {
+      if (state::JobSummary job; index.find(ref.uid, &job)) collect(job);
+    }
+  } else {
+    index.visit(collect);
+  }
+  std::ranges::sort(due, std::greater<>());
+  for (const state::RunPosition& position : due) {
+    if (times.size() > query.limit) break;
+    DK_ASSIGN(auto found, find_due_times(reader, position.uid, query.now));
+    if (found) times.push_back(std::move(*found));
+  }
+  for (const std::uint64_t uid : queued) {
+    DK_ASSIGN(auto found, find_queued_time(reader, uid, query.now));
+    if (found) times.push_back(std::move(*found));
+  }
+  return times;
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,195 @@
+#include "roles/api/attention/job_advice.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/runner/deadlines/deadline_list.h"
+#include "core/state/pipelines/pipeline.h"
+#include "core/state/typed_rows.h"
+#include "core/state/views.h"
+#include "domain/model/execution_cause.h"
+#include "domain/model/rows.h"
+#include "roles/api/attention/due_times.h"
+
+namespace dkron::api {
+namespace {
+
+std::string job_command(std::string_view verb, const store::JobState& job) {
+  return "`dkron job " + std::string(verb) + " " + job.name() + "`";
+}
+
+JobAdvice with_resume(JobAdvice advice, const store::JobState& job, std::int64_t pipeline_run) {
+  advice.action = "resume";
+  advice.next_step = "Fix the cause, then run `dkron pipeline resume " + job.name() + " " +
+                     std::to_string(pipeline_run) + "`";
+  advice.pipeline_run = pipeline_run;
+  if (advice.time.is_zero()) advice.time = Instant::from_unix_nanos(pipeline_run);
+  return advice;
+}
+
+store::Root pipeline_root(std::uint64_t uid, std::int64_t group) {
+  store::Root root;
+  root.set_uid(uid);
+  root.set_group(group);
+  return root;
+}
+
+JobAdvice advise_on_http_error(const state::FoundJob& job) {
+  const bool is_fixed = !model::accepts_any_http_status(model::to_job(job.definition, job.state));
+  return {"its last run got " + model::http_status_text(job.state.ignored_http_status()) +
+              ", which counts as a success without expectCode",
+          is_fixed ? "run" : "edit",
+          is_fixed ? "Check it again with " + job_command("run", job.state)
+                   : "Set expectCode to 2xx with " + job_command("edit", job.state),
+          model::get_time(job.state.last_success()), job.state.status_group()};
+}
+
+}  // namespace
+
+bool JobAdviser::is_shown(const std::string& job) const {
+  return auth::may(context_.caller, auth::Capability::Read, job);
+}
+
+Result<JobAdvice> JobAdviser::advise(const state::FoundJob& job, Trouble trouble) {
+  DK_ASSIGN(JobAdvice advice, advise_unheld(job, trouble));
+  if (job.state.has_hold() && advice.action != "edit") {
+    advice.cause += "; " + job.state.hold().by() + " has put it on hold";
+    advice.action = "release";
+    advice.next_step = "When it may run again, run " + job_command("release", job.state);
+  } else if (advice.action == "run" && job.state.open_groups() > 0) {
+    advice.action = "inspect";
+    advice.next_step = "Another run is in progress; see " + job_command("status", job.state);
+  }
+  return advice;
+}
+
+Result<JobAdvice> JobAdviser::advise_unheld(const state::FoundJob& job, Trouble trouble) {
+  const store::JobState& state = job.state;
+  switch (trouble) {
+    case Trouble::AutoDisabled: {
+      DK_ASSIGN(const auto failure, on_failure(state));
+      return JobAdvice{state.disabled_reason() + (failure.run == 0 ? "" : ": " + failure.cause),
+                       "enable", "Fix the cause, then run " + job_command("enable", state),
+                       failure.time, failure.run};
+    }
+    case Trouble::DeadlineMissed:
+    case Trouble::DeadlineAtRisk: return on_deadline(state);
+    case Trouble::Failing: return on_failure(state);
+    case Trouble::PipelineFailed: return on_failed_pipeline(state);
+    case Trouble::Blocked: {
+      const std::string above = is_shown(state.blocked_by()) ? state.blocked_by() : "(hidden)";
+      return with_resume({"step " + above + " failed or did not run", {}, {}}, state,
+                         state.blocked_run());
+    }
+    case Trouble::Overdue:
+      return JobAdvice{"no success within " +
+                           format_duration(Duration(job.definition.expect_success_within_ns())),
+                       "inspect", "See why with " + job_command("explain", state),
+                       model::get_time(state.last_success())};
+    case Trouble::Late: return on_delay(state);
+    case Trouble::Missed: return on_missed_time(job);
+    case Trouble::HttpError: break;
+  }
+  return advise_on_http_error(job);
+}
+
+Result<JobAdvice> JobAdviser::on_failure(const store::JobState& job) {
+  JobAdvice advice{"its last run failed", "run",
+                   "Fix the cause, then run " + job_command("run", job),
+                   model::get_time(job.last_error())};
+  DK_ASSIGN(const auto attempt, causes_.find_deciding_attempt(job.uid(), job.status_group()));
+  if (!attempt) return advice;
+  advice.run = attempt->group();
+  DK_ASSIGN(auto cause, causes_.of_attempt(job.uid(), *attempt));
+  if (!cause.empty()) advice.cause = std::move(cause);
+  if (job.status() == "partially_failed" && !attempt->lost() && !attempt->node().empty())
+    advice.cause.insert(0, "on " + attempt->node() + ": ");
+  if (attempt->lost()) {
+    advice.action = "inspect";
+    advice.next_step = "Check on " + attempt->node() + " whether it did its work";
+    return advice;
+  }
+  if (attempt->root_uid() != 0) {
+    const auto id = attempt->root_group() != 0 ? attempt->root_group() : attempt->group();
+    DK_ASSIGN(const auto run,
+              state::find_message<store::PipelineRun>(
+                  context_.reader, state::pipeline_key(pipeline_root(attempt->root_uid(), id))));
+    if (run && run->superseded_by() == 0) return with_resume(std::move(advice), job, id);
+  }
+  if (attempt->node().empty() && advice.cause.starts_with("no target nodes")) {
+    advice.action = "edit";
+    advice.next_step =
+        "Start a node that can run it, or correct it with " + job_command("edit", job);
+  }
+  return advice;
+}
+
+Result<JobAdvice> JobAdviser::on_failed_pipeline(const store::JobState& root) {
+  const std::string& name = root.pipelines().failed_step();
+  const std::int64_t id = root.pipelines().failed_run();
+  JobAdvice advice{"the pipeline failed at " + (is_shown(name) ? name : "(hidden)"), {}, {}};
+  DK_ASSIGN(const auto step,
+            state::read_message<store::PipelineStep>(
+                context_.reader, state::step_key(pipeline_root(root.uid(), id), name)));
+  if (is_shown(name)) {
+    DK_ASSIGN(auto cause, causes_.of_finished_run(step.uid(), step.group()));
+    if (cause.empty()) cause = state::reason_name(step.reason());
+    if (!cause.empty()) advice.cause += ": " + cause;
+  }
+  return with_resume(std::move(advice), root, id);
+}
+
+Result<JobAdvice> JobAdviser::on_deadline(const store::JobState& job) {
+  runner::DurationHistory history;
+  runner::Forecaster forecaster(context_.reader, {context_.now, TimeZone::local()}, history);
+  DK_ASSIGN(auto review, runner::review_deadlines(forecaster, job.uid(), {.includes_next = true}));
+  JobAdvice advice{"its work is not done", "inspect", "See " + job_command("status", job)};
+  const auto view = std::ranges::min_element(review.views, {}, &runner::DeadlineView::status);
+  if (view == review.views.end() || !view->is_in_danger()) return advice;
+  runner::hide_jobs([this](const std::string& name) { return is_shown(name); }, &*view);
+  if (std::string cause = runner::describe_cause(*view); !cause.empty())
+    advice.cause = std::move(cause);
+  if (view->is_stopped && view->has_pipeline_run) {
+    advice = with_resume(std::move(advice), job, view->root_run);
+  } else if (view->is_stopped && view->root_run != 0 && view->root_run == job.status_group()) {
+    DK_ASSIGN(advice, on_failure(job));
+  }
+  advice.time = view->finish_by;
+  return advice;
+}
+
+Result<JobAdvice> JobAdviser::on_delay(const store::JobState& job) {
+  const Instant time = model::get_time(job.next());
+  if (!context_.has_leader)
+    return JobAdvice{"waiting for a leader", "inspect", "Bring the cluster back first", time};
+  DK_ASSIGN(const auto due, find_due_times(context_.reader, job.uid(), context_.now));
+  DK_ASSIGN(auto cause, due ? causes_.of_wait(*due) : std::string("it is being launched"));
+  const bool lacks_node = due && due->reason() == store::LedgerRow::NO_TARGET;
+  return JobAdvice{
+      std::move(cause), "inspect",
+      lacks_node ? "Start a node that can run it" : "See " + job_command("status", job), time};
+}
+
+Result<JobAdvice> JobAdviser::on_missed_time(const state::FoundJob& job) const {
+  const Instant time = model::get_time(job.state.last_missed());
+  JobAdvice advice{"a scheduled time did not run", "catch_up",
+                   "Run `dkron catch-up " + job.state.name(), time};
+  // By default, a catch-up looks back one day.
+  if (context_.now - time > hours(23))
+    advice.next_step += " --since " + format_rfc3339(time.floor_seconds());
+  advice.next_step += "`";
+  if (!model::parents_of(job.definition).empty()) {
+    advice.action = "inspect";
+    advice.next_step = "See why with " + job_command("explain", job.state);
+  }
+  DK_ASSIGN(const auto row, state::find_outcome(context_.reader, job.state.uid(), time));
+  if (!row || row->reason() == store::LedgerRow::NONE) return advice;
+  if (const PastOutage* outage = context_.outages.blame(time, time, row->reason())) {
+    advice.cause = "it was due in " + outage->text();
+  } else {
+    advice.cause += " (" + std::string(state::reason_name(row->reason())) + ")";
+  }
+  return advice;
+}
+
+}  // namespace dkron::api

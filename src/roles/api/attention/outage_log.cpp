@@ -1,0 +1,71 @@
+#include "roles/api/attention/outage_log.h"
+
+#include <algorithm>
+#include <array>
+
+#include "core/state/cluster/outages.h"
+#include "core/state/machine.h"
+#include "core/state/typed_rows.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+
+namespace dkron::api {
+
+bool PastOutage::overlaps(Instant first, Instant last) const {
+  return first <= until && last >= since - state::kOutagePrecision;
+}
+
+std::string PastOutage::text() const {
+  return "the outage from " + format_rfc3339(since.floor_seconds()) + " to " +
+         format_rfc3339(until.floor_seconds()) + ": " + cause;
+}
+
+boost::json::object PastOutage::to_json() const {
+  return {{"since", format_rfc3339(since)},
+          {"until", format_rfc3339(until)},
+          {"code", code},
+          {"cause", cause},
+          {"recovered", has_recovery}};
+}
+
+Result<OutageLog> OutageLog::read(const store::Reader& reader, Instant now) {
+  DK_ASSIGN(const auto stored, state::read_message<store::Outages>(reader, state::kOutagesKey));
+  DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
+  OutageLog outages;
+  for (const store::Outage& row : stored.list()) {
+    PastOutage outage{Instant::from_unix_nanos(row.since_ns()),
+                      Instant::from_unix_nanos(row.until_ns()),
+                      state::outage_cause_name(row.cause()), state::describe_outage_cause(row)};
+    if (outage.until > now + state::kClockBack) continue;  // A wrong clock has measured it.
+    for (const store::Recovery& recovery : recoveries.list()) {
+      const Instant at = model::get_time(recovery.at());
+      outage.has_recovery = outage.has_recovery || (outage.since <= at && at <= outage.until);
+    }
+    outages.outages_.push_back(std::move(outage));
+  }
+  return outages;
+}
+
+boost::json::array OutageLog::to_json(Instant first, Instant last) const {
+  boost::json::array list;
+  for (const PastOutage& outage : outages_) {
+    if (outage.overlaps(first, last)) list.push_back(outage.to_json());
+  }
+  return list;
+}
+
+const PastOutage* OutageLog::blame(Instant first, Instant last,
+                                   store::LedgerRow::Reason reason) const {
+  using Row = store::LedgerRow;
+  // A recovery pauses the scheduler, and that pause also covers the times of the outage.
+  constexpr std::array kDelays{Row::NONE,        Row::OUTSIDE_WINDOW, Row::SUPERSEDED,
+                               Row::POLICY_SKIP, Row::OVERLOAD,       Row::FAILOVER,
+                               Row::RESTORED,    Row::PAUSED};
+  if (std::ranges::count(kDelays, reason) == 0) return nullptr;
+  const auto found = std::find_if(outages_.rbegin(), outages_.rend(), [&](const PastOutage& one) {
+    return one.overlaps(first, last) && (reason != Row::PAUSED || one.has_recovery);
+  });
+  return found == outages_.rend() ? nullptr : &*found;
+}
+
+}  // namespace dkron::api

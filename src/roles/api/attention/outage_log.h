@@ -1,0 +1,42 @@
+// The stored outages, as lists and explanations name them.
+#pragma once
+
+#include <boost/json/object.hpp>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "lib/base/time.h"
+#include "storage/store/store.h"
+#include "store.pb.h"
+
+namespace dkron::api {
+
+struct PastOutage {
+  Instant since;
+  Instant until;
+  std::string_view code;
+  std::string cause;
+  bool has_recovery = false;
+
+  bool overlaps(Instant first, Instant last) const;
+  // "the outage from TIME to TIME: quorum was lost".
+  std::string text() const;
+  boost::json::object to_json() const;
+};
+
+class OutageLog {
+ public:
+  // Reads the disk: worker threads only.
+  static Result<OutageLog> read(const store::Reader& reader, Instant now);
+
+  const std::vector<PastOutage>& all() const { return outages_; }
+  boost::json::array to_json(Instant first, Instant last) const;
+  // The latest outage that kept these times from starting promptly, given the ledger's reason.
+  const PastOutage* blame(Instant first, Instant last, store::LedgerRow::Reason reason) const;
+
+ private:
+  std::vector<PastOutage> outages_;  // Oldest first.
+};
+
+}  // namespace dkron::api

@@ -1,0 +1,78 @@
+// The reasons for which a job needs attention. The filter `attention` and the attention list both
+// use this table. Pure functions, thread-safe.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+#include "core/state/changes.h"
+
+namespace dkron::api {
+
+// A launch takes milliseconds, but the clocks of two servers may differ by seconds.
+inline constexpr Duration kLateAfter = seconds(5);
+
+enum class Trouble : std::uint8_t {
+  AutoDisabled,
+  DeadlineMissed,
+  DeadlineAtRisk,
+  Failing,
+  PipelineFailed,
+  Blocked,
+  Overdue,
+  Late,
+  Missed,
+  HttpError
+};
+
+struct TroubleKind {
+  Trouble trouble;
+  std::string_view code;  // Programs depend on it.
+  std::string_view title;
+};
+
+// The worst first.
+inline constexpr auto kTroubleKinds = std::to_array<TroubleKind>({
+    {Trouble::AutoDisabled, "auto_disabled", "Auto-disabled"},
+    {Trouble::DeadlineMissed, "deadline_missed", "Deadline missed"},
+    {Trouble::DeadlineAtRisk, "deadline_at_risk", "Deadline at risk"},
+    {Trouble::Failing, "failing", "Failing"},
+    {Trouble::PipelineFailed, "pipeline_failed", "Pipeline failed"},
+    {Trouble::Blocked, "blocked", "Blocked"},
+    {Trouble::Overdue, "overdue", "Overdue"},
+    {Trouble::Late, "late", "Late"},
+    {Trouble::Missed, "missed", "Missed a run"},
+    {Trouble::HttpError, "http_error", "HTTP error ignored"},
+});
+
+// A job is late if a time before `late_before` has no outcome. With the zero time, none is.
+inline bool has_trouble(const state::JobSummary& job, Trouble trouble, Instant late_before) {
+  const bool is_enabled = !job.disabled;
+  switch (trouble) {
+    case Trouble::AutoDisabled: return job.is_auto_disabled;
+    case Trouble::DeadlineMissed: return job.has_missed_deadline;
+    case Trouble::DeadlineAtRisk: return job.is_deadline_at_risk;
+    case Trouble::Failing:
+      return is_enabled &&
+             (job.status == state::Status::Failed || job.status == state::Status::PartiallyFailed);
+    case Trouble::PipelineFailed: return is_enabled && job.has_failed_pipeline;
+    case Trouble::Blocked: return is_enabled && job.is_blocked;
+    case Trouble::Overdue: return job.is_overdue;
+    case Trouble::Late:
+      return is_enabled && !job.is_held && !job.next.is_zero() && job.next < late_before;
+    case Trouble::Missed: return is_enabled && job.last_missed > job.last_success;
+    case Trouble::HttpError: return is_enabled && job.has_ignored_http_status;
+  }
+  return false;
+}
+
+// Null if the job needs no attention.
+inline const TroubleKind* worst_trouble(const state::JobSummary& job, Instant late_before) {
+  for (const TroubleKind& kind : kTroubleKinds) {
+    if (has_trouble(job, kind.trouble, late_before)) return &kind;
+  }
+  return nullptr;
+}
+
+}  // namespace dkron::api
