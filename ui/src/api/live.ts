@@ -23,6 +23,7 @@ export interface RunEvent {
   reason?: string;
   count?: number;
   success?: boolean;
+  http_status?: number;
   status?: string;
 }
 /** What a server told since the page was opened, the newest first. */

@@ -9,7 +9,7 @@ import { type Draft, newsOf, parseDraft, rebase, toText, withNews, withParents, 
 import { collectGraph } from './graph';
 import { estimateLoad, MINUTE } from './load';
 import { parseMetrics } from './metrics';
-import { describeLoss, describePeer } from './peers';
+import { describePeer } from './peers';
 import { endedBadly, groupRuns, jobState } from './status';
 import { matchingNodes } from './targets';
 import { formatDuration, formatRelative, fromInput, instantIn, ZERO_TIME } from './time';
@@ -355,20 +355,4 @@ test('a server that keeps up is told from one that is behind or silent', () => {
   );
   expect(describe({ lag_entries: 0, last_contact_ms: 5_000 })).toBe('last contact 5 s ago');
   expect(describePeer(undefined, 'b')).toBe('');
-});
-
-test('a server that is gone is told with what it means', () => {
-  const member = (Name: string, statusText: string, server = 'true') =>
-    ({ Name, statusText, Tags: { server } }) as unknown as Member;
-  const all = [member('a', 'alive'), member('b', 'alive'), member('old', 'left'), member('x', 'alive', '')];
-  expect(describeLoss([...all, member('c', 'alive')])).toBeNull();
-  expect(describeLoss([...all, member('c', 'failed')])).toEqual({
-    title: 'c is unreachable',
-    text: '2 of 3 servers reachable. Quorum requires 2.',
-  });
-  expect(describeLoss([member('c', 'failed')], 'east')?.text).toBe('The active region is not affected.');
-  expect(describeLoss([...all, member('y', 'failed', '')])).toEqual({
-    title: 'y is unreachable',
-    text: 'Attempts on an unreachable node are recorded as lost unless it reconnects in time.',
-  });
 });

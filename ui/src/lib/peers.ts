@@ -29,29 +29,3 @@ export const standbyRegionOf = (federation?: Regions, server?: string) =>
   federation?.regions.find(
     ({ role, servers }) => role === 'standby' && servers.some(({ name }) => name === server),
   )?.name;
-
-/** The nodes that went without leaving, servers first, and what that means; null when all are there. */
-export function describeLoss(
-  members: Member[],
-  activeRegion?: string,
-  peers?: Peers,
-): { title: string; text: string } | null {
-  const isActive = (one: Member) => !activeRegion || one.Tags.region === activeRegion;
-  const isServer = (one: Member) => one.Tags.server === 'true' && isActive(one);
-  const failed = members.filter((one) => one.statusText === 'failed');
-  const servers = members.filter((one) => isServer(one) && statusOf(one, peers) !== 'left');
-  const lost = failed.filter(isServer).length;
-  const gone = (lost > 0 ? failed.filter(isServer) : failed).map((one) => one.Name);
-  if (gone.length === 0) return null;
-  const needed = Math.floor(servers.length / 2) + 1;
-  const names = gone.length > 3 ? `${gone.length} nodes` : gone.join(' and ');
-  return {
-    title: `${names} ${gone.length > 1 ? 'are' : 'is'} unreachable`,
-    text:
-      lost > 0
-        ? `${servers.filter((one) => one.statusText === 'alive').length} of ${servers.length} servers reachable. Quorum requires ${needed}.`
-        : failed.some(isActive)
-          ? 'Attempts on an unreachable node are recorded as lost unless it reconnects in time.'
-          : 'The active region is not affected.',
-  };
-}

@@ -22,7 +22,7 @@ function stateOf(row: LedgerRow, run?: Run): State {
   if (row.result === 'waiting') return 'waiting';
   // The server decides a run's outcome. The executions only add how it failed, or that it is retried.
   if (run && (!row.result || ['running', 'failed'].includes(row.result))) return run.state;
-  if (row.result) return resultState(row.result);
+  if (row.result) return resultState(row.result, row.http_error);
   if (isLaunch(row)) return 'unknown';
   if (row.may_have_run || row.outcome === 'unknown') return 'uncertain';
   if (row.outcome === 'pending' || row.outcome === 'waiting' || row.reason === 'queued') return 'waiting';

@@ -4,6 +4,7 @@ import { isTime } from './time';
 
 export type State =
   | 'success'
+  | 'doubtful'
   | 'failed'
   | 'partial'
   | 'incomplete'
@@ -29,6 +30,7 @@ export type State =
 
 export const STATE_NAMES: Record<State, string> = {
   success: 'Success',
+  doubtful: 'Success with HTTP error',
   failed: 'Failed',
   partial: 'Partially failed',
   incomplete: 'Pipeline failed',
@@ -55,8 +57,10 @@ export const STATE_NAMES: Record<State, string> = {
 
 const RESULT_STATES = { partially_failed: 'partial', unknown: 'uncertain', not_needed: 'unneeded' } as const;
 
-export const resultState = (result: State | keyof typeof RESULT_STATES): State =>
-  RESULT_STATES[result as keyof typeof RESULT_STATES] ?? result;
+export const resultState = (result: State | keyof typeof RESULT_STATES, httpError?: unknown): State =>
+  result === 'success' && httpError
+    ? 'doubtful'
+    : (RESULT_STATES[result as keyof typeof RESULT_STATES] ?? result);
 
 export const isRunning = (execution: Execution) => !isTime(execution.finished_at);
 
@@ -65,7 +69,7 @@ export function executionState(execution: Execution): State {
   if (execution.retry_at) return 'retrying';
   if (execution.status === 'cancelled') return 'cancelled';
   if (execution.lost) return 'lost';
-  return execution.success ? 'success' : 'failed';
+  return execution.success ? resultState('success', execution.cause) : 'failed';
 }
 
 /** Its last attempt failed; only then the run itself says more about the state. */
@@ -111,7 +115,7 @@ export function jobState(job: Job, facts: Facts): State {
   if (job.deadline_status) return job.deadline_status === 'missed' ? 'breached' : 'endangered';
   if (job.success_overdue) return 'overdue';
   if (hasMissed(job)) return 'missed';
-  return job.status === 'success' ? 'success' : 'new';
+  return job.status === 'success' ? resultState('success', job.ignored_http_status) : 'new';
 }
 
 /** Executions of one trigger, the newest trigger first. */
@@ -153,8 +157,9 @@ function runState(executions: Execution[]): State {
   if (states.has('running')) return 'running';
   if (states.has('retrying')) return 'retrying';
   if (states.size === 1) return [...states][0]!;
-  if (!states.has('success')) return states.has('cancelled') ? 'cancelled' : 'failed';
+  const good = states.has('doubtful') ? 'doubtful' : 'success';
+  if (!states.has(good)) return states.has('cancelled') ? 'cancelled' : 'failed';
   // A retry replaces one failed attempt, which may have run on another node.
   const failures = executions.filter((execution) => !execution.success).length;
-  return failures > executions.filter((execution) => execution.attempt > 1).length ? 'partial' : 'success';
+  return failures > executions.filter((execution) => execution.attempt > 1).length ? 'partial' : good;
 }

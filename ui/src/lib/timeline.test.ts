@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ListedRun } from '../api/history';
 import { formatClock } from './time';
-import { findOutages, layOutRows, timeTicks } from './timeline';
+import { layOutRows, timeTicks } from './timeline';
 
 const at = (time: number) => new Date(time).toISOString();
 const run = (job: string, from: number, to: number, more: Partial<ListedRun> = {}) =>
@@ -13,19 +13,6 @@ test('overlapping runs are stacked, and rows with problems come first', () => {
     layOutRows(runs, byNode, 10).map((row) => row.name + row.bars.map((bar) => bar.lane).join(''));
   expect(lanes(false)).toEqual(['b0', 'a010']);
   expect(lanes(true)).toEqual(['n0121']);
-});
-
-test('the gaps of several jobs form one outage, but a hold is none', () => {
-  const reason = 'outside window';
-  expect(
-    findOutages([run('a', 1, 4, { reason }), run('b', 3, 6, { reason }), run('c', 5, 9, { reason: 'held' })]),
-  ).toEqual([{ from: 1, to: 6 }]);
-});
-
-test('a launch separates two outages', () => {
-  const reason = 'outside window';
-  const launch = run('b', 5, 5, { run_id: '5', kind: 'scheduled' });
-  expect(findOutages([run('a', 1, 4, { reason }), launch, run('a', 6, 9, { reason })])).toHaveLength(2);
 });
 
 test('ticks stay round across a daylight saving change', () => {

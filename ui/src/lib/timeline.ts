@@ -4,8 +4,6 @@ import { durationScale } from './scale';
 import { inputIn, instantIn } from './time';
 
 const LANE_LIMIT = 8;
-const OUTAGE_GAP_MS = 15 * 60_000; // Missed times this close belong to one outage, if nothing started between them.
-const OUTAGE_REASONS = ['outside window', 'superseded', 'policy skip', 'failover', 'restored'];
 export const PROBLEMS = ['failed', 'partially_failed', 'blocked', 'missed', 'unknown'];
 
 export interface Row {
@@ -52,23 +50,6 @@ export function layOutRows(runs: ListedRun[], byNode: boolean, now: number): Row
     }
   }
   return [...rows.values()].sort((a, b) => a.rank - b.rank || a.name.localeCompare(b.name));
-}
-
-/** The periods in which scheduled times passed without a leader to launch them. */
-export function findOutages(runs: ListedRun[]): Span[] {
-  const outages: Span[] = [];
-  const launches = runs
-    .filter((run) => run.run_id && run.kind === 'scheduled')
-    .map((run) => Date.parse(run.time));
-  const isQuiet = (from: number, to: number) => !launches.some((time) => from < time && time < to);
-  const missed = runs.filter((run) => !run.run_id && OUTAGE_REASONS.includes(run.reason));
-  for (const { from, to } of inOrder(missed, 0)) {
-    const last = outages.at(-1);
-    if (last && from <= last.to + OUTAGE_GAP_MS && isQuiet(last.to, from)) last.to = Math.max(last.to, to);
-    else outages.push({ from, to });
-  }
-  // A job that waits for a slot misses times too, but other jobs go on starting.
-  return outages.filter(({ from, to }) => to > from && isQuiet((from + to) / 2, to));
 }
 
 /** At most `count` round times on the clocks of the zone. */

@@ -1,23 +1,24 @@
 // How things are, at a glance: one sentence, then what needs somebody, then what goes on.
 import { useQueries } from '@tanstack/react-query';
 import { Link } from 'react-router-dom';
+import { useAttention } from '../api/attention';
 import { useHealth } from '../api/cluster';
 import { useConnection } from '../api/live';
 import { useDue } from '../api/outlook';
-import { jobsPage, useActiveRegion, useJobCount, useMembers, usePeers, useReadiness } from '../api/queries';
+import { jobsPage, useJobCount, useReadiness } from '../api/queries';
 import { useView, useViewText } from '../api/view';
 import { countOf, formatCount } from '../lib/count';
 import { type Filter, filterAddress, searchOf } from '../lib/filter';
 import { noLeaderTitle } from '../lib/leaderless';
-import { describeLoss } from '../lib/peers';
 import { isLate, type State, STATE_NAMES } from '../lib/status';
+import { entryState } from '../lib/troubles';
 import { Allowed } from '../parts/allowed';
 import { UrgentDeadlines } from '../parts/deadlines';
 import { FirstJob } from '../parts/first-job';
 import { StateIcon } from '../parts/icon';
 import { jobAddress } from '../parts/palette';
 import { useNow, When } from '../parts/time';
-import { Attention, useAttention } from './overview/attention';
+import { Attention } from './overview/attention';
 import { Nodes } from './overview/nodes';
 import { Coming, History, JustNow, Running } from './overview/runs';
 
@@ -64,38 +65,22 @@ function Shares({ counts }: { counts: (number | undefined)[] }) {
 }
 
 function useHeadline(
-  { failing, total: troubled, error }: ReturnType<typeof useAttention>,
-  late: number,
+  { data, error }: ReturnType<typeof useAttention>,
   total: number | undefined,
-  loss: ReturnType<typeof describeLoss>,
-  isPaused: boolean,
 ): { state: State; text: string } {
   const connection = useConnection();
   const ready = useReadiness().data;
   const isNarrowed = !!useViewText();
-  const issue = useHealth().data?.findings?.find((finding) => finding.severity !== 'warning');
   if (connection === 'lost') return { state: 'lost', text: 'The server is unreachable' };
   if (ready && !ready.leader) return { state: 'failed', text: noLeaderTitle(ready) };
-  if (loss) return { state: 'failed', text: loss.title };
-  if (isPaused) return { state: 'late', text: 'Scheduled runs are paused' };
-  if (late > 0)
-    return {
-      state: 'late',
-      text: late >= 12 ? 'Many jobs are late' : `${jobs(late)} ${late === 1 ? 'is' : 'are'} late`,
-    };
-  if (troubled === undefined)
-    return { state: 'new', text: error ? 'The jobs could not be loaded' : 'Loading …' };
-  if (troubled > failing)
-    return { state: 'failed', text: `${jobs(troubled)} ${troubled === 1 ? 'needs' : 'need'} attention` };
-  if (failing > 0)
-    return { state: 'failed', text: `${jobs(failing)} ${failing === 1 ? 'is' : 'are'} failing` };
-  if (issue) return { state: 'partial', text: issue.title };
-  if (total === 0 && isNarrowed) return { state: 'unknown', text: 'No jobs match this view' };
-  if (total === 0) return { state: 'new', text: 'No jobs yet' };
-  return {
-    state: total === undefined ? 'new' : 'success',
-    text: total === undefined ? 'Loading …' : 'No jobs need attention',
-  };
+  if (error) return { state: 'unknown', text: 'The jobs could not be loaded' };
+  const worst = data?.entries.find((entry) => !entry.advice);
+  if (data && worst) return { state: entryState(worst), text: data.headline };
+  if (!data || total === undefined) return { state: 'new', text: 'Loading …' };
+  if (total > 0) return { state: 'success', text: data.headline };
+  return isNarrowed
+    ? { state: 'unknown', text: 'No jobs match this view' }
+    : { state: 'new', text: 'No jobs yet' };
 }
 
 export function Overview() {
@@ -111,10 +96,8 @@ export function Overview() {
   const isLed = useReadiness().data?.leader !== '';
   const isPaused = !!useHealth().data?.scheduler_paused;
   const due = (!isLost && !isPaused && dueSoon) || [];
-  const late = due.filter((job) => isLate(job, now));
   const total = counts.includes(undefined) ? undefined : counts.reduce((sum, value) => sum! + value!, 0);
-  const loss = describeLoss(useMembers().data ?? [], useActiveRegion(), usePeers().data);
-  const headline = useHeadline(attention, late.length, total, loss, isPaused);
+  const headline = useHeadline(attention, total);
   const next = due.find((job) => !isLate(job, now));
   return (
     <div className="page overview">
@@ -147,7 +130,7 @@ export function Overview() {
       )}
       <div className="columns">
         <div className="stack">
-          <Attention loss={loss} attention={attention} late={dueSoon && late} now={now} />
+          <Attention list={attention.error ? undefined : attention.data} hasFailed={!!attention.error} />
           {total !== 0 && Object.keys(view).length === 0 && (
             <Allowed to="GET /v1/stats">
               <History />

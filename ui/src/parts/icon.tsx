@@ -52,6 +52,7 @@ const SHAPES: Record<State, string> = {
   failed: 'M5.4 5.4l5.2 5.2M10.6 5.4l-5.2 5.2',
   partial: 'M8 4.2v4.6M8 11.5h.01',
   incomplete: 'M4.5 8h4M11 5v6',
+  doubtful: 'M8 4.6v4.2M8 11.2v.2',
   lost: QUESTION_MARK,
   uncertain: QUESTION_MARK,
   missed: 'M5 5l3 3-3 3M8.3 5l3 3-3 3',

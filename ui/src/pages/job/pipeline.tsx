@@ -188,12 +188,12 @@ function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepNam
             key={name}
             to={pipelineAddress(job, run.id, name)}
             replace
-            title={`${name}: ${step.text}`}
-            className={`state-${resultState(step.outcome)}`}
+            title={[name, step.text, step.cause].filter(Boolean).join(': ')}
+            className={`state-${resultState(step.outcome, step.cause)}`}
             aria-current={step === chosen || undefined}
             style={style}
           >
-            <StateIcon state={resultState(step.outcome)} label={false} />
+            <StateIcon state={resultState(step.outcome, step.cause)} label={false} />
             <span className="two">
               <span>{name}</span>
               <small>
@@ -268,7 +268,7 @@ function Grid({ job, runs, chosen }: { job: string; runs: PipelineRun[]; chosen?
                           tabIndex={-1}
                           title={`${time}: ${step.text}`}
                         >
-                          <StateIcon state={resultState(step.outcome)} />
+                          <StateIcon state={resultState(step.outcome, step.cause)} />
                         </Link>
                       )}
                     </td>

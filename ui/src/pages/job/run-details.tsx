@@ -47,6 +47,7 @@ function Facts({ job, execution }: { job: Job; execution: Execution }) {
         </Fact>
       )}
       <Fact name="Trigger">{triggerOf(job, execution)}</Fact>
+      {execution.http_status && <Fact name="HTTP status">{execution.http_status}</Fact>}
       {isOver ? <Fact name="Ended by">timeout</Fact> : !!code && <Fact name="Exit code">{code}</Fact>}
       {who && <Fact name="Canceled by">{who}</Fact>}
     </dl>

@@ -79,6 +79,8 @@ export function RunRow({ job, entry, scale, now, onBackfill }: Props) {
   const waited = job.pool && hasBars && !row ? run.started - Number(run.group) / 1e6 : 0;
   const details = [
     describeCause(entry),
+    row?.outage && `outage: ${row.outage.cause}`,
+    hasBars && state !== 'success' && run!.executions.filter(({ cause }) => cause).at(-1)?.cause,
     waited >= 1_000 && `waited ${formatDuration(waited)}`,
     hasBars && describePlaces(run!),
     Object.values(run?.executions[0]!.inputs?.env ?? {}).join(', '),

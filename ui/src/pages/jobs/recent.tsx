@@ -30,7 +30,7 @@ export function useRecentRuns(
 
 export function RecentStrip({ job, runs }: { job: Job; runs: RecentRun[] }) {
   const zone = useZone(job.timezone);
-  const names = runs.map((run) => STATE_NAMES[resultState(run.result)]);
+  const names = runs.map((run) => STATE_NAMES[resultState(run.result, run.http_error)]);
   const counts = [...new Set(names)].map(
     (name) => `${name}: ${names.filter((other) => other === name).length}`,
   );
@@ -45,7 +45,7 @@ export function RecentStrip({ job, runs }: { job: Job; runs: RecentRun[] }) {
       {runs.map((run, i) => (
         <i
           key={run.group}
-          className={`fill-${resultState(run.result)}`}
+          className={`fill-${resultState(run.result, run.http_error)}`}
           title={`${names[i]}, ${describe(run)}`}
         />
       ))}

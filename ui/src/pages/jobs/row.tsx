@@ -59,6 +59,8 @@ export const JobRow = memo(function JobRow({
   const navigate = useNavigate();
   const state = useJobState(job, isRunning, !!recent?.some((run) => run.result === 'waiting'), isMoving);
   const schedule = schedulesOf(job).join(' | ');
+  const isFailing = state === 'failed' || state === 'partial';
+  const cause = useExecutions(job.name, 1, 0, isFailing && !isMoving).data?.rows[0]?.cause;
   const words = schedule ? describeSchedules(job) : `After ${describeParents(job)}`;
   const ended = [job.last_success, job.last_error]
     .filter(isTime)
@@ -102,6 +104,10 @@ export const JobRow = memo(function JobRow({
             <small>{job.held_reason}</small>
           ) : state === 'incomplete' ? (
             <small>at {job.failed_pipeline_step}</small>
+          ) : isFailing && cause ? (
+            <small title={cause}>{cause}</small>
+          ) : state === 'doubtful' ? (
+            <small>HTTP {job.ignored_http_status}</small>
           ) : job.blocked_by && !job.disabled ? (
             <small>
               {state !== 'blocked' && 'blocked '}by {job.blocked_by}

@@ -1,170 +1,138 @@
-// The jobs that somebody should look at, with the last words of their runs.
-import { useQueries, useQuery } from '@tanstack/react-query';
+// What needs attention, in the server's order. Each entry has its cause and one action.
 import { useState } from 'react';
 import { Link } from 'react-router-dom';
-import { jobsPage, useExecutions, useJobCount } from '../../api/queries';
-import type { Execution, Job } from '../../api/types';
+import type { AttentionEntry, AttentionList } from '../../api/attention';
+import { useJob, useJobCount } from '../../api/queries';
 import { useView } from '../../api/view';
-import { pipelineAddress, runAddress } from '../../lib/addresses';
-import { stripAnsi } from '../../lib/ansi';
+import { groupAddress, pipelineAddress } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';
-import type { describeLoss } from '../../lib/peers';
-import { filterAddress, MISSED, searchOf } from '../../lib/filter';
-import { isRunning, jobState, type State, STATE_NAMES } from '../../lib/status';
-import { shortDuration } from '../../lib/time';
-import { ATTENTION, listTroubles } from '../../lib/troubles';
-import { Icon, StateIcon } from '../../parts/icon';
+import { type Filter, filterAddress, MISSED, searchOf } from '../../lib/filter';
+import { findingSection } from '../../lib/manual';
+import { STATE_NAMES } from '../../lib/status';
+import { ATTENTION, entryState } from '../../lib/troubles';
+import { useActions } from '../../parts/actions';
+import { Allowed } from '../../parts/allowed';
+import { StateIcon } from '../../parts/icon';
 import { later } from '../../parts/later';
+import { ManualLink } from '../../parts/manual-link';
 import { jobAddress } from '../../parts/palette';
-import { ResumeButton, useStoppedRun } from '../../parts/resume-run';
+import { ResumeIfStopped } from '../../parts/resume-run';
 import { useStart } from '../../parts/run-dialog';
 import { When } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
 
 const CatchUpDialog = later(() => import('../runs/catch-up'));
 
-const ROWS = 8;
-
-/** The jobs of the view that need attention. Each kind gets a share of the rows, so that a common one hides no other. */
-export function useAttention() {
-  const view = useView();
-  const query = (attention: string, count: number) =>
-    jobsPage(searchOf({ ...view, attention }, 'last_error', 'DESC'), 0, count);
-  const any = useQuery(query('any', 0));
-  const kinds = useQueries({
-    queries: ATTENTION.map(([kind]) => query(kind, kind === 'held' ? 0 : ROWS)),
-  }).map(({ data }) => data);
-  const counts = Object.fromEntries(ATTENTION.map(([kind], i) => [kind, kinds[i]?.total ?? 0]));
-  const share =
-    (any.data?.total ?? 0) <= ROWS
-      ? ROWS
-      : Math.round(ROWS / kinds.filter((kind) => kind?.rows.length).length);
-  return {
-    counts,
-    failing: counts.failing!,
-    error: any.error,
-    total: kinds.includes(undefined) ? undefined : any.data?.total,
-    jobs: kinds.flatMap((kind) => kind?.rows.slice(0, share) ?? []),
-  };
+interface JobProps {
+  name: string;
+  entry: AttentionEntry;
+  onCatchUp: (filter: Filter) => void;
 }
 
-/** The last line that a run wrote says most often why it failed. */
-function LastWords({ run }: { run?: Execution }) {
-  const output = stripAnsi(run?.output ?? '').trimEnd();
-  const line = run?.lost ? 'lost: the result is unknown' : output.slice(output.lastIndexOf('\n') + 1).trim();
-  return line ? <code className="last-words">{line}</code> : null;
-}
+const withCode = (text: string) =>
+  text.split('`').map((part, i) => (i % 2 ? <code key={i}>{part}</code> : part));
 
-function Trouble({ job, now }: { job: Job; now: number }) {
+function Action({ name, entry: { action, pipeline_run }, onCatchUp }: JobProps) {
+  const actions = useActions();
   const start = useStart();
-  const stopped = useStoppedRun(job);
-  const last = useExecutions(job.name, 2, 400).data?.rows.find((run) => !isRunning(run));
-  // A job shows its own problem even if it is also late or on hold.
-  const own = jobState({ ...job, next: '', held_since: undefined }, { now, last });
-  const state = own === 'success' || own === 'new' ? jobState(job, { now }) : own;
-  const causes: Partial<Record<State, [string, string, string | null | undefined]>> = {
-    late: ['Late', 'due', job.next],
-    missed: ['Missed a run', 'was due', job.last_missed],
-    incomplete: [`Pipeline failed at ${job.failed_pipeline_step}`, 'last run', job.last_success],
-    blocked: [`Blocked by ${job.blocked_by}`, 'last success', job.last_success],
-    endangered: ['Deadline at risk', 'last success', job.last_success],
-    breached: ['Deadline missed', 'last success', job.last_success],
-    overdue: [
-      `No success within ${shortDuration(job.expect_success_within ?? '')}`,
-      'last success',
-      job.last_success,
-    ],
-  };
-  const [cause, event, time] = causes[state] ?? ['', '', job.last_error];
-  const isAboutPipeline = state === 'blocked' || state === 'incomplete';
-  const runs = !cause && last ? runAddress(job.name, last.id) : jobAddress(job.name, 'executions');
+  const job = useJob(action === 'run' || action === 'release' ? name : '').data;
+  const button = (text: string, needs: 'trigger' | 'toggle' | 'run', act: () => unknown, suffix = '') => (
+    <WriteButton
+      needs={[needs, name]}
+      className="small"
+      aria-label={`${text} ${name}${suffix}`}
+      onClick={act}
+    >
+      {text}
+    </WriteButton>
+  );
+  switch (action) {
+    case 'resume':
+      return <ResumeIfStopped job={name} id={pipeline_run!} />;
+    case 'run':
+      return job && button('Run', 'trigger', () => start(job), ' again');
+    case 'release':
+      return job && button('Release', 'toggle', () => actions.release(job));
+    case 'enable':
+      return button('Enable', 'toggle', () => actions.setDisabled(name, false));
+    case 'catch_up':
+      return button('Catch up', 'run', () => onCatchUp({ id: name }));
+    case 'edit':
+      return (
+        <Allowed to={['write', name]}>
+          <Link to={jobAddress(name, 'settings')} className="button small">
+            Edit
+          </Link>
+        </Allowed>
+      );
+    default:
+      return null;
+  }
+}
+
+function addressOf(name: string, { run_id, pipeline_run }: AttentionEntry) {
+  if (run_id) return groupAddress(name, run_id);
+  return pipeline_run ? pipelineAddress(name, pipeline_run) : jobAddress(name, 'executions');
+}
+
+function JobEntry(props: JobProps) {
+  const { name, entry } = props;
   return (
     <li>
-      <StateIcon state={state} />
+      <StateIcon state={entryState(entry)} label={false} />
       <div>
-        <Link
-          to={isAboutPipeline ? pipelineAddress(job.name, job.failed_pipeline_run ?? stopped) : runs}
-          className="name"
-        >
-          {job.displayname || job.name}
+        <Link to={addressOf(name, entry)} className="name" title={entry.description}>
+          {entry.displayname || name}
         </Link>
-        {job.disabled_reason && (
-          <small className="failures">Disabled automatically: {job.disabled_reason}</small>
-        )}
-        {job.held_since && <small className="soft">On hold: {job.held_reason}</small>}
-        {cause ? <small className="soft">{cause}</small> : <LastWords run={last} />}
+        <small className="soft">
+          <strong>{entry.title}</strong> · {entry.cause}
+        </small>
+        {entry.action === 'inspect' && <small className="soft">{withCode(entry.next_step)}</small>}
+      </div>
+      <span className="soft">{entry.time && <When at={entry.time} />}</span>
+      <Action {...props} />
+    </li>
+  );
+}
+
+function FindingEntry({ entry }: { entry: AttentionEntry }) {
+  return (
+    <li>
+      <StateIcon state={entryState(entry)} label={false} />
+      <div>
+        <span className="name">{entry.title}</span>
+        <small className="soft">
+          {entry.cause}
+          {entry.jobs && `, such as ${entry.jobs.join(', ')}`}. {withCode(entry.next_step)}.
+        </small>
       </div>
       <span className="soft">
-        {event} <When at={time} empty="never" />
+        <ManualLink section={findingSection(entry.code)}>What to do</ManualLink>
       </span>
-      {stopped && <ResumeButton job={job.name} id={stopped} isSmall />}
-      {!stopped && !isAboutPipeline && !job.held_since && state !== 'endangered' && state !== 'breached' && (
-        <WriteButton
-          needs={['trigger', job.name]}
-          className="small"
-          aria-label={`Run ${job.name} again`}
-          onClick={() => start(job)}
-        >
-          <Icon name="play" size={14} />
-          Run
-        </WriteButton>
-      )}
     </li>
   );
 }
 
-function Loss({ title, text }: NonNullable<ReturnType<typeof describeLoss>>) {
-  return (
-    <li>
-      <StateIcon state="failed" />
-      <div>
-        <Link to="/cluster" className="name">
-          {title}
-        </Link>
-        <small className="soft">{text}</small>
-      </div>
-    </li>
-  );
-}
-
-/** Rows stay in their places while one points at them, or the next click would hit another job. */
-function useHeld(latest: Job[]) {
-  const [held, setHeld] = useState<Job[] | null>(null);
-  return { shown: held ?? latest, hold: (isHeld: boolean) => setHeld(isHeld ? latest : null) };
-}
-
-export function Attention({
-  loss,
-  attention: { jobs, counts, total },
-  late,
-  now,
-}: {
-  loss: ReturnType<typeof describeLoss>;
-  attention: ReturnType<typeof useAttention>;
-  late?: Job[]; // Undefined until it is known.
-  now: number;
-}) {
-  const { shown, hold } = useHeld(listTroubles(late ?? [], jobs));
-  const isCalm = shown.length === 0 && !loss;
+export function Attention({ list, hasFailed }: { list?: AttentionList; hasFailed: boolean }) {
+  // Rows stay in their places while one points at them, or the next click would hit another job.
+  const [held, setHeld] = useState<AttentionEntry[]>();
+  const entries = held ?? list?.entries ?? [];
+  const counts = list?.counts ?? {};
   const view = useView();
-  const [isCatchingUp, setCatchingUp] = useState(false);
+  const [catchUp, setCatchUp] = useState<Filter>();
   const hasMissed = !!useJobCount(searchOf({ ...view, ...MISSED, disabled: 'false' }));
   return (
     <section className="card">
       <header>
         <h2 className="spring">Needs attention</h2>
-        {!!total && <Link to={filterAddress({ attention: 'any' })}>All {formatCount(total)}</Link>}
+        {!!counts.any && <Link to={filterAddress({ attention: 'any' })}>All {formatCount(counts.any)}</Link>}
         {hasMissed && (
-          <WriteButton
-            needs="POST /v1/jobs/:job/backfill"
-            className="small"
-            onClick={() => setCatchingUp(true)}
-          >
+          <WriteButton needs="POST /v1/jobs/:job/backfill" className="small" onClick={() => setCatchUp(view)}>
             Catch up …
           </WriteButton>
         )}
       </header>
-      {isCatchingUp && <CatchUpDialog filter={view} onClose={() => setCatchingUp(false)} />}
+      {catchUp && <CatchUpDialog filter={catchUp} onClose={() => setCatchUp(undefined)} />}
       <div className="chips kinds">
         {ATTENTION.filter(([kind]) => counts[kind]).map(([attention, state]) => (
           <Link key={attention} to={filterAddress({ attention })} className="button chip">
@@ -173,20 +141,27 @@ export function Attention({
           </Link>
         ))}
       </div>
-      {isCalm && (!late || total === undefined) ? (
-        <p className="soft">Loading …</p>
-      ) : isCalm ? (
+      {!list && <p className="soft">{hasFailed ? 'The list could not be loaded.' : 'Loading …'}</p>}
+      {list && entries.every(({ advice }) => advice) && (
         <p className="calm">
           <StateIcon state="success" label={false} />
           No jobs are failing, blocked, overdue or late.
           {hasMissed && ' Some missed a run in the last 24 hours.'}
         </p>
-      ) : (
-        <ul className="troubles" onPointerEnter={() => hold(true)} onPointerLeave={() => hold(false)}>
-          {loss && <Loss {...loss} />}
-          {shown.map((job) => (
-            <Trouble key={job.name} job={job} now={now} />
-          ))}
+      )}
+      {entries.length > 0 && (
+        <ul
+          className="troubles"
+          onPointerEnter={() => setHeld(list?.entries)}
+          onPointerLeave={() => setHeld(undefined)}
+        >
+          {entries.map((entry, i) =>
+            entry.job ? (
+              <JobEntry key={`job ${entry.job}`} name={entry.job} entry={entry} onCatchUp={setCatchUp} />
+            ) : (
+              <FindingEntry key={i} entry={entry} />
+            ),
+          )}
         </ul>
       )}
     </section>

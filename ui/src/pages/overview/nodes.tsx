@@ -1,6 +1,8 @@
 // The cluster in a few figures.
 import { Fact } from '../../parts/fact';
+import { StateIcon } from '../../parts/icon';
 import { Link } from 'react-router-dom';
+import { useHealth } from '../../api/cluster';
 import { useJobCount, useMembers, useMetrics, usePeers, useReadiness } from '../../api/queries';
 import { useView } from '../../api/view';
 import { formatCount } from '../../lib/count';
@@ -15,21 +17,27 @@ export function Nodes() {
   const present = members.filter((member) => statusOf(member, peers) !== 'left');
   const servers = present.filter((member) => member.Tags.server === 'true');
   const alive = (list: typeof members) => list.filter((member) => member.statusText === 'alive').length;
+  const health = useHealth().data;
+  const faultOf = (node: string) =>
+    health?.findings?.find((finding) => finding.node === node && finding.severity !== 'warning');
   const metrics = useMetrics().data;
   const lag = metrics?.quantile('dkron_schedule_lag_seconds', 0.99);
   const missed = useJobCount(searchOf({ ...useView(), ...MISSED, disabled: 'false' }));
   return (
     <section className="card">
       <header>
-        <h2>Cluster</h2>
+        <h2>
+          {health && health.status !== 'healthy' && <StateIcon state="failed" label={false} />}
+          Cluster{health && { healthy: '', degraded: ': degraded', no_leader: ': no leader' }[health.status]}
+        </h2>
         <Link to="/cluster">Details</Link>
       </header>
       <ul className="nodes">
         {[...servers, ...members.filter((member) => !servers.includes(member))].slice(0, 48).map((member) => (
           <li
             key={member.id}
-            className={member.statusText}
-            title={`${member.Name}: ${statusOf(member, peers)}`}
+            className={member.statusText === 'alive' && faultOf(member.Name) ? 'failed' : member.statusText}
+            title={`${member.Name}: ${faultOf(member.Name)?.cause ?? statusOf(member, peers)}`}
           >
             <i aria-hidden="true" />
             {member.Name}

@@ -147,10 +147,11 @@ export function History() {
   );
 }
 
-function stateOf({ kind, status, success, reason = '' }: Happening): State {
+function stateOf({ kind, status, success, http_status = 0, reason = '' }: Happening): State {
   if (kind === 'run_too_long') return 'late';
   if (reason === 'blocked') return reason;
   if (kind === 'run_skipped') return isMissed(reason) ? 'missed' : 'skipped';
+  if (success && http_status >= 400) return 'doubtful';
   return status === 'cancelled' || status === 'lost' ? status : success ? 'success' : 'failed';
 }
 

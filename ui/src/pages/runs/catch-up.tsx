@@ -12,6 +12,7 @@ import { Moment } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
 import { Note } from '../pipelines/run-notes';
 import { DismissTimes } from './dismiss-times';
+import { OutageNotes } from './outages';
 
 type Missed = ResponseOf<'listMissed'>;
 type MissedJob = Missed['jobs'][number];
@@ -106,6 +107,7 @@ export default function CatchUpDialog({
             (error?.message ?? 'Loading …')
           )}
         </p>
+        <OutageNotes outages={data?.outages} />
         {data?.paused && <p className="note">Resume the scheduler before you catch up the pending times.</p>}
         <Note
           title="These pipelines started but failed, so resume them instead"

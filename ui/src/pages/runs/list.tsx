@@ -31,6 +31,8 @@ export const detailsOf = (run: ListedRun) =>
     run.count > 1 && `${run.count_is_minimum ? 'At least ' : ''}${formatCount(run.count)} times`,
     run.outcome === 'blocked' && run.blocked_by ? `By ${run.blocked_by}` : reasonTitle(run.reason),
     run.reason.startsWith('needs') && run.blocked_by,
+    run.outage && `Outage: ${run.outage.cause}`,
+    !run.may_have_run && run.reason !== 'needs' && run.cause,
     KINDS[run.kind],
     run.marked_by && `Marked as done by ${run.marked_by}`,
     run.may_have_run && 'May have run',
@@ -62,7 +64,7 @@ export function RunTable({ runs }: { runs: ListedRun[] }) {
                 <Link to={addressOf(run)}>{run.job}</Link>
               </td>
               <td>
-                <StateBadge state={resultState(run.outcome)} />
+                <StateBadge state={resultState(run.outcome, run.http_error)} />
               </td>
               <td>
                 <Moment at={run.time} />

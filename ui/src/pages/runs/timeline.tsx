@@ -7,9 +7,10 @@ import { useIsPhone } from '../../lib/media';
 import { useZone } from '../../lib/preferences';
 import { resultState, STATE_NAMES } from '../../lib/status';
 import { formatClock, formatDuration, formatTime } from '../../lib/time';
-import { findOutages, layOutRows, PROBLEMS, type Row, timeTicks } from '../../lib/timeline';
+import { layOutRows, PROBLEMS, type Row, timeTicks } from '../../lib/timeline';
 import { jobAddress } from '../../parts/palette';
 import { addressOf, detailsOf } from './list';
+import { OutageNotes } from './outages';
 
 const FIRST_ROWS = 20;
 const MORE_ROWS = 100;
@@ -26,7 +27,7 @@ const Track = memo(function Track({ row, range }: { row: Row; range: Span }) {
   const zone = useZone();
   const pitch = row.lanes > 1 ? 8 : 14;
   const describe = ({ run, from, to }: Row['bars'][number]) =>
-    `${run.job}: ${STATE_NAMES[resultState(run.outcome)]}\n${formatTime(run.time, zone)}${to > from ? `, ${formatDuration(to - from)}` : ''}\n${detailsOf(run)}`;
+    `${run.job}: ${STATE_NAMES[resultState(run.outcome, run.http_error)]}\n${formatTime(run.time, zone)}${to > from ? `, ${formatDuration(to - from)}` : ''}\n${detailsOf(run)}`;
   return (
     <div
       className="track"
@@ -37,7 +38,7 @@ const Track = memo(function Track({ row, range }: { row: Row; range: Span }) {
       {row.bars.map((bar, i) => (
         <i
           key={i}
-          className={`fill-${resultState(bar.run.outcome)}${PROBLEMS.includes(bar.run.outcome) ? ' problem' : ''}`}
+          className={`fill-${resultState(bar.run.outcome, bar.run.http_error)}${PROBLEMS.includes(bar.run.outcome) ? ' problem' : ''}`}
           style={{ ...place(bar, range), top: bar.lane * pitch + 1, height: pitch - 2 }}
           onPointerEnter={(event) => (event.currentTarget.title = describe(bar))}
           onClick={() => navigate(addressOf(bar.run))}
@@ -47,9 +48,13 @@ const Track = memo(function Track({ row, range }: { row: Row; range: Span }) {
   );
 });
 
-function bandsOf({ runs, interruptions, next_cursor, from, to }: History) {
+function bandsOf({ runs, outages = [], interruptions, next_cursor, from, to }: History) {
   return [
-    ...findOutages(runs).map((span) => ({ ...span, text: 'Outage' })),
+    ...outages.map(({ since, until }) => ({
+      from: Date.parse(since),
+      to: Date.parse(until),
+      text: 'Outage',
+    })),
     ...interruptions.map(({ kind, since, until }) => ({
       from: Date.parse(since),
       to: kind === 'pause' && !until ? to : Date.parse(until ?? since),
@@ -128,6 +133,7 @@ export function Timeline({
           ))}
         </ul>
       </div>
+      <OutageNotes outages={history.outages} />
       <footer className="tracks-foot">
         {rows.length > count && (
           <button type="button" className="small" onClick={() => setCount(count + MORE_ROWS)}>
