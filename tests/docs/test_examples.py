@@ -64,7 +64,9 @@ class Examples(PageTest):
         self.follow("README.md", cluster, {"the job has run": lambda: server.wait_finished("hello")})
 
     def test_jobs(self):
-        self.follow("docs/runs.md", self.one_server()[0])
+        cluster, server = self.one_server()
+        self.follow("docs/runs.md", cluster, {"load has failed": lambda: eventually(
+            lambda: server.get("/v1/jobs?attention=failing"), "the failure")})
         self.follow("docs/jobs.md", self.one_server()[0])
 
     def test_pools_values_executors_and_plugins(self):
