@@ -144,6 +144,19 @@ class Limits(AccessTest):
         self.assertLess(main_thread_seconds() - before, 0.2)  # With room for a build with sanitizers.
         self.assertEqual((len(jobs), jobs["a" * 50 + "-7"]), (1000, ["read"]))
 
+    def test_causes_reveal_neither_other_jobs_nor_output_without_logs(self):
+        _, admin = self.secured()
+        for name in ("team-a", "other"):
+            admin.ok("POST", "/v1/jobs", job(name, "sh -c 'echo private; exit 3'"))
+            admin.ok("POST", f"/v1/jobs/{name}/run?wait=true")
+        admin.ok("POST", "/v1/scheduler/pause?by=private")
+        reader = admin.grant("reader", {"job": {"team-*": {"capabilities": ["read"]}}})
+        attention = reader.ok("GET", "/v1/attention")
+        self.assertEqual([entry["cause"] for entry in attention["entries"]], ["no scheduled runs start", "exit code 3"])
+        self.assertEqual(attention["counts"]["any"], 1)
+        self.assertEqual([run["cause"] for run in reader.ok("GET", "/v1/runs")["runs"]], ["exit code 3"])
+        self.assertIn("Job team-a: exit code 3: private", admin.grant("team", TEAM).dkron("status").stdout)
+
     def test_user_input_creates_no_metric_label_and_no_line_of_the_status(self):
         _, admin = self.secured(arguments=["--enable-prometheus"])
         admin.ok("POST", "/v1/jobs", job("a", processors={"made-up": {}}))
