@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <ctime>
 #include <utility>
 
 #include "coordination/cluster/voters.h"
@@ -12,11 +13,26 @@
 #include "lib/base/run_on_worker.h"
 
 namespace dkron::agent {
+namespace {
+
+// Its steady time also passes while the machine sleeps.
+class BootClock final : public Clock {
+ public:
+  Instant wall() const override { return system_clock().wall(); }
+  Duration steady() const override {
+    timespec now{};
+    ::clock_gettime(CLOCK_BOOTTIME, &now);
+    return seconds(now.tv_sec) + nanoseconds(now.tv_nsec);
+  }
+};
+const BootClock kBootClock;
+
+}  // namespace
 
 ServerOutages::ServerOutages(Services services)
     : services_(std::move(services)),
       watch_({.loop = services_.core.loop(),
-              .clock = system_clock(),
+              .clock = kBootClock,
               .own_name = services_.core.config().node_name,
               .view = [this] { return view(); },
               .find_cause = [this] { return find_cause(); },

@@ -20,8 +20,9 @@ def entries(server):
     return {entry.get("job", entry["code"]): entry for entry in server.get("/v1/attention")["entries"]}
 
 
-def outages(server):
-    return server.get("/v1/runs")["outages"]
+def wait_outage(server, start):
+    return eventually(lambda: [outage for outage in server.get("/v1/runs")["outages"]
+                               if parse_time(outage["until"]).timestamp() > start], "the outage is stored")[0]
 
 
 def stay_down(since):
@@ -75,6 +76,7 @@ class Causes(ServerTest):
                                        "nodeless": "waiting for a matching node"}, "both wait")
         late = eventually(lambda: entries(server).get("nodeless"), "it is late")
         self.assertEqual((late["code"], late["cause"]), ("late", "waiting for a matching node"))
+        self.assertRegex(dkron(server, "job", "list", "--status=late"), "late +waiting for a matching node")
         dkron(server, "scheduler", "pause")
         eventually(lambda: "scheduler" in waits().get("plain", ""), "a time waits for the end of the pause")
 
@@ -88,7 +90,7 @@ class Outages(ClusterTest):
         killed_at = time.time()
         stay_down(killed_at)
         server.start()
-        outage, = eventually(lambda: outages(server), "the outage is stored")
+        outage = wait_outage(server, killed_at)
         self.assertEqual((outage["code"], outage["recovered"]), ("stopped", False))
         self.assertAlmostEqual(parse_time(outage["since"]).timestamp(), killed_at, delta=4)
         missed = eventually(lambda: [row for row in server.ledger("tick") if "outage" in row], "the missed times")
@@ -104,14 +106,16 @@ class Outages(ClusterTest):
         other.kill()
         killed_at = time.time()
         wait_no_leader([survivor])
-        eventually(lambda: entries(survivor).get("tick", {}).get("cause") == "waiting for a leader", "it is late")
+        eventually(lambda: entries(survivor).get("tick", {}).get("cause", "").startswith("waiting for a leader"),
+                   "it is late")
         stay_down(killed_at)
         eventually(lambda: recover(survivor, "--dry-run").returncode == 0, "the quorum counts as lost")
         succeed(recover(survivor, "--yes"))
         cluster.wait_leader()
-        outage = eventually(lambda: [one for one in outages(survivor) if one["recovered"]], "the outage is stored")[0]
-        lost = ", ".join(sorted((leader.name, other.name)))
-        self.assertEqual(outage["cause"], f"quorum was lost ({lost} down or unreachable)")
+        outage = wait_outage(survivor, killed_at)
+        self.assertEqual((outage["code"], outage["recovered"]), ("quorum_lost", True))
+        for lost in (leader, other):
+            self.assertIn(lost.name, outage["cause"])
         self.assertAlmostEqual(parse_time(outage["since"]).timestamp(), killed_at, delta=4)
 
 

@@ -10,6 +10,8 @@ std::string local_text(const DeadlineView& view, Instant time) {
   return format_rfc3339(time.floor_seconds(), view.zone.to_civil(time).utc_offset_seconds);
 }
 
+}  // namespace
+
 std::string repair_command(const DeadlineView& view) {
   const std::string run = std::to_string(view.root_run);
   if (view.has_pipeline_run) return "dkron pipeline resume " + view.root + " " + run;
@@ -19,8 +21,6 @@ std::string repair_command(const DeadlineView& view) {
   return "dkron job backfill " + view.root + " --from " + time + " --to " + time +
          (view.root == view.job ? "" : " --include-dependents");
 }
-
-}  // namespace
 
 std::string_view to_string(DeadlineView::Status status) {
   using Status = DeadlineView::Status;

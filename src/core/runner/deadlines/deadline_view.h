@@ -44,6 +44,8 @@ std::string_view to_string(DeadlineView::Status status);
 
 // Such as "step pdf failed". It has no times, and does not name the job itself. Empty if none.
 std::string describe_cause(const DeadlineView& view);
+// The command that does the work of a stopped time.
+std::string repair_command(const DeadlineView& view);
 // Replaces the names of the other jobs that are not shown, and what happened to them.
 void hide_jobs(const std::function<bool(const std::string&)>& is_shown, DeadlineView* view);
 

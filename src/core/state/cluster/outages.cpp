@@ -41,7 +41,9 @@ void correct_outage(const Outage& seen, store::Outages* outages) {
     return;
   if (Duration(seen.since_ns() - outage.since_ns()) > kOutagePrecision)
     outage.set_since_ns(seen.since_ns());
-  if (is_about_availability(seen)) merge_outage_cause(seen, &outage);
+  // A server that returns much later has seen its own trouble.
+  if (is_about_availability(seen) && Duration(seen.until_ns() - outage.until_ns()) < seconds(10))
+    merge_outage_cause(seen, &outage);
   if (!is_long_enough(outage)) outages->mutable_list()->RemoveLast();
 }
 
@@ -94,7 +96,7 @@ std::string describe_outage_cause(const Outage& outage) {
     case Outage::WITNESS_LEADING: return "only a witness had the current state";
     case Outage::QUORUM_LOST: return "quorum was lost (" + servers + " down or unreachable)";
     case Outage::REGION_UNREACHABLE: return "the active region was unreachable";
-    case Outage::DISK_FULL: return "the disk of " + servers + " was full";
+    case Outage::DISK_FULL: return "the disk of " + servers + " was full or could not be written";
     default: return "no leader was able to schedule";
   }
 }

@@ -27,9 +27,18 @@ bool stops_scheduling(const Finding& finding) {
   return finding.severity == Severity::Critical || finding.is("scheduler_paused");
 }
 
+// These warnings mean that work is not being done, or that its failures go unreported.
 bool ranks_above_jobs(const Finding& finding) {
   return finding.severity != Severity::Warning || stops_scheduling(finding) ||
-         finding.is("agent_failed");
+         finding.is("agent_failed") || finding.is("pools_paused") || finding.is("runs_waiting") ||
+         finding.is("times_undecided") || finding.is("notifications_failing");
+}
+
+JobAdviser::Leader leader_in(const Finding& finding) {
+  if (finding.severity != Severity::Critical) return JobAdviser::Leader::Present;
+  const bool may_be_cut_off =
+      finding.is("server_isolated") || finding.is("active_region_unreachable");
+  return may_be_cut_off ? JobAdviser::Leader::Unknown : JobAdviser::Leader::Missing;
 }
 
 // A caller who may not read the cluster's health still learns that no runs start.
@@ -43,8 +52,12 @@ void select_findings(const auth::Grant& grant, cluster::Findings* findings) {
   const auth::Action health{auth::kByPath, auth::bit(auth::Verb::Read), "/v1/cluster/health"};
   if (auth::authorize(grant.shared_principal(), health)) return;
   std::erase_if(*findings, [](const Finding& one) { return !stops_scheduling(one); });
-  for (Finding& one : *findings)
-    one = {one.code, one.severity, "", "no scheduled runs start", "Ask the cluster's operator"};
+  for (Finding& one : *findings) {
+    const char* cause = leader_in(one) == JobAdviser::Leader::Unknown
+                            ? "this server cannot tell whether scheduled runs start"
+                            : "no scheduled runs start";
+    one = {one.code, one.severity, "", cause, "Ask the cluster's operator"};
+  }
 }
 
 struct TroubledJobs {
@@ -111,6 +124,7 @@ boost::json::object job_entry_json(const state::FoundJob& job, const TroubleKind
   if (!job.definition.displayname().empty()) entry["displayname"] = job.definition.displayname();
   if (!job.definition.description().empty()) entry["description"] = job.definition.description();
   if (!advice.time.is_zero()) entry["time"] = format_rfc3339(advice.time);
+  if (!advice.since.is_zero()) entry["since"] = format_rfc3339(advice.since);
   if (advice.run != 0) entry["run_id"] = std::to_string(advice.run);
   if (advice.pipeline_run != 0) entry["pipeline_run"] = std::to_string(advice.pipeline_run);
   return entry;
@@ -167,7 +181,7 @@ Result<boost::json::object> attention_json(const Services& services, const Excha
   select_findings(exchange.grant(), &findings);
   const auto reader = services.store.snapshot();
   DK_ASSIGN(const auto outages, OutageLog::read(*reader, now));
-  const bool has_leader = findings.empty() || findings.front().severity != Severity::Critical;
+  const auto leader = findings.empty() ? JobAdviser::Leader::Present : leader_in(findings.front());
 
   boost::json::array entries;
   const auto add_ranked = [&](bool is_above) {
@@ -178,7 +192,7 @@ Result<boost::json::object> attention_json(const Services& services, const Excha
     }
   };
   add_ranked(true);
-  DK_TRY(add_job_entries({*reader, caller, outages, now, has_leader}, jobs, &entries));
+  DK_TRY(add_job_entries({*reader, caller, outages, now, leader}, jobs, &entries));
   add_ranked(false);
   boost::json::object counts{{"any", jobs.total}, {"held", jobs.held}};
   for (std::size_t kind = 0; kind < kTroubleKinds.size(); ++kind)

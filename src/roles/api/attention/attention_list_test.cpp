@@ -67,6 +67,25 @@ TEST_F(AttentionRoute, one_late_job_hides_neither_the_others_nor_the_cluster) {
   EXPECT_EQ(ask(net::Method::Get, "/v1/attention?ownr=a").status, 400);
 }
 
+TEST_F(AttentionRoute, the_advised_catch_up_reaches_back_to_the_first_missed_time) {
+  using state::testing_support::kStart;
+  const std::uint64_t uid = bench_.set_job(state::testing_support::job_named("a"));
+  follow();
+  const Instant first = Instant::from_unix(kStart - 1'000'000'000);
+  bench_.aim_at("a", -1'000'000'000);
+  store::MissCommand miss;
+  miss.set_uid(uid);
+  miss.set_schedule_revision(bench_.definition("a").schedule_revision());
+  model::set_time(miss.mutable_first(), first);
+  model::set_time(miss.mutable_last(), system_clock().wall() - hours(1));
+  miss.set_count(2);
+  miss.set_reason(store::LedgerRow::OUTSIDE_WINDOW);
+  ASSERT_EQ(bench_.apply(state::Kind::Miss, miss).code, ErrorCode::Ok);
+  follow();
+  EXPECT_EQ(get("/v1/attention").at("entries").at(0).at("next_step").as_string(),
+            "Run `dkron catch-up a --since " + format_rfc3339(first) + "`");
+}
+
 TEST_F(AttentionRoute, an_http_error_needs_attention_unless_the_job_expects_it) {
   run_once("a", true, 500);
   EXPECT_EQ(codes(), "") << "a server of an earlier release would store no status";

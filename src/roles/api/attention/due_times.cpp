@@ -30,8 +30,7 @@ Result<std::optional<store::RunSummary>> find_due_times(const store::Reader& rea
   DK_ASSIGN(const auto job, state::find_job(reader, uid));
   if (!job) return std::nullopt;
   DK_ASSIGN(const auto due, find_due_range(reader, *job, now));
-  if (!due || (due->reason() == store::LedgerRow::NONE && now - job->next <= kLateAfter))
-    return std::nullopt;
+  if (!due) return std::nullopt;
   return state::summarize_waiting_times(uid, job->name, *due, now);
 }
 
@@ -40,12 +39,15 @@ Result<std::vector<store::RunSummary>> list_due_times(const store::Reader& reade
                                                       const state::RunQuery& query) {
   std::vector<store::RunSummary> times;
   if (!query.outcomes.empty() && !query.outcomes.contains(store::RunSummary::WAITING)) return times;
+  // Otherwise the times of a burst would be listed just before their launch.
+  DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
+  const Instant due_before = pause ? query.now : query.now - kLateAfter;
   std::vector<state::RunPosition> due;
   std::vector<std::uint64_t> queued;
   store::RunSummary probe;
   probe.set_count(1);
   const auto collect = [&](const state::JobSummary& job) {
-    const bool is_due = !job.disabled && !job.next.is_zero() && job.next < query.now - seconds(1);
+    const bool is_due = !job.disabled && !job.next.is_zero() && job.next < due_before;
     if (!is_due && !job.is_queued) return;
     probe.set_uid(job.uid);
     probe.set_job(job.name);

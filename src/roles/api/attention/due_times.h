@@ -11,7 +11,7 @@
 
 namespace dkron::api {
 
-// All due times of the job as one waiting row. Nullopt if they are just about to be launched.
+// All due times of the job as one waiting row.
 Result<std::optional<store::RunSummary>> find_due_times(const store::Reader& reader,
                                                         std::uint64_t uid, Instant now);
 

@@ -34,6 +34,19 @@ store::Root pipeline_root(std::uint64_t uid, std::int64_t group) {
   return root;
 }
 
+// Since its last success, which is what a successful catch-up would hide.
+Result<Instant> find_first_missed_time(const store::Reader& reader, const store::JobState& job) {
+  Instant first = model::get_time(job.last_missed());
+  DK_TRY(state::scan_prefix<store::LedgerRow>(
+      reader, store::keys::ledger_of(job.uid()),
+      [&](std::string_view, const store::LedgerRow& row) {
+        if (model::get_time(row.last()) < model::get_time(job.last_success())) return false;
+        if (row.group() == 0) first = std::min(first, model::get_time(row.first()));
+        return true;
+      }));
+  return first;
+}
+
 JobAdvice advise_on_http_error(const state::FoundJob& job) {
   const bool is_fixed = !model::accepts_any_http_status(model::to_job(job.definition, job.state));
   return {"its last run got " + model::http_status_text(job.state.ignored_http_status()) +
@@ -151,8 +164,9 @@ Result<JobAdvice> JobAdviser::on_deadline(const store::JobState& job) {
     advice.cause = std::move(cause);
   if (view->is_stopped && view->has_pipeline_run) {
     advice = with_resume(std::move(advice), job, view->root_run);
-  } else if (view->is_stopped && view->root_run != 0 && view->root_run == job.status_group()) {
-    DK_ASSIGN(advice, on_failure(job));
+  } else if (view->is_stopped && !view->awaits_needs && is_shown(view->root)) {
+    advice.next_step =
+        "If the work is still to be done, run `" + runner::repair_command(*view) + "`";
   }
   advice.time = view->finish_by;
   return advice;
@@ -160,8 +174,11 @@ Result<JobAdvice> JobAdviser::on_deadline(const store::JobState& job) {
 
 Result<JobAdvice> JobAdviser::on_delay(const store::JobState& job) {
   const Instant time = model::get_time(job.next());
-  if (!context_.has_leader)
+  if (context_.leader == Leader::Missing)
     return JobAdvice{"waiting for a leader", "inspect", "Bring the cluster back first", time};
+  if (context_.leader == Leader::Unknown)
+    return JobAdvice{"waiting for a leader, unless this server is only cut off from it", "inspect",
+                     "Check the other servers first", time};
   DK_ASSIGN(const auto due, find_due_times(context_.reader, job.uid(), context_.now));
   DK_ASSIGN(auto cause, due ? causes_.of_wait(*due) : std::string("it is being launched"));
   const bool lacks_node = due && due->reason() == store::LedgerRow::NO_TARGET;
@@ -172,17 +189,18 @@ Result<JobAdvice> JobAdviser::on_delay(const store::JobState& job) {
 
 Result<JobAdvice> JobAdviser::on_missed_time(const state::FoundJob& job) const {
   const Instant time = model::get_time(job.state.last_missed());
-  JobAdvice advice{"a scheduled time did not run", "catch_up",
-                   "Run `dkron catch-up " + job.state.name(), time};
+  DK_ASSIGN(const auto row, state::find_outcome(context_.reader, job.state.uid(), time));
+  JobAdvice advice{"a scheduled time did not run", "catch_up", {}, time};
+  DK_ASSIGN(const Instant first, find_first_missed_time(context_.reader, job.state));
   // By default, a catch-up looks back one day.
-  if (context_.now - time > hours(23))
-    advice.next_step += " --since " + format_rfc3339(time.floor_seconds());
-  advice.next_step += "`";
+  if (context_.now - first > hours(23)) advice.since = first.floor_seconds();
+  advice.next_step = "Run `dkron catch-up " + job.state.name() +
+                     (advice.since.is_zero() ? "" : " --since " + format_rfc3339(advice.since)) +
+                     "`";
   if (!model::parents_of(job.definition).empty()) {
     advice.action = "inspect";
     advice.next_step = "See why with " + job_command("explain", job.state);
   }
-  DK_ASSIGN(const auto row, state::find_outcome(context_.reader, job.state.uid(), time));
   if (!row || row->reason() == store::LedgerRow::NONE) return advice;
   if (const PastOutage* outage = context_.outages.blame(time, time, row->reason())) {
     advice.cause = "it was due in " + outage->text();

@@ -19,16 +19,18 @@ struct JobAdvice {
   Instant time{};           // Of the run or the scheduled time that it is about.
   std::int64_t run = 0;
   std::int64_t pipeline_run = 0;
+  Instant since{};  // Set if a catch-up must look back further than by default.
 };
 
 class JobAdviser {
  public:
+  enum class Leader : std::uint8_t { Present, Missing, Unknown };
   struct Context {
     const store::Reader& reader;
     const auth::Principal& caller;
     const OutageLog& outages;
     Instant now;
-    bool has_leader = true;
+    Leader leader = Leader::Present;
   };
   explicit JobAdviser(const Context& context)
       : context_(context), causes_(context.reader, context.caller) {}

@@ -243,7 +243,7 @@ Result<std::string> run_list_json(const Services& services, const Exchange& exch
            (id.find('-') == id.npos || has_execution(*reader, run.uid(), run.time(), id));
   };
   query.jobs = std::bind_front(&RunSelection::few_jobs, &selection);
-  if (exchange.query("run").empty()) {
+  if (exchange.query("run").empty() && selection.node.empty()) {
     DK_ASSIGN(query.due_times, list_due_times(*reader, services.index, query));
   }
   DK_ASSIGN(const auto outages, OutageLog::read(*reader, query.now));

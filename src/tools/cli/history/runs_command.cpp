@@ -59,8 +59,13 @@ std::string run_note(const json::object& run) {
   std::string cause = text_of(run, "cause");
   if (is_waiting && !cause.empty()) {
     note = std::exchange(cause, "");
-  } else if (run.contains("outage")) {
-    note = text_of(run, "run_id").empty() ? "outage" : "late after an outage";
+  } else if (const json::object* outage = codec::find_object(&run, "outage")) {
+    constexpr Duration kMargin = seconds(5);
+    const bool is_covered = instant_of(run, "time") >= instant_of(*outage, "since") - kMargin &&
+                            instant_of(run, "until") <= instant_of(*outage, "until") + kMargin;
+    note = !text_of(run, "run_id").empty() ? "late after an outage"
+           : is_covered                    ? "outage"
+                                           : note + ", partly in an outage";
   }
   if (text_of(run, "kind") == "superseded" || is_true(run, "may_have_run")) cause.clear();
   if (text_of(run, "kind") == "superseded") note = "lost, and launched again";

@@ -3,6 +3,7 @@
 #include <array>
 #include <boost/json.hpp>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -81,8 +82,22 @@ void add_description_column(const json::array& jobs, std::vector<std::string>* h
   for (std::size_t i = 0; i < cells.size(); ++i) rows->at(i).push_back(std::move(cells[i]));
 }
 
+// The entries of the attention list by job. An older server lacks the route.
+using JobCauses = std::map<std::string, json::object>;
+JobCauses find_job_causes(const Flags& flags, const std::string& filters) {
+  const auto list = object_from(client_of(flags).call("GET", "/v1/attention?limit=200" + filters))
+                        .value_or(json::object());
+  JobCauses causes;
+  for (const json::value& entry : array_in(list, "entries")) {
+    if (entry.is_object() && entry.get_object().contains("job"))
+      causes[text_of(entry.get_object(), "job")] = entry.get_object();
+  }
+  return causes;
+}
+
 std::string job_table(const json::array& jobs, const JobNames& running,
-                      const JobNames& waiting = {}, const ExpectedEnds& ends = {}) {
+                      const JobNames& waiting = {}, const ExpectedEnds& ends = {},
+                      const JobCauses& causes = {}) {
   const Instant now = system_clock().wall();
   std::vector<std::vector<std::string>> rows;
   bool has_attention = false;
@@ -97,6 +112,8 @@ std::string job_table(const json::array& jobs, const JobNames& running,
                                                              : text_of(*job, "status");
     const Instant last = std::max(instant_of(*job, "last_success"), instant_of(*job, "last_error"));
     std::string attention = job_attention(*job);
+    const json::object entry = causes.contains(name) ? causes.at(name) : json::object();
+    if (attention.empty()) attention = text_of(entry, "code");
     if (job->contains("held_since"))
       attention += (attention.empty() ? "held by " : ", held by ") + text_of(*job, "held_by") +
                    ": " + text_of(*job, "held_reason");
@@ -107,10 +124,12 @@ std::string job_table(const json::array& jobs, const JobNames& running,
     if (!ends.empty())
       rows.back().push_back(ends.contains(name) ? readable_time(ends.at(name)) : "-");
     rows.back().push_back(attention.empty() ? "-" : attention);
+    rows.back().push_back(text_or_dash(entry, "cause"));
   }
   std::vector<std::string> head{"NAME", "SCHEDULE", "STATUS", "NEXT", "OK", "FAILED", "LAST"};
   if (!ends.empty()) head.emplace_back("EXPECTED-END");
   if (has_attention) head.emplace_back("ATTENTION");
+  if (has_attention && !causes.empty()) head.emplace_back("CAUSE");
   for (std::vector<std::string>& row : rows) row.resize(head.size());
   add_description_column(jobs, &head, &rows);
   return format_table(head, rows);
@@ -158,8 +177,8 @@ Result<int> list_jobs(const Flags& flags) {
   if (flags.has("pool")) path += "&pool=" + net::encode_query(flags.get("pool", kJobListOptions));
   const std::string status = flags.get("status", kJobListOptions);
   if (flags.has("status") && status != "running") {
-    DK_ASSIGN(const auto query, status_query(status));
-    path += query;
+    DK_ASSIGN(const auto condition, status_query(status));
+    path += condition;
   }
   if (!filters.empty() || flags.has("pool") || path.find("&attention=") != path.npos) {
     DK_ASSIGN(const auto probe, client_of(flags).get_list(path + "&_end=1"));
@@ -169,12 +188,15 @@ Result<int> list_jobs(const Flags& flags) {
   if (flags.has("filter"))
     path += "&q=" + net::encode_segment(flags.get("filter", kJobListOptions));
   if (status == "running") return list_running_jobs(flags, path);
+  const bool wants_causes = path.find("&attention=") != path.npos || status.ends_with("failed");
+  const std::string query = wants_causes ? path.substr(path.find('&')) : "";
   if (flags.has("limit")) path += "&_end=" + flags.get("limit", kJobListOptions);
-  return print_list(flags, kJobListOptions, path, [&flags](const json::array& jobs) {
+  return print_list(flags, kJobListOptions, path, [&](const json::array& jobs) {
     const auto running = find_running_jobs(flags);
     if (!running)
       print_notes("warning: ", {"cannot tell which jobs are running: " + running.error().message});
-    return job_table(jobs, running.value_or(JobNames()), find_waiting_jobs(flags));
+    return job_table(jobs, running.value_or(JobNames()), find_waiting_jobs(flags), {},
+                     wants_causes ? find_job_causes(flags, query) : JobCauses());
   });
 }
 

@@ -32,7 +32,7 @@ interface JobProps {
 const withCode = (text: string) =>
   text.split('`').map((part, i) => (i % 2 ? <code key={i}>{part}</code> : part));
 
-function Action({ name, entry: { action, pipeline_run }, onCatchUp }: JobProps) {
+function Action({ name, entry: { action, pipeline_run, since }, onCatchUp }: JobProps) {
   const actions = useActions();
   const start = useStart();
   const job = useJob(action === 'run' || action === 'release' ? name : '').data;
@@ -56,7 +56,7 @@ function Action({ name, entry: { action, pipeline_run }, onCatchUp }: JobProps) 
     case 'enable':
       return button('Enable', 'toggle', () => actions.setDisabled(name, false));
     case 'catch_up':
-      return button('Catch up', 'run', () => onCatchUp({ id: name }));
+      return button('Catch up', 'run', () => onCatchUp({ id: name, ...(since && { since }) }));
     case 'edit':
       return (
         <Allowed to={['write', name]}>
