@@ -3,7 +3,7 @@
 Times, durations, IDs and addresses may differ, and `...` stands for any text. A comment `<!-- test: NAME -->` waits
 for a condition of CONDITIONS, except that `numbers vary` lets all numbers in the next block differ.
 
-With --update, output that does not match is replaced on the page. Afterwards, put `...` back for what varies.
+With --update, the pages get the new output. A `...` stays unless the lines next to it have changed.
 """
 
 import pathlib
@@ -20,7 +20,7 @@ from harness import ROOT, eventually, http, parse_time  # noqa: E402
 UPDATES = "--update" in sys.argv
 PART = re.compile(r"^<!-- test: (?P<note>.*?) -->$|^```console\n(?P<block>.*?)^```$", re.MULTILINE | re.DOTALL)
 STEP = re.compile(r"^(?P<prompt>\$ |demo> )(?P<line>(?:.*\\\n)*.*)\n(?P<shown>(?:(?!\$ |demo> ).*\n)*)", re.MULTILINE)
-VARYING = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z|\b[0-9a-f]{16,19}\b|dkron-demo-\w+|:18\d{3}"
+VARYING = re.compile(r"\d{4}-\d\d-\d\dT[\d:.]+Z|\b[0-9a-f]{16,19}(?:-\d+)?\b|dkron-demo-\w+|:18\d{3}"
                      r"|\b(?:in )?(?:[\d.]+(?:ms|s|m|h|d))+\b(?! late)(?: ago)?|\bnow\b")
 
 
@@ -50,6 +50,20 @@ def matches(shown, output, numbers_vary=False):
     return re.fullmatch(pattern, plain(output)) is not None
 
 
+def refreshed(shown, output, numbers_vary):
+    """Returns the output, with `...` where the page has it."""
+    lines, rest, gap = [], output.splitlines(True), []
+    for line in shown.splitlines(True):
+        found = [at for at, new in enumerate(rest) if line != "...\n" and matches(line, new, numbers_vary)]
+        if not found:
+            gap.append(line)
+            continue
+        lines += gap if gap == ["...\n"] else rest[:found[0]]
+        lines.append(line if "..." in line else rest[found[0]])
+        rest, gap = rest[found[0] + 1:], []
+    return "".join(lines + (gap if gap == ["...\n"] else rest))
+
+
 class Tutorial(unittest.TestCase):
     def follow(self, name):
         self.numbers_vary = False
@@ -73,17 +87,18 @@ class Tutorial(unittest.TestCase):
     def run_step(self, step):
         if step["prompt"] == "$ ":
             self.assertEqual(step["line"], "dkron demo")
-            self.demo = self.enterContext(Demo())
+            self.demo = self.enterContext(Demo(environment={"LANG": "C"}))
             output = self.demo.banner
         elif step["line"] == "quit":
             output = self.demo.quit()
         else:
             output = self.demo.type(step["line"])
         output = output.replace(self.demo.address, "127.0.0.1").replace(str(self.demo.parent), "/tmp")
-        if matches(step["shown"], output, self.numbers_vary):
-            return step[0]
-        self.assertTrue(UPDATES, f"The page shows:\n{step[0]}\nThe command printed:\n{output}")
-        return f"{step['prompt']}{step['line']}\n{output}"
+        if UPDATES:
+            return f"{step['prompt']}{step['line']}\n{refreshed(step['shown'], output, self.numbers_vary)}"
+        self.assertTrue(matches(step["shown"], output, self.numbers_vary),
+                        f"The page shows:\n{step[0]}\nThe command printed:\n{output}")
+        return step[0]
 
     def test_tutorial(self):
         self.follow("docs/tutorial.md")

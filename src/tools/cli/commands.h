@@ -57,4 +57,7 @@ Command tls_command();
 Command version_command();
 Command health_command();
 
+// At the prompt of `dkron demo`, turns off the commands that act on the machine itself.
+void restrict_at_demo_prompt(Command* root);
+
 }  // namespace dkron::cli

@@ -58,6 +58,7 @@ int main(int argc, char** argv) {
                    dkron::cli::shell_command(),
                    dkron::cli::complete_command(root, true),
                    dkron::cli::complete_command(root, false)};
+  dkron::cli::restrict_at_demo_prompt(&root);
   if (arguments.size() == 1 && arguments.front() == "--version")
     return dkron::cli::dispatch(root, {"version"});
   return dkron::cli::dispatch(root, arguments);

@@ -35,6 +35,7 @@ class JobCommands(ServerTest):
         self.assertEqual(self.node.finished("exact")[0]["output"], "".join(f"[{word}]" for word in words))
         self.assertIn("already exists", self.create("exact", "--", "true", status=1))
         self.assertRegex(self.dkron("job", "list"), "DESCRIPTION\nexact .* Prints words\n$")
+        self.assertIn("Prints words More\n", self.dkron("job", "status", "exact"))
 
         file = self.create("web", "--url", self.node.address + "/absent", "--dry-run", "-o", "yaml")
         self.assertIn("created", self.dkron("job", "apply", "-", stdin=file))
@@ -90,12 +91,13 @@ class JobCommands(ServerTest):
         self.assertNotIn("warning", self.dkron("job", "apply", "--dry-run", "-", stdin=job + pool))
         self.assertEqual(self.node.get("/v1/pools"), [])
         self.assertIn("2 created", self.dkron("job", "apply", "--set=s", "-", stdin=job + pool))
-        self.assertEqual(self.dkron("job", "export", "a"), pool + job)
+        for arguments, wanted in (([], pool), (["a", "--pools"], pool), (["a"], ""), (["--pools=false"], "")):
+            self.assertEqual(self.dkron("job", "export", *arguments), wanted + job)
         self.dkron("pool", "pause", "db")
         self.assertIn("2 unchanged", self.dkron("job", "diff", "-", stdin=job + pool))
         changed = "kind: pool\nname: db\nmax_running: 3\n"
         self.assertRegex(self.dkron("job", "diff", "-", stdin=changed, status=1), "(?s)2 -> 3.*- max_wait")
-        self.dkron("job", "apply", "-", stdin=changed)
+        self.assertIn("2 -> 3", self.dkron("job", "apply", "-", stdin=changed))
         self.dkron("job", "apply", "--set=s", "--prune", "--allow-empty", "--yes", "-", stdin="[]")
         stored = self.node.get("/v1/pools/db")
         self.assertEqual((stored["max_running"], stored["max_wait"], "pause" in stored), (3, "1h0m0s", True))

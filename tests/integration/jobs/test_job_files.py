@@ -160,7 +160,6 @@ class JobFiles(JobCommandTest):
         for form in ("yaml", "json"):
             self.job("diff", "-", stdin=self.job("export", "-o", form).stdout)
         exported = json.loads(self.job("export", "--set", "all", "--format", "json").stdout)
-        self.assertEqual(exported.pop(0), {"kind": "pool", "name": "db"})
         self.assertEqual([(entry["name"], entry["dates"]) for entry in exported[:2]],
                          [("off", ["2035-01-01"]), ("xmas", [])])
         self.assertCountEqual(exported[2:], EVERY_FIELD)

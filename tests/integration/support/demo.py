@@ -15,7 +15,7 @@ PROMPT = b"demo> "
 
 
 class Demo:
-    """`environment` and `directory` are those of a command at the prompt, and `urls` those of the servers."""
+    """`environment` and `directory` are for commands from another terminal. `urls` are those of the servers."""
 
     def __init__(self, *arguments, address=None, environment=None):
         self.address = address or take_address()
@@ -32,6 +32,7 @@ class Demo:
             self.close()
             raise
         self.directory = pathlib.Path(re.search(r"Directory: +(.*)", self.banner)[1])
+        del self.environment["DKRON_DEMO_PROMPT"]
         self.urls = sorted(self.environment["DKRON_API_ADDR"].split(","))
 
     def __enter__(self):

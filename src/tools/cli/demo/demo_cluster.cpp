@@ -83,7 +83,7 @@ Result<void> DemoCluster::bootstrap() {
   environment_["PATH"].insert(0, (root / "bin").string() + ":");
   environment_["TMPDIR"] = root / "tmp";
   environment_["XDG_CONFIG_HOME"] = root / "config";
-  environment_["DKRON_CONFIG"] = root / "client.json";
+  environment_["DKRON_CONFIG"] = client_file();
   DK_TRY(write_shared_files());
   // If the first server is listening, the others join at their first attempt.
   DK_TRY(start(nodes_.front()));
@@ -114,7 +114,7 @@ Result<void> DemoCluster::write_shared_files() const {
   const json::object client{{"bind-addr", ports_.endpoint(ports_.gossip(0))},
                             {"http-addr", ports_.endpoint(ports_.http(0))},
                             {"rpc-port", ports_.rpc(0)}};
-  return write_file(root / "client.json", json::serialize(client));
+  return write_file(client_file(), json::serialize(client));
 }
 
 std::string DemoCluster::settings_of(const DemoNode& node) const {
@@ -256,6 +256,7 @@ Result<void> DemoCluster::destroy(DemoNode& node) {
 Result<int> DemoCluster::run_shell(const std::string& line, const Path& log) {
   std::erase_if(commands_, [](const auto& earlier) { return earlier->is_empty(); });
   ProcessTree::Program shell{{"/bin/sh", "-c", line}, environment_, work_directory(), log};
+  shell.environment[kPromptVariable] = "1";
   shell.environment["DKRON_API_ADDR"] = api_addresses();
   DK_ASSIGN(auto tree, ProcessTree::start(std::move(shell), directory_.lease()));
   commands_.push_back(std::move(tree));

@@ -30,6 +30,8 @@ struct DemoNode {
 
 class DemoCluster {
  public:
+  static constexpr const char* kPromptVariable = "DKRON_DEMO_PROMPT";  // Set by run_shell().
+
   DemoCluster(const DemoDirectory& directory, DemoPorts ports);
 
   // Returns when all servers vote and know all nodes.
@@ -56,6 +58,7 @@ class DemoCluster {
   // that a command sees what the previous one wrote.
   std::string api_addresses() const;
   Path work_directory() const { return directory_.path() / "work"; }
+  Path client_file() const { return directory_.path() / "client.json"; }
   Path log_of(const DemoNode& node) const;
 
  private:

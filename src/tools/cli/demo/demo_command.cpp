@@ -6,6 +6,7 @@
 #include <array>
 #include <csignal>
 #include <cstdio>
+#include <cstdlib>
 #include <utility>
 
 #include "lib/base/text/lists.h"
@@ -17,6 +18,7 @@
 #include "tools/cli/demo/demo_cluster.h"
 #include "tools/cli/demo/line_editor.h"
 #include "tools/cli/table.h"
+#include "tools/jobfile/convert/conversion.h"
 
 namespace dkron::cli {
 namespace {
@@ -93,9 +95,8 @@ Result<void> run_demo_action(DemoCluster& cluster, const DemoAction& action,
 
 Result<void> run_demo_shell(DemoCluster& cluster, const std::string& line,
                             const std::vector<std::string>& words) {
-  if (words.size() > 1 && words[0] == "dkron" && words.back() != "--help" &&
-      std::ranges::count(kMachineCommands, words[1]) > 0)
-    return invalid("`dkron " + words[1] + "` acts on this machine, so run it outside the demo");
+  if (words[0] == "sudo" && std::ranges::count(words, "dkron") > 0)
+    return invalid("with sudo, dkron would use this machine's own node; the demo needs no root");
   if ((words[0] == "cd" || words[0] == "export") && line.find_first_of(";&") == line.npos)
     return invalid("each line runs in a new shell, so write `" + line + " && COMMAND`");
   // On a terminal, Ctrl-C ends the command and not the demo.
@@ -162,9 +163,10 @@ Result<int> run_demo(const Flags& flags) {
   const std::string url = cluster.url_of(cluster.nodes().front());
   print(
       fmt::format("\nWeb UI:           {}/ui/\nTutorial:         {}\nDirectory:        {}\n"
-                  "Other terminals:  export DKRON_API_ADDR={}\n\n",
+                  "Other terminals:  export DKRON_CONFIG={}\n"
+                  "                  export DKRON_API_ADDR={}\n\n",
                   url, manual_url(url, "docs/tutorial.md"), cluster.work_directory().string(),
-                  cluster.api_addresses()));
+                  jobfile::shell_quote(cluster.client_file().string()), cluster.api_addresses()));
   if (flags.is_on("no-prompt")) {
     print_line("Press Ctrl-C to end the demo.");
     std::fflush(stdout);
@@ -176,6 +178,16 @@ Result<int> run_demo(const Flags& flags) {
 }
 
 }  // namespace
+
+void restrict_at_demo_prompt(Command* root) {
+  if (std::getenv(DemoCluster::kPromptVariable) == nullptr) return;
+  for (Command& command : root->commands) {
+    if (std::ranges::count(kMachineCommands, command.name) == 0) continue;
+    command.run = [name = command.name](const Flags&) -> Result<int> {
+      return invalid("`dkron " + name + "` acts on this machine, so run it outside the demo");
+    };
+  }
+}
 
 Command demo_command() {
   Command command;

@@ -189,7 +189,12 @@ Result<void> apply_step(const JobStore& store, std::string_view noun, const Step
 }
 
 Result<int> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
-  for (const jobfile::PoolStep& step : plan.pools) DK_TRY(apply_step(store, "pool", step));
+  for (const jobfile::PoolStep& step : plan.pools) {
+    DK_TRY(apply_step(store, "pool", step));
+    // The file may have undone a limit that an operator set during an incident.
+    const std::string changes = jobfile::describe_step(step);
+    if (step.action == Action::Update) print(changes.substr(changes.find('\n') + 1));
+  }
   for (const jobfile::CalendarStep& step : plan.calendars) {
     if (auto done = apply_step(store, "calendar", step); !done) return fail(done.error());
   }

@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::array kJobExportOptions{
     kApiAddr, kJobFileFormat,
+    Option{"pools", Type::Bool, "", "Include pools. This is the default without NAME or --set"},
     Option{"set", Type::String, "", "Export only the jobs that were applied under this set"}};
 constexpr std::array kJobRollbackOptions{
     kApiAddr, Option{"to", Type::String, "", "The revision to return to, from the job's history"},
@@ -67,14 +68,15 @@ Result<int> export_jobs(const Flags& flags) {
   DK_ASSIGN(auto jobs, select_exported_jobs(flags, store));
   std::set<std::string> calendars;
   std::set<std::string> pools;
-  if (flags.positional.empty() && !flags.has("set")) {
-    calendars = list_exported_names(store, "calendars");
-    pools = list_exported_names(store, "pools");
-  }
+  const bool wants_all = flags.positional.empty() && !flags.has("set");
+  // A pool is usually someone else's limit, which the files of a few jobs should not reset.
+  const bool wants_pools = flags.has("pools") ? flags.is_on("pools") : wants_all;
+  if (wants_all) calendars = list_exported_names(store, "calendars");
+  if (wants_all && wants_pools) pools = list_exported_names(store, "pools");
   for (const model::Job& job : jobs) {
     calendars.insert(job.only_on.begin(), job.only_on.end());
     calendars.insert(job.not_on.begin(), job.not_on.end());
-    if (!job.pool.empty()) pools.insert(job.pool);
+    if (wants_pools && !job.pool.empty()) pools.insert(job.pool);
   }
   std::vector<jobfile::FileEntry> entries;
   for (const std::string& name : pools) {
@@ -147,7 +149,7 @@ std::vector<Command> job_export_commands() {
       {.name = "export",
        .summary = "Print jobs, calendars and pools as a job file",
        .description =
-           "Prints the named jobs and the calendars and pools that they use, without results or\n"
+           "Prints the named jobs and the calendars that they use, without results or\n"
            "default values. Without NAME or --set, prints all jobs, calendars and pools.",
        .arguments = "[NAME...]",
        .options = kJobExportOptions,

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "lib/base/clock.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "tools/cli/history/deadlines_command.h"
@@ -66,6 +67,9 @@ std::string job_status_text(const json::object& status, Instant now) {
   const std::string reason = text_of(job, "disabled_reason");
   std::string text;
   add_status_line(&text, "Job:", text_of(job, "name"));
+  if (job.contains("description"))
+    add_status_line(&text,
+                    "Description:", joined(split_trimmed(text_of(job, "description"), '\n'), " "));
   add_status_line(
       &text, "State:", text_of(status, "state") + (reason.empty() ? "" : " because " + reason));
   add_status_line(&text, "Held:", hold_summary(job));
