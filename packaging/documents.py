@@ -61,7 +61,8 @@ def write_pages(program: str, words: list[str], summary: str, version: str, dire
     commands = [line.split(None, 1) for line in sections.get("COMMANDS", []) if line.strip()]
     page = [f'.TH {name.upper()} 1 "" "dkron {version}" "dkron manual"', ".nh", ".ad l",
             ".SH NAME", rf"{escape(name)} \- {escape(summary)}"]
-    for heading in ("SYNOPSIS", "DESCRIPTION", "ALIASES", "COMMANDS", "OPTIONS", "GLOBAL OPTIONS", "EXAMPLES", "MANUAL"):
+    for heading in ("SYNOPSIS", "DESCRIPTION", "ALIASES", "COMMANDS", "OPTIONS", "GLOBAL OPTIONS", "EXAMPLES",
+                    "MANUAL"):
         if heading in sections:
             format_lines = format_list if heading.endswith(("COMMANDS", "OPTIONS")) else format_text
             page += [f".SH {heading}", *format_lines(sections[heading])]

@@ -126,6 +126,7 @@ class Conventions(unittest.TestCase):
                       self.dkron("job", "ls", "--token=wrong").stderr)
         self.assertIn("\nManual: docs/operations/install.md#connecting-to-the-cluster\n",
                       self.dkron("job", "ls", f"--api-addr={self.server.ip}:1").stderr)
+        self.assertIn(manual, self.dkron("runs", "none", f"--api-addr={self.server.ip}:1,{self.server.address}").stderr)
         self.assertIn(manual, self.succeed("--help", DKRON_API_ADDR=self.server.address.replace("//", "//me:secret@")))
 
     def test_ls_get_and_delete_work_in_every_group(self):
@@ -182,6 +183,10 @@ class Conventions(unittest.TestCase):
         for line in ("job ls", "acl token self", "recover inspect", "simulate --to 1h"):
             self.succeed("--context", "staging", *line.split(), **other_cluster)
         self.assertEqual(self.complete("--context", "staging", "runs", "exp", **other_cluster), ["export"])
+        # A context without a token does not get the one that was exported for another address.
+        self.succeed("context", "add", "bare", DKRON_TOKEN="")
+        self.succeed("job", "ls", "--context=bare")
+        self.assertIn("Pass a valid token", self.dkron("job", "ls", "--context=bare", DKRON_API_ADDR=nowhere).stderr)
         for line, error in (("job ls --context stagign", 'Did you mean "staging"?'),
                             (f"job ls --context staging --api-addr {nowhere}", "not among the addresses"),
                             (f"acl token ls --context staging --rpc-addr {nowhere}", "used with --rpc-addr"),
@@ -203,7 +208,8 @@ class Conventions(unittest.TestCase):
                             self.assertEqual(result.returncode, 0, result.stderr)
         held_until = parse_time(self.server.get("/v1/jobs/export")["held_until"])
         self.assertAlmostEqual(held_until.timestamp(), time.time() + 7200, delta=1800)
-        for command, empty in (("runs", "--until=2h"), ("job executions", "--since=+2h"), ("pipeline ls", "--since=+2h")):
+        for command, empty in (("runs", "--until=2h"), ("job executions", "--since=+2h"),
+                               ("pipeline ls", "--since=+2h")):
             self.assertTrue(json.loads(self.succeed(*command.split(), "export", "--since", "2h", "-ojson")))
             self.assertFalse(json.loads(self.succeed(*command.split(), "export", empty, "-ojson")))
         self.succeed("job", "backfill", "export", "--since", "4h", "--until", "2h", "--dry-run")

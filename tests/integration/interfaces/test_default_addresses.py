@@ -37,6 +37,11 @@ class DefaultAddresses(ClusterTest):
         config.write_text("bind-addr: 10.77.0.9:8946\n")
         self.assert_says(1, "127.0.0.1:6868", "leave", f"--config={config}")
 
+    def test_a_context_does_not_make_the_local_node_leave(self):
+        home = {"XDG_CONFIG_HOME": str(self.cluster(servers=0).directory)}
+        self.assert_says(0, "Saved", "context", "add", "other", "--api-addr=127.0.0.9:1", **home)
+        self.assert_says(1, "does not say which node should leave", "leave", "--context=other", **home)
+
     def test_config_is_enough_on_a_secured_server_and_plain_text_is_named(self):
         node = self.cluster(servers=1)["server1"]
         authority = Authority(node.directory / "ca", "authority")

@@ -71,15 +71,6 @@ std::string_view help_section_of_path(std::string_view path) {
   return kErrorsSection;
 }
 
-// Status 503 has several causes, which only the message tells apart.
-std::string_view help_section_of_unavailable(std::string_view body) {
-  if (body.find("is fenced") != std::string_view::npos)
-    return "docs/operations/outage-recovery.md#fenced-servers";
-  if (body.find("no leader") != std::string_view::npos)
-    return "docs/operations/outage-recovery.md#diagnosing-the-outage";
-  return kErrorsSection;
-}
-
 std::string_view help_section(std::string_view path, const net::Response& response) {
   switch (response.status) {
     case 400:
@@ -90,12 +81,21 @@ std::string_view help_section(std::string_view path, const net::Response& respon
     case 412: return "docs/reference/api.md#conditional-writes";
     case 413:
     case 429: return "docs/reference/limits.md";
-    case 503: return help_section_of_unavailable(response.body);
+    case 503: return help_section_of_outage(response.body, kErrorsSection);
     default: return kErrorsSection;
   }
 }
 
 }  // namespace
+
+// Status 503 has several causes, which only the message tells apart.
+std::string_view help_section_of_outage(std::string_view message, std::string_view otherwise) {
+  if (message.find("is fenced") != std::string_view::npos)
+    return "docs/operations/outage-recovery.md#fenced-servers";
+  if (message.find("no leader") != std::string_view::npos)
+    return "docs/operations/outage-recovery.md#diagnosing-the-outage";
+  return otherwise;
+}
 
 void add_help_link(std::string_view path, net::Response* response) {
   if (response->status < 400) return;

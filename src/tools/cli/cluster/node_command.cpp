@@ -10,6 +10,7 @@
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/conventions/names.h"
+#include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/table.h"
 
@@ -57,6 +58,15 @@ Result<int> list_registered_nodes(const Flags& flags) {
     }
     return format_table({"NAME", "ROLE", "JOINED", "EXPIRES", "TAGS"}, rows);
   });
+}
+
+// Only a cluster with managed credentials has a registry of its nodes.
+Result<int> list_cluster_nodes(const Flags& flags) {
+  auto listed = list_registered_nodes(flags);
+  if (listed || listed.error().message.find("no managed credentials") == std::string::npos)
+    return listed;
+  print_notes("note: ", {"the cluster has no managed credentials, so this is `dkron members`"});
+  return members_command().run(flags);
 }
 
 Result<int> remove_registered_node(const Flags& flags) {
@@ -109,10 +119,11 @@ Command node_command() {
       get_entry_command(NameKind::Node, "Show the address, status and tags of a node"),
       {"list",
        "List the nodes that have joined, and when their certificates expire",
-       "",
+       "Lists the nodes that have joined, and when their certificates expire. Without managed\n"
+       "credentials, it is the same as `dkron members`.",
        "",
        kNodeOptions,
-       list_registered_nodes,
+       list_cluster_nodes,
        {}},
       {"remove",
        "Remove a node and revoke its certificate",

@@ -6,6 +6,7 @@
 #include "lib/base/try.h"
 #include "tools/cli/contexts.h"
 #include "tools/cli/conventions/misspellings.h"
+#include "tools/cli/default_addresses.h"
 
 namespace dkron::cli {
 namespace {
@@ -39,11 +40,13 @@ Result<void> apply_context_flag(const Found& found, const config::Flags& flags) 
   }
   if (flags.has("api-addr") && !context->covers(flags.get("api-addr", {})))
     return usage_error("--api-addr is not among the addresses of the context " + name);
+  const std::string exported = api_address_variable();
+  const bool is_other_cluster = !exported.empty() && !context->covers(exported);
   ::setenv("DKRON_CONTEXT", name.c_str(), 1);
   for (const char* variable : {"DKRON_API_ADDR", "DKRON_RPC_ADDR", "DKRON_CONFIG"})
     ::unsetenv(variable);
-  if (!context->trusted_file.empty()) ::unsetenv("DKRON_TRUSTED_CA_FILE");
-  if (context->token.empty()) return {};
+  if (is_other_cluster || !context->trusted_file.empty()) ::unsetenv("DKRON_TRUSTED_CA_FILE");
+  if (!is_other_cluster && context->token.empty()) return {};
   for (const char* variable : {"DKRON_TOKEN", "DKRON_USERNAME", "DKRON_PASSWORD"})
     ::unsetenv(variable);
   return {};

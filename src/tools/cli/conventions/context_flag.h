@@ -1,7 +1,7 @@
 // --context, which selects a cluster for one command.
 //
 // It takes precedence over the environment: an exported address must not redirect the command, and
-// another cluster's token must not replace that of the context.
+// another cluster's token must not reach the context's servers.
 #pragma once
 
 #include "tools/cli/command.h"

@@ -5,11 +5,14 @@
 #include <cctype>
 #include <utility>
 
+#include "lib/base/clock.h"
 #include "lib/base/text/edit_distance.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/unknown_outcome.h"
 #include "tools/cli/conventions/operands.h"
+#include "tools/cli/conventions/spellings.h"
 #include "tools/cli/credentials.h"
+#include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 
 namespace dkron::cli {
@@ -17,7 +20,7 @@ namespace {
 
 constexpr std::size_t kSuggestedNameLimit = 3;
 constexpr std::size_t kMisspelledLimitBytes = 512;
-constexpr int kHistoryPageLimit = 100;
+constexpr Duration kHistorySearchLimit = seconds(5);
 
 // The edit distance, except that swapping two neighbours is one mistake.
 std::size_t typing_distance(std::string_view word, std::string name) {
@@ -69,14 +72,18 @@ bool may_be_in_history(const Found& found, const Flags& flags, const GivenName& 
     const auto queue = object_from(client.call("GET", "/v1/notifications?_end=1&" + filter));
     return !queue || !array_in(*queue, "deliveries").empty();
   }
-  const std::string path = "/v1/runs?limit=1&" + filter + "&cursor=";
+  const std::string path =
+      "/v1/runs?limit=1&" + filter + (is_view(found) ? "" : "&outcome=running") + "&cursor=";
   std::string cursor;
-  for (int pages = 0; pages < kHistoryPageLimit; ++pages) {
+  const auto deadline = system_clock().steady() + kHistorySearchLimit;
+  while (system_clock().steady() < deadline) {
     const auto page = object_from(client.call("GET", path + net::encode_query(cursor)));
     if (!page || !array_in(*page, "runs").empty()) return true;
     cursor = text_of(*page, "next_cursor");
     if (cursor.empty()) return false;
   }
+  print_notes("warning: ", {noun_of(given.operand.kind) + " " + given.name +
+                            " does not exist, and has no recent runs"});
   return true;
 }
 

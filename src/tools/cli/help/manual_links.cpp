@@ -5,7 +5,9 @@
 
 #include "lib/base/file.h"
 #include "lib/base/text/manual.h"
+#include "roles/api/pages/help_link.h"
 #include "tools/cli/api_addresses.h"
+#include "tools/cli/api_command.h"
 #include "tools/cli/credentials.h"
 #include "tools/cli/default_addresses.h"
 
@@ -111,13 +113,12 @@ constexpr SectionRow kCommandSections[] = {
     {"tls cert revoke", "docs/operations/tls.md#revoking-a-certificate"},
     {"tls", "docs/operations/tls.md#certificates"},
     {"version", "docs/operations/upgrade.md#checking-the-version"},
-    {"", "docs/reference/cli.md"}};
+    {"", "docs/index.md"}};
 
 // By a part of the message, which is the same over REST and gRPC.
 constexpr SectionRow kErrorSections[] = {
     {kCredentialsAdvice, "docs/operations/access-control.md#tokens"},
     {"permission denied: ", "docs/operations/access-control.md#policies"},
-    {"no leader", "docs/operations/outage-recovery.md#diagnosing-the-outage"},
     {"cluster version", "docs/operations/upgrade.md#the-cluster-version"},
     {"no managed credentials", "docs/operations/credentials.md#adopting-managed-credentials"},
     {"there is no context", "docs/operations/install.md#connecting-to-the-cluster"},
@@ -133,9 +134,13 @@ std::string installed_link(std::string_view section) {
   return "file://" + directory.string() + manual_path(section).substr(section.find('/'));
 }
 
+std::string linked_addresses(const config::Flags& flags) {
+  return flags.has("api-addr") ? flags.get("api-addr", {})
+                               : selected_api_address(flags).value_or("");
+}
+
 std::string section_link(std::string_view section, const config::Flags& flags) {
-  std::string addresses =
-      flags.has("api-addr") ? flags.get("api-addr", {}) : selected_api_address(flags).value_or("");
+  std::string addresses = linked_addresses(flags);
   if (addresses.empty()) {
     if (std::string link = installed_link(section); !link.empty()) return link;
     addresses = local_api_address(flags);
@@ -158,11 +163,19 @@ std::string error_link(const Found& found, const config::Flags& flags, const Err
   const SectionRow* row = std::ranges::find_if(kErrorSections, [&error](const SectionRow& one) {
     return error.message.find(one.key) != std::string::npos;
   });
-  const std::string section =
-      row == std::end(kErrorSections) ? manual_section_of(found) : std::string(row->section);
+  const std::string section(api::help_section_of_outage(
+      error.message,
+      row == std::end(kErrorSections) ? manual_section_of(found) : std::string(row->section)));
   const bool has_server = error.code != ErrorCode::Unavailable && !flags.has("rpc-addr") &&
-                          error.message.find("cannot reach") == std::string::npos;
-  if (has_server) return section_link(section, flags);
+                          !error.message.starts_with("cannot reach");
+  if (has_server) {
+    if (!found.has_option("api-addr") || linked_addresses(flags).find(',') == std::string::npos)
+      return section_link(section, flags);
+    ApiClient client = client_of(flags);
+    client.set_authorization(nullptr);
+    if (client.ask("GET", "/health/live", {}, ApiClient::kProbeTimeout))
+      return manual_url(without_credentials(client.base_url()), section);
+  }
   const std::string link = installed_link(section);
   return link.empty() ? section : link;
 }

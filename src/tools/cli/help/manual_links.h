@@ -1,7 +1,7 @@
 // Links from help texts and errors to the manual.
 //
 // A link points to the server that the command would call. Without such a server, it points to the
-// installed copy of the manual. No function sends a request.
+// installed copy of the manual. Blocking; no state.
 #pragma once
 
 #include <string>
@@ -13,7 +13,8 @@ namespace dkron::cli {
 // The section that describes the command, such as "docs/jobs.md#holding-a-job".
 std::string manual_section_of(const Found& found);
 std::string help_link(const Found& found, const config::Flags& flags);
-// To the section about the error's cause, or else to that of the command.
+// To the section about the error's cause, or else to that of the command. Of several servers, it
+// picks one that responds.
 std::string error_link(const Found& found, const config::Flags& flags, const Error& error);
 
 }  // namespace dkron::cli

@@ -39,7 +39,8 @@ Result<int> cancel_selected(const Flags& flags) {
   if (flags.has("node")) filters += "&node=" + net::encode_query(flags.get("node", kCancelOptions));
   if (filters.empty()) return usage_error("expected a job name, --where, --node or --all");
   // Scripts have always canceled without --yes.
-  if (flags.is_on("all") && !flags.is_on("yes") && ::isatty(STDIN_FILENO) == 1) {
+  if (flags.is_on("all") && !flags.is_on("yes") && ::isatty(STDIN_FILENO) == 1 &&
+      ::isatty(STDERR_FILENO) == 1) {
     DK_TRY(confirm_bulk("cancel the runs of all jobs" +
                         (flags.has("node") ? " on node " + flags.get("node", {}) : "") + " at " +
                         without_credentials(client_of(flags).base_url())));
