@@ -40,7 +40,8 @@ class DefaultAddresses(ClusterTest):
     def test_a_context_does_not_make_the_local_node_leave(self):
         home = {"XDG_CONFIG_HOME": str(self.cluster(servers=0).directory)}
         self.assert_says(0, "Saved", "context", "add", "other", "--api-addr=127.0.0.9:1", **home)
-        self.assert_says(1, "does not say which node should leave", "leave", "--context=other", **home)
+        self.assert_says(1, "does not say which node should leave", "leave", "--context=other",
+                         DKRON_RPC_ADDR="127.0.0.9:1", **home)
 
     def test_config_is_enough_on_a_secured_server_and_plain_text_is_named(self):
         node = self.cluster(servers=1)["server1"]

@@ -91,7 +91,7 @@ class JobCommands(ServerTest):
         self.assertNotIn("warning", self.dkron("job", "apply", "--dry-run", "-", stdin=job + pool))
         self.assertEqual(self.node.get("/v1/pools"), [])
         self.assertIn("2 created", self.dkron("job", "apply", "--set=s", "-", stdin=job + pool))
-        for arguments, wanted in (([], pool), (["a", "--pools"], pool), (["a"], ""), (["--pools=false"], "")):
+        for arguments, wanted in ((["--pools"], pool), (["a", "--pools"], pool), (["a"], ""), ([], "")):
             self.assertEqual(self.dkron("job", "export", *arguments), wanted + job)
         self.dkron("pool", "pause", "db")
         self.assertIn("2 unchanged", self.dkron("job", "diff", "-", stdin=job + pool))

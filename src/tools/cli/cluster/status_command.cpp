@@ -137,8 +137,12 @@ std::string status_report(const json::object& health, const std::string& server_
   if (const json::object* backup = codec::find_object(&health, "backup"))
     text += status_backup(*backup);
   text += status_drill(health);
-  if (const json::object* outage = codec::find_object(attention, "last_outage"))
+  if (const json::object* outage = codec::find_object(attention, "last_outage")) {
     text += "Last outage:        " + outage_text(*outage) + "\n";
+    // A job that has succeeded since needs no attention, but may still have times to make up for.
+    if (system_clock().wall() - instant_of(*outage, "until") < hours(24))
+      text += "                    `dkron catch-up` lists any times that are still missed\n";
+  }
   if (!rows.empty())
     text += "\n" + table_with_optional_columns({"SERVER", "STATUS", "VOTER", "LAG", "VERSION",
                                                 "SITE", "PRIORITY", "WITNESS"},

@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::array kJobExportOptions{
     kApiAddr, kJobFileFormat,
-    Option{"pools", Type::Bool, "", "Include pools. This is the default without NAME or --set"},
+    Option{"pools", Type::Bool, "", "Include the pools, whose limits an apply then also sets"},
     Option{"set", Type::String, "", "Export only the jobs that were applied under this set"}};
 constexpr std::array kJobRollbackOptions{
     kApiAddr, Option{"to", Type::String, "", "The revision to return to, from the job's history"},
@@ -69,8 +69,8 @@ Result<int> export_jobs(const Flags& flags) {
   std::set<std::string> calendars;
   std::set<std::string> pools;
   const bool wants_all = flags.positional.empty() && !flags.has("set");
-  // A pool is usually someone else's limit, which the files of a few jobs should not reset.
-  const bool wants_pools = flags.has("pools") ? flags.is_on("pools") : wants_all;
+  // A pool is usually someone else's limit, which job files should not reset.
+  const bool wants_pools = flags.is_on("pools");
   if (wants_all) calendars = list_exported_names(store, "calendars");
   if (wants_all && wants_pools) pools = list_exported_names(store, "pools");
   for (const model::Job& job : jobs) {
@@ -150,7 +150,7 @@ std::vector<Command> job_export_commands() {
        .summary = "Print jobs, calendars and pools as a job file",
        .description =
            "Prints the named jobs and the calendars that they use, without results or\n"
-           "default values. Without NAME or --set, prints all jobs, calendars and pools.",
+           "default values. Without NAME or --set, prints all jobs and calendars.",
        .arguments = "[NAME...]",
        .options = kJobExportOptions,
        .run = export_jobs,
