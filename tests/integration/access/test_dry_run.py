@@ -39,7 +39,7 @@ class DryRun(AccessTest):
         team, blind = admin.grant("team", policy), admin.grant("blind", {"job": policy["job"]})
         file = admin.server.directory / "jobs.yaml"
         for caller in (blind, team):
-            exported = caller.dkron("job", "export")
+            exported = caller.dkron("job", "export", "--pools")
             self.assertEqual(exported.stdout.count("kind: "), 2 if caller is team else 0)
             file.write_text(exported.stdout.replace("@monthly", "@yearly") + f"retries: {int(caller is team)}\n")
             for command in ("apply", "diff"):
