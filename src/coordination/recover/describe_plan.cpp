@@ -125,7 +125,7 @@ std::string describe_effects(const Plan& plan, bool is_online) {
   if (!plan.valid_until.is_zero()) {
     text += "Valid until:   " + format_rfc3339(plan.valid_until) + " (for " +
             format_duration(plan.valid_until - plan.made_at.floor_seconds()) +
-            "). After that, a due run could be missed.\n";
+            "). After that, you need a new plan.\n";
   }
   if (!chosen.mends.empty()) text += "Repairs:       " + chosen.mends + "\n";
   for (const Plan::Other& other : plan.others) {

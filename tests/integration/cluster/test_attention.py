@@ -39,7 +39,7 @@ class Causes(ServerTest):
         server.run("root")
         server.run("slow")
         eventually(lambda: {"slow", "root", "load", "send"} <= entries(server).keys(), "all four are listed")
-        for command in (["status"], ["runs"], ["job", "executions", "slow"], ["job", "status", "slow"]):
+        for command in (["status"], ["runs"], *(["job", verb, "slow"] for verb in ("executions", "status", "explain"))):
             self.assertIn("timed out after 1s", dkron(server, *command))
         for command in (["status"], ["runs"], ["pipeline", "show", "root"], ["job", "explain", "load"]):
             self.assertIn("exit code 3: no such table", dkron(server, *command))
@@ -108,6 +108,7 @@ class Outages(ClusterTest):
         wait_no_leader([survivor])
         eventually(lambda: entries(survivor).get("tick", {}).get("cause", "").startswith("waiting for a leader"),
                    "it is late")
+        self.assertIn("is waiting for a leader", dkron(survivor, "job", "explain", "tick"))
         stay_down(killed_at)
         eventually(lambda: recover(survivor, "--dry-run").returncode == 0, "the quorum counts as lost")
         succeed(recover(survivor, "--yes"))

@@ -65,6 +65,12 @@ bool JobAdviser::is_shown(const std::string& job) const {
 
 Result<JobAdvice> JobAdviser::advise(const state::FoundJob& job, Trouble trouble) {
   DK_ASSIGN(JobAdvice advice, advise_unheld(job, trouble));
+  const bool is_edited = model::get_time(job.definition.changed_at()) > advice.time;
+  if (trouble == Trouble::Failing && is_edited &&
+      (advice.action == "edit" || advice.action == "run")) {
+    advice.action = "run";
+    advice.next_step = "It has been edited since; try it with " + job_command("run", job.state);
+  }
   if (job.state.has_hold() && advice.action != "edit") {
     advice.cause += "; " + job.state.hold().by() + " has put it on hold";
     advice.action = "release";

@@ -159,6 +159,7 @@ std::string explain_unrecorded(Instant at, const model::Job& job, Instant now) {
                 ? "the job has no next scheduled time."
                 : "the job's next scheduled time is " + format_rfc3339(job.next) + ".");
   }
+  if (job.schedule == "@manually") return "The job runs only when it is started manually.";
   if (!is_activation(at, job)) return "The job's current schedule does not include " + when + ".";
   if (!job.last_instant.is_zero() && at <= job.last_instant) {
     return "The ledger has no row for " + when +

@@ -65,7 +65,8 @@ Result<int> list_cluster_nodes(const Flags& flags) {
   auto listed = list_registered_nodes(flags);
   if (listed || listed.error().message.find("no managed credentials") == std::string::npos)
     return listed;
-  print_notes("note: ", {"the cluster has no managed credentials, so this is `dkron members`"});
+  print_notes("note: ",
+              {"this is `dkron members`, because `dkron init` did not set up this cluster"});
   return members_command().run(flags);
 }
 

@@ -78,6 +78,7 @@ std::string run_note(const json::object& run) {
             (is_waiting ? " times" : " times until " + time_of(run, "until"));
   if (const std::string attempts = text_of(run, "attempts"); attempts != "0" && attempts != "1")
     note += (note.empty() ? "attempt " : ", attempt ") + attempts;
+  if (cause.starts_with(note)) note.clear();
   if (!cause.empty()) note += (note.empty() ? "" : ", ") + cause;
   return note.empty() ? "-" : note;
 }

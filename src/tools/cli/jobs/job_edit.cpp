@@ -61,7 +61,8 @@ Result<jobfile::Definitions> parse_edit(const JobEdit& edit, const std::string& 
   // A misspelled or repeated field would be dropped, along with what the user typed.
   if (edited.warnings.size() >
       jobfile::parse_definitions(edit.file, edit.original_text, now).warnings.size())
-    return invalid(joined(edited.warnings, "\n"));
+    return invalid("the job was not saved, because a part of the edit would be lost:\n" +
+                   joined(edited.warnings, "\n"));
   // The file showed both fields, so removing one is a change.
   edited.jobs.front().sets_disabled = edited.jobs.front().sets_owner = true;
   return edited;
@@ -120,7 +121,8 @@ Result<int> edit_job(const Flags& flags) {
   DK_ASSIGN(edit.original, require_stored(store.find_job(name), "job", name));
   edit.original_text = jobfile::write_job_file(
       {{jobfile::canonical_job(edit.original),
-        {"Save and close this file to update the job. An empty file changes nothing."}}},
+        {"Save and close this file to update the job. An empty file changes nothing.",
+         "A tag value such as worker:1 selects one of the nodes that have it."}}},
       false);
   DK_ASSIGN(edit.file, write_edit_file(edit.original_text));
   const auto saved = edit_until_saved(store, edit);

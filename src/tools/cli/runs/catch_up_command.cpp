@@ -108,7 +108,12 @@ std::string catch_up_preview(const Flags& flags, const json::object& missed) {
       format_table({"JOB", "MISSED", "UNKNOWN", "PENDING", "TO-RUN", "FIRST", "LAST", "REASON"},
                    rows);
   for (const json::value& outage : array_in(missed, "outages")) {
-    if (outage.is_object()) text += "Outage from " + outage_text(outage.get_object()) + ".\n";
+    const auto is_affected = [&outage](const json::value& job) {
+      return is_true(job.get_object(), "in_outage") &&
+             instant_of(job.get_object(), "first") <= instant_of(outage.get_object(), "until");
+    };
+    if (outage.is_object() && std::ranges::any_of(array_in(missed, "jobs"), is_affected))
+      text += "Outage from " + outage_text(outage.get_object()) + ".\n";
   }
   if (flags.is_on("dismiss")) return text;
   if (has_uncertain && !flags.is_on("include-may-have-run"))

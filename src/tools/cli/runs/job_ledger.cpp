@@ -106,6 +106,24 @@ std::string disabled_note(const ApiClient& client, const std::string& name) {
   return "\nThe job is now disabled" + (reason.empty() ? "" : " because " + reason) + ".";
 }
 
+// The ledger has neither the times that still wait for a leader, nor manual runs.
+std::string present_trouble_note(const ApiClient& client, const std::string& name,
+                                 const json::object& explanation) {
+  const auto latest =
+      object_from(client.call("GET", "/v1/runs?limit=1&job=" + net::encode_query(name)))
+          .value_or(json::object());
+  const json::array& runs = array_in(latest, "runs");
+  const json::object* run = runs.empty() ? nullptr : runs.front().if_object();
+  if (run == nullptr || !run->contains("cause")) return "";
+  const bool is_waiting = text_of(*run, "outcome") == "waiting";
+  if (is_waiting && text_of(*run, "run_id").empty() &&
+      instant_of(*run, "time") > instant_of(explanation, "at"))
+    return "\nThe time " + time_of(*run, "time") + " is " + text_of(*run, "cause") + ".";
+  if (is_waiting || text_of(*run, "kind") != "manual") return "";
+  return "\nIt was run manually at " + time_of(*run, "time") +
+         ". Result: " + text_of(*run, "outcome") + cause_suffix(*run) + ".";
+}
+
 std::string explanation_text(const json::object& explanation) {
   std::string text = time_of(explanation, "at") + ": " + text_of(explanation, "text");
   const json::value* row = explanation.if_contains("row");
@@ -131,6 +149,8 @@ Result<int> explain_time(const Flags& flags) {
         object_from(client.call("GET", path + net::encode_query(text_of(explanation, "nearest")))));
     text += "\nThe nearest scheduled time was " + explanation_text(nearest);
   }
+  if (!as_json && flags.positional.size() == 1 && !flags.has("at"))
+    text += present_trouble_note(client, flags.positional.front(), explanation);
   print_line(as_json ? formatted(flags, *body)
                      : text + disabled_note(client, flags.positional.front()));
   return 0;

@@ -60,7 +60,8 @@ std::map<std::string, std::string> show_executions(const json::array& executions
     print_line(describe_execution(*execution));
     std::fflush(stdout);
     if (execution->contains("cause")) {
-      print_notes("  ", {text_of(*execution, "cause")});
+      print_notes("  ", {text_of(*execution, "cause") +
+                         (is_true(*execution, "success") ? ", which the job accepts" : "")});
     } else if (!is_true(*execution, "success") && execution->contains("exit_code")) {
       print_notes("  exit code ", {text_of(*execution, "exit_code")});
     }
