@@ -48,8 +48,8 @@ int report(const Found& found, const config::Flags& flags, const Error& error) {
   std::string text = "Error: " + error.message + "\n";
   if (error.code == ErrorCode::InvalidArgument) {
     text += hint(found);
-  } else if (found.is_ours || ::isatty(STDERR_FILENO) == 1) {
-    // A script gets the errors of Dkron 4's commands without an additional line.
+  } else if (::isatty(STDERR_FILENO) == 1) {
+    // A script may take the last line for the error.
     text += "Manual: " + error_link(found, flags, error) + "\n";
   }
   print_to(stderr, escape_control_characters_in_lines(text));

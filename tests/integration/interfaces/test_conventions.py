@@ -121,12 +121,16 @@ class Conventions(unittest.TestCase):
 
     def test_errors_link_to_their_cause(self):
         manual = f"\nManual: {self.server.address}/docs/"
-        self.assertIn(manual + "jobs.html#holding-a-job\n", self.dkron("job", "release", "nothing").stderr)
-        self.assertIn(manual + "operations/access-control.html#tokens\n",
-                      self.dkron("job", "ls", "--token=wrong").stderr)
-        self.assertIn("\nManual: docs/operations/install.md#connecting-to-the-cluster\n",
-                      self.dkron("job", "ls", f"--api-addr={self.server.ip}:1").stderr)
-        self.assertIn(manual, self.dkron("runs", "none", f"--api-addr={self.server.ip}:1,{self.server.address}").stderr)
+        address, closed = self.server.address, f"{self.server.ip}:1"
+        for arguments, servers, token, link in (
+                ("job release nothing", address, self.token, manual + "jobs.html#holding-a-job\r"),
+                ("job ls", address, "wrong", manual + "operations/access-control.html#tokens\r"),
+                ("job ls", closed, self.token, "\nManual: docs/operations/install.md#connecting-to-the-cluster\r"),
+                ("runs none", f"{closed},{address}", self.token, manual)):
+            with Terminal(*arguments.split(), f"--api-addr={servers}", f"--token={token}",
+                          cwd=self.server.directory) as terminal:
+                terminal.expect(re.escape(link))
+        self.assertNotIn("Manual:", self.dkron("job", "release", "nothing").stderr)
         self.assertIn(manual, self.succeed("--help", DKRON_API_ADDR=self.server.address.replace("//", "//me:secret@")))
 
     def test_ls_get_and_delete_work_in_every_group(self):
