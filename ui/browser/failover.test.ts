@@ -42,8 +42,9 @@ test('another server takes over, and the open page goes on', async () => {
   expect(await page.getByText(`${old} is the leader`).count()).toBe(0);
   await screenshot(page, 'after-a-fail-over');
   await page.getByRole('link', { name: 'Overview', exact: true }).click();
-  await page.getByRole('heading', { name: `${old} is unreachable` }).waitFor();
-  await page.getByText('2 of 3 servers reachable. Quorum requires 2.').waitFor();
+  await page.getByRole('heading', { name: 'A voter is down' }).waitFor();
+  await page.getByText(`voter ${old} is down`).waitFor();
+  await page.getByRole('heading', { name: 'Cluster: degraded' }).waitFor();
   await screenshot(page, 'a-server-is-gone');
   expect(await violations(page)).toEqual([]);
   await page.getByRole('link', { name: 'Jobs', exact: true }).click();

@@ -86,7 +86,7 @@ test('a run by hand starts only alone, or in place of the others, where the job 
   await page.getByRole('alert').getByText('forbid was not started:').waitFor();
   await choose('replace', 'Run and cancel the active run');
   await page.getByRole('link', { name: 'All runs' }).click();
-  await page.getByRole('list', { name: 'Runs' }).getByText('Canceled').waitFor();
+  await page.getByRole('list', { name: 'Runs' }).getByText('Canceled', { exact: true }).waitFor();
   await choose('allow', 'Run with inputs …');
   expect(await page.getByRole('dialog').getByRole('switch').count()).toBe(0);
   await finish(seen);

@@ -60,7 +60,7 @@ test('a saved filter becomes the view of every page, and limits bulk actions', a
   await page.getByRole('menuitem', { name: 'Billing' }).click();
   await go('Overview');
   await page.getByRole('heading', { name: '1 job needs attention' }).waitFor();
-  await page.getByText('Disabled automatically').waitFor();
+  await page.locator('.troubles').getByText('Auto-disabled').waitFor();
   await go('Runs');
   await page.reload();
   await expect.poll(rows).toEqual(['invoices', 'receipts']);

@@ -45,7 +45,8 @@ class DailyCommands(ServerTest):
         self.assertTrue(logs.stdout.read().startswith("last"))
         self.assertEqual((run.wait(), logs.wait()), (1, 1))
         self.assertEqual(self.dkron("job", "logs", "slow", "-n", "0"), "")
-        self.assertRegex(self.dkron("job", "executions", "slow"), r":\d\dZ +node1 +1 +failed +[\d.]+m?s +7\n")
+        self.assertRegex(self.dkron("job", "executions", "slow"),
+                         r":\d\dZ +node1 +1 +failed +[\d.]+m?s +7 +exit code 7: last\n")
         self.assertIn("slow", self.dkron("job", "list", "--status", "failed"))
         self.assertIn("use running, disabled", self.dkron("job", "list", "--status", "broken", status=1))
 

@@ -72,7 +72,7 @@ class OnlineRecovery(ClusterTest):
         self.assertEqual(job_names(cluster.wait_leader(winners)), {"kept", "edited", "once", "after"})
         self.check_fenced_side(old[0])
         for node in winners:
-            eventually(lambda node=node: status(node).stdout.count("is fenced") == 2, "both are reported")
+            eventually(lambda node=node: status(node).stdout.count("[server_fenced]") == 2, "both are reported")
         self.assertEqual(status(survivor).returncode, 1)
         self.check_diff_and_merge(old[0], new[0])
 

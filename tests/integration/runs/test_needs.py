@@ -46,7 +46,7 @@ class Needs(ServerTest):
         self.node.kill()
         self.node.start()
         self.assertRegex(self.dkron("job", "explain", "report", time), "job export failed.*`dkron job run export`")
-        self.assertRegex(self.dkron("runs"), r"report +waiting.*needs: export")
+        self.assertRegex(self.dkron("runs"), r"report +waiting.*for job export, which it needs")
         self.assertEqual(self.node.get("/v1/missed")["jobs"], [])
         self.dkron("scheduler", "pause")
         self.assertIn("will run once if job export succeeds", self.dkron("scheduler", "resume"))

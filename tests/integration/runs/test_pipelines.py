@@ -84,7 +84,7 @@ class OneServer(ServerTest):
         self.assertEqual((done["succeeded"], done["failed"], s.get("/v1/jobs/check")["status"]), (2, 1, ""))
         self.assertEqual([run["status"] for run in s.get("/v1/jobs/check/pipeline-runs")],
                          ["success", "failed", "success"])
-        self.assertIn(": failed.", dkron(s, "job", "explain", "check", "2026-01-02T00:00:00Z"))
+        self.assertIn(": failed (exit code 1).", dkron(s, "job", "explain", "check", "2026-01-02T00:00:00Z"))
 
 
 class Restore(ClusterTest):

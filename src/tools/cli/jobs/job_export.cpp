@@ -148,9 +148,8 @@ std::vector<Command> job_export_commands() {
   return {
       {.name = "export",
        .summary = "Print jobs, calendars and pools as a job file",
-       .description =
-           "Prints the named jobs and the calendars that they use, without results or\n"
-           "default values. Without NAME or --set, prints all jobs and calendars.",
+       .description = "Prints the named jobs and the calendars that they use, without results or\n"
+                      "default values. Without NAME or --set, prints all jobs and calendars.",
        .arguments = "[NAME...]",
        .options = kJobExportOptions,
        .run = export_jobs,
