@@ -1,5 +1,6 @@
 """Servers whose disk has lost something: what is whole goes on, and what is not is told with the way out."""
 
+import gzip
 import itertools
 import json
 import os
@@ -313,6 +314,9 @@ class Survivors(ClusterTest):
     def test_entries_that_nobody_knows_to_be_committed_can_be_dropped(self):
         cluster = self.start(3)
         leader = cluster.wait_leader()
+        # One entry is in flight at a time, so the new leader's own must not take the job's place.
+        eventually(lambda: b'"tenure"' in gzip.decompress(leader.call("GET", "/v1/snapshot").body),
+                   "the leadership is recorded")
         for node in cluster.followers():
             node.kill()
         # Written down by the leader alone; nobody was told that it holds.
