@@ -58,7 +58,7 @@ constexpr std::string_view kUncomparedRows =
     "a/ b/ d/ e/ f/ g/ h/ k/ l/ n/ o/ p/ q/ r/ t/ u/ v/!usage w/ x/ y/index y/p/ y/r/ y/s/ "
     "y/e/ y/f/ y/nc/ y/nm/ y/nr/ y/nw/ "
     "m/applied m/audit m/audit/ m/deleted-runs/ m/deleted-until m/fenced m/recoveries m/restore "
-    "m/regions m/revoked m/revoked/ m/revoked-at/ z/n/ z/r/ m/join/ m/outbox/ m/findings m/outages";
+    "m/regions m/revoked m/revoked/ m/revoked-at/ z/n/ z/r/ m/join/ m/outbox/ m/findings y/outages";
 
 bool has_word(std::string_view words, std::string_view word) {
   return (" " + std::string(words) + " ").find(" " + std::string(word) + " ") != std::string::npos;

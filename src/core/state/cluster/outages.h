@@ -14,7 +14,7 @@ namespace dkron::state {
 
 class Txn;
 
-inline constexpr std::string_view kOutagesKey = "m/outages";
+inline constexpr std::string_view kOutagesKey = "y/outages";
 // A shorter time without a leader is a failover.
 inline constexpr Duration kShortestOutage = seconds(5);
 // A server needs up to this long to notice that the leader is gone.
