@@ -117,6 +117,30 @@ TEST_P(CatchUpTest, a_queued_run_that_waits_for_nothing_does_not_block_the_backl
   EXPECT_THAT(dispatched(), ElementsAre(10));
 }
 
+using DeferredLaunch = testing_support::LeaderFixture;
+
+TEST_F(DeferredLaunch, is_not_proposed_again_while_an_earlier_run_waits_for_a_node) {
+  bench_.raise_version(state::kStartRulesVersion);
+  store::SetJobCommand command;
+  store::JobDefinition& job = *command.mutable_definition() = testing_support::job_named("a");
+  job.set_schedule("@every 100s");
+  job.set_concurrency("queue");
+  job.set_wait_for_node_ns(Duration(seconds(20)).count());
+  model::set_time(command.mutable_next(), leader_.clock.wall() + seconds(10));
+  ASSERT_EQ(bench_.apply(state::Kind::SetJob, command).code, ErrorCode::Ok);
+  become_leader();
+  pass_until(111);
+  leader_.nodes.dead.insert("n1");
+  pass_until(229);
+  finish(0, true);
+  pass_until(233);
+  const std::uint64_t index = bench_.machine->applied_index();
+  pass_until(245);
+  EXPECT_EQ(bench_.machine->applied_index(), index);
+  pass_until(255);
+  EXPECT_GT(model::get_time(bench_.state("a").next()), leader_.clock.wall());
+}
+
 INSTANTIATE_TEST_SUITE_P(Concurrency, CatchUpTest, testing::Values("forbid", "queue"));
 
 }  // namespace

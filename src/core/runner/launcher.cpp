@@ -94,6 +94,7 @@ void Launcher::stop() {
   catch_up_.clear();
   due_.clear();
   held_.clear();
+  deferred_.clear();
   loading_.clear();
   is_overloaded_ = false;
   room_timer_->cancel();
@@ -117,6 +118,7 @@ void Launcher::on_change(const state::JobChanged& change) {
 void Launcher::on_change(const state::JobDeleted& change) {
   cache_.erase(change.uid);
   held_.erase(change.uid);
+  deferred_.erase(change.uid);
   catch_up_.forget(change.uid);
   timetable_.set(change.uid, Instant());
   if (due_.find_lane(change.uid)) due_.remove(change.uid);
@@ -140,6 +142,7 @@ void Launcher::on_change(const state::LaunchesReported& change) {
 void Launcher::arm(std::uint64_t uid) {
   due_.remove(uid);
   held_.erase(uid);
+  deferred_.erase(uid);
   state::JobSummary summary;
   if (services_.index.find(uid, &summary)) timetable_.set(uid, summary.next);
 }
@@ -307,7 +310,9 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   if (last.is_launch && state::find_pause(pauses_, last.first) != nullptr)
     catch_up_.add_backlog(*planned.job, last.first);
   const auto limit = last.is_launch ? catch_up_.wait_limit(*planned.job, last, now) : std::nullopt;
-  if (limit && waits_for_conflicts(summary, planned, last.first, *limit, now)) return;
+  const bool is_deferred = steps.front().is_launch && deferred_.contains(summary.uid);
+  if ((limit || is_deferred) && waits_for_conflicts(summary, planned, last.first, limit, now))
+    return;
   Admission::Targets targets;
   using Time = needs::RunTraits::Time;
   const needs::Needs needs = needs::of_run(*planned.job, {last.late ? Time::Late : Time::Current});
@@ -346,13 +351,15 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
 
 // If it returns true, it has arranged for the job to be planned again.
 bool Launcher::waits_for_conflicts(const state::JobSummary& summary, const Planned& planned,
-                                   Instant time, Instant limit, Instant now) {
+                                   Instant time, std::optional<Instant> catch_up_limit,
+                                   Instant now) {
   const model::Job& job = *planned.job;
-  if (summary.is_running && (job.concurrency == "forbid" || job.concurrency == "queue")) {
-    put_off(job.uid, limit);  // The end of the run changes the job.
+  if (catch_up_limit && summary.is_running &&
+      (job.concurrency == "forbid" || job.concurrency == "queue")) {
+    put_off(job.uid, *catch_up_limit);  // The end of the run changes the job.
   } else if (planned.facts == nullptr) {
     load({job.uid});
-  } else if (is_blocked(job, *planned.facts, time)) {
+  } else if (is_blocked(job, *planned.facts, time, catch_up_limit.has_value())) {
     put_off(job.uid, now + kNodePollInterval);
   } else {
     return false;
@@ -361,9 +368,9 @@ bool Launcher::waits_for_conflicts(const state::JobSummary& summary, const Plann
 }
 
 bool Launcher::is_blocked(const model::Job& job, const state::StartFacts& facts,
-                          Instant time) const {
+                          Instant time, bool is_catching_up) const {
   state::StartRequest request{state::RunKind::Scheduled, time, services_.clock.wall()};
-  request.is_catching_up = true;
+  request.is_catching_up = is_catching_up;
   if (!facts.rivals.taken.nodes.empty()) {
     auto matching = other_nodes(services_.nodes, services_.random, job, needs::of_run(job));
     request.node_holder = state::avoid_taken_nodes(facts.rivals.taken, {}, &matching);
@@ -454,8 +461,10 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
       }
     }
     if (i + 1 == pending.size() || pending[i + 1].uid != p.uid) arm(p.uid);
-    if ((*outcomes)[i].code == ErrorCode::Canceled && p.is_launch)
+    if ((*outcomes)[i].code == ErrorCode::Canceled && p.is_launch) {
+      deferred_.insert(p.uid);
       put_off(p.uid, services_.clock.wall() + kNodePollInterval);
+    }
   }
   retry_timer_->cancel();
   for (const std::uint64_t uid : std::exchange(uncommitted_, {})) arm(uid);
@@ -477,13 +486,16 @@ void Launcher::try_again() {
 void Launcher::load(std::vector<std::uint64_t> uids) {
   loading_.insert(uids.begin(), uids.end());
   std::vector<state::JobSummary> jobs;
+  std::set<std::uint64_t> deferred;
   for (const std::uint64_t uid : uids) {
     if (!services_.index.find(uid, &jobs.emplace_back())) jobs.pop_back();
+    if (deferred_.contains(uid)) deferred.insert(uid);
   }
   const bool accepted = services_.workers.try_post(
       [this, uids, term = term_, jobs = std::move(jobs), reader = &services_.store.reader(),
-       zone = services_.server_zone, post = services_.loop.poster()] {
-        post([this, uids, term, loaded = load_planned(*reader, jobs, zone)]() mutable {
+       deferred = std::move(deferred), zone = services_.server_zone,
+       post = services_.loop.poster()] {
+        post([this, uids, term, loaded = load_planned(*reader, jobs, zone, deferred)]() mutable {
           if (term == term_) on_loaded(uids, std::move(loaded));
         });
       });

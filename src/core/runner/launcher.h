@@ -122,8 +122,9 @@ class Launcher {
                                                        const Planned& planned, Instant now) const;
   Instant decided_until(std::uint64_t uid) const;
   bool waits_for_conflicts(const state::JobSummary& summary, const Planned& planned, Instant time,
-                           Instant limit, Instant now);
-  bool is_blocked(const model::Job& job, const state::StartFacts& facts, Instant time) const;
+                           std::optional<Instant> catch_up_limit, Instant now);
+  bool is_blocked(const model::Job& job, const state::StartFacts& facts, Instant time,
+                  bool is_catching_up) const;
   void propose(std::vector<raft::Command> commands, std::vector<Pending> pending);
   void on_outcome(const std::vector<Pending>& pending,
                   const Result<std::vector<raft::Outcome>>& outcomes);
@@ -140,6 +141,8 @@ class Launcher {
   ReplayPace replays_;
   CatchUp catch_up_;
   boost::unordered_flat_set<std::uint64_t> loading_;  // Without those that were edited meanwhile.
+  // The rule has told their launch to wait. It is proposed again only when the facts allow it.
+  boost::unordered_flat_set<std::uint64_t> deferred_;
   // Were held back since their last outcome; with their tickets.
   boost::unordered_flat_map<std::uint64_t, std::uint64_t> held_;
   std::uint64_t tickets_ = 0;

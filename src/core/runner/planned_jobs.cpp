@@ -46,8 +46,8 @@ std::shared_ptr<const state::StartFacts> read_rival_facts(const store::Reader& r
 }  // namespace
 
 std::vector<Planned> load_planned(const store::Reader& reader,
-                                  const std::vector<state::JobSummary>& jobs,
-                                  const TimeZone& zone) {
+                                  const std::vector<state::JobSummary>& jobs, const TimeZone& zone,
+                                  const std::set<std::uint64_t>& deferred) {
   std::vector<Planned> loaded;
   for (const state::JobSummary& summary : jobs) {
     auto job = state::find_job_definition(reader, summary.name);
@@ -64,7 +64,8 @@ std::vector<Planned> load_planned(const store::Reader& reader,
     if (!schedule) continue;
     loaded.push_back(
         {std::make_shared<const model::Job>(std::move(**job)), std::move(*schedule), is_estimate});
-    if (Planned& planned = loaded.back(); CatchUp::applies_to(*planned.job))
+    if (Planned& planned = loaded.back();
+        CatchUp::applies_to(*planned.job) || deferred.contains(summary.uid))
       planned.facts = read_rival_facts(reader, summary);
   }
   return loaded;

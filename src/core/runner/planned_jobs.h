@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "core/state/changes.h"
@@ -19,14 +20,16 @@ struct Planned {
   cron::Schedule schedule;
   // This host lacks the job's time zone, so its times can only be recorded as missed.
   bool is_estimate = false;
-  // Only for a job that CatchUp applies to, and only until the launcher has planned it once.
+  // Only for a job that CatchUp applies to or whose launch was deferred, and only until the
+  // launcher has planned it once.
   std::shared_ptr<const state::StartFacts> facts{};
 };
 
 // For worker threads. It reads no job state, and so sets only `next` of those fields. Leaves out
 // jobs that were deleted, and logs those that it cannot read.
 std::vector<Planned> load_planned(const store::Reader& reader,
-                                  const std::vector<state::JobSummary>& jobs, const TimeZone& zone);
+                                  const std::vector<state::JobSummary>& jobs, const TimeZone& zone,
+                                  const std::set<std::uint64_t>& deferred);
 
 // The activation that must replace the job's stored one, which is due; zero for none. Nullopt if
 // the stored one is right.
