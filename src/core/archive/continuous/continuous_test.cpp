@@ -332,5 +332,22 @@ TEST_F(ContinuousBackup, bounds_its_buffer) {
   EXPECT_EQ(small.after(0).start.index, 4U);
 }
 
+TEST(TimelineChoice, a_rehearsal_that_has_deleted_its_first_files_still_overlaps_production) {
+  const auto make = [](std::uint64_t epoch, std::int64_t began_at, std::int64_t base_at) {
+    store::Tenures tenures;
+    store::Tenure& tenure = *tenures.add_list();
+    tenure.set_id(epoch + 1);
+    tenure.set_is_copy(epoch > 0);
+    tenure.set_began_at_ns(Instant::from_unix(began_at).unix_nanos());
+    Timeline timeline;
+    timeline.id = {7, epoch};
+    timeline.lineage = state::Lineage(tenures);
+    timeline.bases = {{.time = Instant::from_unix(base_at)}};
+    return timeline;
+  };
+  EXPECT_FALSE(choose_timeline({make(0, 10, 100), make(1, 90, 200)}, {}));
+  EXPECT_TRUE(choose_timeline({make(0, 10, 100), make(1, 110, 200)}, {}));
+}
+
 }  // namespace
 }  // namespace dkron::archive

@@ -60,7 +60,16 @@ LogPosition Timeline::end() const {
 }
 
 bool Timeline::overlaps(const Timeline& other) const {
-  return began_at() < other.end().time && other.began_at() < end().time;
+  // A copy with a short retention soon deletes the files that show when it began.
+  const auto start_of = [](const Timeline& one, const Timeline& rival) {
+    Instant start = one.began_at();
+    for (const store::Tenure& tenure : one.lineage.tenures().list()) {
+      if (tenure.is_copy() && rival.lineage.find(tenure.id()) == nullptr)
+        start = std::min(start, Instant::from_unix_nanos(tenure.began_at_ns()));
+    }
+    return start;
+  };
+  return start_of(*this, other) < other.end().time && start_of(other, *this) < end().time;
 }
 
 bool Timeline::is_recorded_gap(std::uint64_t index) const {
