@@ -153,7 +153,8 @@ class ServerDaemon final : public Daemon {
         [this] { return shutdown_->is_stopping(); }});
     outages_.emplace(ServerOutages::Services{
         core_, *replica_, parts_->leader, *leaderless_, submit,
-        [this](rpc::OnDone done) { backend_->catch_up(std::move(done)); }});
+        [this](rpc::OnDone done) { backend_->catch_up(std::move(done)); },
+        [this] { return shutdown_->is_stopping(); }});
     health_.emplace(ServerHealth::Services{
         core_, *replica_, *parts_, *leaderless_, recovery_->online.coordinator(),
         [this] { return managed_ ? managed_->findings() : cluster::Findings(); }, *drills_,

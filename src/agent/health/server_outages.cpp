@@ -64,9 +64,11 @@ void ServerOutages::start() {
 cluster::OutageWatch::View ServerOutages::view() const {
   const raft::Status status = services_.replica.raft().status();
   const bool is_elected = status.role == raft::Status::Role::Leader;
+  const bool schedules =
+      services_.leader.is_established() && !status.cannot_commit && !services_.is_stopping();
   const bool works = status.has_leader && !services_.replica.store().is_out_of_space() &&
                      !services_.core.peers().is_witness(status.leader_name) &&
-                     (!is_elected || (services_.leader.is_established() && !status.cannot_commit));
+                     (!is_elected || schedules);
   return {works, works && is_elected, status.term};
 }
 

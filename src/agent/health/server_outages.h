@@ -24,6 +24,7 @@ class ServerOutages {
     const cluster::Leaderless& leaderless;
     std::function<void(state::Write, std::function<void(Result<std::string>)>)> submit;
     std::function<void(rpc::OnDone)> catch_up;
+    std::function<bool()> is_stopping;
   };
   explicit ServerOutages(Services services);
 

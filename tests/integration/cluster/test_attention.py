@@ -97,6 +97,17 @@ class Outages(ClusterTest):
         for command in (["status"], ["runs"], ["catch-up"], ["job", "explain", "tick", missed[-1]["until"]]):
             self.assertIn(f"{server.name} was not running", dkron(server, *command))
 
+    def test_it_begins_when_the_only_server_starts_to_drain(self):
+        server = self.cluster(servers=1).start().wait_leader()
+        server.set_job("long", "sleep 10")
+        server.run("long", wait=False)
+        eventually(lambda: server.get("/v1/busy"), "the job runs")
+        stopped_at = time.time()
+        server.stop()
+        stay_down(stopped_at)
+        outage = wait_outage(server.start(), stopped_at)
+        self.assertAlmostEqual(parse_time(outage["since"]).timestamp(), stopped_at, delta=4)
+
     def test_an_outage_outlasts_the_recovery_that_ends_it(self):
         cluster = self.cluster(servers=3).start()
         leader, (survivor, other) = cluster.wait_leader(), cluster.followers()
