@@ -240,7 +240,9 @@ class MixedAlerts(ClusterTest):
 
     def test_each_failure_is_reported_once_and_outlives_its_leader_after_the_upgrade(self):
         hook = Hook(self)
-        mixed = self.cluster(servers=3, agents=1, arguments=hook.flags).start()
+        # Release 0.1.0 escapes a value only on request.
+        flags = [flag.replace('"{{.Output}}"', "{{json .Output}}") for flag in hook.flags]
+        mixed = self.cluster(servers=3, agents=1, arguments=flags).start()
         names = []
 
         def fail_under(server):
