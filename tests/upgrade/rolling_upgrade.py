@@ -21,6 +21,10 @@ HOLD = f"--max-cluster-version={RELEASED_VERSION}"
 TICKS_TO_RAISE = 4
 
 
+def is_available(member):
+    return member and member["statusText"] == "alive" and "draining" not in member["Tags"]
+
+
 class RollingUpgrade(ClusterTest):
     cluster_class = MixedCluster
     maxDiff = None
@@ -42,8 +46,6 @@ class RollingUpgrade(ClusterTest):
         self.ticking.wait_new(2)
 
     def wait_members(self):
-        def is_available(member):
-            return member and member["statusText"] == "alive" and "draining" not in member["Tags"]
         eventually(lambda: all(is_available(server.members().get(node.name))
                                for server in self.mixed.servers for node in self.nodes), "all nodes are alive")
 
@@ -247,6 +249,7 @@ class MixedAlerts(ClusterTest):
 
         def fail_under(server):
             mixed.wait_voters({one.name for one in mixed.servers})
+            eventually(lambda: is_available(mixed.wait_leader().members().get(server.name)), "its restart is known")
             if mixed.wait_leader() is not server:
                 result = server.dkron("raft", "transfer-leadership", "--to", server.name)
                 self.assertEqual(result.returncode, 0, result.stderr)
