@@ -49,8 +49,9 @@ void OutageWatch::look() {
   is_in_gap_ = is_in_gap_ || !view.has_leader || view.term != gap_.since_term();
   if (!is_in_gap_) {
     note_leader(view);
+  } else if (view.is_leader && (!led_at_ || view.term != gap_.since_term())) {
+    end_gap(view);  // A new leader has just proven its quorum.
   } else if (view.has_leader) {
-    has_led_ = has_led_ || (view.is_leader && view.term != gap_.since_term());
     confirm_leader();
   } else if (now - watching_since_ >= kCauseSettlingTime) {
     state::merge_outage_cause(services_.find_cause(), &gap_);
@@ -96,10 +97,10 @@ void OutageWatch::end_gap(const View& view) {
   if (gap_.since_ns() != 0 && reports_.size() < kOutageReportsLimit) {
     Report& report = reports_.emplace_back();
     *report.command.mutable_outage() = gap_;
-    report.command.set_is_from_leader(has_led_ || view.is_leader);
+    report.command.set_is_from_leader(view.is_leader);
     report.offers_left = kOutageOffers;
   }
-  is_in_gap_ = has_led_ = false;
+  is_in_gap_ = false;
   note_leader(view);
   services_.save(gap_);
   offer_reports();

@@ -62,7 +62,6 @@ class OutageWatch {
   Services services_;
   store::Outage gap_;      // It begins when this server last saw a leader.
   bool is_in_gap_ = true;  // No leader has been confirmed since then.
-  bool has_led_ = false;   // This server was elected during the gap.
   bool is_running_ = false;
   bool is_confirming_ = false;
   std::optional<Duration> led_at_;  // Steady times. Nullopt: not in this process.
