@@ -269,8 +269,8 @@ class Survivors(ClusterTest):
         result = run_dkron("recover", "apply", "--plan", str(plan), "--data-dir", str(node.directory / "data"))
         self.assertEqual(result.returncode, 0, result.stderr)
 
-    def start(self, servers):
-        cluster = self.cluster(servers=servers).start()
+    def start(self, servers, *arguments):
+        cluster = self.cluster(servers=servers, arguments=arguments).start()
         self.nodes = cluster.servers
         cluster.wait_leader().set_job("a")
         for node in self.nodes:
@@ -312,7 +312,7 @@ class Survivors(ClusterTest):
             self.assertEqual([j["name"] for j in node.get("/v1/jobs?consistent=true")], ["a"])
 
     def test_entries_that_nobody_knows_to_be_committed_can_be_dropped(self):
-        cluster = self.start(3)
+        cluster = self.start(3, "--audit-enabled=false")
         leader = cluster.wait_leader()
         # One entry is in flight at a time, so the new leader's own must not take the job's place.
         eventually(lambda: b'"tenure"' in gzip.decompress(leader.call("GET", "/v1/snapshot").body),
