@@ -66,6 +66,9 @@ struct RunContext {
   model::PipelineContextPtr pipeline{};  // Null outside of pipelines.
   // An executor that can tell the streams apart also writes the files of process::stream_path().
   bool keeps_streams = false;
+  // Replaces `spool_path` for an executor that returns its output, and so rarely needs the path.
+  // Any thread may call it.
+  std::function<Path()> make_spool_path{};
 };
 
 struct RunResult {
@@ -112,6 +115,9 @@ class Executor {
  public:
   virtual ~Executor() = default;
   virtual std::unique_ptr<Run> start(RunContext context, Events events) = 0;
+  // A run with these settings will probably start at `scheduled`. The executor may connect for it,
+  // but must not do any of its work. Settings that come from secrets are missing.
+  virtual void expect(const Config&, Instant /*scheduled*/) {}
 
   // The part of a config that adopt() needs; the node keeps it on its disk.
   virtual Config config_to_keep(const Config&) const { return {}; }

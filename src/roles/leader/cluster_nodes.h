@@ -14,6 +14,7 @@
 #include "coordination/cluster/sites/site_watch.h"
 #include "core/runner/services.h"
 #include "domain/secrets/vault.h"
+#include "extensions/executor/file_settings.h"
 #include "lib/base/random.h"
 #include "roles/leader/remote_runs.h"
 #include "roles/leader/executor_need.h"
@@ -69,6 +70,20 @@ class ClusterNodes final : public runner::Nodes {
   std::uint64_t journal_of(const std::string& node) const override {
     const cluster::Peer* peer = peers_.find(node);
     return peer != nullptr ? peer->journal : 0;
+  }
+  void expect(const model::Job& job, Instant scheduled) override {
+    executor::Executor* instance = executors_.find_instance(job.executor);
+    if (instance == nullptr || !job.executor_config || !executors_.is_allowed(job.executor) ||
+        !peers_.always_selects(job.tags, own_name_))
+      return;
+    const executor::Config& config = *job.executor_config;
+    // Only a run opens secrets, and checks the files that a confined job names.
+    for (const auto& [setting, secret] : job.secrets.config) {
+      if (config.contains(setting)) return;
+    }
+    if (job.is_confined && !executor::named_files(*executors_.find(job.executor), config).empty())
+      return;
+    instance->expect(config, scheduled);
   }
   void dispatch(const state::AttemptOpened& attempt) override {
     if (attempt.node == own_name_) {

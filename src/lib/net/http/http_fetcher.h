@@ -29,6 +29,12 @@ class Fetcher {
   virtual void cancel(std::uint64_t id) = 0;
   // Breaks off all exchanges and drops them with their `done`; from then on nothing is fetched.
   virtual void stop() = 0;
+  // `count` more requests with this origin and these TLS settings will probably be made at `due`.
+  // The fetcher may connect for them. It sends no request, and reports no failure.
+  virtual void expect(const FetchOptions&, std::size_t /*count*/, Instant /*due*/) {}
+  // From a callback of this fetcher, runs `task` after the other callbacks that are ready, so that
+  // they can share one wakeup of another thread. From anywhere else, runs it at once.
+  virtual void defer(const std::function<void()>& task) { task(); }
 };
 
 // Beyond `open_limit`, up to `queue_limit` exchanges wait. Further ones fail with Overloaded.
