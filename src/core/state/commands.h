@@ -95,6 +95,7 @@ enum class Kind : std::uint16_t {
   UpdateDeadlines = 86,
   SettleNeeds = 90,
   ReportOutage = 93,
+  IndexDueTimes = 94,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -19,6 +19,7 @@ Subject backup_subject();
 Subject calendars_subject();
 Subject cluster_subject();
 Subject deadlines_subject();
+Subject due_index_subject();
 Subject history_subject();
 Subject jobs_subject();
 Subject needs_subject();

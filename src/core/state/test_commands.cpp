@@ -7,6 +7,7 @@
 
 #include "backfill.pb.h"
 #include "core/state/deadlines/deadline_rows.h"
+#include "core/state/index/due_index.h"
 #include "core/state/pipelines/resume_plan.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/lost_attempts.h"
@@ -438,6 +439,8 @@ raft::Command RandomCommands::cluster_command() {
                      "report_overflow_at {}",
                      below(9), below(9), below(9), time());
   }
+  if (version_ >= kDueIndexVersion && one_in(12))
+    return from_text(Kind::IndexDueTimes, "blocks: 0 blocks: {}", below(3));
   if (version_ >= kOutagesVersion && one_in(12)) {
     return from_text(Kind::ReportOutage,
                      "outage <since_ns: {}000000000 until_ns: {}000000000 until_term: 2 cause: {} "

@@ -124,6 +124,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "Find the cause in its log. Restore that snapshot if jobs are missing, and then delete it"},
     {"job_dir_unsafe", Severity::Warning, "Jobs run among the node's own files",
      "Set job-dir to a directory of their own, move their files there, and restart the node"},
+    {"jobs_loading", Severity::Warning, "Jobs are still loading",
+     "Check again in a few seconds, or ask another server"},
     {"read_only", Severity::Warning, "Read-only mode", "Turn it off with POST /v1/unpause"},
     {"scheduler_paused", Severity::Warning, "Paused scheduler",
      "Run `dkron scheduler resume` to start scheduled runs again"},

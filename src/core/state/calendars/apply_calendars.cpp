@@ -5,6 +5,7 @@
 
 #include "core/state/calendars/calendars.h"
 #include "core/state/calendars/rules.h"
+#include "core/state/index/rules.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
@@ -43,7 +44,7 @@ Result<Outcome> apply_set_calendar(Txn& txn, const store::SetCalendarCommand& co
     const bool is_due =
         state.has_next() && get_time(state.next()) <= get_time(calendar.changed_at());
     if (!is_due) state.clear_next();
-    if (!is_due && move.has_next()) *state.mutable_next() = move.next();
+    if (!is_due && move.has_next()) DK_TRY(set_next_time(txn, &state, move.next()));
     definition.set_schedule_revision(txn.index());
     txn.put(keys::definition(definition.name()), definition);
     txn.put_state(definition, &state, true);

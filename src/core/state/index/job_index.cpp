@@ -1,8 +1,14 @@
 #include "core/state/index/job_index.h"
 
 #include <algorithm>
+#include <deque>
 #include <iterator>
+#include <set>
 #include <string_view>
+#include <variant>
+
+#include "core/state/definitions/job_rows.h"
+#include "lib/base/assert.h"
 #include "lib/base/text/ascii.h"
 
 namespace dkron::state {
@@ -115,8 +121,48 @@ JobRef make_ref(const JobSummary& job) {
 
 }  // namespace
 
+struct JobIndex::Loading {
+  std::shared_ptr<const store::Reader> rest;
+  std::size_t estimated_size = 0;
+  // What has happened since `rest` was taken.
+  std::deque<std::variant<JobChanged, JobDeleted>> changes;
+  std::set<std::variant<std::uint64_t, std::string>> deleted;  // By uid and by name.
+
+  // Releases the lock before it reads. A row that cannot be read also fails the loader.
+  template <class Key>
+  bool find(const Key& key, std::unique_lock<std::mutex>& lock, JobSummary* summary) const {
+    if (deleted.contains(key)) return false;
+    const auto reader = rest;
+    lock.unlock();
+    const auto job = find_job_rows(*reader, key).value_or(std::nullopt);
+    if (job) *summary = summarize(job->definition, job->state);
+    return job.has_value();
+  }
+};
+
+std::unique_lock<std::mutex> JobIndex::lock_briefly() const {
+  std::unique_lock lock(mutex_, std::try_to_lock);
+  if (lock.owns_lock()) return lock;
+  ++waiters_;
+  lock.lock();
+  --waiters_;
+  waiters_.notify_all();
+  return lock;
+}
+
+// The mutex is not fair: a scan would take it again before the waiting thread has woken up. A busy
+// main loop needs it several times for each run, so the following slices are short.
+std::size_t JobIndex::give_way(std::size_t slice) const {
+  constexpr std::size_t kShortSliceJobs = 256;
+  const int waiters = waiters_;
+  if (waiters == 0) return std::min(slice + kShortSliceJobs, kSliceJobs);
+  waiters_.wait(waiters);
+  return kShortSliceJobs;
+}
+
 void JobIndex::apply(const JobChanged& change) {
-  std::lock_guard lock(mutex_);
+  const auto lock = lock_briefly();
+  if (loading_) loading_->changes.emplace_back(change);
   const JobSummary& summary = change.summary;
   if (IndexedJob* known = jobs_.find(summary.uid)) {
     // The name of a uid never changes, so the order stays right.
@@ -135,8 +181,11 @@ void JobIndex::apply(const JobChanged& change) {
 }
 
 void JobIndex::apply(const JobDeleted& change) {
-  std::lock_guard lock(mutex_);
+  const auto lock = lock_briefly();
   erase(change.uid);
+  if (!loading_) return;
+  loading_->changes.emplace_back(change);
+  loading_->deleted.insert({change.uid, change.name});
 }
 
 void JobIndex::erase(std::uint64_t uid) {
@@ -152,25 +201,73 @@ void JobIndex::assign(JobTable jobs, NameOrder names, FilterSets sets) {
   names_ = std::move(names);
   sets_ = std::move(sets);
   jobs_ = std::move(jobs);
+  loading_.reset();
+}
+
+void JobIndex::clear() {
+  std::lock_guard lock(mutex_);
+  names_ = {};
+  sets_ = {};
+  jobs_ = {};
+}
+
+void JobIndex::begin_loading(std::shared_ptr<const store::Reader> rest,
+                             std::size_t estimated_size) {
+  std::lock_guard lock(mutex_);
+  if (!loading_) loading_ = std::make_shared<Loading>();
+  loading_->rest = std::move(rest);
+  loading_->estimated_size = estimated_size;
+}
+
+// Changes are applied here much faster than the log delivers them, so the loop ends.
+void JobIndex::finish_loading(JobIndex* all) {
+  std::unique_lock lock(mutex_);
+  DK_ASSERT(loading_ != nullptr && all->loading_ == nullptr);
+  while (!loading_->changes.empty()) {
+    auto changes = std::exchange(loading_->changes, {});
+    lock.unlock();
+    for (; !changes.empty(); changes.pop_front())
+      std::visit([all](const auto& change) { all->apply(change); }, changes.front());
+    lock.lock();
+  }
+  std::swap(jobs_, all->jobs_);
+  std::swap(names_, all->names_);
+  std::swap(sets_, all->sets_);
+  std::swap(loading_, all->loading_);
+}
+
+bool JobIndex::is_loading() const {
+  const auto lock = lock_briefly();
+  return loading_ != nullptr;
+}
+
+Result<void> JobIndex::check_loaded() const {
+  if (!is_loading()) return {};
+  return fail(ErrorCode::Unavailable,
+              "this server is still loading its jobs; try again in a few seconds");
 }
 
 std::size_t JobIndex::size() const {
-  std::lock_guard lock(mutex_);
-  return jobs_.size();
+  const auto lock = lock_briefly();
+  return loading_ ? loading_->estimated_size : jobs_.size();
 }
 
 bool JobIndex::find(const std::string& name, JobRef* ref) const {
-  std::lock_guard lock(mutex_);
-  const IndexedJob* job = names_.find(name);
-  if (job == nullptr) return false;
-  *ref = JobRef{job->uid(), job->version(), name};
+  auto lock = lock_briefly();
+  if (const IndexedJob* job = names_.find(name)) {
+    *ref = JobRef{job->uid(), job->version(), name};
+    return true;
+  }
+  JobSummary stored;
+  if (!loading_ || !loading_->find(name, lock, &stored)) return false;
+  *ref = make_ref(stored);
   return true;
 }
 
 bool JobIndex::find(std::uint64_t uid, JobSummary* summary) const {
-  std::lock_guard lock(mutex_);
+  auto lock = lock_briefly();
   const IndexedJob* job = jobs_.find(uid);
-  if (job == nullptr) return false;
+  if (job == nullptr) return loading_ && loading_->find(uid, lock, summary);
   job->read(summary);
   return true;
 }
@@ -180,19 +277,29 @@ void JobIndex::visit(const std::function<void(const JobSummary&)>& visit) const 
   scan(all, {all.conditions}, visit);
 }
 
+std::vector<JobSummary> JobIndex::page(const std::string& from, std::size_t limit) const {
+  const IndexQuery all;
+  std::vector<JobSummary> jobs;
+  jobs.reserve(limit);
+  scan(all, {all.conditions, Certainty::Exact, from, limit},
+       [&jobs](const JobSummary& job) { jobs.push_back(job); });
+  return jobs;
+}
+
 // Sets and ranks change while the lock is released, so each slice selects its set again and
 // continues after the last name of the previous slice.
 void JobIndex::scan(const IndexQuery& query, Scan scan, const Visit& visit) const {
+  std::size_t slice = kSliceJobs;
   for (const NameRange& range : name_ranges_of(query)) {
     scan.from = std::max(scan.from, range.from);
     while (scan.limit > 0 && scan.from < range.to) {
-      std::lock_guard lock(mutex_);
+      auto lock = lock_briefly();
       const FilterSets::Selection selection = sets_.select(scan.conditions, names_);
       const NameOrder* set = selection.smallest;
       if (set == nullptr || selection.is_exact != (scan.certainty == Certainty::Exact)) return;
       const std::size_t first = set->rank_of(scan.from);
       const auto count =
-          std::min<std::uint64_t>({set->rank_of(range.to) - first, kSliceJobs, scan.limit});
+          std::min<std::uint64_t>({set->rank_of(range.to) - first, slice, scan.limit});
       const IndexedJob* last = nullptr;
       JobSummary summary;
       set->visit(first, first + count, [&](const IndexedJob& job) {
@@ -204,15 +311,18 @@ void JobIndex::scan(const IndexQuery& query, Scan scan, const Visit& visit) cons
       if (last == nullptr) break;
       scan.from = std::string(last->name()) + '\0';
       scan.limit -= count;
+      lock.unlock();
+      if (count == slice) slice = give_way(slice);
     }
   }
 }
 
 void JobIndex::visit_uids(const std::vector<std::uint64_t>& uids, const Visit& visit) const {
   JobSummary summary;
-  for (std::size_t i = 0; i < uids.size();) {
+  for (std::size_t i = 0, slice = kSliceJobs; i < uids.size();) {
+    if (i > 0) slice = give_way(slice);
     std::lock_guard lock(mutex_);
-    for (const std::size_t stop = std::min(uids.size(), i + kSliceJobs); i < stop; ++i) {
+    for (const std::size_t stop = std::min(uids.size(), i + slice); i < stop; ++i) {
       const IndexedJob* job = jobs_.find(uids[i]);
       if (job == nullptr) continue;
       job->read(&summary);
@@ -274,6 +384,7 @@ IndexPage JobIndex::list_in_name_order(const IndexQuery& query) const {
 }
 
 IndexPage JobIndex::list(const IndexQuery& query) const {
+  DK_ASSERT(!is_loading());
   if (query.is_plain()) return list_in_name_order(query);
   IndexPage page;
   std::vector<Row> rows;

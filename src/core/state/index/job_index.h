@@ -5,10 +5,16 @@
 // a scan that jobs come into or leave may show or miss those, never anything else. Changes that the
 // loaded content holds already may be applied once more, as after a start: the newest state wins.
 // A job costs its entry in the JobTable and its memberships in the FilterSets.
+//
+// After a start, the index may be loading (job_loader.h), and it never returns to that phase.
+// Meanwhile find() is exact, size() is an estimate, visit() shows only the jobs that are due soon
+// or have changed, and list() must not be called.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -76,9 +82,18 @@ class JobIndex {
  public:
   void apply(const JobChanged& change);
   void apply(const JobDeleted& change);
-  // `names` and `sets` have exactly the jobs of the table.
+  // `names` and `sets` have exactly the jobs of the table. It ends the loading.
   void assign(JobTable jobs, NameOrder names, FilterSets sets);
-  void clear() { assign({}, {}, {}); }
+  // Frees the jobs. An index that is loading stays so.
+  void clear();
+
+  // From now on, a job that is not in memory is looked up in `rest`. A second call replaces that.
+  void begin_loading(std::shared_ptr<const store::Reader> rest, std::size_t estimated_size);
+  // `all` was loaded from `rest`. Applies the later changes to it, and exchanges the contents.
+  void finish_loading(JobIndex* all);
+  bool is_loading() const;
+  // The error for a request that needs all jobs while they are loading.
+  Result<void> check_loaded() const;
 
   std::size_t size() const;
   bool find(const std::string& name, JobRef* ref) const;
@@ -90,6 +105,8 @@ class JobIndex {
   IndexPage list(const IndexQuery& query) const;
   // Counts by the given predicate, in slices.
   void visit(const std::function<void(const JobSummary&)>& visit) const;
+  // In name order.
+  std::vector<JobSummary> page(const std::string& from, std::size_t limit) const;
 
  private:
   static constexpr std::size_t kSliceJobs = 4096;
@@ -105,6 +122,12 @@ class JobIndex {
     std::uint64_t limit = UINT64_MAX;  // The number of jobs to examine.
   };
 
+  struct Loading;
+
+  // Takes the lock for a short operation, to which scans give way between their slices.
+  std::unique_lock<std::mutex> lock_briefly() const;
+  // Called without the lock. Returns the size of the next slice.
+  std::size_t give_way(std::size_t slice) const;
   void erase(std::uint64_t uid);
   // Visits the jobs in the query's ranges that meet the scan's conditions, in name order.
   void scan(const IndexQuery& query, Scan scan, const Visit& visit) const;
@@ -114,7 +137,9 @@ class JobIndex {
   void visit_matches(const IndexQuery& query, const Visit& visit) const;
   IndexPage list_in_name_order(const IndexQuery& query) const;
 
-  mutable std::mutex mutex_;
+  mutable std::atomic<int> waiters_{0};
+  mutable std::mutex mutex_;          // Guards the members below.
+  std::shared_ptr<Loading> loading_;  // Null once all jobs are in memory.
   JobTable jobs_;
   NameOrder names_;
   FilterSets sets_;

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "core/state/history/rules.h"
+#include "core/state/index/rules.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
@@ -105,7 +106,7 @@ Result<Outcome> move_imported_schedule(Txn& txn, const store::ImportHistoryComma
   if (is_overtaken || definition.schedule_revision() != command.schedule_revision())
     return refuse(ErrorCode::Conflict, kScheduleChangedDuringImport);
   if (command.has_last_instant()) *state.mutable_last_instant() = command.last_instant();
-  if (!enables && command.has_next()) *state.mutable_next() = command.next();
+  if (!enables && command.has_next()) DK_TRY(set_next_time(txn, &state, command.next()));
   txn.put(store::keys::state(state.uid()), state);
   if (!enables) return Outcome{};
   store::ToggleJobCommand toggle;

@@ -6,6 +6,7 @@
 #include "core/state/calendars/rules.h"
 #include "core/state/deadlines/rules.h"
 #include "core/state/definitions/job_versions.h"
+#include "core/state/index/rules.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
 #include "core/state/needs/rules.h"
@@ -62,12 +63,13 @@ void merge_restored(const store::JobState& restored, store::JobState* state) {
   if (state->status().empty()) state->set_status(restored.status());
 }
 
-void set_next_row(store::JobState* state, const store::Time& next, bool has_next) {
-  if (has_next) {
-    copy_time(state->mutable_next(), next);
-  } else {
-    state->clear_next();
-  }
+Result<void> set_next_row(Txn& txn, store::JobState* state, const store::Time& next,
+                          bool has_next) {
+  store::Time time = state->next();
+  copy_time(&time, next);
+  if (has_next) return set_next_time(txn, state, time);
+  state->clear_next();
+  return {};
 }
 
 store::JobAnswer answer_of(store::JobDefinition definition, store::JobState state) {
@@ -134,7 +136,7 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
       DK_TRY(leave_schedule(txn, command.overdue(), now, stored->definition, &state));
     }
     definition.set_schedule_revision(txn.index());
-    set_next_row(&state, command.next(), command.has_next());
+    DK_TRY(set_next_row(txn, &state, command.next(), command.has_next()));
   }
   if (old_parents != model::parents_of(definition)) state.clear_blocked_by();
   if (command.is_restore()) merge_restored(command.restored(), &state);
@@ -232,7 +234,8 @@ Result<Outcome> apply_toggle_job(Txn& txn, const store::ToggleJobCommand& comman
   }
   definition.set_revision(txn.index());
   definition.set_schedule_revision(txn.index());
-  set_next_row(&found->state, command.next_if_enabled(), !disable && command.has_next_if_enabled());
+  DK_TRY(set_next_row(txn, &found->state, command.next_if_enabled(),
+                      !disable && command.has_next_if_enabled()));
   DK_TRY(arm_deadlines(txn, definition, definition, get_time(command.now()), &found->state));
   txn.put(keys::definition(definition.name()), definition);
   txn.put_state(definition, &found->state, true);
@@ -279,7 +282,7 @@ Result<Outcome> apply_set_next(Txn& txn, const store::SetNextCommand& command) {
     definition.set_schedule_revision(txn.index());
     txn.put(keys::definition(definition.name()), definition);
   }
-  set_next_row(&state, command.next(), command.has_next());
+  DK_TRY(set_next_row(txn, &state, command.next(), command.has_next()));
   txn.put_state(definition, &state, command.clock_went_back());
   return Outcome{};
 }

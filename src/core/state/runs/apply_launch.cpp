@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "core/state/cluster/rules.h"
+#include "core/state/index/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"
 #include "core/state/runs/start_run.h"
@@ -27,14 +28,12 @@ using store::LedgerRow;
 
 namespace {
 
-void move_on(store::JobState* state, const store::Time& last_instant, const store::Time& next,
-             bool has_next) {
+Result<void> move_on(Txn& txn, store::JobState* state, const store::Time& last_instant,
+                     const store::Time& next, bool has_next) {
   *state->mutable_last_instant() = last_instant;
-  if (has_next) {
-    *state->mutable_next() = next;
-  } else {
-    state->clear_next();
-  }
+  if (has_next) return set_next_time(txn, state, next);
+  state->clear_next();
+  return {};
 }
 
 model::Execution running(const store::JobState& state, const store::OpenGroup& group,
@@ -170,7 +169,7 @@ Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
   run.job = {found->parsed, &found->parsed->job};
   DK_ASSIGN(const auto unmet, ask_needs(txn, *found, &run.request));
   DK_TRY_RULE(decide_start(txn, definition, &state, &run));
-  move_on(&state, command.instant(), command.next(), command.has_next());
+  DK_TRY(move_on(txn, &state, command.instant(), command.next(), command.has_next()));
   DK_TRY_RULE(start_run(txn, definition, &state, &run));
 
   const LedgerRow::Reason reason = run.verdict.reason;
@@ -227,7 +226,7 @@ Result<Outcome> apply_miss(Txn& txn, const store::MissCommand& command) {
   const bool may_extend =
       version < 9 || row.reason() != LedgerRow::OVERLOAD ||
       (state.has_last_missed() && get_time(state.last_missed()) == get_time(state.last_instant()));
-  move_on(&state, command.last(), command.next(), command.has_next());
+  DK_TRY(move_on(txn, &state, command.last(), command.next(), command.has_next()));
   DK_TRY(add_ledger_row(txn, &state, row, may_extend));
   txn.publish(InstantsSkipped{state.uid(), definition.name(), row.reason(), row.count(),
                               get_time(row.first()), get_time(row.last())});

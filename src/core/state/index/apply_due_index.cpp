@@ -1,0 +1,48 @@
+#include <algorithm>
+
+#include "core/state/index/due_index.h"
+#include "core/state/index/rules.h"
+#include "domain/model/rows.h"
+#include "due_index.pb.h"
+
+namespace dkron::state {
+
+Result<Outcome> apply_index_due_times(Txn& txn, const store::IndexDueTimesCommand& command) {
+  if (command.blocks_size() > kDueBlocksAtOnce)
+    return refuse(ErrorCode::InvalidArgument, "too many blocks of jobs");
+  DK_ASSIGN(const auto cluster, txn.cluster());
+  for (const std::uint64_t block : command.blocks()) {
+    if (block > cluster.last_uid() / kDueBlockJobs) continue;
+    const std::uint64_t first = block * kDueBlockJobs;
+    const std::uint64_t count = std::min(kDueBlockJobs, cluster.last_uid() + 1 - first);
+    store::DueBlock row;
+    const auto add = [&](std::string_view key, const store::JobState& job) {
+      row.mutable_minutes()->Resize(static_cast<int>(count), kNoJobMinute);
+      const std::uint64_t uid = store::keys::read_u64(key.substr(store::keys::kKindBytes));
+      row.set_minutes(static_cast<int>(uid - first), due_minute(model::get_time(job.next())));
+      return true;
+    };
+    DK_TRY(scan_rows<store::JobState>(txn.batch(), store::keys::state(first),
+                                      store::keys::state(first + count), add));
+    const std::string key = due_block_key(block);
+    row.minutes().empty() ? txn.batch().erase(key) : txn.put(key, row);
+  }
+  return Outcome{};
+}
+
+Result<void> set_next_time(Txn& txn, store::JobState* state, const store::Time& next) {
+  const std::uint32_t minute = due_minute(model::get_time(next));
+  const bool is_earlier = minute < due_minute(model::get_time(state->next()));
+  *state->mutable_next() = next;
+  // A new job has no version yet, and no entry.
+  if (!is_earlier || state->version() == 0) return {};
+  const std::string key = due_block_key(state->uid() / kDueBlockJobs);
+  const auto entry = static_cast<int>(state->uid() % kDueBlockJobs);
+  DK_ASSIGN(auto row, txn.read<store::DueBlock>(key));
+  if (entry >= row.minutes_size() || row.minutes(entry) <= minute) return {};
+  row.set_minutes(entry, minute);
+  txn.put(key, row);
+  return {};
+}
+
+}  // namespace dkron::state
