@@ -165,7 +165,8 @@ LeaderParts::LeaderParts(const Services& services)
                  std::bind_front(&archive::TenureKeeper::commit_entry, &tenure)},
                 services.core.config().snapshots, services.core.config().data_dir),
       calendar_extender(leader.runner_services(), leader.control()),
-      zone_watch(leader.runner_services()) {
+      zone_watch(leader.runner_services()),
+      due_indexer(leader.runner_services()) {
   Core& core = services.core;
   services.replica.watch_drained_nodes(std::bind_front(&Core::set_drained_nodes, &core));
   services.replica.watch_regions(std::bind_front(&Core::set_regions, &core));
@@ -195,6 +196,7 @@ LeaderParts::LeaderParts(const Services& services)
   }
   leader.add_duty(leader::Duty::of(calendar_extender));
   leader.add_duty(leader::Duty::of(zone_watch));
+  leader.add_duty(leader::Duty::of(due_indexer));
 }
 
 void LeaderParts::reload(const config::Config& config) {

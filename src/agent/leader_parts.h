@@ -15,6 +15,7 @@
 #include "coordination/recover/online/epoch_guard.h"
 #include "core/archive/continuous/uploader.h"
 #include "core/archive/tenure_keeper.h"
+#include "core/runner/due/due_indexer.h"
 #include "core/runner/zone_watch.h"
 #include "extensions/processor/pro_processors.h"
 #include "roles/leader/calendar_extender.h"
@@ -61,6 +62,7 @@ struct LeaderParts {
   std::unique_ptr<archive::Uploader> backup;  // Null without snapshot-continuous.
   leader::CalendarExtender calendar_extender;
   runner::ZoneWatch zone_watch;
+  runner::DueIndexer due_indexer;
 };
 
 }  // namespace dkron::agent

@@ -302,6 +302,7 @@ class ServerDaemon final : public Daemon {
       state::notify(parts_->courier, change);
       if (leader.is_established()) state::notify(parts_->notifications, change);
     });
+    replica_->subscribe_to_loaded_jobs(std::bind_front(&leader::Leader::on_job_loaded, &leader));
     replica_->subscribe_to_entries([this](const state::Changes& changes, std::uint64_t index) {
       api_->events().on_changes(changes, index);
       log_->look();

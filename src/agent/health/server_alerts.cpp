@@ -101,6 +101,8 @@ std::set<std::string> ServerAlerts::unchecked_codes() const {
     codes.insert("backup_deletions_failing");
   if (!heartbeat_.has_result() && !services_.parts.notifications.settings()->heartbeat_url.empty())
     codes.insert("heartbeat_failing");
+  if (services_.replica.is_loading_jobs())
+    codes.insert({"pipelines_failed", "deadlines_at_risk", "deadlines_missed", "schedule_ahead"});
   return codes;
 }
 

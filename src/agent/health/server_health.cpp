@@ -128,6 +128,8 @@ ServerHealth::ServerHealth(const Services& services)
       {[this] { clock_check_.start(); }, [this] { clock_check_.stop(); }});
   services.parts.leader.add_duty({[this] { leading_since_ = system_clock().steady(); }});
   job_findings_.load(services.replica.index());
+  services.replica.subscribe_to_loaded_jobs(
+      [this](const state::JobChanged& job) { job_findings_.update(job.summary); });
   services.replica.subscribe(server::Replica::Stage::AfterIndex,
                              [this](const state::Change& change) { state::notify(*this, change); });
   services.parts.leader.add_duty(leader::Duty::of(steering_, true));
@@ -210,13 +212,19 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
   facts.loads = monitor_.loads(true);
   facts.loads[services_.core.config().node_name] = services_.core.load();
   if (backup_) facts.backup = backup_->status();
+  const bool is_loading = services_.replica.is_loading_jobs();
+  if (is_loading) {
+    const std::string& name = services_.core.config().node_name;
+    facts.reported.push_back(cluster::make_finding(
+        "jobs_loading", name, name + " has just started, and cannot list or check all jobs yet"));
+  }
   // Without a leader, the nodes that seem to be down may only be cut off from this server.
   const bool has_leader = services_.replica.raft().status().has_leader;
   if (has_leader) {
     add_findings(&facts.reported, coverage_.findings());
     add_findings(&facts.reported, services_.alerts.outbox_findings());
     add_findings(&facts.reported, undecided_.findings());
-    add_findings(&facts.reported, job_findings_.findings());
+    if (!is_loading) add_findings(&facts.reported, job_findings_.findings());
     add_findings(&facts.reported, facts.regions->findings);
   } else {
     facts.no_leader = services_.leaderless.finding();

@@ -78,7 +78,6 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
       term_(metrics.gauge("dkron.raft.term", "Current Raft term.")),
       log_bytes_(metrics.gauge("dkron.raft.log_bytes",
                                "Size of the Raft log since the last Raft snapshot, in bytes.")),
-      jobs_(metrics.gauge("dkron.jobs", "Number of jobs.")),
       running_(
           metrics.gauge("dkron.executions_running", "Number of executions running on this node.")),
       waiting_(metrics.gauge("dkron.runs_waiting",
@@ -175,7 +174,7 @@ void Instruments::show(const Moment& moment) const {
   set(cluster_version_, moment.cluster_version);
   set(has_leader_, moment.raft.has_leader ? 1 : 0);
   set(failure_tolerance_, moment.failure_tolerance);
-  set(jobs_, moment.jobs);
+  if (moment.jobs) set(metrics_.gauge("dkron.jobs", "Number of jobs."), *moment.jobs);
   set(running_, moment.running);
   set(waiting_, moment.waiting);
   set(held_back_, moment.held_back);

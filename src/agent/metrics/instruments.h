@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "agent/metrics/raft_instruments.h"
@@ -45,7 +46,7 @@ class Instruments {
   struct Moment {
     raft::Status raft;
     bool is_leader = false;
-    std::size_t jobs = 0;
+    std::optional<std::size_t> jobs{};  // Unknown while they are loading.
     std::size_t running = 0;
     std::size_t waiting = 0;
     std::size_t held_back = 0;
@@ -82,7 +83,6 @@ class Instruments {
   telemetry::Gauge voters_;
   telemetry::Gauge term_;
   telemetry::Gauge log_bytes_;
-  telemetry::Gauge jobs_;
   telemetry::Gauge running_;
   telemetry::Gauge waiting_;
   telemetry::Gauge held_back_;

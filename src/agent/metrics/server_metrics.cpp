@@ -53,7 +53,9 @@ void ServerMetrics::refresh_server_gauges() {
   deadline_events(model::News::DeadlineAtRisk);
   deadline_events(model::News::DeadlineMissed);
   gauges_.show(services_.regions.status(), leader.pool_usage());
-  services_.instruments.show({status, leader.is_established(), services_.replica.index().size(),
+  const state::JobIndex& index = services_.replica.index();
+  services_.instruments.show({status, leader.is_established(),
+                              index.is_loading() ? std::nullopt : std::optional(index.size()),
                               services_.core.own_runs().runs().active(),
                               leader.runner_services().nodes.waiting(),
                               leader.launcher().held_back(), services_.replica.cluster_version(),

@@ -138,6 +138,13 @@ void Leader::on_applied(const state::Change& change) {
   if (is_established()) log_change(change);
 }
 
+void Leader::on_job_loaded(const state::JobChanged& job) {
+  launcher_.on_change(job);
+  success_watch_.on_change(job);
+  deadline_watch_.on_change(job);
+  job_expiry_.on_change(job);
+}
+
 void Leader::on_run_began(std::uint64_t uid, const model::Execution& execution) {
   services_.on_run_began(uid, execution);
   if (!is_established() || !execution.finished_at.is_zero()) return;

@@ -102,6 +102,7 @@ class Leader {
   void on_raft_change();
   // To be called for every applied change, after the job index has it.
   void on_applied(const state::Change& change);
+  void on_job_loaded(const state::JobChanged& job);  // See state::JobLoader.
   void on_peer_change(const std::string& name);
   // A run's work has just started.
   void on_run_began(std::uint64_t uid, const model::Execution& execution);

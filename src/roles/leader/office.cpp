@@ -104,9 +104,11 @@ void Office::enter(std::size_t open_runs) {
   log::info("dkron: cluster leadership acquired");
   if (may_launch_) {
     const std::size_t overdue = services_.launcher.start(decided_);
-    log::info("agent: Starting scheduler", {{"jobs", services_.runner.index.size()},
-                                            {"open_runs", open_runs},
-                                            {"overdue_jobs", overdue}});
+    const state::JobIndex& index = services_.runner.index;
+    log::info("agent: Starting scheduler",
+              {{index.is_loading() ? "estimated_jobs" : "jobs", index.size()},
+               {"open_runs", open_runs},
+               {"overdue_jobs", overdue}});
     ledger_cleaner_.start();
     state_cleaner_.start();
     services_.backfiller.start();

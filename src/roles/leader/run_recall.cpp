@@ -31,6 +31,9 @@ bool RunRecall::is_recent() const {
 void RunRecall::start(OnDone done) {
   stop();
   if (!is_recent()) return done({});
+  // Which runs to ask for depends on all jobs.
+  if (services_.runner.index.is_loading())
+    return retry_timer_->start(kRetryPause, [this, done] { start(done); });
   is_asking_ = true;
   is_collecting_ = true;
   done_ = std::move(done);

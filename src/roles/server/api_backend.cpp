@@ -150,6 +150,10 @@ api::Health ApiBackend::health() const {
   health.is_ready = status.has_leader && has_caught_up && !is_establishing && !health.is_stopping;
   health.leader = status.has_leader && !services_.locator.is_stalled() ? status.leader_name : "";
   health.raft_state = to_string(status.role);
+  if (services_.replica.is_loading_jobs()) {
+    health.is_ready = false;
+    health.why_not_ready = "this server is still loading its jobs";
+  }
   if (!has_caught_up)
     health.why_not_ready = "this server is not a voter yet: it is catching up with the leader";
   const cluster::Findings* of_leader = services_.monitor.find_report(status.leader_name);

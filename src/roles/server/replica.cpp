@@ -84,11 +84,18 @@ Result<void> Replica::open_parts(const Path& store_directory, raft::Options raft
   loop_.post(raft.on_change);
   DK_ASSIGN(auto node, raft::Node::open(std::move(raft), *machine_));
   raft_ = std::move(node);
+  loader_.emplace(state::JobLoader::Services{
+      loop_, *store_, index_,
+      [this](Task load) { loading_thread_ = std::jthread(std::move(load)); },
+      [this](const state::JobChanged& job) {
+        for (const OnJob& subscriber : job_subscribers_) subscriber(job);
+      },
+      on_fatal_});
+  DK_TRY(loader_->start(system_clock().wall()));
   return load();
 }
 
 Result<void> Replica::load() {
-  DK_TRY(state::load_index(store_->reader(), &index_));
   store_->size_cache_for(index_.size());
   DK_ASSIGN(const auto cluster, state::read_cluster(store_->reader()));
   is_paused_ = cluster.paused();
@@ -143,6 +150,10 @@ void Replica::subscribe(Stage stage, OnChange on_change) {
 
 void Replica::subscribe_to_entries(OnEntry on_entry) {
   entry_subscribers_.push_back(std::move(on_entry));
+}
+
+void Replica::subscribe_to_loaded_jobs(OnJob on_job) {
+  job_subscribers_.push_back(std::move(on_job));
 }
 
 void Replica::subscribe_to_raft(Task on_change) {
@@ -218,7 +229,8 @@ void Replica::update(const state::Change& change) {
     log::info("dkron: Raised the cluster version", {{"cluster_version", raised->version}});
   } else if (std::holds_alternative<state::StateReplaced>(change)) {
     log::info("dkron: Replaced the state with a snapshot");
-    if (auto loaded = load(); !loaded) on_fatal_(loaded.error());
+    const auto loaded = loader_->reload().and_then([this] { return load(); });
+    if (!loaded) on_fatal_(loaded.error());
   }
 }
 

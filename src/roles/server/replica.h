@@ -9,13 +9,15 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include "core/archive/archive.h"
-#include "core/state/index/job_index.h"
+#include "core/state/index/job_loader.h"
 #include "core/state/machine.h"
 #include "lib/base/task_loop.h"
 #include "storage/raft/node.h"
@@ -42,6 +44,10 @@ class Replica {
   using OnEntry = std::function<void(const state::Changes&, std::uint64_t index)>;
   void subscribe(Stage stage, OnChange on_change);
   void subscribe_to_entries(OnEntry on_entry);
+  // Called for each job that a visit of the index may have missed while the jobs were loading.
+  using OnJob = std::function<void(const state::JobChanged&)>;
+  void subscribe_to_loaded_jobs(OnJob on_job);
+  bool is_loading_jobs() const { return loader_->is_loading(); }
   // Called soon, and after every change of the leader, term, role or Raft configuration.
   void subscribe_to_raft(Task on_change);
 
@@ -87,6 +93,8 @@ class Replica {
   std::unique_ptr<state::Machine> machine_;
   std::unique_ptr<raft::Node> raft_;
   state::JobIndex index_;
+  std::jthread loading_thread_;
+  std::optional<state::JobLoader> loader_;  // Its destructor ends the work of that thread.
   bool is_paused_ = false;
   bool is_scheduler_paused_ = false;
   std::set<std::string> drained_nodes_;
@@ -98,6 +106,7 @@ class Replica {
   std::vector<OnChange> before_index_;
   std::vector<OnChange> after_index_;
   std::vector<OnEntry> entry_subscribers_;
+  std::vector<OnJob> job_subscribers_;
   std::vector<Task> raft_subscribers_;
   // Tasks that wait in the loop's queue find out through this that the replica is gone.
   const std::shared_ptr<Replica*> self_ = std::make_shared<Replica*>(this);

@@ -115,6 +115,7 @@ std::optional<ClockCheck::Fault> ClockCheck::fault() const {
 }
 
 void ClockCheck::sample() {
+  if (services_.index.is_loading()) return timer_->start(kRecheck, [this] { sample(); });
   const auto find = [&store = services_.store, &index = services_.index,
                      zone = services_.server_zone, now = services_.clock.wall()] {
     return find_future_record(store.reader(), index, zone, now);

@@ -70,6 +70,7 @@ struct TroubledJobs {
   std::array<std::size_t, kTroubleKinds.size()> counts{};  // As the filter `attention` counts.
   std::size_t held = 0;
   std::size_t total = 0;
+  bool is_loading = false;  // Nothing else is known then.
 
   void add(const state::JobSummary& job, Instant late_before) {
     bool is_listed = false;
@@ -101,6 +102,7 @@ struct TroubledJobs {
 
 Result<TroubledJobs> find_troubled_jobs(const Services& services, const Exchange& exchange,
                                         const store::Reader& reader, Instant now) {
+  if (services.index.is_loading()) return TroubledJobs{.is_loading = true};
   DK_ASSIGN(const Instant late_before, read_late_before(reader, now));
   DK_ASSIGN(const auto page, find_jobs(exchange, services.index, reader, now,
                                        auth::Capability::Read, [=](const state::JobSummary& job) {
@@ -153,8 +155,10 @@ std::string attention_headline(const cluster::Findings& findings, const Troubled
   std::string about_jobs = std::to_string(jobs.total);
   if (jobs.total == 1) about_jobs += are_all_failing ? " job is failing" : " job needs attention";
   if (jobs.total > 1) about_jobs += are_all_failing ? " jobs are failing" : " jobs need attention";
-  if (findings.empty() || !ranks_above_jobs(findings.front()))
+  if (findings.empty() || !ranks_above_jobs(findings.front())) {
+    if (jobs.is_loading) return "Jobs are still loading";
     return jobs.total == 0 ? "No jobs need attention" : about_jobs;
+  }
   const Finding& worst = findings.front();
   std::string text = worst.is("scheduler_paused") ? "Scheduled runs are paused" : title_of(worst);
   if (worst.severity == Severity::Critical) return text;
@@ -197,6 +201,7 @@ Result<boost::json::object> attention_json(const Services& services, const Excha
   boost::json::object counts{{"any", jobs.total}, {"held", jobs.held}};
   for (std::size_t kind = 0; kind < kTroubleKinds.size(); ++kind)
     counts[kTroubleKinds.at(kind).code] = jobs.counts.at(kind);
+  if (jobs.is_loading) counts.clear();
   boost::json::object body{{"headline", attention_headline(findings, jobs)},
                            {"entries", std::move(entries)},
                            {"counts", std::move(counts)}};

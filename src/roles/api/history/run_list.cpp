@@ -121,6 +121,8 @@ Result<RunSelection> read_run_selection(const Services& services, const store::R
     if (parameter.name == "job") selection.names.insert(parameter.value);
     has_filter |= is_job_filter(parameter.name);
   }
+  if (selection.names.empty() || selection.names.size() > kUnindexedJobsLimit)
+    DK_TRY(services.index.check_loaded());
   if (!has_filter) return selection;
   DK_ASSIGN(auto page, find_jobs(exchange, services.index, reader, services.clock.wall(),
                                  auth::Capability::Read));

@@ -46,6 +46,7 @@ void add_runs(const model::Job& job, const cron::Schedule& schedule, double weig
 
 Result<ExpectedLoad> expected_load(const store::Reader& reader, const state::JobIndex& index,
                                    Instant now) {
+  DK_TRY(index.check_loaded());
   ExpectedLoad load{Instant::from_unix(now.unix_nanos() / 60'000'000'000 * 60),
                     std::vector<double>(kLoadMinutes)};
   const std::vector<state::JobRef> jobs = index.list({}).jobs;

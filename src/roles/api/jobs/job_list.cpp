@@ -48,6 +48,8 @@ void add_job_list_route(Router& router, const Services& services) {
   router.add(net::Method::Get, "/v1/backup", auth::on_some_jobs(auth::Capability::Read),
              [&services, &cache](const ExchangePtr& exchange) {
                on_worker(services, exchange, [&services, &cache](const ExchangePtr& e) {
+                 if (const auto loaded = services.index.check_loaded(); !loaded)
+                   return e->error(loaded.error());
                  e->add_header("Content-Disposition", "attachment; filename=\"jobs.json\"");
                  state::IndexQuery query;
                  state::confine(e->grant(), auth::Capability::Read, &query);

@@ -308,6 +308,7 @@ Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobInd
                                    const std::function<bool(const state::JobSummary&)>& test) {
   auto query = parse_query(exchange, reader, now);
   if (!query) return fail(query.error());
+  DK_TRY(index.check_loaded());
   if (!query->can_match) return state::IndexPage();
   if (test) {
     query->index.filter = [&test, filter = query->index.filter](const state::JobSummary& job) {

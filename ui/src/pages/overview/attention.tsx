@@ -118,6 +118,7 @@ export function Attention({ list, hasFailed }: { list?: AttentionList; hasFailed
   const [held, setHeld] = useState<AttentionEntry[]>();
   const entries = held ?? list?.entries ?? [];
   const counts = list?.counts ?? {};
+  const isLoading = !!list && counts.any === undefined;
   const view = useView();
   const [catchUp, setCatchUp] = useState<Filter>();
   const hasMissed = !!useJobCount(searchOf({ ...view, ...MISSED, disabled: 'false' }));
@@ -142,7 +143,8 @@ export function Attention({ list, hasFailed }: { list?: AttentionList; hasFailed
         ))}
       </div>
       {!list && <p className="soft">{hasFailed ? 'The list could not be loaded.' : 'Loading …'}</p>}
-      {list && entries.every(({ advice }) => advice) && (
+      {isLoading && <p className="soft">The server is still loading its jobs.</p>}
+      {list && !isLoading && entries.every(({ advice }) => advice) && (
         <p className="calm">
           <StateIcon state="success" label={false} />
           No jobs are failing, blocked, overdue or late.
