@@ -44,7 +44,7 @@ class SurvivorBackend final : public api::ClusterBackend,
 
   // No job is accepted here, so the refusal of the write is the only error.
   Result<void> validate(const model::Job&) const override { return {}; }
-  model::JobReview review(const model::Job&) const override { return {}; }
+  model::JobReview review(const model::SharedJob&) const override { return {}; }
   std::vector<std::string> warnings(const model::Job&, const model::JobReview&) const override {
     return {};
   }

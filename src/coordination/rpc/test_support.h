@@ -75,11 +75,12 @@ class FakeControl final : public state::Control {
     if (error) return done(fail(*error));
     done(std::move(response));
   }
-  state::Response record(state::SaveJob save) {
-    last = "set " + save.job.name + (save.is_restore ? " restore" : "") + " " +
+  state::Response record(const state::SaveJob& save) {
+    last = "set " + save.job->name + (save.is_restore ? " restore" : "") + " " +
            std::to_string(write.only_if.revisions.size());
-    save.job.revision = 77;
-    return save.job;
+    model::Job stored = *save.job;
+    stored.revision = 77;
+    return stored;
   }
   state::Response record(const state::RestoreJobs& restore) {
     last = "restore " + std::to_string(restore.jobs.size()) + " jobs " +

@@ -19,13 +19,14 @@
 #include "core/state/write.h"
 #include "domain/model/execution.h"
 #include "domain/model/jobs/job.h"
+#include "domain/model/shared_job.h"
 
 namespace dkron::state {
 
 // The leader validates the job, and responds with it as it is stored.
 struct SaveJob {
   using Response = model::Job;
-  model::Job job{};
+  model::SharedJob job;
   WriteOptions options{};
   bool is_restore = false;  // Takes over the job's counters and times, but never lowers them.
 };
@@ -94,7 +95,7 @@ struct RestoreSnapshot {
 using Request = std::variant<Write, SaveJob, RestoreJobs, DeleteJob, ToggleJob, DeleteExecutions,
                              RunJob, CancelRuns, RestoreSnapshot>;
 using Response = std::variant<std::monostate, std::string, model::Job, StartedRun, std::uint32_t>;
-using OnResponse = std::function<void(Result<Response>)>;
+using OnResponse = std::function<void(Result<Response>&&)>;
 template <class R>
 using OnResponseTo = std::function<void(Result<typename R::Response>)>;
 
@@ -105,7 +106,7 @@ inline WriteOptions& options_of(Request& request) {
 // Adapts the callback of a request whose response is a T.
 template <class T>
 OnResponse expect_response(std::function<void(Result<T>)> done) {
-  return [done = std::move(done)](Result<Response> response) {
+  return [done = std::move(done)](Result<Response>&& response) {
     if (!response) return done(fail(std::move(response.error())));
     if constexpr (std::is_void_v<T>) {
       done({});
@@ -118,7 +119,7 @@ OnResponse expect_response(std::function<void(Result<T>)> done) {
 // The inverse of expect_response().
 template <class T>
 std::function<void(Result<T>)> provide_response(OnResponse done) {
-  return [done = std::move(done)](Result<T> result) {
+  return [done = std::move(done)](Result<T>&& result) {
     if (!result) return done(fail(std::move(result.error())));
     if constexpr (std::is_void_v<T>) {
       done(Result<Response>(tl::in_place));

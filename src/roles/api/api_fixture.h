@@ -39,8 +39,8 @@ class FakeControl final : public state::Control {
   Result<state::Response> execute(const state::SaveJob& save) {
     if (refusal) return fail(*refusal);
     store::SetJobCommand command;
-    *command.mutable_definition() = model::to_definition(save.job);
-    return finish(bench_->apply(state::Kind::SetJob, command), save.job);
+    *command.mutable_definition() = model::to_definition(*save.job);
+    return finish(bench_->apply(state::Kind::SetJob, command), *save.job);
   }
   Result<state::Response> execute(const state::RestoreJobs& restore) {
     for (const model::Job& job : restore.jobs) {
@@ -105,7 +105,7 @@ class FakeBackend : public ClusterBackend,
     record("transfer to " + to, false, done);
   }
   Result<void> validate(const model::Job&) const override { return {}; }
-  model::JobReview review(const model::Job&) const override { return {}; }
+  model::JobReview review(const model::SharedJob&) const override { return {}; }
   std::vector<std::string> warnings(const model::Job&, const model::JobReview&) const override {
     return {};
   }

@@ -21,6 +21,7 @@
 #include "domain/model/jobs/job_review.h"
 #include "domain/model/member.h"
 #include "domain/model/raft_servers.h"
+#include "domain/model/shared_job.h"
 #include "roles/api/router.h"
 
 namespace dkron::api {
@@ -76,7 +77,7 @@ class JobBackend {
   // Whether the definition would be accepted. Any thread.
   virtual Result<void> validate(const model::Job& job) const = 0;
   // Any thread. Both can take long unless executor::is_quick_to_check().
-  virtual model::JobReview review(const model::Job& job) const = 0;
+  virtual model::JobReview review(const model::SharedJob& job) const = 0;
   // What the author of an accepted job should know.
   virtual std::vector<std::string> warnings(const model::Job& job,
                                             const model::JobReview& review) const = 0;

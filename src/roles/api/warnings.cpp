@@ -61,8 +61,9 @@ void add_need_warnings(const Services& services, const model::Job& job,
 
 }  // namespace
 
-model::JobReview review_job(const Services& services, const model::Job& job) {
-  model::JobReview review = services.jobs.review(job);
+model::JobReview review_job(const Services& services, const model::SharedJob& shared) {
+  const model::Job& job = *shared;
+  model::JobReview review = services.jobs.review(shared);
   const auto find = [&services](const std::string& name) {
     return state::find_job_definition(services.store.reader(), name).value_or(std::nullopt);
   };

@@ -21,7 +21,7 @@ inline constexpr std::string_view kMalformedText =
 
 // JobBackend::review(), and the warnings about the job's pipeline. It belongs on a worker thread
 // unless is_quick_to_review().
-model::JobReview review_job(const Services& services, const model::Job& job);
+model::JobReview review_job(const Services& services, const model::SharedJob& shared);
 bool is_quick_to_review(const Services& services, const model::Job& job);
 
 // Those of a job as it is stored.

@@ -13,7 +13,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -69,7 +68,7 @@ class LeaderControl final : public state::Control {
   // Whether a definition would be accepted; also where another server leads. Any thread.
   Result<void> validate(const model::Job& job) const;
   // Any thread.
-  model::JobReview review(const model::Job& job) const;
+  model::JobReview review(const model::SharedJob& job) const;
 
   // What people should know of an accepted job, each a part of a sentence: as in the original a job
   // may name an executor or processors that are not there.
@@ -121,10 +120,10 @@ class LeaderControl final : public state::Control {
 
   Result<void> admit() const;
   Result<void> check_inputs(const model::Job& job, const model::RunInputsPtr& inputs) const;
-  // On a worker if that may take long. `done` must keep the jobs alive.
-  void validate_all(std::span<const model::Job> jobs, state::OnDone done);
+  using Jobs = std::vector<model::SharedJob>;
+  void validate_all(Jobs jobs, state::OnDone done);  // On a worker if that may take long.
   void save_valid(state::SaveJob request, state::OnJob done);
-  void restore_valid(state::RestoreJobs request, state::OnDone done);
+  void restore_valid(Jobs jobs, const state::WriteOptions& options, state::OnDone done);
   void propose_job(state::SaveJob request, state::OnJob done);
   struct Commands {
     std::vector<raft::Command> list{};
@@ -132,10 +131,9 @@ class LeaderControl final : public state::Control {
   };
   using OnCommands = std::function<void(Result<Commands>)>;
   // `by`: see state::WriteOptions.
-  void make_set_commands(std::vector<model::Job> jobs, bool is_restore, const std::string& by,
-                         OnCommands callback);
-  Result<raft::Command> make_set_command(model::Job job, const model::Job* stored, bool is_restore,
-                                         const std::string& by) const;
+  void make_set_commands(Jobs jobs, bool is_restore, const std::string& by, OnCommands callback);
+  Result<raft::Command> make_set_command(const model::SharedJob& job, const model::Job* stored,
+                                         bool is_restore, const std::string& by) const;
   struct Submission {
     state::Write write;
     state::OnWritten done;

@@ -67,7 +67,7 @@ Result<void> ApiBackend::validate(const model::Job& job) const {
   return services_.leader.control().validate(job);
 }
 
-model::JobReview ApiBackend::review(const model::Job& job) const {
+model::JobReview ApiBackend::review(const model::SharedJob& job) const {
   return services_.leader.control().review(job);
 }
 

@@ -64,7 +64,7 @@ class ApiBackend final : public api::ClusterBackend,
   void transfer_leadership(const std::string& to, OnDone done) override;
 
   Result<void> validate(const model::Job& job) const override;
-  model::JobReview review(const model::Job& job) const override;
+  model::JobReview review(const model::SharedJob& job) const override;
   std::vector<std::string> warnings(const model::Job& job,
                                     const model::JobReview& review) const override;
   std::optional<std::string> find_run_obstacle(const model::Job& job,

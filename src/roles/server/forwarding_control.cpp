@@ -64,7 +64,7 @@ void ForwardingControl::handle(state::Request request, state::OnResponse done) {
 
 void ForwardingControl::attempt(std::shared_ptr<Call> call) {
   const std::uint64_t turn = ++call->turn;
-  const auto done = [this, call, turn](Result<state::Response> result) {
+  const auto done = [this, call, turn](Result<state::Response>&& result) {
     if (call->turn == turn) on_response(call, std::move(result));
   };
   if (services_.local.is_leader()) return services_.local.handle(call->request, done);
@@ -72,7 +72,7 @@ void ForwardingControl::attempt(std::shared_ptr<Call> call) {
   if (address.empty()) return done(fail(ErrorCode::Unavailable, services_.why_no_leader()));
   watch(call, turn, address);
   services_.client.send(
-      address, call->request, [this, call, turn, done](Result<state::Response> result) {
+      address, call->request, [this, call, turn, done](Result<state::Response>&& result) {
         if (!result || call->turn != turn) return done(std::move(result));
         call->again_timer.reset();  // It is done, whatever becomes of that leader.
         call->leader_index = services_.client.answered_index();
@@ -83,7 +83,7 @@ void ForwardingControl::attempt(std::shared_ptr<Call> call) {
 }
 
 void ForwardingControl::on_response(const std::shared_ptr<Call>& call,
-                                    Result<state::Response> result) {
+                                    Result<state::Response>&& result) {
   ++call->turn;
   call->again_timer.reset();
   if (result && call->waits_for_run) {

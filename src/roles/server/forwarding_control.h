@@ -64,7 +64,7 @@ class ForwardingControl final : public state::Control {
  private:
   struct Call;
   void attempt(std::shared_ptr<Call> call);
-  void on_response(const std::shared_ptr<Call>& call, Result<state::Response> result);
+  void on_response(const std::shared_ptr<Call>& call, Result<state::Response>&& result);
   void watch(std::shared_ptr<Call> call, std::uint64_t turn, const std::string& address);
 
   struct RunWait;

@@ -16,7 +16,7 @@ state::Requirement requirement_of_request(const state::Request& request,
   // Finding a job's requirement parses its schedule, and the newest version meets any.
   if (committed >= state::kMaxClusterVersion) return {};
   if (const auto* save = std::get_if<state::SaveJob>(&request))
-    return state::requirement_to_save(save->job);
+    return state::requirement_to_save(*save->job);
   state::Requirement highest;
   if (const auto* restore = std::get_if<state::RestoreJobs>(&request)) {
     for (const model::Job& job : restore->jobs) highest.raise_to(state::requirement_to_save(job));
@@ -25,8 +25,12 @@ state::Requirement requirement_of_request(const state::Request& request,
 }
 
 void drop_needless_confinement(const executor::Registry& executors, state::Request* request) {
-  if (auto* save = std::get_if<state::SaveJob>(request))
-    executor::drop_needless_confinement(executors, &save->job);
+  if (auto* save = std::get_if<state::SaveJob>(request);
+      save != nullptr && save->job->is_confined) {
+    model::Job job = *save->job;
+    executor::drop_needless_confinement(executors, &job);
+    save->job = save->job.revised(std::move(job));
+  }
   if (auto* restore = std::get_if<state::RestoreJobs>(request)) {
     for (model::Job& job : restore->jobs) executor::drop_needless_confinement(executors, &job);
   }

@@ -33,7 +33,7 @@ JobWrites::~JobWrites() = default;
 void JobWrites::set(const std::string& address, const state::SaveJob& request, state::OnJob done) {
   auto write = std::make_unique<Write>();
   write->done = std::move(done);
-  model::to_wire(request.job, write->message.mutable_job());
+  model::to_wire(*request.job, write->message.mutable_job());
   Metadata texts;
   add_write_options(request.options, &texts);
   if (request.is_restore) texts.emplace_back(kRestoreKey, "true");

@@ -221,13 +221,14 @@ void Handlers::set_job(const CallPtr& call, const ByteBuffer& bytes) const {
   const auto request = parse<types::v1::SetJobRequest>(call, bytes);
   if (!request) return;
   if (!request->has_job()) return refuse(call, "the job is missing");
-  state::SaveJob save{model::from_wire(request->job()), write_options_of(call),
+  model::Job wanted = model::from_wire(request->job());
+  state::stamp_with_caller(call->grant(), &wanted);
+  state::SaveJob save{std::move(wanted), write_options_of(call),
                       call->info().is_server && call->metadata(kRestoreKey) == "true"};
-  state::stamp_with_caller(call->grant(), &save.job);
   ServerService::StoreCheck check;
   if (!call->grant().principal().is_admin)
     check = [grant = call->grant(), job = save.job](auto& rows) {
-      return state::authorize_save(rows, grant, job);
+      return state::authorize_save(rows, grant, *job);
     };
   after_check(call, std::move(check), [call, save = std::move(save)](ServerService& server) {
     server.control(call->info().is_forwarded)

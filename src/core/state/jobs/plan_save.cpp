@@ -25,7 +25,7 @@ store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedul
   return overdue;
 }
 
-Result<store::SetJobCommand> plan_save(model::Job job, const model::Job* stored,
+Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* stored,
                                        const TimeZone& zone, Instant now) {
   store::SetJobCommand command;
   Result<cron::Schedule> before = fail(ErrorCode::NotFound, "the job is new");
@@ -33,18 +33,22 @@ Result<store::SetJobCommand> plan_save(model::Job job, const model::Job* stored,
     before = model::parse_schedule(*stored, zone);
     *command.mutable_overdue() = find_overdue(*stored, before, now);
     // The phase of an @every job hangs on its last activation.
-    if (stored->has_same_schedule(job)) job.last_instant = stored->last_instant;
+    if (stored->has_same_schedule(*job) && job->last_instant != stored->last_instant) {
+      model::Job continued = *job;
+      continued.last_instant = stored->last_instant;
+      job = job.revised(std::move(continued));
+    }
   }
-  *command.mutable_definition() = model::to_definition(job);
+  *command.mutable_definition() = model::to_definition(*job);
   if (command.definition().ByteSizeLong() > model::kJobLimitBytes) {
     return fail(ErrorCode::InvalidArgument, "the job is larger than 256 KiB");
   }
-  if (const auto schedule = model::parse_schedule(job, zone)) {
-    const Instant next = before ? model::next_after_edit(*stored, *before, job, *schedule, now)
-                                : model::next_activation(job, *schedule, now);
+  if (const auto schedule = job.schedule(zone)) {
+    const Instant next = before ? model::next_after_edit(*stored, *before, *job, *schedule, now)
+                                : model::next_activation(*job, *schedule, now);
     if (!next.is_zero()) model::set_time(command.mutable_next(), next);
   }
-  command.set_calendars_revision(job.calendars_revision);
+  command.set_calendars_revision(job->calendars_revision);
   model::set_time(command.mutable_now(), now);
   model::set_time(command.mutable_definition()->mutable_changed_at(), now);
   return command;

@@ -1,7 +1,7 @@
 // What the leader computes before it proposes an edit of a job. Pure functions, thread-safe.
 #pragma once
 
-#include "domain/model/jobs/job.h"
+#include "domain/model/shared_job.h"
 #include "store.pb.h"
 
 namespace dkron::state {
@@ -11,7 +11,7 @@ store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedul
                             Instant now);
 
 // `stored` is null for a new job. Both jobs have the days of their calendars.
-Result<store::SetJobCommand> plan_save(model::Job job, const model::Job* stored,
+Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* stored,
                                        const TimeZone& zone, Instant now);
 
 }  // namespace dkron::state

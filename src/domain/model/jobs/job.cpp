@@ -9,6 +9,7 @@
 #include "domain/model/news.h"
 #include "domain/model/pipeline_context.h"
 #include "domain/model/secrets.h"
+#include "domain/model/shared_job.h"
 #include "domain/model/unicode.h"
 #include "domain/model/values.h"
 #include "lib/base/checksum.h"
@@ -191,13 +192,16 @@ bool accepts_any_http_status(const Job& job) {
   return expected == job.executor_config->end() || expected->second.empty();
 }
 
-Result<void> validate(const Job& job, const TimeZone& server_zone) {
+namespace {
+
+// `kind` is that of the job's schedule, if the schedule is known to be valid.
+Result<void> validate_job(const Job& job, const TimeZone& server_zone,
+                          std::optional<cron::Schedule::Kind> kind) {
   if (auto name = validate_name(job.name); !name) return name;
   if (auto parents = validate_parents(job); !parents) return parents;
   const auto policy = cron::parse_dst_policy(job.dst_policy);
-  std::optional<cron::Schedule::Kind> kind;
   if (auto options = validate_timer_options(job); !options) return options;
-  if (job.has_schedule() || !job.is_child()) {
+  if (!kind && (job.has_schedule() || !job.is_child())) {
     auto schedule =
         parse_expressions(job, {.zone = server_zone, .is_zone_named = !job.timezone.empty()});
     if (!schedule) return invalid("can't parse job schedule: " + schedule.error().message);
@@ -250,8 +254,7 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
   return validate_tags(job);
 }
 
-namespace {
-
+// SharedJob::revised() must compare every field that is read here.
 Result<cron::Schedule> parse_with(const Job& job, cron::Options options) {
   options.days = job.days;
   options.is_zone_named = !job.timezone.empty();
@@ -265,6 +268,17 @@ Result<cron::Schedule> parse_with(const Job& job, cron::Options options) {
 }
 
 }  // namespace
+
+Result<void> validate(const Job& job, const TimeZone& server_zone) {
+  return validate_job(job, server_zone, std::nullopt);
+}
+
+Result<void> validate(const SharedJob& job, const TimeZone& server_zone) {
+  // Validation compares the zones in `schedules` with the server's zone, not with the job's.
+  if (!job->schedules.empty() && !job->timezone.empty()) return validate(*job, server_zone);
+  const auto schedule = job.schedule(server_zone);
+  return schedule ? validate_job(*job, server_zone, schedule->kind()) : validate(*job, server_zone);
+}
 
 std::string schedule_text(const Job& job) {
   std::string text = job.schedule;

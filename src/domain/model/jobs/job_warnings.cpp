@@ -154,9 +154,11 @@ void warn_about_notifications(const Job& job, Warnings* warnings) {
 
 }  // namespace
 
-std::vector<std::string> job_warnings(const Job& job, const TimeZone& server_zone, Instant now) {
+std::vector<std::string> job_warnings(const SharedJob& shared, const TimeZone& server_zone,
+                                      Instant now) {
   Warnings warnings;
-  const auto schedule = parse_schedule(job, server_zone);
+  const Job& job = *shared;
+  const auto schedule = shared.schedule(server_zone);
   if (schedule && !job.is_child()) warn_about_times(job, *schedule, now, &warnings);
   if (schedule && job.is_child() && schedule->kind() != ScheduleKind::Manually)
     warnings.emplace_back(

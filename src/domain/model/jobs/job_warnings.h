@@ -7,11 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "domain/model/jobs/job.h"
+#include "domain/model/shared_job.h"
 
 namespace dkron::model {
 
-std::vector<std::string> job_warnings(const Job& job, const TimeZone& server_zone, Instant now);
+std::vector<std::string> job_warnings(const SharedJob& shared, const TimeZone& server_zone,
+                                      Instant now);
 
 // Advice on a default that is kept for compatibility. Unlike a warning, it fails no strict check.
 std::vector<std::string> job_notices(const Job& job);

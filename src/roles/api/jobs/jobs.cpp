@@ -57,13 +57,13 @@ Result<void> check_may_create(const Exchange& exchange, const state::JobIndex& i
   return auth::authorize(exchange.grant().shared_principal(), create).map([](const auto&) {});
 }
 
-void answer_created(const Services& services, const ExchangePtr& exchange, const model::Job& stored,
-                    std::vector<std::string> warnings) {
-  const auto job = std::make_shared<const model::Job>(stored);
+void answer_created(const Services& services, const ExchangePtr& exchange,
+                    const model::SharedJob& job, std::vector<std::string> warnings) {
   compute(
       services, !is_quick_to_review(services, *job),
-      [&services, job] { return review_job(services, *job); },
-      [&services, exchange, job, warnings](const model::JobReview& review) mutable {
+      [&services, job] { return review_job(services, job); },
+      [&services, exchange, job,
+       warnings = std::move(warnings)](const model::JobReview& review) mutable {
         for (std::string& found : find_save_warnings(services, *job, review))
           warnings.push_back(std::move(found));
         if (model::has_malformed_characters(exchange->request().body))
@@ -77,68 +77,67 @@ void answer_created(const Services& services, const ExchangePtr& exchange, const
       });
 }
 
-void submit_job(const Services& services, const ExchangePtr& exchange, model::Job job,
+void submit_job(const Services& services, const ExchangePtr& exchange, const model::SharedJob& job,
                 std::vector<std::string> warnings) {
   const auto options = read_write_options(*exchange);
   if (!options) return exchange->error(options.error());
-  services.control.submit(
-      state::SaveJob{std::move(job), *options},
-      [&services, exchange, warnings = std::move(warnings),
-       repeatable = options->repeatable](const Result<model::Job>& stored) {
-        if (!stored) return answer_refusal(exchange, stored.error());
-        exchange->audit().detail = stored->disabled ? "saved as disabled" : "saved as enabled";
-        if (!exchange->flag("runoncreate") || stored->disabled)
-          return answer_created(services, exchange, *stored, warnings);
-        state::WriteOptions run_options = caller_options(*exchange);
-        run_options.repeatable = continued(repeatable, 1);
-        // The answer waits for the launch, which a crash behind it would lose without a word.
-        services.control.submit(
-            state::RunJob{.name = stored->name, .options = run_options},
-            [&services, exchange, warnings = warnings,
-             job = *stored](const Result<state::StartedRun>& run) mutable {
-              exchange->audit().detail += run ? ", with runoncreate" : ", but runoncreate failed";
-              if (!run) {
-                log::error("api: Unable to run job.", {{"job", job.name}, {"error", run.error()}});
-                warnings.push_back("runoncreate: " + run.error().message);
-              }
-              answer_created(services, exchange, job, warnings);
-            });
-      });
+  services.control.submit(state::SaveJob{job, *options}, [&services, exchange, job,
+                                                          warnings = std::move(warnings),
+                                                          repeatable = options->repeatable](
+                                                             Result<model::Job>&& saved) {
+    if (!saved) return answer_refusal(exchange, saved.error());
+    const model::SharedJob stored = job.revised(std::move(*saved));
+    exchange->audit().detail = stored->disabled ? "saved as disabled" : "saved as enabled";
+    if (!exchange->flag("runoncreate") || stored->disabled)
+      return answer_created(services, exchange, stored, warnings);
+    state::WriteOptions run_options = caller_options(*exchange);
+    run_options.repeatable = continued(repeatable, 1);
+    // The answer waits for the launch, which a crash behind it would lose without a word.
+    services.control.submit(
+        state::RunJob{.name = stored->name, .options = run_options},
+        [&services, exchange, warnings = warnings,
+         stored](const Result<state::StartedRun>& run) mutable {
+          exchange->audit().detail += run ? ", with runoncreate" : ", but runoncreate failed";
+          if (!run) {
+            log::error("api: Unable to run job.", {{"job", stored->name}, {"error", run.error()}});
+            warnings.push_back("runoncreate: " + run.error().message);
+          }
+          answer_created(services, exchange, stored, warnings);
+        });
+  });
 }
 
-void save_job(const Services& services, const ExchangePtr& exchange, model::Job job,
+void save_job(const Services& services, const ExchangePtr& exchange, const model::SharedJob& job,
               std::vector<std::string> warnings) {
-  if (services.control.is_leader())
-    return submit_job(services, exchange, std::move(job), std::move(warnings));
+  if (services.control.is_leader()) return submit_job(services, exchange, job, std::move(warnings));
   // A bad definition is reported as such even while there is no leader.
-  const auto shared = std::make_shared<model::Job>(std::move(job));
   compute(
-      services, !executor::is_quick_to_check(services.executors, *shared),
-      [&services, shared] { return services.jobs.validate(*shared); },
-      [&services, exchange, shared, warnings](const Result<void>& valid) {
+      services, !executor::is_quick_to_check(services.executors, *job),
+      [&services, job] { return services.jobs.validate(*job); },
+      [&services, exchange, job, warnings = std::move(warnings)](const Result<void>& valid) {
         if (!valid) return answer_refusal(exchange, valid.error());
-        submit_job(services, exchange, std::move(*shared), warnings);
+        submit_job(services, exchange, job, warnings);
       });
 }
 
-void try_job(const Services& services, const ExchangePtr& exchange, model::Job job,
+void try_job(const Services& services, const ExchangePtr& exchange, const model::SharedJob& job,
              std::vector<std::string> warnings) {
-  const auto shared = std::make_shared<const model::Job>(std::move(job));
   compute(
       services, true,
-      [&services, exchange, shared] {
-        return try_definition(services, *shared, exchange->query("new_pool"));
+      [&services, exchange, job] {
+        return try_definition(services, *job, exchange->query("new_pool"));
       },
-      [&services, exchange, shared, warnings](const Result<model::JobReview>& review) {
+      [&services, exchange, job,
+       warnings = std::move(warnings)](const Result<model::JobReview>& review) {
         if (!review) return answer_refusal(exchange, review.error());
-        answer_dry_save(services, exchange, *shared, *review, warnings);
+        answer_dry_save(services, exchange, *job, *review, warnings);
       });
 }
 
 using Save = decltype(&save_job);
 
 void set_parsed_job(const Services& services, const ExchangePtr& exchange,
-                    const std::string& name_in_path, Save save, Result<model::Job> job,
+                    const std::string& name_in_path, Save save, Result<model::Job>&& job,
                     std::vector<std::string> warnings) {
   if (!job) {
     return exchange->error(400, "Unable to parse payload: " + job.error().message + ".");
@@ -157,12 +156,12 @@ void set_parsed_job(const Services& services, const ExchangePtr& exchange,
   if (exchange->flag("runoncreate") && !grant.allows(auth::Capability::Trigger, job->name))
     return exchange->error(
         auth::deny(grant.principal(), auth::Capability::Trigger, job->name).value());
-  const auto wanted = std::make_shared<model::Job>(std::move(*job));
+  const model::SharedJob wanted(std::move(*job));
   after_check(
       services, exchange, true,
       [&grant, wanted](auto& reader) { return state::authorize_save(reader, grant, *wanted); },
       [&services, exchange, wanted, warnings, save] {
-        save(services, exchange, std::move(*wanted), warnings);
+        save(services, exchange, wanted, warnings);
       });
 }
 
@@ -175,7 +174,7 @@ void set_job(const Services& services, const ExchangePtr& exchange, const std::s
   compute(
       services, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
       [exchange, warnings] { return model::parse_job(exchange->request().body, true, &*warnings); },
-      [&services, exchange, name_in_path, save, warnings](Result<model::Job> job) {
+      [&services, exchange, name_in_path, save, warnings](Result<model::Job>&& job) {
         set_parsed_job(services, exchange, name_in_path, save, std::move(job), *warnings);
       });
 }

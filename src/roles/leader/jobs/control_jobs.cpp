@@ -1,4 +1,5 @@
 // What clients ask about definitions (see control.h).
+#include <iterator>
 #include <set>
 
 #include "core/state/author.h"
@@ -24,8 +25,12 @@ using state::OnJob;
 namespace {
 
 // Whether the main loop may handle these jobs itself.
-bool is_quick(const executor::Registry& executors, std::span<const model::Job> jobs) {
-  return jobs.size() == 1 && executor::is_quick_to_check(executors, jobs.front());
+bool is_quick(const executor::Registry& executors, const std::vector<model::SharedJob>& jobs) {
+  return jobs.size() == 1 && executor::is_quick_to_check(executors, *jobs.front());
+}
+
+bool has_calendars(const model::SharedJob& job) {
+  return !job->only_on.empty() || !job->not_on.empty();
 }
 
 bool has_run_history(const model::Job& job) {
@@ -34,7 +39,7 @@ bool has_run_history(const model::Job& job) {
 
 // The old and new parents outside the write count in full, because their rows can be large. Other
 // links cost about a hundredth of that.
-std::size_t count_links(const std::vector<model::Job>& jobs,
+std::size_t count_links(const std::vector<model::SharedJob>& jobs,
                         const std::map<std::string, model::Job>& stored) {
   std::set<std::string> outside;
   std::size_t links = 0;
@@ -43,9 +48,9 @@ std::size_t count_links(const std::vector<model::Job>& jobs,
     outside.insert(parents.begin(), parents.end());
     links += parents.size();
   };
-  for (const model::Job& job : jobs) add(job);
+  for (const model::SharedJob& job : jobs) add(*job);
   for (const auto& [name, job] : stored) add(job);
-  for (const model::Job& job : jobs) outside.erase(job.name);
+  for (const model::SharedJob& job : jobs) outside.erase(job->name);
   return outside.size() + links / 100;
 }
 
@@ -56,13 +61,13 @@ Result<void> LeaderControl::validate(const model::Job& job) const {
   return executor::check_job_settings(services_.executors, job);
 }
 
-model::JobReview LeaderControl::review(const model::Job& job) const {
+model::JobReview LeaderControl::review(const model::SharedJob& job) const {
   constexpr std::size_t kLimit = model::JobReview::kWarningsLimit;
   model::JobReview review;
-  review_executor(job, services_.executors, &review);
+  review_executor(*job, services_.executors, &review);
   review.other_warnings =
       model::job_warnings(job, services_.runner.server_zone, services_.runner.clock.wall());
-  for (const auto& [name, settings] : job.processors) {
+  for (const auto& [name, settings] : job->processors) {
     if (const auto checked = services_.check_processor(name, settings); !checked)
       review.other_warnings.push_back(checked.error().message);
   }
@@ -87,34 +92,43 @@ std::optional<std::string> LeaderControl::find_run_obstacle(const model::Job& jo
   return leader::find_run_obstacle(job, review, services_.executors, services_.peers);
 }
 
-void LeaderControl::validate_all(std::span<const model::Job> jobs, OnDone done) {
-  const auto check = [this, jobs]() -> Result<void> {
-    for (const model::Job& job : jobs) DK_TRY(validate(job));
+void LeaderControl::validate_all(Jobs jobs, OnDone done) {
+  const bool is_quick_check = is_quick(services_.executors, jobs);
+  auto check = [this, jobs = std::move(jobs)]() -> Result<void> {
+    for (const model::SharedJob& job : jobs) {
+      DK_TRY(model::validate(job, services_.runner.server_zone));
+      DK_TRY(executor::check_job_settings(services_.executors, *job));
+    }
     return {};
   };
-  if (is_quick(services_.executors, jobs)) return done(check());
+  if (is_quick_check) return done(check());
   Workers& workers =
       services_.check_workers != nullptr ? *services_.check_workers : services_.runner.workers;
-  if (!run_on_worker(workers, services_.runner.loop, check, done))
+  if (!run_on_worker(workers, services_.runner.loop, std::move(check), done))
     done(fail(ErrorCode::Overloaded, "too many jobs are waiting to be checked; retry later"));
 }
 
 void LeaderControl::execute(state::SaveJob request, OnJob done) {
-  const auto shared = std::make_shared<state::SaveJob>(std::move(request));
-  validate_all({&shared->job, 1}, [this, shared, done = std::move(done)](Result<void> valid) {
-    valid ? save_valid(std::move(*shared), done) : done(fail(std::move(valid.error())));
+  Jobs jobs{request.job};
+  validate_all(std::move(jobs), [this, request = std::move(request),
+                                 done = std::move(done)](const Result<void>& valid) mutable {
+    if (!valid) return done(fail(valid.error()));
+    save_valid(std::move(request), std::move(done));
   });
 }
 
 void LeaderControl::execute(state::RestoreJobs request, OnDone done) {
-  const auto shared = std::make_shared<state::RestoreJobs>(std::move(request));
-  validate_all(shared->jobs, [this, shared, done = std::move(done)](Result<void> valid) {
-    valid ? restore_valid(std::move(*shared), done) : done(std::move(valid));
+  Jobs jobs(std::make_move_iterator(request.jobs.begin()),
+            std::make_move_iterator(request.jobs.end()));
+  validate_all(jobs, [this, jobs, options = request.options,
+                      done = std::move(done)](const Result<void>& valid) mutable {
+    if (!valid) return done(valid);
+    restore_valid(std::move(jobs), options, std::move(done));
   });
 }
 
 void LeaderControl::save_valid(state::SaveJob request, OnJob done) {
-  if (request.is_restore || !has_run_history(request.job))
+  if (request.is_restore || !has_run_history(*request.job))
     return propose_job(std::move(request), std::move(done));
   // A new job keeps its history and an update ignores it. The index can be overtaken by another
   // create, so the history is written only under the condition that the job is still absent.
@@ -124,7 +138,7 @@ void LeaderControl::save_valid(state::SaveJob request, OnJob done) {
   state::JobRef ref;
   first.is_restore =
       condition == Kind::Absent ||
-      (condition == Kind::None && !services_.runner.index.find(request.job.name, &ref));
+      (condition == Kind::None && !services_.runner.index.find(request.job->name, &ref));
   if (first.is_restore) first.options.only_if.kind = Kind::Absent;
   if (condition != Kind::None) return propose_job(std::move(first), std::move(done));
   // The first result is remembered under the request's ID. The next ID is that of runoncreate.
@@ -137,7 +151,7 @@ void LeaderControl::save_valid(state::SaveJob request, OnJob done) {
 }
 
 void LeaderControl::propose_job(state::SaveJob request, OnJob done) {
-  OnCommands propose = [this, name = request.job.name, write = request.options,
+  OnCommands propose = [this, name = request.job->name, write = request.options,
                         done = std::move(done)](Result<Commands> commands) mutable {
     if (!commands) return done(fail(commands.error()));
     auto start =
@@ -145,13 +159,11 @@ void LeaderControl::propose_job(state::SaveJob request, OnJob done) {
             OnJob then) mutable { propose_for_job(std::move(command), name, std::move(then)); };
     pacer_.run(commands->links, std::move(start), std::move(done));
   };
-  std::vector<model::Job> jobs;
-  jobs.push_back(std::move(request.job));
-  make_set_commands(std::move(jobs), request.is_restore, request.options.by, std::move(propose));
+  make_set_commands({std::move(request.job)}, request.is_restore, request.options.by,
+                    std::move(propose));
 }
 
-void LeaderControl::restore_valid(state::RestoreJobs request, OnDone done) {
-  const state::WriteOptions& options = request.options;
+void LeaderControl::restore_valid(Jobs jobs, const state::WriteOptions& options, OnDone done) {
   const std::string by =
       options.by.empty() ? "the restore of a backup" : options.by + ", restoring a backup";
   OnCommands propose = [this, options, by,
@@ -165,52 +177,54 @@ void LeaderControl::restore_valid(state::RestoreJobs request, OnDone done) {
     pacer_.run(commands->links,
                std::bind_front(&LeaderControl::propose_void, this, std::move(write)), done);
   };
-  make_set_commands(std::move(request.jobs), true, by, std::move(propose));
+  make_set_commands(std::move(jobs), true, by, std::move(propose));
 }
 
 // What is stored of the jobs decides about their activations; new ones cost no look at the store.
-void LeaderControl::make_set_commands(std::vector<model::Job> jobs, bool is_restore,
-                                      const std::string& by, OnCommands callback) {
-  const auto make = [this, is_restore, by](std::vector<model::Job> all,
+void LeaderControl::make_set_commands(Jobs jobs, bool is_restore, const std::string& by,
+                                      OnCommands callback) {
+  const auto make = [this, is_restore, by](const Jobs& all,
                                            const StoredJobs& stored) -> Result<Commands> {
     Commands commands{.links = count_links(all, stored)};
-    for (model::Job& job : all) {
-      const auto known = stored.find(job.name);
-      DK_ASSIGN(auto command,
-                make_set_command(std::move(job), known == stored.end() ? nullptr : &known->second,
-                                 is_restore, by));
+    for (const model::SharedJob& job : all) {
+      const auto known = stored.find(job->name);
+      DK_ASSIGN(
+          auto command,
+          make_set_command(job, known == stored.end() ? nullptr : &known->second, is_restore, by));
       commands.list.push_back(std::move(command));
     }
     return commands;
   };
   std::vector<std::string> known;
   state::JobRef ref;
-  bool has_calendars = false;
-  for (const model::Job& job : jobs) {
-    if (services_.runner.index.find(job.name, &ref)) known.push_back(job.name);
-    has_calendars = has_calendars || !job.only_on.empty() || !job.not_on.empty();
+  for (const model::SharedJob& job : jobs) {
+    if (services_.runner.index.find(job->name, &ref)) known.push_back(job->name);
   }
-  if (known.empty() && !has_calendars && is_quick(services_.executors, jobs))
-    return callback(make(std::move(jobs), {}));
+  if (known.empty() && is_quick(services_.executors, jobs) && !has_calendars(jobs.front()))
+    return callback(make(jobs, {}));
   look_up<Commands>(
-      [make, jobs = std::make_shared<std::vector<model::Job>>(std::move(jobs)),
-       known](const store::Reader& reader) -> Result<Commands> {
-        for (model::Job& job : *jobs) DK_TRY(state::read_days(reader, &job));
+      [make, jobs = std::move(jobs),
+       known](const store::Reader& reader) mutable -> Result<Commands> {
+        for (model::SharedJob& job : jobs) {
+          if (!has_calendars(job)) continue;
+          model::Job with_days = *job;
+          DK_TRY(state::read_days(reader, &with_days));
+          job = std::move(with_days);
+        }
         DK_ASSIGN(const auto stored, find_jobs(reader, known));
-        return make(std::move(*jobs), stored);
+        return make(jobs, stored);
       },
       std::move(callback));
 }
 
-Result<raft::Command> LeaderControl::make_set_command(model::Job job, const model::Job* stored,
-                                                      bool is_restore,
+Result<raft::Command> LeaderControl::make_set_command(const model::SharedJob& job,
+                                                      const model::Job* stored, bool is_restore,
                                                       const std::string& by) const {
-  store::JobState restored = is_restore ? model::to_restored(job) : store::JobState();
-  DK_ASSIGN(auto command, state::plan_save(std::move(job), stored, services_.runner.server_zone,
-                                           services_.runner.clock.wall()));
+  DK_ASSIGN(auto&& command, state::plan_save(job, stored, services_.runner.server_zone,
+                                             services_.runner.clock.wall()));
   command.mutable_definition()->set_changed_by(state::caller_text(by));
   command.set_is_restore(is_restore);
-  if (is_restore) *command.mutable_restored() = std::move(restored);
+  if (is_restore) *command.mutable_restored() = model::to_restored(*job);
   return state::make_command(state::Kind::SetJob, command);
 }
 
