@@ -14,11 +14,11 @@ namespace {
 constexpr std::size_t kLengthBytes = 4;
 constexpr std::size_t kSpoolReadLimitBytes = std::size_t{256} * 1024 * 1024;
 
-std::string spool_frame(const store::AuditBatch& batch) {
-  const std::size_t length = batch.ByteSizeLong();
+std::string spool_frame(std::string_view batch) {
   std::string frame;
-  for (std::size_t i = 0; i < kLengthBytes; ++i) frame += static_cast<char>(length >> (8 * i));
-  batch.AppendToString(&frame);
+  for (std::size_t i = 0; i < kLengthBytes; ++i)
+    frame += static_cast<char>(batch.size() >> (8 * i));
+  frame += batch;
   return frame;
 }
 
@@ -54,8 +54,8 @@ Result<void> AuditFiles::open(store::AuditBatch* spooled) {
 }
 
 void AuditFiles::append(const store::AuditRecord& record) {
-  store::AuditBatch batch;
-  *batch.add_records() = record;
+  std::string batch;
+  append_to_batch(&batch, record);
   const std::string frame = spool_frame(batch);
   spool_bytes_ += frame.size();
   const std::lock_guard lock(mutex_);
@@ -64,19 +64,21 @@ void AuditFiles::append(const store::AuditRecord& record) {
     append_audit_json(&waiting_.lines, record);
     waiting_.lines += '\n';
   }
-  start_writing();
 }
 
 void AuditFiles::replace_spool(const store::AuditBatch& pending) {
-  std::string frame = pending.records().empty() ? "" : spool_frame(pending);
+  std::string frame = pending.records().empty() ? "" : spool_frame(pending.SerializeAsString());
   spool_bytes_ = frame.size();
-  const std::lock_guard lock(mutex_);
-  waiting_.spool = std::move(frame);
-  waiting_.replaces_spool = true;
+  {
+    const std::lock_guard lock(mutex_);
+    waiting_.spool = std::move(frame);
+    waiting_.replaces_spool = true;
+  }
   start_writing();
 }
 
 void AuditFiles::start_writing() {
+  const std::lock_guard lock(mutex_);
   if (is_posted_) return;
   if (!thread_) thread_.emplace(1);
   is_posted_ = thread_->try_post([this] { write_waiting(); });

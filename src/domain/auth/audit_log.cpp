@@ -14,7 +14,8 @@ constexpr std::size_t kSpoolCompactionBytes = std::size_t{16} * 1024 * 1024;
 }  // namespace
 
 AuditLog::AuditLog(TaskLoop& loop, const Clock& clock, const Options& options)
-    : clock_(clock),
+    : post_(loop.poster()),
+      clock_(clock),
       is_enabled_(options.is_enabled),
       server_(options.server),
       source_(system_random().next()),
@@ -77,6 +78,14 @@ void AuditLog::add(store::AuditRecord record) {
   ++series(record).pending;
   files_.append(record);
   *pending_->add_records() = std::move(record);
+  // Writes that are committed together are recorded in one turn of the loop, and share a file
+  // write.
+  if (std::exchange(is_write_posted_, true)) return;
+  post_([this, alive = std::weak_ptr(alive_)] {
+    if (alive.expired()) return;
+    is_write_posted_ = false;
+    files_.start_writing();
+  });
 }
 
 // A summary joins the series that it describes, and waits while that series is full.
@@ -109,12 +118,11 @@ void AuditLog::flush() {
   if (is_flushing_ || !submit_ || pending_->records().empty()) return;
   is_flushing_ = true;
   const int count = std::min(pending_->records_size(), kBatchLimit);
-  store::AuditBatch batch;
-  for (int i = 0; i < count; ++i) *batch.add_records() = pending_->records(i);
-  submit_(batch.SerializeAsString(),
-          [this, count, alive = std::weak_ptr(alive_)](bool is_committed) {
-            if (!alive.expired()) on_flushed(is_committed ? count : -1);
-          });
+  std::string batch;
+  for (int i = 0; i < count; ++i) append_to_batch(&batch, pending_->records(i));
+  submit_(std::move(batch), [this, count, alive = std::weak_ptr(alive_)](bool is_committed) {
+    if (!alive.expired()) on_flushed(is_committed ? count : -1);
+  });
 }
 
 // `count` is negative if the batch was not committed.

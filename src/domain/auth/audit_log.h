@@ -63,6 +63,7 @@ class AuditLog {
   void flush();
   void on_flushed(int count);
 
+  const Post post_;
   const Clock& clock_;
   const bool is_enabled_;
   const std::string server_;
@@ -73,6 +74,7 @@ class AuditLog {
   AuditFiles files_;
   Submit submit_;
   bool is_flushing_ = false;  // A batch is being committed, or the next one must wait.
+  bool is_write_posted_ = false;
   bool is_summary_due_ = false;
   const std::unique_ptr<Timer> flush_timer_;
   const std::unique_ptr<Timer> summary_timer_;

@@ -1,5 +1,7 @@
 #include "domain/auth/audit_record.h"
 
+#include <google/protobuf/io/coded_stream.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -13,8 +15,10 @@ namespace dkron::auth {
 namespace {
 
 std::string audit_text(std::string_view text) {
-  return std::string(model::whole_characters(
-      model::to_valid_utf8(text.substr(0, kAuditTextLimitBytes)).substr(0, kAuditTextLimitBytes)));
+  std::string valid = model::to_valid_utf8(text.substr(0, kAuditTextLimitBytes));
+  if (valid.size() > kAuditTextLimitBytes)
+    valid.resize(model::whole_characters({valid.data(), kAuditTextLimitBytes}).size());
+  return valid;
 }
 
 // A newer server may have recorded a value that this one does not know.
@@ -80,6 +84,17 @@ void fill_record(const AuditEvent& event, store::AuditRecord* record) {
   record->set_outcome(static_cast<store::AuditRecord::Outcome>(event.outcome));
   record->set_status(static_cast<std::uint32_t>(event.status));
   record->set_detail(audit_text(event.detail));
+}
+
+void append_to_batch(std::string* batch, const store::AuditRecord& record) {
+  using Stream = google::protobuf::io::CodedOutputStream;
+  constexpr int kLengthDelimited = 2;
+  batch->push_back(store::AuditBatch::kRecordsFieldNumber << 3 | kLengthDelimited);
+  const std::size_t start = batch->size();
+  const std::size_t size = record.ByteSizeLong();
+  batch->resize(start + Stream::VarintSize64(size) + size);
+  record.SerializeWithCachedSizesToArray(
+      Stream::WriteVarint64ToArray(size, reinterpret_cast<std::uint8_t*>(batch->data() + start)));
 }
 
 void append_audit_json(std::string* out, const store::AuditRecord& record) {

@@ -61,6 +61,8 @@ std::vector<std::string> details_of(const AuditEvent& event);
 bool is_about(const store::AuditRecord& record, const std::string& name);
 // Leaves out the time, the server and the sequence number.
 void fill_record(const AuditEvent& event, store::AuditRecord* record);
+// Adds a record to an encoded AuditBatch, which is much cheaper than copying it into a message.
+void append_to_batch(std::string* batch, const store::AuditRecord& record);
 
 // One JSON object on one line.
 void append_audit_json(std::string* out, const store::AuditRecord& record);

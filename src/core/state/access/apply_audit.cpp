@@ -38,21 +38,29 @@ Result<void> prepare_append_audit(const PrepareContext& context, store::AuditBat
 
 Result<Outcome> apply_append_audit(Txn& txn, const store::AuditBatch& command) {
   DK_ASSIGN(auto state, txn.read<store::AuditState>(kAuditStateKey));
-  std::array<store::AuditBatch, auth::kAuditRecordsKept.size()> batches;
+  struct Encoded {
+    std::string bytes;
+    std::uint64_t records = 0;
+  };
+  std::array<Encoded, auth::kAuditRecordsKept.size()> batches;
   while (state.series_size() < static_cast<int>(batches.size())) state.add_series();
   for (const store::AuditRecord& record : command.records()) {
     if (has_audit_record(state, record)) continue;
     remember_audit_source(record, &state);
-    *batches.at(static_cast<std::size_t>(auth::series_of(record))).add_records() = record;
+    Encoded& batch = batches.at(static_cast<std::size_t>(auth::series_of(record)));
+    auth::append_to_batch(&batch.bytes, record);
+    ++batch.records;
   }
   for (std::size_t i = 0; i < batches.size(); ++i) {
-    store::AuditBatch& batch = batches.at(i);
-    if (batch.records().empty()) continue;
+    Encoded& batch = batches.at(i);
+    if (batch.records == 0) continue;
     store::AuditState::Series& series = *state.mutable_series(static_cast<int>(i));
-    batch.set_recorded_at_ns(command.recorded_at_ns());
-    txn.put(audit_batch_key(i, series.next_batch()), batch);
+    store::AuditBatch rest;
+    rest.set_recorded_at_ns(command.recorded_at_ns());
+    rest.AppendToString(&batch.bytes);
+    txn.batch().put(audit_batch_key(i, series.next_batch()), batch.bytes);
     series.set_next_batch(series.next_batch() + 1);
-    series.set_records(series.records() + static_cast<std::uint64_t>(batch.records_size()));
+    series.set_records(series.records() + batch.records);
     while (series.records() > auth::kAuditRecordsKept.at(i) &&
            series.first_batch() < series.next_batch()) {
       const std::string key = audit_batch_key(i, series.first_batch());
