@@ -209,6 +209,8 @@ const ExecutorRule* find_rule(std::string_view executor) {
 }
 
 void add_listed_needs(std::string_view list, Strength strength, Translation& t) {
+  const auto may_be_listed = [list](const auto& one) { return list.find(one.first) != list.npos; };
+  if (list.empty() || std::ranges::none_of(t.config, may_be_listed)) return;
   for (const std::string_view item : go::fields(list)) {
     const std::string_view name = item.substr(0, item.find('='));
     const std::string_view neutral = item.substr(std::min(name.size() + 1, item.size()));

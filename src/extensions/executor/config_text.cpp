@@ -29,7 +29,11 @@ Result<std::pair<std::int64_t, std::int64_t>> parse_range(std::string_view item,
 }  // namespace
 
 std::string_view find_value(const Config& config, std::string_view key) {
-  const auto found = config.find(std::string(key));
+  // Most jobs have a few settings, and comparing their lengths is cheaper than building a key.
+  constexpr std::size_t kScanLimit = 8;
+  const auto found = config.size() <= kScanLimit
+                         ? std::ranges::find(config, key, &Config::value_type::first)
+                         : config.find(std::string(key));
   return found == config.end() ? std::string_view() : std::string_view(found->second);
 }
 

@@ -1,6 +1,6 @@
 #include "extensions/executor/secret_settings.h"
 
-#include "domain/model/rows.h"
+#include "domain/model/jobs/job_size.h"
 #include "lib/base/text/go_text.h"
 
 namespace dkron::executor {
@@ -48,13 +48,8 @@ bool is_quick_to_check(const Registry& registry, const model::Job& job) {
   const Descriptor* executor = registry.find(job.executor);
   const Config none;
   const Config& config = job.executor_config ? *job.executor_config : none;
-  // Counting is much cheaper than encoding a large map.
-  const std::size_t entries = config.size() + job.processors.size() +
-                              (job.tags ? job.tags->size() : 0) +
-                              (job.metadata ? job.metadata->size() : 0);
-  return (executor == nullptr || executor->has_linear_checks(config)) &&
-         entries <= kQuickCheckLimitBytes &&
-         model::to_definition(job).ByteSizeLong() <= kQuickCheckLimitBytes;
+  return model::is_roughly_within(job, kQuickCheckLimitBytes) &&
+         (executor == nullptr || executor->has_linear_checks(config));
 }
 
 Result<SecretValues> resolve_secrets(const model::JobSecrets& references,

@@ -7,6 +7,7 @@
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/text/numbers.h"
 
 namespace dkron::cron {
 namespace {
@@ -79,15 +80,16 @@ std::string hint_for(std::string_view text, const Bounds& bounds) {
 
 Result<std::uint64_t> parse_number(std::string_view text, const Bounds& bounds) {
   const auto value = go::parse_int(text);
-  const std::string shown(text);
   if (!value) return invalid(recorded_error(text) + " (hint: " + hint_for(text, bounds) + ")");
   if (*value < 0) {
-    return invalid("negative number (" + std::to_string(*value) + ") not allowed: " + shown);
+    return invalid("negative number (" + std::to_string(*value) +
+                   ") not allowed: " + std::string(text));
   }
   return static_cast<std::uint64_t>(*value);
 }
 
 std::optional<std::uint64_t> find_name(std::string_view text, const Bounds& bounds) {
+  if (text.size() != 3) return std::nullopt;
   const std::string lower = ascii_lower(text);
   for (std::size_t i = 0; i < bounds.names.size(); ++i) {
     if (bounds.names[i] == lower) return bounds.min + i;
@@ -234,6 +236,12 @@ bool add_special_weekday(std::string_view lower, SpecialDays* special) {
 Result<Field> parse_field(std::string_view text, std::size_t position, SpecialDays* special,
                           Remarks* remarks) {
   const Bounds& bounds = bounds_of(position);
+  // Most fields are one number or a star, which need no splitting and cause no remarks.
+  if (text == "*")
+    return Field{(std::uint64_t{2} << bounds.max) - (std::uint64_t{1} << bounds.min), true};
+  if (const auto number = whole_number(text);
+      number && *number >= bounds.min && *number <= bounds.max)
+    return Field{std::uint64_t{1} << *number};
   Field field;
   bool has_special = false;
   for (const std::string_view part : split_at(text, ',')) {

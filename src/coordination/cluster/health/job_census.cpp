@@ -49,7 +49,8 @@ model::Job job_of(const Placement& placement) {
 
 Result<void> count_job(const store::Reader& reader, const store::JobDefinition& definition,
                        Instant now, Census* census) {
-  const model::Job job = model::to_job(definition, store::JobState());
+  model::Job job;
+  model::read_definition(definition, &job);
   if (job.disabled || (!job.expires_at.is_zero() && job.expires_at < now)) return {};
   if (job.schedule.starts_with("@at ") || model::has_only_fixed_times(job)) {
     DK_ASSIGN(const auto stored,

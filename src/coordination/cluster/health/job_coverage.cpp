@@ -90,10 +90,10 @@ void JobCoverage::read_saved_jobs() {
   const auto read = [&reader = services_.store.reader(), names = std::move(page),
                      now = services_.clock.wall()]() -> Result<Census> {
     Census census;
+    store::JobDefinition job;  // Reused, so that its strings are allocated once.
     for (const std::string& name : names) {
-      DK_ASSIGN(const auto job,
-                state::find_message<store::JobDefinition>(reader, store::keys::definition(name)));
-      if (job) DK_TRY(count_job(reader, *job, now, &census));
+      DK_ASSIGN(const bool exists, state::read_into(reader, store::keys::definition(name), &job));
+      if (exists) DK_TRY(count_job(reader, job, now, &census));
     }
     return census;
   };

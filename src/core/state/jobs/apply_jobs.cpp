@@ -94,12 +94,14 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   if (cluster_state.paused()) {
     return refuse(ErrorCode::Unavailable, "New job submissions are currently paused");
   }
-  store::JobDefinition definition = command.definition();
-  DK_ASSIGN(auto stored, txn.find_job(definition.name()));
+  store::JobAnswer answer;
+  store::JobDefinition& definition = *answer.mutable_definition();
+  definition.MergeFrom(command.definition());
+  DK_ASSIGN(auto&& stored, txn.find_job(definition.name()));
   DK_TRY_RULE(check_parents(txn, definition));
   DK_TRY_RULE(check_needs(txn, stored, definition));
 
-  store::JobState state;
+  store::JobState& state = *answer.mutable_state();
   std::vector<std::string> old_parents;
   std::string old_key;
   bool activations_moved = true;
@@ -155,7 +157,7 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   txn.put_state(definition, &state, true);
   DK_TRY(move_to_parents(txn, definition.name(), old_parents, model::parents_of(definition)));
   DK_TRY(move_to_needed_jobs(txn, before, definition));
-  return accept(answer_of(std::move(definition), std::move(state)));
+  return accept(answer);
 }
 
 Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& command) {

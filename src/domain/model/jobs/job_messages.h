@@ -92,11 +92,12 @@ constexpr ProtoShape shape_of(FieldType type) {
 }
 
 // `job` is a Job. Its type is deduced so that only the branch for a row's type has to compile.
+// `message` has no settings yet. Setting an empty string there would allocate it.
 void encode_settings(const auto& job, auto* message) {
   message->set_is_confined(job.is_confined);
 #define DK_JOB_SETTING(key, field, type, ...)                                                      \
   if constexpr (constexpr auto kShape = shape_of(FieldType::type); kShape == ProtoShape::Scalar) { \
-    message->set_##field(job.field);                                                               \
+    if (is_nonzero(job.field)) message->set_##field(job.field);                                    \
   } else if constexpr (kShape == ProtoShape::Nanoseconds) {                                        \
     message->set_##field##_ns(job.field.count());                                                  \
   } else if constexpr (kShape != ProtoShape::Different) {                                          \
@@ -111,7 +112,7 @@ void decode_settings(const auto& message, auto* job) {
   job->is_confined = message.is_confined();
 #define DK_JOB_SETTING(key, field, type, ...)                                                      \
   if constexpr (constexpr auto kShape = shape_of(FieldType::type); kShape == ProtoShape::Scalar) { \
-    job->field = message.field();                                                                  \
+    if (job->field != message.field()) job->field = message.field();                               \
   } else if constexpr (kShape == ProtoShape::Nanoseconds) {                                        \
     job->field = Duration(message.field##_ns());                                                   \
   } else if constexpr (kShape == ProtoShape::Repeated) {                                           \

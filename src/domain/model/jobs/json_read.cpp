@@ -25,7 +25,8 @@ constexpr std::size_t kUnknownMembersTold = 8;
 constexpr Instant kLastInstant = Instant::from_unix(Instant::kLastSeconds, 999'999'999);
 
 // Malformed bytes become U+FFFD, since rows and answers hold valid UTF-8 only.
-std::string utf8(std::string_view text) {
+std::string utf8(std::string text) {
+  if (is_valid_utf8(text)) return text;
   return to_valid_utf8(text);
 }
 
@@ -349,9 +350,12 @@ class IgnoredParts {
     if (warnings_ == nullptr || !value.is(ValueKind::Map)) return;
     const bool has_fixed_fields = path == "missed_runs" || path == "retry";
     std::set<std::string> keys;
+    bool has_nested_values = false;
     for (const auto& [key, entry] : value) {
       if (!keys.insert(key.text()).second) add_repeated(path_to(path, key.text()));
+      has_nested_values |= entry.is(ValueKind::List) || entry.is(ValueKind::Map);
     }
+    if (!has_fixed_fields && !has_nested_values) return;
     for (const auto& [key, entry] : fields_of(value)) {
       const std::string inner = path_to(path, key);
       if (has_fixed_fields && std::ranges::count(kNestedFields, inner) == 0) {

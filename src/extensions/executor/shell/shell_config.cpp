@@ -18,7 +18,8 @@ constexpr std::string_view kCutKey = "cut_at";  // Only in the config of a run t
 
 // A value that does not parse counts as false, for the keys that Dkron has.
 bool is_on(const Config& config, std::string_view key) {
-  return go::parse_bool(find_value(config, key)).value_or(false);
+  const std::string_view value = find_value(config, key);
+  return !value.empty() && go::parse_bool(value).value_or(false);
 }
 
 // The keys that Dkron does not have, the same when saved and when run.
@@ -30,9 +31,9 @@ Result<void> read_own_keys(const Config& config, ShellPlan* plan) {
       return invalid("kill_grace must be a duration such as 10s, not " + go::quote(grace));
     plan->kill_grace = *parsed;
   }
-  std::string_view codes = find_value(config, "success_codes");
-  if (codes.empty()) codes = "0";
-  auto set = CodeSet::parse(codes, false);
+  static const Result<CodeSet> kOnlyZero = CodeSet::parse("0", false);
+  const std::string_view codes = find_value(config, "success_codes");
+  auto set = codes.empty() ? kOnlyZero : CodeSet::parse(codes, false);
   if (!set) return invalid("success_codes: " + set.error().message);
   plan->success_codes = std::move(*set);
   const std::string_view output = find_value(config, "output");
@@ -107,8 +108,7 @@ Result<void> validate_shell(const Config& config, const ShellOptions& options) {
   ShellPlan plan;
   if (auto read = read_own_keys(config, &plan); !read) return read;
   // A command that cannot be split is accepted, as Dkron does, and fails when it is run.
-  const bool is_cut = read_command(config, options, &plan) && plan.was_cut;
-  if (is_cut && is_on(config, "strict")) {
+  if (is_on(config, "strict") && read_command(config, options, &plan) && plan.was_cut) {
     return invalid(
         "command contains a shell operator: set \"shell\": \"true\", or quote the operator");
   }

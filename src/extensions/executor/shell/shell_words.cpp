@@ -61,6 +61,7 @@ class Splitter {
   void note_syntax(std::string_view rest) {
     if (quote_ != Quote::None && quote_ != Quote::Double) return;
     const char c = rest.front();
+    if (std::isalnum(static_cast<unsigned char>(c)) != 0) return;
     const auto following = static_cast<unsigned char>(rest.size() > 1 ? rest[1] : ' ');
     const bool is_expansion =
         std::isalpha(following) != 0 || following == '_' || following == '{' || following == '(';

@@ -57,6 +57,14 @@ std::string escape(char32_t rune) {
   return hex("\\U%08x", static_cast<unsigned>(rune));
 }
 
+// Decodes only what is not ASCII.
+inline bool is_space_at(std::string_view text, std::size_t at, std::size_t* size_bytes) {
+  const auto byte = static_cast<unsigned char>(text[at]);
+  if (byte >= 0x80) return is_space(decode_rune(text.substr(at), size_bytes));
+  *size_bytes = 1;
+  return byte <= ' ' && is_space(byte);
+}
+
 }  // namespace
 
 char32_t decode_rune(std::string_view text, std::size_t* size_bytes) {
@@ -89,7 +97,7 @@ std::vector<std::string_view> fields(std::string_view text) {
   std::size_t start = 0;
   bool inside = false;
   for (std::size_t i = 0, size = 0; i < text.size(); i += size) {
-    const bool space = is_space(decode_rune(text.substr(i), &size));
+    const bool space = is_space_at(text, i, &size);
     if (space && inside) found.push_back(text.substr(start, i - start));
     if (!space && !inside) start = i;
     inside = !space;
@@ -99,10 +107,12 @@ std::vector<std::string_view> fields(std::string_view text) {
 }
 
 std::string_view trim_space(std::string_view text) {
+  const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
+  if (!text.empty() && is_visible(text.front()) && is_visible(text.back())) return text;
   std::size_t first = text.size();
   std::size_t end = 0;
   for (std::size_t i = 0, size = 0; i < text.size(); i += size) {
-    if (is_space(decode_rune(text.substr(i), &size))) continue;
+    if (is_space_at(text, i, &size)) continue;
     if (first == text.size()) first = i;
     end = i + size;
   }

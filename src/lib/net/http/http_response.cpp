@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <iterator>
 
 #include "lib/net/http/http_token.h"
 
@@ -19,13 +20,11 @@ bool is_servers_own(std::string_view name) {
 }
 
 void append_value(std::string* out, std::string_view value) {
-  static constexpr std::string_view kForbidden("\r\n\0", 3);
-  if (value.find_first_of(kForbidden) == value.npos) {
+  const auto is_forbidden = [](char c) { return c == '\r' || c == '\n' || c == '\0'; };
+  if (std::ranges::none_of(value, is_forbidden)) {
     out->append(value);
-    return;
-  }
-  for (const char c : value) {
-    if (kForbidden.find(c) == kForbidden.npos) out->push_back(c);
+  } else {
+    std::ranges::remove_copy_if(value, std::back_inserter(*out), is_forbidden);
   }
 }
 
@@ -100,8 +99,9 @@ void append_head(std::string* out, const Response& response, const ResponseConte
   const std::uint64_t size = response.file_body     ? response.file_body->size_bytes
                              : response.shared_body ? response.shared_body->size()
                                                     : response.body.size();
-  fmt::format_to(std::back_inserter(*out), "HTTP/1.{} {} {}\r\n", context.is_http_1_0 ? 0 : 1,
-                 response.status, reason_phrase(response.status));
+  out->append(context.is_http_1_0 ? "HTTP/1.0 " : "HTTP/1.1 ")
+      .append(std::to_string(response.status));
+  out->append(" ").append(reason_phrase(response.status)).append("\r\n");
   for (const auto& [name, value] : response.headers) {
     if (!is_token(name) || is_servers_own(name)) continue;
     out->append(name).append(": ");
@@ -110,7 +110,7 @@ void append_head(std::string* out, const Response& response, const ResponseConte
   }
   out->append("Date: ").append(context.date).append("\r\n");
   if (may_have_body(response.status) && response.stream == nullptr) {
-    fmt::format_to(std::back_inserter(*out), "Content-Length: {}\r\n", size);
+    out->append("Content-Length: ").append(std::to_string(size)).append("\r\n");
   }
   if (!context.keep_alive) {
     out->append("Connection: close\r\n");
