@@ -61,7 +61,7 @@ void AuditFiles::append(const store::AuditRecord& record) {
   const std::lock_guard lock(mutex_);
   if (waiting_.spool.size() < kWaitingLimitBytes) waiting_.spool += frame;
   if (!json_lines_.empty() && waiting_.lines.size() < kWaitingLimitBytes) {
-    append_audit_json(&waiting_.lines, record);
+    waiting_.lines += audit_json(record);
     waiting_.lines += '\n';
   }
 }

@@ -6,8 +6,9 @@
 #include <utility>
 
 #include "domain/auth/rate_limit.h"
-#include "domain/model/jobs/job_json.h"
+#include "domain/model/jobs/job.h"
 #include "domain/model/unicode.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/lists.h"
 #include "security.pb.h"
 
@@ -97,24 +98,16 @@ void append_to_batch(std::string* batch, const store::AuditRecord& record) {
       Stream::WriteVarint64ToArray(size, reinterpret_cast<std::uint8_t*>(batch->data() + start)));
 }
 
-void append_audit_json(std::string* out, const store::AuditRecord& record) {
-  const auto add_unless_empty = [out](const char* name, const std::string& text) {
-    if (!text.empty()) model::append_json_member(out, name, text);
-  };
-  *out += '{';
-  model::append_json_member(out, "time",
-                            format_rfc3339(Instant::from_unix_nanos(record.time_ns())));
-  model::append_json_member(out, "kind", audit_name(kAuditKindNames, record.kind()));
-  model::append_json_member(out, "caller", record.caller());
-  add_unless_empty("accessor", record.accessor());
-  model::append_json_member(out, "address", record.address());
-  model::append_json_member(out, "server", record.server());
-  model::append_json_member(out, "action", record.action());
-  add_unless_empty("target", record.target());
-  model::append_json_member(out, "result", audit_name(kAuditOutcomeNames, record.outcome()));
-  if (record.status() != 0) *out += ",\"status\":" + std::to_string(record.status());
-  add_unless_empty("detail", record.detail());
-  *out += '}';
+std::string audit_json(const store::AuditRecord& record) {
+  auto json = JsonWriter::object();
+  json.field("time", Instant::from_unix_nanos(record.time_ns()));
+  json.field("kind", audit_name(kAuditKindNames, record.kind()));
+  json.field("caller", record.caller()).field_if_set("accessor", record.accessor());
+  json.field("address", record.address()).field("server", record.server());
+  json.field("action", record.action()).field_if_set("target", record.target());
+  json.field("result", audit_name(kAuditOutcomeNames, record.outcome()));
+  json.field_if_set("status", record.status()).field_if_set("detail", record.detail());
+  return json.take();
 }
 
 }  // namespace dkron::auth

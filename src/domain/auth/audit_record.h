@@ -65,6 +65,6 @@ void fill_record(const AuditEvent& event, store::AuditRecord* record);
 void append_to_batch(std::string* batch, const store::AuditRecord& record);
 
 // One JSON object on one line.
-void append_audit_json(std::string* out, const store::AuditRecord& record);
+std::string audit_json(const store::AuditRecord& record);
 
 }  // namespace dkron::auth

@@ -5,7 +5,6 @@
 
 #include "domain/model/calendars/dates.h"
 #include "domain/model/calendars/ical_events.h"
-#include "domain/model/jobs/job_json.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
@@ -209,21 +208,27 @@ Result<Calendar> extend_calendar(const cron::Days& days, const Recurrence& recur
       .and_then(with_limit);
 }
 
+void write_calendar_fields(JsonWriter& json, const cron::Days& days,
+                           const std::optional<Recurrence>& recurrence) {
+  json.key("dates").begin_array();
+  for (const cron::DayRange& range : days.ranges()) {
+    std::string text = date_text(range.first);
+    if (range.last != range.first) text += ".." + date_text(range.last);
+    json.value(text);
+  }
+  json.end();
+  if (!recurrence) return;
+  json.key("recurrence").begin_object();
+  json.field("expanded_until", date_text(recurrence->expanded_until));
+  json.field("timezone", recurrence->timezone).field("events", recurrence->events).end();
+}
+
 void append_calendar_fields(std::string* out, const cron::Days& days,
                             const std::optional<Recurrence>& recurrence) {
-  *out += "\"dates\":[";
-  for (const cron::DayRange& range : days.ranges()) {
-    if (out->back() != '[') *out += ',';
-    *out += '"' + date_text(range.first);
-    if (range.last != range.first) *out += ".." + date_text(range.last);
-    *out += '"';
-  }
-  *out += ']';
-  if (!recurrence) return;
-  *out += ",\"recurrence\":{\"expanded_until\":\"" + date_text(recurrence->expanded_until) + '"';
-  append_json_member(out, "timezone", recurrence->timezone);
-  append_json_member(out, "events", recurrence->events);
-  *out += '}';
+  auto json = JsonWriter::object();
+  write_calendar_fields(json, days, recurrence);
+  const std::string text = json.take();
+  out->append(text, 1, text.size() - 2);
 }
 
 }  // namespace dkron::model

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "lib/base/error.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/time_zone.h"
 #include "lib/cron/days.h"
 
@@ -46,6 +47,8 @@ bool needs_extension(const Recurrence& recurrence, Instant now);
 Result<Calendar> extend_calendar(const cron::Days& days, const Recurrence& recurrence, Instant now);
 
 // The JSON fields "dates" and, if there is one, "recurrence". parse_calendar() reads them.
+void write_calendar_fields(JsonWriter& json, const cron::Days& days,
+                           const std::optional<Recurrence>& recurrence);
 void append_calendar_fields(std::string* out, const cron::Days& days,
                             const std::optional<Recurrence>& recurrence);
 

@@ -1,9 +1,7 @@
 // Job and Execution as JSON, in and out (spec rest-api 1.3, 1.6, 3).
 //
-// Writing appends to a string directly, member by member in the documented order, since whole lists
-// of 10,000 jobs are written per request; `<`, `>`, `&`, U+2028 and U+2029 are escaped as the
-// original does. Reading takes any JSON object with the tolerance that real clients need: unknown
-// members, null, echoed computed members. No state, thread-safe.
+// Fields are written in the documented order. Reading takes any JSON object with the tolerance that
+// real clients need: unknown fields, null, echoed computed fields. No state, thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -14,6 +12,7 @@
 #include "domain/model/execution.h"
 #include "domain/model/jobs/job.h"
 #include "lib/base/error.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/codec/json.h"
 
 namespace dkron::model {
@@ -59,6 +58,17 @@ void append_execution(std::string* out, const Execution& execution, const TimeZo
 // member `output_truncated`, as the list endpoint shows it. A negative limit means none.
 void append_listed_execution(std::string* out, const Execution& execution, const TimeZone& zone,
                              std::int64_t output_limit_bytes);
+
+std::string to_json(const Job& job);
+
+// Adds to an open object. Times have the zone's offset, but the zero time is 0001-01-01T00:00:00Z.
+void write_execution_fields(JsonWriter& json, const Execution& execution, const TimeZone& zone);
+std::string to_json(const Execution& execution, const TimeZone& zone);
+
+// An execution as lists show it: with only the last `output_limit_bytes` of its output, cut at a
+// character, and with `output_truncated`. A negative limit means none.
+void write_listed_execution(JsonWriter& json, const Execution& execution, const TimeZone& zone,
+                            std::int64_t output_limit_bytes);
 
 // Line breaks and four blanks per level (`?pretty`).
 std::string pretty(std::string_view json);

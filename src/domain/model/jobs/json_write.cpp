@@ -1,5 +1,3 @@
-#include <charconv>
-
 #include "domain/model/execution_cause.h"
 #include "domain/model/jobs/job_fields.h"
 #include "domain/model/jobs/job_json.h"
@@ -8,328 +6,133 @@
 namespace dkron::model {
 namespace {
 
-constexpr std::string_view kZeroTime = "\"0001-01-01T00:00:00Z\"";
+constexpr std::size_t kUsualJobJsonBytes = 1'000;
 
-template <class Number>
-void append_number(std::string* out, Number value) {
-  char buffer[24];
-  const auto end = std::to_chars(buffer, buffer + sizeof buffer, value).ptr;
-  out->append(buffer, end);
+std::string zoned_time_text(Instant t, const TimeZone& zone) {
+  return format_rfc3339(t, t.is_zero() ? 0 : zone.to_civil(t).utc_offset_seconds);
 }
 
-void append_time(std::string* out, Instant t) {
-  *out += '"';
-  *out += format_rfc3339(t);
-  *out += '"';
+std::string hundredths_text(std::uint32_t value) {
+  std::string text = std::to_string(value / 100);
+  if (value % 100 == 0) return text;
+  text += value % 100 < 10 ? ".0" : ".";
+  return text + std::to_string(value % 10 == 0 ? value % 100 / 10 : value % 100);
 }
 
-void append_value(std::string* out, Instant t) {
-  if (t.is_zero()) {
-    *out += "null";
-  } else {
-    append_time(out, t);
-  }
-}
-
-void append_zoned_time(std::string* out, Instant t, const TimeZone& zone) {
-  if (t.is_zero()) {
-    *out += kZeroTime;
-    return;
-  }
-  *out += '"';
-  *out += format_rfc3339(t, zone.to_civil(t).utc_offset_seconds);
-  *out += '"';
+template <class Value>
+void write_setting(JsonWriter& json, const Value& value) {
+  json.value(value);
 }
 
 // Empty maps read back as null (spec rest-api 3.1).
-void append_value(std::string* out, const std::optional<StringMap>& map) {
-  if (!map || map->empty()) {
-    *out += "null";
-  } else {
-    append_map(out, *map);
-  }
+void write_setting(JsonWriter& json, const std::optional<StringMap>& map) {
+  map && map->empty() ? json.value(nullptr) : json.value(map);
 }
 
-void append_value(std::string* out, const std::map<std::string, StringMap>& processors) {
-  *out += '{';
-  bool first = true;
-  for (const auto& [name, config] : processors) {
-    if (!first) *out += ',';
-    first = false;
-    append_json_string(out, name);
-    *out += ':';
-    append_map(out, config);
-  }
-  *out += '}';
+void write_setting(JsonWriter& json, const JobSecrets& secrets) {
+  json.begin_object().field_if_set("env", secrets.env).field_if_set("config", secrets.config).end();
 }
 
-void append_value(std::string* out, const std::vector<std::string>& names) {
-  if (names.empty()) {
-    *out += "null";
-    return;
-  }
-  append_texts(out, names);
-}
-
-void append_hundredths(std::string* out, std::uint32_t value) {
-  append_number(out, value / 100);
-  if (value % 100 == 0) return;
-  *out += value % 100 < 10 ? ".0" : ".";
-  append_number(out, value % 10 == 0 ? value % 100 / 10 : value % 100);
-}
-
-void append_inputs(std::string* out, const RunInputs& inputs) {
-  *out += ",\"inputs\":{\"env\":";
-  append_map(out, inputs.env);
-  *out += ",\"args\":[";
-  for (const std::string& argument : inputs.args) {
-    if (out->back() != '[') *out += ',';
-    append_json_string(out, argument);
-  }
-  *out += ']';
-  if (inputs.payload) {
-    *out += ",\"payload\":";
-    append_json_string(out, *inputs.payload);
-  }
-  *out += '}';
-}
-
-void append_value(std::string* out, const JobSecrets& secrets) {
-  *out += '{';
-  for (const auto& [field, references] :
-       {std::pair("\"env\":", &secrets.env), std::pair("\"config\":", &secrets.config)}) {
-    if (references->empty()) continue;
-    if (out->back() != '{') *out += ',';
-    *out += field;
-    append_map(out, *references);
-  }
-  *out += '}';
-}
-
-void append_value(std::string* out, const DeclaredInputs& declared) {
-  char separator = '{';
+void write_setting(JsonWriter& json, const DeclaredInputs& declared) {
+  json.begin_object();
   for (const auto& [name, input] : declared) {
-    *out += separator;
-    append_json_string(out, name);
-    *out += ":{\"required\":";
-    *out += input.is_required ? "true" : "false";
-    if (input.default_value) {
-      *out += ",\"default\":";
-      append_json_string(out, *input.default_value);
-    }
-    if (!input.options.empty()) {
-      *out += ",\"options\":";
-      append_value(out, input.options);
-    }
-    *out += '}';
-    separator = ',';
+    json.key(name).begin_object().field("required", input.is_required);
+    json.field_if_set("default", input.default_value).field_if_set("options", input.options).end();
   }
-  *out += '}';
+  json.end();
 }
 
-void append_value(std::string* out, const std::vector<Need>& needs) {
-  *out += '[';
+void write_setting(JsonWriter& json, const std::vector<Need>& needs) {
+  json.begin_array();
   for (const Need& need : needs) {
-    if (out->back() != '[') *out += ',';
-    *out += "{\"job\":";
-    append_json_string(out, need.job);
-    *out += ",\"within\":\"" + format_duration(need.within) + '"';
-    if (need.max_wait != Duration(0))
-      *out += ",\"max_wait\":\"" + format_duration(need.max_wait) + '"';
-    *out += '}';
+    json.begin_object().field("job", need.job).field("within", need.within);
+    json.field_if_set("max_wait", need.max_wait).end();
   }
-  *out += ']';
+  json.end();
 }
 
-void append_value(std::string* out, const std::optional<MissedRuns>& missed) {
-  *out += "{\"policy\":\"";
-  *out += to_string(missed->policy);
-  *out += "\",\"window\":\"" + format_duration(missed->window) + "\"}";
+void write_setting(JsonWriter& json, const std::optional<MissedRuns>& missed) {
+  json.begin_object().field("policy", to_string(missed->policy));
+  json.field("window", missed->window).end();
 }
 
-void append_value(std::string* out, const std::optional<RetryPauses>& pauses) {
-  *out += "{\"delay\":\"" + format_duration(pauses->delay) + "\",\"factor\":";
-  append_hundredths(out, pauses->factor_percent);
-  *out += ",\"max_delay\":\"" + format_duration(pauses->max_delay) + "\",\"jitter\":";
-  append_hundredths(out, pauses->jitter_percent);
-  *out += '}';
+void write_setting(JsonWriter& json, const std::optional<RetryPauses>& pauses) {
+  json.begin_object().field("delay", pauses->delay);
+  json.field("factor", RawJson{hundredths_text(pauses->factor_percent)});
+  json.field("max_delay", pauses->max_delay);
+  json.field("jitter", RawJson{hundredths_text(pauses->jitter_percent)}).end();
 }
 
 template <FieldType kType, class Value>
-void append_field(std::string* out, std::string_view prefix, const Value& value) {
-  *out += prefix;
-  if constexpr (kType == FieldType::Text) {
-    append_json_string(out, value);
-  } else if constexpr (kType == FieldType::Boolean) {
-    *out += value ? "true" : "false";
-  } else if constexpr (kType == FieldType::Number) {
-    append_number(out, value);
-  } else if constexpr (kType == FieldType::Interval) {
-    *out += '"' + format_duration(value) + '"';
-  } else if constexpr (kType == FieldType::Timestamp) {
-    append_time(out, value);
+void write_job_field(JsonWriter& json, RawJson name, const Value& value) {
+  json.key(name);
+  if ((kType == FieldType::Time || kType == FieldType::List) && !is_nonzero(value)) {
+    json.value(nullptr);
   } else {
-    append_value(out, value);
+    write_setting(json, value);
   }
 }
 
-void append_execution_head(std::string* out, const Execution& e, const TimeZone& zone) {
-  *out += "{\"id\":";
-  append_json_string(out, e.id());
-  *out += ",\"job_name\":";
-  append_json_string(out, e.job_name);
-  *out += ",\"started_at\":";
-  append_zoned_time(out, e.started_at, zone);
-  *out += ",\"finished_at\":";
-  append_zoned_time(out, e.finished_at, zone);
-  *out += e.success ? ",\"success\":true" : ",\"success\":false";
-}
-
-void append_execution_tail(std::string* out, const Execution& e, std::string_view output) {
-  if (!output.empty()) {
-    *out += ",\"output\":";
-    append_json_string(out, output);
+void write_with_output(JsonWriter& json, const Execution& e, const TimeZone& zone,
+                       std::string_view output) {
+  json.field("id", e.id()).field("job_name", e.job_name);
+  json.field("started_at", zoned_time_text(e.started_at, zone));
+  json.field("finished_at", zoned_time_text(e.finished_at, zone));
+  json.field("success", e.success).field_if_set("output", output);
+  json.field_if_set("node_name", e.node_name);
+  if (e.group != 0) json.field("group", e.group).field("group_id", std::to_string(e.group));
+  json.field("attempt", e.attempt).field_if_set("retry_at", e.retry_at);
+  json.field_if_set("scheduled_at", e.scheduled_at).field_if_set("backfill", e.is_backfill);
+  json.field_if_set("lost", e.lost).field_if_set("exit_code", e.exit_code);
+  json.field_if_set("timed_out", e.timed_out).field_if_set("http_status", e.http_status);
+  json.field_if_set("cause", describe_cause(e));
+  if (e.inputs != nullptr) {
+    json.key("inputs").begin_object().field("env", e.inputs->env).field("args", e.inputs->args);
+    json.field_if_set("payload", e.inputs->payload).end();
   }
-  if (!e.node_name.empty()) {
-    *out += ",\"node_name\":";
-    append_json_string(out, e.node_name);
-  }
-  if (e.group != 0) {
-    *out += ",\"group\":";
-    append_number(out, e.group);
-    *out += ",\"group_id\":\"";
-    append_number(out, e.group);
-    *out += '"';
-  }
-  *out += ",\"attempt\":";
-  append_number(out, e.attempt);
-  if (!e.retry_at.is_zero()) {
-    *out += ",\"retry_at\":";
-    append_time(out, e.retry_at);
-  }
-  if (!e.scheduled_at.is_zero()) {
-    *out += ",\"scheduled_at\":";
-    append_time(out, e.scheduled_at);
-  }
-  if (e.is_backfill) *out += ",\"backfill\":true";
-  if (e.lost) *out += ",\"lost\":true";
-  if (e.exit_code) {
-    *out += ",\"exit_code\":";
-    append_number(out, *e.exit_code);
-  }
-  if (e.timed_out) *out += ",\"timed_out\":true";
-  if (e.http_status != 0) {
-    *out += ",\"http_status\":";
-    append_number(out, e.http_status);
-  }
-  if (const std::string cause = describe_cause(e); !cause.empty())
-    append_json_member(out, "cause", cause);
-  if (e.inputs != nullptr) append_inputs(out, *e.inputs);
-  if (!e.repeats.empty()) {
-    *out += ",\"repeats\":";
-    append_json_string(out, e.repeats);
-  }
-  if (e.root_group != 0) {
-    *out += ",\"root_group_id\":\"";
-    append_number(out, e.root_group);
-    *out += '"';
-  }
-  if (!e.canceled_by.empty()) {
-    // Told to end, it goes on for a moment.
-    if (!e.finished_at.is_zero()) *out += ",\"status\":\"cancelled\"";
-    *out += ",\"cancelled_by\":";
-    append_json_string(out, e.canceled_by);
-  }
-  if (e.output_truncated) {
-    *out += ",\"output_bytes\":";
-    append_number(out, e.output_bytes);
-  }
+  json.field_if_set("repeats", e.repeats);
+  if (e.root_group != 0) json.field("root_group_id", std::to_string(e.root_group));
+  // A canceled run goes on for a moment.
+  if (!e.canceled_by.empty() && !e.finished_at.is_zero()) json.field("status", "cancelled");
+  json.field_if_set("cancelled_by", e.canceled_by);
+  if (e.output_truncated) json.field("output_bytes", e.output_bytes);
 }
 
 }  // namespace
 
-void append_map(std::string* out, const StringMap& map) {
-  *out += '{';
-  bool first = true;
-  for (const auto& [key, value] : map) {
-    if (!first) *out += ',';
-    first = false;
-    append_json_string(out, key);
-    *out += ':';
-    append_json_string(out, value);
-  }
-  *out += '}';
-}
-
-void append_json_string(std::string* out, std::string_view text) {
-  static constexpr char kHex[] = "0123456789abcdef";
-  *out += '"';
-  std::size_t plain = 0;
-  const auto flush = [&](std::size_t end) { out->append(text.substr(plain, end - plain)); };
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const auto c = static_cast<unsigned char>(text[i]);
-    if (c >= 0x80) {
-      std::string_view rest = text.substr(i);
-      const std::string_view character = next_character(&rest);
-      const bool separator = character == "\xE2\x80\xA8" || character == "\xE2\x80\xA9";
-      const bool malformed = character.size() == 1;
-      if (separator || malformed) {
-        flush(i);
-        *out += malformed ? "\xEF\xBF\xBD" : character.back() == '\xA8' ? "\\u2028" : "\\u2029";
-        plain = i + character.size();
-      }
-      i += character.size() - 1;
-      continue;
-    }
-    if (c >= 0x20 && c != '"' && c != '\\' && c != '<' && c != '>' && c != '&') continue;
-    flush(i);
-    plain = i + 1;
-    switch (c) {
-      case '"': *out += "\\\""; break;
-      case '\\': *out += "\\\\"; break;
-      case '\n': *out += "\\n"; break;
-      case '\r': *out += "\\r"; break;
-      case '\t': *out += "\\t"; break;
-      case '\b': *out += "\\b"; break;
-      case '\f': *out += "\\f"; break;
-      default:
-        *out += "\\u00";
-        *out += kHex[c >> 4];
-        *out += kHex[c & 15];
-    }
-  }
-  flush(text.size());
-  *out += '"';
-}
-
-void append_job(std::string* out, const Job& job) {
-  append_field<FieldType::Text>(out, "{\"id\":", job.name);
+std::string to_json(const Job& job) {
+  auto json = JsonWriter::object();
+  json.reserve(kUsualJobJsonBytes);
+  json.field("id", job.name);
 #define DK_JOB_SETTING(key, field, type, since, flags, ...)     \
   if ((kAlwaysWritten & (flags)) != 0 || is_nonzero(job.field)) \
-    append_field<FieldType::type>(out, ",\"" key "\":", job.field);
+    write_job_field<FieldType::type>(json, RawJson{#key}, job.field);
 #define DK_JOB_STATUS DK_JOB_SETTING
 #include "domain/model/jobs/job_fields.inc"
-  *out += '}';
+  return json.take();
 }
 
-void append_execution(std::string* out, const Execution& e, const TimeZone& zone) {
-  append_execution_head(out, e, zone);
-  append_execution_tail(out, e, e.output);
-  *out += '}';
+void write_execution_fields(JsonWriter& json, const Execution& e, const TimeZone& zone) {
+  write_with_output(json, e, zone, e.output);
 }
 
-void append_listed_execution(std::string* out, const Execution& e, const TimeZone& zone,
-                             std::int64_t output_limit_bytes) {
+std::string to_json(const Execution& e, const TimeZone& zone) {
+  auto json = JsonWriter::object();
+  write_execution_fields(json, e, zone);
+  return json.take();
+}
+
+void write_listed_execution(JsonWriter& json, const Execution& e, const TimeZone& zone,
+                            std::int64_t output_limit_bytes) {
   std::string_view output = e.output;
   if (output_limit_bytes >= 0) {
     output = tail_at_character(output, static_cast<std::size_t>(output_limit_bytes));
   }
-  append_execution_head(out, e, zone);
-  append_execution_tail(out, e, output);
+  write_with_output(json.begin_object(), e, zone, output);
   // By this limit, when it was stored, or because it was not read.
   const bool is_cut = output.size() < e.output.size() || e.output_truncated ||
                       (e.output.empty() && e.output_bytes > 0);
-  *out += is_cut ? ",\"output_truncated\":true}" : ",\"output_truncated\":false}";
+  json.field("output_truncated", is_cut).end();
 }
 
 std::string pretty(std::string_view json) {
@@ -379,6 +182,29 @@ std::string pretty(std::string_view json) {
     }
   }
   return out;
+}
+
+void append_map(std::string* out, const StringMap& map) {
+  *out += JsonWriter().value(map).take();
+}
+
+void append_json_string(std::string* out, std::string_view text) {
+  *out += JsonWriter().value(text).take();
+}
+
+void append_job(std::string* out, const Job& job) {
+  *out += to_json(job);
+}
+
+void append_execution(std::string* out, const Execution& e, const TimeZone& zone) {
+  *out += to_json(e, zone);
+}
+
+void append_listed_execution(std::string* out, const Execution& e, const TimeZone& zone,
+                             std::int64_t output_limit_bytes) {
+  JsonWriter json;
+  write_listed_execution(json, e, zone, output_limit_bytes);
+  *out += json.take();
 }
 
 void append_json_member(std::string* out, std::string_view name, std::string_view text) {

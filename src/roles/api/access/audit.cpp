@@ -5,6 +5,7 @@
 
 #include "core/state/access/audit_rows.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/lists.h"
 #include "roles/api/access/routes.h"
 #include "roles/api/warnings.h"
@@ -81,12 +82,10 @@ void add_audit_route(Router& router, const Services& services) {
                              const auto records =
                                  state::list_audit(*services.store.snapshot(), pending, query);
                              if (!records) return e->error(records.error());
-                             std::string body = "[";
-                             for (const store::AuditRecord& record : *records) {
-                               if (body.size() > 1) body += ',';
-                               auth::append_audit_json(&body, record);
-                             }
-                             e->json(200, body + "]");
+                             auto json = JsonWriter::array();
+                             for (const store::AuditRecord& record : *records)
+                               json.value(RawJson{auth::audit_json(record)});
+                             e->json(200, json.take());
                            });
                });
              });
