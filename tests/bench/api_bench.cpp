@@ -4,6 +4,7 @@
 
 #include "benches.h"
 #include "http_load.h"
+#include "polling.h"
 #include "report.h"
 #include "server_process.h"
 
@@ -128,6 +129,7 @@ void bench_million(const BenchOptions& options) {
   report("restart" + stored + " until it leads", until_leading, "s", 0, 0);
   report("restart" + stored + " until the first tick", until_leading + seconds_to_tick(server), "s",
          8, -1);
+  wait_until_ready(server);
   report("resident behind the restart", server.resident_mb(), "MB", 1'200, -1);
 }
 

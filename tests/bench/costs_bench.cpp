@@ -6,6 +6,7 @@
 #include "benches.h"
 #include "job_load.h"
 #include "nginx.h"
+#include "polling.h"
 #include "report.h"
 
 namespace dkron::bench {
@@ -19,6 +20,7 @@ constexpr std::size_t kLongOutputBytes = 100'000;
 // A restart writes what the store holds in memory.
 double restart_and_measure_store(ServerProcess& server) {
   server.restart();
+  wait_until_ready(server);
   double bytes = 0;
   for (const auto& file :
        std::filesystem::directory_iterator(server.directory() / "data/store/db")) {

@@ -22,7 +22,7 @@ Catalog<BenchOptions> list_benches() {
           {"agents", bench_agents},       {"access", bench_access}, {"brokers", bench_brokers},
           {"plugin", bench_plugin},       {"growth", bench_growth}, {"simulate", bench_simulate},
           {"failovers", bench_failovers}, {"spread", bench_spread}, {"costs", bench_costs},
-          {"index", bench_run_index},     {"timers", bench_timers}, {"dormant", bench_dormant}};
+          {"index", bench_run_index},     {"timers", bench_timers}};
 }
 
 Catalog<Comparison> list_measures() {
@@ -35,6 +35,7 @@ Catalog<Comparison> list_measures() {
           {"lag", compare_lag},
           {"overload", compare_overload},
           {"replicated", compare_replicated},
+          {"dormant", compare_dormant},
           {"burst", compare_burst},
           {"killed", compare_killed}};
 }

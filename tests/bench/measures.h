@@ -15,6 +15,7 @@ void compare_lag(const Comparison& comparison);
 void compare_burst(const Comparison& comparison);
 void compare_killed(const Comparison& comparison);
 
+void compare_dormant(const Comparison& comparison);
 void compare_filter(const Comparison& comparison);
 void compare_follower(const Comparison& comparison);
 void compare_failover(const Comparison& comparison);

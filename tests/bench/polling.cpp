@@ -48,6 +48,11 @@ void Progress::update(double new_count) {
   if (std::exchange(count, new_count) != new_count) changed_at = now_seconds();
 }
 
+void wait_until_ready(const ServerProcess& server) {
+  wait_until("the server is ready", 600, 0.02,
+             [&server] { return fetch_field(server, "/health/ready", "status") == "ready"; });
+}
+
 void wait_until_time(double unix_seconds) {
   wait_seconds(unix_seconds - now_seconds());
 }

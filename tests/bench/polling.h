@@ -24,6 +24,9 @@ double wait_until(const std::string& what, double timeout_s, double interval_s,
 // The same, but a timeout only returns false.
 bool try_wait_until(double timeout_s, double interval_s, const std::function<bool()>& condition);
 
+// A restarted server leads before it has loaded all of its jobs.
+void wait_until_ready(const ServerProcess& server);
+
 // A count that is polled, and the Unix time at which it last changed.
 struct Progress {
   double count = 0;

@@ -1,12 +1,17 @@
-// Ten million one-off jobs that are not due: a server's memory, and how soon it schedules again
-// after a restart. The API would take too long, so they are written into a stopped server's store.
+// The measure `dormant` of `compare`: restarts with ten million one-off jobs that are not due.
+//
+// The API would take too long, so the jobs are written into a stopped server's store, at its
+// cluster version. The server then adds its own indexes. DORMANT_JOBS=n sets another number.
 #include <fmt/format.h>
 
-#include "benches.h"
+#include <algorithm>
+#include <cstdlib>
+
 #include "child_process.h"
 #include "core/state/jobs/rules.h"
 #include "domain/model/rows.h"
 #include "job_load.h"
+#include "measures.h"
 #include "nginx.h"
 #include "polling.h"
 #include "report.h"
@@ -15,13 +20,17 @@
 namespace dkron::bench {
 namespace {
 
-constexpr std::int64_t kDormantJobs = 10'000'000;
 constexpr std::int64_t kDormantJobsPerCommit = 1'000;
 constexpr std::int64_t kDormantSpanSeconds = std::int64_t{364} * 86'400;
 constexpr std::int64_t kDormantStrideSeconds = 1'000'003;  // A prime, which scatters the times.
 constexpr double kDormantTimeoutSeconds = 600;
-constexpr double kSettledSeconds = 3;
-constexpr double kSettledCpuShare = 0.1;
+constexpr double kSettledSeconds = 8;  // Longer than the pause of runner::DueIndexer.
+constexpr double kSettledCpuShare = 0.03;
+
+std::int64_t dormant_jobs() {
+  const char* jobs = std::getenv("DORMANT_JOBS");
+  return jobs != nullptr ? std::stoll(jobs) : 10'000'000;
+}
 
 std::string dormant_name(std::int64_t number) {
   return fmt::format("timer-{:08}", number);
@@ -37,7 +46,7 @@ Result<void> write_dormant_jobs(const Path& directory, std::int64_t earliest) {
   store::SetJobCommand command;
   *command.mutable_definition() = *original;
   model::set_time(command.mutable_now(), system_clock().wall());
-  for (std::int64_t number = 1; number < kDormantJobs;) {
+  for (std::int64_t number = 1; number < dormant_jobs();) {
     state::Changes changes;
     state::Txn txn(disk->batch(), original->revision(), changes);
     do {
@@ -69,42 +78,60 @@ void load_dormant_jobs(ServerProcess& server, boost::json::object job) {
   job["schedule"] = "@at " + format_unix_time(earliest);
   save_job(server, job);
   server.stop();
-  note("dormant: writing " + std::to_string(kDormantJobs) + " one-off jobs");
+  note("dormant: writing " + std::to_string(dormant_jobs()) + " one-off jobs");
   const auto written = write_dormant_jobs(server.directory() / "data" / "store", earliest);
   if (!written) fatal("cannot write the jobs: " + written.error().message);
-  note("dormant: waiting for the store's compactions");
+  note("dormant: waiting for the indexes and compactions");
   server.revive();
   wait_until_settled(server);
-  if (fetch_field(server, "/v1/jobs/" + dormant_name(kDormantJobs - 1), "name").empty())
+  if (fetch_field(server, "/v1/jobs/" + dormant_name(dormant_jobs() - 1), "name").empty())
     fatal("the server does not have the jobs that were written");
-}
-
-double time_restart_until_run(ServerProcess& server, boost::json::object job) {
   job["name"] = "tick";
   job["schedule"] = "@every 1s";
   save_job(server, job);
   server.stop();
+}
+
+std::vector<double> time_dormant_restart(ServerProcess& server) {
   const Instant began = system_clock().wall();
+  double slowest_s = 0;
+  const auto seconds_until = [&](const char* what, const std::function<bool()>& condition) {
+    wait_until(what, kDormantTimeoutSeconds, 0.01, [&] {
+      const double asked_at = now_seconds();
+      const bool holds = condition();
+      slowest_s = std::max(slowest_s, now_seconds() - asked_at);
+      return holds;
+    });
+    return to_seconds(system_clock().wall() - began);
+  };
   server.revive();
-  wait_until("a job runs again", kDormantTimeoutSeconds, 0.02, [&] {
+  const double until_run = seconds_until("a job runs again", [&] {
     const auto success = parse_rfc3339(fetch_field(server, "/v1/jobs/tick", "last_success"));
     return success && *success > began;
   });
-  return to_seconds(system_clock().wall() - began);
+  const double until_ready = seconds_until("the server is ready", [&] {
+    return fetch_field(server, "/health/ready", "status") == "ready";
+  });
+  const double memory_mb = server.peak_resident_mb();
+  server.stop();
+  return {until_run, until_ready, slowest_s * 1'000, memory_mb};
 }
 
 }  // namespace
 
-void bench_dormant(const BenchOptions& options) {
+void compare_dormant(const Comparison& comparison) {
   const Nginx nginx;
-  ServerProcess server(options.server);
-  load_dormant_jobs(server, nginx.job());
-  report("dormant: from a restart until a job has run", time_restart_until_run(server, nginx.job()),
-         "s", 10, -1);
-  wait_until_settled(server);
-  report("dormant: resident memory when idle", server.resident_mb(), "MB", 2'000, -1);
-  report("dormant: peak resident memory since the restart", server.peak_resident_mb(), "MB", 0, 0);
-  server.kill();
+  std::vector<std::unique_ptr<ServerProcess>> servers;
+  for (const Build& build : comparison.builds()) {
+    servers.push_back(std::make_unique<ServerProcess>(build.binary));
+    load_dormant_jobs(*servers.back(), nginx.job());
+  }
+  comparison.measure(
+      {{"dormant: from a restart until a job has run (s)", Bound::AtMost, 3},
+       {"dormant: until the server is ready (s)"},
+       {"dormant: slowest response meanwhile (ms)"},
+       {"dormant: peak memory (MB)", Bound::AtMost, 2'000}},
+      [&servers](const Build& build, int) { return time_dormant_restart(*servers[build.index]); });
 }
 
 }  // namespace dkron::bench
