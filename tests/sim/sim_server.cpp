@@ -2,6 +2,7 @@
 
 #include <cstdio>
 
+#include "due_index.pb.h"
 #include "report.h"
 #include "storage/raft/transport/address.h"
 
@@ -47,8 +48,13 @@ SimServer::SimServer(Environment environment)
     if (env_.may_keep_version && env_.random.below(3) != 0) return;
     store::SetClusterVersionCommand command;
     command.set_version(state::kMaxClusterVersion);
+    // The jobs are too few for runner::DueIndexer, but all rules must keep the index right.
+    store::IndexDueTimesCommand due_times;
+    due_times.add_blocks(0);
     raft_->propose(
-        {state::make_command(state::Kind::SetClusterVersion, command)}, [](const auto&) {}, false);
+        {state::make_command(state::Kind::SetClusterVersion, command),
+         state::make_command(state::Kind::IndexDueTimes, due_times)},
+        [](const auto&) {}, false);
   }});
   hand_over_ = std::make_unique<cluster::HandOver>(cluster::HandOver::Services{
       loop_, env_.clock, peers(), [this] { return leader_->launcher().next_due(); },
