@@ -15,8 +15,8 @@ SocketWatch::SocketWatch() : epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
 
 void SocketWatch::watch(int fd, std::uint32_t events) {
   const auto index = static_cast<std::size_t>(fd);
-  if (index >= is_watched_.size()) is_watched_.resize(index + 1);
-  is_watched_[index] = true;
+  if (index >= entries_.size()) entries_.resize(index + 1);
+  entries_[index] = {events, true};
   epoll_event event{};
   event.events = events;
   event.data.fd = fd;
@@ -25,9 +25,15 @@ void SocketWatch::watch(int fd, std::uint32_t events) {
     ::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event);
 }
 
+void SocketWatch::watch_again(int fd, std::uint32_t events) {
+  Entry& entry = entries_.at(static_cast<std::size_t>(fd));
+  entry.is_watched = true;
+  if (entry.events != events) watch(fd, events);
+}
+
 void SocketWatch::ignore(int fd) {
   const auto index = static_cast<std::size_t>(fd);
-  if (index < is_watched_.size()) is_watched_[index] = false;
+  if (index < entries_.size()) entries_[index].is_watched = false;
 }
 
 const std::vector<SocketWatch::Event>& SocketWatch::wait(int timeout_ms) {
@@ -37,9 +43,11 @@ const std::vector<SocketWatch::Event>& SocketWatch::wait(int timeout_ms) {
   ready_.clear();
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[static_cast<std::size_t>(i)];
-    if (is_watched_[static_cast<std::size_t>(event.data.fd)]) {
+    Entry& entry = entries_[static_cast<std::size_t>(event.data.fd)];
+    if (entry.is_watched) {
       ready_.push_back({event.data.fd, event.events});
     } else {
+      entry.events = 0;
       ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, event.data.fd, nullptr);
     }
   }

@@ -21,14 +21,21 @@ class SocketWatch {
   SocketWatch();
 
   void watch(int fd, std::uint32_t events);
+  // The same for a socket that was watched before, without a system call if nothing has changed.
+  void watch_again(int fd, std::uint32_t events);
   // Call it before closing the socket.
   void ignore(int fd);
   // May return early without events. A negative timeout never expires.
   const std::vector<Event>& wait(int timeout_ms);
 
  private:
+  struct Entry {
+    std::uint32_t events = 0;  // Those in the epoll set.
+    bool is_watched = false;
+  };
+
   UniqueFd epoll_;
-  std::vector<bool> is_watched_;  // By descriptor.
+  std::vector<Entry> entries_;  // By descriptor.
   std::vector<Event> ready_;
 };
 

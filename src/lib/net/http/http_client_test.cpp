@@ -10,6 +10,7 @@
 
 #include "lib/base/file.h"
 #include "lib/base/text/base64.h"
+#include "lib/net/direct/test_support.h"
 #include "lib/net/http/gzip.h"
 #include "lib/net/http/http_server.h"
 #include "lib/net/test_support.h"
@@ -17,8 +18,14 @@
 namespace dkron::net {
 namespace {
 
-class HttpClientTest : public testing::Test {
+// The parameter says whether a Fetcher makes the requests, which sends most of them directly.
+class HttpClientTest : public testing::TestWithParam<bool> {
  protected:
+  static Result<FetchResult> http_fetch(const FetchOptions& options) {
+    return GetParam() ? test::fetch_with(*make_fetcher(), options) : net::http_fetch(options);
+  }
+  static Result<FetchResult> fetch_encoded(const std::string& encoding, const std::string& body, Headers headers = {});
+
   HttpClientTest() {
     loop_.run([this] {
       HttpServerOptions options;
@@ -94,7 +101,9 @@ class HttpClientTest : public testing::Test {
   std::vector<Responder> held_;
 };
 
-TEST_F(HttpClientTest, sends_what_it_is_given_and_nothing_more) {
+INSTANTIATE_TEST_SUITE_P(BlockingAndFetcher, HttpClientTest, testing::Bool());
+
+TEST_P(HttpClientTest, sends_what_it_is_given_and_nothing_more) {
   FetchOptions options = to("/echo?a b");
   options.method = "PATCH";
   options.body = std::string("with\0nul", 8);
@@ -112,7 +121,7 @@ TEST_F(HttpClientTest, sends_what_it_is_given_and_nothing_more) {
             2);
 }
 
-TEST_F(HttpClientTest, shows_nothing_of_a_secret_url_but_scheme_and_host) {
+TEST_P(HttpClientTest, shows_nothing_of_a_secret_url_but_scheme_and_host) {
   for (const char* url : {"http://user:t0ken@127.0.0.1:1/t0ken?t0ken", "ftp://127.0.0.1:1/t0ken",
                           "http://h/t0ken%"}) {
     FetchOptions options;
@@ -127,7 +136,7 @@ TEST_F(HttpClientTest, shows_nothing_of_a_secret_url_but_scheme_and_host) {
       << error_of(options);
 }
 
-TEST_F(HttpClientTest, announces_an_empty_body_where_go_does) {
+TEST_P(HttpClientTest, announces_an_empty_body_where_go_does) {
   FetchOptions options = to("/echo");
   for (const auto& [method, has_length] : {std::pair{"POST", true},
                                            {"PUT", true},
@@ -146,7 +155,7 @@ TEST_F(HttpClientTest, announces_an_empty_body_where_go_does) {
   EXPECT_NE(find_header(head->headers, "Content-Length"), "0");
 }
 
-TEST_F(HttpClientTest, keeps_the_head_or_the_tail_of_a_long_body) {
+TEST_P(HttpClientTest, keeps_the_head_or_the_tail_of_a_long_body) {
   FetchOptions options = to("/digits");
   options.body_limit_bytes = 15;
   auto result = http_fetch(options);
@@ -173,7 +182,7 @@ TEST_F(HttpClientTest, keeps_the_head_or_the_tail_of_a_long_body) {
   }
 }
 
-TEST_F(HttpClientTest, redirects_change_the_method_as_go_does) {
+TEST_P(HttpClientTest, redirects_change_the_method_as_go_does) {
   for (const auto& [status, expected] :
        {std::pair{301, "GET "}, {302, "GET "}, {303, "GET "}, {307, "PUT x"}, {308, "PUT x"}}) {
     FetchOptions options = to("/redirect/" + std::to_string(status));
@@ -187,7 +196,7 @@ TEST_F(HttpClientTest, redirects_change_the_method_as_go_does) {
   }
 }
 
-TEST_F(HttpClientTest, a_user_name_and_a_password_may_contain_an_at_sign) {
+TEST_P(HttpClientTest, a_user_name_and_a_password_may_contain_an_at_sign) {
   FetchOptions options = to("/echo");
   options.url.insert(options.url.find("//") + 2, "me@example.com:p@ss@");
   const auto echo = http_fetch(options);
@@ -195,7 +204,7 @@ TEST_F(HttpClientTest, a_user_name_and_a_password_may_contain_an_at_sign) {
   EXPECT_NE(echo->body.find(encode_base64("me@example.com:p@ss")), std::string::npos);
 }
 
-TEST_F(HttpClientTest, another_host_gets_no_secrets) {
+TEST_P(HttpClientTest, another_host_gets_no_secrets) {
   FetchOptions options = to("/away");
   options.headers = {{"Authorization", "Bearer s3cret"}, {"Cookie", "c"}, {"X-Mine", "1"}};
   const auto away = http_fetch(options);
@@ -207,13 +216,13 @@ TEST_F(HttpClientTest, another_host_gets_no_secrets) {
   EXPECT_NE(http_fetch(options)->body.find("s3cret"), std::string::npos);
 }
 
-TEST_F(HttpClientTest, follows_a_limited_number_of_redirects) {
+TEST_P(HttpClientTest, follows_a_limited_number_of_redirects) {
   EXPECT_EQ(error_of(to("/loop/10")), "status 200");
   EXPECT_EQ(error_of(to("/loop/11")), "Get \"" + base_ + "/loop/1\": stopped after 10 redirects");
   EXPECT_EQ(error_of(to("/ftp")), "Get \"ftp://127.0.0.1/x\": unsupported protocol scheme \"ftp\"");
 }
 
-TEST_F(HttpClientTest, says_what_is_wrong_with_a_url_as_go_does) {
+TEST_P(HttpClientTest, says_what_is_wrong_with_a_url_as_go_does) {
   EXPECT_EQ(error_of_url("::::"), "parse \"::::\": missing protocol scheme");
   EXPECT_EQ(error_of_url("ftp://h/"), "Get \"ftp://h/\": unsupported protocol scheme \"ftp\"");
   EXPECT_EQ(error_of_url("file:///etc/passwd"),
@@ -230,7 +239,7 @@ TEST_F(HttpClientTest, says_what_is_wrong_with_a_url_as_go_does) {
             "parse \"http://h/\\r\\nX: y\": net/url: invalid control character in URL");
 }
 
-TEST_F(HttpClientTest, lets_no_text_start_a_header_of_its_own) {
+TEST_P(HttpClientTest, lets_no_text_start_a_header_of_its_own) {
   FetchOptions options = to("/echo");
   options.headers = {{"X", "a\r\nY: b"}};
   EXPECT_EQ(error_of(options),
@@ -243,7 +252,7 @@ TEST_F(HttpClientTest, lets_no_text_start_a_header_of_its_own) {
   EXPECT_EQ(error_of(options), "net/http: invalid method \"GET /\\r\\n\"");
 }
 
-TEST_F(HttpClientTest, reports_a_refused_connection) {
+TEST_P(HttpClientTest, reports_a_refused_connection) {
   const test::ReservedPort reserved;
   const std::string host = reserved.address();
   FetchOptions options;
@@ -256,18 +265,18 @@ TEST_F(HttpClientTest, reports_a_refused_connection) {
                                         ": connect: connection refused");
 }
 
-TEST_F(HttpClientTest, reports_an_unknown_host) {
+TEST_P(HttpClientTest, reports_an_unknown_host) {
   EXPECT_EQ(error_of_url("http://nobody.invalid/x"),
             "Get \"http://nobody.invalid/x\": dial tcp: lookup nobody.invalid: no such host");
 }
 
-TEST_F(HttpClientTest, reports_a_server_without_tls) {
+TEST_P(HttpClientTest, reports_a_server_without_tls) {
   const std::string url = "https" + base_.substr(4) + "/";
   EXPECT_EQ(error_of_url(url),
             "Get \"" + url + "\": http: server gave HTTP response to HTTPS client");
 }
 
-TEST_F(HttpClientTest, ends_with_its_timeout) {
+TEST_P(HttpClientTest, ends_with_its_timeout) {
   FetchOptions options = to("/hold");
   options.timeout = milliseconds(50);
   const auto result = http_fetch(options);
@@ -278,7 +287,7 @@ TEST_F(HttpClientTest, ends_with_its_timeout) {
                 "\": context deadline exceeded (Client.Timeout exceeded while awaiting headers)");
 }
 
-TEST_F(HttpClientTest, ends_soon_after_it_is_canceled) {
+TEST_P(HttpClientTest, ends_soon_after_it_is_canceled) {
   std::atomic<bool> canceled{false};
   FetchOptions options = to("/hold");
   options.timeout = Duration(0);
@@ -289,7 +298,7 @@ TEST_F(HttpClientTest, ends_soon_after_it_is_canceled) {
     canceled = true;
   });
   const Duration before = system_clock().steady();
-  const auto result = http_fetch(options);
+  const auto result = net::http_fetch(options);  // A Fetcher has cancel() for this.
   canceler.join();
   ASSERT_FALSE(result);
   EXPECT_EQ(result.error().code, ErrorCode::Canceled);
@@ -330,7 +339,7 @@ class FixedServer {
   std::thread thread_;
 };
 
-TEST_F(HttpClientTest, reports_broken_answers) {
+TEST_P(HttpClientTest, reports_broken_answers) {
   const FixedServer silent("");
   EXPECT_EQ(error_of_url(silent.url()), "Get \"" + silent.url() + "\": EOF");
   const FixedServer cut("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nabc");
@@ -351,7 +360,7 @@ TEST_F(HttpClientTest, reports_broken_answers) {
                 "\": net/http: server response headers exceeded 262144 bytes; aborted");
 }
 
-TEST_F(HttpClientTest, skips_interim_answers_and_unpacks_gzip) {
+TEST_P(HttpClientTest, skips_interim_answers_and_unpacks_gzip) {
   const std::string packed(
       "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\x03\xcb\x48\xcd\xc9\xc9\x07\x00\x86\xa6\x10\x36\x05\x00"
       "\x00\x00",
@@ -368,8 +377,8 @@ TEST_F(HttpClientTest, skips_interim_answers_and_unpacks_gzip) {
   EXPECT_EQ(result->headers, (Headers{{"X-Last", "1"}}));
 }
 
-Result<FetchResult> fetch_encoded(const std::string& encoding, const std::string& body,
-                                  Headers headers = {}) {
+Result<FetchResult> HttpClientTest::fetch_encoded(const std::string& encoding, const std::string& body,
+                                  Headers headers) {
   const FixedServer server("HTTP/1.1 200 OK\r\nContent-Encoding: " + encoding +
                            "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" +
                            body);
@@ -379,7 +388,7 @@ Result<FetchResult> fetch_encoded(const std::string& encoding, const std::string
   return http_fetch(options);
 }
 
-TEST_F(HttpClientTest, unpacks_only_the_gzip_that_it_asked_for) {
+TEST_P(HttpClientTest, unpacks_only_the_gzip_that_it_asked_for) {
   for (const char* encoding : {"UTF-8", "none", "binary", "br", "deflate", "gzip, UTF-8"})
     EXPECT_EQ(fetch_encoded(encoding, "hello").value().body, "hello") << encoding;
   const std::string text(100'000, 'x');
@@ -391,7 +400,7 @@ TEST_F(HttpClientTest, unpacks_only_the_gzip_that_it_asked_for) {
   EXPECT_EQ(fetch_encoded("gzip", packed.substr(0, 50)).error().message, "unexpected EOF");
 }
 
-TEST_F(HttpClientTest, frames_the_body_itself) {
+TEST_P(HttpClientTest, frames_the_body_itself) {
   FetchOptions options = to("/echo");
   options.method = "POST";
   options.body = "0123456789";
@@ -408,12 +417,12 @@ TEST_F(HttpClientTest, frames_the_body_itself) {
   EXPECT_EQ(http_fetch(options).value().body, "GET \nHost=site\nAccept-Encoding=gzip");
 }
 
-TEST_F(HttpClientTest, sends_the_path_as_go_does) {
+TEST_P(HttpClientTest, sends_the_path_as_go_does) {
   EXPECT_EQ(http_fetch(to("/target/a/../\xC3\xA4 {%2F}?q={a b}#f")).value().body,
             "/target/a/../%C3%A4%20%7B%2F%7D?q={a%20b}");
 }
 
-TEST_F(HttpClientTest, reads_past_the_limit_when_asked) {
+TEST_P(HttpClientTest, reads_past_the_limit_when_asked) {
   const FixedServer cut("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nabcdef");
   FetchOptions options;
   options.url = cut.url();
@@ -422,7 +431,7 @@ TEST_F(HttpClientTest, reads_past_the_limit_when_asked) {
   EXPECT_EQ(error_of(options), "unexpected EOF");
 }
 
-TEST_F(HttpClientTest, takes_a_proxy_of_the_environment_only_when_asked) {
+TEST_P(HttpClientTest, takes_a_proxy_of_the_environment_only_when_asked) {
   ::setenv("NO_PROXY", "other.invalid", 1);
   const FixedServer proxy("HTTP/1.1 204 No Content\r\n\r\n");
   ::setenv("HTTP_PROXY", proxy.url().c_str(), 1);
@@ -439,7 +448,7 @@ TEST_F(HttpClientTest, takes_a_proxy_of_the_environment_only_when_asked) {
   for (const char* name : {"NO_PROXY", "HTTP_PROXY", "ALL_PROXY"}) ::unsetenv(name);
 }
 
-TEST_F(HttpClientTest, fetches_from_many_threads) {
+TEST_P(HttpClientTest, fetches_from_many_threads) {
   std::vector<std::thread> threads;
   std::atomic<int> answered{0};
   for (int t = 0; t < 8; ++t) {
@@ -451,7 +460,7 @@ TEST_F(HttpClientTest, fetches_from_many_threads) {
   EXPECT_EQ(answered, 40);
 }
 
-TEST_F(HttpClientTest, reports_whether_the_request_was_sent) {
+TEST_P(HttpClientTest, reports_whether_the_request_was_sent) {
   bool was_sent = false;
   FetchOptions options;
   options.url = base_ + "/hold";

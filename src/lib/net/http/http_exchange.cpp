@@ -14,6 +14,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
 #include "lib/net/dead_peer.h"
+#include "lib/net/direct/curl_url.h"
 #include "lib/net/http/capped_body.h"
 #include "lib/net/http/gzip_decoder.h"
 #include "lib/net/http/http_hop.h"
@@ -25,8 +26,6 @@
 namespace dkron::net {
 namespace {
 
-// Of an answer; newer curls stop at 300 KB.
-constexpr std::size_t kHeaderLimit = std::size_t{256} * 1024;
 constexpr long kConnectTimeoutMs = 30'000;  // When the caller sets no limit.
 
 bool is_header_value(std::string_view text) {
@@ -56,16 +55,9 @@ bool has_conflicting_lengths(const Headers& headers) {
   });
 }
 
-// Removes "." and ".." from the path. Go does that for the target of a redirect only.
-std::string without_dot_segments(const char* url) {
-  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), &curl_url_cleanup);
-  char* text = nullptr;
-  if (curl_url_set(parsed.get(), CURLUPART_URL, url, 0) != CURLUE_OK ||
-      curl_url_get(parsed.get(), CURLUPART_URL, &text, 0) != CURLUE_OK) {
-    return url;
-  }
-  const std::unique_ptr<char, decltype(&curl_free)> owner(text, &curl_free);
-  return text;
+// A reset would make libcurl refuse to send on the handle's connection.
+void release_direct_handle(CURL* handle) {
+  curl_easy_setopt(handle, CURLOPT_ERRORBUFFER, nullptr);
 }
 
 }  // namespace
@@ -76,19 +68,21 @@ bool initialise_curl() {
   return is_ready;
 }
 
-class Exchange::Impl {
+class Exchange::Impl final : public ResponseSink {
  public:
   Impl(const FetchOptions& options, CURL* handle, Resend resend);
 
   CURL* begin();
+  bool begin_direct(Headers headers);
   CURL* go_on(CURLcode code);
   Result<FetchResult> take_result() { return std::move(result_); }
 
  private:
+  friend Exchange;
   using Easy = std::unique_ptr<CURL, decltype(&curl_easy_cleanup)>;
   using List = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
 
-  Result<void> prepare();
+  Result<void> prepare(Headers headers);
   CURL* next_transfer();
   CURL* end(Result<FetchResult> result);
   Result<void> check(const Hop& hop) const;
@@ -97,7 +91,8 @@ class Exchange::Impl {
   std::string next_url();
   bool is_redirected() const;
   bool is_gzipped() const;
-  bool receive(std::string_view bytes);
+  void take_head(int status, Headers headers) override;
+  bool take_body(std::string_view bytes) override;
   bool deliver(std::string_view bytes);
   bool is_canceled() const { return options_.canceled != nullptr && options_.canceled->load(); }
   void finish_headers();
@@ -133,6 +128,7 @@ class Exchange::Impl {
   std::size_t header_bytes_ = 0;
   bool has_enough_ = false;      // The rest of the body was not wanted.
   bool is_refused_ = false;      // By FetchOptions::on_body.
+  bool is_direct_ = false;  // A DirectTransfer carries the current hop.
   bool is_connected_ = false;
   bool was_resend_refused_ = false;
   bool has_final_head_ = false;  // The headers of the answer are complete.
@@ -145,11 +141,20 @@ Exchange::Impl::Impl(const FetchOptions& options, CURL* handle, Resend resend)
 }
 
 CURL* Exchange::Impl::begin() {
-  if (auto prepared = prepare(); !prepared) return end(fail(std::move(prepared.error())));
+  if (auto prepared = prepare(options_.headers); !prepared) return end(fail(std::move(prepared.error())));
   return next_transfer();
 }
 
-Result<void> Exchange::Impl::prepare() {
+bool Exchange::Impl::begin_direct(Headers headers) {
+  is_direct_ = true;
+  easy_.get_deleter() = &release_direct_handle;
+  curl_easy_setopt(easy_.get(), CURLOPT_ERRORBUFFER, error_text_);
+  auto valid = prepare(std::move(headers)).and_then([this] { return check(hop_); });
+  if (!valid) end(fail(std::move(valid.error())));
+  return valid.has_value();
+}
+
+Result<void> Exchange::Impl::prepare(Headers headers) {
   if (!initialise_curl()) return fail(ErrorCode::Internal, "cannot initialize libcurl");
   if (!easy_) easy_.reset(curl_easy_init());
   if (!easy_) return fail(ErrorCode::Internal, "curl: out of memory");
@@ -157,7 +162,7 @@ Result<void> Exchange::Impl::prepare() {
     const Duration now = system_clock().steady();
     if (options_.timeout < Duration::max() - now) deadline_ = now + options_.timeout;
   }
-  hop_ = {options_.method.empty() ? "GET" : options_.method, options_.url, options_.headers,
+  hop_ = {options_.method.empty() ? "GET" : options_.method, options_.url, std::move(headers),
           !options_.body.empty(), ""};
   if (!is_token(hop_.method)) {
     return fail(ErrorCode::InvalidArgument, "net/http: invalid method " + go::quote(hop_.method));
@@ -169,7 +174,8 @@ Result<void> Exchange::Impl::prepare() {
 
 CURL* Exchange::Impl::next_transfer() {
   if (auto valid = check(hop_); !valid) return end(fail(std::move(valid.error())));
-  if (is_canceled()) return end(failed(hop_, ErrorCode::Canceled, "context canceled"));
+  if (std::exchange(is_direct_, false)) easy_ = Easy(curl_easy_init(), &curl_easy_cleanup);
+  if (!easy_) return end(fail(ErrorCode::Internal, "curl: out of memory"));
   answer_ = FetchResult();
   body_.clear();
   gzip_.reset();
@@ -178,6 +184,7 @@ CURL* Exchange::Impl::next_transfer() {
   first_peer_.clear();
   error_text_[0] = '\0';
   set_up(hop_);
+  set_request(hop_);
   return easy_.get();
 }
 
@@ -193,8 +200,8 @@ CURL* Exchange::Impl::go_on(CURLcode code) {
   if (code != CURLE_OK && !(code == CURLE_WRITE_ERROR && has_enough_)) {
     return end(transport_error(hop_, code));
   }
-  long status = 0;
-  curl_easy_getinfo(easy_.get(), CURLINFO_RESPONSE_CODE, &status);
+  long status = answer_.status;
+  if (!is_direct_) curl_easy_getinfo(easy_.get(), CURLINFO_RESPONSE_CODE, &status);
   answer_.status = static_cast<int>(status);
   std::string url = is_redirected() ? next_url() : "";
   if (url.empty()) {
@@ -231,6 +238,7 @@ Result<void> Exchange::Impl::check(const Hop& hop) const {
                     "net/http: invalid header field value for " + go::quote(name));
     }
   }
+  if (is_canceled()) return failed(hop, ErrorCode::Canceled, "context canceled");
   return {};
 }
 
@@ -291,17 +299,14 @@ void Exchange::Impl::set_up(const Hop& hop) {
     curl_easy_setopt(curl, CURLOPT_KEYPASSWD, "");
   }
   set_up_client_tls(curl, options_.ca_file);
-  set_request(hop);
 }
 
 void Exchange::Impl::set_request(const Hop& hop) {
   CURL* curl = easy_.get();
   const bool is_head = hop.method == "HEAD";
-  // Go announces an empty body for the methods that normally have one.
-  const bool expects_body = hop.method == "POST" || hop.method == "PUT" || hop.method == "PATCH";
   if (is_head) {
     curl_easy_setopt(curl, CURLOPT_NOBODY, 1L);
-  } else if (hop.has_body || expects_body) {
+  } else if (announces_body(hop)) {
     const curl_off_t size = hop.has_body ? static_cast<curl_off_t>(options_.body.size()) : 0;
     curl_easy_setopt(curl, CURLOPT_POSTFIELDSIZE_LARGE, size);
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, options_.body.data());
@@ -321,9 +326,12 @@ bool Exchange::Impl::is_redirected() const {
 
 // Where the answer sends us; empty when it is the end.
 std::string Exchange::Impl::next_url() {
+  const std::string from = with_escaped_target(hop_.url);
+  if (is_direct_)
+    return resolve_location(from, std::string(find_header(answer_.headers, "Location")));
   char* url = nullptr;
   curl_easy_getinfo(easy_.get(), CURLINFO_REDIRECT_URL, &url);
-  return url == nullptr ? "" : without_dot_segments(url);
+  return url == nullptr ? "" : resolve_location(from, url);
 }
 
 bool Exchange::Impl::is_gzipped() const {
@@ -331,8 +339,14 @@ bool Exchange::Impl::is_gzipped() const {
          is_same_header(find_header(answer_.headers, "Content-Encoding"), "gzip");
 }
 
+void Exchange::Impl::take_head(int status, Headers headers) {
+  answer_.status = status;
+  answer_.headers = std::move(headers);
+  has_final_head_ = true;
+}
+
 // Takes a part of the body as it arrives. Returns false to end the transfer.
-bool Exchange::Impl::receive(std::string_view bytes) {
+bool Exchange::Impl::take_body(std::string_view bytes) {
   if (is_redirected()) {
     has_enough_ = !body_.append(bytes);
     return !has_enough_;
@@ -368,7 +382,7 @@ std::size_t Exchange::Impl::on_header(char* data, std::size_t size, std::size_t 
   auto& exchange = *static_cast<Impl*>(self);
   const std::string_view line(data, size * count);
   exchange.header_bytes_ += line.size();
-  if (exchange.header_bytes_ > kHeaderLimit) return 0;  // Ends the transfer.
+  if (exchange.header_bytes_ > kResponseHeaderLimitBytes) return 0;  // Ends the transfer.
   if (line.starts_with("HTTP/")) {  // A new head: the one before was "100 Continue" or the like.
     exchange.answer_.headers.clear();
     exchange.has_final_head_ = false;
@@ -395,7 +409,7 @@ std::size_t Exchange::Impl::on_body(char* data, std::size_t size, std::size_t co
   long status = 0;
   curl_easy_getinfo(exchange.easy_.get(), CURLINFO_RESPONSE_CODE, &status);
   exchange.answer_.status = static_cast<int>(status);
-  if (exchange.receive({data, bytes})) return bytes;
+  if (exchange.take_body({data, bytes})) return bytes;
   return bytes == 0 ? 1 : 0;  // Anything but `bytes` ends the transfer.
 }
 
@@ -509,7 +523,7 @@ tl::unexpected<Error> Exchange::Impl::transport_error(const Hop& hop, CURLcode c
     case CURLE_WRITE_ERROR:
       return failed(hop, ErrorCode::TooLarge,
                     fmt::format("net/http: server response headers exceeded {} bytes; aborted",
-                                kHeaderLimit));
+                                kResponseHeaderLimitBytes));
     case CURLE_GOT_NOTHING: return failed(hop, ErrorCode::Unavailable, "EOF");
     case CURLE_PARTIAL_FILE: return fail(ErrorCode::Io, "unexpected EOF");
     case CURLE_RECV_ERROR:
@@ -543,7 +557,31 @@ void* Exchange::begin() {
   return impl_->begin();
 }
 
-void* Exchange::go_on(int code) {
+bool Exchange::begin_direct(Headers headers) {
+  return impl_->begin_direct(std::move(headers));
+}
+
+void* Exchange::connect() {
+  impl_->set_up(impl_->hop_);
+  curl_easy_setopt(impl_->easy_.get(), CURLOPT_CONNECT_ONLY, 1L);
+  return impl_->easy_.get();
+}
+
+const Hop& Exchange::hop() const {
+  return impl_->hop_;
+}
+
+ResponseSink& Exchange::sink() {
+  return *impl_;
+}
+
+Duration Exchange::deadline() const {
+  return impl_->deadline_;
+}
+
+void* Exchange::go_on(int code, std::string_view error_text) {
+  if (!error_text.empty())
+    impl_->error_text_[error_text.copy(impl_->error_text_, CURL_ERROR_SIZE - 1)] = '\0';
   return impl_->go_on(static_cast<CURLcode>(code));
 }
 

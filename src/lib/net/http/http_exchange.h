@@ -8,7 +8,9 @@
 #include <cstdint>
 #include <memory>
 
+#include "lib/net/direct/response_reader.h"
 #include "lib/net/http/http_client.h"
+#include "lib/net/http/http_hop.h"
 
 namespace dkron::net {
 
@@ -30,8 +32,18 @@ class Exchange {
   // Both give the transfer (a CURL*) that is to be performed next; null when there is none, because
   // the exchange is over.
   void* begin();
-  void* go_on(int code);  // Behind the end of a transfer, with its CURLcode.
+  // After a transfer, with its CURLcode. `error_text` replaces that of libcurl.
+  void* go_on(int code, std::string_view error_text = {});
   Result<FetchResult> take_result();
+
+  // In place of begin(), if a DirectTransfer is to carry the first request. It takes over the
+  // headers of the options. False if the exchange is over.
+  bool begin_direct(Headers headers);
+  // A transfer that only connects the handle. Call go_on() if it fails.
+  void* connect();
+  const Hop& hop() const;
+  ResponseSink& sink();
+  Duration deadline() const;  // On the steady clock. Duration::max() if there is none.
 
  private:
   class Impl;

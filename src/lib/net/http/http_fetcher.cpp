@@ -10,16 +10,19 @@
 #include <algorithm>
 #include <climits>
 #include <deque>
-#include <iterator>
 #include <mutex>
+#include <optional>
+#include <set>
 #include <thread>
 #include <unordered_map>
 #include <utility>
+#include <vector>
 
 #include "lib/base/assert.h"
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/heap.h"
+#include "lib/net/direct/direct_transfer.h"
 #include "lib/net/http/http_exchange.h"
 #include "lib/net/http/http_pool.h"
 #include "lib/net/socket_watch.h"
@@ -37,6 +40,10 @@ constexpr long kUploadBufferBytes = 16L * 1024;
 // Requests that are started between two polls. Those that finish meanwhile free their connections
 // for the rest of a burst.
 constexpr std::size_t kBeginsPerPoll = 32;
+// No connection is opened early while so many are idle or being opened early.
+constexpr std::size_t kEarlyConnectionLimit = 1'024;
+
+thread_local const Fetcher* fetcher_of_thread = nullptr;
 
 // Whether what the system trusts is in a file.
 bool has_trust_file() {
@@ -53,22 +60,27 @@ std::size_t file_limit() {
 struct Order {
   std::uint64_t id = 0;
   FetchOptions options;
-  Fetcher::Done done;  // Null: cancel.
+  Fetcher::Done done;  // Null: cancel, unless requests are expected.
+  std::size_t expected = 0;
+  Duration due{0};  // Of those, on the steady clock.
 };
 
 struct Transfer {
-  Transfer(Order order, std::unique_ptr<ConnectionPool::Connection> pooled)
+  Transfer(Order&& order, std::unique_ptr<ConnectionPool::Connection> pooled)
       : id(order.id),
         options(std::move(order.options)),
         done(std::move(order.done)),
         connection(std::move(pooled)) {}
   std::uint64_t id;
   FetchOptions options;
-  Fetcher::Done done;
+  Fetcher::Done done;  // Null: it only opens an early connection.
   std::unique_ptr<ConnectionPool::Connection> connection;  // Null: none is kept.
   Exchange exchange{options, connection == nullptr ? nullptr : connection->handle(),
                     Exchange::Resend::Never};
   CURL* easy = nullptr;  // Under way.
+  // libcurl only connects. The handle then stays in the multi handle, or libcurl would disconnect.
+  bool is_direct = false;
+  std::optional<DirectTransfer> direct;  // Once it is connected.
 };
 
 class MultiFetcher final : public Fetcher {
@@ -87,6 +99,13 @@ class MultiFetcher final : public Fetcher {
     post({id, std::move(options), std::move(done)});
   }
   void cancel(std::uint64_t id) override { post({id, {}, nullptr}); }
+  void expect(const FetchOptions& request, std::size_t count, Instant due) override {
+    if (count == 0 || !can_send_directly(request)) return;
+    post({0, request, nullptr, count, system_clock().steady() + (due - system_clock().wall())});
+  }
+  void defer(const std::function<void()>& task) override {
+    fetcher_of_thread == this ? deferred_.push_back(task) : task();
+  }
 
   void stop() override {
     {
@@ -98,28 +117,35 @@ class MultiFetcher final : public Fetcher {
   }
 
  private:
-  void post(Order order) {
+  void post(Order&& order) {
     {
       std::lock_guard lock(mutex_);
       if (is_stopping_) return;
       orders_.push_back(std::move(order));
-      if (orders_.size() > 1) return;  // The thread has been woken for the first one.
+      if (!std::exchange(needs_wakeup_, false)) return;
     }
     ::eventfd_write(wake_.get(), 1);
   }
 
   void run();
   bool take_orders();
-  void admit(Order order);
+  void admit(Order&& order);
   bool can_begin_queued() const { return !queued_.empty() && open_.size() < open_limit_; }
-  void begin(Order order);
+  void begin(Order&& order);
+  void connect_early(const Order& order);
   void cancel_open(std::uint64_t id);
   // Performs what the exchange wants next, or hands out its result.
   void go_on(Transfer* transfer, CURL* easy);
+  void perform(Transfer* transfer, CURL* easy);
+  void on_connect_end(Transfer* transfer, CURLcode code);
+  void send_directly(Transfer* transfer);
+  void on_direct_step(Transfer* transfer, const std::optional<DirectTransfer::End>& end);
+  Transfer*& direct_on(int socket);
+  void end_overdue(Duration now);
   void finish(Transfer* transfer);
   void wait();
   void collect_ended();
-  int wait_ms() const;
+  int prepare_to_wait();  // Returns the timeout in milliseconds.
 
   static int on_socket(CURL*, curl_socket_t fd, int what, void* self, void*) noexcept;
   static int on_timer(CURLM*, long timeout_ms, void* self) noexcept;
@@ -128,23 +154,30 @@ class MultiFetcher final : public Fetcher {
   std::size_t queue_limit_;
   SocketWatch sockets_;
   UniqueFd wake_;
-  std::mutex mutex_;
-  std::deque<Order> orders_;
+  std::mutex mutex_;  // Guards the next three.
+  bool needs_wakeup_ = false;
+  std::vector<Order> orders_;
   bool is_stopping_ = false;
   std::thread thread_;
 
   // Of the thread.
   CURLM* multi_ = nullptr;
   bool has_trust_file_ = false;
-  std::deque<Order> taken_;  // From orders_, and not yet processed.
+  std::vector<Order> taken_;  // From orders_.
+  std::size_t next_taken_ = 0;  // The first that is not yet processed.
   std::deque<Order> queued_;  // Until fewer exchanges are open.
   ConnectionPool pool_;
   std::unordered_map<std::uint64_t, std::unique_ptr<Transfer>> open_;
+  std::unordered_map<const Transfer*, std::unique_ptr<Transfer>> connecting_early_;
+  std::vector<Transfer*> direct_;  // By socket.
+  std::set<std::pair<Duration, int>> deadlines_;  // Of those, with their sockets.
+  std::vector<std::function<void()>> deferred_;
   Duration timer_at_ = Duration::max();  // When curl wants to be called.
 };
 
 void MultiFetcher::run() {
   ::pthread_setname_np(::pthread_self(), "http");
+  fetcher_of_thread = this;
   use_heap_arena(HeapArena::Http);
   DK_ASSERT(initialise_curl());
   multi_ = curl_multi_init();
@@ -155,11 +188,19 @@ void MultiFetcher::run() {
   curl_multi_setopt(multi_, CURLMOPT_TIMERFUNCTION, &MultiFetcher::on_timer);
   curl_multi_setopt(multi_, CURLMOPT_TIMERDATA, this);
   while (take_orders()) {
+    for (const auto& task : std::exchange(deferred_, {})) task();
     wait();
     collect_ended();
-    pool_.close_expired(system_clock().steady());
+    const Duration now = system_clock().steady();
+    end_overdue(now);
+    pool_.close_expired(now);
   }
-  for (const auto& [id, transfer] : open_) curl_multi_remove_handle(multi_, transfer->easy);
+  for (const auto& [id, transfer] : open_) {
+    if (transfer->easy != nullptr) curl_multi_remove_handle(multi_, transfer->easy);
+  }
+  for (const auto& [transfer, owner] : connecting_early_)
+    curl_multi_remove_handle(multi_, transfer->easy);
+  connecting_early_.clear();
   open_.clear();
   taken_.clear();
   queued_.clear();
@@ -172,26 +213,31 @@ bool MultiFetcher::take_orders() {
   {
     std::lock_guard lock(mutex_);
     if (is_stopping_) return false;
-    std::ranges::move(orders_, std::back_inserter(taken_));
-    orders_.clear();
+    needs_wakeup_ = false;
+    if (taken_.empty()) taken_.swap(orders_);
   }
   for (std::size_t count = 0; count < kBeginsPerPoll && can_begin_queued(); ++count) {
     begin(std::move(queued_.front()));
     queued_.pop_front();
   }
-  for (std::size_t count = 0; count < kBeginsPerPoll && !taken_.empty(); ++count) {
-    Order order = std::move(taken_.front());
-    taken_.pop_front();
+  for (std::size_t count = 0; count < kBeginsPerPoll && next_taken_ < taken_.size(); ++count) {
+    Order& order = taken_[next_taken_++];
     if (order.done) {
       admit(std::move(order));
+    } else if (order.expected > 0) {
+      connect_early(order);
     } else {
       cancel_open(order.id);
     }
   }
+  if (next_taken_ == taken_.size()) {
+    taken_.clear();
+    next_taken_ = 0;
+  }
   return true;
 }
 
-void MultiFetcher::admit(Order order) {
+void MultiFetcher::admit(Order&& order) {
   if (queued_.empty() && open_.size() < open_limit_) return begin(std::move(order));
   if (queued_.size() < queue_limit_) return queued_.push_back(std::move(order));
   order.done(
@@ -199,16 +245,38 @@ void MultiFetcher::admit(Order order) {
                                       std::to_string(open_limit_) + ")"));
 }
 
-void MultiFetcher::begin(Order order) {
+void MultiFetcher::begin(Order&& order) {
   if (order.options.on_begin) order.options.on_begin();
   const std::uint64_t id = order.id;
-  auto connection = pool_.take(order.options, system_clock().steady());
+  using enum ConnectionPool::Use;
+  const auto use = can_send_directly(order.options) ? Direct : Curl;
+  auto connection = pool_.take(order.options, system_clock().steady(), use);
   auto [entry, is_new] =
       open_.emplace(id, std::make_unique<Transfer>(std::move(order), std::move(connection)));
   DK_ASSERT(is_new);
   pool_.shrink_to(open_limit_ - open_.size());
   Transfer* transfer = entry->second.get();
-  go_on(transfer, transfer->exchange.begin());
+  Exchange& exchange = transfer->exchange;
+  transfer->is_direct = use == Direct && transfer->connection != nullptr;
+  if (!transfer->is_direct) return go_on(transfer, exchange.begin());
+  if (!exchange.begin_direct(std::move(transfer->options.headers))) return finish(transfer);
+  if (transfer->connection->socket() < 0) return perform(transfer, exchange.connect());
+  send_directly(transfer);
+}
+
+void MultiFetcher::connect_early(const Order& order) {
+  const Duration now = system_clock().steady();
+  const std::size_t limit = std::min(kEarlyConnectionLimit, (open_limit_ - open_.size()) / 2);
+  const std::size_t room = limit - std::min(limit, pool_.size() + connecting_early_.size());
+  for (auto& connection : pool_.plan_early(order.options, order.expected, order.due, now, room)) {
+    auto transfer = std::make_unique<Transfer>(Order(order), std::move(connection));
+    transfer->is_direct = true;
+    transfer->options.timeout = order.due + ConnectionPool::kEarlyGrace - now;
+    if (!transfer->exchange.begin_direct({})) return;
+    Transfer* key = transfer.get();
+    connecting_early_.emplace(key, std::move(transfer));
+    perform(key, key->exchange.connect());
+  }
 }
 
 void MultiFetcher::cancel_open(std::uint64_t id) {
@@ -219,20 +287,30 @@ void MultiFetcher::cancel_open(std::uint64_t id) {
   const auto found = open_.find(id);
   if (found == open_.end()) return;
   Transfer* transfer = found->second.get();
+  if (transfer->direct) return on_direct_step(transfer, {{CURLE_ABORTED_BY_CALLBACK}});
   curl_multi_remove_handle(multi_, transfer->easy);
   go_on(transfer, transfer->exchange.go_on(CURLE_ABORTED_BY_CALLBACK));
 }
 
 void MultiFetcher::go_on(Transfer* transfer, CURL* easy) {
-  const bool is_redirect = std::exchange(transfer->easy, easy) != nullptr;
   if (easy == nullptr) return finish(transfer);
-  curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer);
+  const bool is_redirect = transfer->easy != nullptr;
+  if (std::exchange(transfer->is_direct, false)) {
+    transfer->direct.reset();
+    transfer->connection.reset();
+  }
   // The pool does not know how long a connection to a redirect's target has been idle.
   if (is_redirect || transfer->connection == nullptr) {
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
     if (transfer->connection != nullptr) transfer->connection->disconnect();
   }
+  perform(transfer, easy);
+}
+
+void MultiFetcher::perform(Transfer* transfer, CURL* easy) {
+  transfer->easy = easy;
+  curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer);
   curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 1L);  // cancel() does not need to be polled.
   curl_easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, kUploadBufferBytes);
   curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
@@ -244,13 +322,63 @@ void MultiFetcher::go_on(Transfer* transfer, CURL* easy) {
   DK_ASSERT(added == CURLM_OK);
 }
 
+void MultiFetcher::on_connect_end(Transfer* transfer, CURLcode code) {
+  CURL* easy = std::exchange(transfer->easy, nullptr);
+  if (code == CURLE_OK) transfer->connection->note_socket();
+  const int socket = transfer->connection->socket();
+  if (socket < 0) {
+    curl_multi_remove_handle(multi_, easy);
+  } else {
+    sockets_.watch(socket, EPOLLIN);  // Each of its transfers can then use watch_again().
+    sockets_.ignore(socket);
+  }
+  if (!transfer->done) {
+    auto connection = std::move(transfer->connection);
+    connecting_early_.erase(transfer);
+    return pool_.add_early(std::move(connection), system_clock().steady());
+  }
+  if (socket >= 0) return send_directly(transfer);
+  go_on(transfer, transfer->exchange.go_on(code == CURLE_OK ? CURLE_GOT_NOTHING : code));
+}
+
+void MultiFetcher::send_directly(Transfer* transfer) {
+  Exchange& exchange = transfer->exchange;
+  ConnectionPool::Connection& connection = *transfer->connection;
+  direct_on(connection.socket()) = transfer;
+  deadlines_.emplace(exchange.deadline(), connection.socket());
+  transfer->direct.emplace(connection, exchange.hop(), transfer->options.body, exchange.sink());
+  on_direct_step(transfer, transfer->direct->begin());
+}
+
+void MultiFetcher::on_direct_step(Transfer* transfer,
+                                  const std::optional<DirectTransfer::End>& end) {
+  const int socket = transfer->connection->socket();
+  if (!end) return sockets_.watch_again(socket, transfer->direct->events());
+  sockets_.ignore(socket);
+  direct_on(socket) = nullptr;
+  deadlines_.erase({transfer->exchange.deadline(), socket});
+  if (!transfer->direct->allows_reuse()) pool_.note_closed(*transfer->connection);
+  go_on(transfer, transfer->exchange.go_on(end->code, end->text));
+}
+
+Transfer*& MultiFetcher::direct_on(int socket) {
+  const auto index = static_cast<std::size_t>(socket);
+  if (index >= direct_.size()) direct_.resize(index + 1);
+  return direct_[index];
+}
+
+void MultiFetcher::end_overdue(Duration now) {
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now)
+    on_direct_step(direct_on(deadlines_.begin()->second), {{CURLE_OPERATION_TIMEDOUT}});
+}
+
 void MultiFetcher::finish(Transfer* transfer) {
   auto over = open_.extract(transfer->id);
   Result<FetchResult> result = transfer->exchange.take_result();
   const Done done = std::move(transfer->done);
   // The exchange uses the handle until it is destroyed.
   auto connection = std::move(transfer->connection);
-  const bool is_reusable = connection != nullptr && result.has_value();
+  const bool is_reusable = connection != nullptr && result.has_value() && (!transfer->direct || transfer->direct->allows_reuse());
   over = {};
   if (is_reusable) pool_.give_back(std::move(connection), result->headers, system_clock().steady());
   done(std::move(result));
@@ -258,10 +386,14 @@ void MultiFetcher::finish(Transfer* transfer) {
 
 void MultiFetcher::wait() {
   int running = 0;
-  for (const SocketWatch::Event& event : sockets_.wait(wait_ms())) {
+  for (const SocketWatch::Event& event : sockets_.wait(prepare_to_wait())) {
     if (event.fd == wake_.get()) {
       eventfd_t ignored = 0;
       ::eventfd_read(wake_.get(), &ignored);
+      continue;
+    }
+    if (Transfer* transfer = direct_on(event.fd)) {
+      on_direct_step(transfer, transfer->direct->go_on());
       continue;
     }
     int what = 0;
@@ -275,9 +407,15 @@ void MultiFetcher::wait() {
   curl_multi_socket_action(multi_, CURL_SOCKET_TIMEOUT, 0, &running);
 }
 
-int MultiFetcher::wait_ms() const {
+int MultiFetcher::prepare_to_wait() {
   if (!taken_.empty() || can_begin_queued()) return 0;
-  const Duration until = std::min(timer_at_, pool_.next_expiry());
+  {
+    const std::lock_guard lock(mutex_);
+    if (!orders_.empty()) return 0;
+    needs_wakeup_ = true;
+  }
+  Duration until = std::min(timer_at_, pool_.next_expiry());
+  if (!deadlines_.empty()) until = std::min(until, deadlines_.begin()->first);
   if (until == Duration::max()) return -1;
   const Duration left = until - system_clock().steady();
   if (left <= Duration(0)) return 0;
@@ -294,6 +432,10 @@ void MultiFetcher::collect_ended() {
     char* owner = nullptr;
     curl_easy_getinfo(easy, CURLINFO_PRIVATE, &owner);
     auto* transfer = reinterpret_cast<Transfer*>(owner);
+    if (transfer->is_direct) {
+      on_connect_end(transfer, code);
+      continue;
+    }
     if (transfer->connection != nullptr) transfer->connection->note_socket();
     curl_multi_remove_handle(multi_, easy);
     go_on(transfer, transfer->exchange.go_on(code));

@@ -12,6 +12,11 @@ bool is_header_among(std::string_view name, std::initializer_list<std::string_vi
   return std::ranges::any_of(names, [name](auto one) { return is_same_header(name, one); });
 }
 
+bool is_header_sent(std::string_view name, std::string_view value) {
+  return !is_header_among(name, {"Content-Length", "Transfer-Encoding", "Trailer"}) &&
+         !(value.empty() && is_header_among(name, {"Host", "User-Agent", "Accept-Encoding"}));
+}
+
 }  // namespace
 
 bool asks_for_gzip(const Hop& hop) {
@@ -28,14 +33,39 @@ std::vector<std::string> curl_header_lines(const Hop& hop) {
     if (std::ranges::none_of(hop.headers, is_given)) lines.push_back(std::string(name) + ":");
   }
   for (const auto& [name, value] : hop.headers) {
-    if (is_header_among(name, {"Content-Length", "Transfer-Encoding", "Trailer"})) continue;
-    if (value.empty() && is_header_among(name, {"Host", "User-Agent", "Accept-Encoding"})) continue;
+    if (!is_header_sent(name, value)) continue;
     lines.push_back(name);
     lines.back().append(value.empty() ? ";" : ": ").append(value);
   }
   if (!hop.referer.empty() && find_header(hop.headers, "Referer").empty())
     lines.push_back("Referer: " + hop.referer);
   return lines;
+}
+
+// Go announces an empty body for the methods that normally have one.
+bool announces_body(const Hop& hop) {
+  const std::string_view method = hop.method;
+  return hop.has_body ? method != "HEAD" : method == "POST" || method == "PUT" || method == "PATCH";
+}
+
+std::string format_request(const Hop& hop, std::string_view host, std::string_view body) {
+  constexpr std::size_t kUsualHeadBytes = 447;
+  const std::string target = escaped_target(hop.url);
+  const std::string_view given_host = find_header(hop.headers, "Host");
+  std::string text;
+  text.reserve(kUsualHeadBytes + body.size());
+  text.append(hop.method).append(target.starts_with('/') ? " " : " /").append(target);
+  text.append(" HTTP/1.1\r\nHost: ").append(given_host.empty() ? host : given_host);
+  if (asks_for_gzip(hop)) text.append("\r\nAccept-Encoding: gzip");
+  for (const auto& [name, value] : hop.headers) {
+    if (is_header_sent(name, value) && !is_same_header(name, "Host"))
+      text.append("\r\n").append(name).append(value.empty() ? ":" : ": ").append(value);
+  }
+  const bool has_length = announces_body(hop);
+  if (has_length) text.append("\r\nContent-Length: ").append(std::to_string(body.size()));
+  text.append("\r\n\r\n");
+  if (has_length) text.append(body);
+  return text;
 }
 
 bool is_redirect_status(int status) {

@@ -23,6 +23,10 @@ bool asks_for_gzip(const Hop& hop);
 // The headers in the notation of CURLOPT_HTTPHEADER. The caller's Content-Length, Transfer-Encoding
 // and Trailer are dropped, because only the client knows how it frames the body.
 std::vector<std::string> curl_header_lines(const Hop& hop);
+// Whether the request has a Content-Length.
+bool announces_body(const Hop& hop);
+// The bytes that libcurl sends for a first hop. `host` is used unless the hop has a Host header.
+std::string format_request(const Hop& hop, std::string_view host, std::string_view body);
 
 bool is_redirect_status(int status);
 

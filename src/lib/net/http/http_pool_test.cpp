@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "lib/base/test_directory.h"
 #include "lib/net/http/http_exchange.h"
@@ -151,6 +152,98 @@ TEST_F(ConnectionReuseTest, a_redirect_does_not_hold_two_connections) {
   EXPECT_EQ(receive(first), "");
   respond(second);
   EXPECT_EQ(result.get(), "ok");
+}
+
+// Real connections, on a clock that the test sets.
+class EarlyConnectionTest : public ConnectionReuseTest {
+ protected:
+  using Pooled = std::unique_ptr<ConnectionPool::Connection>;
+  static constexpr Duration kLead = milliseconds(200);
+
+  EarlyConnectionTest() {
+    EXPECT_TRUE(initialise_curl());
+    request_.url = url_;
+  }
+  Pooled take() { return pool_.take(request_, now_, ConnectionPool::Use::Direct); }
+  Pooled connect(Pooled connection) {
+    Exchange exchange(request_, connection->handle());
+    EXPECT_TRUE(exchange.begin_direct({}));
+    EXPECT_EQ(curl_easy_perform(exchange.connect()), CURLE_OK);
+    connection->note_socket();
+    ends_.push_back(accept());
+    sockets_.push_back(connection->socket());
+    return connection;
+  }
+  void serve_at_once(std::size_t count) {
+    std::vector<Pooled> used(count);
+    for (Pooled& connection : used) connection = connect(take());
+    for (Pooled& connection : used) pool_.give_back(std::move(connection), {}, now_);
+    now_ += seconds(1);
+  }
+  void close_at_server(std::size_t index) {
+    ends_.at(index).reset();
+    EXPECT_TRUE(test::wait_for(sockets_.at(index), POLLIN));
+  }
+  std::size_t connect_early(std::size_t count, std::size_t limit = 100) {
+    auto planned = pool_.plan_early(request_, count, now_ + kLead, now_, limit);
+    for (Pooled& connection : planned) pool_.add_early(connect(std::move(connection)), now_);
+    return planned.size();
+  }
+
+  ConnectionPool pool_;
+  FetchOptions request_;
+  Duration now_{0};
+  std::vector<UniqueFd> ends_;  // The server's.
+  std::vector<int> sockets_;    // The client's.
+};
+
+TEST_F(EarlyConnectionTest, a_server_must_have_kept_several_connections_at_once) {
+  EXPECT_EQ(connect_early(9), 0U) << "unknown";
+  for (int round = 0; round < 2; ++round) {
+    serve_at_once(1);
+    EXPECT_EQ(connect_early(9), 0U) << "one at a time";
+  }
+  serve_at_once(3);
+  for (std::size_t index = 2; index < 5; ++index) close_at_server(index);
+  EXPECT_EQ(connect_early(9), 0U) << "closes after each response";
+}
+
+TEST_F(EarlyConnectionTest, they_are_bounded_by_the_requests_the_node_and_the_server) {
+  serve_at_once(6);
+  EXPECT_TRUE(pool_.plan_early(request_, 9, now_, now_, 9).empty()) << "too late";
+  EXPECT_TRUE(pool_.plan_early(request_, 9, now_ + seconds(1), now_, 9).empty()) << "too soon";
+  EXPECT_EQ(connect_early(2), 2U);
+  EXPECT_EQ(connect_early(9, 1), 1U);
+  EXPECT_EQ(connect_early(9), 2U) << "the server has room for another client";
+  request_.verify_peer = false;
+  EXPECT_EQ(connect_early(9), 0U) << "no request has had these settings";
+}
+
+TEST_F(EarlyConnectionTest, an_unused_one_is_closed_without_a_byte) {
+  serve_at_once(2);
+  ASSERT_EQ(connect_early(1), 1U);
+  pool_.close_expired(now_ + kLead + ConnectionPool::kEarlyGrace);
+  EXPECT_EQ(receive(ends_.back()), "");
+  now_ += ConnectionPool::kServerMemory;
+  EXPECT_EQ(connect_early(1), 0U);
+}
+
+TEST_F(EarlyConnectionTest, one_that_the_server_closes_is_skipped_and_not_repeated) {
+  serve_at_once(4);
+  ASSERT_EQ(connect_early(3), 3U);
+  close_at_server(4);
+  EXPECT_EQ(take()->socket(), sockets_[5]);
+  EXPECT_EQ(take()->socket(), sockets_[6]);
+  EXPECT_EQ(connect_early(3), 0U);
+  now_ += ConnectionPool::kEarlyBackoff;
+  EXPECT_EQ(connect_early(1), 1U);
+}
+
+TEST_F(EarlyConnectionTest, one_that_fails_is_not_repeated) {
+  serve_at_once(2);
+  pool_.add_early(std::move(pool_.plan_early(request_, 1, now_ + kLead, now_, 1).at(0)), now_);
+  EXPECT_EQ(pool_.size(), 0U);
+  EXPECT_EQ(connect_early(1), 0U);
 }
 
 class ConnectionPoolTest : public testing::Test {

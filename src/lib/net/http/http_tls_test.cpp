@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "lib/base/test_directory.h"
+#include "lib/net/direct/test_support.h"
 #include "lib/net/http/http_fetcher.h"
 #include "lib/net/http/http_url.h"
 #include "lib/net/test_support.h"
@@ -118,11 +119,22 @@ class TlsServer {
   std::thread thread_;
 };
 
+Result<FetchResult> fetch_both_ways(const FetchOptions& options) {
+  const auto direct = test::fetch_with(*make_fetcher(), options);
+  auto result = http_fetch(options);
+  EXPECT_EQ(direct.has_value(), result.has_value());
+  // Whether a refused client sees the alert or the reset first is a matter of timing.
+  if (result || result.error().code != ErrorCode::Unavailable) {
+    EXPECT_EQ(test::describe_fetch(direct), test::describe_fetch(result));
+  }
+  return result;
+}
+
 std::string fetch(const std::string& url, const Path& ca_file) {
   FetchOptions options;
   options.url = url;
   options.ca_file = ca_file.string();
-  const auto result = http_fetch(options);
+  const auto result = fetch_both_ways(options);
   if (result) return result->body;
   const std::string& text = result.error().message;
   return text.substr(text.find(": ") + 2);
@@ -191,7 +203,7 @@ class ClientCertificate : public testing::Test {
     options.verify_peer = false;
     options.certificate_file = certificate.string();
     options.key_file = key.string();
-    const auto result = http_fetch(options);
+    const auto result = fetch_both_ways(options);
     return result ? result->body : result.error().message;
   }
   Path write(const char* name, const std::string& text) {

@@ -34,7 +34,9 @@ std::string_view authority(std::string_view url) {
   url.remove_prefix(scheme == 0 ? 0 : scheme + 1);
   if (!url.starts_with("//")) return {};
   url.remove_prefix(2);
-  return url.substr(0, url.find_first_of("/?#"));
+  // find_first_of() would call memchr() for each character.
+  const auto is_end = [](char c) { return c == '/' || c == '?' || c == '#'; };
+  return {url.begin(), std::ranges::find_if(url, is_end)};
 }
 
 std::size_t target_offset(std::string_view url) {
