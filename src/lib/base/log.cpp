@@ -61,7 +61,7 @@ std::string with_priority(Level level, std::string line) {
 bool is_plain(std::string_view value) {
   return !value.empty() && std::all_of(value.begin(), value.end(), [](char c) {
     return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
-           std::string_view("-._/@^+").find(c) != std::string_view::npos;
+           c == '-' || c == '.' || c == '_' || c == '/' || c == '@' || c == '^' || c == '+';
   });
 }
 
@@ -69,7 +69,10 @@ bool is_plain(std::string_view value) {
 void append_quoted(std::string* out, std::string_view value) {
   static constexpr char kHex[] = "0123456789abcdef";
   *out += '"';
-  for (const char c : value) {
+  const auto needs_escape = [](char c) { return c < ' ' || c == '"' || c == '\\' || c == 0x7f; };
+  const std::string_view clean(value.begin(), std::ranges::find_if(value, needs_escape));
+  *out += clean;
+  for (const char c : value.substr(clean.size())) {
     switch (c) {
       case '"': *out += "\\\""; break;
       case '\\': *out += "\\\\"; break;
@@ -109,7 +112,10 @@ const std::string& now_text() {
 
 std::string text_line(Level level, std::string_view message,
                       const std::vector<const Field*>& fields) {
-  std::string line = "time=\"" + now_text() + "\" level=";
+  constexpr std::size_t kUsualLineBytes = 159;
+  std::string line;
+  line.reserve(kUsualLineBytes);
+  line.append("time=\"").append(now_text()).append("\" level=");
   line += level_name(level);
   line += " msg=";
   append_value(&line, message);
@@ -119,7 +125,8 @@ std::string text_line(Level level, std::string_view message,
     line += '=';
     append_value(&line, field->value);
   }
-  return line += '\n';
+  line += '\n';
+  return line;
 }
 
 std::string terminal_line(Level level, std::string_view message,

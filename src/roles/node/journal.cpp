@@ -28,16 +28,17 @@ constexpr std::size_t kFileLimitBytes = std::size_t{1024} * 1024 * 1024;
 // How much is hashed to find an intact record behind a damaged one; beyond it the file counts as
 // corrupt.
 constexpr std::size_t kSearchLimitBytes = std::size_t{64} * 1024 * 1024;
-// More records than this in one window make the journal busy: it then pauses before each write, so
-// that more of them share a write, a sync and a wakeup of its thread.
-constexpr std::size_t kBusyRecords = 64;
+// More writes than this in one window make the journal busy: it then pauses before each write, so
+// that more records share a write, a sync and a wakeup of its thread. A burst of runs needs only
+// two writes to start, and so is not delayed. The pause ends once kFullBatch callbacks wait.
+constexpr std::size_t kBusyWrites = 4;
+constexpr std::size_t kFullBatch = 128;
 constexpr Duration kBusyWindow = milliseconds(20);
 constexpr Duration kBusyPause = milliseconds(2);
 
 template <class Number>
-void append_little_endian(std::string* out, Number value) {
-  for (std::size_t i = 0; i < sizeof value; ++i)
-    out->push_back(static_cast<char>(value >> (8 * i)));
+void write_little_endian(char* out, Number value) {
+  for (std::size_t i = 0; i < sizeof value; ++i) out[i] = static_cast<char>(value >> (8 * i));
 }
 
 template <class Number>
@@ -85,21 +86,25 @@ Result<void> check_format(std::string_view bytes, const Path& path) {
                        first->header().format(), kJournalFormat);
 }
 
+// A rewrite, if any, and the appends that follow it.
 struct Item {
   std::string bytes;
+  std::size_t records = 0;
   bool durable = false;
   std::function<std::vector<journal::Record>()> replacement;
-  Journal::Written written;
+  std::vector<Journal::Written> written;
 };
 
 }  // namespace
 
 void append_frame(std::string* out, const journal::Record& record) {
-  const std::string payload = record.SerializeAsString();
-  if (out->empty()) out->reserve(kFrameHead + payload.size());
-  append_little_endian(out, static_cast<std::uint32_t>(payload.size()));
-  append_little_endian(out, checksum64(payload));
-  *out += payload;
+  const std::size_t size = record.ByteSizeLong();
+  const std::size_t start = out->size();
+  out->resize(start + kFrameHead + size);
+  char* frame = out->data() + start;
+  record.SerializeWithCachedSizesToArray(reinterpret_cast<std::uint8_t*>(frame + kFrameHead));
+  write_little_endian(frame, static_cast<std::uint32_t>(size));
+  write_little_endian(frame + 4, checksum64({frame + kFrameHead, size}));
 }
 
 Result<std::vector<journal::Record>> parse_frames(std::string_view bytes,
@@ -129,6 +134,12 @@ std::string frames(const std::vector<journal::Record>& records) {
   return bytes;
 }
 
+std::size_t count_records(const std::vector<Item>& items) {
+  std::size_t count = 0;
+  for (const Item& item : items) count += item.records;
+  return count;
+}
+
 struct FileJournal final : Journal {
   ~FileJournal() override;
   void append(const journal::Record& record, bool durable, Written written) override;
@@ -147,11 +158,13 @@ struct FileJournal final : Journal {
   bool is_stalled = false;
   std::vector<Item> items;  // To be written, in order. Of the thread.
   Duration window_end{0};   // Of the thread.
-  std::size_t window_records = 0;
+  std::size_t window_writes = 0;
 
   std::mutex mutex;
-  std::condition_variable wake;
+  // Shared with posted wakeups, which may outlive the journal.
+  const std::shared_ptr<std::condition_variable> wake = std::make_shared<std::condition_variable>();
   std::vector<Item> queue;
+  std::size_t queued_callbacks = 0;
   bool stopping = false;
   bool is_waiting_for_items = false;
   std::thread thread;
@@ -166,17 +179,7 @@ struct FileJournal final : Journal {
   Result<void> prepare_file();
   bool is_in_place() const;
   Result<void> replace(const std::string& bytes);
-  void put(Item item);
 };
-
-void FileJournal::put(Item item) {
-  {
-    std::lock_guard lock(mutex);
-    queue.push_back(std::move(item));
-    if (!std::exchange(is_waiting_for_items, false)) return;
-  }
-  wake.notify_one();
-}
 
 void FileJournal::run() {
   ::pthread_setname_np(::pthread_self(), "journal");
@@ -190,7 +193,7 @@ void FileJournal::run() {
       stall(result.error());
     } else {
       log::error("journal: Lost records that could not be written before shutdown",
-                 {{"error", result.error()}, {"records", items.size()}});
+                 {{"error", result.error()}, {"records", count_records(items)}});
       answer(result);
     }
   }
@@ -200,17 +203,19 @@ void FileJournal::run() {
 bool FileJournal::take_items() {
   std::unique_lock lock(mutex);
   if (is_stalled) {
-    wake.wait_for(lock, kRetryPause, [this] { return stopping; });
+    wake->wait_for(lock, kRetryPause, [this] { return stopping; });
   } else {
-    if (window_records > kBusyRecords) wake.wait_for(lock, kBusyPause, [this] { return stopping; });
+    if (window_writes > kBusyWrites) wake->wait_for(lock, kBusyPause, [this] { return stopping || queued_callbacks >= kFullBatch; });
     is_waiting_for_items = queue.empty();
-    wake.wait(lock, [this] { return stopping || !queue.empty(); });
+    wake->wait(lock, [this] { return stopping || !queue.empty(); });
+    is_waiting_for_items = false;
   }
   if (const Duration now = system_clock().steady(); now >= window_end) {
     window_end = now + kBusyWindow;
-    window_records = 0;
+    window_writes = 0;
   }
-  window_records += queue.size();
+  ++window_writes;
+  queued_callbacks = 0;
   std::move(queue.begin(), queue.end(), std::back_inserter(items));
   queue.clear();
   return stopping;
@@ -218,9 +223,8 @@ bool FileJournal::take_items() {
 
 void FileJournal::answer(const Result<void>& result) {
   auto callbacks = std::make_shared<std::vector<Written>>();
-  for (Item& item : items) {
-    if (item.written) callbacks->push_back(std::move(item.written));
-  }
+  callbacks->swap(items.front().written);
+  for (Item& item : items) std::ranges::move(item.written, std::back_inserter(*callbacks));
   items.clear();
   if (callbacks->empty()) return;
   // Moved: what they hold is of the owner's thread.
@@ -237,7 +241,7 @@ void FileJournal::stall(const Error& error) {
 
 void FileJournal::go_on() {
   if (!std::exchange(is_stalled, false)) return;
-  log::info("journal: Writing succeeded again", {{"records", items.size()}});
+  log::info("journal: Writing succeeded again", {{"records", count_records(items)}});
   if (on_stall) post([on_stall = on_stall] { on_stall(false); });
 }
 
@@ -320,23 +324,36 @@ FileJournal::~FileJournal() {
     std::lock_guard lock(mutex);
     stopping = true;
   }
-  wake.notify_one();
+  wake->notify_one();
   if (thread.joinable()) thread.join();
 }
 
 void FileJournal::append(const journal::Record& record, bool durable, Written written) {
-  Item item;
-  append_frame(&item.bytes, record);
-  item.durable = durable;
-  item.written = std::move(written);
-  put(std::move(item));
+  std::unique_lock lock(mutex);
+    Item& item = queue.empty() ? queue.emplace_back() : queue.back();
+    append_frame(&item.bytes, record);
+    ++item.records;
+    item.durable |= durable;
+    if (!written) {
+      const bool must_wake = std::exchange(is_waiting_for_items, false);
+      lock.unlock();
+      if (must_wake) wake->notify_one();
+      return;
+    }
+    item.written.push_back(std::move(written));
+    if (++queued_callbacks != (is_waiting_for_items ? 1 : kFullBatch)) return;
+    lock.unlock();
+  // After the owner's current task, or the rest of a burst would wait for a second sync.
+  post([wake = wake] { wake->notify_one(); });
 }
 
 void FileJournal::rewrite(std::function<std::vector<journal::Record>()> make) {
-  Item item;
-  item.replacement = std::move(make);
   is_rewrite_queued = true;
-  put(std::move(item));
+  {
+    const std::lock_guard lock(mutex);
+    queue.emplace_back().replacement = std::move(make);
+  }
+  wake->notify_one();
 }
 
 bool FileJournal::is_bloated() const {

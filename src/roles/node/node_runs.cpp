@@ -10,6 +10,7 @@
 #include "lib/process/masker.h"
 #include "roles/node/collection.h"
 #include "roles/node/records.h"
+#include "roles/node/run_context.h"
 
 namespace dkron::node {
 
@@ -137,6 +138,7 @@ void NodeRuns::on_files_checked(const RunKey& key, const Result<void>& allowed) 
 }
 
 NodeRuns::Lane& NodeRuns::lane_of(const Run& run) {
+  if (const auto known = lanes_.find(run.order.executor); known != lanes_.end()) return known->second;
   const executor::Descriptor* descriptor = env_.executors.find(run.order.executor);
   if (descriptor == nullptr) return lanes_[std::string()];
   Lane& lane = lanes_[descriptor->name];
@@ -193,7 +195,7 @@ void NodeRuns::launch(const RunKey& key) {
   executor::Events events;
   events.started = [this, key](const executor::Handle& work) { on_began(key, work); };
   events.finished = [this, key](executor::RunResult result) { finish(key, std::move(result)); };
-  if (!lane_of(run).returns_output) run.spare = env_.disk->take_spare();
+  if (!run.is_start_recorded) run.spare = env_.disk->take_spare();
   run.never_started = false;
   run.handle = executor->start(context_of(run), std::move(events));
   if (to_announce_.empty()) {
@@ -213,23 +215,12 @@ std::string NodeRuns::refusal_of(const RunOrder& order) {
 }
 
 executor::RunContext NodeRuns::context_of(const Run& run) const {
-  executor::RunContext context;
-  context.job_name = run.order.job_name;
+  executor::RunContext context = make_run_context(run.order);
   context.execution_id = model::Execution::make_id(run.started_at, env_.node_name);
   context.node_name = env_.node_name;
-  context.group = run.order.key.group;
-  context.attempt = run.order.key.attempt;
-  context.fence = run.order.fence;
-  context.target_number = run.order.origin.target_number;
   context.started_at = run.started_at;
-  context.scheduled_at = run.order.scheduled_at;
-  context.config = run.order.config;
-  context.secrets = run.order.secrets.value_or(executor::SecretValues());
-  for (const auto& [setting, value] : context.secrets.config) context.config[setting] = value;
-  context.inputs = run.order.inputs;
-  context.pipeline = run.order.pipeline;
-  context.keeps_streams = !run.order.outputs.empty();
-  context.spool_path = spool_path(run.order.key);
+  context.make_spool_path = [disk = env_.disk, key = run.order.key] { return disk->spool_path(key); };
+  if (!run.is_start_recorded) context.spool_path = context.make_spool_path();
   context.spare_path = run.spare;
   return context;
 }

@@ -7,14 +7,17 @@
 
 #include <algorithm>
 #include <atomic>
+#include <boost/intrusive/list.hpp>
 #include <cerrno>
 #include <cstring>
+#include <deque>
 #include <mutex>
 #include <optional>
 
 #include "extensions/executor/broker_settings.h"
 #include "extensions/executor/builtin.h"
 #include "extensions/executor/http/http_config.h"
+#include "extensions/executor/http/http_expected.h"
 #include "lib/base/clock.h"
 #include "lib/net/http/capped_body.h"
 #include "lib/net/http/retry_after.h"
@@ -25,8 +28,13 @@
 namespace dkron::executor {
 namespace {
 
-// The loop's side of a run.
-struct Waiter {
+struct Exchange;
+using ExchangePtr = std::shared_ptr<Exchange>;
+
+// The loop's side of a run. It is in the executor's list until it is slow or destroyed.
+struct Waiter : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
+  ExchangePtr exchange;
+  Duration slow_at{0};
   Events events;
   std::string cancel_reason;
 };
@@ -54,10 +62,11 @@ constexpr std::size_t kBodyTailLimit = std::size_t{8} * 1024 * 1024;
 
 // Written on the fetcher's thread, and read after the exchange.
 struct BodyTail {
+  std::size_t head_limit = 0;
   std::size_t body_size = 0;
   net::CappedBody bytes{kBodyTailLimit, true};
 
-  void add(std::string_view part, std::size_t head_limit) {
+  void add(std::string_view part) {
     const std::size_t room = head_limit - std::min(head_limit, body_size);
     body_size += part.size();
     if (part.size() > room) bytes.append(part.substr(room));
@@ -65,34 +74,75 @@ struct BodyTail {
 };
 
 // What threads share of a run.
-struct Exchange {
-  std::uint64_t id = 0;
-  Config config;
-  SecretValues secrets;
+struct Exchange : std::enable_shared_from_this<Exchange> {
+  Exchange(std::uint64_t number, RunContext&& run) : id(number), context(std::move(run)) {}
+  Path spool_path() const {
+    return context.make_spool_path ? context.make_spool_path() : context.spool_path;
+  }
+
+  const std::uint64_t id;
+  RunContext context;
   std::vector<std::string> mask_patterns;
-  model::RunInputsPtr inputs;
-  Path spool_path;
-  std::string run_id;
-  net::Headers run_headers;
   HttpPlan plan;
   std::atomic<bool> is_canceled{false};
   Shown shown;
   BodyTail tail;
   // Locked on the loop's thread only, so the events never leave it. Gone: nobody waits.
   std::weak_ptr<Waiter> waiter;
+  RunResult result;  // On its way to the loop.
 };
-using ExchangePtr = std::shared_ptr<Exchange>;
 
-net::Headers make_run_headers(const RunContext& context, const std::string& id) {
-  net::Headers headers{{"Dkron-Job", net::encode_segment(context.job_name)},
-                       {"Dkron-Run-Id", id},
-                       {"Dkron-Attempt", std::to_string(context.attempt)},
-                       {"Dkron-Fence", std::to_string(context.fence)}};
+// Carries starts and ends to the loop's thread, many with one wakeup.
+struct Mailbox {
+  struct Letter {
+    ExchangePtr exchange;
+    bool is_end = false;
+  };
+  static constexpr std::size_t kLettersPerTurn = 256;
+  std::mutex mutex;  // Guards the bundles.
+  std::deque<std::vector<Letter>> bundles;  // One task is posted for each.
+};
+
+void deliver_letters(Mailbox& mailbox) {
+  std::vector<Mailbox::Letter> letters;
+  {
+    const std::lock_guard lock(mailbox.mutex);
+    letters.swap(mailbox.bundles.front());
+    mailbox.bundles.pop_front();
+  }
+  for (const auto& [exchange, is_end] : letters) {
+    const auto waiter = exchange->waiter.lock();
+    if (waiter == nullptr) continue;
+    if (!is_end) {
+      waiter->events.started({});
+      continue;
+    }
+    RunResult& result = exchange->result;
+    // There is nothing to be broken off any more.
+    if (exchange->is_canceled.exchange(true))
+      result = {.error = "canceled: " + waiter->cancel_reason,
+                .trailer = {},
+                .output = std::move(result.output)};
+    waiter->events.finished(std::move(result));
+  }
+}
+
+// The job's own headers take precedence.
+void add_run_headers(const RunContext& context, net::Headers* headers) {
+  const auto add = [headers, own = std::ssize(*headers)](std::string_view name, std::string value) {
+    const auto is_same = [name](const auto& one) { return net::is_same_header(one.first, name); };
+    if (std::none_of(headers->begin(), headers->begin() + own, is_same))
+      headers->emplace_back(name, std::move(value));
+  };
+  add("Dkron-Job", net::encode_segment(context.job_name));
+  add("Dkron-Run-Id", deduplication_key(context));
+  add("Dkron-Attempt", std::to_string(context.attempt));
+  add("Dkron-Fence", std::to_string(context.fence));
   if (!context.scheduled_at.is_zero())
-    headers.emplace_back("Dkron-Scheduled-At", format_rfc3339(context.scheduled_at));
-  if (context.pipeline == nullptr) return headers;
+    add("Dkron-Scheduled-At", format_rfc3339(context.scheduled_at));
+  if (context.pipeline == nullptr) return;
   if (const Instant time = context.pipeline->scheduled_at; !time.is_zero())
-    headers.emplace_back("Dkron-Pipeline-Scheduled-At", format_rfc3339(time));
+    add("Dkron-Pipeline-Scheduled-At", format_rfc3339(time));
   // One header, because proxies change the case of names and drop those with underscores.
   std::string values;
   for (const auto& [name, value] : context.pipeline->values)
@@ -100,8 +150,7 @@ net::Headers make_run_headers(const RunContext& context, const std::string& id) 
         .append(name)
         .append("=")
         .append(net::encode_query(value));
-  if (!values.empty()) headers.emplace_back("Dkron-Values", std::move(values));
-  return headers;
+  if (!values.empty()) add("Dkron-Values", std::move(values));
 }
 
 // Whether prepare() neither reads a file nor takes long.
@@ -112,21 +161,20 @@ bool is_quick_to_prepare(const Config& config) {
 }
 
 Result<void> prepare(Exchange* exchange) {
-  auto plan = plan_http(exchange->config, exchange->secrets.config);
+  RunContext& context = exchange->context;
+  auto plan = plan_http(std::exchange(context.config, {}), context.secrets.config);
   if (!plan) return fail(std::move(plan.error()));
   exchange->plan = std::move(*plan);
-  exchange->mask_patterns = http_mask_patterns(exchange->secrets, exchange->plan);
+  exchange->mask_patterns = http_mask_patterns(context.secrets, exchange->plan);
   net::FetchOptions& request = exchange->plan.request;
-  if (exchange->inputs != nullptr && exchange->inputs->payload)
-    request.body = *exchange->inputs->payload;
-  if (exchange->plan.sends_run_headers) {
-    for (auto& [name, value] : exchange->run_headers)
-      net::add_default_header(&request.headers, name, std::move(value));
-  }
+  if (context.inputs != nullptr && context.inputs->payload)
+    request.body = *context.inputs->payload;
+  if (exchange->plan.sends_run_headers) add_run_headers(context, &request.headers);
   if (const auto& keys = exchange->plan.signing_keys; !keys.empty())
-    net::sign_webhook(keys, exchange->run_id, system_clock().wall(), &request);
+    net::sign_webhook(keys, deduplication_key(context), system_clock().wall(), &request);
   request.canceled = &exchange->is_canceled;
   request.reads_to_end = true;
+  exchange->tail.head_limit = request.body_limit_bytes;
   return {};
 }
 
@@ -138,11 +186,12 @@ Result<void> store_output(Exchange& exchange, std::string output, RunResult* res
     result->output = std::move(output);
     return {};
   }
-  auto file = open_file(exchange.spool_path, O_WRONLY | O_CREAT);
+  const Path path = exchange.spool_path();
+  auto file = open_file(path, O_WRONLY | O_CREAT);
   if (!file) return fail(file.error());
-  if (auto written = write_all(file->get(), output, exchange.spool_path); !written) return written;
+  if (auto written = write_all(file->get(), output, path); !written) return written;
   if (::ftruncate(file->get(), static_cast<off_t>(output.size())) == 0) return {};
-  return fail(ErrorCode::Io, exchange.spool_path.string() + ": " + std::strerror(errno));
+  return fail(ErrorCode::Io, path.string() + ": " + std::strerror(errno));
 }
 
 void show_more(Exchange& exchange) {
@@ -161,7 +210,7 @@ void show_more(Exchange& exchange) {
   if (shown.is_over) return;
   shown.has_file = true;
   // What fails here fails again at the end, where it is told.
-  static_cast<void>(append_to_file(exchange.spool_path, more));
+  static_cast<void>(append_to_file(exchange.spool_path(), more));
 }
 
 // Completes a truncated body with its end. Returns how many bytes are missing in between.
@@ -218,12 +267,8 @@ RunResult conclude(Exchange& exchange, Result<net::FetchResult>& answer) {
 
 class HttpRun final : public Run {
  public:
-  HttpRun(std::shared_ptr<net::Fetcher> fetcher, ExchangePtr exchange,
-          std::shared_ptr<Waiter> waiter, std::unique_ptr<Timer> slow_timer)
-      : fetcher_(std::move(fetcher)),
-        exchange_(std::move(exchange)),
-        waiter_(std::move(waiter)),
-        slow_timer_(std::move(slow_timer)) {}
+  HttpRun(std::shared_ptr<net::Fetcher> fetcher, std::shared_ptr<Waiter> waiter)
+      : fetcher_(std::move(fetcher)), waiter_(std::move(waiter)) {}
   ~HttpRun() override { break_off(); }
   void cancel(std::string_view reason) override {
     if (break_off()) waiter_->cancel_reason = reason;
@@ -231,52 +276,55 @@ class HttpRun final : public Run {
 
  private:
   bool break_off() {
-    if (exchange_->is_canceled.exchange(true)) return false;
+    if (waiter_->exchange->is_canceled.exchange(true)) return false;
     // Where it is not begun yet, the flag keeps it from that.
-    fetcher_->cancel(exchange_->id);
+    fetcher_->cancel(waiter_->exchange->id);
     return true;
   }
 
   std::shared_ptr<net::Fetcher> fetcher_;
-  ExchangePtr exchange_;
   std::shared_ptr<Waiter> waiter_;
-  std::unique_ptr<Timer> slow_timer_;
 };
 
 class HttpExecutor final : public Executor {
  public:
   HttpExecutor(net::Loop& loop, std::shared_ptr<net::Fetcher> fetcher)
-      : loop_(loop), post_(loop.poster()), fetcher_(std::move(fetcher)) {}
+      : post_(loop.poster()), fetcher_(std::move(fetcher)), expected_(loop, *fetcher_), slow_timer_(loop.make_timer()) {}
   ~HttpExecutor() override { fetcher_->stop(); }  // It hands its answers to the pool.
 
   std::unique_ptr<Run> start(RunContext context, Events events) override {
     auto waiter = std::make_shared<Waiter>();
     waiter->events = std::move(events);
-    auto exchange = std::make_shared<Exchange>();
-    exchange->id = next_id_++;
-    exchange->run_id = deduplication_key(context);
-    exchange->run_headers = make_run_headers(context, exchange->run_id);
-    exchange->config = std::move(context.config);
-    exchange->secrets = std::move(context.secrets);
-    exchange->inputs = std::move(context.inputs);
-    exchange->spool_path = std::move(context.spool_path);
+    const auto exchange = std::make_shared<Exchange>(next_id_++, std::move(context));
+    waiter->exchange = exchange;
     exchange->waiter = waiter;
-    if (is_quick_to_prepare(exchange->config)) {
+    if (is_quick_to_prepare(exchange->context.config)) {
       begin(exchange);
     } else if (!pool_.try_post([this, exchange] { begin(exchange); })) {
       finish(exchange, {false, "http: too many requests are queued on this node", {}});
     }
-    auto slow_timer = loop_.make_timer();
-    slow_timer->start(kShowAfter, [this, exchange] {
+    waiter->slow_at = system_clock().steady() + kShowAfter;
+    recent_.push_back(*waiter);
+    if (!is_timer_set_) show_slow_runs();
+    return std::make_unique<HttpRun>(fetcher_, std::move(waiter));
+  }
+
+  void expect(const Config& config, Instant scheduled) override { expected_.add(config, scheduled); }
+
+ private:
+  // All runs share one timer, because setting one can be a system call.
+  void show_slow_runs() {
+    const Duration now = system_clock().steady();
+    for (; !recent_.empty() && recent_.front().slow_at <= now; recent_.pop_front()) {
+      const ExchangePtr& exchange = recent_.front().exchange;
       const std::lock_guard lock(exchange->shown.mutex);
       exchange->shown.is_slow = true;
       post_shown(exchange);
-    });
-    return std::make_unique<HttpRun>(fetcher_, std::move(exchange), std::move(waiter),
-                                     std::move(slow_timer));
+    }
+    is_timer_set_ = !recent_.empty();
+    if (is_timer_set_) slow_timer_->start(recent_.front().slow_at - now, [this] { show_slow_runs(); });
   }
 
- private:
   // On the loop's thread or the pool's.
   void begin(const ExchangePtr& exchange) {
     if (exchange->is_canceled) {
@@ -291,16 +339,14 @@ class HttpExecutor final : public Executor {
       const std::lock_guard lock(exchange->shown.mutex);
       exchange->shown.waiting = exchange->plan.preamble;
     }
-    const std::size_t head_limit = exchange->plan.request.body_limit_bytes;
-    exchange->plan.request.on_part = [this, exchange, head_limit](std::string_view part) {
-      exchange->tail.add(part, head_limit);
-      show(exchange, part);
+    // The last callback keeps the exchange alive for these two.
+    exchange->plan.request.on_part = [this, run = exchange.get()](std::string_view part) {
+      run->tail.add(part);
+      show(run->shared_from_this(), part);
     };
     // Until then the run counts as waiting, so a fetcher that falls behind slows down launches.
-    exchange->plan.request.on_begin = [this, waiter = exchange->waiter] {
-      post_([waiter] {
-        if (const auto locked = waiter.lock()) locked->events.started({});
-      });
+    exchange->plan.request.on_begin = [this, run = exchange.get()] {
+      tell_loop({run->shared_from_this(), false});
     };
     fetcher_->fetch(exchange->id, std::move(exchange->plan.request),
                     [this, exchange](Result<net::FetchResult> answer) {
@@ -332,21 +378,28 @@ class HttpExecutor final : public Executor {
   }
 
   void finish(const ExchangePtr& exchange, RunResult result) {
-    post_([exchange, result = std::move(result)]() mutable {
-      const auto waiter = exchange->waiter.lock();
-      if (waiter == nullptr) return;
-      // There is nothing to be broken off any more.
-      if (exchange->is_canceled.exchange(true))
-        result = {.error = "canceled: " + waiter->cancel_reason,
-                  .trailer = {},
-                  .output = std::move(result.output)};
-      waiter->events.finished(std::move(result));
-    });
+    exchange->result = std::move(result);
+    tell_loop({exchange, true});
   }
 
-  net::Loop& loop_;
+  void tell_loop(Mailbox::Letter letter) {
+    {
+      const std::lock_guard lock(mailbox_->mutex);
+      auto& bundles = mailbox_->bundles;
+      if (!bundles.empty() && bundles.back().size() < Mailbox::kLettersPerTurn)
+        return bundles.back().push_back(std::move(letter));
+      bundles.emplace_back().push_back(std::move(letter));
+    }
+    fetcher_->defer([this] { post_([mailbox = mailbox_] { deliver_letters(*mailbox); }); });
+  }
+
   Post post_;
   std::shared_ptr<net::Fetcher> fetcher_;
+  ExpectedRequests expected_;
+  const std::shared_ptr<Mailbox> mailbox_ = std::make_shared<Mailbox>();
+  boost::intrusive::list<Waiter, boost::intrusive::constant_time_size<false>> recent_;
+  std::unique_ptr<Timer> slow_timer_;
+  bool is_timer_set_ = false;
   std::uint64_t next_id_ = 0;
   net::WorkerPool pool_{kHttpFileThreads};  // Last, so that it ends first.
 };

@@ -21,6 +21,7 @@ namespace json = boost::json;
 
 constexpr std::int64_t kTimeoutLimitSeconds = 10L * 366 * 24 * 3600;
 constexpr std::int64_t kDefaultTimeoutSeconds = 30;
+constexpr std::size_t kUsualRequestHeaders = 8;  // With those that identify the run.
 constexpr std::size_t kPemLimitBytes = std::size_t{4} << 20;
 
 void warn(HttpPlan* plan, const std::string& text) {
@@ -29,6 +30,8 @@ void warn(HttpPlan* plan, const std::string& text) {
 
 // What cannot be used is left out with a warning in the output, as Dkron does it.
 void read_tls(const Config& config, HttpPlan* plan) {
+  const auto first = config.lower_bound("tls");
+  if (first == config.end() || !first->first.starts_with("tls")) return;
   const std::string_view no_verify = find_value(config, "tlsNoVerifyPeer");
   const auto is_off = go::parse_bool(no_verify);
   if (!no_verify.empty() && !is_off)
@@ -280,6 +283,7 @@ Result<HttpPlan> plan_http(const Config& config, const Config& secret_config) {
     for (const auto& [key, value] : secret_config) shown[key] = "***";
     plan.preamble = "Config: " + dump_config(shown) + "\n";
   }
+  plan.request.headers.reserve(kUsualRequestHeaders);
   plan.request.url = find_value(config, "url");
   plan.request.hides_url = secret_config.contains("url");
   plan.request.method = find_value(config, "method");

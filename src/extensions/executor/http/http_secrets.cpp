@@ -10,6 +10,7 @@ namespace dkron::executor {
 // Servers echo, and errors quote, the parts of a request rather than the settings that made it.
 std::vector<std::string> http_mask_patterns(const SecretValues& secrets, const HttpPlan& plan) {
   std::vector<std::string> values = secrets.all();
+  if (values.empty()) return {};
   const auto add_part = [&values](std::string_view part) {
     if (go::trim_space(part).size() >= process::kShortestMaskedLineBytes) values.emplace_back(part);
   };
