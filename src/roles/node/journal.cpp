@@ -205,7 +205,9 @@ bool FileJournal::take_items() {
   if (is_stalled) {
     wake->wait_for(lock, kRetryPause, [this] { return stopping; });
   } else {
-    if (window_writes > kBusyWrites) wake->wait_for(lock, kBusyPause, [this] { return stopping || queued_callbacks >= kFullBatch; });
+    if (window_writes > kBusyWrites)
+      wake->wait_for(lock, kBusyPause,
+                     [this] { return stopping || queued_callbacks >= kFullBatch; });
     is_waiting_for_items = queue.empty();
     wake->wait(lock, [this] { return stopping || !queue.empty(); });
     is_waiting_for_items = false;
@@ -330,19 +332,19 @@ FileJournal::~FileJournal() {
 
 void FileJournal::append(const journal::Record& record, bool durable, Written written) {
   std::unique_lock lock(mutex);
-    Item& item = queue.empty() ? queue.emplace_back() : queue.back();
-    append_frame(&item.bytes, record);
-    ++item.records;
-    item.durable |= durable;
-    if (!written) {
-      const bool must_wake = std::exchange(is_waiting_for_items, false);
-      lock.unlock();
-      if (must_wake) wake->notify_one();
-      return;
-    }
-    item.written.push_back(std::move(written));
-    if (++queued_callbacks != (is_waiting_for_items ? 1 : kFullBatch)) return;
+  Item& item = queue.empty() ? queue.emplace_back() : queue.back();
+  append_frame(&item.bytes, record);
+  ++item.records;
+  item.durable |= durable;
+  if (!written) {
+    const bool must_wake = std::exchange(is_waiting_for_items, false);
     lock.unlock();
+    if (must_wake) wake->notify_one();
+    return;
+  }
+  item.written.push_back(std::move(written));
+  if (++queued_callbacks != (is_waiting_for_items ? 1 : kFullBatch)) return;
+  lock.unlock();
   // After the owner's current task, or the rest of a burst would wait for a second sync.
   post([wake = wake] { wake->notify_one(); });
 }

@@ -138,7 +138,8 @@ void NodeRuns::on_files_checked(const RunKey& key, const Result<void>& allowed) 
 }
 
 NodeRuns::Lane& NodeRuns::lane_of(const Run& run) {
-  if (const auto known = lanes_.find(run.order.executor); known != lanes_.end()) return known->second;
+  if (const auto known = lanes_.find(run.order.executor); known != lanes_.end())
+    return known->second;
   const executor::Descriptor* descriptor = env_.executors.find(run.order.executor);
   if (descriptor == nullptr) return lanes_[std::string()];
   Lane& lane = lanes_[descriptor->name];
@@ -219,7 +220,9 @@ executor::RunContext NodeRuns::context_of(const Run& run) const {
   context.execution_id = model::Execution::make_id(run.started_at, env_.node_name);
   context.node_name = env_.node_name;
   context.started_at = run.started_at;
-  context.make_spool_path = [disk = env_.disk, key = run.order.key] { return disk->spool_path(key); };
+  context.make_spool_path = [disk = env_.disk, key = run.order.key] {
+    return disk->spool_path(key);
+  };
   if (!run.is_start_recorded) context.spool_path = context.make_spool_path();
   context.spare_path = run.spare;
   return context;

@@ -32,7 +32,8 @@ struct Exchange;
 using ExchangePtr = std::shared_ptr<Exchange>;
 
 // The loop's side of a run. It is in the executor's list until it is slow or destroyed.
-struct Waiter : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
+struct Waiter
+    : boost::intrusive::list_base_hook<boost::intrusive::link_mode<boost::intrusive::auto_unlink>> {
   ExchangePtr exchange;
   Duration slow_at{0};
   Events events;
@@ -99,7 +100,7 @@ struct Mailbox {
     bool is_end = false;
   };
   static constexpr std::size_t kLettersPerTurn = 256;
-  std::mutex mutex;  // Guards the bundles.
+  std::mutex mutex;                         // Guards the bundles.
   std::deque<std::vector<Letter>> bundles;  // One task is posted for each.
 };
 
@@ -167,8 +168,7 @@ Result<void> prepare(Exchange* exchange) {
   exchange->plan = std::move(*plan);
   exchange->mask_patterns = http_mask_patterns(context.secrets, exchange->plan);
   net::FetchOptions& request = exchange->plan.request;
-  if (context.inputs != nullptr && context.inputs->payload)
-    request.body = *context.inputs->payload;
+  if (context.inputs != nullptr && context.inputs->payload) request.body = *context.inputs->payload;
   if (exchange->plan.sends_run_headers) add_run_headers(context, &request.headers);
   if (const auto& keys = exchange->plan.signing_keys; !keys.empty())
     net::sign_webhook(keys, deduplication_key(context), system_clock().wall(), &request);
@@ -289,7 +289,10 @@ class HttpRun final : public Run {
 class HttpExecutor final : public Executor {
  public:
   HttpExecutor(net::Loop& loop, std::shared_ptr<net::Fetcher> fetcher)
-      : post_(loop.poster()), fetcher_(std::move(fetcher)), expected_(loop, *fetcher_), slow_timer_(loop.make_timer()) {}
+      : post_(loop.poster()),
+        fetcher_(std::move(fetcher)),
+        expected_(loop, *fetcher_),
+        slow_timer_(loop.make_timer()) {}
   ~HttpExecutor() override { fetcher_->stop(); }  // It hands its answers to the pool.
 
   std::unique_ptr<Run> start(RunContext context, Events events) override {
@@ -309,7 +312,9 @@ class HttpExecutor final : public Executor {
     return std::make_unique<HttpRun>(fetcher_, std::move(waiter));
   }
 
-  void expect(const Config& config, Instant scheduled) override { expected_.add(config, scheduled); }
+  void expect(const Config& config, Instant scheduled) override {
+    expected_.add(config, scheduled);
+  }
 
  private:
   // All runs share one timer, because setting one can be a system call.
@@ -322,7 +327,8 @@ class HttpExecutor final : public Executor {
       post_shown(exchange);
     }
     is_timer_set_ = !recent_.empty();
-    if (is_timer_set_) slow_timer_->start(recent_.front().slow_at - now, [this] { show_slow_runs(); });
+    if (is_timer_set_)
+      slow_timer_->start(recent_.front().slow_at - now, [this] { show_slow_runs(); });
   }
 
   // On the loop's thread or the pool's.

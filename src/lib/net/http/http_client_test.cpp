@@ -24,7 +24,8 @@ class HttpClientTest : public testing::TestWithParam<bool> {
   static Result<FetchResult> http_fetch(const FetchOptions& options) {
     return GetParam() ? test::fetch_with(*make_fetcher(), options) : net::http_fetch(options);
   }
-  static Result<FetchResult> fetch_encoded(const std::string& encoding, const std::string& body, Headers headers = {});
+  static Result<FetchResult> fetch_encoded(const std::string& encoding, const std::string& body,
+                                           Headers headers = {});
 
   HttpClientTest() {
     loop_.run([this] {
@@ -377,8 +378,8 @@ TEST_P(HttpClientTest, skips_interim_answers_and_unpacks_gzip) {
   EXPECT_EQ(result->headers, (Headers{{"X-Last", "1"}}));
 }
 
-Result<FetchResult> HttpClientTest::fetch_encoded(const std::string& encoding, const std::string& body,
-                                  Headers headers) {
+Result<FetchResult> HttpClientTest::fetch_encoded(const std::string& encoding,
+                                                  const std::string& body, Headers headers) {
   const FixedServer server("HTTP/1.1 200 OK\r\nContent-Encoding: " + encoding +
                            "\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" +
                            body);

@@ -128,7 +128,7 @@ class Exchange::Impl final : public ResponseSink {
   std::size_t header_bytes_ = 0;
   bool has_enough_ = false;      // The rest of the body was not wanted.
   bool is_refused_ = false;      // By FetchOptions::on_body.
-  bool is_direct_ = false;  // A DirectTransfer carries the current hop.
+  bool is_direct_ = false;       // A DirectTransfer carries the current hop.
   bool is_connected_ = false;
   bool was_resend_refused_ = false;
   bool has_final_head_ = false;  // The headers of the answer are complete.
@@ -141,7 +141,8 @@ Exchange::Impl::Impl(const FetchOptions& options, CURL* handle, Resend resend)
 }
 
 CURL* Exchange::Impl::begin() {
-  if (auto prepared = prepare(options_.headers); !prepared) return end(fail(std::move(prepared.error())));
+  if (auto prepared = prepare(options_.headers); !prepared)
+    return end(fail(std::move(prepared.error())));
   return next_transfer();
 }
 

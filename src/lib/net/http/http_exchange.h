@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string_view>
 
 #include "lib/net/direct/response_reader.h"
 #include "lib/net/http/http_client.h"

@@ -163,13 +163,13 @@ class MultiFetcher final : public Fetcher {
   // Of the thread.
   CURLM* multi_ = nullptr;
   bool has_trust_file_ = false;
-  std::vector<Order> taken_;  // From orders_.
+  std::vector<Order> taken_;    // From orders_.
   std::size_t next_taken_ = 0;  // The first that is not yet processed.
   std::deque<Order> queued_;  // Until fewer exchanges are open.
   ConnectionPool pool_;
   std::unordered_map<std::uint64_t, std::unique_ptr<Transfer>> open_;
   std::unordered_map<const Transfer*, std::unique_ptr<Transfer>> connecting_early_;
-  std::vector<Transfer*> direct_;  // By socket.
+  std::vector<Transfer*> direct_;                 // By socket.
   std::set<std::pair<Duration, int>> deadlines_;  // Of those, with their sockets.
   std::vector<std::function<void()>> deferred_;
   Duration timer_at_ = Duration::max();  // When curl wants to be called.
@@ -378,7 +378,8 @@ void MultiFetcher::finish(Transfer* transfer) {
   const Done done = std::move(transfer->done);
   // The exchange uses the handle until it is destroyed.
   auto connection = std::move(transfer->connection);
-  const bool is_reusable = connection != nullptr && result.has_value() && (!transfer->direct || transfer->direct->allows_reuse());
+  const bool is_reusable = connection != nullptr && result.has_value() &&
+                           (!transfer->direct || transfer->direct->allows_reuse());
   over = {};
   if (is_reusable) pool_.give_back(std::move(connection), result->headers, system_clock().steady());
   done(std::move(result));

@@ -3,7 +3,8 @@
 // The one of make_fetcher() has a single thread (`http`) with libcurl's multi interface, so a
 // request that waits for its server costs a connection and no thread. Exchanges share looked up
 // addresses for some seconds, the system's certificates for a minute, and connections as
-// net/http_pool.h says. No request is ever sent twice. Methods are thread-safe.
+// net/http_pool.h says. Most requests are DirectTransfers, for which libcurl only connects. No
+// request is ever sent twice. Methods are thread-safe.
 #pragma once
 
 #include <cstddef>
