@@ -17,9 +17,7 @@ namespace {
 using namespace dkron;
 
 std::string written(const model::Job& job) {
-  std::string out;
-  model::append_job(&out, job);
-  return out;
+  return model::to_json(job);
 }
 
 void require(bool holds) {

@@ -22,11 +22,7 @@ void try_job(const types::v1::Job& message) {
   types::v1::Job parsed;
   require(parsed.ParseFromString(written.SerializeAsString()));
   const model::Job again = model::from_wire(parsed);
-  std::string json;
-  std::string json_again;
-  model::append_job(&json, job);
-  model::append_job(&json_again, again);
-  require(json == json_again && job.version == again.version);
+  require(model::to_json(job) == model::to_json(again) && job.version == again.version);
   const auto valid = model::validate(job, TimeZone());
   require(valid || !valid.error().message.empty());
 }

@@ -29,8 +29,7 @@ void read_jobs(std::string_view text) {
     std::vector<std::string> warnings;
     const auto job = model::read_job(value, true, &warnings);
     if (!job) return Result<void>(fail(job.error()));
-    std::string json;
-    model::append_job(&json, *job);
+    std::string json = model::to_json(*job);
     require(model::parse_job(json, true).has_value());
     order.add(job->name, job->all_parents());
     return Result<void>();

@@ -7,6 +7,7 @@ import pathlib
 import re
 import sys
 
+import json_text
 import standard_headers
 import structure
 
@@ -86,6 +87,7 @@ def main():
         check_source(path, problems)
     check_private_names(problems)
     problems += structure.find_problems(ROOT / "src")
+    problems += json_text.find_problems(ROOT / "src")
     for problem in problems:
         print(problem)
     for path in sorted((ROOT / "tests").rglob("*.py")):

@@ -3,7 +3,7 @@
 #include <boost/json.hpp>
 #include <charconv>
 
-#include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "lib/codec/json_fields.h"
 
@@ -55,38 +55,25 @@ Result<std::vector<raft::Server>> read_servers(const json::object& object) {
 }  // namespace
 
 std::string to_json(const Meta& meta) {
-  std::string body = "{\"format\":" + std::to_string(meta.format) + ",\"version\":";
-  model::append_json_string(&body, meta.version);
-  body += ",\"cluster_id\":\"" + std::to_string(meta.cluster_id) + "\",\"time\":\"" +
-          format_rfc3339(meta.time) + "\"";
-  if (!meta.region.empty()) model::append_json_string(&body.append(",\"region\":"), meta.region);
-  for (const auto& [name, number] :
-       {std::pair("tenure", meta.tenure), std::pair("key_generation", meta.key_generation)}) {
-    if (number != 0) body += std::string(",\"") + name + "\":\"" + std::to_string(number) + "\"";
-  }
+  auto out = JsonWriter::object();
+  out.field("format", meta.format).field("version", meta.version);
+  out.field("cluster_id", std::to_string(meta.cluster_id)).field("time", meta.time);
+  out.field_if_set("region", meta.region);
+  if (meta.tenure != 0) out.field("tenure", std::to_string(meta.tenure));
+  if (meta.key_generation != 0) out.field("key_generation", std::to_string(meta.key_generation));
   if (meta.tenure != 0) {
-    json::object earlier;
-    for (const auto& [id, index] : meta.earlier_tenures) earlier[std::to_string(id)] = index;
-    body += ",\"earlier_tenures\":" + json::serialize(earlier);
-    model::append_json_string(&body.append(",\"written_by\":"), meta.written_by);
+    out.key("earlier_tenures").begin_object();
+    for (const auto& [id, index] : meta.earlier_tenures) out.field(std::to_string(id), index);
+    out.end().field("written_by", meta.written_by);
   }
-  const std::pair<const char*, std::uint64_t> numbers[] = {{"index", meta.index},
-                                                           {"term", meta.term},
-                                                           {"jobs", meta.jobs},
-                                                           {"executions", meta.executions}};
-  for (const auto& [name, number] : numbers) {
-    body += std::string(",\"") + name + "\":" + std::to_string(number);
-  }
-  body += ",\"servers\":[";
+  out.field("index", meta.index).field("term", meta.term);
+  out.field("jobs", meta.jobs).field("executions", meta.executions);
+  out.key("servers").begin_array();
   for (const raft::Server& server : meta.servers) {
-    if (body.back() == '}') body += ',';
-    body += "{\"id\":";
-    model::append_json_string(&body, server.node_name);
-    body += ",\"address\":";
-    model::append_json_string(&body, server.address);
-    body += server.is_voter ? ",\"voter\":true}" : ",\"voter\":false}";
+    out.begin_object().field("id", server.node_name).field("address", server.address);
+    out.field("voter", server.is_voter).end();
   }
-  return body + "]}";
+  return out.take();
 }
 
 Result<Meta> parse_meta(std::string_view text) {

@@ -15,8 +15,8 @@
 #include "core/state/runs/open_run.h"
 #include "core/state/start/policy.h"
 #include "core/state/views.h"
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 
 namespace dkron::runner {
@@ -183,18 +183,14 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
 }
 
 std::string due_jobs_json(const std::vector<DueJob>& jobs) {
-  std::string json = "[";
+  auto json = JsonWriter::array();
   for (const DueJob& job : jobs) {
-    if (json.size() > 1) json += ',';
-    json += "{\"runs\":" + std::to_string(job.runs);
-    model::append_json_member(&json, "name", job.name);
-    if (!job.needs.empty()) model::append_json_member(&json, "needs", job.needs);
-    model::append_json_member(&json, "first_due", format_rfc3339(job.first_due));
-    json += ",\"due_count\":" + std::to_string(job.due_count);
-    json += job.count_is_minimum ? ",\"count_is_minimum\":true" : ",\"count_is_minimum\":false";
-    json += job.is_one_off ? ",\"one_off\":true}" : ",\"one_off\":false}";
+    json.begin_object().field("runs", job.runs).field("name", job.name);
+    json.field_if_set("needs", job.needs).field("first_due", job.first_due);
+    json.field("due_count", job.due_count).field("count_is_minimum", job.count_is_minimum);
+    json.field("one_off", job.is_one_off).end();
   }
-  return json + "]";
+  return json.take();
 }
 
 std::string due_jobs_text(const std::vector<DueJob>& jobs) {

@@ -1,7 +1,5 @@
 #include "domain/config/config.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "domain/config/address.h"
@@ -9,15 +7,16 @@
 #include "domain/config/file.h"
 #include "domain/config/merge.h"
 #include "domain/config/mistakes.h"
+#include "domain/config/readings.h"
+#include "domain/config/s3_location.h"
 #include "domain/config/sections/read_alerts.h"
 #include "domain/config/sections/read_credentials.h"
 #include "domain/config/sections/read_executors.h"
 #include "domain/config/sections/read_login.h"
 #include "domain/config/sections/read_security.h"
 #include "domain/config/sections/read_witness.h"
-#include "domain/config/readings.h"
-#include "domain/config/s3_location.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 
 namespace dkron::config {
 namespace {
@@ -30,7 +29,8 @@ const Option* find_option(std::string_view name) {
 }
 
 std::optional<Map> tags_in_json(const std::string& json) {
-  const auto parsed = parse_config("tags.json", "{\"tags\":" + json + "}");
+  const auto parsed =
+      parse_config("tags.json", JsonWriter::object().field("tags", RawJson{json}).take());
   if (!parsed) return std::nullopt;
   const FileValue& tags = parsed->values.at("tags");
   const bool is_flat_mapping =

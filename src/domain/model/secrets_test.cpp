@@ -22,16 +22,14 @@ Result<Job> job_with_secrets(const std::string& secrets) {
 TEST(JobSecrets, survive_json_and_the_wire_and_are_omitted_when_empty) {
   const std::string field = R"({"env":{"PASSWORD":"db/password"},"config":{"body":"api/body"}})";
   const Job job = job_with_secrets(field).value();
-  std::string json;
-  append_job(&json, job);
+  std::string json = to_json(job);
   EXPECT_NE(json.find("\"secrets\":" + field), std::string::npos) << json;
   types::v1::Job message;
   to_wire(job, &message);
   EXPECT_EQ(from_wire(message).secrets, job.secrets);
 
   const Job plain = job_with_secrets(R"({"env": {}, "config": null})").value();
-  json.clear();
-  append_job(&json, plain);
+  json = to_json(plain);
   EXPECT_EQ(json.find("secrets"), std::string::npos);
   message.Clear();
   to_wire(plain, &message);

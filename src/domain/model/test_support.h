@@ -13,9 +13,7 @@ inline Instant time(std::string_view text) {
 }
 
 inline std::string json_of(const Job& job) {
-  std::string out;
-  append_job(&out, job);
-  return out;
+  return to_json(job);
 }
 
 }  // namespace dkron::model

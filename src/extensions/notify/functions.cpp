@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <optional>
 
-#include "domain/model/jobs/job_json.h"
 #include "extensions/notify/template.h"
 #include "extensions/notify/time_format.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/net/http/http.h"
 
 namespace dkron::notify {
@@ -169,24 +169,20 @@ std::string to_json(const Value& value) {
                         value.as<double>() != nullptr;
   if (is_plain) return value.print();
   if (const auto* duration = value.as<Duration>()) return std::to_string(duration->count());
-  std::string json;
+  JsonWriter json;
   if (const auto* list = value.as<Value::ListPtr>()) {
-    for (const Value& one : **list) json += (json.empty() ? "[" : ",") + to_json(one);
-    return json.empty() ? "[]" : json + "]";
+    json.begin_array();
+    for (const Value& one : **list) json.value(RawJson{to_json(one)});
+  } else if (const auto* object = value.as<Value::ObjectPtr>()) {
+    json.begin_object();
+    for (const auto& [name, member] : (*object)->members)
+      json.field(name, RawJson{to_json(member)});
+  } else if (const Time* time = value.as<Time>()) {
+    json.value(format_time(*time, "2006-01-02T15:04:05.999999999Z07:00"));
+  } else {
+    json.value(value.print());
   }
-  if (const auto* object = value.as<Value::ObjectPtr>()) {
-    for (const auto& [name, member] : (*object)->members) {
-      json += json.empty() ? '{' : ',';
-      model::append_json_string(&json, name);
-      json += ':' + to_json(member);
-    }
-    return json.empty() ? "{}" : json + "}";
-  }
-  const Time* time = value.as<Time>();
-  model::append_json_string(&json, time != nullptr
-                                       ? format_time(*time, "2006-01-02T15:04:05.999999999Z07:00")
-                                       : value.print());
-  return json;
+  return json.take();
 }
 
 struct Function {

@@ -25,17 +25,17 @@ bool may_see_event(const auth::Grant& grant, std::string_view type, const std::s
 }
 
 std::string finished_data(const model::Execution& e, bool is_run_complete) {
-  EventData data = attempt_data(e.job_name, e.group, e.attempt, e.node_name);
-  data.text("id", e.id())
-      .time("started_at", e.started_at)
-      .time("finished_at", e.finished_at)
-      .raw("success", e.success ? "true" : "false")
-      .text("status", e.success                ? "success"
-                      : !e.canceled_by.empty() ? "cancelled"
-                      : e.lost                 ? "lost"
-                                               : "failed")
-      .raw("run_complete", is_run_complete ? "true" : "false");
-  if (e.http_status != 0) data.raw("http_status", std::to_string(e.http_status));
+  JsonWriter data = attempt_data(e.job_name, e.group, e.attempt, e.node_name);
+  data.field("id", e.id())
+      .field_if_set("started_at", e.started_at)
+      .field_if_set("finished_at", e.finished_at)
+      .field("success", e.success)
+      .field("status", e.success                ? "success"
+                       : !e.canceled_by.empty() ? "cancelled"
+                       : e.lost                 ? "lost"
+                                                : "failed")
+      .field("run_complete", is_run_complete);
+  if (e.http_status != 0) data.field("http_status", e.http_status);
   return data.take();
 }
 
@@ -53,19 +53,22 @@ void EventFeed::on_changes(const state::Changes& changes, std::uint64_t index) {
 void EventFeed::tell(std::uint64_t index, const state::JobChanged& change) {
   if (!change.definition_changed) return;
   const std::string& name = change.summary.name;
-  tell(index, "job", name, EventData().text("name", name).text("action", "saved").take());
+  add(index, "job", name,
+      [name] { return JsonWriter::object().field("name", name).field("action", "saved").take(); });
 }
 
 void EventFeed::tell(std::uint64_t index, const state::JobDeleted& change) {
   tell(index, "job", change.name,
-       EventData().text("name", change.name).text("action", "deleted").take());
+       JsonWriter::object().field("name", change.name).field("action", "deleted").take());
 }
 
 void EventFeed::tell(std::uint64_t index, const state::AttemptOpened& change) {
   add(index, "run_launched", change.job->name,
       [name = change.job->name, group = change.group, attempt = change.attempt, node = change.node,
        scheduled_at = change.scheduled_at] {
-        return attempt_data(name, group, attempt, node).time("scheduled_at", scheduled_at).take();
+        return attempt_data(name, group, attempt, node)
+            .field_if_set("scheduled_at", scheduled_at)
+            .take();
       });
 }
 
@@ -74,21 +77,21 @@ void EventFeed::tell(std::uint64_t index, const state::AttemptWaiting& change) {
   add(index, "run_waiting", change.job->name,
       [name = change.job->name, group = change.run->group(), attempt = target.attempt(),
        pool = target.pool()] {
-        return attempt_data(name, group, attempt, "").text("pool", pool).take();
+        return attempt_data(name, group, attempt, "").field("pool", pool).take();
       });
 }
 
 void EventFeed::tell(std::uint64_t index, const state::AttemptStarted& change) {
   const model::Execution& e = change.execution;
   outputs_.on_started(change.uid, e);
-  EventData data = attempt_data(e.job_name, e.group, e.attempt, e.node_name);
+  JsonWriter data = attempt_data(e.job_name, e.group, e.attempt, e.node_name);
   tell(index, "run_started", e.job_name,
-       data.text("id", e.id()).time("started_at", e.started_at).take());
+       data.field("id", e.id()).field_if_set("started_at", e.started_at).take());
 }
 
 void EventFeed::tell(std::uint64_t index, const state::CancelOrdered& change) {
-  EventData data = attempt_data(change.job_name, change.group, change.attempt, change.node);
-  tell(index, "run_canceling", change.job_name, data.text("by", change.by).take());
+  JsonWriter data = attempt_data(change.job_name, change.group, change.attempt, change.node);
+  tell(index, "run_canceling", change.job_name, data.field("by", change.by).take());
 }
 
 void EventFeed::tell(std::uint64_t index, const state::AttemptFinished& change) {
@@ -104,10 +107,10 @@ void EventFeed::tell(std::uint64_t index, const state::AttemptFinished& change) 
 
 void EventFeed::tell(std::uint64_t index, const state::InstantsSkipped& change) {
   add(index, "run_skipped", change.job_name, [change] {
-    return EventData()
-        .text("job_name", change.job_name)
-        .text("reason", state::reason_name(change.reason))
-        .raw("count", std::to_string(change.count))
+    return JsonWriter::object()
+        .field("job_name", change.job_name)
+        .field("reason", state::reason_name(change.reason))
+        .field("count", change.count)
         .take();
   });
 }
@@ -121,19 +124,19 @@ void EventFeed::tell(std::uint64_t index, const state::RunTooLong& change) {
 void EventFeed::tell(std::uint64_t index, const state::PipelineChanged& change) {
   add(index, "pipeline", change.job_name, [change] {
     using enum state::PipelineChanged::Event;
-    return EventData()
-        .text("job_name", change.job_name)
-        .text("id", std::to_string(change.group))
-        .text("action", change.event == Succeeded ? "succeeded"
-                        : change.event == Failed  ? "failed"
-                        : change.event == Resumed ? "resumed"
-                                                  : "cancelled")
+    return JsonWriter::object()
+        .field("job_name", change.job_name)
+        .field("id", std::to_string(change.group))
+        .field("action", change.event == Succeeded ? "succeeded"
+                         : change.event == Failed  ? "failed"
+                         : change.event == Resumed ? "resumed"
+                                                   : "cancelled")
         .take();
   });
 }
 
 void EventFeed::tell(std::uint64_t index, const state::PauseChanged& change) {
-  tell(index, "pause", "", EventData().raw("paused", change.paused ? "true" : "false").take());
+  tell(index, "pause", "", JsonWriter::object().field("paused", change.paused).take());
 }
 
 // Nobody knows what happened up to here.
@@ -173,11 +176,13 @@ void EventFeed::on_leader(std::string name) {
 }
 
 EventFeed::Event EventFeed::leader_event() const {
-  return {{}, "leader", "", [name = leader_] { return EventData().text("leader", name).take(); }};
+  return {{}, "leader", "", [name = leader_] {
+            return JsonWriter::object().field("leader", name).take();
+          }};
 }
 
 void EventFeed::on_member(const std::string& name) {
-  send({{}, "member", "", [&name] { return EventData().text("name", name).take(); }});
+  send({{}, "member", "", [&name] { return JsonWriter::object().field("name", name).take(); }});
 }
 
 // ---- Clients

@@ -2,6 +2,7 @@
 
 #include "core/state/control.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/unknown_outcome.h"
 #include "lib/net/http/http_response.h"
 #include "roles/api/pages/help_link.h"
@@ -78,12 +79,10 @@ void Exchange::error(int status, std::string_view message) {
     text(status, std::string(message));
     return;
   }
-  std::string body = "{\"error\":";
-  model::append_json_string(&body, message);
   net::Response response;
   response.status = status;
   response.headers.emplace_back("Content-Type", "application/json; charset=utf-8");
-  response.body = body + "}";
+  response.body = JsonWriter::object().field("error", message).take();
   send(std::move(response));
 }
 

@@ -90,11 +90,9 @@ void answer_job(const Services& services, const ExchangePtr& exchange, int statu
 }
 
 void answer_stored(const ExchangePtr& exchange, int status, const model::Job& job) {
-  std::string body;
   const auto visible = state::redacted(exchange->grant(), job);
-  model::append_job(&body, visible ? *visible : job);
   exchange->add_header("ETag", make_etag(job.revision));
-  exchange->json(status, std::move(body));
+  exchange->json(status, model::to_json(visible ? *visible : job));
 }
 
 void find_run(const Services& services, const ExchangePtr& exchange, OnExecution found) {

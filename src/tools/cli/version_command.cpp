@@ -2,7 +2,7 @@
 #include <cstdio>
 
 #include "agent/daemon.h"
-#include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/commit.h"
@@ -20,8 +20,9 @@ Command version_command() {
     const auto as_json = wants_json(flags, kOptions);
     if (!as_json) return fail(as_json.error());
     if (*as_json) {
-      print_line(formatted(flags, "{\"version\":" + go::quote(agent::version()) +
-                                      ",\"commit\":" + go::quote(commit()) + "}"));
+      auto out = JsonWriter::object();
+      out.field("version", agent::version()).field("commit", commit());
+      print_line(formatted(flags, out.take()));
       return 0;
     }
     // Labels and the protocol line are the reference's; scripts read them.

@@ -8,6 +8,7 @@
 #include "domain/model/calendars/dates.h"
 #include "domain/model/jobs/job_fields.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/jobfile/tree.h"
 
@@ -43,8 +44,7 @@ bool has_default_value(const codec::Node& field) {
 }
 
 codec::Node fields_with_values(const model::Job& job) {
-  std::string json;
-  model::append_job(&json, job);
+  const std::string json = model::to_json(job);
   codec::Node map = tree_of_json(codec::JsonValue(json));
   std::erase_if(map.children, has_default_value);
   return map;
@@ -132,20 +132,20 @@ std::string job_request_body(const model::Job& job) {
 }
 
 std::string calendar_request_body(const model::Calendar& calendar) {
-  std::string body = "{";
-  model::append_calendar_fields(&body, calendar.days, calendar.recurrence);
-  return body + '}';
+  auto json = JsonWriter::object();
+  model::write_calendar_fields(json, calendar.days, calendar.recurrence);
+  return json.take();
 }
 
 std::string pool_request_body(const store::Pool& pool) {
-  std::string body = "{";
-  model::append_json_member(&body, "name", pool.name());
-  if (pool.max_running() != 0) body += ",\"max_running\":" + std::to_string(pool.max_running());
+  auto json = JsonWriter::object();
+  json.field("name", pool.name());
+  json.field_if_set("max_running", pool.max_running());
   if (pool.max_starts_per_second() != 0)
-    body += ",\"max_starts_per_second\":" + state::start_rate_text(pool);
+    json.field("max_starts_per_second", RawJson{state::start_rate_text(pool)});
   if (const Duration wait = state::max_wait_of(pool); wait != state::kDefaultMaxWait)
-    model::append_json_member(&body, "max_wait", short_duration(format_duration(wait)));
-  return body + '}';
+    json.field("max_wait", short_duration(format_duration(wait)));
+  return json.take();
 }
 
 codec::Node canonical_pool(const store::Pool& pool) {

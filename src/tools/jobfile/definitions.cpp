@@ -14,6 +14,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/file.h"
 #include "lib/base/text/ascii.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "lib/codec/document.h"
 #include "tools/jobfile/tree.h"
@@ -143,7 +144,7 @@ void DefinitionReader::add_entry(const Source& source, const codec::JsonValue& e
   std::string kind;
   bool sets_disabled = false;
   bool sets_owner = false;
-  std::string fields = "{";  // Without those that describe the entry itself.
+  auto kept = JsonWriter::object();  // Without the fields that describe the entry itself.
   const bool is_map = entry.is(codec::ValueKind::Map);
   for (const auto& [key, value] : is_map ? entry : codec::JsonValue("{}")) {
     const std::string field = ascii_lower(key.text());
@@ -152,9 +153,9 @@ void DefinitionReader::add_entry(const Source& source, const codec::JsonValue& e
     if (field == "owner") sets_owner = !value.is(codec::ValueKind::Null);
     if (field == "kind") kind = ascii_lower(value.text());
     if (field == "$schema" || (field == "kind" && (kind == "job" || kind == "calendar"))) continue;
-    fields.append(fields.size() > 1 ? "," : "").append(key.raw()).append(":").append(value.raw());
+    kept.key(RawJson{key.raw()}).value(RawJson{value.raw()});
   }
-  fields += '}';
+  const std::string fields = kept.take();
   if (kind == "calendar") return add_calendar(source, name, fields);
   if (kind == "pool") return add_pool(source, name, entry);
   if (kind == "cronjob" && name.empty()) {

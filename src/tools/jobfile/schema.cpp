@@ -1,16 +1,17 @@
 // Builds the JSON Schema of job files from the table of job fields.
+#include <algorithm>
 #include <string>
 #include <string_view>
 
 #include "domain/model/jobs/job_fields.h"
-#include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
 #include "tools/jobfile/canonical.h"
 #include "tools/jobfile/tree.h"
 
 namespace dkron::jobfile {
 namespace {
 
-constexpr std::string_view kSchemaBeforeFields = R"json(
+constexpr std::string_view kSchemaWithoutFields = R"json(
 {
   "$schema": "http://json-schema.org/draft-07/schema#",
   "title": "dkron job file",
@@ -37,9 +38,7 @@ constexpr std::string_view kSchemaBeforeFields = R"json(
       "properties": {
         "$schema": {"type": "string", "description": "Location of this schema, for editors."},
         "kind": {"enum": ["job", "Job"], "description": "An entry without a kind is a job."},
-        "id": {"description": "Same as `name`.", "readOnly": true})json";
-
-constexpr std::string_view kSchemaAfterFields = R"json(
+        "id": {"description": "Same as `name`.", "readOnly": true}
       }
     },
     "calendar": {
@@ -156,17 +155,22 @@ std::string_view schema_keywords(const model::JobField& field) {
 }
 
 std::string make_schema() {
-  std::string json(kSchemaBeforeFields);
+  codec::Node schema =
+      codec::read_documents(codec::Format::Json, kSchemaWithoutFields).value().roots.front();
+  codec::Node* properties = &schema;
+  for (const std::string_view key : {"definitions", "job", "properties"})
+    properties = &*std::ranges::find(properties->children, key, &codec::Node::key);
   for (const model::JobField& field : model::job_fields()) {
     std::string description(field.description);
     if (field.name == "disabled")
       description += " If it is omitted, an existing job stays enabled or disabled.";
-    json.append(",\"").append(field.name).append("\":{");
-    model::append_json_member(&json, "description", description);
-    json.append(",").append(schema_keywords(field)).append("}");
+    auto json = JsonWriter::object();
+    const std::string property =
+        json.field("description", description).value(RawJson{schema_keywords(field)}).take();
+    properties->children.push_back(
+        tree_of_json(codec::JsonValue(property), std::string(field.name)));
   }
-  json += kSchemaAfterFields;
-  return to_indented_json(codec::read_documents(codec::Format::Json, json).value().roots.front());
+  return to_indented_json(schema);
 }
 
 }  // namespace

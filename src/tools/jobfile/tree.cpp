@@ -7,6 +7,7 @@
 
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/codec/json.h"
 
 namespace dkron::jobfile {
@@ -102,22 +103,22 @@ void append_yaml_entries(std::string* out, const codec::Node& parent, std::size_
 }
 
 // `line_start` is a line break and the node's indentation, or empty for compact JSON.
-void append_json_tree(std::string* out, const codec::Node& node, const std::string& line_start) {
+void write_json_tree(JsonWriter& json, const codec::Node& node, const std::string& line_start) {
   if (node.is_scalar()) {
-    *out += node.kind == codec::ValueKind::String ? double_quoted(node.text)
-            : node.kind == codec::ValueKind::Null ? "null"
-                                                  : node.text;
+    json.value(RawJson{node.kind == codec::ValueKind::String ? double_quoted(node.text)
+                       : node.kind == codec::ValueKind::Null ? "null"
+                                                             : node.text});
     return;
   }
   const bool is_map = node.kind == codec::ValueKind::Map;
   const std::string inner = line_start.empty() ? "" : line_start + "  ";
-  *out += is_map ? '{' : '[';
+  is_map ? json.begin_object() : json.begin_array();
   for (const codec::Node& child : node.children) {
-    out->append(&child == node.children.data() ? "" : ",").append(inner);
-    if (is_map) out->append(double_quoted(child.key)).append(inner.empty() ? ":" : ": ");
-    append_json_tree(out, child, inner);
+    json.space(inner);
+    if (is_map) json.key(RawJson{double_quoted(child.key)}).space(inner.empty() ? "" : " ");
+    write_json_tree(json, child, inner);
   }
-  out->append(node.children.empty() ? "" : line_start).append(is_map ? "}" : "]");
+  json.end(node.children.empty() ? "" : line_start);
 }
 
 }  // namespace
@@ -138,15 +139,15 @@ codec::Node make_text(std::string key, std::string text) {
 }
 
 std::string to_compact_json(const codec::Node& node) {
-  std::string out;
-  append_json_tree(&out, node, "");
-  return out;
+  JsonWriter json;
+  write_json_tree(json, node, "");
+  return json.take();
 }
 
 std::string to_indented_json(const codec::Node& node) {
-  std::string out;
-  append_json_tree(&out, node, "\n");
-  return out + '\n';
+  JsonWriter json;
+  write_json_tree(json, node, "\n");
+  return json.take() + '\n';
 }
 
 std::string to_yaml(const codec::Node& map) {

@@ -5,6 +5,7 @@
 
 #include "domain/model/imported_history.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/migrate/source_job.h"
@@ -57,20 +58,18 @@ std::optional<Instant> parse_http_date(const std::string& text) {
   return Instant::from_unix(timegm(&parts));
 }
 
-void append_time_field(std::string* body, std::string_view name, Instant time) {
-  if (!time.is_zero()) model::append_json_member(body, name, format_rfc3339(time));
-}
-
 // The JSON object is left open for further fields.
-std::string history_head(const model::Job& job, Counting counting) {
-  std::string body = counting == Counting::Add
-                         ? std::string("{\"add_to_counters\":true")
-                         : "{\"success_count\":" + std::to_string(std::max(job.success_count, 0)) +
-                               ",\"error_count\":" + std::to_string(std::max(job.error_count, 0));
-  append_time_field(&body, "last_success", job.last_success);
-  append_time_field(&body, "last_error", job.last_error);
-  if (counting == Counting::Raise) append_time_field(&body, "next", job.next);
-  model::append_json_member(&body, "status", job.status);
+JsonWriter history_head(const model::Job& job, Counting counting) {
+  auto body = JsonWriter::object();
+  if (counting == Counting::Add) {
+    body.field("add_to_counters", true);
+  } else {
+    body.field("success_count", std::max(job.success_count, 0));
+    body.field("error_count", std::max(job.error_count, 0));
+  }
+  body.field_if_set("last_success", job.last_success).field_if_set("last_error", job.last_error);
+  if (counting == Counting::Raise) body.field_if_set("next", job.next);
+  body.field("status", job.status);
   return body;
 }
 
@@ -89,9 +88,7 @@ std::string definition_json(model::Job job) {
   job.dependent_jobs.clear();
   job.needed_by.clear();
   job.waiting_times = job.ignored_http_status = 0;
-  std::string text;
-  model::append_job(&text, job);
-  return text;
+  return model::to_json(job);
 }
 
 Result<std::string> RestCluster::call(const std::string& method, const std::string& path,
@@ -193,31 +190,30 @@ Result<void> RestCluster::post_import(const std::string& name, std::string body)
 Result<void> RestCluster::import_history(const model::Job& job,
                                          const std::vector<model::Execution>& executions,
                                          Counting counting) {
-  const std::string head = history_head(job, counting) + ",\"executions\":[";
-  std::string body = head;
+  const JsonWriter head = history_head(job, counting).key("executions").begin_array();
+  JsonWriter body = head;
   std::size_t count = 0;
   for (const model::Execution& execution : executions) {
-    std::string text;
-    model::append_listed_execution(&text, execution, TimeZone::utc(),
-                                   model::kImportedOutputLimitBytes);
+    JsonWriter one;
+    model::write_listed_execution(one, execution, TimeZone::utc(),
+                                  model::kImportedOutputLimitBytes);
     const bool is_full = count == model::kImportedExecutionsLimit ||
-                         (count > 0 && body.size() + text.size() > kBatchBytes);
+                         (count > 0 && body.size_bytes() + one.size_bytes() > kBatchBytes);
     if (is_full) {
-      if (auto sent = post_import(job.name, body + "]}"); !sent) return sent;
+      if (auto sent = post_import(job.name, body.take()); !sent) return sent;
       body = head;
       count = 0;
     }
-    if (count++ > 0) body += ',';
-    body += text;
+    ++count;
+    body.value(RawJson{one.take()});
   }
-  return post_import(job.name, body + "]}");
+  return post_import(job.name, body.take());
 }
 
 Result<void> RestCluster::enable_after(const model::Job& job, Instant after) {
-  std::string body = "{";
-  append_time_field(&body, "enable_after", after);
-  append_time_field(&body, "next", job.next);
-  return post_import(job.name, body + "}");
+  auto body = JsonWriter::object();
+  body.field_if_set("enable_after", after).field_if_set("next", job.next);
+  return post_import(job.name, body.take());
 }
 
 Result<Verdict> RestCluster::validate(const model::Job& job) {

@@ -30,8 +30,7 @@ bool may_name_job(const std::string& text) {
 
 void remove_stray_values(SourceJob* source) {
   model::Job& job = source->job;
-  std::string text;
-  model::append_job(&text, job);
+  std::string text = model::to_json(job);
   if (text.find('|') == std::string::npos) return;
   text.erase(0, text.find('|'));
   const auto is_stray = [&text](char tag, const std::string& value) {

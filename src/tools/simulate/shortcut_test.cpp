@@ -125,7 +125,7 @@ std::string describe_scenario(const Scenario& scenario) {
     text.append("\noutage ").append(format_rfc3339(outage.from) + " " + format_rfc3339(outage.to));
   for (const SimulatedJob& one : scenario.jobs) {
     text.append("\n").append(format_duration(one.duration)).append(" ");
-    model::append_job(&text, one.job);
+    text += model::to_json(one.job);
   }
   return text;
 }

@@ -10,6 +10,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/random.h"
 #include "lib/base/text/base64.h"
+#include "lib/base/text/json_writer.h"
 
 namespace dkron::gossip {
 namespace {
@@ -201,15 +202,11 @@ Result<Keyring> parse_keyring(std::string_view text) {
   return Keyring::make(std::move(keys));
 }
 
-// As Go's indented JSON; Base64 needs no escapes.
+// As Go's indented JSON.
 std::string format_keyring(const Keyring& ring) {
-  std::string text = "[";
-  std::string_view separator = "\n  \"";
-  for (const std::string& key : ring.keys()) {
-    text.append(separator).append(encode_base64(key)).append("\"");
-    separator = ",\n  \"";
-  }
-  return text + "\n]";
+  auto json = JsonWriter::array();
+  for (const std::string& key : ring.keys()) json.space("\n  ").value(encode_base64(key));
+  return json.end("\n").take();
 }
 
 }  // namespace dkron::gossip

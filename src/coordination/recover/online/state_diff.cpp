@@ -28,9 +28,7 @@ model::Job definition_of(const std::string& row) {
 }
 
 json::object job_fields(const std::string& row) {
-  std::string text;
-  model::append_job(&text, definition_of(row));
-  return json::parse(text).as_object();
+  return json::parse(model::to_json(definition_of(row))).as_object();
 }
 
 std::vector<std::string> differing_fields(const std::string& a, const std::string& b) {

@@ -223,12 +223,4 @@ void write_calendar_fields(JsonWriter& json, const cron::Days& days,
   json.field("timezone", recurrence->timezone).field("events", recurrence->events).end();
 }
 
-void append_calendar_fields(std::string* out, const cron::Days& days,
-                            const std::optional<Recurrence>& recurrence) {
-  auto json = JsonWriter::object();
-  write_calendar_fields(json, days, recurrence);
-  const std::string text = json.take();
-  out->append(text, 1, text.size() - 2);
-}
-
 }  // namespace dkron::model

@@ -49,7 +49,5 @@ Result<Calendar> extend_calendar(const cron::Days& days, const Recurrence& recur
 // The JSON fields "dates" and, if there is one, "recurrence". parse_calendar() reads them.
 void write_calendar_fields(JsonWriter& json, const cron::Days& days,
                            const std::optional<Recurrence>& recurrence);
-void append_calendar_fields(std::string* out, const cron::Days& days,
-                            const std::optional<Recurrence>& recurrence);
 
 }  // namespace dkron::model

@@ -9,8 +9,10 @@ std::string read(std::string_view text, const char* zone = "UTC") {
   const auto calendar =
       parse_calendar(text, *parse_rfc3339("2026-06-01T00:00:00Z"), *TimeZone::load(zone));
   if (!calendar) return calendar.error().message;
-  std::string fields;
-  append_calendar_fields(&fields, calendar->days, calendar->recurrence);
+  auto json = JsonWriter::object();
+  write_calendar_fields(json, calendar->days, calendar->recurrence);
+  std::string fields = json.take();
+  fields.pop_back();
   return fields.substr(fields.find('['));
 }
 

@@ -109,9 +109,9 @@ TEST(IcalEvents, ThatRecurNeverRunOut) {
 
   calendar = extend_calendar(calendar->days, *calendar->recurrence, in_year(2301));
   EXPECT_EQ(first_ranges(calendar, 3), "2300-01-01 2300-01-13 2300-01-20");
-  std::string fields = "{";
-  append_calendar_fields(&fields, calendar->days, calendar->recurrence);
-  const auto again = parse_calendar(fields + "}", in_year(2301));
+  auto json = JsonWriter::object();
+  write_calendar_fields(json, calendar->days, calendar->recurrence);
+  const auto again = parse_calendar(json.take(), in_year(2301));
   EXPECT_EQ(again->days.ranges(), calendar->days.ranges());
   EXPECT_EQ(again->recurrence->events, calendar->recurrence->events);
 }

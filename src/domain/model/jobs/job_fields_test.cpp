@@ -46,9 +46,7 @@ TypeSample sample_of(FieldType type) {
 }
 
 std::string job_as_json(const Job& job) {
-  std::string json;
-  append_job(&json, job);
-  return json;
+  return to_json(job);
 }
 
 FieldNames names_in(const google::protobuf::Descriptor& message) {

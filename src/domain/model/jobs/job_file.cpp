@@ -6,13 +6,14 @@
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/codec/document.h"
 
 namespace dkron::model {
 namespace {
 
 // The JSON of an unquoted or quoted YAML scalar, by the type of the field at `path`.
-void append_yaml_scalar(std::string* out, const std::string& path, const codec::Node& node) {
+void write_yaml_scalar(JsonWriter& json, const std::string& path, const codec::Node& node) {
   const std::string& text = node.text;
   // The values in a request body have no known type, so YAML's own rules apply.
   const bool is_untyped = node.is_plain && path.starts_with(".executor_config.body.");
@@ -23,7 +24,7 @@ void append_yaml_scalar(std::string* out, const std::string& path, const codec::
     const std::string word = ascii_lower(text);
     const bool is_true = word == "true" || word == "yes" || word == "on";
     if (is_true || word == "false" || word == "no" || word == "off") {
-      *out += is_true ? "true" : "false";
+      json.value(is_true);
       return;
     }
   } else if (is_untyped || type == FieldType::Number || path == ".retry.factor" ||
@@ -31,33 +32,29 @@ void append_yaml_scalar(std::string* out, const std::string& path, const codec::
     std::size_t end = 0;
     const auto value = codec::read_json_value(text, &end);
     if (value && *value && (*value)->is(codec::ValueKind::Number) && end == text.size()) {
-      *out += (*value)->raw();
+      json.value(RawJson{(*value)->raw()});
       return;
     }
   }
-  append_json_string(out, text);
+  json.value(text);
 }
 
-void append_yaml_node(std::string* out, const std::string& path, const codec::Node& node) {
+void write_yaml_node(JsonWriter& json, const std::string& path, const codec::Node& node) {
   constexpr std::size_t kPathKeyBytes = 32;  // Longer than the name of any field.
   if (node.kind == codec::ValueKind::Null) {
-    *out += "null";
+    json.value(nullptr);
     return;
   }
-  if (node.is_scalar()) return append_yaml_scalar(out, path, node);
+  if (node.is_scalar()) return write_yaml_scalar(json, path, node);
   const bool is_map = node.kind == codec::ValueKind::Map;
-  *out += is_map ? '{' : '[';
+  is_map ? json.begin_object() : json.begin_array();
   for (const codec::Node& child : node.children) {
     // By convention, an x- key only holds YAML anchors.
     if (path.empty() && child.key.starts_with("x-")) continue;
-    if (out->back() != '{' && out->back() != '[') *out += ',';
-    if (is_map) {
-      append_json_string(out, child.key);
-      *out += ':';
-    }
-    append_yaml_node(out, path + "." + ascii_lower(child.key.substr(0, kPathKeyBytes)), child);
+    if (is_map) json.key(child.key);
+    write_yaml_node(json, path + "." + ascii_lower(child.key.substr(0, kPathKeyBytes)), child);
   }
-  *out += is_map ? '}' : ']';
+  json.end();
 }
 
 // YAML is meant to include JSON, but yaml-cpp refuses parts of it, such as surrogate pairs.
@@ -110,11 +107,10 @@ Result<void> JobFile::convert_yaml() {
   if (!documents) return fail(documents.error());
   if (documents->late_error) return fail(*documents->late_error);
   warnings_ = documents->warnings.all();
-  converted_ = "[";
-  const auto add = [this](const codec::Node& job) {
-    if (!positions_.empty()) converted_ += ',';
+  auto json = JsonWriter::array();
+  const auto add = [this, &json](const codec::Node& job) {
     positions_.push_back(job.position);
-    append_yaml_node(&converted_, "", job);
+    write_yaml_node(json, "", job);
   };
   for (const codec::Node& root : documents->roots) {
     if (root.is_scalar())
@@ -125,7 +121,7 @@ Result<void> JobFile::convert_yaml() {
       std::ranges::for_each(root.children, add);
     }
   }
-  converted_ += ']';
+  converted_ = json.take();
   return {};
 }
 

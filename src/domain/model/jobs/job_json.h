@@ -36,29 +36,6 @@ Result<RunInputsPtr> parse_run_inputs(std::string_view json);
 // For a body without inputs: whether it is empty, null, or an object with only empty inputs.
 bool is_blank_run_body(std::string_view json);
 
-void append_json_string(std::string* out, std::string_view text);
-void append_map(std::string* out, const StringMap& map);
-template <class Texts>
-void append_texts(std::string* out, const Texts& texts) {
-  *out += '[';
-  for (const std::string& text : texts) {
-    if (out->back() != '[') *out += ',';
-    append_json_string(out, text);
-  }
-  *out += ']';
-}
-// "name":"text" at the end of an object that is open, behind a comma unless it is the first.
-void append_json_member(std::string* out, std::string_view name, std::string_view text);
-void append_job(std::string* out, const Job& job);
-
-// Times are shown with the zone's offset; the zero time always as 0001-01-01T00:00:00Z.
-void append_execution(std::string* out, const Execution& execution, const TimeZone& zone);
-
-// The same with at most `output_limit_bytes` of output (the last ones, cut at a character) and the
-// member `output_truncated`, as the list endpoint shows it. A negative limit means none.
-void append_listed_execution(std::string* out, const Execution& execution, const TimeZone& zone,
-                             std::int64_t output_limit_bytes);
-
 std::string to_json(const Job& job);
 
 // Adds to an open object. Times have the zone's offset, but the zero time is 0001-01-01T00:00:00Z.

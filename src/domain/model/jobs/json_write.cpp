@@ -184,34 +184,4 @@ std::string pretty(std::string_view json) {
   return out;
 }
 
-void append_map(std::string* out, const StringMap& map) {
-  *out += JsonWriter().value(map).take();
-}
-
-void append_json_string(std::string* out, std::string_view text) {
-  *out += JsonWriter().value(text).take();
-}
-
-void append_job(std::string* out, const Job& job) {
-  *out += to_json(job);
-}
-
-void append_execution(std::string* out, const Execution& e, const TimeZone& zone) {
-  *out += to_json(e, zone);
-}
-
-void append_listed_execution(std::string* out, const Execution& e, const TimeZone& zone,
-                             std::int64_t output_limit_bytes) {
-  JsonWriter json;
-  write_listed_execution(json, e, zone, output_limit_bytes);
-  *out += json.take();
-}
-
-void append_json_member(std::string* out, std::string_view name, std::string_view text) {
-  if (!out->ends_with('{')) *out += ',';
-  append_json_string(out, name);
-  *out += ':';
-  append_json_string(out, text);
-}
-
 }  // namespace dkron::model

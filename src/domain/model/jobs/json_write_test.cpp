@@ -7,9 +7,13 @@ namespace dkron::model {
 namespace {
 
 std::string json_text(std::string_view text) {
-  std::string out;
-  append_json_string(&out, text);
-  return out;
+  return JsonWriter().value(text).take();
+}
+
+std::string listed_json(const Execution& e, const TimeZone& zone, std::int64_t limit_bytes) {
+  JsonWriter json;
+  write_listed_execution(json, e, zone, limit_bytes);
+  return json.take();
 }
 
 TEST(JsonWrite, escapes_what_the_original_escapes) {
@@ -32,8 +36,7 @@ TEST(JsonWrite, a_new_job_shows_every_member_in_order) {
   job.schedule = "@every 10s";
   job.executor = "shell";
   job.executor_config = StringMap{{"command", "date"}};
-  std::string out;
-  append_job(&out, job);
+  std::string out = to_json(job);
   EXPECT_EQ(
       out,
       R"({"id":"job1","name":"job1","displayname":"","timezone":"","schedule":"@every 10s","owner":"",)"
@@ -67,8 +70,7 @@ TEST(JsonWrite, a_full_job_shows_its_values) {
   job.dst_policy = "skip";
   job.missed_runs = MissedRuns{MissedPolicy::All, minutes(90)};
   job.keep_executions = 5;
-  std::string out;
-  append_job(&out, job);
+  std::string out = to_json(job);
   EXPECT_EQ(
       out,
       R"({"id":"a","name":"a","displayname":"A","timezone":"Europe/Berlin",)"
@@ -95,35 +97,30 @@ Execution sample() {
 }
 
 TEST(JsonWrite, an_execution_shows_its_times_in_the_zone_of_its_job) {
-  std::string out;
-  append_execution(&out, sample(), TimeZone());
+  std::string out = to_json(sample(), TimeZone());
   EXPECT_EQ(
       out,
       R"({"id":"1766226491120034112-node1","job_name":"job1","started_at":"2025-12-20T10:28:11.120034112Z",)"
       R"("finished_at":"2025-12-20T10:28:11.125Z","success":true,"output":"2025\n","node_name":"node1",)"
       R"("group":1766226491000123456,"group_id":"1766226491000123456","attempt":1})");
-  out.clear();
   Execution running = sample();
   running.finished_at = Instant();
   running.output.clear();
-  append_execution(&out, running, *TimeZone::load("Asia/Kathmandu"));
+  out = to_json(running, *TimeZone::load("Asia/Kathmandu"));
   EXPECT_NE(out.find(R"("started_at":"2025-12-20T16:13:11.120034112+05:45")"), std::string::npos);
   EXPECT_NE(out.find(R"("finished_at":"0001-01-01T00:00:00Z")"), std::string::npos);
   EXPECT_EQ(out.find("output"), std::string::npos);
 }
 
 TEST(JsonWrite, a_listed_execution_says_whether_its_output_was_cut) {
-  std::string out;
-  append_listed_execution(&out, sample(), TimeZone(), 3);
+  std::string out = listed_json(sample(), TimeZone(), 3);
   EXPECT_NE(out.find(R"("output":"25\n",)"), std::string::npos);
   EXPECT_TRUE(out.ends_with(R"("attempt":1,"output_truncated":true})"));
   for (const int limit : {5, 100, -1}) {
-    out.clear();
-    append_listed_execution(&out, sample(), TimeZone(), limit);
+    out = listed_json(sample(), TimeZone(), limit);
     EXPECT_TRUE(out.ends_with(R"("output_truncated":false})"));
   }
-  out.clear();
-  append_listed_execution(&out, sample(), TimeZone(), 0);
+  out = listed_json(sample(), TimeZone(), 0);
   EXPECT_EQ(out.find(R"("output":)"), std::string::npos);
   EXPECT_TRUE(out.ends_with(R"("output_truncated":true})"));
 }
@@ -132,8 +129,7 @@ TEST(JsonWrite, a_listed_execution_says_that_only_the_end_of_its_output_was_stor
   Execution e = sample();
   e.output_truncated = true;
   e.output_bytes = 1'000'000;
-  std::string out;
-  append_listed_execution(&out, e, TimeZone(), -1);
+  std::string out = listed_json(e, TimeZone(), -1);
   EXPECT_TRUE(out.ends_with(R"("attempt":1,"output_bytes":1000000,"output_truncated":true})"));
 }
 

@@ -63,8 +63,7 @@ TEST(Retry, what_is_no_end_is_refused_by_name) {
 TEST(Retry, is_read_from_numbers_and_texts_and_written_as_texts) {
   const auto job = parse_job(R"({"name":"a","retry_on":[75,"lost"],"retry_node":"other"})");
   ASSERT_TRUE(job) << job.error().message;
-  std::string text;
-  append_job(&text, *job);
+  std::string text = to_json(*job);
   EXPECT_NE(text.find(R"("retry_on":["75","lost"],"retry_node":"other")"), std::string::npos);
   EXPECT_FALSE(parse_job(R"({"name":"a","retry_on":"lost"})"));
 }

@@ -7,6 +7,7 @@
 #include <boost/json.hpp>
 
 #include "lib/base/clock.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
 
@@ -47,15 +48,16 @@ Result<ContainerEvents> read_container_events(DockerEngine& engine, const Remote
                                               Instant exited_at) {
   // Podman sends nothing for a period that is over.
   const Instant from = engine.is_podman() ? std::max(exited_at, system_clock().wall()) : exited_at;
+  const std::string filters =
+      JsonWriter::object().key("container").begin_array().value(container.id).take();
   ContainerEvents events;
   std::string line;
   const auto read = engine.send(
       call, {.what = "cannot read the engine's events",
              .method = "GET",
-             .path = fmt::format("/events?since={}&until={}&filters={}",
-                                 container.created_at.unix_seconds() - 1,
-                                 (from + kExitEventDelay).unix_seconds() + 1,
-                                 net::encode_query(R"({"container":[")" + container.id + R"("]})")),
+             .path = fmt::format(
+                 "/events?since={}&until={}&filters={}", container.created_at.unix_seconds() - 1,
+                 (from + kExitEventDelay).unix_seconds() + 1, net::encode_query(filters)),
              .on_body = [&](std::string_view bytes) {
                line.append(bytes);
                for (std::size_t end = 0; (end = line.find('\n')) != std::string::npos;

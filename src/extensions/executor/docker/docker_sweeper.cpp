@@ -5,6 +5,7 @@
 #include "extensions/executor/docker/docker_plan.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/codec/json_fields.h"
 
 namespace dkron::executor {
@@ -33,7 +34,8 @@ bool DockerSweeper::claim_turn() {
 }
 
 void DockerSweeper::sweep(DockerEngine& engine, const RemoteCall& call, const std::string& owner) {
-  const std::string filters = R"({"label":[")" + std::string(kOwnerLabel) + "=" + owner + "\"]}";
+  const std::string label = std::string(kOwnerLabel) + "=" + owner;
+  const std::string filters = JsonWriter::object().key("label").begin_array().value(label).take();
   const auto body =
       engine.send(call, {"cannot list containers", "GET",
                          "/containers/json?all=1&filters=" + net::encode_query(filters)});

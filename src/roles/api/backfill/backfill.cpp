@@ -14,8 +14,8 @@
 #include "core/state/needs/judge.h"
 #include "core/state/views.h"
 #include "domain/model/calendars/dates.h"
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "roles/api/json_fields.h"
@@ -111,44 +111,32 @@ Result<store::BackfillRequest> resolve_backfill_dates(BackfillBody body, const m
   return body.request;
 }
 
-void append_backfill_number(std::string* out, std::string_view name, std::uint64_t number) {
-  out->append(",\"").append(name).append("\":").append(std::to_string(number));
-}
-
 // The JSON object is left open for further fields.
-std::string backfill_json_head(const std::string& job, const store::BackfillRequest& request,
-                               std::size_t total) {
-  std::string body = "{\"job\":";
-  model::append_json_string(&body, job);
-  model::append_json_member(&body, "from", format_rfc3339(model::get_time(request.from())));
-  model::append_json_member(&body, "to", format_rfc3339(model::get_time(request.to())));
-  body += request.missed_only() ? ",\"missed_only\":true" : ",\"missed_only\":false";
-  if (request.include_dependents()) body += ",\"include_dependents\":true";
-  if (!request.from_step().empty())
-    model::append_json_member(&body, "from_step", request.from_step());
-  append_backfill_number(&body, "parallel", request.parallel());
-  append_backfill_number(&body, "total", total);
-  return body;
+JsonWriter backfill_json_head(const std::string& job, const store::BackfillRequest& request,
+                              std::size_t total) {
+  auto json = JsonWriter::object();
+  json.field("job", job).field("from", model::get_time(request.from()));
+  json.field("to", model::get_time(request.to())).field("missed_only", request.missed_only());
+  json.field_if_set("include_dependents", request.include_dependents());
+  json.field_if_set("from_step", request.from_step());
+  json.field("parallel", request.parallel()).field("total", total);
+  return json;
 }
 
 template <class Texts>
-void append_backfill_warnings(const JobBackend& jobs, const model::Job& job, const Texts& planned,
-                              std::string* body) {
+std::vector<std::string> backfill_warnings(const JobBackend& jobs, const model::Job& job,
+                                           const Texts& planned) {
   std::vector<std::string> warnings = jobs.unmet_needs(job, {needs::RunTraits::Time::Past});
   warnings.insert(warnings.begin(), planned.begin(), planned.end());
-  model::append_texts(&body->append(R"(,"warnings":)"), warnings);
+  return warnings;
 }
 
 std::string backfill_preview_json(const JobBackend& jobs, const model::Job& job,
                                   const store::BackfillRequest& request,
                                   const state::BackfillPlan& plan) {
-  std::vector<std::string> times;
-  times.reserve(plan.times.size());
-  for (const Instant time : plan.times) times.push_back(format_rfc3339(time));
-  std::string body = backfill_json_head(job.name, request, times.size());
-  model::append_texts(&body.append(R"(,"times":)"), times);
-  append_backfill_warnings(jobs, job, plan.warnings, &body);
-  return body + "}";
+  JsonWriter json = backfill_json_head(job.name, request, plan.times.size());
+  json.field("times", plan.times);
+  return json.field("warnings", backfill_warnings(jobs, job, plan.warnings)).take();
 }
 
 Result<std::string> backfill_need_text(const store::Reader& reader, const auth::Principal& caller,
@@ -194,34 +182,29 @@ Result<std::string> backfill_json(const JobBackend& jobs, const store::Reader& r
     backfill.mutable_request()->set_from_step("(hidden)");
   DK_ASSIGN(const auto waits_for,
             backfill_waits_for(reader, exchange.grant().principal(), job, backfill, now));
-  std::string body = backfill_json_head(name, backfill.request(), backfill.total());
-  model::append_json_member(&body, "id", std::to_string(backfill.id()));
-  model::append_json_member(&body, "status",
-                            backfill.status() == store::Backfill::RUNNING     ? "running"
-                            : backfill.status() == store::Backfill::COMPLETED ? "completed"
-                                                                              : "cancelled");
-  append_backfill_number(&body, "pending", backfill.total() - backfill.launched());
-  append_backfill_number(&body, "running", state::running_of(backfill));
+  JsonWriter json = backfill_json_head(name, backfill.request(), backfill.total());
+  json.field("id", std::to_string(backfill.id()));
+  json.field("status", backfill.status() == store::Backfill::RUNNING     ? "running"
+                       : backfill.status() == store::Backfill::COMPLETED ? "completed"
+                                                                         : "cancelled");
+  json.field("pending", backfill.total() - backfill.launched());
+  json.field("running", state::running_of(backfill));
   DK_ASSIGN(auto waiting, find_waiting_runs(reader, job.uid));
   std::erase_if(waiting, [](auto& run) { return run.second.kind != store::OpenGroup::BACKFILL; });
-  append_backfill_number(&body, "waiting",
-                         std::min<std::uint64_t>(waiting.size(), state::running_of(backfill)));
-  append_backfill_number(&body, "succeeded", backfill.succeeded());
-  append_backfill_number(&body, "failed", backfill.failed());
-  if (backfill.skipped() > 0) append_backfill_number(&body, "skipped", backfill.skipped());
-  model::append_json_member(&body, "started_at",
-                            format_rfc3339(model::get_time(backfill.started_at())));
-  model::append_json_member(&body, "started_by", backfill.started_by());
+  json.field("waiting", std::min<std::uint64_t>(waiting.size(), state::running_of(backfill)));
+  json.field("succeeded", backfill.succeeded());
+  json.field("failed", backfill.failed());
+  if (backfill.skipped() > 0) json.field("skipped", backfill.skipped());
+  json.field("started_at", model::get_time(backfill.started_at()));
+  json.field("started_by", backfill.started_by());
   if (backfill.has_finished_at()) {
-    model::append_json_member(&body, "finished_at",
-                              format_rfc3339(model::get_time(backfill.finished_at())));
+    json.field("finished_at", model::get_time(backfill.finished_at()));
   } else {
-    body += ",\"finished_at\":null";
+    json.field("finished_at", nullptr);
   }
-  model::append_json_member(&body, "cancelled_by", backfill.canceled_by());
-  model::append_json_member(&body, "waiting_for", waits_for);
-  append_backfill_warnings(jobs, job, backfill.warnings(), &body);
-  return body + "}";
+  json.field("cancelled_by", backfill.canceled_by());
+  json.field("waiting_for", waits_for);
+  return json.field("warnings", backfill_warnings(jobs, job, backfill.warnings())).take();
 }
 
 void answer_backfill(const Services& services, const ExchangePtr& exchange, int status,

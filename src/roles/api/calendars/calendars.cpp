@@ -3,23 +3,20 @@
 // Dkron differs: the original has no such thing.
 #include "core/state/calendars/calendars.h"
 #include "domain/model/calendars/calendar.h"
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/routes.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
 namespace {
 
-void append_calendar(std::string* out, const std::string& name, const store::Calendar& calendar) {
-  *out += "{\"name\":";
-  model::append_json_string(out, name);
-  *out += ',';
-  model::append_calendar_fields(out, state::get_days(calendar), state::get_recurrence(calendar));
-  *out += ",\"jobs\":" + std::to_string(calendar.jobs()) + ",\"changed_at\":\"" +
-          format_rfc3339(model::get_time(calendar.changed_at())) + "\",\"changed_by\":";
-  model::append_json_string(out, calendar.changed_by());
-  *out += '}';
+std::string calendar_json(const std::string& name, const store::Calendar& calendar) {
+  auto json = JsonWriter::object();
+  json.field("name", name);
+  model::write_calendar_fields(json, state::get_days(calendar), state::get_recurrence(calendar));
+  json.field("jobs", calendar.jobs()).field("changed_at", model::get_time(calendar.changed_at()));
+  return json.field("changed_by", calendar.changed_by()).take();
 }
 
 void answer_calendar(const Services& services, const ExchangePtr& exchange) {
@@ -28,9 +25,7 @@ void answer_calendar(const Services& services, const ExchangePtr& exchange) {
     const auto calendar = state::find_calendar(services.store.reader(), name);
     if (!calendar) return e->error(calendar.error());
     if (!*calendar) return e->error(404, "calendar " + name + " not found");
-    std::string body;
-    append_calendar(&body, name, **calendar);
-    e->json(200, std::move(body));
+    e->json(200, calendar_json(name, **calendar));
   });
 }
 
@@ -51,14 +46,13 @@ void set_calendar(const Services& services, const ExchangePtr& exchange) {
 }
 
 void get_calendars(const Services& services, const ExchangePtr& exchange) {
-  std::string body = "[";
+  auto json = JsonWriter::array();
   const auto visited = state::visit_calendars(
-      services.store.reader(), [&body](const std::string& name, const store::Calendar& calendar) {
-        if (body.size() > 1) body += ',';
-        append_calendar(&body, name, calendar);
+      services.store.reader(), [&json](const std::string& name, const store::Calendar& calendar) {
+        json.value(RawJson{calendar_json(name, calendar)});
       });
   if (!visited) return exchange->error(visited.error());
-  exchange->json(200, body + ']');
+  exchange->json(200, json.take());
 }
 
 void delete_calendar(const Services& services, const ExchangePtr& exchange) {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/state/views.h"
-#include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "roles/api/cluster/routes.h"
 
@@ -36,29 +36,20 @@ std::string member_id(const std::string& name) {
   return text;
 }
 
-void append_member(std::string* out, const Member& member, const store::DrainedNodes& drained) {
-  *out += "{\"Name\":";
-  model::append_json_string(out, member.name);
-  *out += ",\"Addr\":";
-  model::append_json_string(out, member.address);
-  *out += ",\"Port\":" + std::to_string(member.port) + ",\"Tags\":";
-  model::append_map(out, member.tags);
-  *out += ",\"Status\":" + std::to_string(member.status);
+std::string member_json(const Member& member, const store::DrainedNodes& drained) {
+  auto json = JsonWriter::object();
+  json.field("Name", member.name).field("Addr", member.address).field("Port", member.port);
+  json.field("Tags", member.tags).field("Status", member.status);
   static constexpr std::string_view kVersions[] = {"ProtocolMin", "ProtocolMax", "ProtocolCur",
                                                    "DelegateMin", "DelegateMax", "DelegateCur"};
-  for (std::size_t i = 0; i < member.versions.size(); ++i) {
-    *out += ",\"" + std::string(kVersions[i]) + "\":" + std::to_string(member.versions[i]);
-  }
-  *out += ",\"id\":\"" + member_id(member.name) + "\",\"statusText\":";
-  const std::string status(member.refused.empty() ? status_text(member.status) : "refused");
-  model::append_json_string(out, status);
-  if (!member.refused.empty()) {
-    *out += ",\"refused\":";
-    model::append_json_string(out, member.refused);
-  }
+  for (std::size_t i = 0; i < member.versions.size(); ++i)
+    json.field(kVersions[i], member.versions[i]);
+  json.field("id", member_id(member.name));
+  json.field("statusText", member.refused.empty() ? status_text(member.status) : "refused");
+  json.field_if_set("refused", member.refused);
   if (std::ranges::count(drained.list(), member.name, &store::DrainedNode::name) > 0)
-    *out += ",\"drained\":true";
-  *out += '}';
+    json.field("drained", true);
+  return json.take();
 }
 
 // The members are listed even when the store is damaged, because a recovery needs them.
@@ -82,18 +73,7 @@ StringMap status_map(const GossipStatus& status) {
 }
 
 std::string settings_json(const StatusBackend::Settings& settings) {
-  std::string body = "{";
-  for (const auto& [name, items] : settings) {
-    if (body.size() > 1) body += ',';
-    model::append_json_string(&body, name);
-    body += ":[";
-    for (const std::string& item : items) {
-      if (body.back() != '[') body += ',';
-      model::append_json_string(&body, item);
-    }
-    body += ']';
-  }
-  return body + "}";
+  return JsonWriter().value(settings).take();
 }
 
 int read_days(std::string_view text) {
@@ -102,26 +82,24 @@ int read_days(std::string_view text) {
 }
 
 std::string statistics_json(const std::vector<state::DayCount>& days) {
-  std::string body = "{\"stats\":[";
+  auto json = JsonWriter::object();
+  json.key("stats").begin_array();
   for (const state::DayCount& day : days) {
-    if (body.back() == '}') body += ',';
-    body += "{\"date\":\"" + day.date +
-            "T00:00:00Z\",\"success_count\":" + std::to_string(day.success_count) +
-            ",\"failed_count\":" + std::to_string(day.failed_count) + "}";
+    json.begin_object().field("date", day.date + "T00:00:00Z");
+    json.field("success_count", day.success_count).field("failed_count", day.failed_count).end();
   }
-  return body + "]}";
+  return json.take();
 }
 
 void get_agent_status(const Services& services, const ExchangePtr& exchange) {
-  std::string body = "{\"agent\":{\"name\":";
-  model::append_json_string(&body, services.node_name);
-  body += ",\"version\":\"" + services.version + "\"},\"serf\":";
-  model::append_map(&body, status_map(services.cluster.gossip_status()));
-  body += ",\"tags\":";
-  for (const Member& member : services.cluster.members()) {
-    if (member.name == services.node_name) model::append_map(&body, member.tags);
-  }
-  exchange->json(200, body + "}");
+  auto json = JsonWriter::object();
+  json.key("agent").begin_object().field("name", services.node_name);
+  json.field("version", services.version).end();
+  json.field("serf", status_map(services.cluster.gossip_status()));
+  const auto members = services.cluster.members();
+  const auto own = std::ranges::find(members, services.node_name, &Member::name);
+  json.field("tags", own == members.end() ? model::StringMap() : own->tags);
+  exchange->json(200, json.take());
 }
 
 void get_members(const Services& services, const ExchangePtr& exchange) {
@@ -131,22 +109,19 @@ void get_members(const Services& services, const ExchangePtr& exchange) {
     return std::pair(!a.refused.empty(), a.name) < std::pair(!b.refused.empty(), b.name);
   });
   const store::DrainedNodes drained = drained_nodes_of(services.store);
-  std::string body = "[";
+  auto json = JsonWriter::array();
   for (const Member& member : members) {
-    if (body.size() > 1) body += ',';
-    append_member(&body, member, drained);
+    json.value(RawJson{member_json(member, drained)});
   }
   exchange->add_header("X-Total-Count", std::to_string(members.size()));
-  exchange->json(200, body + "]");
+  exchange->json(200, json.take());
 }
 
 void get_leader(const Services& services, const ExchangePtr& exchange) {
   const std::string leader = services.control.leader_name();
   for (const Member& member : services.cluster.members()) {
     if (leader.empty() || member.name != leader) continue;
-    std::string body;
-    append_member(&body, member, drained_nodes_of(services.store));
-    exchange->json(200, std::move(body));
+    exchange->json(200, member_json(member, drained_nodes_of(services.store)));
     return;
   }
   const Health health = services.status.health();
@@ -169,7 +144,7 @@ void get_agent_config(const Services& services, const ExchangePtr& exchange) {
 }
 
 void answer_pause(const ExchangePtr& exchange, bool paused) {
-  exchange->json(200, paused ? "{\"paused\":true}" : "{\"paused\":false}");
+  exchange->json(200, JsonWriter::object().field("paused", paused).take());
 }
 
 void set_paused(const Services& services, const ExchangePtr& exchange, bool paused) {

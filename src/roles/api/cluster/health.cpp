@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 
-#include "domain/model/jobs/job_json.h"
 #include "extensions/plugin/host.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/net/http/gzip.h"
 #include "roles/api/cluster/finding_json.h"
 #include "roles/api/cluster/routes.h"
@@ -12,15 +12,6 @@ namespace dkron::api {
 namespace {
 
 constexpr char kMetricsType[] = "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
-
-void append_issues(std::string* body, const std::vector<std::string>& issues) {
-  *body += "\"issues\":[";
-  for (std::size_t i = 0; i < issues.size(); ++i) {
-    if (i > 0) *body += ',';
-    model::append_json_string(body, issues[i]);
-  }
-  *body += ']';
-}
 
 bool wants_html(std::string_view accept) {
   return accept.empty() || accept.find("text/html") != accept.npos ||
@@ -53,29 +44,21 @@ std::string keep_families(std::string text, const std::vector<std::string>& name
 void get_health(const Services& services, const ExchangePtr& exchange) {
   Health health = services.status.health();
   if (services.plugins != nullptr) health.issues = services.plugins->health_issues();
-  std::string body = "{";
-  if (!health.issues.empty()) {
-    append_issues(&body, health.issues);
-    body += ',';
-  }
-  body += health.is_leader ? "\"leader\":true," : "\"leader\":false,";
-  body += health.issues.empty() ? "\"status\":\"healthy\"}" : "\"status\":\"unhealthy\"}";
-  exchange->json(health.issues.empty() ? 200 : 503, std::move(body));
+  auto json = JsonWriter::object();
+  json.field_if_set("issues", health.issues).field("leader", health.is_leader);
+  json.field("status", health.issues.empty() ? "healthy" : "unhealthy");
+  exchange->json(health.issues.empty() ? 200 : 503, json.take());
 }
 
 void get_readiness(const Services& services, const ExchangePtr& exchange) {
   const Health health = services.status.health();
-  std::string body = health.is_ready ? "{\"status\":\"ready\",\"leader\":"
-                                     : "{\"status\":\"not ready\",\"leader\":";
-  model::append_json_string(&body, health.leader);
-  body += ",\"raft_state\":\"" + health.raft_state + "\"";
-  if (!health.is_ready) {
-    body += ',';
-    append_issues(&body, {std::string(why_not_ready(health))});
-  }
+  auto json = JsonWriter::object();
+  json.field("status", health.is_ready ? "ready" : "not ready");
+  json.field("leader", health.leader).field("raft_state", health.raft_state);
+  if (!health.is_ready) json.key("issues").begin_array().value(why_not_ready(health)).end();
   if (health.no_leader)
-    body += ",\"finding\":" + boost::json::serialize(finding_json(*health.no_leader));
-  exchange->json(health.is_ready ? 200 : 503, body + "}");
+    json.field("finding", RawJson{boost::json::serialize(finding_json(*health.no_leader))});
+  exchange->json(health.is_ready ? 200 : 503, json.take());
 }
 
 void get_metrics(const Services& services, const ExchangePtr& exchange) {
@@ -105,7 +88,10 @@ void add_health_routes(Router& router, const Services& services) {
   router.add(net::Method::Get, "/health", auth::kOpen, loop_handler(services, get_health), bare);
   router.add(
       net::Method::Get, "/health/live", auth::kOpen,
-      [](const ExchangePtr& exchange) { exchange->json(200, "{\"status\":\"alive\"}"); }, bare);
+      [](const ExchangePtr& exchange) {
+        exchange->json(200, JsonWriter::object().field("status", "alive").take());
+      },
+      bare);
 
   router.add(net::Method::Get, "/health/ready", auth::kOpen, loop_handler(services, get_readiness),
              bare);

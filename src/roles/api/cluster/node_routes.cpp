@@ -9,9 +9,9 @@
 #include "coordination/cluster/peer_table.h"
 #include "core/state/pools/pools.h"
 #include "core/state/views.h"
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "domain/model/unicode.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "roles/api/cluster/routes.h"
 
@@ -19,15 +19,11 @@ namespace dkron::api {
 namespace {
 
 std::string drain_json(const std::string& name, const store::NodeDrainAnswer& answer) {
-  std::string body = answer.has_node() ? "{\"drained\":true" : "{\"drained\":false";
-  model::append_json_member(&body, "name", name);
-  if (answer.has_node()) {
-    model::append_json_member(&body, "since",
-                              format_rfc3339(model::get_time(answer.node().since())));
-    model::append_json_member(&body, "by", answer.node().by());
-  }
-  body += answer.changed() ? ",\"changed\":true" : ",\"changed\":false";
-  return body + ",\"active_runs\":" + std::to_string(answer.active_runs()) + "}";
+  auto json = JsonWriter::object();
+  json.field("drained", answer.has_node()).field("name", name);
+  if (answer.has_node())
+    json.field("since", model::get_time(answer.node().since())).field("by", answer.node().by());
+  return json.field("changed", answer.changed()).field("active_runs", answer.active_runs()).take();
 }
 
 void set_drained(const Services& services, const ExchangePtr& exchange, bool drained) {
@@ -55,16 +51,17 @@ void set_drained(const Services& services, const ExchangePtr& exchange, bool dra
       });
 }
 
-std::string node_load_json(const Member& member, std::size_t running,
-                           const cluster::MachineLoad& load) {
-  std::string name;
-  model::append_json_string(&name, member.name);
-  return fmt::format(
-      R"({{"name":{},"running_jobs":{},"max_running_jobs":{},"load":{},"free_memory_bytes":{}}})",
-      name, running,
-      leading_number<std::uint32_t>(cluster::tag_of(member.tags, cluster::kMaxJobsTag)),
-      load.load_hundredths ? fmt::format("{:.2f}", *load.load_hundredths / 100.0) : "null",
-      load.free_memory_bytes ? std::to_string(*load.free_memory_bytes) : "null");
+void write_node_load(JsonWriter& json, const Member& member, std::size_t running,
+                     const cluster::MachineLoad& load) {
+  json.begin_object().field("name", member.name).field("running_jobs", running);
+  json.field("max_running_jobs",
+             leading_number<std::uint32_t>(cluster::tag_of(member.tags, cluster::kMaxJobsTag)));
+  if (load.load_hundredths) {
+    json.field("load", RawJson{fmt::format("{:.2f}", *load.load_hundredths / 100.0)});
+  } else {
+    json.field("load", nullptr);
+  }
+  json.field("free_memory_bytes", load.free_memory_bytes).end();
 }
 
 void get_node_loads(const Services& services, const ExchangePtr& exchange) {
@@ -75,12 +72,11 @@ void get_node_loads(const Services& services, const ExchangePtr& exchange) {
               if (!usage) return e->error(usage.error());
               std::erase_if(members, [](const Member& member) { return !member.refused.empty(); });
               std::ranges::sort(members, {}, &Member::name);
-              std::string body = "[";
+              auto json = JsonWriter::array();
               for (const Member& member : members) {
-                if (body.size() > 1) body += ',';
-                body += node_load_json(member, usage->nodes[member.name], loads[member.name]);
+                write_node_load(json, member, usage->nodes[member.name], loads[member.name]);
               }
-              e->json(200, body + "]");
+              e->json(200, json.take());
             });
 }
 

@@ -5,32 +5,21 @@
 #include "coordination/recover/online/coordinator.h"
 #include "coordination/recover/report.h"
 #include "core/state/views.h"
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
 
-void append_recovery(std::string* body, const store::Recovery& recovery) {
-  *body += '{';
-  model::append_json_member(body, "at", format_rfc3339(model::get_time(recovery.at())));
-  model::append_json_member(body, "way", recovery.way());
-  model::append_json_member(body, "by", recovery.by());
-  model::append_json_member(body, "node", recovery.node());
-  model::append_json_member(body, "epoch", std::to_string(recovery.epoch()));
-  const std::pair<const char*, std::uint64_t> numbers[] = {
-      {"last_term", recovery.last_term()},
-      {"last_index", recovery.last_index()},
-      {"certain_index", recovery.certain_index()},
-      {"kept_index", recovery.kept_index()}};
-  for (const auto& [name, number] : numbers) {
-    *body += ",\"" + std::string(name) + "\":" + std::to_string(number);
-  }
-  model::append_texts(&body->append(R"(,"old_voters":)"), recovery.old_voters());
-  model::append_texts(&body->append(R"(,"new_voters":)"), recovery.new_voters());
-  model::append_json_member(body, "text", state::describe(recovery));
-  *body += '}';
+void write_recovery(JsonWriter& json, const store::Recovery& recovery) {
+  json.begin_object().field("at", model::get_time(recovery.at())).field("way", recovery.way());
+  json.field("by", recovery.by()).field("node", recovery.node());
+  json.field("epoch", std::to_string(recovery.epoch()));
+  json.field("last_term", recovery.last_term()).field("last_index", recovery.last_index());
+  json.field("certain_index", recovery.certain_index()).field("kept_index", recovery.kept_index());
+  json.field("old_voters", recovery.old_voters()).field("new_voters", recovery.new_voters());
+  json.field("text", state::describe(recovery)).end();
 }
 
 void get_recovery_report(const Services& services, const ExchangePtr& exchange) {
@@ -51,12 +40,11 @@ void get_recovery_report(const Services& services, const ExchangePtr& exchange) 
 void get_recoveries(const Services& services, const ExchangePtr& exchange) {
   const auto recoveries = state::read_recoveries(services.store.reader());
   if (!recoveries) return exchange->error(recoveries.error());
-  std::string body = "[";
+  auto json = JsonWriter::array();
   for (const store::Recovery& recovery : recoveries->list()) {
-    if (body.back() != '[') body += ',';
-    append_recovery(&body, recovery);
+    write_recovery(json, recovery);
   }
-  exchange->json(200, body + "]");
+  exchange->json(200, json.take());
 }
 
 }  // namespace

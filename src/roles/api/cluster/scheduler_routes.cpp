@@ -8,9 +8,9 @@
 #include "core/runner/due_jobs.h"
 #include "core/state/cluster/run_reports.h"
 #include "core/state/views.h"
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/cluster/routes.h"
 
@@ -20,15 +20,10 @@ namespace {
 constexpr std::size_t kResumeBodyLimitBytes = 1'024;
 
 // The JSON object is left open for further fields.
-std::string pause_json_head(const store::SchedulerPause& pause) {
-  std::string body = "{\"paused\":true";
-  model::append_json_member(&body, "since", format_rfc3339(model::get_time(pause.since())));
-  model::append_json_member(&body, "by", pause.by());
-  return body;
-}
-
-std::string changed_field(const store::SchedulerAnswer& answer) {
-  return answer.changed() ? ",\"changed\":true" : ",\"changed\":false";
+JsonWriter pause_json_head(const store::SchedulerPause& pause) {
+  auto json = JsonWriter::object();
+  json.field("paused", true).field("since", model::get_time(pause.since())).field("by", pause.by());
+  return json;
 }
 
 // Every value of `missed` in the query and the body. A resume launches jobs and cannot be undone,
@@ -79,10 +74,18 @@ struct SchedulerStatus {
   bool awaits_reports = false;
 };
 
-std::string due_jobs_fields(const SchedulerStatus& status) {
-  return ",\"due_jobs\":" + runner::due_jobs_json(status.due_jobs) +
-         (status.awaits_reports ? ",\"may_have_run\":true" : "");
-}
+// Made on a worker thread, because the list can be long.
+struct DueJobsJson {
+  explicit DueJobsJson(const SchedulerStatus& status = {})
+      : list(runner::due_jobs_json(status.due_jobs)), may_have_run(status.awaits_reports) {}
+
+  std::string complete(JsonWriter head) const {
+    return head.field("due_jobs", RawJson{list}).field_if_set("may_have_run", may_have_run).take();
+  }
+
+  std::string list;
+  bool may_have_run;
+};
 
 Result<SchedulerStatus> read_scheduler_status(const Services& services, const auth::Grant& grant) {
   const auto reader = services.store.snapshot();
@@ -98,7 +101,7 @@ Result<SchedulerStatus> read_scheduler_status(const Services& services, const au
 }
 
 void submit_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed,
-                   std::string due_jobs) {
+                   DueJobsJson due_jobs) {
   store::ResumeSchedulerCommand command;
   command.set_skips_missed(skips_missed);
   submit_and_respond<store::SchedulerAnswer>(
@@ -106,9 +109,11 @@ void submit_resume(const Services& services, const ExchangePtr& exchange, bool s
       [exchange, skips_missed, due_jobs = std::move(due_jobs)](const auto& answer) {
         exchange->audit().detail = skips_missed ? "missed=skip" : "missed=policy";
         exchange->audit().set_changed(answer.changed());
-        std::string body = "{\"paused\":false" + changed_field(answer);
-        model::append_json_member(&body, "missed", skips_missed ? "skip" : "policy");
-        exchange->json(200, body + (answer.changed() ? due_jobs : due_jobs_fields({})) + "}");
+        auto json = JsonWriter::object();
+        json.field("paused", false).field("changed", answer.changed());
+        json.field("missed", skips_missed ? "skip" : "policy");
+        exchange->json(200,
+                       answer.changed() ? due_jobs.complete(json) : DueJobsJson().complete(json));
       });
 }
 
@@ -120,7 +125,7 @@ void list_and_resume(const Services& services, const ExchangePtr& exchange, bool
     if (skips_missed) {
       for (runner::DueJob& job : status->due_jobs) job.runs = 0;
     }
-    services.loop.post([&services, e, skips_missed, due = due_jobs_fields(*status)] {
+    services.loop.post([&services, e, skips_missed, due = DueJobsJson(*status)] {
       submit_resume(services, e, skips_missed, due);
     });
   });
@@ -129,8 +134,9 @@ void list_and_resume(const Services& services, const ExchangePtr& exchange, bool
 void get_scheduler(const Services& services, const ExchangePtr& exchange) {
   const auto status = read_scheduler_status(services, exchange->grant());
   if (!status) return exchange->error(status.error());
-  if (!status->pause) return exchange->json(200, "{\"paused\":false}");
-  exchange->json(200, pause_json_head(*status->pause) + due_jobs_fields(*status) + "}");
+  if (!status->pause)
+    return exchange->json(200, JsonWriter::object().field("paused", false).take());
+  exchange->json(200, DueJobsJson(*status).complete(pause_json_head(*status->pause)));
 }
 
 void pause_scheduler(const Services& services, const ExchangePtr& exchange) {
@@ -138,7 +144,8 @@ void pause_scheduler(const Services& services, const ExchangePtr& exchange) {
       services, exchange, state::Kind::PauseScheduler, store::PauseSchedulerCommand(),
       [exchange](const auto& answer) {
         exchange->audit().set_changed(answer.changed());
-        exchange->json(200, pause_json_head(answer.pause()) + changed_field(answer) + "}");
+        exchange->json(200,
+                       pause_json_head(answer.pause()).field("changed", answer.changed()).take());
       });
 }
 

@@ -8,7 +8,7 @@
 #include <memory>
 #include <utility>
 
-#include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/jobs/bulk_selection.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/pipelines/step_starts.h"
@@ -96,10 +96,7 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
     }
     const std::string& message = outcome.error().message;
     ++(is_unknown ? unknown_ : failed_);
-    errors_ += errors_.empty() ? "{" : ",{";
-    model::append_json_member(&errors_, "job", name);
-    model::append_json_member(&errors_, "error", message);
-    errors_ += '}';
+    errors_.begin_object().field("job", name).field("error", message).end();
     // These are not about one job, so the others would fail too.
     if (is_unknown || code == ErrorCode::Unavailable || code == ErrorCode::Overloaded ||
         code == ErrorCode::Forbidden)
@@ -121,19 +118,19 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
       add_warning_header(exchange_, {"some of these jobs are steps of a pipeline, and a manual run "
                                      "gets no values from the steps above it"});
     const std::size_t remaining = is_dry_run_ ? 0 : selection_.matched - submitted_;
-    std::string body = fmt::format(
-        R"({{"dry_run":{},"matched":{},"succeeded":{},"unchanged":{},"failed":{},"unknown":{},)"
-        R"("errors":[{}],"remaining":{},"sample":)",
-        is_dry_run_, selection_.matched, succeeded_, unchanged_, failed_, unknown_, errors_,
-        remaining);
+    auto json = JsonWriter::object();
+    json.field("dry_run", is_dry_run_).field("matched", selection_.matched);
+    json.field("succeeded", succeeded_).field("unchanged", unchanged_);
+    json.field("failed", failed_).field("unknown", unknown_);
+    json.field("errors", RawJson{JsonWriter(errors_).take()}).field("remaining", remaining);
     std::vector<std::string> sample(std::min(kSampleSize, selection_.first.size()));
     for (std::size_t i = 0; i < sample.size(); ++i) sample[i] = selection_.first[i].name;
-    model::append_texts(&body, sample);
+    json.field("sample", sample);
     const std::string cursor = submitted_ > 0 ? selection_.first[submitted_ - 1].cursor()
                                               : std::string(exchange_->query("cursor"));
-    model::append_json_member(&body, "cursor", remaining > 0 ? cursor : "");
-    model::append_json_member(&body, "stopped", stopped_);
-    exchange_->json(200, body + "}");
+    json.field("cursor", remaining > 0 ? cursor : "");
+    json.field("stopped", stopped_);
+    exchange_->json(200, json.take());
   }
 
   const Services& services_;
@@ -145,7 +142,7 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
   const Duration deadline_;
   std::size_t submitted_ = 0, pending_ = 0;
   std::size_t succeeded_ = 0, unchanged_ = 0, failed_ = 0, unknown_ = 0;
-  std::string errors_;  // JSON objects.
+  JsonWriter errors_ = JsonWriter::array();
   std::string stopped_;
 };
 

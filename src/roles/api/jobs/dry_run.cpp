@@ -6,9 +6,9 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/command_table.h"
 #include "core/state/pools/pools.h"
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/job_size.h"
 #include "extensions/executor/file_settings.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/warnings.h"
 
@@ -31,9 +31,7 @@ void answer_dry_run(const Services& services, const ExchangePtr& exchange,
   // A real write waits while the leader is about to raise the version.
   if (!allowed && allowed.error().code != ErrorCode::Unavailable)
     return exchange->error(allowed.error());
-  std::string body = "{\"warnings\":";
-  model::append_texts(&body, warnings);
-  exchange->json(200, body + "}");
+  exchange->json(200, JsonWriter::object().field("warnings", warnings).take());
 }
 
 namespace {

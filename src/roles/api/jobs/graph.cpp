@@ -6,7 +6,7 @@
 #include <map>
 
 #include "core/state/views.h"
-#include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/jobs/routes.h"
 
 namespace dkron::api {
@@ -14,24 +14,18 @@ namespace {
 
 constexpr std::size_t kJobLimit = 10'000;  // Of one answer.
 
-void append_node(std::string* out, const model::Job& job) {
-  *out += out->back() == '[' ? "{" : ",{";
-  model::append_json_member(out, "name", job.name);
-  model::append_json_member(out, "displayname", job.displayname);
-  model::append_json_member(out, "parent_job", job.parent_job);
+void append_node(JsonWriter& json, const model::Job& job) {
+  json.begin_object();
+  json.field("name", job.name);
+  json.field("displayname", job.displayname);
+  json.field("parent_job", job.parent_job);
   if (!job.parents.empty()) {
-    *out += ",\"parents\":[";
-    for (const std::string& parent : job.parents) {
-      if (out->back() != '[') *out += ',';
-      model::append_json_string(out, parent);
-    }
-    *out += ']';
-    model::append_json_member(out, "parents_needed",
-                              job.parents_needed.empty() ? "all" : job.parents_needed);
+    json.field("parents", job.parents);
+    json.field("parents_needed", job.parents_needed.empty() ? "all" : job.parents_needed);
   }
-  model::append_json_member(out, "on_parent", job.on_parent.empty() ? "success" : job.on_parent);
-  model::append_json_member(out, "status", job.status);
-  *out += job.disabled ? ",\"disabled\":true}" : ",\"disabled\":false}";
+  json.field("on_parent", job.on_parent.empty() ? "success" : job.on_parent);
+  json.field("status", job.status);
+  json.field("disabled", job.disabled).end();
 }
 
 using Jobs = std::map<std::string, model::Job>;
@@ -67,7 +61,7 @@ std::vector<std::string> parents_in(const Jobs& jobs, const model::Job& job) {
 }
 
 // Each behind the last of its parents.
-void append_ordered(std::string* out, const Jobs& jobs) {
+void append_ordered(JsonWriter& json, const Jobs& jobs) {
   std::map<std::string, std::size_t> awaited;
   std::deque<std::string> ready;
   for (const auto& [name, job] : jobs) {
@@ -76,7 +70,7 @@ void append_ordered(std::string* out, const Jobs& jobs) {
   }
   for (; !ready.empty(); ready.pop_front()) {
     const model::Job& job = jobs.at(ready.front());
-    append_node(out, job);
+    append_node(json, job);
     for (const std::string& child : job.dependent_jobs) {
       const auto found = awaited.find(child);
       if (found != awaited.end() && found->second > 0 && --found->second == 0)
@@ -105,10 +99,11 @@ void get_job_graph(const Services& services, const ExchangePtr& exchange) {
   }
   if (!read) return exchange->error(read.error());
   if (family.empty()) family.emplace(job->name, *job);  // A path rule granted only this route.
-  std::string body = "{\"jobs\":[";
-  append_ordered(&body, family);
+  auto json = JsonWriter::object();
+  json.key("jobs").begin_array();
+  append_ordered(json, family);
   const bool is_cut = family.size() >= kJobLimit || ancestors.size() >= kJobLimit;
-  exchange->json(200, body + (is_cut ? "],\"is_cut\":true}" : "],\"is_cut\":false}"));
+  exchange->json(200, json.end().field("is_cut", is_cut).take());
 }
 
 }  // namespace

@@ -3,20 +3,17 @@
 // Dkron differs: the original knows the last one only.
 #include "core/state/definitions/job_versions.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/paging.h"
 
 namespace dkron::api {
 namespace {
 
-void append_version(std::string* body, const state::JobVersion& version) {
-  *body += "{\"revision\":\"" + std::to_string(version.job.revision) + "\",\"changed_at\":";
-  model::append_json_string(body, format_rfc3339(version.changed_at));
-  *body += ",\"changed_by\":";
-  model::append_json_string(body, version.changed_by);
-  *body += ",\"job\":";
-  model::append_job(body, version.job);
-  *body += '}';
+void write_version(JsonWriter& json, const state::JobVersion& version) {
+  json.begin_object().field("revision", std::to_string(version.job.revision));
+  json.field("changed_at", version.changed_at).field("changed_by", version.changed_by);
+  json.field("job", RawJson{model::to_json(version.job)}).end();
 }
 
 void get_job_history(const Services& services, const ExchangePtr& exchange) {
@@ -25,13 +22,12 @@ void get_job_history(const Services& services, const ExchangePtr& exchange) {
   if (versions->empty())
     return exchange->error(404, "job " + exchange->parameter(0) + " not found");
   const Page wanted = read_page(*exchange);
-  std::string body = "[";
+  auto json = JsonWriter::array();
   for (std::uint64_t i = wanted.start; i < std::min(versions->size(), wanted.end); ++i) {
-    if (body.size() > 1) body += ',';
-    append_version(&body, (*versions)[i]);
+    write_version(json, (*versions)[i]);
   }
   exchange->add_header("X-Total-Count", std::to_string(versions->size()));
-  exchange->json(200, body + "]");
+  exchange->json(200, json.take());
 }
 
 }  // namespace

@@ -59,9 +59,7 @@ Result<std::vector<JobCache::Rendered>> JobCache::get(const store::Reader& reade
     if (!job) return fail(job.error());
     if (!*job) continue;
     const auto visible = redact && names_other_jobs(**job) ? redact(**job) : std::nullopt;
-    auto json = std::make_shared<std::string>();
-    json->reserve(1024);
-    model::append_job(json.get(), visible ? *visible : **job);
+    auto json = std::make_shared<std::string>(model::to_json(visible ? *visible : **job));
     json->shrink_to_fit();
     rendered[i] = std::move(json);
     if (visible) continue;

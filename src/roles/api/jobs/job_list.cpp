@@ -1,5 +1,6 @@
 // GET /v1/jobs and GET /v1/backup.
 #include "core/state/access/job_access.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/jobs/job_cache.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/jobs/routes.h"
@@ -11,14 +12,10 @@ namespace {
 std::string concatenate(const std::vector<JobCache::Rendered>& rendered) {
   std::size_t size = 2;
   for (const auto& json : rendered) size += json->size() + 1;
-  std::string body;
-  body.reserve(size);
-  body += '[';
-  for (const auto& json : rendered) {
-    if (body.size() > 1) body += ',';
-    body += *json;
-  }
-  return body += ']';
+  auto list = JsonWriter::array();
+  list.reserve(size);
+  for (const auto& json : rendered) list.value(RawJson{*json});
+  return list.take();
 }
 
 void answer_jobs(const Services& services, JobCache& cache, const ExchangePtr& exchange,

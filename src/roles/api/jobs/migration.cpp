@@ -5,6 +5,7 @@
 #include "domain/model/imported_history.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "migration.pb.h"
@@ -92,14 +93,10 @@ std::string verdict_json(const Services& services, const model::Job& job,
   const auto obstacle = valid ? find_run_obstacle(services, job, *valid) : std::nullopt;
   if (obstacle && std::ranges::count(warnings, *obstacle) == 0) warnings.push_back(*obstacle);
   const bool runs = valid && !obstacle;
-  std::string body = valid ? "{\"valid\":true" : "{\"valid\":false";
-  if (!valid) model::append_json_member(&body, "error", valid.error().message);
-  body += runs ? ",\"runs\":true,\"warnings\":[" : ",\"runs\":false,\"warnings\":[";
-  for (const std::string& warning : warnings) {
-    if (body.back() != '[') body += ',';
-    model::append_json_string(&body, warning);
-  }
-  return body + "]}";
+  auto json = JsonWriter::object();
+  json.field("valid", valid.has_value());
+  if (!valid) json.field("error", valid.error().message);
+  return json.field("runs", runs).field("warnings", warnings).take();
 }
 
 void validate_job(const Services& services, const ExchangePtr& exchange) {
@@ -133,7 +130,8 @@ void import_history(const Services& services, const ExchangePtr& exchange) {
                                      (enables ? ", enabled" : "");
           exchange->audit().set_changed(has_more || answer.added_executions() > 0);
           exchange->json(
-              200, "{\"added_executions\":" + std::to_string(answer.added_executions()) + "}");
+              200,
+              JsonWriter::object().field("added_executions", answer.added_executions()).take());
         });
   });
 }

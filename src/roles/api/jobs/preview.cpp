@@ -5,9 +5,9 @@
 #include <cmath>
 
 #include "core/state/calendars/calendars.h"
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/next_runs.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/lists.h"
 #include "roles/api/jobs/expected_load.h"
 #include "roles/api/jobs/routes.h"
@@ -123,22 +123,15 @@ void preview(const Services& services, const ExchangePtr& exchange) {
   }
   if (next.empty())
     notes.emplace_back("the schedule has no future times, so the job does not run automatically");
-  std::string body = "{\"next\":";
-  model::append_texts(&body, next);
-  body += ",\"notes\":";
-  model::append_texts(&body, notes);
-  if (window) model::append_json_member(&body, "missed_run_window", format_duration(*window));
+  auto json = JsonWriter::object();
+  json.field("next", next).field("notes", notes).field_if_set("missed_run_window", window);
   if (go::parse_bool(exchange->query("load")).value_or(false)) {
     const auto load = expected_load(reader, services.index, services.clock.wall());
     if (!load) return exchange->error(load.error());
-    body += ",\"load_from\":\"" + format_rfc3339(load->from) + "\",\"load\":[";
-    for (const double runs : load->runs) {
-      if (body.back() != '[') body += ',';
-      body += std::to_string(std::lround(runs));
-    }
-    body += ']';
+    json.field("load_from", load->from).key("load").begin_array();
+    for (const double runs : load->runs) json.value(std::lround(runs));
   }
-  exchange->json(200, body + "}");
+  exchange->json(200, json.take());
 }
 
 }  // namespace

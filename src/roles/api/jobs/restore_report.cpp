@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -21,9 +21,8 @@ constexpr std::size_t kUsualLineBytes = 48;
 RestoreReport::RestoreReport(ExchangePtr exchange, std::size_t job_count)
     : exchange_(std::move(exchange)),
       is_list_(exchange_->query("format") == "json"),
-      notes_limit_bytes_(std::max(kLeastNotesLimitBytes, exchange_->request().body.size() / 4)),
-      body_(is_list_ ? "[" : "\"[") {
-  body_.reserve(job_count * kUsualLineBytes);
+      notes_limit_bytes_(std::max(kLeastNotesLimitBytes, exchange_->request().body.size() / 4)) {
+  lines_.reserve(job_count * kUsualLineBytes);
 }
 
 void RestoreReport::add_file_warning(const std::string& warning) {
@@ -59,19 +58,17 @@ void RestoreReport::send() {
   std::vector<std::string> header = std::move(reasons_.for_header);
   header.insert(header.end(), warnings_.for_header.begin(), warnings_.for_header.end());
   add_warning_header(exchange_, header);
-  body_ += is_list_ ? "]" : "]\"";
-  exchange_->json(200, std::move(body_));
+  exchange_->json(200, is_list_ ? lines_.take() : '"' + lines_.take() + '"');
 }
 
 // Dkron 4's clients expect a string that holds the list, so each line is escaped twice for them.
 void RestoreReport::add_line(std::string_view line) {
-  if (body_.back() != '[') body_ += ',';
-  if (is_list_) return model::append_json_string(&body_, line);
-  std::string once;
-  std::string twice;
-  model::append_json_string(&once, line);
-  model::append_json_string(&twice, once);
-  body_.append(twice, 1, twice.size() - 2);
+  if (is_list_) {
+    lines_.value(line);
+    return;
+  }
+  const std::string twice = JsonWriter().value(JsonWriter().value(line).take()).take();
+  lines_.value(RawJson{std::string_view(twice).substr(1, twice.size() - 2)});
 }
 
 void RestoreReport::add_note(Notes* notes, std::string_view job, const std::string& text) {

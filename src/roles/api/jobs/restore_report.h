@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "lib/base/text/json_writer.h"
 #include "roles/api/exchange.h"
 
 namespace dkron::api {
@@ -38,7 +39,7 @@ class RestoreReport {
   ExchangePtr exchange_;
   bool is_list_;
   std::size_t notes_limit_bytes_;
-  std::string body_;
+  JsonWriter lines_ = JsonWriter::array();
   std::size_t failures_ = 0;
   bool is_outcome_unknown_ = false;
   Notes reasons_{"error"};

@@ -10,6 +10,7 @@
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "domain/model/unicode.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "roles/api/json_fields.h"
 #include "roles/api/paging.h"
@@ -187,7 +188,7 @@ void submit_outbox_edit(const Services& services, const ExchangePtr& exchange,
   if (edit->changed > 0) exchange->audit().names.assign(edit->jobs.begin(), edit->jobs.end());
   if (edit->submitted == edit->ids.size()) {
     exchange->audit().set_changed(edit->changed > 0);
-    return exchange->json(200, "{\"count\":" + std::to_string(edit->changed) + "}");
+    return exchange->json(200, JsonWriter::object().field("count", edit->changed).take());
   }
   store::RetryNotificationsCommand command;
   command.set_discards(edit->discards);

@@ -3,8 +3,8 @@
 
 #include "core/state/command_table.h"
 #include "core/state/pools/pool_fields.h"
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/cluster/body_fields.h"
 #include "roles/api/jobs/dry_run.h"
 #include "roles/api/routes.h"
@@ -15,26 +15,19 @@ namespace {
 constexpr std::size_t kPoolBodyLimitBytes = 4'096;
 
 std::string pool_json(const store::Pool& pool, const state::PoolUsage& usage) {
-  std::string body = "{\"name\":";
-  model::append_json_string(&body, pool.name());
-  body += ",\"max_running\":" + std::to_string(pool.max_running());
-  body += ",\"max_starts_per_second\":" + state::start_rate_text(pool);
-  model::append_json_member(&body, "max_wait", format_duration(state::max_wait_of(pool)));
-  body += ",\"jobs\":" + std::to_string(pool.jobs());
-  body += ",\"running\":" + std::to_string(usage.running);
-  body += ",\"waiting\":" + std::to_string(usage.waiting);
-  model::append_json_member(&body, "changed_at",
-                            format_rfc3339(model::get_time(pool.changed_at())));
-  model::append_json_member(&body, "changed_by", pool.changed_by());
+  auto json = JsonWriter::object();
+  json.field("name", pool.name()).field("max_running", pool.max_running());
+  json.field("max_starts_per_second", RawJson{state::start_rate_text(pool)});
+  json.field("max_wait", state::max_wait_of(pool)).field("jobs", pool.jobs());
+  json.field("running", usage.running).field("waiting", usage.waiting);
+  json.field("changed_at", model::get_time(pool.changed_at()));
+  json.field("changed_by", pool.changed_by());
   // Left out otherwise, so that an earlier release accepts the document during an upgrade.
   if (pool.has_pause()) {
-    body += R"(,"pause":{)";
-    model::append_json_member(&body, "since",
-                              format_rfc3339(model::get_time(pool.pause().since())));
-    model::append_json_member(&body, "by", pool.pause().by());
-    body += '}';
+    json.key("pause").begin_object().field("since", model::get_time(pool.pause().since()));
+    json.field("by", pool.pause().by()).end();
   }
-  return body + "}";
+  return json.take();
 }
 
 Result<store::Pool> read_pool_request(const Exchange& exchange) {
@@ -50,14 +43,13 @@ void get_pools(const Services& services, const ExchangePtr& exchange) {
   if (!pools) return exchange->error(pools.error());
   auto usage = state::read_slot_usage(services.store.reader());
   if (!usage) return exchange->error(usage.error());
-  std::string body = "[";
+  auto json = JsonWriter::array();
   for (const store::Pool& pool : *pools) {
     const auth::Action read{auth::kByPath, bit(auth::Verb::Read), "/v1/pools/" + pool.name()};
     if (!auth::authorize(exchange->grant().shared_principal(), read)) continue;
-    if (body.size() > 1) body += ',';
-    body += pool_json(pool, usage->pools[pool.name()]);
+    json.value(RawJson{pool_json(pool, usage->pools[pool.name()])});
   }
-  exchange->json(200, body + "]");
+  exchange->json(200, json.take());
 }
 
 void get_pool(const Services& services, const ExchangePtr& exchange) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/state/views.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/runs/routes.h"
@@ -98,7 +99,8 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
     exchange_->audit().detail = fmt::format("runs canceled {}", runs_);
     exchange_->audit().set_changed(runs_ > 0);
     if (!error_)
-      return exchange_->json(202, fmt::format(R"({{"cancelled":{},"jobs":{}}})", runs_, jobs_));
+      return exchange_->json(
+          202, JsonWriter::object().field("cancelled", runs_).field("jobs", jobs_).take());
     exchange_->error(
         Error{error_->code, fmt::format("the runs of only {} of {} jobs were canceled; {}", jobs_,
                                         matched_, error_->message)});

@@ -1,9 +1,9 @@
 // POST /v1/jobs/:job/dismiss: records that times which may have run are not to be caught up.
 #include <string>
 
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "reports.pb.h"
 #include "roles/api/json_fields.h"
@@ -44,9 +44,10 @@ void dismiss_times(const Services& services, const ExchangePtr& exchange) {
   submit_and_respond<store::DismissTimesAnswer>(
       services, exchange, state::Kind::DismissTimes, *command, [exchange](const auto& answer) {
         exchange->audit().set_changed(answer.count() > 0);
-        std::string body = "{\"dismissed\":" + std::to_string(answer.count());
-        model::append_json_member(&body, "job", exchange->parameter(0));
-        exchange->json(200, body + "}");
+        auto json = JsonWriter::object();
+        json.field("dismissed", answer.count());
+        json.field("job", exchange->parameter(0));
+        exchange->json(200, json.take());
       });
 }
 

@@ -6,6 +6,7 @@
 #include "core/state/machine.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "roles/api/paging.h"
 #include "roles/api/runs/routes.h"
@@ -46,17 +47,16 @@ constexpr std::size_t kListedOutputBytes = std::size_t{32} * 1024 * 1024;
 Result<std::string> list_page(const store::Reader& reader, const model::Job& job,
                               std::vector<Execution> page, std::int64_t output_limit) {
   const auto zone = TimeZone::load(job.timezone).value_or(TimeZone::utc());
-  std::string body = "[";
+  auto json = JsonWriter::array();
   for (Execution& row : page) {
     Execution execution = std::move(row);
-    if (body.size() > 1) body += ',';
-    if (body.size() < kListedOutputBytes) {
+    if (json.size_bytes() < kListedOutputBytes) {
       if (auto read = state::read_output(reader, job.uid, &execution); !read)
         return fail(read.error());
     }
-    model::append_listed_execution(&body, execution, zone, output_limit);
+    model::write_listed_execution(json, execution, zone, output_limit);
   }
-  return body + "]";
+  return json.take();
 }
 
 // Zero if the job has no recent success.
@@ -82,23 +82,20 @@ void answer_busy(const ExchangePtr& exchange, Busy busy, const ExpectedEnd& fore
   });
   std::sort(busy.executions.begin(), busy.executions.end(),
             [](const Execution& a, const Execution& b) { return a.started_at < b.started_at; });
-  std::string body = "[";
+  auto json = JsonWriter::array();
   for (Execution& execution : busy.executions) {
     if (!exchange->grant().allows(auth::Capability::Logs, execution.job_name))
       execution.output.clear();
-    if (body.size() > 1) body += ',';
-    model::append_execution(&body, execution, TimeZone::utc());
+    model::write_execution_fields(json.begin_object(), execution, TimeZone::utc());
     const Instant end =
         forecast && ++forecasts <= kForecastsLimit ? forecast(execution) : Instant();
-    if (end.is_zero()) continue;
-    body.insert(body.size() - 1,
-                ",\"expected_end\":\"" + format_rfc3339(end.floor_seconds()) + '"');
+    json.field_if_set("expected_end", end.floor_seconds()).end();
   }
   exchange->add_header("X-Total-Count", std::to_string(busy.executions.size()));
   if (!busy.partial_because.empty()) {
     exchange->add_header("X-Dkron-Partial", std::move(busy.partial_because));
   }
-  exchange->json(200, body + "]");
+  exchange->json(200, json.take());
 }
 
 // On a worker thread. Runs continue without a leader, and the replica knows which had started.
@@ -161,9 +158,7 @@ void get_execution(const Services& services, const ExchangePtr& exchange) {
   } else if (!*execution) {
     exchange->error(404, "execution " + exchange->parameter(1) + " not found");
   } else {
-    std::string body;
-    model::append_execution(&body, **execution, TimeZone::utc());
-    exchange->json(200, std::move(body));
+    exchange->json(200, model::to_json(**execution, TimeZone::utc()));
   }
 }
 

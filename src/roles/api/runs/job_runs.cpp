@@ -4,9 +4,9 @@
 #include <string>
 
 #include "core/state/runs/run_history.h"
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/next_runs.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/pools/wait_causes.h"
 #include "roles/api/runs/routes.h"
 
@@ -17,14 +17,12 @@ constexpr std::int64_t kNextTimesLimit = 1'000;
 
 std::string next_times_json(const model::Job& job, Instant now, std::size_t count) {
   const auto schedule = model::parse_schedule(job, TimeZone::local());
-  std::string body = "[";
-  if (!schedule) return body + "]";
+  auto json = JsonWriter::array();
+  if (!schedule) return json.take();
   for (const Instant time : model::next_runs(job, TimeZone::local(), now, count)) {
-    if (body.size() > 1) body += ',';
-    model::append_json_string(
-        &body, format_rfc3339(time, schedule->zone().to_civil(time).utc_offset_seconds));
+    json.value(format_rfc3339(time, schedule->zone().to_civil(time).utc_offset_seconds));
   }
-  return body + "]";
+  return json.take();
 }
 
 void get_run_result(const Services& services, const ExchangePtr& exchange) {
@@ -39,10 +37,11 @@ void get_run_result(const Services& services, const ExchangePtr& exchange) {
     const auto runs = state::list_runs(*reader, job->uid);
     if (!runs) return e->error(runs.error());
     const auto run = std::ranges::find(*runs, group, &state::RunRecord::group);
+    auto json = JsonWriter::object();
+    json.field("group_id", std::to_string(group));
     // Released clients take any result but "running" for the end of the run.
-    e->json(200, "{\"group_id\":\"" + std::to_string(group) +
-                     "\",\"result\":" + (run == runs->end() ? "null" : go::quote(run->result())) +
-                     (waiting->contains(group) ? ",\"waiting\":true}" : "}"));
+    json.field("result", run == runs->end() ? std::nullopt : std::optional(run->result()));
+    e->json(200, json.field_if_set("waiting", waiting->contains(group)).take());
   });
 }
 

@@ -10,8 +10,8 @@
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/start/need_status.h"
 #include "core/state/views.h"
-#include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/attention/outage_log.h"
 #include "roles/api/attention/run_causes.h"
@@ -57,40 +57,33 @@ std::string_view outcome_name(const LedgerEntry& entry) {
   }
 }
 
-void append_group(std::string* out, std::string_view name, std::int64_t group) {
-  *out += ",\"";
-  *out += name;
-  *out += group == 0 ? "\":null" : "\":\"" + std::to_string(group) + "\"";
+void append_group(JsonWriter& json, std::string_view name, std::int64_t group) {
+  json.field(name, group == 0 ? std::nullopt : std::optional(std::to_string(group)));
 }
 
-void append_wait(std::string* out, const LedgerEntry& entry) {
+void append_wait(JsonWriter& json, const LedgerEntry& entry) {
   const LedgerRow::Wait& past = entry.row.wait();
   if (!entry.waiting && (!past.is_over() || entry.row.count() > 1)) return;
-  *out += ",\"wait\":{\"pool\":";
-  model::append_json_string(out, entry.waiting ? entry.waiting->pool : past.pool());
-  model::append_json_member(
-      out, "reason", state::reason_name(entry.waiting ? entry.waiting->reason : past.reason()));
+  json.key("wait").begin_object().field("pool", entry.waiting ? entry.waiting->pool : past.pool());
+  json.field("reason", state::reason_name(entry.waiting ? entry.waiting->reason : past.reason()));
   if (entry.waiting) {
-    model::append_json_member(out, "since", format_rfc3339(entry.waiting->since));
+    json.field("since", entry.waiting->since);
   } else {
-    *out += ",\"seconds\":" + std::to_string(to_seconds(Duration(past.length_ns())));
+    json.field("seconds", RawJson{std::to_string(to_seconds(Duration(past.length_ns())))});
   }
-  *out += '}';
+  json.end();
 }
 
 // The stored status is current only when the wait has ended without a run.
-void append_need(std::string* out, const LedgerRow& row) {
+void append_need(JsonWriter& json, const LedgerRow& row) {
   if (row.reason() != LedgerRow::AWAITING_NEEDS && row.reason() != LedgerRow::NEEDS_UNMET) return;
   const store::NeedStatus& status = row.need();
-  *out += R"(,"need":{"job":)";
-  model::append_json_string(out, status.need().job());
+  json.key("need").begin_object().field("job", status.need().job());
   if (row.reason() == LedgerRow::NEEDS_UNMET) {
-    model::append_json_member(out, "state", state::need_state_name(status.state()));
-    if (status.has_time())
-      model::append_json_member(out, "scheduled_at",
-                                format_rfc3339(model::get_time(status.time())));
+    json.field("state", state::need_state_name(status.state()));
+    if (status.has_time()) json.field("scheduled_at", model::get_time(status.time()));
   }
-  *out += '}';
+  json.end();
 }
 
 // Null unless an outage kept the entry's times from `first` to `last` from starting promptly.
@@ -100,38 +93,36 @@ const PastOutage* outage_of(const LedgerEntry& entry, const OutageLog& outages, 
   return is_on_time ? nullptr : outages.blame(first, last, entry.row.reason());
 }
 
-void append_row(std::string* out, const LedgerEntry& entry, const OutageLog& outages) {
+void append_row(JsonWriter& json, const LedgerEntry& entry, const OutageLog& outages) {
   const LedgerRow& row = entry.row;
-  *out += "{\"scheduled_at\":\"" + format_rfc3339(model::get_time(row.first())) + '"';
-  model::append_json_member(out, "until", format_rfc3339(model::get_time(row.last())));
-  *out += ",\"count\":" + std::to_string(row.count());
-  if (row.count_is_minimum()) *out += ",\"count_is_minimum\":true";
-  model::append_json_member(out, "outcome", outcome_name(entry));
-  model::append_json_member(out, "reason", state::reason_name(row.reason()));
+  json.begin_object().field("scheduled_at", model::get_time(row.first()));
+  json.field("until", model::get_time(row.last()));
+  json.field("count", row.count());
+  if (row.count_is_minimum()) json.field("count_is_minimum", true);
+  json.field("outcome", outcome_name(entry));
+  json.field("reason", state::reason_name(row.reason()));
   if (is_uncertain(entry) || is_lost(entry)) {
-    *out += ",\"may_have_run\":true";
-    if (!entry.dismissed_by.empty())
-      model::append_json_member(out, "dismissed_by", entry.dismissed_by);
+    json.field("may_have_run", true);
+    if (!entry.dismissed_by.empty()) json.field("dismissed_by", entry.dismissed_by);
   }
-  if (has_never_started(entry)) *out += ",\"never_started\":true";
+  if (has_never_started(entry)) json.field("never_started", true);
   if (outcome_name(entry) == "late")
-    *out += ",\"late_seconds\":" + std::to_string(to_seconds(lateness_of(row)));
-  append_group(out, "group", row.group());
-  append_group(out, "blocked_by", row.blocked_by());
-  if (!row.blocked_by_job().empty())
-    model::append_json_member(out, "blocked_by_job", row.blocked_by_job());
-  append_wait(out, entry);
-  append_need(out, row);
+    json.field("late_seconds", RawJson{std::to_string(to_seconds(lateness_of(row)))});
+  append_group(json, "group", row.group());
+  append_group(json, "blocked_by", row.blocked_by());
+  if (!row.blocked_by_job().empty()) json.field("blocked_by_job", row.blocked_by_job());
+  append_wait(json, entry);
+  append_need(json, row);
   if (const PastOutage* outage =
           outage_of(entry, outages, model::get_time(row.first()), model::get_time(row.last())))
-    *out += ",\"outage\":" + boost::json::serialize(outage->to_json());
-  if (entry.http_error != 0) *out += ",\"http_error\":" + std::to_string(entry.http_error);
+    json.field("outage", RawJson{boost::json::serialize(outage->to_json())});
+  if (entry.http_error != 0) json.field("http_error", entry.http_error);
   if (!entry.result.empty()) {
-    model::append_json_member(out, "result", entry.result);
+    json.field("result", entry.result);
   } else if (entry.has_run()) {
-    *out += ",\"result\":null";
+    json.field("result", nullptr);
   }
-  *out += '}';
+  json.end();
 }
 
 // Whether the job's schedule, as it is now, has an activation at `at`.
@@ -309,27 +300,24 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
                                      : explain_unscheduled_run(reader, job, at));
   DK_ASSIGN(const auto unscheduled, explain_unscheduled_wait(reader, job));
   *text += last_run + unscheduled;
-  std::string body = "{\"at\":\"" + format_rfc3339(at) + '"';
-  model::append_json_member(&body, "outcome", entry ? outcome_name(*entry) : "none");
-  model::append_json_member(&body, "reason", entry ? state::reason_name(entry->row.reason()) : "");
-  if (entry && (is_uncertain(*entry) || is_lost(*entry))) body += ",\"may_have_run\":true";
-  model::append_json_member(&body, "text", *text);
-  if (!child.pipeline_at.is_zero())
-    model::append_json_member(&body, "pipeline_at", format_rfc3339(child.pipeline_at));
+  auto json = JsonWriter::object();
+  json.field("at", at);
+  json.field("outcome", entry ? outcome_name(*entry) : "none");
+  json.field("reason", entry ? state::reason_name(entry->row.reason()) : "");
+  if (entry && (is_uncertain(*entry) || is_lost(*entry))) json.field("may_have_run", true);
+  json.field("text", *text);
+  if (!child.pipeline_at.is_zero()) json.field("pipeline_at", child.pipeline_at);
   if (!entry && !job.is_child() && !is_activation(at, job)) {
     DK_ASSIGN(const Instant nearest, find_nearest_time(reader, job, at, now));
-    if (!nearest.is_zero()) model::append_json_member(&body, "nearest", format_rfc3339(nearest));
+    if (!nearest.is_zero()) json.field("nearest", nearest);
   }
-  if (entry) {
-    body += ",\"row\":";
-    append_row(&body, *entry, outages);
-  }
+  if (entry) append_row(json.key("row"), *entry, outages);
   if (entry && entry->has_run() && entry->result != "running" && !entry->waiting) {
     DK_ASSIGN(const auto cause,
               RunCauses(reader, caller).of_finished_run(job.uid, entry->row.group()));
-    if (!cause.empty()) model::append_json_member(&body, "cause", cause);
+    if (!cause.empty()) json.field("cause", cause);
   }
-  return body + "}";
+  return json.take();
 }
 
 // Both routes combine several rows, so they read one snapshot of the store.
@@ -342,14 +330,13 @@ void get_ledger(const Services& services, const ExchangePtr& exchange) {
   const auto outages = OutageLog::read(*reader, services.clock.wall());
   if (!outages) return exchange->error(outages.error());
   const Page page = read_page(*exchange, kLedgerPageLength);
-  std::string body = "[";
+  auto json = JsonWriter::array();
   for (std::uint64_t i = page.start; i < page.end && i < entries->size(); ++i) {
-    if (body.size() > 1) body += ',';
     hide_blocker(exchange->grant().principal(), &(*entries)[i].row);
-    append_row(&body, (*entries)[i], *outages);
+    append_row(json, (*entries)[i], *outages);
   }
   exchange->add_header("X-Total-Count", std::to_string(entries->size()));
-  exchange->json(200, body + "]");
+  exchange->json(200, json.take());
 }
 
 void get_explanation(const Services& services, const ExchangePtr& exchange) {

@@ -8,6 +8,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/unicode.h"
 #include "lib/base/run_on_worker.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "roles/api/event_stream.h"
 #include "roles/api/runs/routes.h"
@@ -57,11 +58,11 @@ class Follower : public std::enable_shared_from_this<Follower> {
     if (!stream_->is_open()) return;
     if (part && !part->text.empty()) {
       offset_ = part->offset + part->text.size();
-      std::string json = "{\"offset\":" + std::to_string(part->offset) + ",\"text\":";
-      model::append_json_string(&json, part->text);
+      auto json = JsonWriter::object();
+      json.field("offset", part->offset).field("text", part->text);
       stream_->when_taken(
           [self = shared_from_this()] { self->services_.loop.post([self] { self->look(); }); });
-      stream_->write(event_text("output", json + '}'));
+      stream_->write(event_text("output", json.take()));
       return;
     }
     // The comment shows whether the client is still there.
@@ -83,12 +84,7 @@ class Follower : public std::enable_shared_from_this<Follower> {
       timer_->start(kLookAgain, [self] { self->look(); });
       return;
     }
-    std::string json = "{}";
-    if (*run) {
-      json.clear();
-      model::append_execution(&json, **run, TimeZone::utc());
-    }
-    stream_->write(event_text("end", json));
+    stream_->write(event_text("end", *run ? model::to_json(**run, TimeZone::utc()) : "{}"));
     stream_->end();
   }
 
@@ -175,7 +171,7 @@ void cancel_runs(const Services& services, const ExchangePtr& exchange, std::int
   const state::CancelRuns request{exchange->parameter(0), group, node, caller_options(*exchange)};
   const auto answer = [exchange](std::uint32_t count) {
     exchange->audit().detail = "runs canceled " + std::to_string(count);
-    exchange->json(202, "{\"cancelled\":" + std::to_string(count) + "}");
+    exchange->json(202, JsonWriter::object().field("cancelled", count).take());
   };
   const bool is_whole_job = group == 0;
   services.control.submit(request, [&services, exchange, answer, is_whole_job,

@@ -102,9 +102,9 @@ void OutputFeed::tell(const Key& key, const Run& run, std::uint64_t offset, std:
   const auto& [node, run_key] = key;
   const std::string event =
       event_text("output", attempt_data(run.job_name, run_key.group, run_key.attempt, node)
-                               .text("id", run.id)
-                               .raw("offset", std::to_string(offset))
-                               .text("text", text)
+                               .field("id", run.id)
+                               .field("offset", offset)
+                               .field("text", text)
                                .take());
   for (const Client& client : clients_) {
     if (!client.job_name.empty() && client.job_name != run.job_name) continue;

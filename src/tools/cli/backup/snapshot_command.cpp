@@ -13,6 +13,7 @@
 #include "core/state/subject.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "store.pb.h"
 #include "tools/cli/backup/snapshot_continuous.h"
@@ -126,33 +127,24 @@ std::string to_text(const archive::Contents& contents) {
   return text;
 }
 
-// Without the closing brace.
-std::string to_json(const archive::Contents& contents) {
-  std::string body = "{\"meta\":" + archive::to_json(contents.meta) +
-                     ",\"file_bytes\":" + std::to_string(contents.file_bytes) + ",\"holds\":{";
+// The object is left open for further fields.
+JsonWriter contents_json(const archive::Contents& contents) {
+  auto out = JsonWriter::object();
+  out.field("meta", RawJson{archive::to_json(contents.meta)});
+  out.field("file_bytes", contents.file_bytes).key("holds").begin_object();
   for (const auto& [kind, size] : contents.kinds) {
     const std::string_view name = state::find_row_kind(kind)->json_name;
     if (name.empty()) continue;
-    if (body.back() == '}') body += ',';
-    model::append_json_string(&body, name);
-    body += ":{\"rows\":" + std::to_string(size.rows) + ",\"bytes\":" + std::to_string(size.bytes) +
-            "}";
+    out.key(name).begin_object().field("rows", size.rows).field("bytes", size.bytes).end();
   }
-  return body + "},\"secrets_by_key\":" + json::serialize(json::value_from(contents.secrets));
+  out.end().field("secrets_by_key", contents.secrets);
+  return out;
 }
 
-std::string job_json(const store::JobDefinition& job) {
-  std::string body = "{\"name\":";
-  model::append_json_string(&body, job.name());
-  body += ",\"schedule\":";
-  model::append_json_string(&body, job.schedule());
-  if (!job.schedules().empty())
-    model::append_texts(&body.append(",\"schedules\":"), job.schedules());
-  body += ",\"executor\":";
-  model::append_json_string(&body, job.executor());
-  body += ",\"parent_job\":";
-  model::append_json_string(&body, job.parent_job());
-  return body + (job.disabled() ? ",\"disabled\":true}" : ",\"disabled\":false}");
+void write_snapshot_job(JsonWriter& out, const store::JobDefinition& job) {
+  out.begin_object().field("name", job.name()).field("schedule", job.schedule());
+  out.field_if_set("schedules", job.schedules()).field("executor", job.executor());
+  out.field("parent_job", job.parent_job()).field("disabled", job.disabled()).end();
 }
 
 std::string job_line(const store::JobDefinition& job) {
@@ -165,16 +157,16 @@ std::string job_line(const store::JobDefinition& job) {
 }
 
 // As they come, however many they are.
-Result<void> append_jobs(const Path& file, bool as_json, std::string* out) {
-  bool is_first = true;
-  const auto read = archive::decode(file, [&](const archive::Row& row) {
+Result<std::string> list_snapshot_jobs(const Path& file, bool as_json) {
+  auto list = JsonWriter::array();
+  std::string text = "Jobs:\n";
+  DK_TRY(archive::decode(file, [&](const archive::Row& row) {
     store::JobDefinition job;
     if (!row.key.starts_with("j/") || !job.ParseFromString(row.value)) return;
-    if (as_json && !is_first) *out += ',';
-    is_first = false;
-    *out += as_json ? job_json(job) : job_line(job);
-  });
-  return read ? Result<void>() : fail(read.error());
+    if (as_json) return write_snapshot_job(list, job);
+    text += job_line(job);
+  }));
+  return as_json ? list.take() : text;
 }
 
 Result<std::string> list_snapshot_objects(const Path& file, bool as_json) {
@@ -192,7 +184,7 @@ Result<std::string> list_snapshot_objects(const Path& file, bool as_json) {
       text += "  " + state::object_id(row.key) + (summary.empty() ? "" : ": ") + summary + "\n";
     }
   }));
-  return as_json ? ",\"objects\":" + json::serialize(objects) : text;
+  return as_json ? json::serialize(objects) : text;
 }
 
 Result<int> inspect_snapshot(const Flags& flags) {
@@ -202,18 +194,19 @@ Result<int> inspect_snapshot(const Flags& flags) {
   if (!file) return fail(file.error());
   const auto contents = archive::decode(file->file());
   if (!contents) return fail(contents.error());
-  std::string text = *as_json ? to_json(*contents) : to_text(*contents);
-  const bool with_jobs = config::read_bool(flags.get("jobs", kSnapshotInspectOptions));
-  if (with_jobs) {
-    text += *as_json ? ",\"jobs\":[" : "Jobs:\n";
-    if (auto read = append_jobs(file->file(), *as_json, &text); !read) return fail(read.error());
-    if (*as_json) text += ']';
+  JsonWriter out = contents_json(*contents);
+  std::string text = to_text(*contents);
+  for (const auto& [name, read] :
+       {std::pair("jobs", &list_snapshot_jobs), std::pair("objects", &list_snapshot_objects)}) {
+    if (!config::read_bool(flags.get(name, kSnapshotInspectOptions))) continue;
+    DK_ASSIGN(const auto list, read(file->file(), *as_json));
+    if (*as_json) {
+      out.field(name, RawJson{list});
+    } else {
+      text += list;
+    }
   }
-  if (config::read_bool(flags.get("objects", kSnapshotInspectOptions))) {
-    DK_ASSIGN(const auto objects, list_snapshot_objects(file->file(), *as_json));
-    text += objects;
-  }
-  print_line(*as_json ? formatted(flags, text + "}\n") : text);
+  print_line(*as_json ? formatted(flags, out.take() + "\n") : text);
   return 0;
 }
 
@@ -225,20 +218,19 @@ Result<int> extract_jobs(const Flags& flags) {
   if (auto format = wants_json(flags, kSnapshotJobsOptions); !format) return fail(format.error());
   std::set<std::string> missing(flags.positional.begin() + 1, flags.positional.end());
   const bool takes_all = missing.empty();
-  std::string body = "[";
+  auto list = JsonWriter::array();
   const auto file = SnapshotLocation::fetch(flags.positional[0]);
   if (!file) return fail(file.error());
   const auto read = archive::decode(file->file(), [&](const archive::Row& row) {
     store::JobDefinition definition;
     if (!row.key.starts_with("j/") || !definition.ParseFromString(row.value)) return;
     if (!takes_all && missing.erase(definition.name()) == 0) return;
-    if (body.size() > 1) body += ',';
-    model::append_job(&body, model::to_job(definition, {}));
+    list.value(RawJson{model::to_json(model::to_job(definition, {}))});
   });
   if (!read) return fail(read.error());
   if (!missing.empty())
     return fail(ErrorCode::NotFound, "job \"" + *missing.begin() + "\" is not in the snapshot");
-  print_line(formatted(flags, model::pretty(body + "]")));
+  print_line(formatted(flags, model::pretty(list.take())));
   return 0;
 }
 
@@ -248,16 +240,16 @@ Result<int> extract_calendar(const Flags& flags) {
     return usage_error("expected a snapshot file and a calendar name");
   const std::string& name = flags.positional[1];
   DK_ASSIGN(const auto file, SnapshotLocation::fetch(flags.positional[0]));
-  std::string fields;
+  JsonWriter out;
   DK_TRY(archive::decode(file.file(), [&](const archive::Row& row) {
     store::Calendar calendar;
     if (row.key != "c/" + name || !calendar.ParseFromString(row.value)) return;
-    model::append_calendar_fields(&fields, state::get_days(calendar),
-                                  state::get_recurrence(calendar));
+    model::write_calendar_fields(out.begin_object(), state::get_days(calendar),
+                                 state::get_recurrence(calendar));
   }));
-  if (fields.empty())
+  if (out.size_bytes() == 0)
     return fail(ErrorCode::NotFound, "calendar \"" + name + "\" is not in the snapshot");
-  print_line(model::pretty("{" + fields + "}"));
+  print_line(model::pretty(out.take()));
   return 0;
 }
 

@@ -8,6 +8,7 @@
 
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/file.h"
+#include "lib/base/text/json_writer.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/credentials.h"
@@ -41,12 +42,9 @@ Result<ImportSource> open_data_directory(const Path& directory) {
     print_line("warning: skipped a damaged snapshot: " + damage);
   for (const std::string& job : contents->unreadable)
     print_line("warning: skipped unreadable " + job);
-  std::string text = "[";
-  for (const auto& [name, job] : contents->jobs) {
-    if (text.size() > 1) text += ',';
-    model::append_job(&text, job);
-  }
-  return ImportSource{directory.string(), text + "]", {}, std::move(contents->executions)};
+  auto list = JsonWriter::array();
+  for (const auto& [name, job] : contents->jobs) list.value(RawJson{model::to_json(job)});
+  return ImportSource{directory.string(), list.take(), {}, std::move(contents->executions)};
 }
 
 // The credentials for this cluster never go to the source.

@@ -7,6 +7,7 @@
 #include "domain/model/jobs/job_file.h"
 #include "domain/model/jobs/job_order.h"
 #include "lib/base/text/ascii.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/jobfile/check.h"
@@ -33,17 +34,19 @@ std::string request_body(const codec::JsonValue& job, const JobUpload::Edits& ed
   static constexpr std::string_view kHistory[] = {"success_count", "error_count", "last_success",
                                                   "last_error",    "last_missed", "status"};
   if (!job.is(codec::ValueKind::Map)) return std::string(job.raw());
-  std::string body = edits.disable ? "{\"disabled\":true" : "{";
+  auto body = JsonWriter::object();
+  body.field_if_set("disabled", edits.disable);
   for (const auto& [key, value] : job) {
     const std::string name = ascii_lower(key.text());
     // The server ignores dependent_jobs, and a long list would exceed the limit of a request.
     if (name == "dependent_jobs" || (edits.disable && name == "disabled") ||
         (edits.drop_history && std::ranges::count(kHistory, name) > 0))
       continue;
-    body.append(body.size() > 1 ? "," : "").append(key.raw()).append(":");
-    append_compact(&body, value.raw());
+    std::string compact;
+    append_compact(&compact, value.raw());
+    body.key(RawJson{key.raw()}).value(RawJson{compact});
   }
-  return body + "}";
+  return body.take();
 }
 
 void add_needed_jobs(const codec::JsonValue& needs, std::vector<std::string>* names) {
