@@ -7,6 +7,7 @@
 
 #include "core/state/command_teller.h"
 #include "core/state/invariants.h"
+#include "core/state/scratch_message.h"
 #include "core/state/subject.h"
 #include "core/state/txn.h"
 #include "lib/base/text/go_text.h"
@@ -93,8 +94,8 @@ CommandInfo command_row(Kind kind, std::string_view name, ClusterVersion since, 
   using Message = decltype(message_of_rule(Apply));
   CommandInfo info{kind, name, since, origin, &Message::default_instance()};
   info.apply = [](Txn& txn, std::string_view payload) -> Result<Outcome> {
-    Message message;
-    if (parse_into(payload, &message)) return Apply(txn, message);
+    ScratchMessage<Message> message;
+    if (parse_into(payload, &*message)) return Apply(txn, *message);
     return fail(ErrorCode::Corrupt, "cannot decode a command in the Raft log");
   };
   info.describe = [](CommandTeller& teller, std::string_view payload) -> std::string {

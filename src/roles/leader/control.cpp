@@ -4,6 +4,7 @@
 #include "core/state/author.h"
 #include "core/state/commands.h"
 #include "core/state/jobs/transaction.h"
+#include "core/state/scratch_message.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "domain/model/secrets.h"
@@ -144,9 +145,9 @@ void LeaderControl::propose_for_job(raft::Command command, const std::string& na
   propose(std::move(command),
           [this, name, done = std::move(done)](const Result<std::string>& payload) {
             if (!payload) return done(fail(payload.error()));
-            store::JobAnswer answer;
-            if (!payload->empty() && answer.ParseFromString(*payload))
-              return done(model::to_job(answer.definition(), answer.state()));
+            state::ScratchMessage<store::JobAnswer> answer;
+            if (!payload->empty() && answer->ParseFromString(*payload))
+              return done(model::to_job(answer->definition(), answer->state()));
             read_job(name, [done](Result<model::Job> job) {
               if (job || job.error().code == ErrorCode::NotFound) return done(std::move(job));
               // Any other code would tell the caller that nothing was done.
