@@ -1,0 +1,161 @@
+"""The fixed work that is counted. It uses only the API of release 1.0.0."""
+
+import contextlib
+import http.client
+import io
+import json
+import pathlib
+import selectors
+import socket
+import tarfile
+import tempfile
+import time
+
+import harness
+from counted_server import START, TIMEOUT_S, CountedServer
+
+FEW_STORED_JOBS = 100
+LOADED_JOBS = 19_000  # A larger store is indexed by due time, at a moment that depends on the real clock.
+CREATED_JOBS = 250
+RUNNING_JOBS = 500
+WARM_UP_SECONDS = 1
+COUNTED_SECONDS = 2
+STARTED_AT = 1.5  # Like all times here, in seconds on the server's clock.
+FIRST_RUN_AT = 3
+RESPONSE = b"HTTP/1.1 200 OK\r\nConnection: keep-alive\r\nContent-Length: 40\r\n\r\n" + b"0123456789" * 4
+
+
+class Receiver:
+    """An HTTP server that responds only when it is told to."""
+
+    def __init__(self):
+        self.listener = socket.create_server(("127.0.0.1", 0), backlog=4096)
+        self.url = f"http://127.0.0.1:{self.listener.getsockname()[1]}/"
+        self.selector = selectors.DefaultSelector()
+        self.selector.register(self.listener, selectors.EVENT_READ)
+
+    def read_requests(self):
+        waiting = []
+        while ready := self.selector.select(0):
+            for key, _ in ready:
+                if key.fileobj is self.listener:
+                    self.selector.register(self.listener.accept()[0], selectors.EVENT_READ)
+                elif key.fileobj.recv(65536):
+                    waiting.append(key.fileobj)
+                else:
+                    self.selector.unregister(key.fileobj).fileobj.close()
+        return waiting
+
+    def respond(self, server):
+        """The server gets all responses at once."""
+        waiting = self.read_requests()
+        if waiting:
+            with server.suspended():
+                for connection in waiting:
+                    connection.sendall(RESPONSE)
+        return bool(waiting)
+
+
+def format_time(seconds):
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(START + seconds))
+
+
+def http_job(name, url, **fields):
+    return {"name": name, "executor": "http", "executor_config": {"method": "GET", "url": url}, **fields}
+
+
+def stored_bytes(server):
+    """The size of all rows, before compression."""
+    response = server.call("GET", "/v1/snapshot", timeout=TIMEOUT_S)
+    assert response.status == 200, response.text
+    with tarfile.open(fileobj=io.BytesIO(response.body)) as archive:
+        return archive.getmember("state.bin").size
+
+
+def totals(threads, stored):
+    return {"instructions": sum(thread.instructions for thread in threads),
+            "allocations": sum(thread.allocations for thread in threads), "stored_bytes": stored}
+
+
+def divide(counts, units):
+    return {name: round(value / units, None if name == "instructions" else 1) for name, value in counts.items()}
+
+
+def store_timers(directory, count, url):
+    """Fills a data directory at full speed, and returns the size of its rows."""
+    jobs = [http_job(f"timer-{number:05}", url, schedule="@at " + format_time(86_400 + number * 997))
+            for number in range(count)]
+    form = f'--B\r\nContent-Disposition: form-data; name="file"; filename="jobs"\r\n\r\n{json.dumps(jobs)}\r\n--B--\r\n'
+    with contextlib.closing(harness.Server(directory)) as server:
+        response = server.start().call("POST", "/v1/restore", form.encode(),
+                                       {"Content-Type": "multipart/form-data; boundary=B"}, TIMEOUT_S)
+        assert response.status == 200, response.text
+        size = stored_bytes(server)
+        assert server.stop(TIMEOUT_S) == 0, server.log()
+    return size
+
+
+@contextlib.contextmanager
+def restarted_server(jobs, url, profile=None):
+    """A server that has loaded this many jobs, and what its start has cost."""
+    # In memory, so that no write takes time.
+    with tempfile.TemporaryDirectory(prefix="dkron-count-", dir="/dev/shm") as name:
+        size = store_timers(pathlib.Path(name), jobs, url)
+        with contextlib.closing(CountedServer(pathlib.Path(name))) as server:
+            server.start().run_until(STARTED_AT)
+            listed = server.call("GET", "/v1/jobs?_start=0&_end=1", timeout=TIMEOUT_S)
+            assert listed.headers["X-Total-Count"] == str(jobs), listed.text
+            yield server, totals(server.take_profile(profile), size)
+
+
+def create_jobs(server, url, numbers):
+    with socket.create_connection((server.ip, int(server.address.rpartition(":")[2])), TIMEOUT_S) as connection:
+        for number in numbers:
+            job = json.dumps(http_job(f"run-{number:03}", url, schedule="* * * * * *",
+                                      starts_at=format_time(FIRST_RUN_AT)))
+            # In one piece, so that the server needs one read.
+            connection.sendall(f"POST /v1/jobs HTTP/1.1\r\nHost: a\r\nContent-Length: {len(job)}\r\n\r\n{job}".encode())
+            response = http.client.HTTPResponse(connection)
+            response.begin()
+            body = response.read()
+            assert response.status == 201, body
+
+
+def count_creation(server, url, profile):
+    create_jobs(server, url, range(RUNNING_JOBS - CREATED_JOBS))
+    server.run_until(STARTED_AT + 0.5)
+    size = stored_bytes(server)
+    server.take_profile()
+    create_jobs(server, url, range(RUNNING_JOBS - CREATED_JOBS, RUNNING_JOBS))
+    server.run_until(STARTED_AT + 1)  # For the audit log.
+    return divide(totals(server.take_profile(profile), stored_bytes(server) - size), CREATED_JOBS)
+
+
+def count_successes(server):
+    days = server.call("GET", "/v1/stats?days=1", timeout=TIMEOUT_S).json["stats"]
+    return sum(day["success_count"] for day in days)
+
+
+def count_runs(server, receiver, profile):
+    server.on_idle = lambda: receiver.respond(server)
+    begin = FIRST_RUN_AT + WARM_UP_SECONDS - 0.5
+    server.run_until(begin)
+    size, earlier = stored_bytes(server), count_successes(server)
+    server.take_profile()
+    server.run_until(begin + COUNTED_SECONDS)
+    threads = server.take_profile(profile)
+    runs = count_successes(server) - earlier
+    assert runs == RUNNING_JOBS * COUNTED_SECONDS, f"{runs} runs succeeded:\n{server.log()}"
+    client = max(threads, key=lambda thread: thread.receives)
+    return divide(totals(threads, stored_bytes(server) - size), runs), divide(totals([client], 0), runs)
+
+
+def count_all(profiles):
+    """The counts for one unit of each kind of work. The profiles are kept in that directory."""
+    receiver = Receiver()
+    with restarted_server(FEW_STORED_JOBS, receiver.url) as (server, few):
+        created = count_creation(server, receiver.url, profiles / "create")
+        run, request = count_runs(server, receiver, profiles / "run")
+    with restarted_server(FEW_STORED_JOBS + LOADED_JOBS, receiver.url, profiles / "load") as (_, many):
+        loaded = divide({name: many[name] - few[name] for name in many}, LOADED_JOBS)
+    return {"create": created, "run": run, "request": request, "load": loaded}
