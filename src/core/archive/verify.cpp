@@ -48,6 +48,13 @@ Result<Contents> read_all(const Source& source, const Visit& visit) {
     Contents::Kind& kind = contents.kinds[state::find_row_kind(row.key)->prefix];
     ++kind.rows;
     kind.bytes += row.key.size() + row.value.size();
+    if (store::Execution execution; row.key.starts_with("x/") &&
+                                    execution.ParseFromString(row.value) &&
+                                    !execution.short_output().empty()) {
+      ++contents.kinds["o/"].rows;
+      contents.kinds["o/"].bytes += execution.short_output().size();
+      kind.bytes -= execution.short_output().size();
+    }
     state::count_secret(row.key, row.value, &contents.secrets);
     DK_TRY(visit(row));
   }

@@ -57,6 +57,7 @@ inline constexpr ClusterVersion kPipelineGraphVersion = 10;
 inline constexpr ClusterVersion kNeedsVersion = 10;
 inline constexpr ClusterVersion kHttpStatusVersion = 10;
 inline constexpr ClusterVersion kOutagesVersion = 10;
+inline constexpr ClusterVersion kCompactRunsVersion = 10;
 
 // The version that a request needs, and the feature of it that needs that version.
 struct Requirement {

@@ -174,9 +174,20 @@ Result<std::vector<model::Execution>> list_executions(const store::Reader& reade
   return executions;
 }
 
-Result<void> read_output(const store::Reader& reader, std::uint64_t uid, model::Execution* e) {
-  DK_ASSIGN(auto output, reader.get(keys::output(uid, e->group, e->node_name, e->attempt)));
-  if (output) e->output = std::move(*output);
+Result<std::string> read_output(const store::Reader& reader, std::uint64_t uid,
+                                const store::Execution& row) {
+  if (!row.short_output().empty()) return row.short_output();
+  DK_ASSIGN(auto output, reader.get(keys::output(uid, row.group(), row.node(), row.attempt())));
+  return std::move(output).value_or("");
+}
+
+Result<void> read_output(const store::Reader& reader, std::uint64_t uid,
+                         model::Execution* execution) {
+  DK_ASSIGN(const auto row, find_message<store::Execution>(reader,
+      keys::execution(uid, execution->group, execution->node_name, execution->attempt)));
+  if (!row) return {};
+  DK_ASSIGN(auto output, read_output(reader, uid, *row));
+  if (!output.empty()) execution->output = std::move(output);
   return {};
 }
 

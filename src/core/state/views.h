@@ -46,7 +46,10 @@ Result<void> visit_definitions(const store::Reader& reader,
 // Their outputs are left out; read_output() adds that of one which is shown.
 Result<std::vector<model::Execution>> list_executions(const store::Reader& reader,
                                                       const model::Job& job, std::uint32_t limit);
-Result<void> read_output(const store::Reader& reader, std::uint64_t uid, model::Execution* e);
+Result<void> read_output(const store::Reader& reader, std::uint64_t uid,
+                         model::Execution* execution);
+Result<std::string> read_output(const store::Reader& reader, std::uint64_t uid,
+                                const store::Execution& row);
 // `id` may also be that of a run or a pipeline run. Of that run's attempts it takes one in
 // progress, or else the last one, and among nodes a failed one.
 Result<std::optional<model::Execution>> find_execution(const store::Reader& reader,

@@ -5,6 +5,7 @@
 
 #include "core/state/jobs/rules.h"
 #include "core/state/runs/open_run.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -19,9 +20,8 @@ Result<void> attach_job_to_results(Txn& txn, const EndedRun& ended) {
         finished->execution.group != ended.run.group())
       continue;
     model::Execution& run = finished->execution;
-    DK_ASSIGN(auto output,
-              txn.batch().get(store::keys::output(uid, run.group, run.node_name, run.attempt)));
-    run.output = std::move(output).value_or("");
+    run.output.clear();
+    DK_TRY(read_output(txn.batch(), uid, &run));
     finished->last_of =
         std::make_shared<const model::Job>(model::to_job(ended.definition, ended.state));
   }

@@ -6,6 +6,7 @@
 
 #include "core/state/outbox/events.h"
 #include "core/state/outbox/rules.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -100,11 +101,7 @@ class EventCollector {
       event.set_is_for_processors(true);
     }
     if (change.has_retry) return {};
-    if (run.output.empty()) {
-      DK_ASSIGN(auto output, txn_.batch().get(store::keys::output(change.uid, run.group,
-                                                                  run.node_name, run.attempt)));
-      run.output = std::move(output).value_or("");
-    }
+    if (run.output.empty()) DK_TRY(read_output(txn_.batch(), change.uid, &run));
     add_result(*job, change, std::move(run));
     return {};
   }

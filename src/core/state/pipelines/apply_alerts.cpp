@@ -6,6 +6,7 @@
 
 #include "core/state/access/access_rows.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "domain/model/unicode.h"
 
@@ -78,18 +79,16 @@ Result<bool> may_quote_step(Txn& txn, const store::JobDefinition& root, std::uin
 }
 
 Result<std::string> read_last_lines(Txn& txn, const store::PipelineStep& step) {
-  std::string key;
-  DK_TRY(scan_prefix<store::Execution>(
-      txn.batch(), store::keys::executions_from(step.uid(), step.group()),
-      [&](std::string_view, const store::Execution& row) {
-        if (!row.success() && !row.has_retry())
-          key = store::keys::output(step.uid(), row.group(), row.node(), row.attempt());
-        return key.empty();
-      }));
-  if (key.empty()) return "";
-  DK_ASSIGN(const auto output, txn.batch().get(key));
-  if (!output) return "";
-  std::string_view tail = model::tail_at_character(*output, kAlertOutputBytes);
+  std::optional<store::Execution> failed;
+  DK_TRY(scan_prefix<store::Execution>(txn.batch(),
+                                       store::keys::executions_from(step.uid(), step.group()),
+                                       [&](std::string_view, const store::Execution& row) {
+                                         if (!row.success() && !row.has_retry()) failed = row;
+                                         return !failed;
+                                       }));
+  if (!failed) return "";
+  DK_ASSIGN(const auto output, read_output(txn.batch(), step.uid(), *failed));
+  std::string_view tail = model::tail_at_character(output, kAlertOutputBytes);
   tail = tail.substr(0, tail.find_last_not_of(" \r\n") + 1);
   while (std::ranges::count(tail, '\n') >= kAlertOutputLines)
     tail.remove_prefix(tail.find('\n') + 1);

@@ -10,6 +10,7 @@
 #include "core/state/runs/run_history.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
 
@@ -231,11 +232,11 @@ Result<store::ReportedRun> FencedReport::read_run(std::int64_t group) const {
   std::size_t bytes = 0;
   for (const store::Execution& row : rows) {
     if (row.node().empty()) continue;
-    DK_ASSIGN(const auto output,
-              reader_.get(store::keys::output(uid, group, row.node(), row.attempt())));
+    DK_ASSIGN(auto output, read_output(reader_, uid, row));
     auto& attempt = *run.add_attempts();
     *attempt.mutable_row() = row;
-    attempt.set_output(output.value_or(""));
+    attempt.mutable_row()->clear_short_output();
+    attempt.set_output(std::move(output));
     bytes += attempt.ByteSizeLong();
     if (bytes <= kPageBytes) continue;
     attempt.set_output(std::string(kUnreportedOutput));

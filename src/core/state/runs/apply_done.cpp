@@ -78,9 +78,9 @@ bool take_success(Txn& txn, const store::DoneCommand& command, store::OpenGroup*
 // `day` is told by a node, and one whose clock is years ahead must not wipe out the history.
 Result<void> count_day(Txn& txn, Instant day, int successes, int failures, Instant now) {
   const std::string key = keys::statistics(day);
-  DK_ASSIGN(auto row, txn.find<store::DailyStatistics>(key));
+  DK_ASSIGN(auto&& row, txn.find<store::DailyStatistics>(key));
   const bool new_day = !row;
-  store::DailyStatistics statistics = row.value_or(store::DailyStatistics());
+  store::DailyStatistics& statistics = row ? *row : row.emplace();
   const auto add = [](std::uint64_t value, int delta) {
     return delta < 0 && value == 0 ? 0 : value + static_cast<std::uint64_t>(delta);
   };
@@ -226,52 +226,6 @@ Result<void> complete_group(Txn& txn, const store::JobDefinition& definition,
   return call_hooks(&Hooks::run_ended, txn, ended);
 }
 
-// Erases the oldest executions of backfills beyond half of `keep`, until at most `keep` executions
-// are left. This keeps a long backfill from displacing all regular runs.
-Result<void> erase_backfill_executions(Txn& txn, std::uint32_t keep, store::JobState* state) {
-  std::vector<std::string> backfilled;
-  const std::string rows = store::keys::executions_of(state->uid());
-  DK_TRY(txn.batch().scan(
-      rows, store::keys::end_of(rows), [&backfilled](std::string_view key, std::string_view value) {
-        store::Execution row;
-        if (row.ParseFromArray(value.data(), static_cast<int>(value.size())) && row.is_backfill())
-          backfilled.emplace_back(key);
-        return true;
-      }));
-  const std::size_t share = (keep + 1) / 2;
-  for (std::size_t i = 0; i + share < backfilled.size() && state->execution_count() > keep; ++i) {
-    txn.batch().erase(backfilled[i]);
-    txn.batch().erase(backfilled[i].replace(0, 1, "o"));
-    state->set_execution_count(state->execution_count() - 1);
-  }
-  return {};
-}
-
-// From the group `from` on, until `keep` are left. Gives the group at which it stopped.
-Result<std::int64_t> erase_executions(Txn& txn, std::int64_t from, std::uint32_t keep,
-                                      store::JobState* state) {
-  const std::size_t excess = state->execution_count() - keep;
-  std::vector<std::string> doomed;
-  store::Execution row;
-  bool readable = true;
-  DK_TRY(txn.batch().scan(
-      keys::executions_from(state->uid(), from), keys::end_of(keys::executions_of(state->uid())),
-      [&](std::string_view key, std::string_view value) {
-        readable = row.ParseFromArray(value.data(), static_cast<int>(value.size()));
-        if (doomed.size() == excess || !readable) return false;
-        doomed.emplace_back(key);
-        return true;
-      }));
-  if (!readable) return fail(ErrorCode::Corrupt, "store: unreadable execution row");
-  for (std::string& key : doomed) {
-    txn.batch().erase(key);
-    key[0] = 'o';  // The output lies under the same key with another first letter.
-    txn.batch().erase(key);
-  }
-  state->set_execution_count(state->execution_count() - static_cast<std::uint32_t>(doomed.size()));
-  return row.group();
-}
-
 }  // namespace
 
 store::DoneCommand lost_result(const store::OpenGroup& group, const store::Target& target,
@@ -353,7 +307,7 @@ Result<Outcome> apply_done(Txn& txn, const store::DoneCommand& command) {
       return apply_done(txn, earlier);
     }
   }
-  DK_ASSIGN(auto found, txn.find_runnable_job(command.uid()));
+  DK_ASSIGN(auto&& found, txn.find_runnable_job(command.uid()));
   if (!found) {
     DK_ASSIGN(const auto was_listed, end_deleted_run(txn, command));
     // A refusal would be rolled back, so the proposer learns of the deletion from the message.
@@ -466,22 +420,6 @@ Result<void> store_result(Txn& txn, const store::DoneCommand& command, const sto
   return count_result(txn, command, state);
 }
 
-Result<void> put_execution(Txn& txn, const store::DoneCommand& command, const store::Execution& row,
-                           store::JobState* state) {
-  const std::string key =
-      keys::execution(command.uid(), command.group(), command.node(), command.attempt());
-  DK_ASSIGN(auto present, txn.batch().get(key));
-  txn.put(key, row);
-  if (!command.output().empty()) {
-    txn.batch().put(keys::output(command.uid(), command.group(), command.node(), command.attempt()),
-                    command.output());
-  }
-  if (!present.has_value()) state->set_execution_count(state->execution_count() + 1);
-  // A run that newer ones have overtaken: its row lies before those that trimming has reached.
-  if (command.group() < state->oldest_group()) state->set_oldest_group(command.group());
-  return {};
-}
-
 // A run for which no node matched: a failed execution without node, so that people see it
 // where they look (spec engine 5.2).
 Result<void> record_without_node(Txn& txn, store::OpenGroup group, const store::Time& now,
@@ -534,25 +472,6 @@ Result<void> close_group(Txn& txn, const store::JobDefinition& definition,
   DK_TRY(give_turns(txn, definition, state));
   txn.put_state(definition, state);
   return {};
-}
-
-// Keeps the newest executions. Trims once a quarter too many are there, from the oldest group on;
-// rows of runs under way are not written before their end, so none of them can be hit. Groups are
-// times: those of a clock that was far ahead would count as the newest for long, and go first.
-Result<void> trim_executions(Txn& txn, const store::DoneCommand& newest,
-                             const store::JobDefinition& definition, store::JobState* state,
-                             bool is_backfill) {
-  const std::uint32_t wanted = std::min(definition.keep_executions(), model::kKeepExecutionsLimit);
-  const std::uint32_t keep = wanted == 0 ? kDefaultKeepExecutions : wanted;
-  if (state->execution_count() <= keep + std::max(keep / 4, 1U)) return {};
-  if (is_backfill) DK_TRY(erase_backfill_executions(txn, keep, state));
-  const Instant present =
-      std::max(get_time(newest.now()), Instant::from_unix_nanos(newest.group()));
-  const Duration ahead = (present + kClockBack) - Instant::from_unix(0);
-  DK_TRY(erase_executions(txn, ahead.count(), keep, state));
-  DK_ASSIGN(const auto oldest, erase_executions(txn, state->oldest_group(), keep, state));
-  state->set_oldest_group(oldest);
-  return remember_erased_run(txn, std::min(oldest, ahead.count()) - 1, state);
 }
 
 }  // namespace dkron::state
