@@ -63,6 +63,7 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
   DK_ASSERT(index > applied_index_);
   std::vector<raft::Outcome> outcomes;
   outcomes.reserve(commands.size());
+  if (changes_.empty()) changes_.reserve(2 * commands.size());  // A job and its attempt.
   Txn txn(store_.batch(), index, changes_, &definitions_);
   const auto apply_all = [&]() -> Result<void> {
     for (const raft::CommandView& command : commands) {

@@ -62,6 +62,7 @@ class Machine final : public raft::StateMachine {
   using Tap = std::function<void(std::uint64_t previous, std::uint64_t index, std::uint64_t history,
                                  std::span<const raft::CommandView> commands)>;
   void set_tap(Tap tap);
+  DefinitionCache& definitions() { return definitions_; }  // For any thread.
 
   Result<std::vector<raft::Outcome>> apply(std::uint64_t index,
                                            std::span<const raft::CommandView> commands) override;

@@ -19,9 +19,13 @@ Result<store::OpenGroup*> OpenGroups::edit(std::uint64_t uid, std::int64_t group
   if (!is_deferring_) copies_.clear();
   auto found = copies_.find({uid, group});
   if (found == copies_.end()) {
-    DK_ASSIGN(auto&& row, find_message<store::OpenGroup>(batch_, store::keys::group(uid, group)));
-    if (!row) return nullptr;
-    found = copies_.emplace(std::pair(uid, group), Copy{std::move(*row)}).first;
+    found = copies_.try_emplace({uid, group}).first;
+    const auto exists = read_into(batch_, store::keys::group(uid, group), &found->second.row);
+    if (!exists.value_or(false)) {
+      copies_.erase(found);
+      DK_TRY(exists);
+      return nullptr;
+    }
   }
   return found->second.phase == Phase::Erased ? nullptr : &found->second.row;
 }

@@ -22,19 +22,31 @@ Result<store::ClusterState> Txn::cluster() const {
 }
 
 Result<ClusterVersion> Txn::cluster_version() const {
-  return cluster().map(cluster_version_of);
+  DK_ASSIGN(auto&& bytes, batch_.get(store::keys::kCluster));
+  if (bytes != versioned_row_) {
+    DK_ASSIGN(version_, cluster().map(cluster_version_of));
+    versioned_row_ = std::move(bytes);
+  }
+  return version_;
 }
 
 Result<std::optional<RunnableJob>> Txn::find_runnable_job(std::uint64_t uid) {
-  DK_ASSIGN(auto&& state, find<store::JobState>(store::keys::state(uid)));
-  if (!state) return std::nullopt;
-  const std::string key = store::keys::definition(state->name());
-  DK_ASSIGN(auto bytes, batch_.get(key));
-  if (!bytes) return fail(ErrorCode::Corrupt, "store: job " + state->name() + " has no definition");
-  auto parsed = definitions_ != nullptr ? definitions_->parse(uid, std::move(*bytes))
-                                        : DefinitionCache().parse(uid, std::move(*bytes));
-  if (parsed == nullptr) return fail(ErrorCode::Corrupt, "store: unreadable row " + key);
-  return RunnableJob{std::move(parsed), std::move(*state)};
+  Result<std::optional<RunnableJob>> job(tl::in_place, std::in_place);
+  if (const auto exists = read_runnable_job(uid, &**job); !exists) {
+    job = fail(exists.error());
+  } else if (!*exists) {
+    job->reset();
+  }
+  return job;
+}
+
+Result<bool> Txn::read_runnable_job(std::uint64_t uid, RunnableJob* job) {
+  DK_ASSIGN(const bool exists, read_into(batch_, store::keys::state(uid), &job->state));
+  if (!exists) return false;
+  DK_ASSIGN(job->parsed, read_definition(batch_, uid, job->state.name(), definitions_));
+  if (job->parsed == nullptr)
+    return fail(ErrorCode::Corrupt, "store: job " + job->state.name() + " has no definition");
+  return true;
 }
 
 void Txn::put_state(const store::JobDefinition& definition, store::JobState* state,

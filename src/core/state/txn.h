@@ -134,11 +134,15 @@ class Txn {
  private:
   static constexpr std::size_t kStepChangesPerEntry = 256;  // Part of the replicated semantics.
 
+  Result<bool> read_runnable_job(std::uint64_t uid, RunnableJob* job);
+
   store::Batch& batch_;
   const std::uint64_t index_;
   Changes& changes_;
   DefinitionCache* const definitions_;
   OpenGroups open_groups_;
+  mutable std::optional<std::string> versioned_row_;  // The cluster row that has `version_`.
+  mutable ClusterVersion version_ = kFirstClusterVersion;
   std::optional<model::Ancestry> ancestry_;
   std::optional<Dependents> deferred_dependents_;
   std::vector<std::uint64_t> failing_jobs_;

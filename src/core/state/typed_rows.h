@@ -41,18 +41,22 @@ Result<void> parse_rows(const store::Reader& reader, const std::string& prefix, 
 
 template <class Message>
 Result<std::optional<Message>> find_message(const store::Reader& reader, std::string_view key) {
-  Message message;
-  DK_ASSIGN(const bool exists, read_into(reader, key, &message));
-  if (!exists) return std::nullopt;
-  return Result<std::optional<Message>>(tl::in_place, std::move(message));
+  // Parsed in place, because moving a message costs about as much as parsing it.
+  Result<std::optional<Message>> row(tl::in_place, std::in_place);
+  if (const auto exists = read_into(reader, key, &**row); !exists) {
+    row = fail(exists.error());
+  } else if (!*exists) {
+    row->reset();
+  }
+  return row;
 }
 
 // A missing row reads as an empty message.
 template <class Message>
 Result<Message> read_message(const store::Reader& reader, std::string_view key) {
-  Message message;
-  DK_TRY(read_into(reader, key, &message));
-  return message;
+  Result<Message> row(tl::in_place);
+  if (const auto exists = read_into(reader, key, &*row); !exists) row = fail(exists.error());
+  return row;
 }
 
 // Calls `visit(key, message)` until it returns false. A damaged row ends the scan with an error.

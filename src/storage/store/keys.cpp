@@ -2,6 +2,8 @@
 
 #include <endian.h>
 
+#include <utility>
+
 namespace dkron::store::keys {
 namespace {
 
@@ -144,7 +146,12 @@ std::string calendar(std::string_view name) {
   return "c/" + std::string(name);
 }
 std::string statistics(Instant day) {
-  return statistics(format_rfc3339(day).substr(0, 10));
+  // Every result needs this key, and formatting a date is slow.
+  thread_local std::int64_t second = 0;
+  thread_local std::string key;
+  if (std::exchange(second, day.unix_seconds()) != day.unix_seconds() || key.empty())
+    key = statistics(format_rfc3339(day).substr(0, 10));
+  return key;
 }
 std::string statistics(std::string_view date) {
   return "d/" + std::string(date);

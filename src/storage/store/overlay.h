@@ -4,6 +4,10 @@
 // each write replaced, so that a save point costs nothing. One thread.
 #pragma once
 
+#include <endian.h>
+
+#include <algorithm>
+#include <cstring>
 #include <functional>
 #include <map>
 #include <optional>
@@ -15,10 +19,26 @@
 
 namespace dkron::store {
 
+// Byte order, compared inline and eight bytes at a time, because keys are short.
+struct KeyOrder {
+  using is_transparent = void;
+  bool operator()(std::string_view left, std::string_view right) const {
+    const std::size_t common = std::min(left.size(), right.size());
+    if (common < 8) return left < right;
+    for (std::size_t at = 0;; at = std::min(at + 8, common - 8)) {
+      std::uint64_t one = 0, other = 0;
+      std::memcpy(&one, left.data() + at, 8);
+      std::memcpy(&other, right.data() + at, 8);
+      if (one != other) return be64toh(one) < be64toh(other);
+      if (at == common - 8) return left.size() < right.size();
+    }
+  }
+};
+
 class Overlay final : public Batch {
  public:
   using Change = std::optional<std::string>;  // Nullopt: the key is erased.
-  using Changes = std::map<std::string, Change, std::less<>>;
+  using Changes = std::map<std::string, Change, KeyOrder>;
 
   explicit Overlay(const Reader& base) : base_(base) {}
 

@@ -196,7 +196,11 @@ struct DatabaseBatch {
   explicit DatabaseBatch(rocksdb::DB* db) : reader(db), cache(reader), changes(cache) {}
 
   rocksdb::WriteBatch to_write_batch() const {
-    rocksdb::WriteBatch batch;
+    constexpr std::size_t kFramingBytes = 8;
+    std::size_t bytes = 0;
+    for (const auto& [key, value] : changes.changes())
+      bytes += kFramingBytes + key.size() + (value ? value->size() : 0);
+    rocksdb::WriteBatch batch(bytes);
     for (const auto& [key, value] : changes.changes()) {
       if (value) {
         batch.Put(rocksdb::Slice(key), rocksdb::Slice(*value));

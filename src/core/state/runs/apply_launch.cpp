@@ -144,7 +144,7 @@ Result<void> add_skipped_child(Txn& txn, Instant time, const store::Time& now,
 }
 
 Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
-  DK_ASSIGN(auto found, txn.find_runnable_job(command.uid()));
+  DK_ASSIGN(auto&& found, txn.find_runnable_job(command.uid()));
   if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
   const store::JobDefinition& definition = found->parsed->definition;
   store::JobState& state = found->state;
@@ -196,7 +196,7 @@ Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
 }
 
 Result<Outcome> apply_miss(Txn& txn, const store::MissCommand& command) {
-  DK_ASSIGN(auto found, txn.find_runnable_job(command.uid()));
+  DK_ASSIGN(auto&& found, txn.find_runnable_job(command.uid()));
   if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
   const store::JobDefinition& definition = found->parsed->definition;
   store::JobState& state = found->state;

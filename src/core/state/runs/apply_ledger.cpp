@@ -115,13 +115,14 @@ Result<void> add_ledger_row(Txn& txn, store::JobState* state, const LedgerRow& r
   const Instant last = get_time(row.last());
   if (is_missed(row.reason())) set_time(state->mutable_last_missed(), last);
   DK_TRY(call_hooks(&Hooks::times_recorded, txn, state->uid(), state->name(), row));
-  LedgerRow merged = row;
+  std::optional<LedgerRow> extended;
   std::string replaced;
   if (may_extend && (row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED)) {
     const std::string rows = keys::ledger_of(state->uid());
     DK_TRY(scan_prefix<LedgerRow>(
         txn.batch(), rows, [&](std::string_view key, const LedgerRow& newest) {
           if (extends(newest, row)) {
+            LedgerRow& merged = extended.emplace(row);
             *merged.mutable_first() = newest.first();
             const std::uint64_t total = std::uint64_t{newest.count()} + row.count();
             merged.set_count(
@@ -138,7 +139,7 @@ Result<void> add_ledger_row(Txn& txn, store::JobState* state, const LedgerRow& r
   } else {
     state->set_ledger_rows(state->ledger_rows() + 1);
   }
-  txn.put(keys::ledger(state->uid(), last), merged);
+  txn.put(keys::ledger(state->uid(), last), extended ? *extended : row);
   return trim_ledger(txn, state, get_time(row.recorded_at()));
 }
 

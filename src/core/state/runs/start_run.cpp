@@ -126,7 +126,7 @@ Result<Outcome> decide_start(Txn& txn, const store::JobDefinition& definition,
   StartRequest& request = run->request;
   DK_ASSERT(!request.waiting_since && request.kind != RunKind::Resumed &&
             request.kind != RunKind::Retry);
-  DK_ASSIGN(auto facts, read_start_facts(txn.batch(), definition, *state, request));
+  DK_ASSIGN(auto&& facts, read_start_facts(txn.batch(), definition, *state, request));
   if (request.kind == RunKind::Scheduled)
     DK_TRY(drop_overdue_queued_run(txn, request.now, &facts, state));
   DK_ASSIGN(Outcome node_fault, check_not_drained(txn, run->targets, run->others));

@@ -38,8 +38,8 @@ SchedulerFacts facts_of(const store::SchedulerState& scheduler, Instant now) {
 Result<StartFacts> read_start_facts(const store::Reader& reader,
                                     const store::JobDefinition& definition,
                                     const store::JobState& state, const StartRequest& request) {
-  DK_ASSIGN(const auto cluster, read_cluster(reader));
-  DK_ASSIGN(const auto scheduler, read_scheduler(reader));
+  DK_ASSIGN(const auto& cluster, read_cluster(reader));
+  DK_ASSIGN(const auto& scheduler, read_scheduler(reader));
   StartFacts facts{cluster_version_of(cluster), facts_of(scheduler, request.now),
                    facts_of(definition, state)};
   if (request.ignores_rivals || request.waiting_since) return facts;
