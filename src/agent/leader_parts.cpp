@@ -61,6 +61,7 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .vault = &core.security().secrets().vault(),
       .check_workers = &core.request_workers(),
       .launch_options = {.catch_up_rate = core.config().catch_up_rate},
+      .definitions = &replica.definitions(),
       .is_witness = core.config().is_witness,
       .on_elected = [&parts] { parts.tenure.start(); },
   };

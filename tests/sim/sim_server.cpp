@@ -163,6 +163,7 @@ leader::Leader::Services SimServer::leader_services() {
           // With few spare places, the simulator's few jobs also fill their lanes.
           .launch_options = {.catch_up_rate = env_.life % 2 == 0 ? 200U : 0U,
                              .jobs_per_lane = env_.spare / 4},
+          .definitions = &machine_->definitions(),
           .is_witness = env_.sites.is_witness(env_.name)};
 }
 

@@ -53,7 +53,8 @@ Launcher::Launcher(Services services, GroupIds& groups, const LaunchOptions& opt
       groups_(groups),
       timetable_(
           services_, [this](const auto& uids) { on_due(uids); }, [this] { renewal_.start(); },
-          options.recheck),
+          options.recheck, [this](const auto& jobs) { on_soon(jobs); },
+          options.reads_ahead ? ReadAhead::kLead : Duration(0)),
       due_(options.jobs_per_lane),
       backlog_(services_),
       admission_(services_.nodes),
@@ -87,6 +88,7 @@ void Launcher::stop() {
   ++term_;
   decided_ = {};
   timetable_.stop();
+  read_ahead_.stop();
   renewal_.stop();
   admission_.release_all();
   replays_.clear();
@@ -107,7 +109,10 @@ void Launcher::on_change(const state::JobChanged& change) {
   if (!timetable_.is_running()) return;
   const state::JobSummary& job = change.summary;
   if (change.definition_changed || job.next.is_zero()) cache_.erase(job.uid);
-  if (change.definition_changed) loading_.erase(job.uid);
+  if (change.definition_changed) {
+    loading_.erase(job.uid);
+    read_ahead_.forget(job.uid);
+  }
   // A job that is only saved again keeps its place.
   const auto lane = due_.find_lane(job.uid);
   if (lane && (*lane != lane_of(job) || job.next.is_zero() || job.next > services_.clock.wall()))
@@ -117,6 +122,7 @@ void Launcher::on_change(const state::JobChanged& change) {
 
 void Launcher::on_change(const state::JobDeleted& change) {
   cache_.erase(change.uid);
+  read_ahead_.forget(change.uid);
   held_.erase(change.uid);
   deferred_.erase(change.uid);
   catch_up_.forget(change.uid);
@@ -164,6 +170,11 @@ DueQueue::LaneId Launcher::lane_of(const state::JobSummary& job) const {
   if (job.is_held) return kHeldLane;
   const bool is_catch_up = !job.has_pool && job.next < timetable_.awake_since();
   return 2 * DueQueue::LaneId{job.lane} + (is_catch_up ? 1 : 0);
+}
+
+// With a backlog, there is no spare time to prepare in.
+void Launcher::on_soon(const std::vector<scheduler::Due>& jobs) {
+  if (!pauses_.has_pause() && due_.waiting() == 0) read_ahead_.prepare(jobs);
 }
 
 void Launcher::on_due(const std::vector<std::uint64_t>& uids) {
@@ -492,10 +503,9 @@ void Launcher::load(std::vector<std::uint64_t> uids) {
     if (deferred_.contains(uid)) deferred.insert(uid);
   }
   const bool accepted = services_.workers.try_post(
-      [this, uids, term = term_, jobs = std::move(jobs), reader = &services_.store.reader(),
-       deferred = std::move(deferred), zone = services_.server_zone,
-       post = services_.loop.poster()] {
-        post([this, uids, term, loaded = load_planned(*reader, jobs, zone, deferred)]() mutable {
+      [this, uids, term = term_, jobs = std::move(jobs), reader = PlanReader(services_),
+       deferred = std::move(deferred), post = services_.loop.poster()] {
+        post([this, uids, term, loaded = reader.read_with_facts(jobs, deferred)]() mutable {
           if (term == term_) on_loaded(uids, std::move(loaded));
         });
       });

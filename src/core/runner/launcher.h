@@ -21,6 +21,7 @@
 #include "core/runner/catch_up.h"
 #include "core/runner/due/backlog_watch.h"
 #include "core/runner/due/due_queue.h"
+#include "core/runner/due/read_ahead.h"
 #include "core/runner/due/timetable.h"
 #include "core/runner/job_walk.h"
 #include "core/runner/planned_jobs.h"
@@ -42,6 +43,7 @@ struct LaunchOptions {
   std::uint32_t catch_up_rate = 0;  // Late runs per second after an outage or a pause; 0: no limit.
   std::size_t jobs_per_lane = 1'024;  // That are being read, held back or proposed.
   Duration recheck = scheduler::Scheduler::kRecheck;
+  bool reads_ahead = true;  // It gains nothing on a virtual clock.
 };
 
 class Launcher {
@@ -105,6 +107,7 @@ class Launcher {
   };
 
   DueQueue::LaneId lane_of(const state::JobSummary& job) const;
+  void on_soon(const std::vector<scheduler::Due>& jobs);
   void on_due(const std::vector<std::uint64_t>& uids);
   void give_turns();
   void expect_turns(Duration pause);
@@ -147,7 +150,8 @@ class Launcher {
   boost::unordered_flat_map<std::uint64_t, std::uint64_t> held_;
   std::uint64_t tickets_ = 0;
   std::uint64_t term_ = 0;  // Counts stop(). A read from before it may have missed an edit.
-  boost::unordered_flat_map<std::uint64_t, Planned> cache_;
+  PlannedJobs cache_;
+  ReadAhead read_ahead_{services_, cache_};
   bool is_overloaded_ = false;  // And room_timer_ runs.
   Duration next_review_{0};
   std::deque<std::uint64_t> uncommitted_;  // Taken, and their proposal failed; retry_timer_ runs.

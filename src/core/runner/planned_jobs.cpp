@@ -5,6 +5,7 @@
 
 #include "core/runner/catch_up.h"
 #include "core/scheduler/plan.h"
+#include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
 #include "core/state/features.h"
 #include "core/state/views.h"
@@ -27,9 +28,9 @@ bool may_estimate(const store::Reader& reader) {
 // Only those about its rivals: the launch is proposed whatever else is in its way, and the rule
 // records that. It may as well respect the queue in a cluster whose rules do not yet.
 std::shared_ptr<const state::StartFacts> read_rival_facts(const store::Reader& reader,
-                                                          const state::JobSummary& summary) {
+                                                          std::uint64_t uid) {
   const auto read = [&]() -> Result<state::StartFacts> {
-    DK_ASSIGN(const auto job, state::find_job_rows(reader, summary.uid));
+    DK_ASSIGN(const auto job, state::find_job_rows(reader, uid));
     if (!job) return state::StartFacts();
     DK_ASSIGN(auto rivals, state::read_rivals(reader, job->definition, job->state));
     const state::JobFacts all = state::facts_of(job->definition, job->state);
@@ -45,28 +46,46 @@ std::shared_ptr<const state::StartFacts> read_rival_facts(const store::Reader& r
 
 }  // namespace
 
-std::vector<Planned> load_planned(const store::Reader& reader,
-                                  const std::vector<state::JobSummary>& jobs, const TimeZone& zone,
-                                  const std::set<std::uint64_t>& deferred) {
+// Without calendars, it is the same object that the launch rule and the node will use.
+Result<std::shared_ptr<const model::Job>> PlanReader::find_job(
+    const state::JobSummary& summary) const {
+  DK_ASSIGN(const auto parsed,
+            state::read_definition(reader_, summary.uid, summary.name, definitions_));
+  if (parsed == nullptr || parsed->job.uid != summary.uid) return nullptr;
+  if (parsed->job.only_on.empty() && parsed->job.not_on.empty())
+    return std::shared_ptr<const model::Job>(parsed, &parsed->job);
+  auto job = std::make_shared<model::Job>(parsed->job);
+  DK_TRY(state::read_days(reader_, job.get()));
+  return job;
+}
+
+std::vector<Planned> PlanReader::read(const std::vector<state::JobSummary>& jobs) const {
   std::vector<Planned> loaded;
+  loaded.reserve(jobs.size());
   for (const state::JobSummary& summary : jobs) {
-    auto job = state::find_job_definition(reader, summary.name);
+    auto job = find_job(summary);
     if (!job) log::error("scheduler: Cannot read job", {{"error", job.error()}});
-    if (!job || !*job || (*job)->uid != summary.uid) continue;
-    (*job)->next = summary.next;
-    auto schedule = model::parse_schedule(**job, zone);
+    if (!job || !*job) continue;
+    auto schedule = model::parse_schedule(**job, zone_);
     const bool is_estimate = !schedule;
     if (!schedule) {
       log::error("scheduler: Cannot schedule job: invalid schedule",
                  {{"job", (*job)->name}, {"error", schedule.error()}});
-      if (may_estimate(reader)) schedule = model::parse_or_estimate_schedule(**job, zone);
+      model::Job with_next = **job;
+      with_next.next = summary.next;
+      if (may_estimate(reader_)) schedule = model::parse_or_estimate_schedule(with_next, zone_);
     }
-    if (!schedule) continue;
-    loaded.push_back(
-        {std::make_shared<const model::Job>(std::move(**job)), std::move(*schedule), is_estimate});
-    if (Planned& planned = loaded.back();
-        CatchUp::applies_to(*planned.job) || deferred.contains(summary.uid))
-      planned.facts = read_rival_facts(reader, summary);
+    if (schedule) loaded.push_back({std::move(*job), std::move(*schedule), is_estimate});
+  }
+  return loaded;
+}
+
+std::vector<Planned> PlanReader::read_with_facts(const std::vector<state::JobSummary>& jobs,
+                                                 const std::set<std::uint64_t>& deferred) const {
+  std::vector<Planned> loaded = read(jobs);
+  for (Planned& planned : loaded) {
+    if (CatchUp::applies_to(*planned.job) || deferred.contains(planned.job->uid))
+      planned.facts = read_rival_facts(reader_, planned.job->uid);
   }
   return loaded;
 }

@@ -1,12 +1,14 @@
 // Jobs with their parsed schedules, as the Launcher needs them.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <set>
 #include <vector>
 
+#include "core/runner/services.h"
 #include "core/state/changes.h"
 #include "core/state/start/facts.h"
 #include "domain/model/jobs/job.h"
@@ -25,11 +27,30 @@ struct Planned {
   std::shared_ptr<const state::StartFacts> facts{};
 };
 
-// For worker threads. It reads no job state, and so sets only `next` of those fields. Leaves out
-// jobs that were deleted, and logs those that it cannot read.
-std::vector<Planned> load_planned(const store::Reader& reader,
-                                  const std::vector<state::JobSummary>& jobs, const TimeZone& zone,
-                                  const std::set<std::uint64_t>& deferred);
+using PlannedJobs = boost::unordered_flat_map<std::uint64_t, Planned>;  // By uid.
+
+// For worker threads.
+class PlanReader {
+ public:
+  explicit PlanReader(const Services& services)
+      : reader_(services.store.reader()),
+        definitions_(services.definitions),
+        zone_(services.server_zone) {}
+
+  // The jobs lack the fields of their state. Leaves out those that were deleted, and logs those
+  // that it cannot read.
+  std::vector<Planned> read(const std::vector<state::JobSummary>& jobs) const;
+  // For jobs that are due: the facts are outdated soon.
+  std::vector<Planned> read_with_facts(const std::vector<state::JobSummary>& jobs,
+                                       const std::set<std::uint64_t>& deferred) const;
+
+ private:
+  Result<std::shared_ptr<const model::Job>> find_job(const state::JobSummary& summary) const;
+
+  const store::Reader& reader_;
+  state::DefinitionCache* definitions_;
+  TimeZone zone_;
+};
 
 // The activation that must replace the job's stored one, which is due; zero for none. Nullopt if
 // the stored one is right.

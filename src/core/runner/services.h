@@ -21,6 +21,7 @@
 #include "lib/telemetry/metrics.h"
 #include "storage/raft/node.h"
 #include "storage/store/store.h"
+#include "core/state/definitions/definition_cache.h"
 
 namespace dkron::runner {
 
@@ -82,6 +83,7 @@ struct Services {
   TimeZone server_zone;
   Random& random;
   Counters counters;
+  state::DefinitionCache* definitions = nullptr;  // The state machine's. It only saves time.
 };
 
 // Unique and growing on this leader: the wall clock in nanoseconds, or one more than the last.

@@ -30,6 +30,10 @@ Step missed_range(const cron::Schedule& schedule, Instant first, Instant last, M
 }
 
 std::vector<Step> plan(const PlanInput& in) {
+  // The usual case needs only one search of the schedule.
+  if (in.schedule.kind() == cron::Schedule::Kind::Fields && in.now - in.due <= kOnTime) {
+    if (const Step only = launch(in.schedule, in.due, in.now); only.next > in.now) return {only};
+  }
   std::vector<Step> steps;
   const bool expires_first = in.due <= in.expires_at && in.expires_at < in.now;
   const Instant newest = newest_due(in.schedule, in.due, expires_first ? in.expires_at : in.now);

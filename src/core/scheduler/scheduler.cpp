@@ -1,6 +1,7 @@
 #include "core/scheduler/scheduler.h"
 
 #include <algorithm>
+#include <queue>
 
 #include "lib/base/log.h"
 
@@ -32,8 +33,9 @@ void Scheduler::set(std::uint64_t uid, Instant next) {
   auto [entry, added] = next_.try_emplace(uid, next);
   if (!added && entry->second == next) return;
   entry->second = next;
-  const bool first = heap_.empty() || next < heap_.top().next;
-  heap_.push(Entry{next, uid});
+  const bool first = heap_.empty() || next < heap_.front().next;
+  heap_.push_back(Entry{next, uid});
+  std::ranges::push_heap(heap_, std::greater<>());
   if (heap_.size() > 64 + 2 * next_.size()) compact();
   if (running_ && first) arm();
 }
@@ -49,20 +51,23 @@ void Scheduler::remove(std::uint64_t uid) {
 
 void Scheduler::clear() {
   next_.clear();
-  heap_ = {};
+  heap_ = std::vector<Entry>();
 }
 
 void Scheduler::compact() {
   std::vector<Entry> entries;
   entries.reserve(next_.size());
   for (const auto& [uid, next] : next_) entries.push_back(Entry{next, uid});
-  heap_ = decltype(heap_)(std::greater<>(), std::move(entries));
+  heap_ = std::move(entries);
+  std::ranges::make_heap(heap_, std::greater<>());
 }
 
 void Scheduler::arm() {
   Duration delay = recheck_;
   if (!heap_.empty()) {
-    delay = std::clamp<Duration>(heap_.top().next - clock_.wall(), Duration(0), recheck_);
+    const Instant next = heap_.front().next;
+    const Instant wake = is_to_announce(next) ? next - callbacks_.lead : next;
+    delay = std::clamp<Duration>(wake - clock_.wall(), Duration(0), recheck_);
   }
   wake_at_ = clock_.steady() + delay;
   timer_->start(delay, [this] { tick(); });
@@ -74,6 +79,11 @@ void Scheduler::tick() {
   check_clocks(now);
   auto due = take_due(now);
   if (!due.empty()) callbacks_.on_due(std::move(due));
+  if (const auto next = nearest();
+      running_ && next && *next > now && *next <= now + callbacks_.lead && is_to_announce(*next)) {
+    announced_until_ = now + callbacks_.lead;
+    callbacks_.on_soon(list_due(announced_until_));
+  }
   if (running_) arm();
 }
 
@@ -85,6 +95,7 @@ void Scheduler::check_clocks(Instant wall) {
     log::warning("scheduler: The system clock stepped forward, or the machine was suspended",
                  {{"by", step}});
   }
+  announced_until_ = std::min(announced_until_, wall + callbacks_.lead);
   const Duration late = steady - wake_at_;
   if (late > kLateTick) {
     log::warning("scheduler: The event loop was delayed", {{"late", late}});
@@ -101,26 +112,57 @@ void Scheduler::check_clocks(Instant wall) {
   newest_wall_ = std::max(newest_wall_, wall);
 }
 
-// From the top of the heap.
-void Scheduler::drop_stale() {
-  while (!heap_.empty()) {
-    const auto entry = next_.find(heap_.top().uid);
-    if (entry != next_.end() && entry->second == heap_.top().next) return;
-    heap_.pop();
+bool Scheduler::is_to_announce(Instant next) const {
+  return callbacks_.lead > Duration(0) && next > announced_until_;
+}
+
+// Visits the heap in order, without changing it.
+std::vector<Due> Scheduler::list_due(Instant until) const {
+  const auto is_later = [this](std::size_t a, std::size_t b) { return heap_[a] > heap_[b]; };
+  std::priority_queue<std::size_t, std::vector<std::size_t>, decltype(is_later)> open(is_later);
+  const auto add = [&](std::size_t position) {
+    if (position < heap_.size() && heap_[position].next <= until) open.push(position);
+  };
+  add(0);
+  std::vector<Due> due;
+  for (std::size_t visited = 0; visited < kSoonPerTick && !open.empty(); ++visited) {
+    const std::size_t position = open.top();
+    open.pop();
+    add(2 * position + 1);
+    add(2 * position + 2);
+    const Entry& entry = heap_[position];
+    // A job that was moved and moved back has two equal entries.
+    if (!is_stale(entry) && (due.empty() || due.back().uid != entry.uid))
+      due.push_back({entry.uid, entry.next});
   }
+  return due;
+}
+
+bool Scheduler::is_stale(const Entry& entry) const {
+  const auto current = next_.find(entry.uid);
+  return current == next_.end() || current->second != entry.next;
+}
+
+void Scheduler::pop() {
+  std::ranges::pop_heap(heap_, std::greater<>());
+  heap_.pop_back();
+}
+
+void Scheduler::drop_stale() {
+  while (!heap_.empty() && is_stale(heap_.front())) pop();
 }
 
 std::optional<Instant> Scheduler::nearest() {
   drop_stale();
   if (heap_.empty()) return std::nullopt;
-  return heap_.top().next;
+  return heap_.front().next;
 }
 
 std::vector<Due> Scheduler::take_due(Instant now) {
   std::vector<Due> due;
   for (auto next = nearest(); next && *next <= now && due.size() < kDuePerTick; next = nearest()) {
-    const std::uint64_t uid = heap_.top().uid;
-    heap_.pop();
+    const std::uint64_t uid = heap_.front().uid;
+    pop();
     next_.erase(uid);
     due.push_back(Due{uid, *next});
   }

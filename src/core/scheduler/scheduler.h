@@ -11,7 +11,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <queue>
 #include <vector>
 
 #include "lib/base/clock.h"
@@ -21,7 +20,7 @@ namespace dkron::scheduler {
 
 struct Due {
   std::uint64_t uid = 0;
-  Instant instant;  // The job's next activation, not later than now; more may be due behind it.
+  Instant instant;  // The job's next activation, after which more may be due.
 };
 
 class Scheduler {
@@ -35,10 +34,15 @@ class Scheduler {
   static constexpr Duration kClockBack = minutes(5);
   // Further due jobs are reported in the next turn of the loop.
   static constexpr std::size_t kDuePerTick = 8'192;
+  static constexpr std::size_t kSoonPerTick = 4'096;
 
   struct Callbacks {
     std::function<void(std::vector<Due>)> on_due;  // In order of their instants.
     std::function<void()> on_clock_back;
+    // Optional: the first jobs that will be due within `lead`, in order. It is only a hint, which
+    // leaves out jobs that are set at short notice.
+    std::function<void(std::vector<Due>)> on_soon{};
+    Duration lead{0};
   };
 
   // A longer `recheck` is for a virtual clock, which never steps.
@@ -75,6 +79,10 @@ class Scheduler {
   void arm();
   void check_clocks(Instant wall);
   std::vector<Due> take_due(Instant now);
+  bool is_to_announce(Instant next) const;
+  std::vector<Due> list_due(Instant until) const;
+  bool is_stale(const Entry& entry) const;
+  void pop();
   void compact();
   void drop_stale();
 
@@ -85,11 +93,12 @@ class Scheduler {
   bool running_ = false;
   Duration wake_at_{0};  // Monotonic time the timer was set to.
   Instant awake_since_;
+  Instant announced_until_;
   Instant newest_wall_;  // Highest wall time seen.
   Instant last_wall_;    // Both clocks at the last tick.
   Duration last_steady_{0};
   // Entries whose time differs from next_ are stale and skipped; compact() bounds their number.
-  std::priority_queue<Entry, std::vector<Entry>, std::greater<>> heap_;
+  std::vector<Entry> heap_;
   boost::unordered_flat_map<std::uint64_t, Instant> next_;
 };
 

@@ -88,6 +88,7 @@ class Leader {
     const secrets::Vault* vault = nullptr;  // See RemoteRuns::Services.
     Workers* check_workers = nullptr;       // See LeaderControl::Services.
     runner::LaunchOptions launch_options{};
+    state::DefinitionCache* definitions = nullptr;  // See runner::Services.
     bool is_witness = false;
     Task on_elected{};  // See Office::Services.
   };

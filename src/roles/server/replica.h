@@ -59,6 +59,7 @@ class Replica {
   const raft::Node& raft() const { return *raft_; }
   store::Store& store() { return *store_; }
   const store::Store& store() const { return *store_; }
+  state::DefinitionCache& definitions() { return machine_->definitions(); }
   const state::JobIndex& index() const { return index_; }
   // Whether job submissions are paused.
   bool is_paused() const { return is_paused_; }

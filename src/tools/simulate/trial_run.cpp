@@ -148,7 +148,8 @@ class TrialRun {
   const SimulatedNodes one_node_for_all_;
   VirtualNodes nodes_{lane_, loop_, one_node_for_all_, random_, node_callbacks()};
   runner::GroupIds group_ids_{loop_};
-  runner::Launcher launcher_{services(), group_ids_, {.recheck = kRangeLimit}};
+  runner::Launcher launcher_{
+      services(), group_ids_, {.recheck = kRangeLimit, .reads_ahead = false}};
   runner::Runner runner_{services(), group_ids_};
 };
 

@@ -74,7 +74,8 @@ VirtualCluster::VirtualCluster(const Surroundings& surroundings, const JobGroup&
       events_(events),
       loop_(surroundings.scenario.from - nanoseconds(1)),
       nodes_(node_lane_, loop_, surroundings.scenario.nodes, surroundings.random, node_callbacks()),
-      launcher_(services_on(launcher_lane_), group_ids_, {.recheck = kRangeLimit}),
+      launcher_(services_on(launcher_lane_), group_ids_,
+                {.recheck = kRangeLimit, .reads_ahead = false}),
       runner_(services_on(runner_lane_), group_ids_),
       outage_timer_(outage_lane_.make_timer()) {
   status_ = create_jobs(group);

@@ -15,12 +15,19 @@ Duration lead_of(std::uint64_t block) {
 
 }  // namespace
 
-Timetable::Timetable(const Services& services, OnDue on_due, Task on_clock_back, Duration recheck)
+Timetable::Timetable(const Services& services, OnDue on_due, Task on_clock_back, Duration recheck,
+                     OnSoon on_soon, Duration lead)
     : clock_(services.clock),
       index_(services.index),
       on_due_(std::move(on_due)),
       scheduler_(services.loop, services.clock,
-                 {[this](const auto& entries) { on_entries(entries); }, std::move(on_clock_back)},
+                 {[this](const auto& entries) { on_entries(entries); }, std::move(on_clock_back),
+                  [on_soon = std::move(on_soon)](std::vector<scheduler::Due> entries) {
+                    std::erase_if(entries,
+                                  [](const auto& entry) { return (entry.uid & kBlockBit) != 0; });
+                    on_soon(std::move(entries));
+                  },
+                  lead},
                  recheck) {}
 
 std::size_t Timetable::start() {

@@ -24,7 +24,10 @@ class Timetable {
 
   // A job can be reported again while its time has no outcome.
   using OnDue = std::function<void(const std::vector<std::uint64_t>& uids)>;
-  Timetable(const Services& services, OnDue on_due, Task on_clock_back, Duration recheck);
+  // See Scheduler::Callbacks.
+  using OnSoon = std::function<void(std::vector<scheduler::Due>)>;
+  Timetable(const Services& services, OnDue on_due, Task on_clock_back, Duration recheck,
+            OnSoon on_soon = {}, Duration lead = {});
 
   // Schedules every job of the index, and returns the number of overdue ones.
   std::size_t start();

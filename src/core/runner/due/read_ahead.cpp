@@ -1,0 +1,68 @@
+#include "core/runner/due/read_ahead.h"
+
+#include <utility>
+
+#include "lib/base/assert.h"
+#include "lib/base/run_on_worker.h"
+
+namespace dkron::runner {
+
+ReadAhead::ReadAhead(Services services, PlannedJobs& cache)
+    : services_(std::move(services)), cache_(cache), timer_(services_.loop.make_timer()) {}
+
+void ReadAhead::prepare(const std::vector<scheduler::Due>& jobs) {
+  queue_.assign(jobs.begin(), jobs.end());
+  prepare_page();
+}
+
+void ReadAhead::stop() {
+  queue_.clear();
+  reading_.clear();
+  timer_->cancel();
+}
+
+bool ReadAhead::is_upcoming(const state::JobSummary& job) const {
+  const Instant now = services_.clock.wall();
+  return !job.is_held && job.next > now && job.next <= now + kLead;
+}
+
+void ReadAhead::prepare_page() {
+  if (is_reading_) return;
+  std::vector<state::JobSummary> unread;
+  state::JobSummary job;
+  for (std::size_t i = 0; i < kPageJobs && !queue_.empty(); ++i, queue_.pop_front()) {
+    if (!services_.index.find(queue_.front().uid, &job) || !is_upcoming(job)) continue;
+    if (const auto cached = cache_.find(job.uid); cached != cache_.end()) {
+      services_.nodes.expect(*cached->second.job, job.next);
+    } else {
+      reading_.insert(job.uid);
+      unread.push_back(job);
+    }
+  }
+  if (unread.empty()) {
+    if (!queue_.empty()) timer_->start(Duration(0), [this] { prepare_page(); });
+    return;
+  }
+  is_reading_ = run_on_worker(
+      services_.workers, services_.loop,
+      [reader = PlanReader(services_), jobs = std::move(unread)] { return reader.read(jobs); },
+      [this](std::vector<Planned> jobs) { on_read(std::move(jobs)); });
+  if (!is_reading_) stop();  // The launcher reads them when they are due.
+}
+
+void ReadAhead::on_read(std::vector<Planned> jobs) {
+  DK_ASSERT(is_reading_);
+  is_reading_ = false;
+  state::JobSummary job;
+  for (Planned& planned : jobs) {
+    const std::uint64_t uid = planned.job->uid;
+    if (!reading_.contains(uid) || planned.is_estimate) continue;
+    if (!services_.index.find(uid, &job) || !is_upcoming(job)) continue;
+    services_.nodes.expect(*planned.job, job.next);
+    cache_.try_emplace(uid, std::move(planned));
+  }
+  reading_.clear();
+  prepare_page();
+}
+
+}  // namespace dkron::runner
