@@ -25,7 +25,8 @@ std::size_t find_json_string_end(std::string_view text, std::size_t start) {
 
 // Removes the first value from well-formed text, with the separators before it.
 JsonValue take_json_value(std::string_view* rest) {
-  const std::string_view text = rest->substr(rest->find_first_not_of(" \t\r\n,:"));
+  std::string_view text = *rest;
+  while (text[0] <= ' ' || text[0] == ',' || text[0] == ':') text.remove_prefix(1);
   std::size_t size = 0;
   if (text[0] == '"' || text[0] == '[' || text[0] == '{') {
     std::size_t depth = 0;

@@ -110,8 +110,9 @@ void Router::add_tree(std::string prefix, auth::Rule rule, RouteHandler handler,
 bool Router::match_segments(const Route& route, const std::vector<std::string_view>& segments,
                             std::vector<std::string>* parameters) {
   const std::size_t count = route.segments.size();
-  const bool takes_rest = route.segments.back() == ":secret";
-  if (takes_rest ? segments.size() < count : segments.size() != count) return false;
+  // Only the name of a secret takes the rest of the path.
+  if (segments.size() < count || (segments.size() > count && route.segments.back() != ":secret"))
+    return false;
   parameters->clear();
   for (std::size_t i = 0; i < count; ++i) {
     const std::string& wanted = route.segments[i];

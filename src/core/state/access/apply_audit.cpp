@@ -4,6 +4,7 @@
 
 #include "core/state/access/audit_rows.h"
 #include "core/state/access/rules.h"
+#include "core/state/scratch_message.h"
 #include "domain/auth/audit_log.h"
 
 namespace dkron::state {
@@ -64,8 +65,9 @@ Result<Outcome> apply_append_audit(Txn& txn, const store::AuditBatch& command) {
     while (series.records() > auth::kAuditRecordsKept.at(i) &&
            series.first_batch() < series.next_batch()) {
       const std::string key = audit_batch_key(i, series.first_batch());
-      DK_ASSIGN(const auto oldest, txn.find<store::AuditBatch>(key));
-      const auto count = static_cast<std::uint64_t>(oldest ? oldest->records_size() : 0);
+      ScratchMessage<store::AuditBatch> oldest;
+      DK_TRY(read_into(txn.batch(), key, &*oldest));
+      const auto count = static_cast<std::uint64_t>(oldest->records_size());
       txn.batch().erase(key);
       series.set_records(series.records() - count);
       series.set_first_batch(series.first_batch() + 1);

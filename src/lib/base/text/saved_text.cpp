@@ -113,6 +113,8 @@ std::optional<TextPosition> find_invalid_utf8(std::string_view text) {
 }
 
 std::string escape_control_characters(std::string_view text) {
+  if (std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; }))
+    return std::string(text);
   std::string out;
   std::size_t size = 0;
   for (; !text.empty(); text.remove_prefix(size)) {
