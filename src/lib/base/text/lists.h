@@ -12,9 +12,7 @@ namespace dkron {
 
 // Includes empty parts, so the result is never empty.
 inline std::vector<std::string_view> split_at(std::string_view text, char separator) {
-  constexpr std::size_t kUsualParts = 6;
   std::vector<std::string_view> parts;
-  parts.reserve(kUsualParts);
   for (std::size_t start = 0; start <= text.size(); start += parts.back().size() + 1)
     parts.push_back(text.substr(start, text.find(separator, start) - start));
   return parts;
