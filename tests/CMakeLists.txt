@@ -22,6 +22,14 @@ set_tests_properties(lint PROPERTIES SKIP_RETURN_CODE 77 COST 200 TIMEOUT 3000)
 set(programs "DKRON_BINARY=$<TARGET_FILE:dkron>" "DKRON_GOSSIP_PEER=$<TARGET_FILE:dkron_gossip_peer>"
              PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/integration/support)
 
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  add_test(NAME counts COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench/count/count.py --check)
+  set_tests_properties(counts PROPERTIES
+    TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS "integration;cores=0.8" COST 60 ENVIRONMENT "${programs}")
+endif()
+add_test(NAME tools.count COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench/count/test_count.py)
+set_tests_properties(tools.count PROPERTIES LABELS "static;batch" ENVIRONMENT "${programs}")
+
 # dkron_integration_test(<name> TIMEOUT <s> [CORES <n>] [SECONDS <s>] [FILE <name>] [ARGUMENTS ...] [ENVIRONMENT ...]):
 # runs tests/integration/<subject>/test_<name>.py as "integration.<name>". CORES is its
 # average CPU use and SECONDS its usual duration; the test runner schedules by both.

@@ -29,7 +29,6 @@ void bench_agents(const BenchOptions& options);
 void bench_gossip(const BenchOptions& options);
 void bench_simulate(const BenchOptions& options);
 void bench_failovers(const BenchOptions& options);
-void bench_spread(const BenchOptions& options);
 void bench_timers(const BenchOptions& options);
 void bench_run_index(const BenchOptions& options);
 void bench_costs(const BenchOptions& options);

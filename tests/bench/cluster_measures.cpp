@@ -1,5 +1,5 @@
-// The measures of `compare` that concern Raft: writes through a follower, and failover. Each build
-// has three servers, which stay up while the other build takes its turn.
+// The measures of `compare` that concern Raft: writes and failover. A cluster has three servers,
+// which stay up while the other build takes its turn.
 #include <array>
 #include <cstdio>
 #include <memory>
@@ -41,10 +41,23 @@ std::vector<double> take_follower_turn(Cluster& cluster, int pair) {
 
 }  // namespace
 
+void compare_create(const Comparison& comparison) {
+  const std::vector<Figure> figures = {
+      {"create: jobs per second on one server", Bound::RatioAtLeast, 1.5},
+      {"create: server CPU per job (us)"}};
+  comparison.measure(figures, [](const Build& build, int) {
+    const ServerProcess server(build.binary);
+    const double cpu_before = server.cpu_seconds();
+    const LoadResult result = measure_creation(server, "job-", kCreatingClients, kCreatingSeconds);
+    const auto jobs = static_cast<double>(result.answers - result.errors);
+    return std::vector{jobs / result.seconds, (server.cpu_seconds() - cpu_before) / jobs * 1e6};
+  });
+}
+
 void compare_follower(const Comparison& comparison) {
   const auto clusters = start_clusters(comparison);
   const std::vector<Figure> figures = {
-      {"follower: jobs created per second through the leader", Bound::RatioAtLeast, 1.3},
+      {"follower: jobs created per second through the leader", Bound::RatioAtLeast, 1.5},
       {"follower: jobs created per second through a follower"},
       {"follower: share of the leader's rate", Bound::AtLeast, 0.8}};
   comparison.measure(figures, [&clusters](const Build& build, int pair) {

@@ -37,7 +37,8 @@ std::string describe_ratios(const std::vector<double>& ratios) {
 
 }  // namespace
 
-Comparison::Comparison(const BenchOptions& options) : pairs_(options.pairs) {
+Comparison::Comparison(const BenchOptions& options)
+    : pairs_(options.pairs), is_long_(options.is_long) {
   if (!options.is_current_only) builds_.push_back({0, "baseline", options.baseline});
   builds_.push_back({static_cast<int>(builds_.size()), "current", options.server});
 }

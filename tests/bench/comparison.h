@@ -43,6 +43,7 @@ class Comparison {
   // The baseline, unless it is left out, and then the current build.
   const std::vector<Build>& builds() const { return builds_; }
   int pairs() const { return pairs_; }
+  bool is_long() const { return is_long_; }
 
   static void print_header();
 
@@ -56,6 +57,7 @@ class Comparison {
  private:
   std::vector<Build> builds_;
   int pairs_;
+  bool is_long_;
 };
 
 }  // namespace dkron::bench

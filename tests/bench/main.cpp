@@ -21,7 +21,7 @@ Catalog<BenchOptions> list_benches() {
           {"million", bench_million},     {"gossip", bench_gossip}, {"cluster", bench_cluster},
           {"agents", bench_agents},       {"access", bench_access}, {"brokers", bench_brokers},
           {"plugin", bench_plugin},       {"growth", bench_growth}, {"simulate", bench_simulate},
-          {"failovers", bench_failovers}, {"spread", bench_spread}, {"costs", bench_costs},
+          {"failovers", bench_failovers}, {"costs", bench_costs},
           {"index", bench_run_index},     {"timers", bench_timers}};
 }
 
@@ -30,14 +30,17 @@ Catalog<Comparison> list_measures() {
           {"remote", compare_remote},
           {"fleet", compare_fleet},
           {"filter", compare_filter},
+          {"create", compare_create},
           {"follower", compare_follower},
           {"failover", compare_failover},
           {"lag", compare_lag},
+          {"arrival", compare_arrival},
           {"overload", compare_overload},
           {"replicated", compare_replicated},
           {"dormant", compare_dormant},
           {"burst", compare_burst},
-          {"killed", compare_killed}};
+          {"killed", compare_killed},
+          {"spread", compare_spread}};
 }
 
 template <class Argument>
@@ -52,7 +55,7 @@ std::string join_names(const Catalog<Argument>& catalog) {
                "bench: %s\n"
                "usage: dkron_bench --server=PATH [--baseline=PATH] [--long] [NAME ...]\n"
                "       dkron_bench --server=PATH compare (--baseline=PATH | --current-only)\n"
-               "                   [--pairs=N] [MEASURE ...]\n"
+               "                   [--pairs=N] [--long] [MEASURE ...]\n"
                "names:%s\nmeasures:%s\n",
                problem.c_str(), join_names(list_benches()).c_str(),
                join_names(list_measures()).c_str());

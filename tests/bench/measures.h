@@ -11,12 +11,15 @@ void compare_fleet(const Comparison& comparison);
 void compare_overload(const Comparison& comparison);
 void compare_replicated(const Comparison& comparison);
 void compare_lag(const Comparison& comparison);
+void compare_arrival(const Comparison& comparison);
+void compare_spread(const Comparison& comparison);
 
 void compare_burst(const Comparison& comparison);
 void compare_killed(const Comparison& comparison);
 
 void compare_dormant(const Comparison& comparison);
 void compare_filter(const Comparison& comparison);
+void compare_create(const Comparison& comparison);
 void compare_follower(const Comparison& comparison);
 void compare_failover(const Comparison& comparison);
 

@@ -107,6 +107,7 @@ Nginx::Arrivals Nginx::read_arrivals(int jobs) const {
   while (file >> at >> letter >> number) {
     ++arrivals.counts.at(number);
     arrivals.last_at = at;
+    arrivals.times.push_back(at);
   }
   return arrivals;
 }

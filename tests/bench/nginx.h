@@ -27,8 +27,9 @@ class Nginx {
   boost::json::object counted_job(int number) const;
 
   struct Arrivals {
-    std::vector<int> counts;  // By job number.
-    double last_at = 0;       // In Unix seconds.
+    std::vector<int> counts;      // By job number.
+    double last_at = 0;           // In Unix seconds.
+    std::vector<double> times{};  // The same for every request, cut to milliseconds.
   };
   // The requests of the counted jobs 0 to `jobs` - 1. Waits until the log is flushed.
   Arrivals read_arrivals(int jobs) const;

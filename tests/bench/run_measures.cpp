@@ -1,5 +1,6 @@
 // The measures of `compare` that concern runs: their rate, their cost and their start lag.
 #include <algorithm>
+#include <cmath>
 #include <cstdio>
 #include <memory>
 #include <utility>
@@ -111,12 +112,29 @@ std::vector<double> take_lag_turn(const Build& build, int /*pair*/) {
           percentile_of(burst, 0.5),  percentile_of(burst, 0.99),  idle_mb};
 }
 
+std::vector<double> take_arrival_turn(const Build& build, int /*pair*/) {
+  constexpr double kHalfMillisecond = 0.5;  // The log cuts its times to milliseconds.
+  const Nginx nginx;
+  ServerProcess server(build.binary);
+  const auto first =
+      static_cast<double>(start_every_second(server, kSmallLagJobs, nginx.counted_job(0)));
+  wait_until_time(first + kSmallLagSeconds + 0.5);
+  server.kill();
+  std::vector<double> first_lags_ms, lags_ms;
+  for (const double time : nginx.read_arrivals(1).times)
+    (time < first + 1 ? first_lags_ms : lags_ms)
+        .push_back(1'000 * std::fmod(time, 1) + kHalfMillisecond);
+  if (first_lags_ms.empty() || lags_ms.size() != std::size_t{kSmallLagJobs} * kSmallLagSeconds)
+    fatal("the requests did not all arrive within their second");
+  return {median_of(lags_ms), percentile_of(lags_ms, 0.99), median_of(first_lags_ms)};
+}
+
 }  // namespace
 
 void compare_http(const Comparison& comparison) {
   std::vector<Saturation> loads = find_saturations(comparison);
   const std::vector<Figure> figures = {
-      {"http: recorded runs per second", Bound::RatioAtLeast, kLowestRateRatio},
+      {"http: recorded runs per second", Bound::RatioAtLeast, 1.5},
       {"http: server CPU per run (us)", Bound::RatioAtMost, kHighestCostRatio},
       {"http: written to disk per run (bytes)", Bound::RatioAtMost, kHighestCostRatio}};
   comparison.measure(figures, [&loads](const Build& build, int) {
@@ -174,11 +192,18 @@ void compare_replicated(const Comparison& comparison) {
   });
 }
 
+void compare_arrival(const Comparison& comparison) {
+  comparison.measure({{"arrival: 100 requests due together, p50 (ms)", Bound::RatioAtMost, 0.5},
+                      {"arrival: the same, p99 (ms)"},
+                      {"arrival: the first time, p50 (ms)"}},
+                     take_arrival_turn);
+}
+
 void compare_lag(const Comparison& comparison) {
   comparison.measure(
       {{"lag: 1 run per second, p50 (ms)", Bound::RatioAtMost, kHighestCostRatio},
        {"lag: 1 run per second, p99 (ms)", Bound::RatioAtMost, kHighestCostRatio},
-       {"lag: 100 runs due together, p50 (ms)", Bound::RatioAtMost, 0.5},
+       {"lag: 100 runs due together, p50 (ms)", Bound::RatioAtMost, kHighestCostRatio},
        {"lag: 1,000 runs per second, p50 (ms)", Bound::RatioAtMost, kHighestCostRatio},
        {"lag: 1,000 runs per second, p99 (ms)", Bound::RatioAtMost, kHighestCostRatio},
        {"lag: idle resident memory (MB)", Bound::AtMost, 55}},

@@ -9,6 +9,7 @@
 #include "benches.h"
 #include "cluster.h"
 #include "job_load.h"
+#include "measures.h"
 #include "nginx.h"
 #include "polling.h"
 #include "report.h"
@@ -36,9 +37,9 @@ struct Window {
   }
 };
 
-Window plan_window(const BenchOptions& options, int jobs) {
+Window plan_window(bool is_long, int jobs) {
   const std::int64_t from = second_after_saving(jobs) + kSavingMarginSeconds;
-  return {from, from + (options.is_long ? 600 : 30)};
+  return {from, from + (is_long ? 600 : 30)};
 }
 
 // Makes the job due at `first` and then every `period_s`, until the window ends.
@@ -105,13 +106,53 @@ double count_spread_times(const Window& window, int jobs, int period_s) {
   return static_cast<double>(times);
 }
 
+// Scheduled times are whole seconds, so the most even spread is an equal burst in every second.
+std::vector<double> take_spread_turn(const Build& build, bool is_long) {
+  const double maximum = Saturation(build.binary).measure().rate;
+  const double rate = kSpreadShare * maximum;
+  const int jobs = is_long ? 1'000'000 : static_cast<int>(rate) * kShortSpreadPeriodSeconds;
+  const auto period_s = static_cast<int>(std::ceil(jobs / rate));
+  note("spread: " + std::to_string(jobs) + " http jobs over " + std::to_string(period_s) +
+       " s; the maximum rate is " + format_figure(maximum) + "/s");
+
+  const Nginx nginx;
+  ServerProcess server(build.binary);
+  const Window window = plan_window(is_long, jobs);
+  save_jobs(server, 0, jobs, [&](int number) {
+    return schedule_within(nginx.job(), window, window.from + number % period_s, period_s);
+  });
+  check_saved_in_time(window);
+  std::vector<double> memory;
+  for (int sample = 1; sample <= kMemorySamples; ++sample) {
+    wait_until_time(window.sample_time(sample));
+    memory.push_back(server.resident_mb());
+  }
+
+  const double rate_in_window =
+      read_run_totals(server).succeeded / static_cast<double>(window.to - window.from);
+  const double scheduled = count_spread_times(window, jobs, period_s);
+  const RunTotals totals = wait_for_results(server, scheduled);
+  // A prime stride samples all seconds of the period, and all positions within a burst.
+  const RunFigures sample = read_runs(server, jobs, Instant::from_unix(window.from),
+                                      Instant::from_unix(window.to), is_long ? 199 : 23);
+  server.kill();
+  note("spread: start lag is from a sample of " + std::to_string(sample.lags_ms.size()) + " runs");
+  return {scheduled / static_cast<double>(window.to - window.from),
+          rate_in_window,
+          sample.lag_ms(0.5),
+          sample.lag_ms(0.99),
+          scheduled - totals.succeeded,
+          std::ranges::max(memory),
+          memory.back() - memory[kMemorySamples / 2 - 1]};
+}
+
 }  // namespace
 
 void bench_failovers(const BenchOptions& options) {
   const int jobs = options.is_long ? 4'000 : 1'000;
   const Nginx nginx;
   Cluster cluster(options.server, {3, 0, {"--profile=lan", "--tag=pool=bench"}});
-  const Window window = plan_window(options, jobs);
+  const Window window = plan_window(options.is_long, jobs);
   boost::json::object job =
       schedule_within(nginx.job(), window, window.from, kFrequentPeriodSeconds);
   job["tags"].emplace_object()["pool"] = "bench:1";
@@ -144,45 +185,18 @@ void bench_failovers(const BenchOptions& options) {
     report_memory_growth("failovers: s" + std::to_string(i + 1), memory[i]);
 }
 
-// Scheduled times are whole seconds, so the most even spread is an equal burst in every second.
-void bench_spread(const BenchOptions& options) {
-  const double maximum = Saturation(options.server).measure().rate;
-  const double rate = kSpreadShare * maximum;
-  const int jobs = options.is_long ? 1'000'000 : static_cast<int>(rate) * kShortSpreadPeriodSeconds;
-  const auto period_s = static_cast<int>(std::ceil(jobs / rate));
-  note("spread: " + std::to_string(jobs) + " http jobs over " + std::to_string(period_s) +
-       " s; the maximum rate is " + format_figure(maximum) + "/s");
-
-  const Nginx nginx;
-  ServerProcess server(options.server);
-  const Window window = plan_window(options, jobs);
-  save_jobs(server, 0, jobs, [&](int number) {
-    return schedule_within(nginx.job(), window, window.from + number % period_s, period_s);
+void compare_spread(const Comparison& comparison) {
+  const std::vector<Figure> figures = {
+      {"spread: runs due per second"},
+      {"spread: runs recorded per second"},
+      {"spread: start lag p50 (ms)"},
+      {"spread: start lag p99 (ms)", Bound::AtMost, 1'000},
+      {"spread: times missed or failed", Bound::AtMost, 0},
+      {"spread: resident memory, highest sample (MB)", Bound::AtMost, 1'500},
+      {"spread: its growth in the second half (MB)"}};
+  comparison.measure(figures, [&comparison](const Build& build, int) {
+    return take_spread_turn(build, comparison.is_long());
   });
-  check_saved_in_time(window);
-  std::vector<double> memory;
-  for (int sample = 1; sample <= kMemorySamples; ++sample) {
-    wait_until_time(window.sample_time(sample));
-    memory.push_back(server.resident_mb());
-  }
-
-  const double rate_in_window =
-      read_run_totals(server).succeeded / static_cast<double>(window.to - window.from);
-  const double scheduled = count_spread_times(window, jobs, period_s);
-  const RunTotals totals = wait_for_results(server, scheduled);
-  // A prime stride samples all seconds of the period, and all positions within a burst.
-  const RunFigures sample = read_runs(server, jobs, Instant::from_unix(window.from),
-                                      Instant::from_unix(window.to), options.is_long ? 199 : 23);
-  server.kill();
-  note("spread: start lag is from a sample of " + std::to_string(sample.lags_ms.size()) + " runs");
-  report("spread: runs due", scheduled / static_cast<double>(window.to - window.from), "/s", 0, 0);
-  report("spread: runs recorded", rate_in_window, "/s", 0, 0);
-  report("spread: start lag p99", sample.lag_ms(0.99), "ms", 1'000, -1);
-  report("spread: start lag p50", sample.lag_ms(0.5), "ms", 0, 0);
-  report("spread: scheduled times missed", scheduled - totals.succeeded - totals.failed, "", 0, -1);
-  report("spread: failed runs", totals.failed, "", 0, -1);
-  report("spread: resident, highest sample", std::ranges::max(memory), "MB", 1'500, -1);
-  report_memory_growth("spread", memory);
 }
 
 }  // namespace dkron::bench
