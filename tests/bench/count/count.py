@@ -67,6 +67,9 @@ def main():
         if arguments.check:
             return SKIPPED
     arguments.profiles.mkdir(parents=True, exist_ok=True)
+    for old in arguments.profiles.iterdir():
+        if re.fullmatch(r"(create|run|load)\.\d+", old.name):
+            old.unlink()
     counts = workloads.count_all(arguments.profiles)
     print_table(counts, recorded)
     print(f"The profiles for callgrind_annotate are in {arguments.profiles}.")

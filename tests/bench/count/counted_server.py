@@ -20,7 +20,8 @@ import profiles
 START = 4_102_444_800  # 2100-01-01T00:00:00Z.
 SECOND_NS = 10**9
 STEP_NS = 10**7
-IDLE_SAMPLES = 3
+IDLE_SAMPLES = 2
+IDLE_CPU_NS = 10**6
 TIMEOUT_S = 600
 
 
@@ -62,17 +63,24 @@ class CountedServer(harness.Server):
         finally:
             self.signal(signal.SIGCONT)
 
-    def is_asleep(self):
+    def read_threads(self, name):
+        return [path.read_text() for path in pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/" + name)]
+
+    def is_idle(self):
+        """Threads are read one by one, so one that has handed its work to another shows only in its CPU time."""
         assert self.process.poll() is None, "the server has ended:\n" + self.log()
         try:
-            return all(path.read_text().rpartition(")")[2].split()[0] == "S"
-                       for path in pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/stat"))
+            before = sum(int(text.split()[0]) for text in self.read_threads("schedstat"))
+            for _ in range(IDLE_SAMPLES):
+                if any(text.rpartition(")")[2].split()[0] != "S" for text in self.read_threads("stat")):
+                    return False
+            return sum(int(text.split()[0]) for text in self.read_threads("schedstat")) - before < IDLE_CPU_NS
         except (FileNotFoundError, ProcessLookupError):
             return False  # A thread has just ended.
 
     def settle(self):
         deadline = time.monotonic() + TIMEOUT_S
-        while not all(self.is_asleep() for _ in range(IDLE_SAMPLES)) or self.on_idle():
+        while not self.is_idle() or self.on_idle():
             assert time.monotonic() < deadline, "the server does not become idle:\n" + self.log()
             time.sleep(0.01)
 

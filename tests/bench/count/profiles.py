@@ -5,6 +5,8 @@ import dataclasses
 import re
 
 ALLOCATOR = re.compile(r"(malloc|calloc|realloc|posix_memalign|aligned_alloc)$|operator new")
+COST = re.compile(r"[-+*\d]+ (\d+)")
+MAIN_THREAD = 1
 RECEIVING_CALLS = ("recv", "recvmsg", "recvfrom")
 
 
@@ -17,21 +19,28 @@ class Thread:
 
 
 def read_thread(path):
+    """Leaves out what only waits, and so depends on real time: gRPC's polling, and libuv's own code, which spins."""
     thread = Thread()
     names = {}
-    current = {}
+    current = {"ob": ""}
     calls = collections.Counter()
-    for line in path.read_text().splitlines():
-        if line.startswith(("fn=", "cfn=")):
-            role, _, reference = line.partition("=")
-            number, _, name = reference.partition(" ")
-            current[role] = names.setdefault(number, re.sub(r"'\d+$", "", name))  # Without the recursion depth.
-        elif line.startswith("calls=") and not ALLOCATOR.match(current["fn"]):
-            calls[current["cfn"]] += int(line.removeprefix("calls=").split()[0])
-        elif line.startswith("totals:"):
-            thread.instructions = int(line.split()[1])
+    lines = iter(path.read_text().splitlines())
+    for line in lines:
+        role, _, reference = line.partition("=")
+        number, _, name = reference.partition(" ")
+        if role in ("fn", "cfn", "ob", "cob"):
+            # A name is given once, and can end with the depth of a recursion.
+            current[role] = names.setdefault((role[-2:], number), re.sub(r"'\d+$", "", name))
+        elif role == "calls":
+            next(lines)  # The cost of the called function.
+            if not ALLOCATOR.match(current["fn"]):
+                calls[current["cfn"]] += int(number)
+        elif (cost := COST.match(line)) and "/libuv." not in current["ob"]:
+            thread.instructions += int(cost.group(1))
         elif line.startswith("thread:"):
             thread.number = int(line.split()[1])
+    if thread.number != MAIN_THREAD and any(name.startswith("pollset_work(") for name in names.values()):
+        return Thread(thread.number)
     thread.allocations = sum(count for name, count in calls.items() if ALLOCATOR.match(name))
     thread.receives = sum(calls[name] for name in RECEIVING_CALLS)
     return thread

@@ -20,10 +20,13 @@ cfn=(4) malloc_usable_size
 calls=9 0
 0 9
 fn=(2)
++1 10
 cfn=(3)
 calls=5 0
 0 40
-totals: 179
+ob=(1) /lib/libuv.so.1
+fn=(5) spin
+0 1000
 """
 
 
@@ -32,7 +35,7 @@ class Counts(unittest.TestCase):
         with tempfile.TemporaryDirectory() as directory:
             path = pathlib.Path(directory, "profile")
             path.write_text(PROFILE)
-            self.assertEqual(profiles.read_thread(path), profiles.Thread(number=7, instructions=179, allocations=7))
+            self.assertEqual(profiles.read_thread(path), profiles.Thread(number=7, instructions=110, allocations=7))
 
     def test_only_an_increase_of_over_three_percent_fails(self):
         recorded = {"run": {"instructions": 1000, "allocations": 100, "stored_bytes": 100}}

@@ -15,11 +15,9 @@ import harness
 from counted_server import START, TIMEOUT_S, CountedServer
 
 FEW_STORED_JOBS = 100
-LOADED_JOBS = 19_000  # A larger store is indexed by due time, at a moment that depends on the real clock.
+LOADED_JOBS = 6_000
 CREATED_JOBS = 250
 RUNNING_JOBS = 500
-WARM_UP_SECONDS = 1
-COUNTED_SECONDS = 2
 STARTED_AT = 1.5  # Like all times here, in seconds on the server's clock.
 FIRST_RUN_AT = 3
 RESPONSE = b"HTTP/1.1 200 OK\r\nConnection: keep-alive\r\nContent-Length: 40\r\n\r\n" + b"0123456789" * 4
@@ -78,18 +76,28 @@ def totals(threads, stored):
 
 
 def divide(counts, units):
-    return {name: round(value / units, None if name == "instructions" else 1) for name, value in counts.items()}
+    return {name: round(value / units, None if name == "instructions" else 2) for name, value in counts.items()}
+
+
+def create_jobs(server, jobs):
+    """One after the other, so that each has its own log entry."""
+    with socket.create_connection((server.ip, int(server.address.rpartition(":")[2])), TIMEOUT_S) as connection:
+        for job in map(json.dumps, jobs):
+            head = f"POST /v1/jobs HTTP/1.1\r\nHost: {server.ip}\r\nContent-Length: {len(job)}\r\n\r\n"
+            connection.sendall((head + job).encode())  # In one piece, so that the server needs one read.
+            response = http.client.HTTPResponse(connection)
+            response.begin()
+            body = response.read()
+            assert response.status == 201, body
 
 
 def store_timers(directory, count, url):
     """Fills a data directory at full speed, and returns the size of its rows."""
     jobs = [http_job(f"timer-{number:05}", url, schedule="@at " + format_time(86_400 + number * 997))
             for number in range(count)]
-    form = f'--B\r\nContent-Disposition: form-data; name="file"; filename="jobs"\r\n\r\n{json.dumps(jobs)}\r\n--B--\r\n'
-    with contextlib.closing(harness.Server(directory)) as server:
-        response = server.start().call("POST", "/v1/restore", form.encode(),
-                                       {"Content-Type": "multipart/form-data; boundary=B"}, TIMEOUT_S)
-        assert response.status == 200, response.text
+    # How audit records are batched depends on the real clock.
+    with contextlib.closing(harness.Server(directory, arguments=["--audit-enabled=false"])) as server:
+        create_jobs(server.start(), jobs)
         size = stored_bytes(server)
         assert server.stop(TIMEOUT_S) == 0, server.log()
     return size
@@ -108,25 +116,14 @@ def restarted_server(jobs, url, profile=None):
             yield server, totals(server.take_profile(profile), size)
 
 
-def create_jobs(server, url, numbers):
-    with socket.create_connection((server.ip, int(server.address.rpartition(":")[2])), TIMEOUT_S) as connection:
-        for number in numbers:
-            job = json.dumps(http_job(f"run-{number:03}", url, schedule="* * * * * *",
-                                      starts_at=format_time(FIRST_RUN_AT)))
-            # In one piece, so that the server needs one read.
-            connection.sendall(f"POST /v1/jobs HTTP/1.1\r\nHost: a\r\nContent-Length: {len(job)}\r\n\r\n{job}".encode())
-            response = http.client.HTTPResponse(connection)
-            response.begin()
-            body = response.read()
-            assert response.status == 201, body
-
-
 def count_creation(server, url, profile):
-    create_jobs(server, url, range(RUNNING_JOBS - CREATED_JOBS))
+    jobs = [http_job(f"run-{number:03}", url, schedule="* * * * * *", starts_at=format_time(FIRST_RUN_AT))
+            for number in range(RUNNING_JOBS)]
+    create_jobs(server, jobs[:-CREATED_JOBS])
     server.run_until(STARTED_AT + 0.5)
     size = stored_bytes(server)
     server.take_profile()
-    create_jobs(server, url, range(RUNNING_JOBS - CREATED_JOBS, RUNNING_JOBS))
+    create_jobs(server, jobs[-CREATED_JOBS:])
     server.run_until(STARTED_AT + 1)  # For the audit log.
     return divide(totals(server.take_profile(profile), stored_bytes(server) - size), CREATED_JOBS)
 
@@ -137,15 +134,16 @@ def count_successes(server):
 
 
 def count_runs(server, receiver, profile):
+    # The first runs fill the caches. They get late responses, so that the next ones can reuse their connections.
+    server.run_until(FIRST_RUN_AT + 0.4)
     server.on_idle = lambda: receiver.respond(server)
-    begin = FIRST_RUN_AT + WARM_UP_SECONDS - 0.5
-    server.run_until(begin)
+    server.run_until(FIRST_RUN_AT + 0.7)
     size, earlier = stored_bytes(server), count_successes(server)
     server.take_profile()
-    server.run_until(begin + COUNTED_SECONDS)
+    server.run_until(FIRST_RUN_AT + 1.12)  # Before idle connections are closed.
     threads = server.take_profile(profile)
     runs = count_successes(server) - earlier
-    assert runs == RUNNING_JOBS * COUNTED_SECONDS, f"{runs} runs succeeded:\n{server.log()}"
+    assert runs == RUNNING_JOBS, f"{runs} runs succeeded:\n{server.log()}"
     client = max(threads, key=lambda thread: thread.receives)
     return divide(totals(threads, stored_bytes(server) - size), runs), divide(totals([client], 0), runs)
 
