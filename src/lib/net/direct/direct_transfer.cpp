@@ -97,8 +97,8 @@ std::optional<DirectTransfer::End> DirectTransfer::judge_response() const {
   switch (state_) {
     case Reading: break;
     case Complete:
-      // A server that accepts a request early still gets all of it.
-      if (is_sent() || reader_.status() >= 300) return End{CURLE_OK};
+      // A server that accepts a request early still gets all of it, unless it is closing.
+      if (is_sent() || reader_.status() >= 300 || !reader_.allows_reuse()) return End{CURLE_OK};
       break;
     case Stopped:
     case TooLarge: return End{CURLE_WRITE_ERROR};

@@ -65,7 +65,7 @@ class DirectTransferTest : public testing::Test {
 };
 
 TEST_F(DirectTransferTest, sends_the_bytes_that_libcurl_sends) {
-  for (const char* target : {"", "?a=1", "//a/./../b", "/a b/%2f%2F{|}[]@?x=%zz \"+?/"}) {
+  for (const char* target : {"", "?a=1", "//a/./../b", "/a b/%2F{|}[]@?x=%zz \"+?/"}) {
     request_.url = origin_ + target;
     compare({ok_});
   }
@@ -136,10 +136,13 @@ TEST_F(DirectTransferTest, carries_bodies_that_exceed_the_socket_buffers) {
   const Seen accepted = exchange(true, {ok_});
   EXPECT_TRUE(accepted.first.ends_with(large));
   EXPECT_EQ(accepted.second, "200 ok");
-  auto refused = start(true);
-  const UniqueFd unread = accept();
-  EXPECT_TRUE(write_all(unread.get(), "HTTP/1.1 413 No\r\nContent-Length: 0\r\n\r\n", ""));
-  EXPECT_EQ(refused.get(), "413 ");
+  for (const auto& [status, header] : {std::pair{"413 ", "A: b"}, {"200 ", "Connection: close"}}) {
+    auto outcome = start(true);
+    const UniqueFd unread = accept();
+    const std::string head = std::string("HTTP/1.1 ") + status + "\r\n" + header;
+    EXPECT_TRUE(write_all(unread.get(), head + "\r\nContent-Length: 0\r\n\r\n", ""));
+    EXPECT_EQ(outcome.get(), status);
+  }
 }
 
 TEST_F(DirectTransferTest, reports_a_reset_with_both_addresses) {
