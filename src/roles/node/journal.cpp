@@ -30,7 +30,7 @@ constexpr std::size_t kFileLimitBytes = std::size_t{1024} * 1024 * 1024;
 constexpr std::size_t kSearchLimitBytes = std::size_t{64} * 1024 * 1024;
 // More writes than this in one window make the journal busy: it then pauses before each write, so
 // that more records share a write, a sync and a wakeup of its thread. A burst of runs needs only
-// two writes to start, and so is not delayed. The pause ends once kFullBatch callbacks wait.
+// two writes to start, and so is not delayed. The pause ends once kFullBatch starts wait.
 constexpr std::size_t kBusyWrites = 4;
 constexpr std::size_t kFullBatch = 128;
 constexpr Duration kBusyWindow = milliseconds(20);
@@ -164,7 +164,7 @@ struct FileJournal final : Journal {
   // Shared with posted wakeups, which may outlive the journal.
   const std::shared_ptr<std::condition_variable> wake = std::make_shared<std::condition_variable>();
   std::vector<Item> queue;
-  std::size_t queued_callbacks = 0;
+  std::size_t queued_starts = 0;
   bool stopping = false;
   bool is_waiting_for_items = false;
   std::thread thread;
@@ -206,8 +206,7 @@ bool FileJournal::take_items() {
     wake->wait_for(lock, kRetryPause, [this] { return stopping; });
   } else {
     if (window_writes > kBusyWrites)
-      wake->wait_for(lock, kBusyPause,
-                     [this] { return stopping || queued_callbacks >= kFullBatch; });
+      wake->wait_for(lock, kBusyPause, [this] { return stopping || queued_starts >= kFullBatch; });
     is_waiting_for_items = queue.empty();
     wake->wait(lock, [this] { return stopping || !queue.empty(); });
     is_waiting_for_items = false;
@@ -217,7 +216,7 @@ bool FileJournal::take_items() {
     window_writes = 0;
   }
   ++window_writes;
-  queued_callbacks = 0;
+  queued_starts = 0;
   std::move(queue.begin(), queue.end(), std::back_inserter(items));
   queue.clear();
   return stopping;
@@ -336,17 +335,15 @@ void FileJournal::append(const journal::Record& record, bool durable, Written wr
   append_frame(&item.bytes, record);
   ++item.records;
   item.durable |= durable;
-  if (!written) {
-    const bool must_wake = std::exchange(is_waiting_for_items, false);
-    lock.unlock();
-    if (must_wake) wake->notify_one();
-    return;
-  }
-  item.written.push_back(std::move(written));
-  if (++queued_callbacks != (is_waiting_for_items ? 1 : kFullBatch)) return;
+  const bool precedes_start = written != nullptr && !record.has_finished();
+  if (written) item.written.push_back(std::move(written));
+  const bool must_wake = precedes_start ? ++queued_starts == (is_waiting_for_items ? 1 : kFullBatch)
+                                        : std::exchange(is_waiting_for_items, false);
   lock.unlock();
-  // After the owner's current task, or the rest of a burst would wait for a second sync.
-  post([wake = wake] { wake->notify_one(); });
+  if (!must_wake) return;
+  // What has already happened is written at once. A start waits for the end of the owner's current
+  // task, or the rest of its burst would need a second sync.
+  precedes_start ? post([wake = wake] { wake->notify_one(); }) : wake->notify_one();
 }
 
 void FileJournal::rewrite(std::function<std::vector<journal::Record>()> make) {
