@@ -2,16 +2,19 @@
 
 import base64
 import email.utils
+import http.server
 import json
 import pathlib
 import socket
+import ssl
 import subprocess
 import time
 
 import cases
 from cluster import ClusterTest
+from credentials import Authority
 from harness import DEADLINE_S, ServerTest, eventually, parse_time
-from receivers import open_web
+from receivers import Receiver, WebServer, open_web
 
 UI = pathlib.Path(__file__).resolve().parents[3] / "ui"
 QUICK = {"delay": "10ms", "max_delay": "10ms", "jitter": 0}
@@ -50,6 +53,53 @@ def set_http_job(server, port, name, config=None, **fields):
 def retry_pause_s(server, name):
     first = eventually(lambda: [e for e in server.finished(name) if e.get("retry_at")], "a retry that waits")[0]
     return (parse_time(first["retry_at"]) - parse_time(first["finished_at"])).total_seconds()
+
+
+class KeptAlive(http.server.BaseHTTPRequestHandler):
+    """Reports when each request's connection was ready and when it arrived, relative to its scheduled time."""
+
+    protocol_version = "HTTP/1.1"
+
+    def setup(self):
+        if self.server.tls:
+            self.request = self.server.tls.wrap_socket(self.request, server_side=True)
+        self.ready_at = time.time()
+        super().setup()
+
+    def finish(self):
+        super().finish()
+        self.request.close()
+
+    def do_POST(self):
+        due = parse_time(self.headers["Dkron-Scheduled-At"]).timestamp()
+        self.server.received.put((self.ready_at - due, time.time() - due))
+        self.ready_at = float("inf")  # Only its first request can show that a connection was early.
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+
+
+class EarlyConnections(ServerTest):
+    def test_connections_are_early_and_requests_are_not(self):
+        server = self.server().start()
+        authority = Authority(server.directory / "ca", "receivers")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(*authority.issue("web", "127.0.0.1"))
+        for scheme, tls in (("http", None), ("https", context)):
+            web = Receiver(self, WebServer(("127.0.0.1", 0), KeptAlive))
+            web.server.tls = tls
+            config = {"url": f"{scheme}://127.0.0.1:{web.port}/", "tlsRootCAsFile": str(authority.certificate),
+                      "body": "x" * 70_000 + "end", "expectBody": "xend$"}
+            names = [f"{scheme}-{number}" for number in range(4)]
+            for name in names:
+                set_http_job(server, web.port, name, config, schedule="*/2 * * * * *")
+            seen = []
+            eventually(lambda: seen.extend(web.take_all()) or any(ready < 0 for ready, _ in seen),
+                       "a request on an early connection")
+            self.assertGreaterEqual(min(arrived for _, arrived in seen), 0)
+            for name in names:
+                self.assertEqual([run["output"][:200] for run in server.wait_finished(name, 2) if not run["success"]],
+                                 [])
+                server.call("DELETE", f"/v1/jobs/{name}")
 
 
 class OneServer(ServerTest):
