@@ -79,7 +79,8 @@ void AuditFiles::replace_spool(const store::AuditBatch& pending) {
 
 void AuditFiles::start_writing() {
   const std::lock_guard lock(mutex_);
-  if (is_posted_) return;
+  if (is_posted_ || (waiting_.spool.empty() && waiting_.lines.empty() && !waiting_.replaces_spool))
+    return;
   if (!thread_) thread_.emplace(1);
   is_posted_ = thread_->try_post([this] { write_waiting(); });
 }

@@ -78,9 +78,10 @@ void AuditLog::add(store::AuditRecord record) {
   ++series(record).pending;
   files_.append(record);
   *pending_->add_records() = std::move(record);
-  // Writes that are committed together are recorded in one turn of the loop, and share a file
-  // write.
+  // Writes that are committed together are recorded in one turn of the loop. The first record is
+  // written at once, and the others share one further write.
   if (std::exchange(is_write_posted_, true)) return;
+  files_.start_writing();
   post_([this, alive = std::weak_ptr(alive_)] {
     if (alive.expired()) return;
     is_write_posted_ = false;
