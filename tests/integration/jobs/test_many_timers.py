@@ -24,8 +24,8 @@ class ManyTimers(ServerTest):
         server.wait_log(r"Loaded the jobs that are due soon.* jobs=2\b")
         runs = server.get("/v1/jobs/tick")["success_count"]
         self.assertEqual(server.call("DELETE", "/v1/jobs/t9").status, 200)
-        eventually(lambda: server.call("GET", "/health/ready").status == 200, "all jobs are loaded")
         self.assertEqual(server.call("GET", "/v1/jobs?_start=0&_end=1").headers["X-Total-Count"], str(TIMERS))
+        eventually(lambda: server.call("GET", "/health/ready").status == 200, "all jobs are loaded")
         eventually(lambda: server.get("/v1/jobs/tick")["success_count"] > runs, "the job runs again")
         eventually(lambda: server.get("/v1/attention")["counts"]["overdue"] == 1, "a distant job is watched")
 

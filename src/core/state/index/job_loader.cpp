@@ -15,7 +15,8 @@ namespace {
 
 // Looking up one job costs about as much as scanning this many.
 constexpr std::size_t kScannedJobsPerLookup = 16;
-constexpr std::size_t kJobsAnnouncedAtOnce = 1'024;
+// A few milliseconds. Even if each turn of the loop took 100 ms, ten million would fit in kSoon.
+constexpr std::size_t kJobsAnnouncedAtOnce = 8'192;
 constexpr Duration kReplacementPatience = seconds(10);
 
 }  // namespace

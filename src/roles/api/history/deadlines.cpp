@@ -9,6 +9,7 @@
 #include "core/state/views.h"
 #include "roles/api/history/routes.h"
 #include "roles/api/jobs/job_query.h"
+#include "roles/api/jobs/load_wait.h"
 #include "roles/api/routes.h"
 
 namespace dkron::api {
@@ -86,8 +87,9 @@ void get_deadlines(const Services& services, const ExchangePtr& exchange) {
 }  // namespace
 
 void add_deadline_routes(Router& router, const Services& services) {
-  router.add(net::Method::Get, "/v1/deadlines", auth::on_some_jobs(auth::Capability::Read),
-             worker_handler(services, get_deadlines<read_all_deadlines>));
+  add_route_across_jobs(router, services, net::Method::Get, "/v1/deadlines",
+                        auth::on_some_jobs(auth::Capability::Read),
+                        worker_handler(services, get_deadlines<read_all_deadlines>));
   router.add(net::Method::Get, "/v1/jobs/:job/deadlines", auth::on_job(auth::Capability::Read),
              worker_handler(services, get_deadlines<read_job_deadlines>));
 }

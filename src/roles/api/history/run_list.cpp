@@ -18,6 +18,7 @@
 #include "roles/api/attention/run_causes.h"
 #include "roles/api/history/routes.h"
 #include "roles/api/jobs/job_query.h"
+#include "roles/api/jobs/load_wait.h"
 #include "roles/api/pools/wait_causes.h"
 
 namespace dkron::api {
@@ -310,8 +311,9 @@ Result<std::size_t> read_limit(const Exchange& exchange, std::size_t standard, s
 }
 
 void add_run_list_route(Router& router, const Services& services) {
-  router.add(net::Method::Get, "/v1/runs", auth::on_some_jobs(auth::Capability::Read),
-             worker_handler(services, get_run_list));
+  add_route_across_jobs(router, services, net::Method::Get, "/v1/runs",
+                        auth::on_some_jobs(auth::Capability::Read),
+                        worker_handler(services, get_run_list));
 }
 
 }  // namespace dkron::api

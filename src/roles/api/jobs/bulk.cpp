@@ -10,6 +10,7 @@
 
 #include "lib/base/text/json_writer.h"
 #include "roles/api/jobs/bulk_selection.h"
+#include "roles/api/jobs/load_wait.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/pipelines/step_starts.h"
 #include "roles/api/warnings.h"
@@ -180,8 +181,8 @@ RouteHandler bulk_handler(const Services& services, BulkAction action,
 void add_bulk_job_routes(Router& router, const Services& services) {
   const auto add = [&](const char* path, BulkAction action, auth::Capability capability) {
     const auto kind = action == BulkAction::Run ? auth::AuditKind::Run : auth::AuditKind::Write;
-    router.add(net::Method::Post, path, auth::on_some_jobs(capability),
-               bulk_handler(services, action, capability), {.audit_kind = kind});
+    add_route_across_jobs(router, services, net::Method::Post, path, auth::on_some_jobs(capability),
+                          bulk_handler(services, action, capability), {.audit_kind = kind});
   };
   add("/v1/bulk/jobs/enable", BulkAction::Enable, auth::Capability::Toggle);
   add("/v1/bulk/jobs/disable", BulkAction::Disable, auth::Capability::Toggle);

@@ -3,6 +3,7 @@
 #include "lib/base/text/json_writer.h"
 #include "roles/api/jobs/job_cache.h"
 #include "roles/api/jobs/job_query.h"
+#include "roles/api/jobs/load_wait.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/warnings.h"
 
@@ -42,31 +43,33 @@ void answer_jobs(const Services& services, JobCache& cache, const ExchangePtr& e
 void add_job_list_route(Router& router, const Services& services) {
   auto& cache = router.make_state<JobCache>();
   // What POST /v1/restore takes.
-  router.add(net::Method::Get, "/v1/backup", auth::on_some_jobs(auth::Capability::Read),
-             [&services, &cache](const ExchangePtr& exchange) {
-               on_worker(services, exchange, [&services, &cache](const ExchangePtr& e) {
-                 if (const auto loaded = services.index.check_loaded(); !loaded)
-                   return e->error(loaded.error());
-                 e->add_header("Content-Disposition", "attachment; filename=\"jobs.json\"");
-                 state::IndexQuery query;
-                 state::confine(e->grant(), auth::Capability::Read, &query);
-                 answer_jobs(services, cache, e, services.index.list(query));
-               });
-             },
-             {.audit_kind = auth::AuditKind::Export});
+  add_route_across_jobs(
+      router, services, net::Method::Get, "/v1/backup", auth::on_some_jobs(auth::Capability::Read),
+      [&services, &cache](const ExchangePtr& exchange) {
+        on_worker(services, exchange, [&services, &cache](const ExchangePtr& e) {
+          if (const auto loaded = services.index.check_loaded(); !loaded)
+            return e->error(loaded.error());
+          e->add_header("Content-Disposition", "attachment; filename=\"jobs.json\"");
+          state::IndexQuery query;
+          state::confine(e->grant(), auth::Capability::Read, &query);
+          answer_jobs(services, cache, e, services.index.list(query));
+        });
+      },
+      {.audit_kind = auth::AuditKind::Export});
 
-  router.add(net::Method::Get, "/v1/jobs", auth::on_some_jobs(auth::Capability::Read),
-             [&services, &cache](const ExchangePtr& exchange) {
-               on_worker(services, exchange, [&services, &cache](const ExchangePtr& e) {
-                 const auto page = find_jobs(*e, services.index, services.store.reader(),
-                                             services.clock.wall(), auth::Capability::Read);
-                 if (!page) return e->error(page.error());
-                 answer_jobs(services, cache, e, *page,
-                             find_filter_faults(*e, services.store.reader(),
-                                                {"_start", "_end", "_sort", "_order", "pretty",
-                                                 "consistent", "by"}));
-               });
-             });
+  add_route_across_jobs(
+      router, services, net::Method::Get, "/v1/jobs", auth::on_some_jobs(auth::Capability::Read),
+      [&services, &cache](const ExchangePtr& exchange) {
+        on_worker(services, exchange, [&services, &cache](const ExchangePtr& e) {
+          const auto page = find_jobs(*e, services.index, services.store.reader(),
+                                      services.clock.wall(), auth::Capability::Read);
+          if (!page) return e->error(page.error());
+          answer_jobs(services, cache, e, *page,
+                      find_filter_faults(
+                          *e, services.store.reader(),
+                          {"_start", "_end", "_sort", "_order", "pretty", "consistent", "by"}));
+        });
+      });
 }
 
 }  // namespace dkron::api

@@ -6,6 +6,7 @@
 #include "core/state/views.h"
 #include "roles/api/history/routes.h"
 #include "roles/api/jobs/job_query.h"
+#include "roles/api/jobs/load_wait.h"
 #include "roles/api/pipelines/pipeline_json.h"
 #include "roles/api/pipelines/routes.h"
 
@@ -118,8 +119,9 @@ void get_pipelines(const Services& services, const ExchangePtr& exchange) {
 
 void add_pipeline_read_routes(Router& router, const Services& services) {
   const std::string path = "/v1/jobs/:job/pipeline-runs";
-  router.add(net::Method::Get, "/v1/pipelines", auth::on_some_jobs(auth::Capability::Read),
-             worker_handler(services, get_pipelines<read_pipeline_page>));
+  add_route_across_jobs(router, services, net::Method::Get, "/v1/pipelines",
+                        auth::on_some_jobs(auth::Capability::Read),
+                        worker_handler(services, get_pipelines<read_pipeline_page>));
   router.add(net::Method::Get, path, auth::on_job(auth::Capability::Read),
              worker_handler(services, get_pipelines<read_pipeline_runs>));
   router.add(net::Method::Get, path + "/:run", auth::on_job(auth::Capability::Read),

@@ -12,6 +12,7 @@
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/jobs/job_query.h"
+#include "roles/api/jobs/load_wait.h"
 #include "roles/api/runs/routes.h"
 #include "roles/api/warnings.h"
 
@@ -134,8 +135,8 @@ void add_bulk_cancel_route(Router& router, const Services& services) {
       worker_handler(services, cancel_matching)(exchange);
     });
   };
-  router.add(net::Method::Post, "/v1/busy/cancel", auth::on_some_jobs(auth::Capability::Cancel),
-             cancel);
+  add_route_across_jobs(router, services, net::Method::Post, "/v1/busy/cancel",
+                        auth::on_some_jobs(auth::Capability::Cancel), cancel);
 }
 
 }  // namespace dkron::api

@@ -180,6 +180,9 @@ void cancel_runs(const Services& services, const ExchangePtr& exchange, std::int
     const Error error = count.error();
     const bool has_none = error.code == ErrorCode::NotFound || error.code == ErrorCode::Conflict;
     if (!has_none || !is_whole_job) return exchange->error(error);
+    // While jobs are loading, one that cannot be read would count as deleted.
+    if (const auto loaded = services.index.check_loaded(); !loaded)
+      return exchange->error(loaded.error());
     services.runs.cancel_jobless(request.name, request.options.by,
                                  [exchange, answer, error](auto ended) {
                                    if (!ended) return exchange->error(ended.error());

@@ -20,6 +20,7 @@
 #include "lib/base/try.h"
 #include "roles/api/attention/outage_log.h"
 #include "roles/api/jobs/job_query.h"
+#include "roles/api/jobs/load_wait.h"
 #include "roles/api/pipelines/step_starts.h"
 #include "roles/api/routes.h"
 #include "roles/api/runs/ledger_entries.h"
@@ -270,8 +271,9 @@ void get_missed(const Services& services, const ExchangePtr& exchange) {
 }  // namespace
 
 void add_missed_route(Router& router, const Services& services) {
-  router.add(net::Method::Get, "/v1/missed", auth::on_some_jobs(auth::Capability::Read),
-             worker_handler(services, get_missed));
+  add_route_across_jobs(router, services, net::Method::Get, "/v1/missed",
+                        auth::on_some_jobs(auth::Capability::Read),
+                        worker_handler(services, get_missed));
 }
 
 }  // namespace dkron::api
