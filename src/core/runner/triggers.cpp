@@ -17,6 +17,8 @@ namespace {
 using Action = state::Verdict::Action;
 
 constexpr std::size_t kAdvanceWeight = 16;
+// A turn that comes this soon after the previous one was waiting behind it.
+constexpr Duration kNextTurnDelay = seconds(5);
 
 // Equal for jobs whose runs exclude each other. A name cannot contain a space.
 std::string lock_of(const model::Job& job) {
@@ -162,9 +164,18 @@ bool Triggers::waits_for_node(const Pending& trigger) {
   // A rival may have finished by the time there is a node.
   const bool may_run = trigger.verdict.action != Action::Skip ||
                        trigger.verdict.reason == store::LedgerRow::CONCURRENCY;
-  if (may_run && waits.size() <= kNodeWaitsLimit && now - since < job.wait_for_node &&
-      services_.nodes.select(job, job.tags, trigger.needs).empty())
+  // Turns come one at a time. If each waited anew, the job would fall ever further behind.
+  const bool is_turn = trigger.kind == state::RunKind::Queued;
+  const auto failed = failed_turns_.find(job.uid);
+  const bool has_waited_in_line =
+      is_turn && failed != failed_turns_.end() && since - failed->second < kNextTurnDelay &&
+      services_.clock.wall() - Instant::from_unix_nanos(-key.second) >= job.wait_for_node;
+  const bool lacks_node = may_run && services_.nodes.select(job, job.tags, trigger.needs).empty();
+  if (lacks_node && waits.size() <= kNodeWaitsLimit && now - since < job.wait_for_node &&
+      !has_waited_in_line)
     return true;
+  failed_turns_.erase(job.uid);
+  if (lacks_node && is_turn) failed_turns_[job.uid] = now;
   waits.erase(key);
   if (waits.empty()) without_node_since_.erase(job.uid);
   return false;

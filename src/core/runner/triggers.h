@@ -88,6 +88,8 @@ class Triggers {
   // uid and group of its follow-up.
   using NodeWaits = std::map<std::pair<std::uint64_t, std::int64_t>, Duration>;
   std::map<std::uint64_t, NodeWaits> without_node_since_;
+  std::map<std::uint64_t, Duration>
+      failed_turns_;  // By uid: when a turn last ended without a node.
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 

@@ -96,6 +96,20 @@ TEST_F(JobNeeds, each_time_gets_its_own_verdict_although_executions_are_trimmed)
               HasSubstr("job a failed for " + format_rfc3339(at(kStart + 20))));
 }
 
+TEST_F(JobNeeds, times_that_start_in_turn_share_one_wait_for_a_node) {
+  save("a", "", 10);
+  save("r", need_of("a", 100, 200) + "concurrency: 'queue' wait_for_node_ns: 20000000000", 10,
+       "@every 1s");
+  pass_until(12);
+  leader_.nodes.dead = {"n1"};
+  end("a");
+  pass_until(30);
+  EXPECT_EQ(bench_.state("r").error_count(), 0);
+  pass_until(40);
+  EXPECT_GE(bench_.state("r").error_count(), 3);
+  EXPECT_EQ(bench_.state("r").waiting_times(), 0U);
+}
+
 TEST_F(JobNeeds, a_success_from_before_the_need_counts_but_only_within_the_window) {
   save("a", "", 10);
   pass_until(10);
