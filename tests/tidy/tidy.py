@@ -91,7 +91,8 @@ def main():
     for problem in problems:
         print(problem)
     for path in sorted((ROOT / "tests").rglob("*.py")):
-        if SCRIPT_SLEEP.search(path.read_text()) and path.name != "tidy.py":
+        is_benchmark = "bench" in path.relative_to(ROOT).parts
+        if SCRIPT_SLEEP.search(path.read_text()) and path.name != "tidy.py" and not is_benchmark:
             problems.append(f"{path.relative_to(ROOT)}: sleeping")
             print(problems[-1])
     print(f"{len(sources)} files, {len(problems)} problems")

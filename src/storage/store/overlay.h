@@ -7,6 +7,7 @@
 #include <endian.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <cstring>
 #include <functional>
 #include <map>
