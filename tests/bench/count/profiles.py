@@ -6,6 +6,7 @@ import re
 
 ALLOCATOR = re.compile(r"(malloc|calloc|realloc|posix_memalign|aligned_alloc)$|operator new")
 COST = re.compile(r"[-+*\d]+ (\d+)")
+RANDOM_SEARCH = "::RecomputeSpliceLevels("  # For the place of a new row in RocksDB's skip list.
 MAIN_THREAD = 1
 RECEIVING_CALLS = ("recv", "recvmsg", "recvfrom")
 
@@ -19,7 +20,7 @@ class Thread:
 
 
 def read_thread(path):
-    """Leaves out what only waits, and so depends on real time: gRPC's polling, and libuv's own code, which spins."""
+    """Leaves out what depends on chance: gRPC's polling, libuv's own code, which spins, and RANDOM_SEARCH."""
     thread = Thread()
     names = {}
     current = {"ob": ""}
@@ -32,7 +33,9 @@ def read_thread(path):
             # A name is given once, and can end with the depth of a recursion.
             current[role] = names.setdefault((role[-2:], number), re.sub(r"'\d+$", "", name))
         elif role == "calls":
-            next(lines)  # The cost of the called function.
+            call_cost = COST.match(next(lines))
+            if call_cost and RANDOM_SEARCH in current["cfn"]:
+                thread.instructions -= int(call_cost.group(1))
             if not ALLOCATOR.match(current["fn"]):
                 calls[current["cfn"]] += int(number)
         elif (cost := COST.match(line)) and "/libuv." not in current["ob"]:

@@ -18,7 +18,9 @@ FEW_STORED_JOBS = 100
 LOADED_JOBS = 6_000
 CREATED_JOBS = 250
 RUNNING_JOBS = 500
-STARTED_AT = 1.5  # Like all times here, in seconds on the server's clock.
+# In seconds on the server's clock. No count begins or ends near a half second, when periodic checks run.
+STARTED_AT = 1.3
+CREATED_AT = 2.2
 FIRST_RUN_AT = 3
 RESPONSE = b"HTTP/1.1 200 OK\r\nConnection: keep-alive\r\nContent-Length: 40\r\n\r\n" + b"0123456789" * 4
 
@@ -120,11 +122,11 @@ def count_creation(server, url, profile):
     jobs = [http_job(f"run-{number:03}", url, schedule="* * * * * *", starts_at=format_time(FIRST_RUN_AT))
             for number in range(RUNNING_JOBS)]
     create_jobs(server, jobs[:-CREATED_JOBS])
-    server.run_until(STARTED_AT + 0.5)
+    server.run_until(CREATED_AT)
     size = stored_bytes(server)
     server.take_profile()
     create_jobs(server, jobs[-CREATED_JOBS:])
-    server.run_until(STARTED_AT + 1)  # For the audit log.
+    server.run_until(CREATED_AT + 0.2)  # For the audit log.
     return divide(totals(server.take_profile(profile), stored_bytes(server) - size), CREATED_JOBS)
 
 
