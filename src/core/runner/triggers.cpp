@@ -164,7 +164,7 @@ bool Triggers::waits_for_node(const Pending& trigger) {
   // A rival may have finished by the time there is a node.
   const bool may_run = trigger.verdict.action != Action::Skip ||
                        trigger.verdict.reason == store::LedgerRow::CONCURRENCY;
-  // Turns come one at a time. If each waited anew, the job would fall ever further behind.
+  // Turns come one at a time. If each waited in full, the job would keep falling behind.
   const bool is_turn = trigger.kind == state::RunKind::Queued;
   const auto failed = failed_turns_.find(job.uid);
   const bool has_waited_in_line =

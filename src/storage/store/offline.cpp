@@ -18,7 +18,9 @@ Result<std::unique_ptr<rocksdb::DB>> open_for_reading(const Path& database) {
     return fail(ErrorCode::NotFound, "no database found in " + database.string());
   }
   rocksdb::DB* db = nullptr;
-  const auto status = rocksdb::DB::OpenForReadOnly(rocksdb::Options(), database.string(), &db);
+  rocksdb::Options options;
+  options.stats_dump_period_sec = 0;
+  const auto status = rocksdb::DB::OpenForReadOnly(options, database.string(), &db);
   if (!status.ok()) return failure(status);
   return std::unique_ptr<rocksdb::DB>(db);
 }

@@ -14,7 +14,7 @@ import time
 import harness
 from counted_server import START, TIMEOUT_S, CountedServer
 
-FEW_STORED_JOBS = 100
+FEW_STORED_JOBS = 1_000
 LOADED_JOBS = 6_000
 CREATED_JOBS = 250
 RUNNING_JOBS = 500
