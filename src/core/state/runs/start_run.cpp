@@ -7,6 +7,7 @@
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"
 #include "core/state/subject.h"
+#include "domain/model/twin_messages.h"
 
 namespace dkron::state {
 namespace {

@@ -41,14 +41,14 @@ void dismiss_times(const Services& services, const ExchangePtr& exchange) {
   command->set_name(exchange->parameter(0));
   exchange->audit().detail = "from " + format_rfc3339(model::get_time(command->from())) + " to " +
                              format_rfc3339(model::get_time(command->to()));
-  submit_and_respond<store::DismissTimesAnswer>(
-      services, exchange, state::Kind::DismissTimes, *command, [exchange](const auto& answer) {
-        exchange->audit().set_changed(answer.count() > 0);
-        auto json = JsonWriter::object();
-        json.field("dismissed", answer.count());
-        json.field("job", exchange->parameter(0));
-        exchange->json(200, json.take());
-      });
+  submit_and_respond<store::DismissTimesAnswer>(services, exchange, state::Kind::DismissTimes,
+                                                *command, [exchange](const auto& answer) {
+                                                  exchange->audit().set_changed(answer.count() > 0);
+                                                  auto json = JsonWriter::object();
+                                                  json.field("dismissed", answer.count());
+                                                  json.field("job", exchange->parameter(0));
+                                                  exchange->json(200, json.take());
+                                                });
 }
 
 }  // namespace
