@@ -7,6 +7,7 @@ import re
 ALLOCATOR = re.compile(r"(malloc|calloc|realloc|posix_memalign|aligned_alloc)$|operator new")
 COST = re.compile(r"[-+*\d]+ (\d+)")
 RANDOM_SEARCH = "::RecomputeSpliceLevels("  # For the place of a new row in RocksDB's skip list.
+BACKGROUND_WORK = ("pollset_work(", "rocksdb::DBImpl::BGWorkCompaction(")  # The first is gRPC's polling.
 MAIN_THREAD = 1
 RECEIVING_CALLS = ("recv", "recvmsg", "recvfrom")
 
@@ -20,7 +21,7 @@ class Thread:
 
 
 def read_thread(path):
-    """Leaves out what depends on chance: gRPC's polling, libuv's own code, which spins, and RANDOM_SEARCH."""
+    """Leaves out what depends on chance: BACKGROUND_WORK, RANDOM_SEARCH, and libuv's own code, which spins."""
     thread = Thread()
     names = {}
     current = {"ob": ""}
@@ -42,7 +43,7 @@ def read_thread(path):
             thread.instructions += int(cost.group(1))
         elif line.startswith("thread:"):
             thread.number = int(line.split()[1])
-    if thread.number != MAIN_THREAD and any(name.startswith("pollset_work(") for name in names.values()):
+    if thread.number != MAIN_THREAD and any(name.startswith(BACKGROUND_WORK) for name in names.values()):
         return Thread(thread.number)
     thread.allocations = sum(count for name, count in calls.items() if ALLOCATOR.match(name))
     thread.receives = sum(calls[name] for name in RECEIVING_CALLS)
