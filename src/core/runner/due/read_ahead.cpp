@@ -54,7 +54,7 @@ void ReadAhead::on_read(std::vector<Planned> jobs) {
   DK_ASSERT(is_reading_);
   is_reading_ = false;
   state::JobSummary job;
-  for (Planned& planned : jobs) {
+  for (Planned& planned : std::exchange(jobs, {})) {
     const std::uint64_t uid = planned.job->uid;
     if (!reading_.contains(uid) || planned.is_estimate) continue;
     if (!services_.index.find(uid, &job) || !is_upcoming(job)) continue;
