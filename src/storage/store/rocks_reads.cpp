@@ -51,8 +51,11 @@ Result<void> scan_rows(rocksdb::DB* db, const rocksdb::Snapshot* snapshot, std::
                        std::string_view to, const Reader::Visitor& visit) {
   Bounded bounded(to, snapshot);
   // A scan of all rows of a kind would otherwise make a system call for each block.
-  if (without_generation(from).size() <= keys::kKindBytes)
+  if (without_generation(from).size() <= keys::kKindBytes) {
     bounded.options.readahead_size = kReadaheadBytes;
+    // That of a snapshot, such as the loading of all jobs, reads each block only once.
+    bounded.options.fill_cache = snapshot == nullptr;
+  }
   const std::unique_ptr<rocksdb::Iterator> it(db->NewIterator(bounded.options));
   for (it->Seek(rocksdb::Slice(from)); it->Valid(); it->Next()) {
     if (!visit(view(it->key()), view(it->value()))) return {};
