@@ -7,55 +7,61 @@
 #pragma once
 
 #include <boost/unordered/unordered_flat_map.hpp>
+#include <concepts>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
-#include <functional>
+
+#include "lib/base/assert.h"
 
 namespace dkron {
 
-// Keys are passed as a KeyView, such as a string_view for a string.
-template <class Key, class Value, class KeyView = Key>
+template <std::integral Key, class Value>
 class BoundedCache {
  public:
   explicit BoundedCache(std::size_t capacity_bytes) : capacity_bytes_(capacity_bytes) {}
 
   // Null if there is none. Valid until the cache changes.
-  const Value* find(KeyView key) const {
+  const Value* find(Key key) const {
     const auto found = entries_.find(key);
     return found == entries_.end() ? nullptr : &found->second.value;
   }
 
-  void put(KeyView key, const Value& value, std::size_t size_bytes) {
-    auto found = entries_.find(key);
-    if (found == entries_.end()) {
-      found = entries_.try_emplace(Key(key)).first;
-      if (size_bytes_ > capacity_bytes_ / 2) newest_.emplace_back(key);
-    }
+  void put(Key key, const Value& value, std::size_t size_bytes) {
+    update(key, size_bytes, [&value](Value& stored) { stored = value; });
+  }
+
+  // Calls `assign(Value&)` with the key's value, which is default-constructed if the key is new.
+  template <class Assign>
+  void update(Key key, std::size_t size_bytes, Assign assign) {
+    DK_ASSERT(size_bytes <= UINT32_MAX);
+    const auto [found, is_new] = entries_.try_emplace(key);
+    if (is_new && size_bytes_ > capacity_bytes_ / 2) newest_.push_back(key);
     size_bytes_ += size_bytes - found->second.size_bytes;
-    found->second.value = value;
-    found->second.size_bytes = size_bytes;
+    assign(found->second.value);
+    found->second.size_bytes = static_cast<std::uint32_t>(size_bytes);
     while (size_bytes_ > capacity_bytes_) evict();
     while (newest_.size() > entries_.size() / 2) newest_.pop_front();
   }
 
-  void erase(KeyView key) {
+  void erase(Key key) {
     const auto found = entries_.find(key);
     if (found == entries_.end()) return;
     size_bytes_ -= found->second.size_bytes;
     entries_.erase(found);
   }
 
+  void clear() { *this = BoundedCache(capacity_bytes_); }
+  // A smaller one takes effect with the next update.
+  void set_capacity(std::size_t bytes) { capacity_bytes_ = bytes; }
   std::size_t size_bytes() const { return size_bytes_; }
 
  private:
   static constexpr std::size_t kSweepStride = 32;
 
   struct Entry {
-    Value value{};
-    std::size_t size_bytes = 0;
-  };
-  struct Hash : std::hash<KeyView> {
-    using is_transparent = void;
+    [[no_unique_address]] Value value{};
+    std::uint32_t size_bytes = 0;
   };
 
   void evict() {
@@ -74,8 +80,8 @@ class BoundedCache {
     });
   }
 
-  const std::size_t capacity_bytes_;
-  boost::unordered_flat_map<Key, Entry, Hash, std::equal_to<>> entries_;
+  std::size_t capacity_bytes_;
+  boost::unordered_flat_map<Key, Entry> entries_;
   std::deque<Key> newest_;  // Oldest first. Can have erased keys.
   std::size_t size_bytes_ = 0;
   std::size_t evictions_ = 0;  // Since the last sweep.

@@ -181,14 +181,9 @@ class PlacedBatch final : public Batch {
     below_.batch().erase(place_.find(key, &buffer));
     if (key == kGenerationKey) set_generation(0);
   }
-  void erase_range(std::string_view from, std::string_view to) override {
-    std::vector<std::string> doomed;
-    const auto collected = scan(from, to, [&](std::string_view key, std::string_view) {
-      doomed.emplace_back(key);
-      return true;
-    });
-    if (!collected) return;
-    for (const std::string& key : doomed) erase(key);
+  void expect_read(std::string_view key) override {
+    std::string buffer;
+    below_.batch().expect_read(place_.find(key, &buffer));
   }
   void set_save_point() override { below_.batch().set_save_point(); }
   void roll_back_to_save_point() override {

@@ -36,7 +36,7 @@ TEST(LargeStore, a_look_up_reads_a_few_blocks_however_many_rows_its_file_has) {
   EXPECT_LT((bytes_read_by_this_thread() - before) / kLooks, 16'384U);
 }
 
-TEST(LargeStore, the_cache_holds_the_rows_of_as_many_jobs_as_it_is_sized_for) {
+TEST(LargeStore, the_block_cache_holds_the_rows_of_as_many_jobs_as_it_is_sized_for) {
   constexpr std::uint64_t kJobs = 150'000;
   const testing_support::TemporaryDirectory directory;
   const auto store = Store::open(directory.path()).value();
@@ -49,7 +49,7 @@ TEST(LargeStore, the_cache_holds_the_rows_of_as_many_jobs_as_it_is_sized_for) {
     for (int pass = 0; pass < 2; ++pass) {
       before = bytes_read_by_this_thread();
       for (std::uint64_t uid = 0; uid < kJobs; uid += 10)
-        EXPECT_TRUE(store->reader().get(keys::state(uid)).value());
+        EXPECT_TRUE(store->snapshot()->get(keys::state(uid)).value());
     }
     return bytes_read_by_this_thread() - before;
   };
@@ -59,6 +59,23 @@ TEST(LargeStore, the_cache_holds_the_rows_of_as_many_jobs_as_it_is_sized_for) {
   EXPECT_LT(bytes_read_by_second_pass(), 4'096U);
   store->size_cache_for(0);
   EXPECT_LT(store->memory_bytes(), 20'000'000U);
+}
+
+TEST(LargeStore, the_row_cache_grows_with_the_jobs) {
+  constexpr std::uint64_t kRows = 30'000;
+  const testing_support::TemporaryDirectory directory;
+  const auto store = Store::open(directory.path()).value();
+  store->size_cache_for(200'000);
+  for (std::uint64_t uid = 0; uid < kRows; ++uid) {
+    store->batch().put(keys::state(uid), std::string(2'000, 's'));
+    store->batch().expect_read(keys::state(uid));
+  }
+  ASSERT_TRUE(store->commit());
+  ASSERT_TRUE(store->flush());
+  const std::uint64_t before = bytes_read_by_this_thread();
+  for (std::uint64_t uid = 0; uid < kRows; ++uid)
+    ASSERT_TRUE(store->reader().get(keys::state(uid)).value());
+  EXPECT_LT(bytes_read_by_this_thread() - before, 4'096U);
 }
 
 TEST(LargeStore, the_write_buffer_grows_with_the_jobs) {

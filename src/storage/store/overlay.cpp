@@ -1,9 +1,23 @@
 #include "storage/store/overlay.h"
 
+#include "storage/store/generations.h"
+
 namespace dkron::store {
+namespace {
+
+unsigned char first_letter(std::string_view key) {
+  const std::string_view plain = without_generation(key);
+  return plain.empty() ? 0 : static_cast<unsigned char>(plain.front());
+}
+
+}  // namespace
+
+bool Overlay::may_change(std::string_view key) const {
+  return changed_letters_[first_letter(key)];
+}
 
 Result<std::optional<std::string>> Overlay::get(std::string_view key) const {
-  const auto it = changes_.find(key);
+  const auto it = may_change(key) ? changes_.find(key) : changes_.end();
   if (it != changes_.end()) return it->second;
   return base_.get(key);
 }
@@ -52,6 +66,8 @@ void Overlay::roll_back_to_save_point() {
 
 void Overlay::clear() {
   changes_.clear();
+  changed_letters_.reset();
+  expected_reads_.clear();
   undo_.clear();
   save_points_.clear();
 }
@@ -64,6 +80,7 @@ void Overlay::change(std::string_view key, Change value) {
     Change before = std::exchange(it->second, std::move(value));
     if (must_undo) undo_.emplace_back(it, std::move(before));
   } else {
+    changed_letters_[first_letter(key)] = true;
     const auto added = changes_.emplace_hint(it, key, std::move(value));
     if (must_undo) undo_.emplace_back(added, std::nullopt);
   }

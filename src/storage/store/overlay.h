@@ -7,6 +7,7 @@
 #include <endian.h>
 
 #include <algorithm>
+#include <bitset>
 #include <cstdint>
 #include <cstring>
 #include <functional>
@@ -23,7 +24,7 @@ namespace dkron::store {
 // Byte order, compared inline and eight bytes at a time, because keys are short.
 struct KeyOrder {
   using is_transparent = void;
-  bool operator()(std::string_view left, std::string_view right) const {
+  [[gnu::always_inline]] bool operator()(std::string_view left, std::string_view right) const {
     const std::size_t common = std::min(left.size(), right.size());
     if (common < 8) return left < right;
     for (std::size_t at = 0;; at = std::min(at + 8, common - 8)) {
@@ -48,11 +49,16 @@ class Overlay final : public Batch {
                     const Visitor& visit) const override;
   void put(std::string_view key, std::string_view value) override;
   void erase(std::string_view key) override { change(key, std::nullopt); }
+  void expect_read(std::string_view key) override { expected_reads_.emplace_back(key); }
   // Key by key: callers keep the ranges small (a job's own rows).
   void set_save_point() override { save_points_.push_back(undo_.size()); }
   void roll_back_to_save_point() override;
 
   const Changes& changes() const { return changes_; }
+  // False if no changed key, in any generation, has the same first letter.
+  bool may_change(std::string_view key) const;
+  // Can have keys whose changes were rolled back.
+  const std::vector<std::string>& expected_reads() const { return expected_reads_; }
   void clear();
 
  private:
@@ -60,6 +66,8 @@ class Overlay final : public Batch {
 
   const Reader& base_;
   Changes changes_;
+  std::bitset<256> changed_letters_;
+  std::vector<std::string> expected_reads_;
   std::vector<std::pair<Changes::iterator, std::optional<Change>>> undo_;
   std::vector<std::size_t> save_points_;
 };

@@ -1,11 +1,21 @@
 // RowCache: the rows that every launch and result reads, in memory.
 //
-// A lookup in RocksDB takes several microseconds even when its blocks are cached, and a run needs
-// about ten. The cache holds only job definitions, job states, runs in progress, statistics and the
-// rows of the cluster. It also remembers that such a row does not exist. Raft thread only.
+// A lookup in a large RocksDB takes over ten microseconds even when its blocks are cached, and a
+// run needs about ten. The cache holds only job definitions, job states, runs in progress,
+// statistics and the rows of the cluster. The two rows of a job are added when they are read, or
+// when their writer expects that, so a distant timer takes no space.
+//
+// Thread-safe, with one writer. A batch becomes visible at once, as it does in the database: while
+// it is being written, the kinds of rows that it changes are read from there.
 #pragma once
 
+#include <array>
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,29 +26,59 @@
 
 namespace dkron::store {
 
-class RowCache final : public Reader {
+class RowCache {
  public:
-  static constexpr std::size_t kDefaultCapacityBytes = std::size_t{48} << 20;
   static constexpr std::size_t kRowLimitBytes = 4096;
 
-  explicit RowCache(const Reader& base, std::size_t capacity_bytes = kDefaultCapacityBytes)
-      : base_(base), rows_(capacity_bytes) {}
+  // The rows of jobs have their own capacity, so that they cannot displace the others.
+  RowCache(std::size_t job_bytes, std::size_t other_bytes);
 
-  Result<std::optional<std::string>> get(std::string_view key) const override;
-  Result<void> scan(std::string_view from, std::string_view to,
-                    const Visitor& visit) const override {
-    return base_.scan(from, to, visit);
-  }
+  // `read` looks the key up in the database.
+  using Read = std::function<Result<std::optional<std::string>>()>;
+  Result<std::optional<std::string>> get(std::string_view key, const Read& read);
+  // Every batch must go through here. `write` returns whether the database has taken it.
+  void write_through(const Overlay& batch, const std::function<bool()>& write);
+  // Only while nobody reads the database.
+  void clear();
 
-  // Call it with every batch that was written to the base.
-  void apply(const Overlay::Changes& changes);
-  std::size_t size_bytes() const { return rows_.size_bytes(); }
+  // A smaller capacity takes effect as rows are added.
+  void set_job_capacity(std::size_t bytes);
+  std::size_t size_bytes() const;
 
  private:
-  void put(std::string_view key, const Overlay::Change& value) const;
+  // The first letters of the keys (keys.h). The first two are the rows of a job.
+  static constexpr std::string_view kKinds = "jsdgm";
+  // Small enough that no rehash or sweep holds up the Raft thread.
+  static constexpr std::size_t kJobShards = 64;
 
-  const Reader& base_;
-  mutable BoundedCache<std::string, Overlay::Change, std::string_view> rows_;
+  // A key and its value in one allocation.
+  class Row {
+   public:
+    void assign(std::string_view key, const Overlay::Change& value);
+    std::string_view key() const { return {bytes_.get(), key_size_}; }
+    Overlay::Change value() const;
+
+   private:
+    std::unique_ptr<char[]> bytes_;
+    std::uint16_t key_size_ = 0;
+    std::uint16_t value_size_ : 15 = 0;
+    bool exists_ : 1 = false;
+  };
+  struct Shard {
+    mutable std::mutex mutex;
+    BoundedCache<std::size_t, Row> rows{0};  // By the hash of the key.
+
+    void put(std::size_t hash, std::string_view key, const Overlay::Change& value);
+  };
+
+  // The position in kKinds, or npos.
+  static std::size_t kind_of(std::string_view key);
+  Shard& shard_of(std::size_t kind, std::size_t hash);
+  void update(std::string_view key, const Overlay::Change& value, bool is_expected);
+
+  std::array<Shard, kJobShards + 1> shards_;  // The last one has the other rows.
+  // By kind. Each is odd during a write.
+  std::array<std::atomic<std::uint64_t>, kKinds.size()> versions_{};
 };
 
 }  // namespace dkron::store

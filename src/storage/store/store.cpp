@@ -37,13 +37,16 @@ constexpr int kWriteBuffers = 2;
 constexpr double kMemtableBloomRatio = 0.02;
 // As much as a compaction takes from level 0, so that it rewrites little of the next level.
 constexpr std::size_t kBaseLevelBytes = 4 * kWriteBufferBytes;
-// The block cache grows with the jobs, so that it holds their definitions and states. A larger one
-// would only keep the blocks of deleted files.
+// The caches and the write buffers grow by one step for this many jobs.
+constexpr std::size_t kJobsPerStep = 50'000;
 constexpr std::size_t kBlockCacheStepBytes = std::size_t{16} << 20;
-constexpr std::size_t kJobsPerBlockCacheStep = 50'000;
-constexpr std::size_t kBlockCacheLimitBytes = std::size_t{512} << 20;
+constexpr std::size_t kBlockCacheStepsLimit = 7;
+// Enough for the definitions and states of small jobs.
+constexpr std::size_t kJobRowsStepBytes = std::size_t{22} << 20;
+constexpr std::size_t kJobRowsStepsLimit = 20;
+constexpr std::size_t kOtherRowsBytes = std::size_t{8} << 20;
 // A compaction rewrites the states of all jobs, so with many jobs it must be less frequent.
-constexpr std::size_t kWriteBufferStepsLimit = 4;
+constexpr std::size_t kWriteBufferStepsLimit = 8;
 constexpr Duration kSpaceRecheck = milliseconds(200);
 // Readers are done within milliseconds, snapshots within seconds.
 constexpr Duration kCloseDeadline = seconds(30);
@@ -128,14 +131,32 @@ Result<void> scan_pinned(const Slot& slot, rocksdb::DB* db, const rocksdb::Snaps
   return is_cut ? being_replaced() : std::move(scanned);
 }
 
+// What is committed. It takes no pin, so its user has one or is the Raft thread.
+class CachedReader final : public Reader {
+ public:
+  CachedReader(rocksdb::DB* db, RowCache& cache) : db_(db), cache_(cache) {}
+
+  Result<std::optional<std::string>> get(std::string_view key) const override {
+    return cache_.get(key, [this, &key] { return get_row(db_, nullptr, key); });
+  }
+  Result<void> scan(std::string_view from, std::string_view to,
+                    const Visitor& visit) const override {
+    return scan_rows(db_, nullptr, from, to, visit);
+  }
+
+ private:
+  rocksdb::DB* db_;
+  RowCache& cache_;
+};
+
 // What is committed, at any time; outlives every database that it reads.
 class LiveReader final : public Reader {
  public:
-  explicit LiveReader(Slot* slot) : slot_(slot) {}
+  LiveReader(Slot* slot, RowCache& cache) : slot_(slot), cache_(cache) {}
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
     const auto pin = slot_->pin();
-    return pin.get() == nullptr ? being_replaced() : get_row(pin.get(), nullptr, key);
+    return pin.get() == nullptr ? being_replaced() : CachedReader(pin.get(), cache_).get(key);
   }
   Result<void> scan(std::string_view from, std::string_view to,
                     const Visitor& visit) const override {
@@ -146,6 +167,7 @@ class LiveReader final : public Reader {
 
  private:
   Slot* slot_;
+  RowCache& cache_;
 };
 
 // Keeps the database from being replaced as long as it lives.
@@ -174,26 +196,8 @@ class SnapshotReader final : public Reader {
   const rocksdb::Snapshot* snapshot_;
 };
 
-// What is committed; for the raft thread, which alone replaces the database, and without the costs
-// of a pin.
-class WriterReader final : public Reader {
- public:
-  explicit WriterReader(rocksdb::DB* db) : db_(db) {}
-
-  Result<std::optional<std::string>> get(std::string_view key) const override {
-    return get_row(db_, nullptr, key);
-  }
-  Result<void> scan(std::string_view from, std::string_view to,
-                    const Visitor& visit) const override {
-    return scan_rows(db_, nullptr, from, to, visit);
-  }
-
- private:
-  rocksdb::DB* db_;
-};
-
 struct DatabaseBatch {
-  explicit DatabaseBatch(rocksdb::DB* db) : reader(db), cache(reader), changes(cache) {}
+  DatabaseBatch(rocksdb::DB* db, RowCache& cache) : reader(db, cache), changes(reader) {}
 
   rocksdb::WriteBatch to_write_batch() const {
     constexpr std::size_t kFramingBytes = 8;
@@ -211,8 +215,7 @@ struct DatabaseBatch {
     return batch;
   }
 
-  WriterReader reader;
-  RowCache cache;
+  CachedReader reader;
   Overlay changes;
 };
 
@@ -292,16 +295,19 @@ rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
 class RocksStore final : public Store {
  public:
   explicit RocksStore(Path directory)
-      : directory_(std::move(directory)), slot_(std::make_shared<Slot>()), reader_(slot_.get()) {}
+      : directory_(std::move(directory)),
+        slot_(std::make_shared<Slot>()),
+        reader_(slot_.get(), row_cache_) {}
 
   Result<void> open_database() {
     rocksdb::DB* db = nullptr;
     const auto status =
         rocksdb::DB::Open(database_options(block_cache_), database_path().string(), &db);
     if (!status.ok()) return failure(status);
+    row_cache_.clear();
     slot_->fill(db);
     buffer_steps_ = 1;
-    batch_ = std::make_unique<DatabaseBatch>(db);
+    batch_ = std::make_unique<DatabaseBatch>(db, row_cache_);
     return {};
   }
 
@@ -314,9 +320,12 @@ class RocksStore final : public Store {
   Result<void> commit() override {
     grow_write_buffer();
     rocksdb::WriteBatch batch = batch_->to_write_batch();
-    auto status = write(&batch);
-    if (status.IsNoSpace()) status = write_when_there_is_space(&batch, status);
-    if (status.ok()) batch_->cache.apply(batch_->changes.changes());
+    rocksdb::Status status;
+    row_cache_.write_through(batch_->changes, [&] {
+      status = write(&batch);
+      if (status.IsNoSpace()) status = write_when_there_is_space(&batch, status);
+      return status.ok();
+    });
     batch_->changes.clear();
     if (!status.ok()) return failure(status);
     return {};
@@ -436,16 +445,16 @@ class RocksStore final : public Store {
   }
 
   void size_cache_for(std::size_t jobs) override {
-    const std::size_t steps = 1 + jobs / kJobsPerBlockCacheStep;
-    wanted_buffer_steps_ = std::min(steps, kWriteBufferStepsLimit);
-    const std::size_t bytes = std::min(kBlockCacheStepBytes * steps, kBlockCacheLimitBytes);
-    if (std::exchange(block_cache_bytes_, bytes) != bytes) block_cache_->SetCapacity(bytes);
+    const std::size_t steps = 1 + jobs / kJobsPerStep;
+    if (steps_.exchange(steps) == steps) return;
+    block_cache_->SetCapacity(std::min(steps, kBlockCacheStepsLimit) * kBlockCacheStepBytes);
+    row_cache_.set_job_capacity(std::min(steps + 1, kJobRowsStepsLimit) * kJobRowsStepBytes);
   }
 
   std::uint64_t memory_bytes() const override {
     const auto pin = slot_->pin();
     if (pin.get() == nullptr) return 0;
-    std::uint64_t total = 0;
+    std::uint64_t total = row_cache_.size_bytes();
     for (const char* property :
          {"rocksdb.cur-size-all-mem-tables", "rocksdb.estimate-table-readers-mem",
           "rocksdb.block-cache-usage"}) {
@@ -458,7 +467,7 @@ class RocksStore final : public Store {
  private:
   // It never shrinks, because each change writes and syncs a file.
   void grow_write_buffer() {
-    const std::size_t steps = wanted_buffer_steps_;
+    const std::size_t steps = std::min(steps_.load(), kWriteBufferStepsLimit);
     if (steps <= buffer_steps_) return;
     buffer_steps_ = steps;
     const auto status = slot_->db()->SetOptions(
@@ -544,10 +553,10 @@ class RocksStore final : public Store {
   }
 
   Path directory_;
-  std::atomic<std::size_t> wanted_buffer_steps_{1};
+  std::atomic<std::size_t> steps_{1};
   std::size_t buffer_steps_ = 1;  // Raft thread only.
-  std::size_t block_cache_bytes_ = kBlockCacheStepBytes;
-  const std::shared_ptr<rocksdb::Cache> block_cache_ = rocksdb::NewLRUCache(block_cache_bytes_);
+  const std::shared_ptr<rocksdb::Cache> block_cache_ = rocksdb::NewLRUCache(kBlockCacheStepBytes);
+  RowCache row_cache_{2 * kJobRowsStepBytes, kOtherRowsBytes};
   std::shared_ptr<Slot> slot_;
   LiveReader reader_;
   std::unique_ptr<DatabaseBatch> batch_;

@@ -46,6 +46,8 @@ class Batch : public Reader {
     if (!collected) return;
     for (const std::string& key : doomed) erase(key);
   }
+  // A hint for the cache: a row that this batch writes will be read soon.
+  virtual void expect_read(std::string_view /*key*/) {}
   // A refused command is taken back to the last save point.
   virtual void set_save_point() = 0;
   virtual void roll_back_to_save_point() = 0;
@@ -115,7 +117,7 @@ class Store {
   // Files that never change once they are written, so that a hard link is as good as a copy.
   static bool is_immutable(std::string_view file_name) { return file_name.ends_with(".sst"); }
 
-  // Sizes the read cache and the write buffers for this many jobs. It is cheap, and any one thread
+  // Sizes the read caches and the write buffers for this many jobs. It is cheap, and any one thread
   // may call it.
   virtual void size_cache_for(std::size_t /*jobs*/) {}
   virtual std::uint64_t memory_bytes() const = 0;
