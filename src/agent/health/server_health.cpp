@@ -148,7 +148,7 @@ void ServerHealth::write_report(v1::NodeReport* report) const {
 void ServerHealth::on_change(const state::JobChanged& change) {
   job_findings_.update(change.summary);
   if (!change.definition_changed) return;
-  coverage_.on_job_saved(change.summary.name);
+  coverage_.on_job_saved(change.definition_row);
   regions_.on_jobs_changed();
 }
 

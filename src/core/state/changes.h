@@ -83,7 +83,9 @@ struct JobSummary : JobFlags, JobDetails {
 struct JobChanged {
   JobSummary summary;
   bool definition_changed = false;
-  std::shared_ptr<const Terms> terms{};  // Null unless the definition changed.
+  // Null unless the definition changed.
+  std::shared_ptr<const Terms> terms{};
+  std::shared_ptr<const std::string> definition_row{};
 };
 
 struct JobDeleted {

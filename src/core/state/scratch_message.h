@@ -1,4 +1,4 @@
-// ScratchMessage: a protobuf message that is only parsed and read within one function.
+// ScratchMessage: a protobuf message that is only used within one function.
 //
 // Its parts are allocated from a buffer on the stack while they fit, and are freed all at once.
 #pragma once

@@ -105,10 +105,10 @@ CommandInfo command_row(Kind kind, std::string_view name, ClusterVersion since, 
   if constexpr (!std::is_null_pointer_v<decltype(Prepare)>) {
     info.prepare = [](const PrepareContext& context,
                       std::string_view payload) -> Result<std::string> {
-      Message message;
-      DK_TRY(parse_client_write(payload, &message));
-      DK_TRY(Prepare(context, &message));
-      return message.SerializeAsString();
+      ScratchMessage<Message> message;
+      DK_TRY(parse_client_write(payload, &*message));
+      DK_TRY(Prepare(context, &*message));
+      return message->SerializeAsString();
     };
   }
   return info;

@@ -1,8 +1,16 @@
 #include "core/state/txn.h"
 
+#include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
+namespace {
+
+bool is_due_by(const store::JobState& job, Instant limit) {
+  return job.has_next() && model::get_time(job.next()) <= limit;
+}
+
+}  // namespace
 
 void Txn::finish() {
   DK_ASSERT(!deferred_dependents_ && failing_jobs_.empty());
@@ -49,12 +57,34 @@ Result<bool> Txn::read_runnable_job(std::uint64_t uid, RunnableJob* job) {
   return true;
 }
 
-void Txn::put_state(const store::JobDefinition& definition, store::JobState* state,
-                    bool definition_changed) {
+void Txn::put_state(const store::JobDefinition& definition, store::JobState* state) {
   state->set_version(index_);
   put(store::keys::state(state->uid()), *state);
-  changes_.emplace_back(JobChanged{summarize(definition, *state), definition_changed,
-                                   definition_changed ? terms_of(definition) : nullptr});
+  changes_.emplace_back(JobChanged{summarize(definition, *state)});
+}
+
+std::string Txn::put_job(const store::JobDefinition& definition, store::JobState* state) {
+  state->set_version(index_);
+  auto definition_row = std::make_shared<const std::string>(to_row_bytes(definition));
+  const std::string state_row = to_row_bytes(*state);
+  batch_.put(store::keys::definition(definition.name()), *definition_row);
+  batch_.put(store::keys::state(state->uid()), state_row);
+  std::string answer = join_fields({{store::JobAnswer::kDefinitionFieldNumber, *definition_row},
+                                    {store::JobAnswer::kStateFieldNumber, state_row}});
+  changes_.emplace_back(JobChanged{summarize(definition, *state), true, terms_of(definition),
+                                   std::move(definition_row)});
+  return answer;
+}
+
+void Txn::expect_run(const store::JobState& saved, Instant now) {
+  if (!is_due_by(saved, now + hours(1))) return;
+  batch_.expect_read(store::keys::definition(saved.name()));
+  batch_.expect_read(store::keys::state(saved.uid()));
+}
+
+void Txn::release_definition(const store::JobState& finished, Instant now) {
+  if (definitions_ != nullptr && !is_due_by(finished, now + minutes(1)))
+    definitions_->release(finished.uid());
 }
 
 }  // namespace dkron::state

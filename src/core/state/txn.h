@@ -90,9 +90,12 @@ class Txn {
     return find_job_rows(batch_, uid);
   }
   Result<std::optional<RunnableJob>> find_runnable_job(std::uint64_t uid);
-  // Also publishes the job's new summary.
-  void put_state(const store::JobDefinition& definition, store::JobState* state,
-                 bool definition_changed = false);
+  // Both also publish the job's new summary. put_job() returns an encoded store::JobAnswer.
+  void put_state(const store::JobDefinition& definition, store::JobState* state);
+  std::string put_job(const store::JobDefinition& definition, store::JobState* state);
+  // Hints for the caches, by when the job is due next. They only save time and memory.
+  void expect_run(const store::JobState& saved, Instant now);
+  void release_definition(const store::JobState& finished, Instant now);
 
   OpenGroups& open_groups() { return open_groups_; }
   // What the entry's saves have read of the jobs above them. It only saves time.

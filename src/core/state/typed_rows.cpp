@@ -2,8 +2,11 @@
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
+#include <google/protobuf/wire_format_lite.h>
 
 namespace dkron::state {
+
+using google::protobuf::internal::WireFormatLite;
 
 std::string to_row_bytes(const google::protobuf::MessageLite& message) {
   std::string bytes(message.ByteSizeLong(), '\0');
@@ -13,6 +16,34 @@ std::string to_row_bytes(const google::protobuf::MessageLite& message) {
   message.SerializeWithCachedSizes(&coded);
   coded.Trim();
   return bytes;
+}
+
+std::string join_fields(std::initializer_list<std::pair<int, std::string_view>> fields) {
+  using Stream = google::protobuf::io::CodedOutputStream;
+  constexpr std::size_t kHeadLimitBytes = 15;  // A tag and a length.
+  std::size_t limit = 0;
+  for (const auto& field : fields) limit += kHeadLimitBytes + field.second.size();
+  std::string bytes(limit, '\0');
+  auto* const begin = reinterpret_cast<std::uint8_t*>(bytes.data());
+  std::uint8_t* end = begin;
+  for (const auto& [number, value] : fields) {
+    end = WireFormatLite::WriteTagToArray(number, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, end);
+    end = Stream::WriteVarint64ToArray(value.size(), end);
+    end = Stream::WriteRawToArray(value.data(), static_cast<int>(value.size()), end);
+  }
+  bytes.resize(static_cast<std::size_t>(end - begin));
+  return bytes;
+}
+
+std::optional<std::uint64_t> count_field(std::string_view bytes, int number) {
+  google::protobuf::io::CodedInputStream stream(reinterpret_cast<const std::uint8_t*>(bytes.data()),
+                                                static_cast<int>(bytes.size()));
+  std::uint64_t count = 0;
+  while (const std::uint32_t tag = stream.ReadTag()) {
+    if (!WireFormatLite::SkipField(&stream, tag)) return std::nullopt;
+    if (WireFormatLite::GetTagFieldNumber(tag) == number) ++count;
+  }
+  return stream.ConsumedEntireMessage() ? std::optional(count) : std::nullopt;
 }
 
 bool parse_into(std::string_view bytes, google::protobuf::MessageLite* message) {

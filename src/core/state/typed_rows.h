@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,6 +18,10 @@ namespace dkron::state {
 
 // The same bytes on every server. Otherwise protobuf writes maps in any order.
 std::string to_row_bytes(const google::protobuf::MessageLite& message);
+// Encodes a message from the numbers and bytes of its string or message fields.
+std::string join_fields(std::initializer_list<std::pair<int, std::string_view>> fields);
+// How often a field occurs in an encoded message, without parsing it. Nullopt if it is damaged.
+std::optional<std::uint64_t> count_field(std::string_view bytes, int number);
 bool parse_into(std::string_view bytes, google::protobuf::MessageLite* message);
 // Returns false if there is no such row.
 Result<bool> read_into(const store::Reader& reader, std::string_view key,

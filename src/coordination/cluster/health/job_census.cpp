@@ -7,6 +7,23 @@
 namespace dkron::cluster {
 namespace {
 
+Result<void> count_job(const store::Reader& reader, const store::JobDefinition& definition,
+                       Instant now, Census* census) {
+  model::Job job;
+  model::read_definition(definition, &job);
+  const auto placement = placement_of(job, now);
+  if (!placement) return {};
+  if (job.schedule.starts_with("@at ") || model::has_only_fixed_times(job)) {
+    DK_ASSIGN(const auto stored,
+              state::read_message<store::JobState>(reader, store::keys::state(definition.uid())));
+    if (model::get_time(stored.next()).is_zero()) return {};
+  }
+  if (census->size() == kMaxPlacements && !census->contains(*placement)) return {};
+  JobSample& jobs = (*census)[*placement];
+  if (++jobs.count <= kExamplesPerPlacement) jobs.examples.push_back(job.name);
+  return {};
+}
+
 void count_from(const CensusSource& source, const std::shared_ptr<Census>& census,
                 const std::string& from, const OnCensus& done) {
   const auto read = [source, census, from]() -> Result<std::string> {
@@ -47,25 +64,12 @@ model::Job job_of(const Placement& placement) {
   return job;
 }
 
-Result<void> count_job(const store::Reader& reader, const store::JobDefinition& definition,
-                       Instant now, Census* census) {
-  model::Job job;
-  model::read_definition(definition, &job);
-  if (job.disabled || (!job.expires_at.is_zero() && job.expires_at < now)) return {};
-  if (job.schedule.starts_with("@at ") || model::has_only_fixed_times(job)) {
-    DK_ASSIGN(const auto stored,
-              state::read_message<store::JobState>(reader, store::keys::state(definition.uid())));
-    if (model::get_time(stored.next()).is_zero()) return {};
-  }
+std::optional<Placement> placement_of(const model::Job& job, Instant now) {
+  if (job.disabled || (!job.expires_at.is_zero() && job.expires_at < now)) return std::nullopt;
   needs::Needs required = needs::of_run(job);
   std::erase_if(required,
                 [](const auto& one) { return one.strength != needs::Strength::Required; });
-  const Placement placement{job.tags.value_or(model::StringMap()), job.executor,
-                            std::move(required)};
-  if (census->size() == kMaxPlacements && !census->contains(placement)) return {};
-  JobSample& jobs = (*census)[placement];
-  if (++jobs.count <= kExamplesPerPlacement) jobs.examples.push_back(job.name);
-  return {};
+  return Placement{job.tags.value_or(model::StringMap()), job.executor, std::move(required)};
 }
 
 void take_census(const CensusSource& source, const OnCensus& done) {

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -32,8 +33,8 @@ inline constexpr std::size_t kExamplesPerPlacement = 100;
 
 // A job with only the placement's tags and executor.
 model::Job job_of(const Placement& placement);
-Result<void> count_job(const store::Reader& reader, const store::JobDefinition& definition,
-                       Instant now, Census* census);
+// Nullopt if the job is disabled or has expired.
+std::optional<Placement> placement_of(const model::Job& job, Instant now);
 
 struct CensusSource {
   TaskLoop& loop;

@@ -4,8 +4,9 @@
 #include <utility>
 
 #include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
 #include "lib/base/run_on_worker.h"
-#include "lib/base/try.h"
 
 namespace dkron::cluster {
 namespace {
@@ -16,7 +17,7 @@ constexpr Duration kRecountInterval = minutes(1);
 constexpr int kRestPerScan = 9;
 // More saved jobs than this are left to a scan. With a low limit, the jobs that are saved during
 // one scan would call for the next.
-constexpr std::size_t kSavedJobsLimit = 100'000;
+constexpr std::size_t kSavedJobsLimitBytes = std::size_t{16} << 20;
 
 std::string name_unfit_node(const PeerTable& peers, const Placement& placement) {
   const auto& [tags, executor, required] = placement;
@@ -35,13 +36,13 @@ JobCoverage::JobCoverage(Services services)
   timer_->start(kStartGrace - kGrace, [this] { tick(); });
 }
 
-void JobCoverage::on_job_saved(const std::string& name) {
+void JobCoverage::on_job_saved(DefinitionRow definition) {
+  DK_ASSERT(definition != nullptr);
   are_counts_stale_ = true;
-  if (saved_.size() < kSavedJobsLimit) {
-    saved_.push_back(name);
-  } else {
-    needs_scan_ = true;
-  }
+  if (saved_bytes_ >= kSavedJobsLimitBytes) needs_scan_ = true;
+  if (needs_scan_) return;
+  saved_bytes_ += definition->size();
+  saved_.push_back(std::move(definition));
 }
 
 void JobCoverage::tick() {
@@ -57,6 +58,7 @@ void JobCoverage::tick() {
   if ((needs_scan_ || needs_count) && now >= next_scan_at_) {
     needs_scan_ = are_counts_stale_ = false;
     saved_.clear();
+    saved_bytes_ = 0;
     scan(now);
   } else if (!needs_scan_ && !saved_.empty()) {
     read_saved_jobs();
@@ -84,16 +86,19 @@ void JobCoverage::check_placements() {
 }
 
 void JobCoverage::read_saved_jobs() {
-  std::vector<std::string> page;
-  for (; !saved_.empty() && page.size() < kJobsPerRead; saved_.pop_front())
+  std::vector<DefinitionRow> page;
+  for (; !saved_.empty() && page.size() < kJobsPerRead; saved_.pop_front()) {
+    saved_bytes_ -= saved_.front()->size();
     page.push_back(std::move(saved_.front()));
-  const auto read = [&reader = services_.store.reader(), names = std::move(page),
-                     now = services_.clock.wall()]() -> Result<Census> {
+  }
+  const auto read = [rows = std::move(page), now = services_.clock.wall()]() -> Result<Census> {
     Census census;
-    store::JobDefinition job;  // Reused, so that its strings are allocated once.
-    for (const std::string& name : names) {
-      DK_ASSIGN(const bool exists, state::read_into(reader, store::keys::definition(name), &job));
-      if (exists) DK_TRY(count_job(reader, job, now, &census));
+    store::JobDefinition definition;  // Reused, so that its strings are allocated once.
+    for (const DefinitionRow& row : rows) {
+      if (!definition.ParseFromString(*row)) return state::unreadable_row();
+      model::Job job;
+      model::read_definition(definition, &job);
+      if (const auto placement = placement_of(job, now)) census.try_emplace(*placement);
     }
     return census;
   };

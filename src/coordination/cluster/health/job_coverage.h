@@ -2,7 +2,7 @@
 //
 // Jobs with the same tags, executor and required needs share a placement, and only
 // placements are compared with the members. The store is scanned once; after that, only changed
-// jobs are read. The placements can therefore include unused ones, so another scan confirms and
+// jobs are parsed. The placements can therefore include unused ones, so another scan confirms and
 // counts the jobs before they are reported. Main loop's thread; reads run on a worker.
 #pragma once
 
@@ -42,7 +42,8 @@ class JobCoverage {
   };
   explicit JobCoverage(Services services);
 
-  void on_job_saved(const std::string& name);
+  using DefinitionRow = std::shared_ptr<const std::string>;
+  void on_job_saved(DefinitionRow definition);
   void on_job_deleted() { are_counts_stale_ = true; }
   void on_state_replaced() { needs_scan_ = true; }
 
@@ -63,7 +64,8 @@ class JobCoverage {
   std::unique_ptr<Timer> timer_;
   Census census_;
   std::map<Placement, Verdict> verdicts_;
-  std::deque<std::string> saved_;
+  std::deque<DefinitionRow> saved_;
+  std::size_t saved_bytes_ = 0;
   bool needs_scan_ = true;
   bool are_counts_stale_ = false;
   bool is_reading_ = false;

@@ -14,7 +14,11 @@ class JobCoverageTest : public testing::Test {
     job.tags = model::StringMap{{"pool", pool}};
     job.disabled = is_disabled;
     bench_.set_job(model::to_definition(job));
-    coverage_.on_job_saved(name);
+    announce(name);
+  }
+  void announce(const std::string& name) {
+    coverage_.on_job_saved(
+        std::make_shared<std::string>(bench_.store.rows().at(store::keys::definition(name))));
   }
 
   std::string cause_after(Duration time) {
@@ -64,11 +68,21 @@ TEST_F(JobCoverageTest, reads_many_saved_jobs_in_pages_instead_of_scanning) {
   save("job", "web");
   EXPECT_EQ(cause_after(seconds(15)), "");
   reads_ = 0;
-  for (std::size_t i = 0; i < 3 * kJobsPerRead; ++i) coverage_.on_job_saved("job");
+  for (std::size_t i = 0; i < 3 * kJobsPerRead; ++i) announce("job");
   save("last", "typo");
   EXPECT_EQ(cause_after(JobCoverage::kTick), "");
   EXPECT_EQ(reads_, 3);
   EXPECT_EQ(cause_after(seconds(5)), "no live node can run 1 enabled job");
+}
+
+TEST_F(JobCoverageTest, scans_instead_of_keeping_too_many_definitions) {
+  EXPECT_EQ(cause_after(seconds(15)), "");
+  const auto large = std::make_shared<const std::string>(model::kJobLimitBytes, 'x');
+  for (int i = 0; i < 1'000; ++i) coverage_.on_job_saved(large);
+  EXPECT_LT(large.use_count(), 100);
+  save("last", "typo");
+  EXPECT_EQ(cause_after(seconds(5)), "no live node can run 1 enabled job");
+  EXPECT_EQ(large.use_count(), 1);
 }
 
 TEST_F(JobCoverageTest, follows_edits_even_after_the_workers_were_busy) {

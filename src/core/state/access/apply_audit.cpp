@@ -4,7 +4,6 @@
 
 #include "core/state/access/audit_rows.h"
 #include "core/state/access/rules.h"
-#include "core/state/scratch_message.h"
 #include "domain/auth/audit_log.h"
 
 namespace dkron::state {
@@ -65,11 +64,11 @@ Result<Outcome> apply_append_audit(Txn& txn, const store::AuditBatch& command) {
     while (series.records() > auth::kAuditRecordsKept.at(i) &&
            series.first_batch() < series.next_batch()) {
       const std::string key = audit_batch_key(i, series.first_batch());
-      ScratchMessage<store::AuditBatch> oldest;
-      DK_TRY(read_into(txn.batch(), key, &*oldest));
-      const auto count = static_cast<std::uint64_t>(oldest->records_size());
+      DK_ASSIGN(const auto oldest, txn.batch().get(key));
+      const auto count = count_field(oldest.value_or(""), store::AuditBatch::kRecordsFieldNumber);
+      if (!count) return unreadable_row();
       txn.batch().erase(key);
-      series.set_records(series.records() - count);
+      series.set_records(series.records() - *count);
       series.set_first_batch(series.first_batch() + 1);
     }
   }

@@ -46,8 +46,7 @@ Result<Outcome> apply_set_calendar(Txn& txn, const store::SetCalendarCommand& co
     if (!is_due) state.clear_next();
     if (!is_due && move.has_next()) DK_TRY(set_next_time(txn, &state, move.next()));
     definition.set_schedule_revision(txn.index());
-    txn.put(keys::definition(definition.name()), definition);
-    txn.put_state(definition, &state, true);
+    txn.put_job(definition, &state);
   }
   return Outcome{};
 }

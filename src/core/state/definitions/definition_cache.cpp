@@ -31,6 +31,11 @@ std::shared_ptr<const DefinitionCache::Entry> DefinitionCache::parse(std::uint64
   return entry;
 }
 
+void DefinitionCache::release(std::uint64_t uid) {
+  const std::lock_guard lock(mutex_);
+  if (entries_.size_bytes() > kInfrequentJobsBytes) entries_.erase(uid);
+}
+
 Result<std::shared_ptr<const DefinitionCache::Entry>> read_definition(const store::Reader& reader,
                                                                       std::uint64_t uid,
                                                                       const std::string& name,

@@ -21,7 +21,8 @@ namespace dkron::state {
 
 class DefinitionCache {
  public:
-  static constexpr std::size_t kDefaultCapacityBytes = std::size_t{64} << 20;
+  static constexpr std::size_t kDefaultCapacityBytes = std::size_t{128} << 20;
+  static constexpr std::size_t kInfrequentJobsBytes = std::size_t{16} << 20;
 
   struct Entry {
     std::string bytes;
@@ -34,6 +35,8 @@ class DefinitionCache {
 
   // Null if `bytes` is not a definition.
   std::shared_ptr<const Entry> parse(std::uint64_t uid, std::string bytes);
+  // The job is not due again soon, so only a small cache keeps it.
+  void release(std::uint64_t uid);
 
  private:
   std::mutex mutex_;

@@ -14,6 +14,7 @@
 #include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"
+#include "core/state/scratch_message.h"
 #include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
@@ -94,14 +95,14 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   if (cluster_state.paused()) {
     return refuse(ErrorCode::Unavailable, "New job submissions are currently paused");
   }
-  store::JobAnswer answer;
-  store::JobDefinition& definition = *answer.mutable_definition();
+  ScratchMessage<store::JobDefinition> scratch;
+  store::JobDefinition& definition = *scratch;
   definition.MergeFrom(command.definition());
   DK_ASSIGN(auto&& stored, txn.find_job(definition.name()));
   DK_TRY_RULE(check_parents(txn, definition));
   DK_TRY_RULE(check_needs(txn, stored, definition));
 
-  store::JobState& state = *answer.mutable_state();
+  store::JobState state;
   std::vector<std::string> old_parents;
   std::string old_key;
   bool activations_moved = true;
@@ -153,11 +154,11 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   if (state.is_queued() && (old_key != definition.concurrency_key() ||
                             before.max_active_runs() != definition.max_active_runs()))
     DK_TRY(give_turns(txn, definition, &state));
-  txn.put(keys::definition(definition.name()), definition);
-  txn.put_state(definition, &state, true);
+  Outcome saved{ErrorCode::Ok, {}, txn.put_job(definition, &state)};
+  txn.expect_run(state, get_time(command.now()));
   DK_TRY(move_to_parents(txn, definition.name(), old_parents, model::parents_of(definition)));
   DK_TRY(move_to_needed_jobs(txn, before, definition));
-  return accept(answer);
+  return saved;
 }
 
 Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& command) {
@@ -239,8 +240,7 @@ Result<Outcome> apply_toggle_job(Txn& txn, const store::ToggleJobCommand& comman
   DK_TRY(set_next_row(txn, &found->state, command.next_if_enabled(),
                       !disable && command.has_next_if_enabled()));
   DK_TRY(arm_deadlines(txn, definition, definition, get_time(command.now()), &found->state));
-  txn.put(keys::definition(definition.name()), definition);
-  txn.put_state(definition, &found->state, true);
+  txn.put_job(definition, &found->state);
   DK_TRY(update_waiting(txn, definition, definition, found->state));
   return accept(answer_of(definition, found->state));
 }
@@ -282,10 +282,13 @@ Result<Outcome> apply_set_next(Txn& txn, const store::SetNextCommand& command) {
     DK_TRY(void_future(txn, &state, now));
     // Launches that were planned with the old clock are refused.
     definition.set_schedule_revision(txn.index());
-    txn.put(keys::definition(definition.name()), definition);
   }
   DK_TRY(set_next_row(txn, &state, command.next(), command.has_next()));
-  txn.put_state(definition, &state, command.clock_went_back());
+  if (command.clock_went_back()) {
+    txn.put_job(definition, &state);
+  } else {
+    txn.put_state(definition, &state);
+  }
   return Outcome{};
 }
 

@@ -471,6 +471,7 @@ Result<void> close_group(Txn& txn, const store::JobDefinition& definition,
                     EndedRun{definition, *state, group, end_time(txn, *state)}));
   DK_TRY(give_turns(txn, definition, state));
   txn.put_state(definition, state);
+  txn.release_definition(*state, end_time(txn, *state));
   return {};
 }
 

@@ -90,8 +90,7 @@ Result<void> disable_failing_jobs(Txn& txn) {
     *definition.mutable_changed_at() = state.last_error();
     definition.set_changed_by(definition.stop_on_failure() ? "stop_on_failure"
                                                            : "disable_after_failures");
-    txn.put(store::keys::definition(definition.name()), definition);
-    txn.put_state(definition, &state, true);
+    txn.put_job(definition, &state);
     DK_TRY(update_waiting(txn, definition, definition, state));
     txn.publish(JobAutoDisabled{uid, definition.name(), state.disabled_reason(),
                                 model::get_time(state.last_error())});

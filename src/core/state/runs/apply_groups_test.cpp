@@ -71,6 +71,18 @@ TEST(SharedGroups, an_entry_stores_the_same_rows_as_commands_that_share_nothing)
   }
 }
 
+TEST(DefinitionCache, keeps_an_infrequent_job_only_while_it_is_small) {
+  DefinitionCache cache;
+  store::JobDefinition job;
+  job.set_description(std::string(DefinitionCache::kInfrequentJobsBytes / 100, 'x'));
+  const std::weak_ptr first = cache.parse(1, job.SerializeAsString());
+  cache.release(1);
+  for (std::uint64_t uid = 2; uid < 20; ++uid) cache.parse(uid, job.SerializeAsString());
+  EXPECT_FALSE(first.expired());
+  cache.release(1);
+  EXPECT_TRUE(first.expired());
+}
+
 TEST(DefinitionCache, follows_the_stored_bytes_and_evicts) {
   DefinitionCache cache(20'000);
   store::JobDefinition job = testing_support::job_named("a");

@@ -92,7 +92,7 @@ void write_with_output(JsonWriter& json, const Execution& e, const TimeZone& zon
   }
   json.field_if_set("repeats", e.repeats);
   if (e.root_group != 0) json.field("root_group_id", std::to_string(e.root_group));
-  // A canceled run goes on for a moment.
+  // A canceled attempt has no status until it has stopped.
   if (!e.canceled_by.empty() && !e.finished_at.is_zero()) json.field("status", "cancelled");
   json.field_if_set("cancelled_by", e.canceled_by);
   if (e.output_truncated) json.field("output_bytes", e.output_bytes);
