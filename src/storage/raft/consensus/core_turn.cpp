@@ -3,6 +3,7 @@
 #include "storage/raft/configuration.h"
 #include "storage/raft/consensus/core_requests.h"
 #include "storage/raft/errors.h"
+#include "storage/raft/tracer.h"
 #include "storage/raft/transport/address.h"
 
 namespace dkron::raft {
@@ -61,6 +62,7 @@ std::string leader_name_of(struct raft& raft) {
 
 void Core::on_turn() {
   if ((!is_started_ && !fatal_) || is_closing_) return;
+  raft_.tracer = log_tracer_if_enabled();  // A reload can change the level.
   if (!fatal_ && raft_state(&raft_) == RAFT_UNAVAILABLE) {
     set_fatal(start_error(RAFT_IOERR, raft_errmsg(&raft_), options_.directory));
   }
