@@ -326,7 +326,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     return;
   Admission::Targets targets;
   using Time = needs::RunTraits::Time;
-  const needs::Needs needs = needs::of_run(*planned.job, {last.late ? Time::Late : Time::Current});
+  const needs::Needs needs = last.late ? needs::of_run(*planned.job, {Time::Late}) : planned.needs;
   if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags, needs);
   const bool is_skipped = summary.is_held && (summary.hold_end_ns == 0 ||
                                               last.first.unix_nanos() < summary.hold_end_ns);
@@ -422,7 +422,7 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
   const scheduler::PlanInput input{planned.schedule, missed,    summary.next, now,
                                    job.expires_at,   has_waited};
   const auto has_node = [&] {
-    return !services_.nodes.select(job, job.tags, needs::of_run(job)).empty();
+    return !services_.nodes.select(job, job.tags, planned.needs).empty();
   };
   auto steps = job.wait_for_node == Duration(0)
                    ? std::optional(scheduler::plan(input))

@@ -75,7 +75,7 @@ std::vector<Planned> PlanReader::read(const std::vector<state::JobSummary>& jobs
       with_next.next = summary.next;
       if (may_estimate(reader_)) schedule = model::parse_or_estimate_schedule(with_next, zone_);
     }
-    if (schedule) loaded.push_back({std::move(*job), std::move(*schedule), is_estimate});
+    if (schedule) loaded.push_back({*job, std::move(*schedule), needs::of_run(**job), is_estimate});
   }
   return loaded;
 }

@@ -8,6 +8,7 @@
 #include <set>
 #include <vector>
 
+#include "core/needs/needs.h"
 #include "core/runner/services.h"
 #include "core/state/changes.h"
 #include "core/state/start/facts.h"
@@ -20,6 +21,7 @@ namespace dkron::runner {
 struct Planned {
   std::shared_ptr<const model::Job> job;
   cron::Schedule schedule;
+  needs::Needs needs;  // Of a run that is on time.
   // This host lacks the job's time zone, so its times can only be recorded as missed.
   bool is_estimate = false;
   // Only for a job that CatchUp applies to or whose launch was deferred, and only until the

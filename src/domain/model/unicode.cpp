@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstring>
 
 namespace dkron::model {
 namespace {
@@ -39,7 +40,12 @@ bool is_lower_case_letter(std::string_view character) {
 }
 
 std::size_t find_malformed_utf8(std::string_view text) {
-  const std::uint8_t* const at = u8_check(bytes(text), text.size());
+  std::size_t ascii = 0;
+  for (std::uint64_t word = 0; ascii + sizeof word <= text.size(); ascii += sizeof word) {
+    std::memcpy(&word, text.data() + ascii, sizeof word);
+    if ((word & 0x8080'8080'8080'8080) != 0) break;
+  }
+  const std::uint8_t* const at = u8_check(bytes(text) + ascii, text.size() - ascii);
   return at == nullptr ? text.npos : static_cast<std::size_t>(at - bytes(text));
 }
 

@@ -165,11 +165,19 @@ std::string format_rfc3339(Instant t, std::int32_t utc_offset_seconds) {
   int month = 0, day = 0;
   civil_from_days(days, &year, &month, &day);
   std::array<char, 64> buffer;
-  char* end =
-      fmt::format_to(buffer.data(), FMT_COMPILE("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}"), year, month,
-                     day, second_of_day / 3600, second_of_day / 60 % 60, second_of_day % 60);
+  char* end = fmt::format_to(buffer.data(), FMT_COMPILE("{:04}"), year);
+  const auto append = [&end](char separator, std::int64_t number, int digits = 2) {
+    *end = separator;
+    for (int i = digits; i > 0; --i, number /= 10) end[i] = static_cast<char>('0' + number % 10);
+    end += 1 + digits;
+  };
+  append('-', month);
+  append('-', day);
+  append('T', second_of_day / 3600);
+  append(':', second_of_day / 60 % 60);
+  append(':', second_of_day % 60);
   if (t.nanos() != 0) {
-    end = fmt::format_to(end, FMT_COMPILE(".{:09}"), t.nanos());
+    append('.', t.nanos(), 9);
     while (end[-1] == '0') --end;
   }
   if (utc_offset_seconds == 0) {

@@ -31,7 +31,7 @@ void ResultRecorder::record_start(const model::Execution& execution, rpc::OnDone
   record_start(*uid, execution, std::move(done));
 }
 
-void ResultRecorder::record_result(rpc::RunResult result, OnRecorded done) {
+void ResultRecorder::record_result(rpc::RunResult&& result, OnRecorded done) {
   const auto uid = result.uid != 0 ? result.uid : find_uid(result.execution.job_name);
   if (!uid) return done(fail(uid.error()));
   const cluster::Peer* node = peers_.find(result.execution.node_name);
@@ -57,10 +57,9 @@ void ResultRecorder::translate_result(std::uint64_t uid, model::Execution execut
     done(fail(ErrorCode::Overloaded, "all worker threads are busy"));
 }
 
-void ResultRecorder::process_result(std::uint64_t uid, model::Execution execution,
+void ResultRecorder::process_result(std::uint64_t uid, model::Execution&& execution,
                                     OnRecorded done) {
-  state::JobSummary job;
-  if (!services_.index.find(uid, &job) || !job.has_processors)
+  if (!services_.index.flags_of(uid).has_processors)
     return propose_result(uid, std::move(execution), std::move(done));
   process_(uid, std::move(execution),
            [this, uid, done = std::move(done)](model::Execution processed) {
@@ -68,7 +67,7 @@ void ResultRecorder::process_result(std::uint64_t uid, model::Execution executio
            });
 }
 
-void ResultRecorder::propose_result(std::uint64_t uid, model::Execution execution,
+void ResultRecorder::propose_result(std::uint64_t uid, model::Execution&& execution,
                                     OnRecorded done) {
   services_.propose(
       {runner::done_command(uid, std::move(execution), services_.clock.wall(), services_.random)},

@@ -34,13 +34,13 @@ class ResultRecorder {
   // For Dkron 4, which identifies a job by its name only.
   void record_start(const model::Execution& execution, rpc::OnDone done);
   // NotFound: the job no longer exists.
-  void record_result(rpc::RunResult result, OnRecorded done);
+  void record_result(rpc::RunResult&& result, OnRecorded done);
 
  private:
   Result<std::uint64_t> find_uid(const std::string& job_name) const;
   void translate_result(std::uint64_t uid, model::Execution execution, const OnRecorded& done);
-  void process_result(std::uint64_t uid, model::Execution execution, OnRecorded done);
-  void propose_result(std::uint64_t uid, model::Execution execution, OnRecorded done);
+  void process_result(std::uint64_t uid, model::Execution&& execution, OnRecorded done);
+  void propose_result(std::uint64_t uid, model::Execution&& execution, OnRecorded done);
 
   runner::Services services_;
   const cluster::PeerTable& peers_;

@@ -138,16 +138,13 @@ void RunNews::on_change(const state::AttemptFinished& change) {
 }
 
 bool RunNews::has_recipient(std::uint64_t uid) const {
-  state::JobSummary job;
-  return !is_silent_ || (index_.find(uid, &job) && job.has_webhook);
+  return !is_silent_ || index_.flags_of(uid).has_webhook;
 }
 
 void RunNews::tell(std::uint64_t uid, notify::Report report) {
-  state::JobSummary job;
-  index_.find(uid, &job);
   // The job can be deleted before the lane gets to it.
   const std::shared_ptr<const store::Reader> snapshot =
-      job.has_delete_after ? store_.snapshot() : nullptr;
+      index_.flags_of(uid).has_delete_after ? store_.snapshot() : nullptr;
   report.base_url = notify::base_url_of(*settings_);
   report.reporting_node = node_name_;
   const std::size_t size_bytes = report.execution.output.size();

@@ -64,7 +64,7 @@ void RpcService::check_stored(const StoreCheck& check, const OnDone& done) {
 
 // ---- Results of runs
 
-void RpcService::deliver_result(rpc::RunResult result, OnResult done) {
+void RpcService::deliver_result(rpc::RunResult&& result, OnResult done) {
   take_result(std::move(result), false,
               telemetry::timed(services_.timings.execution_done, std::move(done)));
 }
@@ -82,7 +82,7 @@ void RpcService::take_result(rpc::RunResult result, bool is_forwarded, OnResult 
       });
 }
 
-void RpcService::record_result(rpc::RunResult result, OnResult done) {
+void RpcService::record_result(rpc::RunResult&& result, OnResult done) {
   leader::ResultRecorder& recorder = services_.leader.results();
   // The leader itself reports attempts that are lost or never started. Dkron 4 sends no uid.
   const model::Execution& execution = result.execution;

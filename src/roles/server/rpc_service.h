@@ -76,10 +76,10 @@ class RpcService final : public rpc::ServerService {
   }
 
   // Takes a result of this server itself to the leader.
-  void deliver_result(rpc::RunResult result, OnResult done);
+  void deliver_result(rpc::RunResult&& result, OnResult done);
 
  private:
-  void record_result(rpc::RunResult result, OnResult done);
+  void record_result(rpc::RunResult&& result, OnResult done);
   Result<void> may_remove(const std::string& name) const;
   void remove_peer_here(const std::string& id, bool force, rpc::OnDone done);
   void force_leave_here(const std::string& node_name, bool force, rpc::OnDone done);

@@ -272,6 +272,14 @@ bool JobIndex::find(std::uint64_t uid, JobSummary* summary) const {
   return true;
 }
 
+JobFlags JobIndex::flags_of(std::uint64_t uid) const {
+  auto lock = lock_briefly();
+  if (const IndexedJob* job = jobs_.find(uid)) return job->flags();
+  JobSummary stored;
+  if (loading_) loading_->find(uid, lock, &stored);
+  return static_cast<const JobFlags&>(stored);
+}
+
 void JobIndex::visit(const std::function<void(const JobSummary&)>& visit) const {
   const IndexQuery all;
   scan(all, {all.conditions}, visit);

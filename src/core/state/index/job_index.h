@@ -98,6 +98,7 @@ class JobIndex {
   std::size_t size() const;
   bool find(const std::string& name, JobRef* ref) const;
   bool find(std::uint64_t uid, JobSummary* summary) const;
+  JobFlags flags_of(std::uint64_t uid) const;  // None is set if the job does not exist.
   // The jobs that match the query except that only their definitions can show whether they have
   // its terms, in name order. list() omits them unless they are in the query's `confirmed`.
   std::vector<JobRef> undecided(const IndexQuery& query) const;

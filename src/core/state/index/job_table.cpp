@@ -14,7 +14,7 @@ static_assert(sizeof(IndexedJob) <= 64);
 
 IndexedJob::Ptr IndexedJob::make(const JobSummary& summary) {
   auto* memory = static_cast<char*>(::operator new(sizeof(IndexedJob) + summary.name.size()));
-  std::ranges::copy(summary.name, memory + sizeof(IndexedJob));
+  summary.name.copy(memory + sizeof(IndexedJob), summary.name.size());
   Ptr job(new (memory) IndexedJob());
   job->uid_ = summary.uid;
   job->name_size_ = static_cast<std::uint32_t>(summary.name.size());

@@ -18,7 +18,7 @@ constexpr auto kIsPlainInJson = [] {
   return is_plain;
 }();
 
-void append_json_escape(std::string* out, char32_t rune) {
+[[gnu::noinline]] void append_json_escape(std::string* out, char32_t rune) {
   switch (rune) {
     case '"': *out += "\\\""; break;
     case '\\': *out += "\\\\"; break;
@@ -80,7 +80,8 @@ JsonWriter& JsonWriter::key(std::string_view name) {
   return *this;
 }
 
-JsonWriter& JsonWriter::key(RawJson name) {
+// The most frequent calls are flattened, because GCC would otherwise not inline push_back().
+[[gnu::flatten]] JsonWriter& JsonWriter::key(RawJson name) {
   DK_ASSERT(closing_.ends_with('}'));
   write(name);
   text_ += ':';
@@ -104,13 +105,13 @@ void JsonWriter::separate() {
   if (std::exchange(needs_comma_, true)) text_ += ',';
 }
 
-JsonWriter& JsonWriter::write(RawJson json) {
+[[gnu::flatten]] JsonWriter& JsonWriter::write(RawJson json) {
   separate();
   text_ += json.text;
   return *this;
 }
 
-JsonWriter& JsonWriter::write(std::string_view text) {
+[[gnu::flatten]] JsonWriter& JsonWriter::write(std::string_view text) {
   separate();
   text_ += '"';
   std::size_t copied = 0;

@@ -2,16 +2,21 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <string_view>
 
 namespace dkron::net {
 
 inline bool is_token(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) {
-    const bool is_word = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    return is_word ||
-           (c != '\0' && std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos);
-  });
+  static constexpr auto kIsAllowed = [] {
+    std::array<bool, 256> is_allowed{};
+    for (char c = '!'; c <= '~'; ++c) {
+      is_allowed[static_cast<unsigned char>(c)] =
+          std::string_view(R"x("(),/:;<=>?@[\]{})x").find(c) == std::string_view::npos;
+    }
+    return is_allowed;
+  }();
+  return !text.empty() && std::ranges::all_of(text, [](unsigned char c) { return kIsAllowed[c]; });
 }
 
 }  // namespace dkron::net
