@@ -44,10 +44,10 @@ void Client::set_job(state::Control& control, std::size_t number) {
   if (random_.below(8) == 0) options.repeatable = {random_.next() | 1, 1};
   control.submit(
       state::SaveJob{std::move(job), std::move(options)},
-      [this, i](const Result<model::Job>& answer) { writes_[i].told = told_by(answer); });
+      [this, i](const Result<model::SharedJob>& answer) { writes_[i].told = told_by(answer); });
 }
 
-Client::Told Client::told_by(const Result<model::Job>& answer) {
+Client::Told Client::told_by(const Result<model::SharedJob>& answer) {
   if (answer) return Told::Done;
   return answer.error().code == ErrorCode::OutcomeUnknown ? Told::Unknown : Told::Refused;
 }

@@ -41,7 +41,7 @@ class Client {
     std::int64_t group = 0;
   };
   std::string any_name() { return job_name(random_.below(jobs_)); }
-  static Told told_by(const Result<model::Job>& answer);
+  static Told told_by(const Result<model::SharedJob>& answer);
 
   Random& random_;
   const Clock& clock_;

@@ -22,16 +22,16 @@ model::Job make_job(const std::string& name) {
 }
 
 TEST_F(Rpc, sets_a_job_with_all_options) {
-  const auto stored = ask<model::Job>([&](Client& client, auto done) {
+  const auto stored = ask<model::SharedJob>([&](Client& client, auto done) {
     client.submit(
         address_,
         state::SaveJob{make_job("a"), {{state::Condition::Kind::Revision, {41, 42}}, {7, 9}}, true},
         done);
   });
   ASSERT_TRUE(stored) << stored.error().message;
-  EXPECT_EQ(stored->name, "a");
-  EXPECT_EQ(stored->revision, 77U);
-  EXPECT_EQ(stored->keep_executions, 5U);
+  EXPECT_EQ((*stored)->name, "a");
+  EXPECT_EQ((*stored)->revision, 77U);
+  EXPECT_EQ((*stored)->keep_executions, 5U);
   EXPECT_EQ(services_.local.last, "set a restore 2");
   const state::WriteOptions& write = services_.local.write;
   EXPECT_EQ(write.only_if.kind, state::Condition::Kind::Revision);
@@ -43,19 +43,20 @@ TEST_F(Rpc, sets_a_job_with_all_options) {
 
 TEST_F(Rpc, takes_jobs_that_come_together_in_few_calls) {
   constexpr std::size_t kJobs = 200;
-  using Outcomes = std::map<std::string, Result<model::Job>>;
+  using Outcomes = std::map<std::string, Result<model::SharedJob>>;
   const auto outcomes = ask<Outcomes>([&](Client& client, auto done) {
     const auto all = std::make_shared<Outcomes>();
     for (std::size_t i = 0; i < kJobs; ++i) {
       const std::string name = "job" + std::to_string(i);
-      client.submit(address_, state::SaveJob{make_job(name)}, [=](Result<model::Job> job) {
+      client.submit(address_, state::SaveJob{make_job(name)}, [=](Result<model::SharedJob> job) {
         all->emplace(name, std::move(job));
         if (all->size() == kJobs) done(std::move(*all));
       });
     }
   });
   ASSERT_TRUE(outcomes) << outcomes.error().message;
-  for (const auto& [name, job] : *outcomes) EXPECT_EQ(job ? job->name : job.error().message, name);
+  for (const auto& [name, job] : *outcomes)
+    EXPECT_EQ(job ? (*job)->name : job.error().message, name);
   EXPECT_EQ(services_.answers, (kJobs + 63) / 64);
 }
 

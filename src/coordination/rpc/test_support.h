@@ -80,7 +80,7 @@ class FakeControl final : public state::Control {
            std::to_string(write.only_if.revisions.size());
     model::Job stored = *save.job;
     stored.revision = 77;
-    return stored;
+    return model::SharedJob(stored);
   }
   state::Response record(const state::RestoreJobs& restore) {
     last = "restore " + std::to_string(restore.jobs.size()) + " jobs " +

@@ -16,6 +16,14 @@ namespace dkron::state {
 
 using OnDone = std::function<void(Result<void>)>;
 using OnJob = std::function<void(Result<model::Job>)>;
+
+// Responds to a save with the stored job, which keeps the parsed schedule of the sent one.
+inline OnJob respond_to_save(const SaveJob& request, OnResponseTo<SaveJob> done) {
+  return [sent = request.job, done = std::move(done)](Result<model::Job>&& stored) {
+    if (!stored) return done(fail(std::move(stored.error())));
+    done(sent.revised(std::move(*stored)));
+  };
+}
 using OnRun = OnResponseTo<RunJob>;
 
 class Control {

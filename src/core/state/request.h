@@ -25,7 +25,7 @@ namespace dkron::state {
 
 // The leader validates the job, and responds with it as it is stored.
 struct SaveJob {
-  using Response = model::Job;
+  using Response = model::SharedJob;
   model::SharedJob job;
   WriteOptions options{};
   bool is_restore = false;  // Takes over the job's counters and times, but never lowers them.
@@ -94,7 +94,8 @@ struct RestoreSnapshot {
 
 using Request = std::variant<Write, SaveJob, RestoreJobs, DeleteJob, ToggleJob, DeleteExecutions,
                              RunJob, CancelRuns, RestoreSnapshot>;
-using Response = std::variant<std::monostate, std::string, model::Job, StartedRun, std::uint32_t>;
+using Response = std::variant<std::monostate, std::string, model::Job, model::SharedJob, StartedRun,
+                              std::uint32_t>;
 using OnResponse = std::function<void(Result<Response>&&)>;
 template <class R>
 using OnResponseTo = std::function<void(Result<typename R::Response>)>;

@@ -40,7 +40,7 @@ class FakeControl final : public state::Control {
     if (refusal) return fail(*refusal);
     store::SetJobCommand command;
     *command.mutable_definition() = model::to_definition(*save.job);
-    return finish(bench_->apply(state::Kind::SetJob, command), *save.job);
+    return finish(bench_->apply(state::Kind::SetJob, command), save.job);
   }
   Result<state::Response> execute(const state::RestoreJobs& restore) {
     for (const model::Job& job : restore.jobs) {

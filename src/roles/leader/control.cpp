@@ -21,6 +21,18 @@ using state::OnDone;
 using state::OnJob;
 using state::OnRun;
 
+namespace {
+
+// Built in place, because a job is expensive to move.
+Result<model::Job> job_of_answer(const store::JobAnswer& answer) {
+  Result<model::Job> job(tl::in_place);
+  model::read_definition(answer.definition(), &*job);
+  model::read_state(answer.state(), &*job);
+  return job;
+}
+
+}  // namespace
+
 void LeaderControl::handle(state::Request request, state::OnResponse done) {
   state::visit_request(std::move(request), std::move(done), [this](auto one, auto respond) {
     execute(std::move(one), std::move(respond));
@@ -147,7 +159,7 @@ void LeaderControl::propose_for_job(raft::Command command, const std::string& na
             if (!payload) return done(fail(payload.error()));
             state::ScratchMessage<store::JobAnswer> answer;
             if (!payload->empty() && answer->ParseFromString(*payload))
-              return done(model::to_job(answer->definition(), answer->state()));
+              return done(job_of_answer(*answer));
             read_job(name, [done](Result<model::Job> job) {
               if (job || job.error().code == ErrorCode::NotFound) return done(std::move(job));
               // Any other code would tell the caller that nothing was done.

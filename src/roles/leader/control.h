@@ -109,7 +109,7 @@ class LeaderControl final : public state::Control {
   using StoredJobs = std::map<std::string, model::Job>;
 
   void execute(state::Write write, state::OnWritten done);
-  void execute(state::SaveJob request, state::OnJob done);
+  void execute(state::SaveJob request, state::OnResponseTo<state::SaveJob> respond);
   void execute(state::RestoreJobs request, state::OnDone done);
   void execute(const state::DeleteJob& request, state::OnDone done);
   void execute(const state::ToggleJob& request, state::OnJob done, int tries = kOvertakenTries);

@@ -82,7 +82,7 @@ class CountedServer(harness.Server):
         deadline = time.monotonic() + TIMEOUT_S
         while not self.is_idle() or self.on_idle():
             assert time.monotonic() < deadline, "the server does not become idle:\n" + self.log()
-            time.sleep(0.01)
+            time.sleep(0.01)  # /proc can only be polled.
 
     def step(self):
         self.settle()

@@ -336,8 +336,9 @@ class GrpcClient final : public Client {
   }
 
  private:
-  void call_for(const std::string& address, const state::SaveJob& request, state::OnJob done) {
-    job_writes_.set(address, request, std::move(done));
+  void call_for(const std::string& address, const state::SaveJob& request,
+                state::OnResponseTo<state::SaveJob> done) {
+    job_writes_.set(address, request, state::respond_to_save(request, std::move(done)));
   }
 
   void call_for(const std::string& address, const state::RestoreJobs& request, OnDone done) {

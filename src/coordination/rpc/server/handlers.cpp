@@ -80,8 +80,9 @@ state::ToggleWish to_wish(types::v1::ToggleJobRequest::Wish wish) {
   }
 }
 
-void set_outcome(const Result<model::Job>& stored, cluster::SetJobsResponse::Outcome* outcome) {
-  if (stored) return model::to_wire(*stored, outcome->mutable_job());
+void set_outcome(const Result<model::SharedJob>& stored,
+                 cluster::SetJobsResponse::Outcome* outcome) {
+  if (stored) return model::to_wire(**stored, outcome->mutable_job());
   outcome->set_error_code(std::string(to_string(stored.error().code)));
   outcome->set_error_text(stored.error().message);
 }
@@ -232,10 +233,10 @@ void Handlers::set_job(const CallPtr& call, const ByteBuffer& bytes) const {
     };
   after_check(call, std::move(check), [call, save = std::move(save)](ServerService& server) {
     server.control(call->info().is_forwarded)
-        .submit(save, [call](const Result<model::Job>& stored) {
+        .submit(save, [call](const Result<model::SharedJob>& stored) {
           if (stored) {
-            note_in_audit(call, stored->disabled ? "saved as disabled" : "saved as enabled");
-            reply_job<types::v1::SetJobResponse>(call, *stored);
+            note_in_audit(call, (*stored)->disabled ? "saved as disabled" : "saved as enabled");
+            reply_job<types::v1::SetJobResponse>(call, **stored);
           } else {
             // Others see the reason only, as the reference's gRPC side gives it.
             std::string_view text = stored.error().message;
@@ -539,7 +540,7 @@ void Handlers::set_jobs(const CallPtr& call, const ByteBuffer& bytes) const {
       int i = 0;
       for (state::SaveJob& save : writes) {
         control.submit(std::move(save),
-                       [call, response, open, i = i++](const Result<model::Job>& stored) {
+                       [call, response, open, i = i++](const Result<model::SharedJob>& stored) {
                          set_outcome(stored, response->mutable_outcomes(i));
                          if (--*open == 0) call->reply(*response);
                        });

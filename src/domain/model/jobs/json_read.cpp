@@ -410,6 +410,30 @@ Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
   return fields;
 }
 
+Result<void> fill_job(const JsonValue& value, bool take_computed,
+                      std::vector<std::string>* warnings, Job* job) {
+  if (!value.is(ValueKind::Map)) {
+    return invalid("a job must be an object, not " + std::string(kind_name(value)));
+  }
+  IgnoredParts ignored(warnings);
+  DK_ASSIGN(const auto fields, known_fields_of(value, &ignored));
+  Job computed;
+  for (const auto& [name, entry] : fields) {
+    DK_TRY(read_member(job, &computed, name, entry));
+    ignored.search(name, entry);
+  }
+  if (take_computed) {
+    job->success_count = computed.success_count;
+    job->error_count = computed.error_count;
+    job->last_success = computed.last_success;
+    job->last_error = computed.last_error;
+    job->last_missed = computed.last_missed;
+    job->is_confined = computed.is_confined;
+    if (computed.status.size() <= kNameLimitBytes) job->status = computed.status;
+  }
+  return {};
+}
+
 // The first JSON value of a request body.
 struct Body {
   codec::SourceText source;
@@ -463,26 +487,9 @@ Result<void> read_input(const JsonValue& value, std::string_view name, RunInputs
 
 Result<Job> read_job(const JsonValue& value, bool take_computed,
                      std::vector<std::string>* warnings) {
-  if (!value.is(ValueKind::Map)) {
-    return invalid("a job must be an object, not " + std::string(kind_name(value)));
-  }
-  IgnoredParts ignored(warnings);
-  DK_ASSIGN(const auto fields, known_fields_of(value, &ignored));
-  Job job;
-  Job computed;
-  for (const auto& [name, entry] : fields) {
-    DK_TRY(read_member(&job, &computed, name, entry));
-    ignored.search(name, entry);
-  }
-  if (take_computed) {
-    job.success_count = computed.success_count;
-    job.error_count = computed.error_count;
-    job.last_success = computed.last_success;
-    job.last_error = computed.last_error;
-    job.last_missed = computed.last_missed;
-    job.is_confined = computed.is_confined;
-    if (computed.status.size() <= kNameLimitBytes) job.status = computed.status;
-  }
+  Result<Job> job(tl::in_place);  // It is expensive to move.
+  if (auto filled = fill_job(value, take_computed, warnings, &*job); !filled)
+    job = fail(std::move(filled.error()));
   return job;
 }
 

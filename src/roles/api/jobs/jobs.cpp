@@ -81,12 +81,12 @@ void submit_job(const Services& services, const ExchangePtr& exchange, const mod
                 std::vector<std::string> warnings) {
   const auto options = read_write_options(*exchange);
   if (!options) return exchange->error(options.error());
-  services.control.submit(state::SaveJob{job, *options}, [&services, exchange, job,
+  services.control.submit(state::SaveJob{job, *options}, [&services, exchange,
                                                           warnings = std::move(warnings),
                                                           repeatable = options->repeatable](
-                                                             Result<model::Job>&& saved) {
+                                                             Result<model::SharedJob>&& saved) {
     if (!saved) return answer_refusal(exchange, saved.error());
-    const model::SharedJob stored = job.revised(std::move(*saved));
+    const model::SharedJob& stored = *saved;
     exchange->audit().detail = stored->disabled ? "saved as disabled" : "saved as enabled";
     if (!exchange->flag("runoncreate") || stored->disabled)
       return answer_created(services, exchange, stored, warnings);

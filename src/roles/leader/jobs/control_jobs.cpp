@@ -108,7 +108,8 @@ void LeaderControl::validate_all(Jobs jobs, OnDone done) {
     done(fail(ErrorCode::Overloaded, "too many jobs are waiting to be checked; retry later"));
 }
 
-void LeaderControl::execute(state::SaveJob request, OnJob done) {
+void LeaderControl::execute(state::SaveJob request, state::OnResponseTo<state::SaveJob> respond) {
+  OnJob done = state::respond_to_save(request, std::move(respond));
   Jobs jobs{request.job};
   validate_all(std::move(jobs), [this, request = std::move(request),
                                  done = std::move(done)](const Result<void>& valid) mutable {
