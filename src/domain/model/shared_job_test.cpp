@@ -60,5 +60,17 @@ TEST(JobSize, the_estimate_counts_nested_settings_and_empty_entries) {
   for (const Job& job : jobs) EXPECT_FALSE(is_roughly_within(job, 100)) << json_of(job);
 }
 
+TEST(SharedJob, schedules_are_validated_in_the_zone_of_the_job) {
+  const TimeZone server_zone = TimeZone::load("Europe/Berlin").value();
+  Job job;
+  job.name = "a";
+  job.timezone = "Asia/Tokyo";
+  job.schedules = {"@daily", "TZ=Asia/Tokyo @hourly"};
+  EXPECT_TRUE(validate(job, server_zone));
+  job.schedules = {"@daily", "TZ=Europe/Berlin @hourly"};
+  EXPECT_FALSE(validate(job, server_zone));
+  EXPECT_FALSE(validate(SharedJob(job), server_zone));
+}
+
 }  // namespace
 }  // namespace dkron::model

@@ -201,14 +201,15 @@ Result<void> validate_job(const Job& job, const TimeZone& server_zone,
   if (auto parents = validate_parents(job); !parents) return parents;
   const auto policy = cron::parse_dst_policy(job.dst_policy);
   if (auto options = validate_timer_options(job); !options) return options;
+  const auto zone = job.timezone.empty() ? server_zone : TimeZone::load(job.timezone);
   if (!kind && (job.has_schedule() || !job.is_child())) {
-    auto schedule =
-        parse_expressions(job, {.zone = server_zone, .is_zone_named = !job.timezone.empty()});
+    auto schedule = parse_expressions(
+        job, {.zone = zone.value_or(server_zone), .is_zone_named = !job.timezone.empty()});
     if (!schedule) return invalid("can't parse job schedule: " + schedule.error().message);
     kind = schedule->kind();
   }
   if (auto concurrency = validate_concurrency(job); !concurrency) return concurrency;
-  if (auto zone = TimeZone::load(job.timezone); !zone) return invalid(zone.error().message);
+  if (!zone) return invalid(zone.error().message);
   if (!policy) return fail(policy.error());
   if (!job.starts_at.is_zero() && !job.expires_at.is_zero() && job.expires_at < job.starts_at) {
     return invalid("expires_at is before starts_at");
@@ -274,8 +275,6 @@ Result<void> validate(const Job& job, const TimeZone& server_zone) {
 }
 
 Result<void> validate(const SharedJob& job, const TimeZone& server_zone) {
-  // Validation compares the zones in `schedules` with the server's zone, not with the job's.
-  if (!job->schedules.empty() && !job->timezone.empty()) return validate(*job, server_zone);
   const auto schedule = job.schedule(server_zone);
   return schedule ? validate_job(*job, server_zone, schedule->kind()) : validate(*job, server_zone);
 }
