@@ -49,7 +49,7 @@ TEST(LargeStore, the_block_cache_holds_the_rows_of_as_many_jobs_as_it_is_sized_f
     for (int pass = 0; pass < 2; ++pass) {
       before = bytes_read_by_this_thread();
       for (std::uint64_t uid = 0; uid < kJobs; uid += 10)
-        EXPECT_TRUE(store->snapshot()->get(keys::state(uid)).value());
+        EXPECT_TRUE(store->reader().get(keys::state(uid)).value());
     }
     return bytes_read_by_this_thread() - before;
   };

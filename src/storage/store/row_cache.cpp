@@ -1,6 +1,6 @@
 #include "storage/store/row_cache.h"
 
-#include <bitset>
+#include <algorithm>
 
 #include "lib/base/assert.h"
 #include "lib/base/checksum.h"
@@ -27,24 +27,17 @@ void RowCache::Row::assign(std::string_view key, const Overlay::Change& value) {
   const std::string_view text = value ? std::string_view(*value) : std::string_view();
   const std::size_t size = allocated_size(key.size() + text.size());
   DK_ASSERT(!key.empty() && size <= kRowLimitBytes);
-  if (size != allocated_size(std::size_t{key_size_} + value_size_))
+  if (size != allocated_size(key_size_ + std::max<int>(value_size_, 0)))
     bytes_ = std::make_unique_for_overwrite<char[]>(size);
   key.copy(bytes_.get(), key.size());
   text.copy(bytes_.get() + key.size(), text.size());
   key_size_ = static_cast<std::uint16_t>(key.size());
-  value_size_ = text.size() % kRowLimitBytes;
-  exists_ = value.has_value();
+  value_size_ = static_cast<std::int16_t>(value ? std::ssize(text) : -1);
 }
 
-Overlay::Change RowCache::Row::value() const {
-  if (!exists_) return std::nullopt;
-  return Overlay::Change(std::in_place, bytes_.get() + key_size_, std::size_t{value_size_});
-}
-
-void RowCache::Shard::put(std::size_t hash, std::string_view key, const Overlay::Change& value) {
-  const std::size_t size = allocated_size(key.size() + (value ? value->size() : 0));
-  if (size > kRowLimitBytes) return rows.erase(hash);
-  rows.update(hash, kCachedRowOverheadBytes + size, [&](Row& row) { row.assign(key, value); });
+void RowCache::Row::read(Overlay::Change* value) const {
+  if (value_size_ < 0) return value->reset();
+  value->emplace(bytes_.get() + key_size_, static_cast<std::size_t>(value_size_));
 }
 
 RowCache::RowCache(std::size_t job_bytes, std::size_t other_bytes) {
@@ -57,59 +50,55 @@ std::size_t RowCache::kind_of(std::string_view key) {
   return plain.size() >= 2 ? kKinds.find(plain[0]) : kKinds.npos;
 }
 
-RowCache::Shard& RowCache::shard_of(std::size_t kind, std::size_t hash) {
+std::size_t RowCache::shard_of(std::size_t kind, std::size_t hash) {
   DK_ASSERT(kind < kKinds.size());
-  return shards_[is_job_kind(kind) ? hash % kJobShards : kJobShards];
+  return is_job_kind(kind) ? hash % kJobShards : kJobShards;
 }
 
-Result<std::optional<std::string>> RowCache::get(std::string_view key, const Read& read) {
+bool RowCache::find(std::string_view key, Overlay::Change* value) const {
   const std::size_t kind = kind_of(key);
-  if (kind == kKinds.npos) return read();
-  const std::uint64_t version = versions_[kind];
-  if (version % 2 == 1) return read();
+  if (kind == kKinds.npos || is_being_written_[kind]) return false;
   const std::size_t hash = checksum64(key);
-  Shard& shard = shard_of(kind, hash);
-  std::unique_lock lock(shard.mutex);
-  if (const Row* row = shard.rows.find(hash); row != nullptr && row->key() == key)
-    return row->value();
-  lock.unlock();
-  auto value = read();
+  const Shard& shard = shards_[shard_of(kind, hash)];
+  const std::lock_guard lock(shard.mutex);
+  const Row* row = shard.rows.find(hash);
+  if (row == nullptr || row->key() != key) return false;
+  row->read(value);
+  return true;
+}
+
+void RowCache::add(std::string_view key, const Overlay::Change& value) {
   // A job that does not exist is usually about to be created.
-  if (!value || (!*value && is_job_kind(kind))) return value;
-  lock.lock();
-  if (versions_[kind] == version) shard.put(hash, key, *value);
-  return value;
+  if (value || !is_job_kind(kind_of(key))) update(key, value, true);
 }
 
 void RowCache::write_through(const Overlay& batch, const std::function<bool()>& write) {
-  std::bitset<kKinds.size()> changed;
   for (std::size_t kind = 0; kind < kKinds.size(); ++kind) {
-    DK_ASSERT(versions_[kind] % 2 == 0);
-    changed[kind] = batch.may_change(kKinds.substr(kind, 1));
-    if (changed[kind]) ++versions_[kind];
+    DK_ASSERT(!is_being_written_[kind]);
+    is_being_written_[kind] = batch.may_change(kKinds.substr(kind, 1));
   }
   if (write()) {
     const Overlay::Changes& changes = batch.changes();
     for (const auto& [key, value] : changes) update(key, value, false);
     for (const std::string& key : batch.expected_reads()) {
-      if (const auto row = changes.find(key); row != changes.end()) update(key, row->second, true);
+      if (const auto row = changes.find(key); row != changes.end()) add(key, row->second);
     }
   }
-  for (std::size_t kind = 0; kind < kKinds.size(); ++kind) {
-    if (changed[kind]) ++versions_[kind];
-  }
+  for (std::atomic<bool>& flag : is_being_written_) flag = false;
 }
 
-void RowCache::update(std::string_view key, const Overlay::Change& value, bool is_expected) {
+void RowCache::update(std::string_view key, const Overlay::Change& value, bool is_read) {
   const std::size_t kind = kind_of(key);
   if (kind == kKinds.npos) return;
   const std::size_t hash = checksum64(key);
-  Shard& shard = shard_of(kind, hash);
+  const std::size_t size = allocated_size(key.size() + (value ? value->size() : 0));
+  Shard& shard = shards_[shard_of(kind, hash)];
   const std::lock_guard lock(shard.mutex);
-  if (!value) {
+  if (size > kRowLimitBytes || (!value && !is_read)) {
     shard.rows.erase(hash);
-  } else if (is_expected || !is_job_kind(kind) || shard.rows.find(hash) != nullptr) {
-    shard.put(hash, key, value);
+  } else if (is_read || !is_job_kind(kind) || shard.rows.find(hash) != nullptr) {
+    shard.rows.update(hash, kCachedRowOverheadBytes + size,
+                      [&](Row& row) { row.assign(key, value); });
   }
 }
 

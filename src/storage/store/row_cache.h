@@ -2,11 +2,11 @@
 //
 // A lookup in a large RocksDB takes over ten microseconds even when its blocks are cached, and a
 // run needs about ten. The cache holds only job definitions, job states, runs in progress,
-// statistics and the rows of the cluster. The two rows of a job are added when they are read, or
-// when their writer expects that, so a distant timer takes no space.
+// statistics and the rows of the cluster. The two rows of a job are added when the writer reads
+// them or calls Batch::expect_read(), so neither a distant timer nor a list of jobs takes space.
 //
-// Thread-safe, with one writer. A batch becomes visible at once, as it does in the database: while
-// it is being written, the kinds of rows that it changes are read from there.
+// Thread-safe, with one writer. A batch becomes visible at once: while it is being written, the
+// kinds of rows that it changes count as not cached.
 #pragma once
 
 #include <array>
@@ -16,13 +16,10 @@
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <optional>
-#include <string>
 #include <string_view>
 
 #include "lib/base/bounded_cache.h"
 #include "storage/store/overlay.h"
-#include "storage/store/store.h"
 
 namespace dkron::store {
 
@@ -33,9 +30,10 @@ class RowCache {
   // The rows of jobs have their own capacity, so that they cannot displace the others.
   RowCache(std::size_t job_bytes, std::size_t other_bytes);
 
-  // `read` looks the key up in the database.
-  using Read = std::function<Result<std::optional<std::string>>()>;
-  Result<std::optional<std::string>> get(std::string_view key, const Read& read);
+  // Returns whether the row, or its absence, is cached.
+  bool find(std::string_view key, Overlay::Change* value) const;
+  // For what the writer has just read from the database.
+  void add(std::string_view key, const Overlay::Change& value);
   // Every batch must go through here. `write` returns whether the database has taken it.
   void write_through(const Overlay& batch, const std::function<bool()>& write);
   // Only while nobody reads the database.
@@ -56,29 +54,25 @@ class RowCache {
    public:
     void assign(std::string_view key, const Overlay::Change& value);
     std::string_view key() const { return {bytes_.get(), key_size_}; }
-    Overlay::Change value() const;
+    void read(Overlay::Change* value) const;
 
    private:
     std::unique_ptr<char[]> bytes_;
     std::uint16_t key_size_ = 0;
-    std::uint16_t value_size_ : 15 = 0;
-    bool exists_ : 1 = false;
+    std::int16_t value_size_ = -1;  // -1: the row does not exist.
   };
   struct Shard {
     mutable std::mutex mutex;
     BoundedCache<std::size_t, Row> rows{0};  // By the hash of the key.
-
-    void put(std::size_t hash, std::string_view key, const Overlay::Change& value);
   };
 
   // The position in kKinds, or npos.
   static std::size_t kind_of(std::string_view key);
-  Shard& shard_of(std::size_t kind, std::size_t hash);
-  void update(std::string_view key, const Overlay::Change& value, bool is_expected);
+  static std::size_t shard_of(std::size_t kind, std::size_t hash);
+  void update(std::string_view key, const Overlay::Change& value, bool is_read);
 
   std::array<Shard, kJobShards + 1> shards_;  // The last one has the other rows.
-  // By kind. Each is odd during a write.
-  std::array<std::atomic<std::uint64_t>, kKinds.size()> versions_{};
+  std::array<std::atomic<bool>, kKinds.size()> is_being_written_{};  // By kind.
 };
 
 }  // namespace dkron::store

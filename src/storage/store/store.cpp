@@ -40,7 +40,10 @@ constexpr std::size_t kBaseLevelBytes = 4 * kWriteBufferBytes;
 // The caches and the write buffers grow by one step for this many jobs.
 constexpr std::size_t kJobsPerStep = 50'000;
 constexpr std::size_t kBlockCacheStepBytes = std::size_t{16} << 20;
-constexpr std::size_t kBlockCacheStepsLimit = 7;
+constexpr std::size_t kBlockCacheStepsLimit = 32;
+// The block cache gives up as much as the row cache uses, but keeps this for indexes and filters.
+constexpr std::size_t kReservedBlockCacheBytes = std::size_t{112} << 20;
+constexpr std::uint64_t kCommitsPerCacheResize = 256;
 // Enough for the definitions and states of small jobs.
 constexpr std::size_t kJobRowsStepBytes = std::size_t{22} << 20;
 constexpr std::size_t kJobRowsStepsLimit = 20;
@@ -131,32 +134,16 @@ Result<void> scan_pinned(const Slot& slot, rocksdb::DB* db, const rocksdb::Snaps
   return is_cut ? being_replaced() : std::move(scanned);
 }
 
-// What is committed. It takes no pin, so its user has one or is the Raft thread.
-class CachedReader final : public Reader {
- public:
-  CachedReader(rocksdb::DB* db, RowCache& cache) : db_(db), cache_(cache) {}
-
-  Result<std::optional<std::string>> get(std::string_view key) const override {
-    return cache_.get(key, [this, &key] { return get_row(db_, nullptr, key); });
-  }
-  Result<void> scan(std::string_view from, std::string_view to,
-                    const Visitor& visit) const override {
-    return scan_rows(db_, nullptr, from, to, visit);
-  }
-
- private:
-  rocksdb::DB* db_;
-  RowCache& cache_;
-};
-
 // What is committed, at any time; outlives every database that it reads.
 class LiveReader final : public Reader {
  public:
-  LiveReader(Slot* slot, RowCache& cache) : slot_(slot), cache_(cache) {}
+  LiveReader(Slot* slot, const RowCache& cache) : slot_(slot), cache_(cache) {}
 
   Result<std::optional<std::string>> get(std::string_view key) const override {
     const auto pin = slot_->pin();
-    return pin.get() == nullptr ? being_replaced() : CachedReader(pin.get(), cache_).get(key);
+    if (pin.get() == nullptr) return being_replaced();
+    if (std::optional<std::string> row; cache_.find(key, &row)) return row;
+    return get_row(pin.get(), nullptr, key);
   }
   Result<void> scan(std::string_view from, std::string_view to,
                     const Visitor& visit) const override {
@@ -167,7 +154,7 @@ class LiveReader final : public Reader {
 
  private:
   Slot* slot_;
-  RowCache& cache_;
+  const RowCache& cache_;
 };
 
 // Keeps the database from being replaced as long as it lives.
@@ -196,6 +183,29 @@ class SnapshotReader final : public Reader {
   const rocksdb::Snapshot* snapshot_;
 };
 
+// What is committed; for the raft thread, which alone replaces the database, and without the costs
+// of a pin.
+class WriterReader final : public Reader {
+ public:
+  WriterReader(rocksdb::DB* db, RowCache& cache) : db_(db), cache_(cache) {}
+
+  Result<std::optional<std::string>> get(std::string_view key) const override {
+    Result<std::optional<std::string>> row;
+    if (cache_.find(key, &*row)) return row;
+    row = get_row(db_, nullptr, key);
+    if (row) cache_.add(key, *row);
+    return row;
+  }
+  Result<void> scan(std::string_view from, std::string_view to,
+                    const Visitor& visit) const override {
+    return scan_rows(db_, nullptr, from, to, visit);
+  }
+
+ private:
+  rocksdb::DB* db_;
+  RowCache& cache_;
+};
+
 struct DatabaseBatch {
   DatabaseBatch(rocksdb::DB* db, RowCache& cache) : reader(db, cache), changes(reader) {}
 
@@ -215,7 +225,7 @@ struct DatabaseBatch {
     return batch;
   }
 
-  CachedReader reader;
+  WriterReader reader;
   Overlay changes;
 };
 
@@ -319,6 +329,7 @@ class RocksStore final : public Store {
 
   Result<void> commit() override {
     grow_write_buffer();
+    if (++commits_ % kCommitsPerCacheResize == 0) resize_block_cache();
     rocksdb::WriteBatch batch = batch_->to_write_batch();
     rocksdb::Status status;
     row_cache_.write_through(batch_->changes, [&] {
@@ -447,7 +458,7 @@ class RocksStore final : public Store {
   void size_cache_for(std::size_t jobs) override {
     const std::size_t steps = 1 + jobs / kJobsPerStep;
     if (steps_.exchange(steps) == steps) return;
-    block_cache_->SetCapacity(std::min(steps, kBlockCacheStepsLimit) * kBlockCacheStepBytes);
+    resize_block_cache();
     row_cache_.set_job_capacity(std::min(steps + 1, kJobRowsStepsLimit) * kJobRowsStepBytes);
   }
 
@@ -465,6 +476,12 @@ class RocksStore final : public Store {
   }
 
  private:
+  void resize_block_cache() {
+    const std::size_t bytes = std::min(steps_.load(), kBlockCacheStepsLimit) * kBlockCacheStepBytes;
+    const std::size_t spare = bytes - std::min(bytes, kReservedBlockCacheBytes);
+    block_cache_->SetCapacity(bytes - std::min(spare, row_cache_.size_bytes()));
+  }
+
   // It never shrinks, because each change writes and syncs a file.
   void grow_write_buffer() {
     const std::size_t steps = std::min(steps_.load(), kWriteBufferStepsLimit);
@@ -555,6 +572,7 @@ class RocksStore final : public Store {
   Path directory_;
   std::atomic<std::size_t> steps_{1};
   std::size_t buffer_steps_ = 1;  // Raft thread only.
+  std::uint64_t commits_ = 0;     // Raft thread only.
   const std::shared_ptr<rocksdb::Cache> block_cache_ = rocksdb::NewLRUCache(kBlockCacheStepBytes);
   RowCache row_cache_{2 * kJobRowsStepBytes, kOtherRowsBytes};
   std::shared_ptr<Slot> slot_;
