@@ -68,15 +68,7 @@ bool is_timed_row_of(std::string_view key, std::string_view value) {
 
 // A payload that cannot be decoded would stop every server, so it must never reach the log. An
 // unknown field comes from a newer server and would be ignored here but applied there.
-inline Result<void> parse_client_write(std::string_view payload,
-                                       google::protobuf::Message* message) {
-  if (!parse_into(payload, message))
-    return invalid("the write is not a valid " + message->GetTypeName() + " message");
-  const std::size_t size_bytes = message->ByteSizeLong();
-  message->DiscardUnknownFields();
-  if (message->ByteSizeLong() == size_bytes) return {};
-  return invalid("the write has fields that the leader does not support; upgrade the leader");
-}
+Result<void> parse_client_write(std::string_view payload, google::protobuf::Message* message);
 
 // Prepares a client's write to which the leader adds nothing.
 inline Result<void> prepare_as_sent(const PrepareContext&, google::protobuf::Message*) {

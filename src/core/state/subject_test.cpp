@@ -7,6 +7,7 @@
 
 #include "core/state/command_teller.h"
 #include "core/state/invariants.h"
+#include "core/state/subject_builder.h"
 #include "core/state/test_commands.h"
 #include "core/state/test_support.h"
 #include "lib/base/test_seed.h"
@@ -129,6 +130,21 @@ TEST(Invariants, name_what_is_wrong) {
               HasSubstr("token hashes"));
   EXPECT_THAT(violations_after([](auto& rows, auto&) { rows.put("m/new", ""); }),
               HasSubstr("cannot be decoded"));
+}
+
+TEST(ClientWrite, an_unknown_field_is_refused_at_any_depth) {
+  constexpr int kPlaces = 4;
+  for (int place = 0; place <= kPlaces; ++place) {
+    store::SetJobCommand command;
+    store::JobDefinition& job = *command.mutable_definition();
+    const std::array<google::protobuf::Message*, kPlaces> parts{&command, &job, job.add_needs(),
+                                                                &(*job.mutable_inputs())["a"]};
+    if (place < kPlaces) {
+      ASSERT_TRUE(parts.at(place)->MergeFromString(join_fields({{999, "new"}})));
+    }
+    store::SetJobCommand parsed;
+    EXPECT_EQ(parse_client_write(to_row_bytes(command), &parsed).has_value(), place == kPlaces);
+  }
 }
 
 }  // namespace
