@@ -37,7 +37,9 @@ Result<void> check_job_settings(const Registry& registry, const model::Job& job)
   const Descriptor* executor = registry.find(job.executor);
   if (executor == nullptr) return {};
   if (auto valid = check_secret_targets(*executor, job.secrets); !valid) return valid;
-  auto config = executor->validate(config_with_examples(registry, job));
+  auto config = job.executor_config && job.secrets.config.empty()
+                    ? executor->validate(*job.executor_config)
+                    : executor->validate(config_with_examples(registry, job));
   if (!config || job.inputs.empty()) return config;
   model::RunInputs inputs;
   for (const auto& [name, input] : job.inputs) inputs.env[name] = input.default_value.value_or("");

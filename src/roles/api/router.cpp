@@ -132,6 +132,8 @@ bool Router::match_segments(const Route& route, const std::vector<std::string_vi
 // An encoded slash is part of a parameter, such as a node name or an execution ID. Where no route
 // takes it as that (a job name has no slash), it separates segments, as in Dkron 4.
 Router::Match Router::match(net::Method method, std::string_view raw_path) const {
+  if (raw_path.find('%') == raw_path.npos && model::is_valid_utf8(raw_path))
+    return match(method, raw_path, split(raw_path));
   const std::string path = decode_text(raw_path);
   const auto segments = split(path);
   if (const auto raw_segments = split(raw_path); raw_segments.size() != segments.size()) {
