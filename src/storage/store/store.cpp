@@ -7,6 +7,7 @@
 #include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -48,8 +49,11 @@ constexpr std::uint64_t kCommitsPerCacheResize = 256;
 constexpr std::size_t kJobRowsStepBytes = std::size_t{22} << 20;
 constexpr std::size_t kJobRowsStepsLimit = 20;
 constexpr std::size_t kOtherRowsBytes = std::size_t{8} << 20;
+// The Raft thread waits for a buffer to be flushed when it takes a snapshot.
+constexpr std::size_t kWriteBufferStepsLimit = 4;
 // A compaction rewrites the states of all jobs, so with many jobs it must be less frequent.
-constexpr std::size_t kWriteBufferStepsLimit = 8;
+constexpr std::size_t kLeastFilesPerCompaction = 4;
+constexpr std::size_t kMostFilesPerCompaction = 12;
 constexpr Duration kSpaceRecheck = milliseconds(200);
 // Readers are done within milliseconds, snapshots within seconds.
 constexpr Duration kCloseDeadline = seconds(30);
@@ -264,6 +268,18 @@ class ManualRecovery final : public rocksdb::EventListener {
   }
 };
 
+// A large compaction needs a core for many seconds, and should get it between bursts of runs. It
+// keeps a third of a normal thread's share: RocksDB's own option would let busy jobs starve it.
+class LowCompactionPriority final : public rocksdb::EventListener {
+ public:
+  void OnCompactionBegin(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    constexpr int kAddedNiceness = 5;
+    // On Linux, each thread has its own niceness.
+    const int of_main_thread = ::getpriority(PRIO_PROCESS, static_cast<id_t>(::getpid()));
+    ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), of_main_thread + kAddedNiceness);
+  }
+};
+
 rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
   rocksdb::Options options;
   options.create_if_missing = true;
@@ -276,6 +292,7 @@ rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
   options.stats_dump_period_sec = 0;
   options.info_log = std::make_shared<DatabaseLog>();
   options.listeners.push_back(std::make_shared<ManualRecovery>());
+  options.listeners.push_back(std::make_shared<LowCompactionPriority>());
   options.compression = rocksdb::kLZ4Compression;
   // Most keys that are looked up while entries are applied are new.
   options.memtable_whole_key_filtering = true;
@@ -484,12 +501,18 @@ class RocksStore final : public Store {
 
   // It never shrinks, because each change writes and syncs a file.
   void grow_write_buffer() {
-    const std::size_t steps = std::min(steps_.load(), kWriteBufferStepsLimit);
+    const std::size_t steps = std::min(steps_.load(), kMostFilesPerCompaction);
     if (steps <= buffer_steps_) return;
     buffer_steps_ = steps;
+    const std::size_t buffers = std::min(steps, kWriteBufferStepsLimit);
+    const std::size_t files = std::max(steps, kLeastFilesPerCompaction);
+    // The last two keep the proportions of RocksDB's defaults.
     const auto status = slot_->db()->SetOptions(
-        {{"write_buffer_size", std::to_string(steps * kWriteBufferBytes)},
-         {"max_bytes_for_level_base", std::to_string(steps * kBaseLevelBytes)}});
+        {{"write_buffer_size", std::to_string(buffers * kWriteBufferBytes)},
+         {"max_bytes_for_level_base", std::to_string(buffers * kBaseLevelBytes)},
+         {"level0_file_num_compaction_trigger", std::to_string(files)},
+         {"level0_slowdown_writes_trigger", std::to_string(5 * files)},
+         {"level0_stop_writes_trigger", std::to_string(9 * files)}});
     if (!status.ok())
       log::warning("store: Could not enlarge the write buffer", {{"error", status.ToString()}});
   }
