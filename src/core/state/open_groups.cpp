@@ -6,6 +6,9 @@
 namespace dkron::state {
 
 void OpenGroups::set_deferring(bool is_deferring) {
+  // Most runs end with their first result. The next copy can then reuse the memory.
+  while (!copies_.empty() && copies_.begin()->second.phase == Phase::Erased)
+    copies_.erase(copies_.begin());
   if (is_deferring && is_deferring_) return;
   is_deferring_ = false;
   for (const auto& [key, copy] : copies_) {

@@ -29,13 +29,18 @@ Result<store::ClusterState> Txn::cluster() const {
   return read<store::ClusterState>(store::keys::kCluster);
 }
 
-Result<ClusterVersion> Txn::cluster_version() const {
+Result<const store::ClusterState*> Txn::view_cluster() const {
   DK_ASSIGN(auto&& bytes, batch_.get(store::keys::kCluster));
-  if (bytes != versioned_row_) {
-    DK_ASSIGN(version_, cluster().map(cluster_version_of));
-    versioned_row_ = std::move(bytes);
+  if (bytes != cluster_row_) {
+    DK_ASSIGN(cluster_, cluster());
+    cluster_row_ = std::move(bytes);
   }
-  return version_;
+  return &cluster_;
+}
+
+Result<ClusterVersion> Txn::cluster_version() const {
+  DK_ASSIGN(const auto* row, view_cluster());
+  return cluster_version_of(*row);
 }
 
 Result<std::optional<RunnableJob>> Txn::find_runnable_job(std::uint64_t uid) {

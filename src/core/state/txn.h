@@ -82,6 +82,8 @@ class Txn {
   Result<store::ClusterState> cluster() const;
   // A rule whose behavior changes between releases branches on this, never on the build.
   Result<ClusterVersion> cluster_version() const;
+  // Without a copy. Valid until the next call of this or of cluster_version().
+  Result<const store::ClusterState*> view_cluster() const;
 
   Result<std::optional<FoundJob>> find_job(const std::string& name) const {
     return find_job_rows(batch_, name);
@@ -144,8 +146,8 @@ class Txn {
   Changes& changes_;
   DefinitionCache* const definitions_;
   OpenGroups open_groups_;
-  mutable std::optional<std::string> versioned_row_;  // The cluster row that has `version_`.
-  mutable ClusterVersion version_ = kFirstClusterVersion;
+  mutable std::optional<std::string> cluster_row_;  // What `cluster_` was parsed from.
+  mutable store::ClusterState cluster_;
   std::optional<model::Ancestry> ancestry_;
   std::optional<Dependents> deferred_dependents_;
   std::vector<std::uint64_t> failing_jobs_;

@@ -22,8 +22,8 @@ constexpr std::uint64_t kBlindFenceStep = std::uint64_t{1} << 32;
 }  // namespace
 
 Result<std::uint64_t> next_fence(Txn& txn, store::JobState* state) {
-  DK_ASSIGN(const auto& cluster, txn.cluster());
-  const std::uint64_t offset = cluster_version_of(cluster) >= 9 ? cluster.fence_offset() : 0;
+  DK_ASSIGN(const auto* cluster, txn.view_cluster());
+  const std::uint64_t offset = cluster_version_of(*cluster) >= 9 ? cluster->fence_offset() : 0;
   state->set_last_fence(std::max(offset + txn.index(), state->last_fence() + 1));
   return state->last_fence();
 }
