@@ -35,7 +35,7 @@ class AuditFiles {
 
   // Checks that the JSON-lines file can be written, and reads the spool up to any damage. Blocking.
   Result<void> open(store::AuditBatch* spooled);
-  void append(const store::AuditRecord& record);  // It waits for start_writing().
+  void append(const store::AuditRecord& record);  // Buffered until start_writing().
   void start_writing();
   void replace_spool(const store::AuditBatch& pending);
   std::size_t spool_bytes() const { return spool_bytes_; }

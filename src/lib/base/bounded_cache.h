@@ -52,7 +52,7 @@ class BoundedCache {
   }
 
   void clear() { *this = BoundedCache(capacity_bytes_); }
-  // A smaller one takes effect with the next update.
+  // A smaller capacity takes effect with the next update.
   void set_capacity(std::size_t bytes) { capacity_bytes_ = bytes; }
   std::size_t size_bytes() const { return size_bytes_; }
 

@@ -50,7 +50,6 @@ class Overlay final : public Batch {
   void put(std::string_view key, std::string_view value) override;
   void erase(std::string_view key) override { change(key, std::nullopt); }
   void expect_read(std::string_view key) override { expected_reads_.emplace_back(key); }
-  // Key by key: callers keep the ranges small (a job's own rows).
   void set_save_point() override { save_points_.push_back(undo_.size()); }
   void roll_back_to_save_point() override;
 

@@ -35,7 +35,7 @@ class DefinitionCache {
 
   // Null if `bytes` is not a definition.
   std::shared_ptr<const Entry> parse(std::uint64_t uid, std::string bytes);
-  // The job is not due again soon, so only a small cache keeps it.
+  // For a job that is not due again soon. Drops it if the cache exceeds kInfrequentJobsBytes.
   void release(std::uint64_t uid);
 
  private:

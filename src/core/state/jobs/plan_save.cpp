@@ -32,7 +32,7 @@ Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* s
   if (stored != nullptr) {
     before = model::parse_schedule(*stored, zone);
     *command.mutable_overdue() = find_overdue(*stored, before, now);
-    // The phase of an @every job hangs on its last activation.
+    // The phase of an @every job depends on its last activation.
     if (stored->has_same_schedule(*job) && job->last_instant != stored->last_instant) {
       model::Job continued = *job;
       continued.last_instant = stored->last_instant;
