@@ -1,7 +1,10 @@
 #include <gtest/gtest.h>
+#include <rocksdb/env.h>
 #include <rocksdb/sst_partitioner.h>
+#include <sys/resource.h>
 
 #include <fstream>
+#include <future>
 
 #include "lib/base/test_directory.h"
 #include "storage/store/generations.h"
@@ -89,6 +92,31 @@ TEST(LargeStore, the_write_buffer_grows_with_the_jobs) {
     ASSERT_TRUE(store->flush());  // The size applies from the next buffer on.
   }
   EXPECT_GT(store->memory_bytes(), 24'000'000U);
+}
+
+TEST(LargeStore, only_the_compaction_thread_gets_a_lower_priority) {
+  const int normal = ::getpriority(PRIO_PROCESS, 0);
+  const testing_support::TemporaryDirectory directory;
+  const auto store = Store::open(directory.path()).value();
+  for (int flush = 0; flush < 6; ++flush) {
+    store->batch().put(keys::state(1), "row");
+    ASSERT_TRUE(store->commit());
+    ASSERT_TRUE(store->flush());
+  }
+  // Each pool has one thread, which takes its tasks in order.
+  const auto niceness_of = [](rocksdb::Env::Priority pool) {
+    std::promise<int> niceness;
+    std::future<int> result = niceness.get_future();
+    const auto task = [](void* promise) {
+      std::promise own(std::move(*static_cast<std::promise<int>*>(promise)));
+      own.set_value(::getpriority(PRIO_PROCESS, 0));
+    };
+    rocksdb::Env::Default()->Schedule(task, &niceness, pool);
+    return result.get();
+  };
+  EXPECT_EQ(niceness_of(rocksdb::Env::LOW), std::min(normal + 5, 19));
+  EXPECT_EQ(niceness_of(rocksdb::Env::HIGH), normal);
+  EXPECT_EQ(::getpriority(PRIO_PROCESS, 0), normal);
 }
 
 TEST(LargeStore, compactions_split_files_between_kinds_of_rows_in_every_generation) {

@@ -1,43 +1,29 @@
 #include "storage/store/store.h"
 
+#include <rocksdb/cache.h>
 #include <rocksdb/db.h>
-#include <rocksdb/env.h>
-#include <rocksdb/filter_policy.h>
-#include <rocksdb/listener.h>
-#include <rocksdb/slice_transform.h>
-#include <rocksdb/table.h>
 #include <rocksdb/utilities/checkpoint.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <cerrno>
 #include <condition_variable>
-#include <cstdarg>
-#include <cstdio>
 #include <mutex>
 
 #include "lib/base/log.h"
 #include "lib/base/time.h"
 #include "storage/store/generations.h"
-#include "storage/store/keys.h"
-#include "storage/store/kind_partitioner.h"
 #include "storage/store/offline.h"
 #include "storage/store/overlay.h"
+#include "storage/store/rocks_options.h"
 #include "storage/store/rocks_reads.h"
 #include "storage/store/row_cache.h"
 
 namespace dkron::store {
 namespace {
 
-constexpr std::size_t kWriteBufferBytes = std::size_t{8} * 1024 * 1024;
-constexpr int kWriteBuffers = 2;
-constexpr double kMemtableBloomRatio = 0.02;
-// As much as a compaction takes from level 0, so that it rewrites little of the next level.
-constexpr std::size_t kBaseLevelBytes = 4 * kWriteBufferBytes;
 // The caches and the write buffers grow by one step for this many jobs.
 constexpr std::size_t kJobsPerStep = 50'000;
 constexpr std::size_t kBlockCacheStepBytes = std::size_t{16} << 20;
@@ -49,11 +35,6 @@ constexpr std::uint64_t kCommitsPerCacheResize = 256;
 constexpr std::size_t kJobRowsStepBytes = std::size_t{22} << 20;
 constexpr std::size_t kJobRowsStepsLimit = 20;
 constexpr std::size_t kOtherRowsBytes = std::size_t{8} << 20;
-// The Raft thread waits for a buffer to be flushed when it takes a snapshot.
-constexpr std::size_t kWriteBufferStepsLimit = 4;
-// A compaction rewrites the states of all jobs, so with many jobs it must be less frequent.
-constexpr std::size_t kLeastFilesPerCompaction = 4;
-constexpr std::size_t kMostFilesPerCompaction = 12;
 constexpr Duration kSpaceRecheck = milliseconds(200);
 // Readers are done within milliseconds, snapshots within seconds.
 constexpr Duration kCloseDeadline = seconds(30);
@@ -242,83 +223,6 @@ std::vector<std::string> names_in(const Path& directory) {
   return names;
 }
 
-// What RocksDB has to say goes to our log. A file of its own it would write on after a write to it
-// has failed on a full disk, against an assertion of its own.
-class DatabaseLog final : public rocksdb::Logger {
- public:
-  DatabaseLog() : Logger(rocksdb::InfoLogLevel::WARN_LEVEL) {}
-  using Logger::Logv;
-  void Logv(const char* format, va_list arguments) override {
-    std::array<char, 512> text{};
-    std::vsnprintf(text.data(), text.size(), format, arguments);
-    log::debug("store: RocksDB message", {{"text", text.data()}});
-  }
-};
-
-// After a failed flush, RocksDB's own recovery waits until a whole write buffer would fit
-// uncompressed, and refuses Resume() meanwhile. A disk that was full only for a moment, as when the
-// Raft log tries to allocate a segment, would then stop the store although its files fit.
-class ManualRecovery final : public rocksdb::EventListener {
- public:
-  void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status error,
-                            bool* is_automatic) override {
-    // A softer error refuses no write, so nothing would call Resume().
-    if (error.IsNoSpace() && error.severity() == rocksdb::Status::Severity::kHardError)
-      *is_automatic = false;
-  }
-};
-
-// A large compaction needs a core for many seconds, and should get it between bursts of runs. It
-// keeps a third of a normal thread's share: RocksDB's own option would let busy jobs starve it.
-class LowCompactionPriority final : public rocksdb::EventListener {
- public:
-  void OnCompactionBegin(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
-    constexpr int kAddedNiceness = 5;
-    // On Linux, each thread has its own niceness.
-    const int of_main_thread = ::getpriority(PRIO_PROCESS, static_cast<id_t>(::getpid()));
-    ::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), of_main_thread + kAddedNiceness);
-  }
-};
-
-rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
-  rocksdb::Options options;
-  options.create_if_missing = true;
-  options.write_buffer_size = kWriteBufferBytes;
-  options.max_write_buffer_number = kWriteBuffers;
-  options.max_background_jobs = 2;
-  // All tables stay open, so that the state can still be saved after they were deleted.
-  options.max_open_files = -1;
-  options.max_file_opening_threads = 1;
-  options.stats_dump_period_sec = 0;
-  options.info_log = std::make_shared<DatabaseLog>();
-  options.listeners.push_back(std::make_shared<ManualRecovery>());
-  options.listeners.push_back(std::make_shared<LowCompactionPriority>());
-  options.compression = rocksdb::kLZ4Compression;
-  // Most keys that are looked up while entries are applied are new.
-  options.memtable_whole_key_filtering = true;
-  options.memtable_prefix_bloom_size_ratio = kMemtableBloomRatio;
-  // Keys of one kind mostly come in order; the search for a key's place begins at the last one's.
-  // The kinds of a restored state (generations.h) share their prefix, and gain little.
-  options.allow_concurrent_memtable_write = false;
-  options.memtable_insert_with_hint_prefix_extractor.reset(
-      rocksdb::NewCappedPrefixTransform(keys::kKindBytes));
-  options.level_compaction_dynamic_level_bytes = true;
-  options.max_bytes_for_level_base = kBaseLevelBytes;
-  options.sst_partitioner_factory = make_kind_partitioner();
-  rocksdb::BlockBasedTableOptions table;
-  table.block_cache = std::move(block_cache);
-  table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
-  table.cache_index_and_filter_blocks = true;
-  table.pin_l0_filter_and_index_blocks_in_cache = true;
-  // In parts of a block's size. Whole, those of a large file fit into no shard of the cache, and
-  // would be read anew for each look-up.
-  table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
-  table.partition_filters = true;
-  table.format_version = 5;
-  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-  return options;
-}
-
 class RocksStore final : public Store {
  public:
   explicit RocksStore(Path directory)
@@ -501,18 +405,10 @@ class RocksStore final : public Store {
 
   // It never shrinks, because each change writes and syncs a file.
   void grow_write_buffer() {
-    const std::size_t steps = std::min(steps_.load(), kMostFilesPerCompaction);
+    const std::size_t steps = std::min(steps_.load(), kWriteStepsLimit);
     if (steps <= buffer_steps_) return;
     buffer_steps_ = steps;
-    const std::size_t buffers = std::min(steps, kWriteBufferStepsLimit);
-    const std::size_t files = std::max(steps, kLeastFilesPerCompaction);
-    // The last two keep the proportions of RocksDB's defaults.
-    const auto status = slot_->db()->SetOptions(
-        {{"write_buffer_size", std::to_string(buffers * kWriteBufferBytes)},
-         {"max_bytes_for_level_base", std::to_string(buffers * kBaseLevelBytes)},
-         {"level0_file_num_compaction_trigger", std::to_string(files)},
-         {"level0_slowdown_writes_trigger", std::to_string(5 * files)},
-         {"level0_stop_writes_trigger", std::to_string(9 * files)}});
+    const auto status = slot_->db()->SetOptions(write_options_for(steps));
     if (!status.ok())
       log::warning("store: Could not enlarge the write buffer", {{"error", status.ToString()}});
   }

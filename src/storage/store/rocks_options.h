@@ -1,0 +1,20 @@
+// How RocksDB is configured.
+#pragma once
+
+#include <rocksdb/cache.h>
+#include <rocksdb/options.h>
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <unordered_map>
+
+namespace dkron::store {
+
+rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache);
+
+// For DB::SetOptions(): larger write buffers and rarer compactions. A database starts at step 1.
+inline constexpr std::size_t kWriteStepsLimit = 12;
+std::unordered_map<std::string, std::string> write_options_for(std::size_t steps);
+
+}  // namespace dkron::store
