@@ -157,6 +157,18 @@ TEST_F(Restart, rows_need_the_cluster_version_and_many_jobs) {
   EXPECT_EQ(bench_.count(state::kDueRows), 2U);
 }
 
+TEST_F(Restart, a_leader_adds_the_rows_when_the_upgrade_completes) {
+  ASSERT_TRUE(state::load_index(bench_.store.reader(), &leader_.index));
+  DueIndexer indexer(leader_.services(), 100);
+  indexer.start();
+  for (const bool is_upgraded : {false, true}) {
+    bench_.raise_version(state::kDueIndexVersion - (is_upgraded ? 0 : 1));
+    leader_.loop.pass(DueIndexer::kInterval);
+    settle();
+    EXPECT_EQ(bench_.count(state::kDueRows), is_upgraded ? 2U : 0U);
+  }
+}
+
 TEST_F(Restart, rows_are_renewed_for_deleted_jobs_but_not_for_runs) {
   bench_.raise_version(state::kDueIndexVersion);
   save("t300", 1);
