@@ -78,7 +78,8 @@ TEST(PlannedJobs, ATimeThatWasDueWhenItsCalendarChangedStays) {
   state::JobSummary summary;
   summary.next = *parse_rfc3339("2026-01-15T09:00:00Z");
   EXPECT_EQ(corrected_next(summary, {std::make_shared<const model::Job>(job),
-                                     *model::parse_schedule(job, TimeZone::utc())}),
+                                     *model::parse_schedule(job, TimeZone::utc()),
+                                     {}}),
             std::nullopt);
 }
 

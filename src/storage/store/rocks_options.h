@@ -1,13 +1,15 @@
 // How RocksDB is configured.
 #pragma once
 
-#include <rocksdb/cache.h>
-#include <rocksdb/options.h>
-
 #include <cstddef>
 #include <memory>
 #include <string>
 #include <unordered_map>
+
+namespace rocksdb {
+class Cache;
+struct Options;
+}  // namespace rocksdb
 
 namespace dkron::store {
 
