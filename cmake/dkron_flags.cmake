@@ -10,6 +10,12 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:--param=ggc-min-heapsize=1048576>)
 endif()
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13
+   AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  # -O2 implies both, and GCC refuses a precompiled header whose settings differ.
+  add_compile_options(-munroll-only-small-loops -mvzeroupper)
+endif()
+
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
   # Servers of both architectures apply one log, so they must agree on the value of a char and on rounding.
   add_compile_options(-fsigned-char -ffp-contract=off -Wno-psabi)

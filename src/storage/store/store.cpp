@@ -5,6 +5,9 @@
 #include <rocksdb/utilities/checkpoint.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#if __has_include(<rocksdb/advanced_cache.h>)  // From RocksDB 8, it defines the class Cache.
+#include <rocksdb/advanced_cache.h>
+#endif
 
 #include <algorithm>
 #include <atomic>

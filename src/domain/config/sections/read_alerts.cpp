@@ -56,7 +56,7 @@ Result<std::string> read_ui_url(std::string url) {
 
 bool is_http_url(std::string_view text) {
   static const RE2 kUrl(R"((?i)https?://[^\s/?#]+\S*)");
-  return RE2::FullMatch(text, kUrl);
+  return RE2::FullMatch(std::string(text), kUrl);
 }
 
 ChatService chat_service_of(std::string_view url) {
@@ -65,9 +65,9 @@ ChatService chat_service_of(std::string_view url) {
   static const RE2 kDiscord(R"((?i)https?://(?:\w+\.)?discord(?:app)?\.com(?::\d+)?/api(?:/v\d+)?)"
                             R"(/webhooks/[^/]+/[^/?]+(/slack)?/?(?:\?.*)?)");
   std::string suffix;
-  if (RE2::FullMatch(url, kDiscord, &suffix))
+  if (RE2::FullMatch(std::string(url), kDiscord, &suffix))
     return suffix.empty() ? ChatService::Discord : ChatService::Slack;
-  return RE2::FullMatch(url, kSlack) ? ChatService::Slack : ChatService::None;
+  return RE2::FullMatch(std::string(url), kSlack) ? ChatService::Slack : ChatService::None;
 }
 
 Result<void> read_alerts(const Settings& settings, Notifications* out) {
