@@ -48,7 +48,7 @@ test('without a leader the page names who is missing and the way back', async ()
   await screenshot(page, 'no-leader-overview');
 
   // The missing server returns while the operator reads the plan.
-  await page.getByRole('link', { name: 'What to do', exact: true }).click();
+  await page.getByRole('alert').getByRole('link', { name: 'What to do', exact: true }).click();
   await page.getByRole('button', { name: 'Plan a recovery …' }).click();
   await page.getByLabel('permanently lost').check();
   await second.start(first);

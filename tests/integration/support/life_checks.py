@@ -52,6 +52,8 @@ class Checks:
             eventually(lambda: self.settle(server, names), "the end of all that was launched")
         finally:
             print(f"open: {self.open}")
+            for _, group in (item for item in self.open if isinstance(item, tuple)):
+                print(server.call("GET", f"/v1/jobs/top/pipeline-runs/{group}").text, "seen as lost:", sorted(lost))
         self.marks = {name: life.marks(name) for name in names}
         for name in names:
             attempts = self.books[name].attempts
