@@ -111,6 +111,8 @@ class Canceler(Client):
             path = f"/v1/jobs/long/executions/{run['id']}/cancel"
         # Conflict: an earlier request that nobody has answered has ended it.
         answer = self.ask("POST", f"{path}?by={key}")
+        if answer.status == 409:  # Or the attempt was lost, and its retry has just begun.
+            answer = self.ask("POST", f"/v1/jobs/long/executions/{group}/cancel?by={key}")
         assert answer.status in (202, 409), f"{path}: {answer.status} {answer.text}"
         self.canceled.append(Cancel(key, group, time.time()))
 

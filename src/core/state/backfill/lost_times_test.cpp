@@ -91,6 +91,20 @@ class LostTimes : public LateFixture {
   store::JobDefinition job_ = job_named("a");
 };
 
+TEST_F(LateFixture, a_lost_attempt_keeps_its_id_when_it_turns_out_not_to_have_started) {
+  bench_.set_job(job_named("a"));
+  const auto attempt = [this] {
+    return bench_.row<store::Execution>(store::keys::execution(uid(), group_, "n1", 1)).value();
+  };
+  launch(10);
+  end(End::Lost);
+  const std::string id = model::to_execution(attempt(), {}).id();
+  now_ = 50;
+  end(End::NeverStarted);
+  EXPECT_TRUE(attempt().never_started());
+  EXPECT_EQ(model::to_execution(attempt(), {}).id(), id);
+}
+
 TEST_F(LostTimes, a_catch_up_run_that_gets_no_slot_leaves_the_time_missed) {
   job_.set_placement("sticky");
   bench_.set_job(job_);

@@ -153,6 +153,11 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
   store::Execution replacement = replacement_of(*row, command, definition.name());
   replacement.set_never_started(version >= kUnstartedRunsVersion && command.never_started() &&
                                 !command.success());
+  // The ID is made from the start time. Without a real one, the attempt keeps the ID that it has.
+  if (replacement.never_started() && !command.has_started_at()) {
+    *replacement.mutable_started_at() = row->started_at();
+    *replacement.mutable_finished_at() = row->finished_at();
+  }
   const bool ends_run = command.success() && group != nullptr && take_success(txn, command, group);
   replacement.set_has_retry(row->has_retry() && !ends_run);
   // The success may still decide, if the retry that is in progress never starts.
