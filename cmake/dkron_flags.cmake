@@ -58,8 +58,8 @@ target_compile_options(dkron_warnings INTERFACE -Wall -Wextra -Wpedantic -Wshado
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC forgets for a precompiled header that it is the system's, and blames std::string for what it inlined.
   target_compile_options(dkron_warnings INTERFACE -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread)
-  if(DKRON_SANITIZE OR CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
-    # Among a sanitizer's checks, and on arm64, it loses track of an empty optional or variant that is moved.
+  if(DKRON_SANITIZE OR CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64" OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 14)
+    # Among a sanitizer's checks, on arm64 and in version 14, it loses track of an empty optional or variant that is moved.
     target_compile_options(dkron_warnings INTERFACE -Wno-maybe-uninitialized)
   endif()
 endif()
