@@ -8,7 +8,7 @@ import cases
 import container_engines
 from cluster import ClusterTest
 from container_engines import LOGIN
-from harness import DEADLINE_S, eventually, take_address
+from harness import DEADLINE_S, eventually, freeze, take_address
 from runs import ExecutorTest
 
 WAIT = "until [ -e /shared/{} ]; do sleep 0.1; done"
@@ -112,7 +112,7 @@ class Containers:
         self.wait_removed()
 
     def test_the_engine_is_slow_killed_and_absent(self):
-        self.engine.process.send_signal(signal.SIGSTOP)
+        freeze(self.engine.process.pid)
         self.assertEqual(self.output({"timeout": "300ms"}, False),
                          "docker: timed out after 300ms before the container started\n")
         self.engine.process.send_signal(signal.SIGCONT)

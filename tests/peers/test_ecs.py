@@ -12,7 +12,7 @@ import subprocess
 import time
 
 import cases
-from harness import DEADLINE_S, eventually, http, take_address
+from harness import DEADLINE_S, eventually, freeze, http, take_address
 from runs import ExecutorTest
 
 MOTO = pathlib.Path(os.environ["DKRON_PEERS"]) / "moto/bin/moto_server"
@@ -107,7 +107,7 @@ class Ecs(ExecutorTest):
         self.assertRegex(self.output({}, False), "DescribeTaskDefinition failed: .*security token")
         http("POST", self.url + "/moto-api/reset-auth", b"inf", {"Content-Type": "text/plain"})
 
-        self.moto.send_signal(signal.SIGSTOP)
+        freeze(self.moto.pid)
         self.assertEqual(self.output({"timeout": "300ms"}, False),
                          "ecs: timed out after 300ms before the task started\n")
         self.moto.send_signal(signal.SIGCONT)

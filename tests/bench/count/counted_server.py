@@ -7,7 +7,6 @@ import concurrent.futures
 import contextlib
 import ctypes
 import mmap
-import os
 import pathlib
 import shutil
 import signal
@@ -58,7 +57,6 @@ class CountedServer(harness.Server):
     def suspended(self):
         self.signal(signal.SIGSTOP)
         try:
-            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
             yield
         finally:
             self.signal(signal.SIGCONT)

@@ -11,7 +11,7 @@ import subprocess
 import unittest
 
 import cases
-from harness import DEADLINE_S, Server, eventually, run_dkron
+from harness import DEADLINE_S, Server, eventually, freeze_group, run_dkron
 
 NATS_CONFIG = """
 listen: "{ip}:4222"
@@ -122,7 +122,7 @@ class BrokerTest(unittest.TestCase):
 
     def check_slow_killed_and_absent(self, group, text, text_when_absent):
         self.succeeds({}, "Result")
-        os.killpg(group, signal.SIGSTOP)
+        freeze_group(group)
         self.fails({"timeout": "300ms"}, f"{self.executor}: timed out after 300ms while")
         name = self.start_run({"timeout": "1h"})
         eventually(lambda: self.node.get("/v1/busy") or self.node.finished(name), "the run has started")

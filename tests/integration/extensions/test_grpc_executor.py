@@ -6,12 +6,11 @@ import json
 import os
 import pathlib
 import re
-import signal
 import subprocess
 import unittest
 
 import cases
-from harness import ROOT, Server, eventually, run_dkron
+from harness import ROOT, Server, eventually, freeze, run_dkron
 
 PROGRAM = pathlib.Path(os.environ.get("DKRON_TEST_PLUGINS", ROOT / "build/release/tests/plugins")) / "grpc-server"
 SCHEMA = {
@@ -193,7 +192,7 @@ class GrpcExecutor(unittest.TestCase):
         self.serve()
         name = self.begin("Hang", timeout="1h")
         self.wait_log("called Hang")
-        self.server.send_signal(signal.SIGSTOP)
+        freeze(self.server.pid)
         self.fails("grpc: timed out after 300ms while ", "Echo", timeout="300ms")
         self.server.kill()
         self.assertIn("server returned Unavailable code, expected OK: ", self.finish(name, False))

@@ -14,7 +14,7 @@ import time
 
 import cases
 from cluster import ClusterTest
-from harness import eventually, parse_time
+from harness import eventually, freeze, parse_time
 
 JOBS = 800
 SAMPLE = [f"load{i:03}" for i in range(0, JOBS, 40)]
@@ -66,7 +66,7 @@ class Overload(ClusterTest):
     def overload(self, s, frozen_pid, add_job):
         frozen = os.pidfd_open(frozen_pid)
         self.addCleanup(os.close, frozen)
-        signal.pidfd_send_signal(frozen, signal.SIGSTOP)
+        freeze(frozen_pid)
         self.addCleanup(signal.pidfd_send_signal, frozen, signal.SIGCONT)
         names = [f"load{i:03}" for i in range(JOBS)]
         self.for_all(names, add_job)

@@ -139,7 +139,7 @@ class ComingBack(ClusterTest):
         server.run("long", wait=False)
         eventually(lambda: pid_file.exists() and pid_file.read_text().strip(), "it runs")
         eventually(lambda: server.executions("long"), "its start is known")
-        agent.process.send_signal(signal.SIGSTOP)
+        agent.signal(signal.SIGSTOP)
         self.assertEqual(server.call("POST", "/v1/jobs/long/cancel?by=anna").status, 202)
         run, = server.wait_finished("long")
         self.assertEqual(run["status"], "cancelled")

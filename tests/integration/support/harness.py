@@ -4,6 +4,7 @@ Each Server has its own directory and its own loopback address, so tests can run
 is for a log line, an exit, or a condition over HTTP, always with a deadline; nothing sleeps blindly.
 """
 
+import contextlib
 import datetime
 import json
 import os
@@ -57,6 +58,32 @@ def eventually(condition, what, deadline_s=DEADLINE_S):
             raise AssertionError(f"timed out after {deadline_s} s: {what}{logs}")
         # Long waits poll less often, which leaves the CPU to the servers.
         pause.wait(min(max(0.02, (time.monotonic() - began) / 10), 0.2))
+
+
+def read_stat(path):
+    """The fields of a stat file in /proc, from the state on. Empty if the task has ended."""
+    try:
+        return path.read_bytes().rpartition(b")")[2].decode().split()
+    except (FileNotFoundError, ProcessLookupError):
+        return []
+
+
+def freeze(pid):
+    """Sends SIGSTOP and waits for its effect: until one thread has handled the signal, the others keep working."""
+    os.kill(pid, signal.SIGSTOP)
+    threads = pathlib.Path(f"/proc/{pid}/task")
+
+    def is_stopped():
+        return all(fields[0] in "TtZX" for thread in threads.iterdir() if (fields := read_stat(thread / "stat")))
+
+    eventually(is_stopped, f"all threads of process {pid} have stopped")
+
+
+def freeze_group(group):
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        if read_stat(pathlib.Path(f"/proc/{pid}/stat"))[2:3] == [str(group)]:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                freeze(int(pid))
 
 
 def parse_time(text):
@@ -198,13 +225,15 @@ class Server:
         return "\n".join(self.lines[-60:])
 
     def signal(self, number):
-        self.process.send_signal(number)
+        if number == signal.SIGSTOP and self.process.poll() is None:
+            freeze(self.process.pid)
+        else:
+            self.process.send_signal(number)
 
     def copy_data(self, copy):
         """Copies the data directory as a crash would leave it. A copy of a node that keeps writing can be torn."""
         self.signal(signal.SIGSTOP)
         try:
-            os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
             shutil.copytree(self.directory / "data", copy)
         finally:
             self.signal(signal.SIGCONT)

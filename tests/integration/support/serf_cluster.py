@@ -22,7 +22,7 @@ import time
 import unittest
 
 from addresses import take_address
-from harness import DEADLINE_S, ROOT, SEED, Server
+from harness import DEADLINE_S, ROOT, SEED, Server, freeze
 
 SERF = shutil.which("serf") or "/usr/bin/serf"
 PEER = os.environ.get("DKRON_GOSSIP_PEER", str(ROOT / "build/release/tests/serf_peer/dkron_gossip_peer"))
@@ -129,7 +129,7 @@ class Program:
             return "\n".join(f"{self.name}| {line}" for line in self.lines[-80:])
 
     def freeze(self):
-        self.process.send_signal(signal.SIGSTOP)
+        freeze(self.process.pid)
 
     def thaw(self):
         self.process.send_signal(signal.SIGCONT)
