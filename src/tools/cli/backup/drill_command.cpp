@@ -1,6 +1,5 @@
 // `dkron drill`: its flags, the limits of its process, and its output.
 #include <fmt/format.h>
-#include <linux/ioprio.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -53,7 +52,10 @@ Result<void> limit_drill_process(const Flags& flags) {
   // A sandbox may forbid any of these, which is no reason to leave a backup unproven.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::setpriority(PRIO_PROCESS, 0, 19);
-  ::syscall(SYS_ioprio_set, IOPRIO_WHO_PROCESS, 0, IOPRIO_PRIO_VALUE(IOPRIO_CLASS_BE, 7));
+  // See ioprio_set(2). Some versions of <linux/ioprio.h> are not valid C++.
+  constexpr int kWhoProcess = 1;
+  constexpr int kLowestBestEffort = 2 << 13 | 7;
+  ::syscall(SYS_ioprio_set, kWhoProcess, 0, kLowestBestEffort);
   std::ofstream("/proc/self/oom_score_adj") << 1'000;
   return {};
 }
