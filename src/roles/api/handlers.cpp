@@ -102,7 +102,7 @@ void find_run(const Services& services, const ExchangePtr& exchange, OnExecution
   on_worker(services, exchange, [&services, found = std::move(found), again](const ExchangePtr& e) {
     auto job = read_job(services, e, e->parameter(0), again);
     if (!job) return;
-    auto run = state::find_execution(services.store.reader(), *job, e->parameter(1));
+    auto run = state::find_execution(*services.store.snapshot(), *job, e->parameter(1));
     if (!run) {
       e->error(run.error());
     } else if (!*run) {

@@ -31,6 +31,26 @@ class RowsReader final : public Reader {
   const Rows* rows_;
 };
 
+class LiveRowsReader final : public Reader {
+ public:
+  LiveRowsReader(const Rows* rows, std::function<void()>* after_scan)
+      : reader_(rows), after_scan_(after_scan) {}
+
+  Result<std::optional<std::string>> get(std::string_view key) const override {
+    return reader_.get(key);
+  }
+  Result<void> scan(std::string_view from, std::string_view to,
+                    const Visitor& visit) const override {
+    auto scanned = reader_.scan(from, to, visit);
+    if (*after_scan_) std::exchange(*after_scan_, nullptr)();
+    return scanned;
+  }
+
+ private:
+  RowsReader reader_;
+  std::function<void()>* after_scan_;
+};
+
 class SnapshotReader final : public Reader {
  public:
   explicit SnapshotReader(Rows rows) : rows_(std::move(rows)), reader_(&rows_) {}
@@ -82,7 +102,8 @@ std::uint64_t size_of(const Rows& rows) {
 }  // namespace
 
 MemoryStore::MemoryStore()
-    : reader_(std::make_unique<RowsReader>(&rows_)), batch_(std::make_unique<Overlay>(*reader_)) {}
+    : reader_(std::make_unique<LiveRowsReader>(&rows_, &after_scan_)),
+      batch_(std::make_unique<Overlay>(*reader_)) {}
 MemoryStore::~MemoryStore() = default;
 
 const Reader& MemoryStore::reader() const {
@@ -90,6 +111,9 @@ const Reader& MemoryStore::reader() const {
 }
 std::unique_ptr<Reader> MemoryStore::snapshot() const {
   return std::make_unique<SnapshotReader>(rows_);
+}
+void MemoryStore::after_next_scan(std::function<void()> write) {
+  after_scan_ = std::move(write);
 }
 Overlay& MemoryStore::batch() {
   return *batch_;

@@ -46,6 +46,8 @@ class MemoryStore final : public Store {
   // Loses the batch and every commit since the last flush(), make_checkpoint() or
   // restore_checkpoint().
   void crash();
+  // Calls `write` once, when the next scan of reader() has ended, as another thread could.
+  void after_next_scan(std::function<void()> write);
   // A checkpoint is one file of this name; moves one between stores, as raft sends a snapshot.
   static constexpr const char* kFileName = "rows";
   Result<std::string> read_checkpoint(const std::string& name) const;
@@ -59,6 +61,7 @@ class MemoryStore final : public Store {
   Rows rows_;
   Rows durable_;
   std::map<std::string, Rows, std::less<>> checkpoints_;
+  std::function<void()> after_scan_;
   std::unique_ptr<Reader> reader_;
   std::unique_ptr<Overlay> batch_;
 };

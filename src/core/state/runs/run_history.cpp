@@ -92,13 +92,18 @@ std::string_view RunRecord::result() const {
 
 Result<std::vector<RunRecord>> list_runs(const store::Reader& reader, std::uint64_t uid,
                                          std::int64_t first_group) {
-  RunRecords runs;
-  DK_TRY(merge_executions(reader, uid, first_group, &runs));
+  // Open runs are read first, so that a reader of the live store cannot miss one that ends now.
+  std::vector<store::OpenGroup> open;
   DK_TRY(scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(uid),
-                                       [&](std::string_view, const store::OpenGroup& row) {
-                                         if (row.group() >= first_group) merge_open_run(row, &runs);
+                                       [&](std::string_view, store::OpenGroup&& row) {
+                                         row.clear_inputs();
+                                         if (row.group() >= first_group)
+                                           open.push_back(std::move(row));
                                          return true;
                                        }));
+  RunRecords runs;
+  DK_TRY(merge_executions(reader, uid, first_group, &runs));
+  for (const store::OpenGroup& row : open) merge_open_run(row, &runs);
   std::vector<RunRecord> list;
   list.reserve(runs.size());
   for (const auto& [group, run] : runs) list.push_back(run);

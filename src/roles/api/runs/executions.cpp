@@ -130,7 +130,8 @@ void get_executions(const Services& services, const ExchangePtr& exchange) {
   if (!job) return;
   const std::uint32_t keep =
       job->keep_executions == 0 ? state::kDefaultKeepExecutions : job->keep_executions;
-  auto executions = state::list_executions(services.store.reader(), *job, keep);
+  const auto reader = services.store.snapshot();
+  auto executions = state::list_executions(*reader, *job, keep);
   if (!executions) return exchange->error(executions.error());
   const bool descending = !exchange->has_query("_order") || exchange->query("_order") == "DESC";
   std::stable_sort(
@@ -142,7 +143,7 @@ void get_executions(const Services& services, const ExchangePtr& exchange) {
   for (std::uint64_t i = wanted.start; i < std::min(total, wanted.end); ++i) {
     page.push_back(std::move((*executions)[i]));
   }
-  auto body = list_page(services.store.reader(), *job, std::move(page),
+  auto body = list_page(*reader, *job, std::move(page),
                         read_output_limit(exchange->query("output_size_limit")));
   if (!body) return exchange->error(body.error());
   exchange->add_header("X-Total-Count", std::to_string(total));
@@ -152,7 +153,7 @@ void get_executions(const Services& services, const ExchangePtr& exchange) {
 void get_execution(const Services& services, const ExchangePtr& exchange) {
   const auto job = read_job(services, exchange, exchange->parameter(0));
   if (!job) return;
-  auto execution = state::find_execution(services.store.reader(), *job, exchange->parameter(1));
+  auto execution = state::find_execution(*services.store.snapshot(), *job, exchange->parameter(1));
   if (!execution) {
     exchange->error(execution.error());
   } else if (!*execution) {

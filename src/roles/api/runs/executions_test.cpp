@@ -1,3 +1,5 @@
+#include <gmock/gmock.h>
+
 #include "core/state/views.h"
 #include "roles/api/api_fixture.h"
 
@@ -28,6 +30,30 @@ TEST_F(ExecutionsTest, a_replay_asks_for_what_the_run_had) {
   EXPECT_EQ(options.repeats, run.id());
   EXPECT_EQ(options.scheduled_at, at(kStart));
   EXPECT_TRUE(options.respect_concurrency);
+}
+
+TEST_F(ExecutionsTest, a_run_that_ends_during_a_request_is_not_missed) {
+  const std::string id = model::Execution::make_id(at(kStart + 10), "n1");
+  const auto read_while_it_ends = [&](const std::string& job, const std::string& target) {
+    store::StartedCommand started;
+    started.set_uid(bench_.set_job(state::testing_support::job_named(job)));
+    started.set_group(10);
+    started.set_node("n1");
+    started.set_attempt(1);
+    model::set_time(started.mutable_started_at(), at(kStart + 10));
+    bench_.launch(job, 10);
+    bench_.apply(state::Kind::Started, started);
+    bench_.store.after_next_scan([&] { bench_.finish(job, 10, true); });
+    net::Response response = ask(Method::Get, target);
+    bench_.store.after_next_scan(nullptr);
+    return response;
+  };
+  read_output_ = [](std::uint64_t) { return model::OutputPart(); };
+  EXPECT_THAT(read_while_it_ends("a", "/v1/jobs/a/executions").body, testing::HasSubstr(id));
+  EXPECT_EQ(read_while_it_ends("b", "/v1/jobs/b/executions/" + id).status, 200);
+  EXPECT_EQ(read_while_it_ends("c", "/v1/jobs/c/executions/" + id + "/output").status, 200);
+  EXPECT_THAT(read_while_it_ends("d", "/v1/recent-runs?job=d").body,
+              testing::HasSubstr(R"("group":"10")"));
 }
 
 TEST_F(ExecutionsTest, a_run_that_is_gone_cannot_be_replayed) {

@@ -69,7 +69,7 @@ class Follower : public std::enable_shared_from_this<Follower> {
     if (!stream_->write(":\n\n")) return;
     const auto self = shared_from_this();
     const auto read = [self] {
-      return state::find_execution(self->services_.store.reader(), self->job_, self->id_);
+      return state::find_execution(*self->services_.store.snapshot(), self->job_, self->id_);
     };
     const bool is_running = part && part->is_known;
     if (is_running || !run_on_worker(services_.workers, services_.loop, read,
