@@ -74,6 +74,20 @@ void append_running(const store::OpenGroup& group, const std::string& job_name,
   }
 }
 
+// An ID is made from the start time, which the real result of a lost attempt can correct.
+Result<std::string> corrected_id(const store::Reader& reader, std::uint64_t uid,
+                                 const std::string& id) {
+  std::string corrected = id;
+  DK_TRY(scan_prefix<store::Execution>(
+      reader, keys::executions_of(uid), [&](std::string_view, const store::Execution& row) {
+        const Instant start = Instant::from_unix_nanos(row.lost_start_ns());
+        if (row.lost_start_ns() != 0 && model::Execution::make_id(start, row.node()) == id)
+          corrected = model::Execution::make_id(get_time(row.started_at()), row.node());
+        return corrected == id;
+      }));
+  return corrected;
+}
+
 }  // namespace
 
 Result<std::optional<model::Job>> find_job(const store::Reader& reader, const std::string& name) {
@@ -196,8 +210,12 @@ Result<std::optional<model::Execution>> find_execution(const store::Reader& read
                                                        const std::string& id) {
   DK_ASSIGN(auto executions, list_executions(reader, job, UINT32_MAX));
   const std::int64_t run = whole_number<std::int64_t>(id).value_or(0);
+  std::string current_id = id;
+  if (run <= 0 && std::ranges::count(executions, id, &model::Execution::id) == 0) {
+    DK_ASSIGN(current_id, corrected_id(reader, job.uid, id));
+  }
   std::erase_if(executions, [&](const model::Execution& e) {
-    return run > 0 ? e.group != run && e.root_group != run : e.id() != id;
+    return run > 0 ? e.group != run && e.root_group != run : e.id() != current_id;
   });
   if (executions.empty()) return std::nullopt;
   const auto rank = [run](const model::Execution& e) {

@@ -105,6 +105,22 @@ TEST_F(LateFixture, a_lost_attempt_keeps_its_id_when_it_turns_out_not_to_have_st
   EXPECT_EQ(model::to_execution(attempt(), {}).id(), id);
 }
 
+TEST_F(LateFixture, the_id_of_a_lost_attempt_finds_its_real_result) {
+  bench_.set_job(job_named("a"));
+  const model::Job job = require_job(reader(), "a").value();
+  launch(10);
+  end(End::Lost);
+  const std::string id = list_executions(reader(), job, 1).value().at(0).id();
+  now_ = 50;
+  end(End::Success);
+  const auto found = find_execution(reader(), job, id).value();
+  ASSERT_TRUE(found);
+  EXPECT_TRUE(found->success);
+  EXPECT_NE(found->id(), id);
+  EXPECT_TRUE(find_execution(reader(), job, found->id()).value());
+  EXPECT_FALSE(find_execution(reader(), job, id + "x").value());
+}
+
 TEST_F(LostTimes, a_catch_up_run_that_gets_no_slot_leaves_the_time_missed) {
   job_.set_placement("sticky");
   bench_.set_job(job_);

@@ -158,6 +158,9 @@ Result<Outcome> late_result(Txn& txn, const store::DoneCommand& command,
     *replacement.mutable_started_at() = row->started_at();
     *replacement.mutable_finished_at() = row->finished_at();
   }
+  const Instant lost_start = get_time(row->started_at());
+  if (version >= kUnstartedRunsVersion && lost_start != get_time(replacement.started_at()))
+    replacement.set_lost_start_ns(lost_start.unix_nanos());
   const bool ends_run = command.success() && group != nullptr && take_success(txn, command, group);
   replacement.set_has_retry(row->has_retry() && !ends_run);
   // The success may still decide, if the retry that is in progress never starts.
