@@ -68,7 +68,10 @@ TEST(SharedJob, schedules_are_validated_in_the_zone_of_the_job) {
   job.schedules = {"@daily", "TZ=Asia/Tokyo @hourly"};
   EXPECT_TRUE(validate(job, server_zone));
   job.schedules = {"@daily", "TZ=Europe/Berlin @hourly"};
-  EXPECT_FALSE(validate(job, server_zone));
+  const auto mixed = validate(job, server_zone);
+  ASSERT_FALSE(mixed);
+  EXPECT_NE(mixed.error().message.find("Europe/Berlin, but those before it are in Asia/Tokyo"),
+            std::string::npos);
   EXPECT_FALSE(validate(SharedJob(job), server_zone));
 }
 

@@ -320,8 +320,11 @@ Result<Schedule> Schedule::parse_union(const std::vector<std::string>& expressio
     const auto part = parse(expressions[i], job_name, options);
     if (!part) return invalid(entry + ": " + part.error().message);
     if (part->kind() == Kind::Fields) {
-      if (has_zone && part->zone().name() != impl->zone.name())
-        return invalid(entry + " has another time zone than those before it; set timezone instead");
+      if (has_zone && part->zone().name() != impl->zone.name()) {
+        return invalid(entry + " is in the time zone " + part->zone().name() +
+                       ", but those before it are in " + impl->zone.name() +
+                       "; use one zone for all entries, or one job for each zone");
+      }
       impl->zone = part->zone();
       has_zone = true;
     } else if (part->kind() != Kind::At) {
