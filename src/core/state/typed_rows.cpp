@@ -4,6 +4,10 @@
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/wire_format_lite.h>
 
+#include <cstring>
+
+#include "domain/model/encoded_field.h"
+
 namespace dkron::state {
 
 using google::protobuf::internal::WireFormatLite;
@@ -19,19 +23,13 @@ std::string to_row_bytes(const google::protobuf::MessageLite& message) {
 }
 
 std::string join_fields(std::initializer_list<std::pair<int, std::string_view>> fields) {
-  using Stream = google::protobuf::io::CodedOutputStream;
-  constexpr std::size_t kHeadLimitBytes = 15;  // A tag and a length.
   std::size_t limit = 0;
-  for (const auto& field : fields) limit += kHeadLimitBytes + field.second.size();
-  std::string bytes(limit, '\0');
-  auto* const begin = reinterpret_cast<std::uint8_t*>(bytes.data());
-  std::uint8_t* end = begin;
-  for (const auto& [number, value] : fields) {
-    end = WireFormatLite::WriteTagToArray(number, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, end);
-    end = Stream::WriteVarint64ToArray(value.size(), end);
-    end = Stream::WriteRawToArray(value.data(), static_cast<int>(value.size()), end);
-  }
-  bytes.resize(static_cast<std::size_t>(end - begin));
+  for (const auto& field : fields) limit += model::kFieldHeaderLimitBytes + field.second.size();
+  std::string bytes;
+  bytes.reserve(limit);
+  for (const auto& [number, value] : fields)
+    std::memcpy(model::append_encoded_field(&bytes, number, value.size()), value.data(),
+                value.size());
   return bytes;
 }
 

@@ -1,11 +1,10 @@
 #include "domain/auth/audit_record.h"
 
-#include <google/protobuf/io/coded_stream.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "domain/auth/rate_limit.h"
+#include "domain/model/encoded_field.h"
 #include "domain/model/jobs/job.h"
 #include "domain/model/unicode.h"
 #include "lib/base/text/json_writer.h"
@@ -88,14 +87,8 @@ void fill_record(const AuditEvent& event, store::AuditRecord* record) {
 }
 
 void append_to_batch(std::string* batch, const store::AuditRecord& record) {
-  using Stream = google::protobuf::io::CodedOutputStream;
-  constexpr int kLengthDelimited = 2;
-  batch->push_back(store::AuditBatch::kRecordsFieldNumber << 3 | kLengthDelimited);
-  const std::size_t start = batch->size();
-  const std::size_t size = record.ByteSizeLong();
-  batch->resize(start + Stream::VarintSize64(size) + size);
-  record.SerializeWithCachedSizesToArray(
-      Stream::WriteVarint64ToArray(size, reinterpret_cast<std::uint8_t*>(batch->data() + start)));
+  record.SerializeWithCachedSizesToArray(model::append_encoded_field(
+      batch, store::AuditBatch::kRecordsFieldNumber, record.ByteSizeLong()));
 }
 
 std::string audit_json(const store::AuditRecord& record) {

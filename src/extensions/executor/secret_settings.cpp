@@ -23,8 +23,10 @@ Result<void> check_secret_targets(const Descriptor& descriptor, const model::Job
   return {};
 }
 
-Config config_with_examples(const Registry& registry, const model::Job& job) {
-  Config config = job.executor_config.value_or(Config());
+const Config& config_with_examples(const Registry& registry, const model::Job& job, Config* copy) {
+  if (job.executor_config && job.secrets.config.empty()) return *job.executor_config;
+  Config& config = *copy;
+  config = job.executor_config.value_or(Config());
   const Descriptor* descriptor = registry.find(job.executor);
   if (descriptor == nullptr) return config;
   for (const auto& [key, example] : descriptor->secret_examples) {
@@ -37,9 +39,8 @@ Result<void> check_job_settings(const Registry& registry, const model::Job& job)
   const Descriptor* executor = registry.find(job.executor);
   if (executor == nullptr) return {};
   if (auto valid = check_secret_targets(*executor, job.secrets); !valid) return valid;
-  auto config = job.executor_config && job.secrets.config.empty()
-                    ? executor->validate(*job.executor_config)
-                    : executor->validate(config_with_examples(registry, job));
+  Config copy;
+  auto config = executor->validate(config_with_examples(registry, job, &copy));
   if (!config || job.inputs.empty()) return config;
   model::RunInputs inputs;
   for (const auto& [name, input] : job.inputs) inputs.env[name] = input.default_value.value_or("");

@@ -15,7 +15,8 @@ inline constexpr const char* kAnySetting = "*";
 Result<void> check_secret_targets(const Descriptor& descriptor, const model::JobSecrets& secrets);
 
 // The job's settings for checks and warnings, with a harmless example in place of each secret.
-Config config_with_examples(const Registry& registry, const model::Job& job);
+// Returns the job's own settings if it has no secrets, and otherwise `*copy`.
+const Config& config_with_examples(const Registry& registry, const model::Job& job, Config* copy);
 
 // Checks the job's settings, secrets and declared inputs. An unknown executor passes.
 Result<void> check_job_settings(const Registry& registry, const model::Job& job);

@@ -38,12 +38,10 @@ std::string describe_unreachable_plugin(const model::Job& job) {
 
 void review_executor(const model::Job& job, const executor::Registry& executors,
                      model::JobReview* review) {
-  const auto check = [&](const executor::Config& config) {
-    review->executor_failure = executor::find_config_failure(executors, job.executor, config);
-    review->executor_warnings = executor::setting_warnings(executors, job.executor, config);
-  };
-  if (job.executor_config && job.secrets.config.empty()) return check(*job.executor_config);
-  check(executor::config_with_examples(executors, job));
+  executor::Config copy;
+  const executor::Config& config = executor::config_with_examples(executors, job, &copy);
+  review->executor_failure = executor::find_config_failure(executors, job.executor, config);
+  review->executor_warnings = executor::setting_warnings(executors, job.executor, config);
 }
 
 std::optional<std::string> find_run_obstacle(const model::Job& job, const model::JobReview& review,

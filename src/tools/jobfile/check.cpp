@@ -22,8 +22,9 @@ std::vector<std::string> find_job_warnings(model::Job job, const executor::Regis
                                            Instant now) {
   if (const auto schedule = model::parse_schedule(job, TimeZone::utc()))
     job.next = model::next_activation(job, *schedule, now);
+  executor::Config copy;
   std::vector<std::string> warnings = executor::config_warnings(
-      executors, job.executor, executor::config_with_examples(executors, job));
+      executors, job.executor, executor::config_with_examples(executors, job, &copy));
   for (std::string& warning : model::job_warnings(job, TimeZone::utc(), now))
     warnings.push_back(std::move(warning));
   return warnings;
