@@ -87,8 +87,8 @@ rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
   // Most keys that are looked up while entries are applied are new.
   options.memtable_whole_key_filtering = true;
   options.memtable_prefix_bloom_size_ratio = kMemtableBloomRatio;
-  // Keys of one kind mostly come in order; the search for a key's place begins at the last one's.
-  // The kinds of a restored state (generations.h) share their prefix, and gain little.
+  // Keys of one kind mostly arrive in order, so each insert searches from the previous position.
+  // After a restore, all kinds share one prefix (generations.h), and this helps little.
   options.allow_concurrent_memtable_write = false;
   options.memtable_insert_with_hint_prefix_extractor.reset(
       rocksdb::NewCappedPrefixTransform(keys::kKindBytes));
@@ -100,8 +100,8 @@ rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.cache_index_and_filter_blocks = true;
   table.pin_l0_filter_and_index_blocks_in_cache = true;
-  // In parts of a block's size. Whole, those of a large file fit into no shard of the cache, and
-  // would be read anew for each look-up.
+  // Indexes and filters are split into blocks. Otherwise those of a large file would not fit into a
+  // shard of the cache, and every lookup would read them again.
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
   table.partition_filters = true;
   table.format_version = 5;
