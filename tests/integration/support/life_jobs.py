@@ -109,11 +109,12 @@ class Life:
         every(1, "alone", concurrency="forbid", **self.shell(talk))
         every(1, "queued", concurrency="queue", **self.shell("sleep 1.4"))
         every(2, "replaced", concurrency="replace", **self.shell("sleep 30"))
-        every(3, "top", **self.shell("case $DKRON_SCHEDULED_AT in *0Z|*6Z) exit 1;; esac"))
+        job("top")  # It gets its schedule last: a pipeline run has only the steps that exist at its start.
         for name, members in {"then": {}, "repair": {"on_parent": "failure"}, "always": {"on_parent": "always"},
                               "left": {}, "right": {}}.items():
             job(name, schedule="", parent_job="top", **members, **self.shell("true"))
         job("merge", schedule="", parents=["left", "right"], **self.shell("true"))
+        every(3, "top", **self.shell("case $DKRON_SCHEDULED_AT in *0Z|*6Z) exit 1;; esac"))
         every(4, "limited", max_run_time=f"{LIMIT_S}s", **retried("limited"), **self.shell("sleep 1000"))
         every(6, "stubborn", **retried("stubborn", delay="200ms"),
               **self.shell("""trap '' TERM; while :; do echo >> "$mark.alive"; sleep 0.2; done""",
