@@ -3,6 +3,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/runs/late_fixture.h"
 #include "core/state/runs/lost_attempts.h"
+#include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 
 namespace dkron::state::testing_support {
@@ -119,6 +120,14 @@ TEST_F(LateFixture, the_id_of_a_lost_attempt_finds_its_real_result) {
   EXPECT_NE(found->id(), id);
   EXPECT_TRUE(find_execution(reader(), job, found->id()).value());
   EXPECT_FALSE(find_execution(reader(), job, id + "x").value());
+}
+
+TEST_F(LateFixture, a_run_that_ends_while_runs_are_listed_is_in_the_list) {
+  bench_.set_job(job_named("a"));
+  launch(10);
+  bench_.store.after_next_scan([this] { end(End::Success); });
+  EXPECT_EQ(list_runs(reader(), uid()).value().size(), 1U);
+  EXPECT_EQ(bench_.state("a").success_count(), 1);
 }
 
 TEST_F(LostTimes, a_catch_up_run_that_gets_no_slot_leaves_the_time_missed) {

@@ -229,7 +229,7 @@ void submit_run(const Services& services, const ExchangePtr& exchange, const sta
     on_worker(services, exchange,
               [&services, before = started->job, group = started->group](const ExchangePtr& e) {
                 if (!e->grant().allows(auth::Capability::Logs, before.name))
-                  add_run_result(*e, services.store.reader(), before, group);
+                  add_run_result(*e, *services.store.snapshot(), before, group);
                 auto now = state::find_job(services.store.reader(), before.name);
                 answer_stored(e, 200, now && *now ? **now : before);
               });

@@ -56,7 +56,7 @@ Result<std::string> read_recent_runs(const store::Reader& reader, const Exchange
 }
 
 void get_recent_runs(const Services& services, const ExchangePtr& exchange) {
-  auto body = read_recent_runs(services.store.reader(), *exchange);
+  auto body = read_recent_runs(*services.store.snapshot(), *exchange);
   if (!body) return exchange->error(body.error());
   exchange->json(200, std::move(*body));
 }
