@@ -7,6 +7,7 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/features.h"
 #include "core/state/pools/pools.h"
+#include "core/state/runs/execution_id.h"
 #include "core/state/start/waiting_times.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
@@ -74,15 +75,13 @@ void append_running(const store::OpenGroup& group, const std::string& job_name,
   }
 }
 
-// An ID is made from the start time, which the real result of a lost attempt can correct.
+// The current ID of the attempt that had `id` while it was lost, or else `id`.
 Result<std::string> corrected_id(const store::Reader& reader, std::uint64_t uid,
                                  const std::string& id) {
   std::string corrected = id;
   DK_TRY(scan_prefix<store::Execution>(
       reader, keys::executions_of(uid), [&](std::string_view, const store::Execution& row) {
-        const Instant start = Instant::from_unix_nanos(row.lost_start_ns());
-        if (row.lost_start_ns() != 0 && model::Execution::make_id(start, row.node()) == id)
-          corrected = model::Execution::make_id(get_time(row.started_at()), row.node());
+        if (has_execution_id(row, id)) corrected = model::to_execution(row, {}).id();
         return corrected == id;
       }));
   return corrected;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/state/access/access_rows.h"
+#include "core/state/runs/execution_id.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 
@@ -157,8 +158,7 @@ Result<ReplayedStep> find_replayed_step(const store::Reader& reader,
   store::Execution found;
   DK_TRY(scan_prefix<store::Execution>(reader, store::keys::executions_of(job.uid()),
                                        [&](std::string_view, store::Execution&& row) {
-                                         if (model::to_execution(row, {}).id() != execution_id)
-                                           return true;
+                                         if (!has_execution_id(row, execution_id)) return true;
                                          found = std::move(row);
                                          return false;
                                        }));

@@ -6,6 +6,7 @@
 #include "core/state/access/job_access.h"
 #include "core/state/history/run_search.h"
 #include "core/state/pipelines/pipeline.h"
+#include "core/state/runs/execution_id.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/execution_cause.h"
@@ -294,7 +295,8 @@ bool has_execution(const store::Reader& reader, std::uint64_t uid, std::int64_t 
   const auto ended =
       state::list_messages<store::Execution>(reader, store::keys::executions_from(uid, group));
   return (open && std::ranges::any_of(open->targets(), has_id)) ||
-         (ended && std::ranges::any_of(*ended, has_id));
+         (ended && std::ranges::any_of(
+                       *ended, [id](const auto& row) { return state::has_execution_id(row, id); }));
 }
 
 boost::json::value nanos_as_json(std::int64_t time) {

@@ -56,6 +56,21 @@ TEST_F(ExecutionsTest, a_run_that_ends_during_a_request_is_not_missed) {
               testing::HasSubstr(R"("group":"10")"));
 }
 
+TEST_F(ExecutionsTest, the_id_of_a_lost_attempt_finds_its_pipeline_run_after_the_real_result) {
+  bench_.raise_version(state::kMaxClusterVersion);
+  bench_.set_job(state::testing_support::job_named("a"));
+  bench_.set_job(state::testing_support::job_named("b", "a"));
+  bench_.launch("a", 10);
+  store::DoneCommand lost = bench_.done_of("a", 10, false);
+  lost.set_lost(true);
+  lost.clear_started_at();
+  bench_.apply(state::Kind::Done, lost);
+  const std::string id = model::Execution::make_id(model::get_time(lost.finished_at()), "n1");
+  ASSERT_EQ(ask(Method::Get, "/v1/jobs/a/pipeline-runs/" + id).status, 200);
+  bench_.finish("a", 10, true);
+  EXPECT_EQ(ask(Method::Get, "/v1/jobs/a/pipeline-runs/" + id).status, 200);
+}
+
 TEST_F(ExecutionsTest, a_run_that_is_gone_cannot_be_replayed) {
   add(R"({"name":"a","schedule":"@every 1s"})");
   EXPECT_EQ(ask(Method::Post, "/v1/jobs/a/executions/1-n/replay").status, 404);
