@@ -4,7 +4,7 @@
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/wire_format_lite.h>
 
-#include <cstring>
+#include <algorithm>
 
 #include "domain/model/encoded_field.h"
 
@@ -28,8 +28,8 @@ std::string join_fields(std::initializer_list<std::pair<int, std::string_view>> 
   std::string bytes;
   bytes.reserve(limit);
   for (const auto& [number, value] : fields)
-    std::memcpy(model::append_encoded_field(&bytes, number, value.size()), value.data(),
-                value.size());
+    std::ranges::copy(
+        value, reinterpret_cast<char*>(model::append_encoded_field(&bytes, number, value.size())));
   return bytes;
 }
 

@@ -9,7 +9,7 @@ namespace dkron::model {
 
 inline constexpr std::size_t kFieldHeaderLimitBytes = 15;  // A tag and a length.
 
-// Appends a string or message field, and returns the place for its `size` bytes.
+// Appends a string or message field, and returns where the caller must write its `size` bytes.
 std::uint8_t* append_encoded_field(std::string* message, int number, std::size_t size);
 
 }  // namespace dkron::model

@@ -15,7 +15,7 @@ inline constexpr const char* kAnySetting = "*";
 Result<void> check_secret_targets(const Descriptor& descriptor, const model::JobSecrets& secrets);
 
 // The job's settings for checks and warnings, with a harmless example in place of each secret.
-// Returns the job's own settings if it has no secrets, and otherwise `*copy`.
+// The result refers to the job if its settings can be used as they are, and otherwise to `*copy`.
 const Config& config_with_examples(const Registry& registry, const model::Job& job, Config* copy);
 
 // Checks the job's settings, secrets and declared inputs. An unknown executor passes.

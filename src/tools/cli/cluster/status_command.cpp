@@ -250,7 +250,7 @@ Command status_command() {
       "Shows the leader, the servers, how many more of them can fail, and what needs attention,\n"
       "the worst first. Exits with 0 if the cluster is healthy, 1 if it is degraded, and 2 if it\n"
       "has no leader or the API is unreachable. Warnings and failed runs do not change the exit\n"
-      "status, but a job that no node can run makes the cluster degraded.";
+      "status, but an enabled job that no live node can run makes the cluster degraded.";
   command.options = kStatusOptions;
   command.run = run_status;
   command.is_ours = true;
