@@ -6,6 +6,7 @@ line, or one of its entries, without a difference.
 """
 
 import collections
+import datetime
 import functools
 import re
 
@@ -41,6 +42,9 @@ RELATIVE = "redirects are relative, so that they work below the path of a proxy"
 RESTORE = "a restore takes JSON, finds parents in the state, rebuilds dependent_jobs and says what is wrong"
 
 JSON, PLAIN = "application/json; charset=utf-8", "text/plain; charset=utf-8"
+
+# When the recorded schedule "0 0 3 1 1 *" is next due.
+NEXT_YEAR = (datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(hours=3)).year + 1
 
 TABLE = [Line(*line) for line in [
     *[("route.unknown/v1/acl/policies/x", "GET *", place, recorded, ours, "access control is built in")
@@ -82,6 +86,8 @@ TABLE = [Line(*line) for line in [
      "requests with credentials need the names"),
 
     # Jobs.
+    ("list.*", "GET /v1/jobs*", "/*/next", '"2027-01-01T03:00:00Z"', f'"{NEXT_YEAR}-01-01T03:00:00Z"',
+     VARIES + "a yearly job's recorded time has passed"),
     ("create.empty_maps create.client_dependents create.full update.dependents_old_wins", "POST /v1/jobs", "/*", "*",
      "*", STORED),
     ("create.time.starts_at.2 create.time.starts_at.8", "* /v1/jobs*", "/starts_at", "*", "*", STORED),
