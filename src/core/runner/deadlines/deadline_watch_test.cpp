@@ -239,6 +239,37 @@ TEST_F(Deadlines, an_expired_job_has_none) {
   EXPECT_THAT(reports(), IsEmpty());
 }
 
+TEST_F(Deadlines, renewing_an_expired_root_adds_none_for_the_past) {
+  root("expires_at <seconds: " + std::to_string(kStart + 50) + ">");
+  step("b", "a", "finish_by: '20s'");
+  pass_until(250);
+  root("", 300);
+  pass_until(330);
+  EXPECT_THAT(reports(), ElementsAre(HasSubstr("b@300 missed")));
+}
+
+TEST_F(Deadlines, rescheduling_an_expired_root_during_a_pause_adds_none_for_the_past) {
+  root("expires_at <seconds: " + std::to_string(kStart + 50) + ">");
+  step("b", "a", "finish_by: '20s'");
+  pause();
+  pass_until(250);
+  root("", 300, "@every 50s");
+  pass_until(299);
+  EXPECT_THAT(reports(), IsEmpty());
+}
+
+TEST_F(Deadlines, widening_the_period_of_a_step_adds_none_for_the_past) {
+  root();
+  step("b", "a", "finish_by: '20s' expires_at <seconds: " + std::to_string(kStart + 50) + ">");
+  step("c", "a", "finish_by: '20s' starts_at <seconds: " + std::to_string(kStart + 900) + ">");
+  pass_until(250);
+  step("b", "a", "finish_by: '20s'");
+  step("c", "a", "finish_by: '20s'");
+  pass_until(330);
+  EXPECT_THAT(reports(),
+              testing::UnorderedElementsAre(HasSubstr("b@300 missed"), HasSubstr("c@300 missed")));
+}
+
 TEST_F(Deadlines, a_one_off_job_is_not_deleted_before_its_report) {
   root("finish_by: '20s' delete_after_ns: 2000000000", 100,
        "@at " + format_rfc3339(at(kStart + 100)));
@@ -376,7 +407,7 @@ TEST_F(Deadlines, none_is_lost_beyond_the_limit_of_open_ones) {
   hold("a");
   pass_until(90);
   EXPECT_EQ(state::find_deadlines(bench_.store.reader(), 1).value()->open_size(),
-            kOpenDeadlinesLimit);
+            state::kOpenDeadlinesLimit);
   pass_until(190);
   EXPECT_THAT(reports().back(), HasSubstr("a@80 missed"));
 }

@@ -257,7 +257,7 @@ class DeadlineReviewer {
   }
 
   Result<void> open_due_times() {
-    if (row_.open_size() >= kOpenDeadlinesLimit) return {};
+    if (row_.open_size() >= state::kOpenDeadlinesLimit) return {};
     DK_ASSIGN(const auto times, list_times());
     row_.clear_next_finish_by();
     row_.clear_next_scheduled_at();
@@ -269,7 +269,7 @@ class DeadlineReviewer {
       if (time > now_) return announce(deadline);
       // The cursor cannot stop between two roots that have the same time.
       if (deadline.scheduled_at() != row_.cursor()) {
-        if (row_.open_size() >= kOpenDeadlinesLimit) break;
+        if (row_.open_size() >= state::kOpenDeadlinesLimit) break;
         if (taken >= options_.times_limit || (taken > 0 && forecaster_.is_exhausted())) {
           expect_event(now_);
           break;

@@ -14,8 +14,6 @@
 
 namespace dkron::runner {
 
-// Of one job. Later times are looked at when these are decided.
-inline constexpr int kOpenDeadlinesLimit = 64;
 // The result of a run that ends just before its deadline needs a moment to be recorded.
 inline constexpr Duration kResultGrace = seconds(2);
 

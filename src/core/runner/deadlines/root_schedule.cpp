@@ -1,6 +1,7 @@
 #include "core/runner/deadlines/root_schedule.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/state/calendars/calendars.h"
@@ -49,15 +50,17 @@ Result<std::vector<RootSchedule::Range>> RootSchedule::list_decided(Instant afte
   std::vector<Range> ranges;
   if (job_.last_instant <= after) return ranges;
   Instant oldest;
-  DK_TRY(state::scan_prefix<store::LedgerRow>(*reader_, store::keys::ledger_of(job_.uid),
-                                              [&](std::string_view, const auto& row) {
-                                                const Instant last = model::get_time(row.last());
-                                                if (oldest.is_zero() && last < job_.last_instant)
-                                                  ranges.push_back({last, job_.last_instant});
-                                                oldest = model::get_time(row.first());
-                                                ranges.push_back({oldest, last});
-                                                return oldest > after;
-                                              }));
+  DK_TRY(state::scan_prefix<store::LedgerRow>(
+      *reader_, store::keys::ledger_of(job_.uid), [&](std::string_view, const auto& row) {
+        const Instant last = model::get_time(row.last());
+        if (oldest.is_zero() && last < job_.last_instant)
+          ranges.push_back({last, job_.last_instant});
+        oldest = model::get_time(row.first());
+        ranges.push_back({oldest, last,
+                          row.reason() == store::LedgerRow::EXPIRED ||
+                              row.reason() == store::LedgerRow::NOT_STARTED_YET});
+        return oldest > after;
+      }));
   // Older rows may have been trimmed.
   if (oldest.is_zero() || oldest > after)
     ranges.push_back({Instant(), oldest.is_zero() ? job_.last_instant : oldest});
@@ -68,15 +71,22 @@ Result<std::vector<RootSchedule::Range>> RootSchedule::list_decided(Instant afte
 Result<std::vector<Instant>> RootSchedule::list_times(Instant after, Instant now,
                                                       std::size_t limit) const {
   if (job_.starts_at > after) after = job_.starts_at - nanoseconds(1);
+  DK_ASSIGN(const auto decided, list_decided(after));
+  std::vector<Range> excluded;
+  std::ranges::copy_if(decided, std::back_inserter(excluded), &Range::is_excluded);
   std::vector<Instant> times;
   // False once the list is complete.
   const auto add = [&](Instant time) {
     if (time <= after) return true;
     if (!job_.expires_at.is_zero() && time > job_.expires_at) return false;
+    for (const Range& range : excluded) {
+      if (time < range.first || time > range.last) continue;
+      after = range.last;
+      return true;
+    }
     times.push_back(after = time);
     return time <= now && times.size() < limit;
   };
-  DK_ASSIGN(const auto decided, list_decided(after));
   for (const Range& range : decided) {
     if (!add(range.first)) return times;
     // A range can span an edit, and the present schedule says nothing about the part before that.

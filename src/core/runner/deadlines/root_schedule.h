@@ -30,6 +30,7 @@ class RootSchedule {
   struct Range {
     Instant first;
     Instant last;
+    bool is_excluded = false;  // By `starts_at` or `expires_at`, as they were then.
   };
 
   RootSchedule(const store::Reader& reader, model::Job job, cron::Schedule schedule,

@@ -96,6 +96,16 @@ std::int64_t oldest_awaited_time(const store::JobDeadlines& row) {
   return is_last_unfinished(row) ? std::min(oldest, row.last().scheduled_at()) : oldest;
 }
 
+// Whether the job's `starts_at` or `expires_at` excludes all times from the cursor until `now`.
+bool excludes_times_until(const store::JobDefinition& job, const store::JobDeadlines& row,
+                          Instant now) {
+  if (index_time(now) <= row.cursor()) return false;
+  if (job.has_starts_at() && now < model::get_time(job.starts_at())) return true;
+  const bool has_more_times =
+      row.next_scheduled_at() != 0 || row.open_size() >= kOpenDeadlinesLimit;
+  return job.has_expires_at() && now > model::get_time(job.expires_at()) && !has_more_times;
+}
+
 }  // namespace
 
 bool watches_deadlines(const store::JobDefinition& definition, const store::JobState& state) {
@@ -114,12 +124,13 @@ Result<void> arm_deadlines(Txn& txn, const store::JobDefinition& before,
     return {};
   }
   DK_ASSIGN(const auto armed, find_deadlines(txn.batch(), uid));
-  if (armed) return {};
-  store::JobDeadlines row;
+  // An edit that widens the job's period must not give deadlines to the times that it excluded.
+  if (armed && !excludes_times_until(before, *armed, now)) return {};
+  store::JobDeadlines row = armed.value_or(store::JobDeadlines());
   row.set_revision(txn.index());
   row.set_cursor(index_time(now));
   txn.put(deadlines_key(uid), row);
-  return {};
+  return armed ? erase_judged_successes(txn, uid, row, armed->cursor()) : Result<void>();
 }
 
 Result<void> note_deadline_success(Txn& txn, const EndedRun& ended) {

@@ -15,6 +15,8 @@ namespace dkron::state {
 
 inline constexpr std::string_view kDeadlineRows = "y/f/";
 inline constexpr std::string_view kDeadlineSuccessRows = "y/e/";
+// Of one job. Later times are looked at when these are decided.
+inline constexpr int kOpenDeadlinesLimit = 64;
 
 std::string deadlines_key(std::uint64_t uid);
 std::string deadline_success_key(std::uint64_t uid, std::int64_t scheduled_at);

@@ -171,6 +171,11 @@ Result<void> record_overdue(Txn& txn, const store::Overdue& overdue, Instant now
     set_time(row.mutable_first(), std::max(next, decided + nanoseconds(1)));
     set_time(row.mutable_last(), now);
   }
+  // These times would not have run without the edit either, so they must not get deadlines.
+  if (definition.has_expires_at() && get_time(row.first()) > get_time(definition.expires_at())) {
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version >= kDeadlinesVersion) row.set_reason(LedgerRow::EXPIRED);
+  }
   *state->mutable_last_instant() = row.last();
   txn.publish(InstantsSkipped{state->uid(), definition.name(), row.reason(), row.count(),
                               get_time(row.first()), get_time(row.last())});
