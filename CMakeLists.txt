@@ -1,10 +1,11 @@
 cmake_minimum_required(VERSION 3.25)
-project(dkron VERSION 1.2.0 LANGUAGES C CXX ASM)
+project(dkron VERSION 1.3.0 LANGUAGES C CXX ASM)
 
 option(DKRON_TESTS "Build unit, integration and golden tests" ON)
 option(DKRON_FUZZ "Build the libFuzzer targets (clang)" OFF)
 option(DKRON_BENCH "Build the benchmark driver" ON)
 set(DKRON_SANITIZE "" CACHE STRING "Sanitizers: empty, address or thread")
+option(DKRON_CHECK "The quickly compiled variant of DKRON_SANITIZE=address, for ./dev check" OFF)
 option(DKRON_COVERAGE "Instrument for gcov" OFF)
 
 # The package needs the program only, not the tests.

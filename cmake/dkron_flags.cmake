@@ -23,10 +23,11 @@ endif()
 
 find_program(CCACHE ccache)
 if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # As its manual asks for where there are precompiled headers (dkron_targets.cmake).
+  # As its manual asks for where there are precompiled headers (dkron_targets.cmake). With paths that are relative to the
+  # checkout, all checkouts share their objects.
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
   set(CMAKE_CXX_COMPILER_LAUNCHER
-    ${CMAKE_COMMAND} -E env CCACHE_DEPEND=1
+    ${CMAKE_COMMAND} -E env CCACHE_DEPEND=1 CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
     CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CCACHE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
     add_compile_options("$<$<COMPILE_LANGUAGE:CXX>:SHELL:-Xclang -fno-pch-timestamp>")
@@ -44,7 +45,10 @@ add_link_options(LINKER:--gc-sections)
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG -ffunction-sections")
 set(CMAKE_C_FLAGS_RELEASE "-O2")
 set(DKRON_COLD_OPTIONS "$<$<CONFIG:Release,RelWithDebInfo>:-Og>" CACHE STRING "Optimisation of cold code; see dkron_library")
-if(DKRON_SANITIZE OR DKRON_FUZZ)
+if(DKRON_CHECK)
+  # With AddressSanitizer alone, this compiles about as fast as a release.
+  set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-Og -g1 -DNDEBUG")
+elseif(DKRON_SANITIZE OR DKRON_FUZZ)
   # What a report needs are the lines of its stacks; compiles in 60 % of the time of -O2 -g.
   set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1 -DNDEBUG")
 endif()
@@ -65,8 +69,13 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
 endif()
 
 if(DKRON_SANITIZE STREQUAL "address")
-  add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all -fno-omit-frame-pointer)
-  add_link_options(-fsanitize=address,undefined)
+  set(sanitizers -fsanitize=address,undefined)
+  if(DKRON_CHECK)
+    set(sanitizers -fsanitize=address)
+  endif()
+  add_compile_options(${sanitizers} -fno-sanitize-recover=all -fno-omit-frame-pointer)
+  add_compile_definitions(_GLIBCXX_ASSERTIONS)
+  add_link_options(${sanitizers})
 elseif(DKRON_SANITIZE STREQUAL "thread")
   add_compile_options(-fsanitize=thread -fno-omit-frame-pointer)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

@@ -4,12 +4,34 @@ option(DKRON_PRECOMPILE "Precompile the headers that most files include" ON)
 
 # The files of a target are compiled as one unit, which instantiates the templates that they share once. All of them, not
 # batches: which names clash must not depend on the number of files. The preset `debug` compiles each file by itself.
-option(CMAKE_UNITY_BUILD "Compile the files of a target as one unit" ON)
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
-if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+option(DKRON_UNITS "Compile the files of a target as one unit" ON)
+include_directories(${PROJECT_SOURCE_DIR})
+if(DKRON_UNITS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # GCC takes an included .cpp file for a header.
   target_compile_options(dkron_warnings INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>)
 endif()
+
+# dkron_unit(<variable> <name> <file>...): sets the variable to the sources that compile the files. Unlike CMake's unity
+# builds, a unit includes its files by relative paths, so that all checkouts share the objects in ccache.
+function(dkron_unit variable name)
+  if(NOT DKRON_UNITS)
+    set(${variable} ${ARGN} PARENT_SCOPE)
+    return()
+  endif()
+  set(content "")
+  set(sources ${CMAKE_CURRENT_BINARY_DIR}/${name}_unit.cpp)
+  foreach(file ${ARGN})
+    get_filename_component(path ${file} ABSOLUTE)
+    file(RELATIVE_PATH path ${PROJECT_SOURCE_DIR} ${path})
+    if(path MATCHES "\\.cpp$")
+      string(APPEND content "#include \"${path}\"\n")
+    else()
+      list(APPEND sources ${file})
+    endif()
+  endforeach()
+  file(CONFIGURE OUTPUT ${name}_unit.cpp CONTENT "${content}")
+  set(${variable} ${sources} PARENT_SCOPE)
+endfunction()
 
 # Boost's targets define these, and a precompiled header is valid only under the same definitions.
 add_compile_definitions(BOOST_CONTAINER_NO_LIB BOOST_JSON_NO_LIB)
@@ -25,22 +47,40 @@ function(dkron_headers name)
   target_link_libraries(${name} PRIVATE dkron_proto dkron_warnings)
   target_precompile_headers(${name} PRIVATE
     <algorithm> <array> <chrono> <deque> <filesystem> <functional> <map> <memory> <mutex> <optional> <set> <span>
-    <string> <string_view> <tl/expected.hpp> <unordered_map> <variant> <vector> <store.pb.h>
-    <boost/json.hpp> <fmt/format.h> ${ARGN})
+    <string> <string_view> <tl/expected.hpp> <unordered_map> <variant> <vector>
+    <boost/json.hpp> <fmt/format.h> <google/protobuf/message.h> ${ARGN})
 endfunction()
 
+# Folders that do not include store.pb.h. Their precompiled headers lack it, so an edit of store.proto does not recompile them.
+set(DKRON_FOLDERS_WITHOUT_STORE
+  "^(src/(lib|storage|extensions)/.*|src/.*/(config|dkron4|gossip|migrate|scheduler)|tests/(gossip_sim|serf_peer))$")
+
+# dkron_take_headers(<target> dkron_common_headers|dkron_test_headers)
 function(dkron_take_headers target from)
-  if(DKRON_PRECOMPILE)
-    target_precompile_headers(${target} REUSE_FROM ${from})
+  if(NOT DKRON_PRECOMPILE)
+    return()
   endif()
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  if(NOT folder MATCHES ${DKRON_FOLDERS_WITHOUT_STORE})
+    string(APPEND from _with_store)
+  endif()
+  target_precompile_headers(${target} REUSE_FROM ${from})
 endfunction()
 
 dkron_headers(dkron_common_headers)
+dkron_headers(dkron_common_headers_with_store <store.pb.h>)
 if(DKRON_TESTS)
   dkron_headers(dkron_test_headers <gmock/gmock.h> <gtest/gtest.h>)
+  dkron_headers(dkron_test_headers_with_store <store.pb.h> <gmock/gmock.h> <gtest/gtest.h>)
   if(DKRON_PRECOMPILE)
     target_link_libraries(dkron_test_headers PRIVATE GTest::gmock dkron_unoptimised)
+    target_link_libraries(dkron_test_headers_with_store PRIVATE GTest::gmock dkron_unoptimised)
   endif()
+
+  # The only object that depends on where the checkout is (lib/base/test_source_path.h).
+  file(CONFIGURE OUTPUT source_path.cpp CONTENT
+    "namespace dkron {\nextern const char* const kSourceDirectory = R\"path(${PROJECT_SOURCE_DIR})path\";\n}\n")
+  add_library(dkron_source_path STATIC EXCLUDE_FROM_ALL ${CMAKE_BINARY_DIR}/source_path.cpp)
 endif()
 
 # Unit tests, and the code that only they use.
@@ -66,11 +106,7 @@ function(dkron_library name)
   if(NOT ARG_SOURCES)
     dkron_find_sources(ARG_SOURCES EXCLUDE ${ARG_OMIT})
   endif()
-  add_library(dkron_${name} STATIC ${ARG_SOURCES})
-  target_include_directories(dkron_${name} PUBLIC ${PROJECT_SOURCE_DIR}/src)
-  target_link_libraries(dkron_${name} PUBLIC ${ARG_DEPS} PRIVATE dkron_warnings)
-  dkron_take_headers(dkron_${name} dkron_common_headers)
-  set_target_properties(dkron_${name} PROPERTIES UNITY_BUILD_MODE GROUP)
+  set(units "")
   foreach(source ${ARG_SOURCES})
     string(REGEX MATCH "^[^/]+" folder ${source})
     set(unit main)
@@ -79,12 +115,23 @@ function(dkron_library name)
     endif()
     if(ARG_COLD OR folder IN_LIST ARG_COLD_FOLDERS)
       set(unit ${unit}_cold)
-      set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/dkron_${name}.dir/Unity/unity_${unit}_cxx.cxx
-                                  PROPERTIES COMPILE_OPTIONS "${DKRON_COLD_OPTIONS}")
     endif()
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${unit})
+    list(APPEND units ${unit})
+    list(APPEND files_of_${unit} ${source})
   endforeach()
-  set_property(GLOBAL APPEND PROPERTY DKRON_HOT_OBJECTS "$<FILTER:$<TARGET_OBJECTS:dkron_${name}>,EXCLUDE,_cold_cxx>")
+  list(REMOVE_DUPLICATES units)
+  add_library(dkron_${name} STATIC)
+  foreach(unit ${units})
+    dkron_unit(sources ${name}_${unit} ${files_of_${unit}})
+    target_sources(dkron_${name} PRIVATE ${sources})
+    if(unit MATCHES "_cold$")
+      set_source_files_properties(${sources} PROPERTIES COMPILE_OPTIONS "${DKRON_COLD_OPTIONS}")
+    endif()
+  endforeach()
+  target_include_directories(dkron_${name} PUBLIC ${PROJECT_SOURCE_DIR}/src)
+  target_link_libraries(dkron_${name} PUBLIC ${ARG_DEPS} PRIVATE dkron_warnings)
+  dkron_take_headers(dkron_${name} dkron_common_headers)
+  set_property(GLOBAL APPEND PROPERTY DKRON_HOT_OBJECTS "$<FILTER:$<TARGET_OBJECTS:dkron_${name}>,EXCLUDE,_cold_unit>")
 endfunction()
 
 if(DKRON_TESTS)
@@ -92,7 +139,7 @@ if(DKRON_TESTS)
 endif()
 
 # dkron_test(<folder> [SOURCES ... | OMIT ...] [EXTRA ...] [DEPS ...]): the folder's unit tests, one program and one
-# ctest entry "unit.<folder>". Test data is read relative to the source tree (DKRON_SOURCE_DIR).
+# ctest entry "unit.<folder>". Test data is read relative to the source tree (source_path()).
 function(dkron_test name)
   if(NOT DKRON_TESTS)
     return()
@@ -104,10 +151,10 @@ function(dkron_test name)
   if(NOT ARG_TIMEOUT)
     set(ARG_TIMEOUT 300)
   endif()
-  add_executable(${name}_test ${ARG_SOURCES} ${ARG_EXTRA})
-  target_compile_definitions(${name}_test PRIVATE DKRON_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  dkron_unit(sources ${name}_test ${ARG_SOURCES} ${ARG_EXTRA})
+  add_executable(${name}_test ${sources})
   target_link_libraries(${name}_test PRIVATE
-    ${ARG_DEPS} dkron_warnings dkron_unoptimised GTest::gmock GTest::gtest_main)
+    ${ARG_DEPS} dkron_source_path dkron_warnings dkron_unoptimised GTest::gmock GTest::gtest_main)
   dkron_take_headers(${name}_test dkron_test_headers)
   add_dependencies(dkron_unit_tests ${name}_test)
   add_test(NAME unit.${name} COMMAND ${name}_test)

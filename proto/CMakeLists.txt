@@ -36,5 +36,3 @@ target_link_libraries(dkron_test_stubs PUBLIC dkron_proto gRPC::grpc++ PRIVATE d
 
 # What lint needs in order to parse our sources.
 add_custom_target(dkron_generated DEPENDS ${MESSAGES} ${STUBS})
-# Generated files have the same private names.
-set_target_properties(dkron_proto dkron_test_stubs PROPERTIES UNITY_BUILD OFF)

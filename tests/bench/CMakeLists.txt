@@ -1,4 +1,5 @@
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
+dkron_unit(sources bench ${sources})
 set(libraries dkron_base dkron_gossip dkron_net dkron_rpc dkron_state Boost::json PkgConfig::RDKAFKA dkron_warnings)
 
 add_executable(dkron_bench EXCLUDE_FROM_ALL ${sources})

@@ -1,6 +1,8 @@
 # The simulation of gossip: large clusters under virtual time, with troubles (docs/internals/testing.md).
-add_executable(dkron_gossip_sim fleet.cpp invariants.cpp main.cpp report.cpp scenarios_growth.cpp
+dkron_unit(sources gossip_sim fleet.cpp invariants.cpp main.cpp report.cpp scenarios_growth.cpp
   scenarios_slow.cpp scenarios_trouble.cpp)
+add_executable(dkron_gossip_sim ${sources})
+dkron_take_headers(dkron_gossip_sim dkron_common_headers)
 target_link_libraries(dkron_gossip_sim PRIVATE dkron_gossip_cluster dkron_warnings)
 add_test(NAME sim.gossip COMMAND dkron_gossip_sim --members=200 --seconds=10 --seed=1)
 add_test(NAME sim.gossip_small COMMAND dkron_gossip_sim --members=12 --seconds=30 --seed=1)

@@ -1,5 +1,6 @@
 # The simulator: consensus and the leader's code under virtual time, with troubles (docs/internals/testing.md).
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
+dkron_unit(sources sim ${sources})
 add_executable(dkron_sim ${sources})
 target_include_directories(dkron_sim PRIVATE .)
 target_compile_options(dkron_sim PRIVATE ${DKRON_COLD_OPTIONS})

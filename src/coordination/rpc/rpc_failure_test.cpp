@@ -9,6 +9,7 @@
 
 #include "coordination/rpc/server/server_call.h"
 #include "coordination/rpc/test_support.h"
+#include "lib/base/test_source_path.h"
 #include "types/dkron.grpc.pb.h"
 #include "types/v1/dkron.pb.h"
 
@@ -285,7 +286,7 @@ TEST_F(RpcFailure, nonsense_is_an_invalid_argument) {
 // These end the original's process.
 TEST_F(RpcFailure, bears_what_the_original_does_not) {
   const auto text =
-      read_file(Path(DKRON_SOURCE_DIR) / "tests/golden/grpc/malformed.json", 1 << 20).value();
+      read_file(source_path("tests/golden/grpc/malformed.json"), 1 << 20).value();
   int seen = 0;
   const auto recorded = boost::json::parse(text);
   for (const auto& entry : recorded.at("entries").as_array()) {

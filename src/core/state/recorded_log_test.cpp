@@ -10,6 +10,7 @@
 #include "core/state/test_commands.h"
 #include "core/state/test_support.h"
 #include "lib/base/checksum.h"
+#include "lib/base/test_source_path.h"
 #include "storage/store/generations.h"
 #include "storage/store/row_bytes.h"
 
@@ -84,7 +85,7 @@ void record_log(const Path& file) {
 }
 
 void replay_log(const std::string& release, std::size_t command_kinds) {
-  const Path file = Path(DKRON_SOURCE_DIR) / "src/core/state/testdata" / (release + ".entries");
+  const Path file = source_path("src/core/state/testdata") / (release + ".entries");
   const char* to_record = std::getenv("DKRON_RECORD_LOG");
   if (to_record != nullptr && to_record == release) record_log(file);
   const std::string log = read_file(file, 1 << 24).value();

@@ -11,6 +11,7 @@
 #include "core/state/test_commands.h"
 #include "core/state/test_support.h"
 #include "lib/base/test_seed.h"
+#include "lib/base/test_source_path.h"
 #include "secrets.pb.h"
 #include "security.pb.h"
 #include "storage/store/generations.h"
@@ -20,7 +21,7 @@ namespace {
 
 // C++ cannot list the values of an enum, so this reads them from the header.
 std::map<std::string, Kind> read_declared_kinds() {
-  std::ifstream header(DKRON_SOURCE_DIR "/src/core/state/commands.h");
+  std::ifstream header(source_path("src/core/state/commands.h"));
   std::map<std::string, Kind> kinds;
   std::string name, equals;
   while (header >> name && name != "enum") continue;

@@ -12,6 +12,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/test_support.h"
 #include "lib/base/file.h"
+#include "lib/base/test_source_path.h"
 #include "types/v1/dkron.pb.h"
 
 namespace dkron::model {
@@ -49,7 +50,7 @@ Message parse(std::string_view bytes) {
 void for_each_step(const std::string& file, std::string_view method,
                    const std::function<void(const boost::json::object&)>& callback) {
   const auto text =
-      read_file(Path(DKRON_SOURCE_DIR) / "tests/golden/grpc" / (file + ".json"), 1 << 20).value();
+      read_file(source_path("tests/golden/grpc") / (file + ".json"), 1 << 20).value();
   const auto recorded = boost::json::parse(text);
   for (const auto& entry : recorded.at("entries").as_array()) {
     for (const auto& step : entry.at("steps").as_array()) {

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "lib/base/file.h"
+#include "lib/base/test_source_path.h"
 
 namespace dkron::testing_support {
 
@@ -34,7 +35,7 @@ inline std::string text_of(const boost::json::value& value) {
 }
 
 inline std::string read_golden(const std::string& name) {
-  return read_file(Path(DKRON_SOURCE_DIR) / "tests/golden/gossip" / name, 1 << 20).value();
+  return read_file(source_path("tests/golden/gossip") / name, 1 << 20).value();
 }
 
 inline boost::json::array load_golden(const std::string& name) {

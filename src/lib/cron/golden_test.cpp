@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "lib/base/file.h"
+#include "lib/base/test_source_path.h"
 #include "lib/cron/schedule.h"
 
 namespace dkron::cron {
@@ -18,7 +19,7 @@ namespace {
 namespace json = boost::json;
 
 Path golden_folder() {
-  return Path(DKRON_SOURCE_DIR) / "tests/golden/cron";
+  return source_path("tests/golden/cron");
 }
 
 json::array load_entries(const Path& path) {

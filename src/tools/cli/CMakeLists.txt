@@ -4,7 +4,6 @@ add_custom_target(dkron_find_commit BYPRODUCTS ${commit_source}
   COMMAND ${CMAKE_COMMAND} -DSOURCE_DIR=${PROJECT_SOURCE_DIR} -DOUTPUT=${commit_source}
           -P ${PROJECT_SOURCE_DIR}/cmake/dkron_commit.cmake)
 add_library(dkron_commit STATIC ${commit_source})
-set_target_properties(dkron_commit PROPERTIES UNITY_BUILD OFF)
 target_include_directories(dkron_commit PRIVATE ${PROJECT_SOURCE_DIR}/src)
 add_dependencies(dkron_commit dkron_find_commit)
 

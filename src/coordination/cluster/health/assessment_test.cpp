@@ -7,6 +7,7 @@
 #include "coordination/cluster/health/checks.h"
 #include "coordination/cluster/health/node_report.h"
 #include "lib/base/file.h"
+#include "lib/base/test_source_path.h"
 #include "lib/base/text/lists.h"
 #include "node_report.pb.h"
 
@@ -148,7 +149,7 @@ TEST(Findings, an_agent_reports_only_on_itself_and_may_use_a_later_code) {
 }
 
 TEST(Findings, the_troubleshooting_page_has_each_code_under_its_severity) {
-  const auto page = read_file(DKRON_SOURCE_DIR "/docs/operations/troubleshooting.md", 1U << 20U);
+  const auto page = read_file(source_path("docs/operations/troubleshooting.md"), 1U << 20U);
   ASSERT_TRUE(page);
   std::set<std::string> documented;
   std::string severity;

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "lib/base/file.h"
+#include "lib/base/test_source_path.h"
 
 namespace dkron::state {
 namespace {
@@ -199,7 +200,7 @@ TEST(StartPolicy, a_run_that_has_started_on_one_node_continues_on_the_others) {
 
 // The second cell of the row whose first cell starts with `first`.
 std::string manual_cell(const std::string& page, const std::string& first) {
-  std::istringstream text(read_file(Path(DKRON_SOURCE_DIR) / "docs" / page, 1 << 20).value());
+  std::istringstream text(read_file(source_path("docs") / page, 1 << 20).value());
   for (std::string line; std::getline(text, line);) {
     if (line.starts_with("| " + first)) return line.substr(line.find(" | ") + 3);
   }

@@ -9,6 +9,7 @@
 #include "domain/model/rows.h"
 #include "domain/model/wire.h"
 #include "lib/base/file.h"
+#include "lib/base/test_source_path.h"
 #include "lib/codec/json_fields.h"
 #include "types/v1/dkron.pb.h"
 
@@ -87,7 +88,7 @@ TEST(JobFields, match_the_protobuf_messages) {
 
 TEST(JobFields, match_the_openapi_document) {
   const auto document = boost::json::parse(
-      read_file(Path(DKRON_SOURCE_DIR) / "src/roles/api/openapi.json", 1 << 22).value());
+      read_file(source_path("src/roles/api/openapi.json"), 1 << 22).value());
   const auto& schemas = document.at("components").at("schemas");
   for (const bool is_response : {false, true}) {
     auto properties =

@@ -7,6 +7,7 @@
 
 #include "extensions/executor/builtin.h"
 #include "extensions/executor/http/http_config.h"
+#include "lib/base/test_source_path.h"
 #include "lib/process/test_support.h"
 
 namespace dkron::executor {
@@ -127,7 +128,7 @@ class HttpTest : public testing::Test {
 // The recorded jobs; what the transport says of wrong URLs and refused connections is told in net/.
 TEST_F(HttpTest, gives_the_recorded_results) {
   const auto text =
-      read_file(Path(DKRON_SOURCE_DIR) / "tests/golden/executions/http.json", 1 << 20);
+      read_file(source_path("tests/golden/executions/http.json"), 1 << 20);
   ASSERT_TRUE(text);
   int replayed = 0;
   const json::value recorded = json::parse(*text);

@@ -9,6 +9,7 @@
 
 #include "extensions/executor/builtin.h"
 #include "extensions/executor/shell/shell_config.h"
+#include "lib/base/test_source_path.h"
 #include "lib/base/text/base64.h"
 #include "lib/process/test_support.h"
 
@@ -102,7 +103,7 @@ TEST_F(ShellTest, gives_the_recorded_results) {
   const std::string old_path = std::getenv("PATH");
   ::setenv("PATH", "/usr/local/bin:/usr/bin:/bin", 1);
   const auto text =
-      read_file(Path(DKRON_SOURCE_DIR) / "tests/golden/executions/shell.json", 1 << 20);
+      read_file(source_path("tests/golden/executions/shell.json"), 1 << 20);
   ASSERT_TRUE(text);
   int replayed = 0;
   const json::value recorded = json::parse(*text);
