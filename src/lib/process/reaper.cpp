@@ -14,6 +14,7 @@
 #include <cstring>
 
 #include "lib/base/assert.h"
+#include "lib/base/sanitizers.h"
 #include "lib/process/reaper_process.h"
 
 namespace dkron::process {
@@ -32,7 +33,9 @@ Result<std::array<UniqueFd, 2>> make_pair(int type) {
 bool has_one_thread() {
   if (__libc_single_threaded) return true;  // /proc also lists the threads of an emulator.
   struct stat tasks {};
-  return ::stat("/proc/self/task", &tasks) != 0 || tasks.st_nlink == 3;  // ".", ".." and one.
+  // ".", ".." and one. ThreadSanitizer starts a thread of its own in a forked process.
+  constexpr nlink_t kLinks = kHasThreadSanitizer ? 4 : 3;
+  return ::stat("/proc/self/task", &tasks) != 0 || tasks.st_nlink <= kLinks;
 }
 
 // Where `ps` looks for the command line are the arguments that this program was started with.

@@ -13,6 +13,7 @@
 #include <new>
 
 #include "lib/base/assert.h"
+#include "lib/base/sanitizers.h"
 
 namespace dkron::process {
 namespace {
@@ -20,11 +21,7 @@ namespace {
 constexpr int kFailed = 127;
 
 // ThreadSanitizer puts a fork in its place, which does not wait for the program to begin.
-#ifdef __SANITIZE_THREAD__
-constexpr bool kHasVfork = false;
-#else
-constexpr bool kHasVfork = true;
-#endif
+constexpr bool kHasVfork = !kHasThreadSanitizer;
 
 // The C library would change the user of every thread whose memory it sees.
 bool become(const Identity& who) {

@@ -13,6 +13,7 @@
 
 #include "coordination/trust/credential_store.h"
 #include "lib/base/log.h"
+#include "lib/base/sanitizers.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "tools/cli/backup/drill.h"
@@ -46,7 +47,9 @@ Result<void> limit_drill_process(const Flags& flags) {
     return usage_error("--memory-limit-mib must be 0, or from 512 to 4294967295");
   rlimit limit{};
   ::getrlimit(RLIMIT_DATA, &limit);
-  if (*mib != 0) limit.rlim_cur = std::min(limit.rlim_cur, rlim_t{*mib} << 20U);
+  // A sanitizer reserves terabytes, which would count against the limit.
+  if (*mib != 0 && !kHasAddressSanitizer && !kHasThreadSanitizer)
+    limit.rlim_cur = std::min(limit.rlim_cur, rlim_t{*mib} << 20U);
   if (::setrlimit(RLIMIT_DATA, &limit) != 0) return fail_errno("cannot limit the memory", errno);
   if (!flags.is_on("background")) return {};
   // A sandbox may forbid any of these, which is no reason to leave a backup unproven.

@@ -9,6 +9,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
+#include "lib/base/sanitizers.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
@@ -172,7 +173,9 @@ Result<void> DemoCluster::launch(DemoNode& node) {
   std::erase_if(environment, [](const auto& variable) {
     static constexpr std::string_view kKept[] = {"PATH", "TMPDIR", "DKRON_CONFIG",    "LANG",
                                                  "TZ",   "TZDIR",  "LD_LIBRARY_PATH", "USER"};
-    return std::ranges::count(kKept, variable.first) == 0;
+    const bool is_for_sanitizer =
+        (kHasAddressSanitizer || kHasThreadSanitizer) && variable.first.ends_with("SAN_OPTIONS");
+    return std::ranges::count(kKept, variable.first) == 0 && !is_for_sanitizer;
   });
   DK_ASSIGN(auto tree,
             ProcessTree::start({arguments, environment, home, log_of(node)}, directory_.lease()));
