@@ -61,6 +61,7 @@ TEST_F(AttentionRoute, one_late_job_hides_neither_the_others_nor_the_cluster) {
   EXPECT_EQ(get("/v1/attention").at("headline"), "A clock is wrong, and 22 jobs need attention");
   EXPECT_EQ(codes("?limit=3"), "clock_skew failing failing late backup_off");
   EXPECT_EQ(get("/v1/jobs?attention=any").as_array().size(), 22U);
+  EXPECT_EQ(get("/v1/jobs?attention=unsuccessful").as_array().size(), 21U);
   EXPECT_EQ(get("/v1/cluster/health?with_attention=true").at("attention"), get("/v1/attention"));
   bench_.pause(0);
   EXPECT_EQ(codes("?limit=2"), "scheduler_paused clock_skew failing failing backup_off");

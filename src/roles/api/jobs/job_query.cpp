@@ -145,10 +145,11 @@ Result<AttentionTest> attention_test(std::string_view name, const store::Reader&
   DK_ASSIGN(const Instant late_before, read_late_before(reader, now));
   if (name == "any")
     return AttentionTest([=](Job job) { return worst_trouble(job, late_before) != nullptr; });
+  if (name == "unsuccessful") return AttentionTest(is_unsuccessful);
   const auto kind = std::ranges::find(kTroubleKinds, name, &TroubleKind::code);
   if (kind == kTroubleKinds.end())
-    return invalid("attention must be any, " + joined(kTroubleKinds, ", ", &TroubleKind::code) +
-                   " or held");
+    return invalid("attention must be any, unsuccessful, " +
+                   joined(kTroubleKinds, ", ", &TroubleKind::code) + " or held");
   return AttentionTest([=](Job job) { return has_trouble(job, kind->trouble, late_before); });
 }
 

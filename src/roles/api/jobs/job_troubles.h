@@ -67,6 +67,14 @@ inline bool has_trouble(const state::JobSummary& job, Trouble trouble, Instant l
   return false;
 }
 
+// What `attention=any` selected in release 1.1.0. Programs depend on it, so it never grows.
+inline bool is_unsuccessful(const state::JobSummary& job) {
+  using enum Trouble;
+  return has_trouble(job, AutoDisabled, {}) || has_trouble(job, Failing, {}) ||
+         has_trouble(job, Blocked, {}) || has_trouble(job, Overdue, {}) ||
+         has_trouble(job, Missed, {});
+}
+
 // Null if the job needs no attention.
 inline const TroubleKind* worst_trouble(const state::JobSummary& job, Instant late_before) {
   for (const TroubleKind& kind : kTroubleKinds) {
