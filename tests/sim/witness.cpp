@@ -225,6 +225,8 @@ void Witness::advance(std::uint64_t uid, Instant first, Instant last, std::uint3
   if (!w.schedule) fail_simulation("a job without schedule has an instant: " + say(w));
   if (first != w.next)
     fail_simulation("the instant decided is " + text(first) + ", not the next one: " + say(w));
+  if (first <= std::exchange(w.moved_newest, Instant()))
+    fail_simulation("another jitter has brought back the time " + text(first) + ": " + say(w));
   std::uint32_t seen = 1;
   Instant t = first;
   for (; t < last && seen < 2'000'000; ++seen) t = behind(*w.schedule, t);
@@ -296,9 +298,13 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
   Watched& w = jobs_[job->uid];
   const bool is_new = w.job.uid == 0;
   const bool moved = is_new || w.job.schedule_revision != job->schedule_revision;
-  // The last one counts.
-  const auto edit = std::find_if(edits.rbegin(), edits.rend(),
-                                 [&](const Edit& e) { return e.next == job->next; });
+  if (moved) follow_jitter(*job, edits.back().now, &w);
+  // The last one counts. If its time has been decided meanwhile, check_skip() judges the next.
+  const Instant decided = std::max(job->last_instant, w.moved_newest);
+  const bool is_refused = !job->next.is_zero() && job->next <= job->last_instant;
+  const auto edit = std::find_if(edits.rbegin(), edits.rend(), [&](const Edit& e) {
+    return e.next == job->next || (is_refused && !e.next.is_zero() && e.next <= decided);
+  });
   if (moved || edits.back().is_set_next) {
     if (edit == edits.rend())
       fail_simulation("an edit leaves " + text(job->next) + " as the next activation: " + say(w));
@@ -309,7 +315,7 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
       // The first may have changed nothing, and the clock may have gone back before the others.
       const auto earliest = std::ranges::min(edits, {}, &Edit::now).now;
       if (!is_new) check_edit_lost_nothing(w, earliest);
-      check_first(w, *job, edit->now, job->next);
+      if (!is_refused) check_first(w, *job, edit->now, job->next);
       for (const Edit& earlier : edits) {
         if (earlier.clock_went_back && w.newest - earlier.now > state::kClockBack)
           forget_future(&w, earlier.now);
@@ -329,10 +335,26 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
   w.job = std::move(*job);
 }
 
+// A time keeps its outcome when an edit gives it another delay.
+void Witness::follow_jitter(const model::Job& edited, Instant now, Watched* w) const {
+  const auto delay_of = [](const model::Job& job) {
+    const auto schedule = model::parse_schedule(job, TimeZone::utc());
+    const bool has_delay =
+        schedule && schedule->kind() == cron::Schedule::Kind::Fields && !job.is_child();
+    return has_delay ? schedule->delay() : Duration(0);
+  };
+  const Instant moved =
+      std::max(w->newest, w->moved_newest) + (delay_of(edited) - delay_of(w->job));
+  const bool is_credible = !w->newest.is_zero() && w->newest - now <= state::kClockBack;
+  const bool applies = is_credible && cluster_version() >= 11 && moved > w->newest;
+  w->moved_newest = applies ? moved : Instant();
+}
+
 // Nothing is decided twice: what comes is the first activation behind the newest outcome.
 void Witness::check_skip(const Watched& before, Instant next) const {
   Instant t = before.next;
-  while (!t.is_zero() && t <= before.newest) t = behind(*before.schedule, t);
+  while (!t.is_zero() && t <= std::max(before.newest, before.moved_newest))
+    t = behind(*before.schedule, t);
   if (t != next)
     fail_simulation("the skip to " + text(next) + " leaves out " + text(t) + ": " + say(before));
 }
@@ -340,6 +362,7 @@ void Witness::check_skip(const Watched& before, Instant next) const {
 // The clock was wrong; what it recorded is void from `now` on.
 void Witness::forget_future(Watched* w, Instant now) {
   w->newest = std::min(w->newest, now);
+  w->moved_newest = Instant();
   while (!w->covers.empty() && w->covers.back().last > now) {
     if (w->covers.back().first <= now) {
       w->covers.back().last = now;
@@ -351,7 +374,7 @@ void Witness::forget_future(Watched* w, Instant now) {
 
 // Whether an edit leaves a job that has an activation ahead its schedule, but for the jitter.
 bool Witness::keeps_its_times(const Watched& before, const model::Job& job, Instant now) {
-  return before.schedule && before.next >= before.schedule->next_after(now) &&
+  return before.schedule && before.next == before.schedule->next_after(now) &&
          before.job.schedule == job.schedule && before.job.schedules == job.schedules &&
          before.job.timezone == job.timezone && before.job.dst_policy == job.dst_policy &&
          before.job.starts_at == job.starts_at && before.job.only_on == job.only_on &&
@@ -382,10 +405,9 @@ void Witness::check_first(const Watched& before, const model::Job& job, Instant 
       case cron::Schedule::Kind::Fields:
         // With another jitter it is still the same one, unless the leader had read the job before
         // it went on.
-        right = next == schedule->next_after(from) ||
+        right = next == schedule->next_after(std::max(from, before.moved_newest)) ||
                 (keeps_its_times(before, job, now) &&
-                 next - schedule->delay() ==
-                     before.schedule->next_after(now) - before.schedule->delay());
+                 next - schedule->delay() == before.next - before.schedule->delay());
         break;
     }
   }

@@ -108,6 +108,8 @@ class Witness {
     std::optional<cron::Schedule> schedule;
     Instant next;    // The oldest instant without outcome; zero: none will come.
     Instant newest;  // With an outcome.
+    // Where a longer jitter has moved `newest` to; zero if it has not.
+    Instant moved_newest;
     Duration edited_at{0};
     int refused = 0;
     std::deque<Cover> covers;
@@ -141,6 +143,7 @@ class Witness {
   void refused(std::uint64_t uid, const raft::Outcome& outcome);
   void check_policy(const Watched& watched, const store::MissCommand& command) const;
   void reload(const std::string& name, const std::vector<Edit>& edits);
+  void follow_jitter(const model::Job& edited, Instant now, Watched* w) const;
   void check_skip(const Watched& before, Instant next) const;
   static void forget_future(Watched* watched, Instant now);
   static bool keeps_its_times(const Watched& before, const model::Job& job, Instant now);

@@ -44,6 +44,7 @@ ServerOutages::ServerOutages(Services services)
               .offer = std::bind_front(&ServerOutages::offer, this),
               .save = std::bind_front(&ServerOutages::save, this)}) {
   services_.leader.add_duty({[this] { watch_.look(); }});
+  services_.leader.await_outage_records([this] { return watch_.has_unrecorded_outage(); });
 }
 
 void ServerOutages::start() {

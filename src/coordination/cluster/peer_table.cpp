@@ -187,6 +187,13 @@ bool PeerTable::has_plugin(const model::StringMap& tags, std::string_view name) 
   });
 }
 
+bool PeerTable::has_limited_node(const model::StringMap& tags) const {
+  return std::ranges::any_of(peers_, [&tags](const auto& entry) {
+    const Peer& peer = entry.second;
+    return peer.max_running_jobs != 0 && peer.is_alive() && matches(peer, read_wish(tags));
+  });
+}
+
 needs::Program Peer::program() const {
   if (max_version >= state::kMaxClusterVersion || !has_journal())
     return {!has_journal(), max_version};

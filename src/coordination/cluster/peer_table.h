@@ -202,6 +202,8 @@ class PeerTable {
   bool knows_plugin(std::string_view name) const;
   // Whether a live member with these tags has the plugin, or may have it without reporting it.
   bool has_plugin(const model::StringMap& tags, std::string_view name) const;
+  // Whether a live member with these tags has max-running-jobs. Main loop's thread.
+  bool has_limited_node(const model::StringMap& tags) const;
   // One live node with these tags for each program that is older than this one.
   std::map<needs::Program, std::string> find_older_nodes(const model::StringMap& tags) const;
 

@@ -109,6 +109,7 @@ Result<void> add_due_needs(const store::Reader& reader, const state::FoundJob& j
               state::preview_needs(reader, job.definition, request.time, zone, now));
     // An unfinished run still gets NeedsWatch::kResultGrace.
     request.needs = state::may_still_succeed(needs.unmet) ? state::NeedsState::Unmet : needs.state;
+    request.has_awaited_needs = true;
     add_admitted({request}, facts, due);
     if (state::may_start(facts, request).reason != store::LedgerRow::AWAITING_NEEDS) continue;
     ++due->runs;
@@ -141,10 +142,15 @@ std::string due_line(const DueJob& job) {
 Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant now,
                                           const TimeZone& server_zone) {
   DK_ASSIGN(auto work, state::list_open_work(reader));
+  state::StartFacts facts{work.cluster_version};
+  if (work.scheduler.has_pause())
+    facts.standstills.push_back({model::get_time(work.scheduler.pause().since()), now});
   work.scheduler.clear_pause();
+  state::add_pauses(work.scheduler, &facts);
+  DK_TRY(state::add_outages(reader, &facts));
   DK_ASSIGN(const bool awaits_reports, state::awaits_run_reports(reader));
   if (awaits_reports) model::set_time(work.scheduler.mutable_takeover_at(), now);
-  state::StartFacts facts{work.cluster_version, state::facts_of(work.scheduler, now)};
+  facts.scheduler = state::facts_of(work.scheduler, now);
   const bool is_restore_valid = work.decided_until <= now + state::kClockBack;
   const Instant barred_until =
       std::max({facts.scheduler.skipped_until, facts.scheduler.takeover_until,

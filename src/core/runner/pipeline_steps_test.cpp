@@ -272,7 +272,7 @@ TEST_F(PipelineSteps, with_policies_a_step_gets_only_the_variables_that_it_decla
   apply<store::SetPolicyCommand>(state::Kind::SetPolicy, "policy <name: 'team' rules: '{}'>");
   save("a", "inputs <key: 'TOOL' value <default_value: 'root'>>");
   step("b", "a", "executor: 'shell' executor_config <entries <key: 'command' value: '$TOOL'>>");
-  step("c", "a", "inputs <key: 'TOOL' value <default_value: 'own'>>");
+  step("c", "a", "inputs <key: 'TOOL' value <>>");
   run("a");
   end("a");
   EXPECT_FALSE(open_runs("b").at(0).has_inputs());

@@ -8,6 +8,7 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
 #include "core/state/features.h"
+#include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/log.h"
@@ -44,6 +45,13 @@ std::shared_ptr<const state::StartFacts> read_rival_facts(const store::Reader& r
   return std::make_shared<const state::StartFacts>(read().value_or(state::StartFacts()));
 }
 
+Result<Instant> read_decided_until(const store::Reader& reader, const model::Job& job) {
+  if (job.jitter == Duration(0)) return Instant();
+  DK_ASSIGN(const auto row,
+            state::read_message<store::JobState>(reader, store::keys::state(job.uid)));
+  return model::get_time(row.decided_until());
+}
+
 }  // namespace
 
 // Without calendars, it is the same object that the launch rule and the node will use.
@@ -75,7 +83,12 @@ std::vector<Planned> PlanReader::read(const std::vector<state::JobSummary>& jobs
       with_next.next = summary.next;
       if (may_estimate(reader_)) schedule = model::parse_or_estimate_schedule(with_next, zone_);
     }
-    if (schedule) loaded.push_back({*job, std::move(*schedule), needs::of_run(**job), is_estimate});
+    const auto decided_until = read_decided_until(reader_, **job);
+    if (!decided_until)
+      log::error("scheduler: Cannot read job", {{"error", decided_until.error()}});
+    if (!schedule || !decided_until) continue;
+    loaded.push_back(
+        {*job, std::move(*schedule), needs::of_run(**job), is_estimate, nullptr, *decided_until});
   }
   return loaded;
 }
@@ -94,8 +107,8 @@ std::optional<Instant> corrected_next(const state::JobSummary& summary, const Pl
   const cron::Schedule& schedule = planned.schedule;
   // An edit, or a small backward clock step, can leave a time that already has an outcome.
   if (summary.next <= summary.last_instant) {
-    return scheduler::following(
-        schedule, scheduler::newest_due(schedule, summary.next, summary.last_instant));
+    const Instant decided = std::max(summary.last_instant, planned.decided_until);
+    return scheduler::following(schedule, scheduler::newest_due(schedule, summary.next, decided));
   }
   // A time that was estimated, or computed by other time zone rules, must not launch a run early.
   const auto includes_next = [&summary](const cron::Schedule& one) {

@@ -27,6 +27,7 @@ struct Planned {
   // Only for a job that CatchUp applies to or whose launch was deferred, and only until the
   // launcher has planned it once.
   std::shared_ptr<const state::StartFacts> facts{};
+  Instant decided_until{};  // As in the job's state.
 };
 
 using PlannedJobs = boost::unordered_flat_map<std::uint64_t, Planned>;  // By uid.

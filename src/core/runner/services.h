@@ -84,6 +84,8 @@ struct Services {
   Random& random;
   Counters counters;
   state::DefinitionCache* definitions = nullptr;  // The state machine's. It only saves time.
+  // Runs that have waited do not start meanwhile, because the outage counts against their deadline.
+  std::function<bool()> is_outage_unrecorded = [] { return false; };
 };
 
 // Unique and growing on this leader: the wall clock in nanoseconds, or one more than the last.

@@ -2,6 +2,7 @@
 #include "core/runner/due_jobs.h"
 #include "core/runner/rules_fixture.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "outages.pb.h"
 
 namespace dkron::runner {
 namespace {
@@ -127,7 +128,96 @@ TEST_F(StartRulesTest, a_child_queues_behind_a_turn_that_a_pause_delays_even_wit
   EXPECT_EQ(started(), "xpac");
 }
 
+TEST_F(StartRulesTest, a_run_does_not_overtake_the_queue_after_the_clock_went_back) {
+  save("x", kQueueOnKey);
+  save("p", "");
+  save("q", "");
+  save("b", "parent_job: 'p' " + kQueueOnKey);
+  save("c", "parent_job: 'q' " + kQueueOnKey);
+  run("x");
+  pass_until(20);
+  run("p");
+  finish_last();
+  leader_.clock.step_wall(seconds(-10));
+  run("q");
+  finish_last();
+  save("a", kQueueOnKey, 12);  // After c was triggered, but before b by the clock.
+  pass_until(12);
+  finish(0, true);
+  finish_last();
+  finish_last();
+  EXPECT_EQ(started(), "xpqbca");
+}
+
 // ---- Deadlines
+
+const std::string kSkips = "missed_runs <policy: SKIP window_ns: 60000000000> ";
+const std::string kDefaultWindow = "missed_runs <policy: ALL window_ns: 60000000000> ";
+
+TEST_F(StartRulesTest, a_wait_for_a_slot_counts_only_against_a_window_that_the_user_chose) {
+  apply<store::Pool>(state::Kind::SetPool, "name: 'p' max_running: 1");
+  fill_pool();
+  save("a", kSkips + "pool: 'p'", 1);
+  save("b", kDefaultWindow + "pool: 'p'", 2);
+  save("c", "pool: 'p' missed_runs <window_ns: 61000000000>", 3);
+  save("d", kSkips + "pool: 'p'", 4, "@after " + format_rfc3339(at(kStart + 4)) + " <PT60S");
+  pass_until(30);
+  fail_over();
+  EXPECT_EQ(bench_.state("d").open_groups(), 1U);
+  pass_until(100);
+  EXPECT_EQ(bench_.ledger("c").at(0).reason(), store::LedgerRow::OUTSIDE_WINDOW);
+  EXPECT_EQ(bench_.ledger("d").at(0).outcome(), store::LedgerRow::MISSED);
+  finish_last();
+  finish_last();
+  EXPECT_EQ(started(), "xab");
+}
+
+TEST_F(StartRulesTest, a_wait_behind_another_run_does_not_count_with_skip_or_the_default_window) {
+  save("x", kQueueOnKey);
+  save("a", kSkips + kQueueOnKey, 1);
+  save("b", kDefaultWindow + kQueueOnKey, 2);
+  run("x");
+  pass_until(100);
+  finish_last();
+  finish_last();
+  EXPECT_EQ(started(), "xab");
+}
+
+TEST_F(StartRulesTest, pauses_and_outages_during_an_excused_wait_add_up) {
+  apply<store::Pool>(state::Kind::SetPool, "name: 'p' max_running: 1");
+  save("x", "pool: 'p' " + kQueueOnKey);
+  run("x");
+  save("a", kDefaultWindow + kQueueOnKey, 1);
+  save("b", kDefaultWindow + "pool: 'p'", 1);
+  save("c", kDefaultWindow + "pool: 'p'", 150);
+  pass_until(100);
+  pause();
+  pass_until(140);
+  EXPECT_EQ(preview(), (Texts{"a=1", "b=1"}));
+  resume();
+  pass_until(200);
+  apply<store::ReportOutageCommand>(
+      state::Kind::ReportOutage,
+      "is_from_leader: true outage <since_ns: " + std::to_string(at(kStart + 170).unix_nanos()) +
+          " until_ns: " + std::to_string(at(kStart + 200).unix_nanos()) + ">");
+  EXPECT_EQ(preview(), (Texts{"a=0", "b=0", "c=1"}));
+  finish_last();
+  pass_until(202);
+  EXPECT_EQ(started(), "xc");
+  EXPECT_EQ(rows(), (Texts{"1+1 outside window"}));
+  EXPECT_EQ(bench_.ledger("b").at(0).reason(), store::LedgerRow::OUTSIDE_WINDOW);
+}
+
+TEST_F(StartRulesTest, the_pause_of_a_pool_counts_against_skip) {
+  fill_pool();
+  save("a", kSkips + "pool: 'p'", 1);
+  pass_until(20);
+  apply<store::PausePoolCommand>(state::Kind::PausePool, "name: 'p' paused: true");
+  pass_until(24);
+  EXPECT_EQ(bench_.state("a").open_groups(), 1U);
+  pass_until(27);
+  EXPECT_EQ(rows(), (Texts{"1+1 policy skip"}));
+}
 
 TEST_F(StartRulesTest, a_run_that_waits_for_a_slot_through_a_pause_keeps_its_deadline) {
   fill_pool();

@@ -135,6 +135,8 @@ void Triggers::start_round(std::vector<Pending> triggers, Task done) {
 
 void Triggers::launch(const std::shared_ptr<Round>& round, const Pending& trigger) {
   if (!trigger.is_read || awaits_reports_()) return defer({trigger.follow_up});
+  if (trigger.kind == state::RunKind::Queued && services_.is_outage_unrecorded())
+    return defer({trigger.follow_up});
   // The rule removes the trigger of a deleted job.
   if (!trigger.job) return propose(round, trigger);
   const std::string lock = lock_of(*trigger.job);

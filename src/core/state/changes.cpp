@@ -105,11 +105,13 @@ model::RunOrigin::Cause cause_of(const store::OpenGroup& group) {
 model::PipelineContextPtr pipeline_context_of(const store::OpenGroup& group) {
   if (!group.has_step()) return nullptr;
   const store::OpenGroup::Step& step = group.step();
-  return std::make_shared<const model::PipelineContext>(
-      model::PipelineContext{step.has_children(),
-                             model::get_time(step.scheduled_at()),
-                             {step.received().begin(), step.received().end()},
-                             step.has_optional_values()});
+  model::PipelineContext context{step.has_children(),
+                                 model::get_time(step.scheduled_at()),
+                                 {step.received().begin(), step.received().end()},
+                                 step.has_optional_values(),
+                                 {step.fallback_inputs().begin(), step.fallback_inputs().end()}};
+  for (const std::string& name : step.unsent_values()) context.values.erase(name);
+  return std::make_shared<const model::PipelineContext>(std::move(context));
 }
 
 }  // namespace

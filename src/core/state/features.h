@@ -8,7 +8,8 @@
 //   2. A job field is accepted only from the version listed for it in job_fields.inc.
 //   3. An apply rule that changes branches on the committed version, never on the build.
 //
-// docs/internals/formats.md lists what each version adds.
+// docs/internals/formats.md lists what each version adds. From version 11 on, a feature's constant
+// is declared with its rules, because an edit of this file recompiles most of the program.
 //
 // Pure functions, thread-safe.
 #pragma once
@@ -30,7 +31,7 @@ using ClusterVersion = std::uint64_t;
 
 inline constexpr ClusterVersion kFirstClusterVersion = 1;
 // The highest version that this build supports.
-inline constexpr ClusterVersion kMaxClusterVersion = 10;
+inline constexpr ClusterVersion kMaxClusterVersion = 11;
 // A node that supports this version serves the dispatch stream (rpc/dispatcher.h).
 inline constexpr ClusterVersion kDispatchStreamVersion = 8;
 // Runs wait for slots, and the pause of a recovery also stops retries and dependent jobs.

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "lib/base/time.h"
@@ -24,6 +25,8 @@ struct PipelineContext {
   Values values{};         // From the steps above it.
   // A node that cannot pass them on may run it. Only the leader knows this.
   bool has_optional_values = false;
+  // The run's inputs that are only defaults of the root. Any other source of the variable wins.
+  std::set<std::string> fallback_inputs{};
 };
 using PipelineContextPtr = std::shared_ptr<const PipelineContext>;
 

@@ -89,6 +89,7 @@ void read_state(const store::JobState& s, Job* job) {
   job->status = s.status();
   job->next = get_time(s.next());
   job->last_instant = get_time(s.last_instant());
+  job->decided_until = get_time(s.decided_until());
   job->open_groups = s.open_groups();
   job->consecutive_failures = s.consecutive_failures();
   job->disabled_reason = s.disabled_reason();

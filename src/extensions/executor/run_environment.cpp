@@ -20,6 +20,15 @@ Result<std::vector<std::string>> read_env_list(const boost::json::array& list) {
   return entries;
 }
 
+void add_input_variables(const RunContext& context, bool are_fallbacks,
+                         std::vector<std::string>* entries) {
+  if (context.inputs == nullptr) return;
+  for (const auto& [name, value] : context.inputs->env) {
+    const bool is_fallback = context.pipeline && context.pipeline->fallback_inputs.contains(name);
+    if (is_fallback == are_fallbacks) entries->emplace_back(name).append("=").append(value);
+  }
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> parse_env(std::string_view text) {
@@ -48,6 +57,7 @@ std::vector<std::string> make_environment(const std::vector<std::string>& inheri
                                           const RunContext& context) {
   std::vector<std::string> entries;
   entries.reserve(inherited.size() + own.size() + 9);
+  add_input_variables(context, true, &entries);
   entries.insert(entries.end(), inherited.begin(), inherited.end());
   entries.insert(entries.end(), own.begin(), own.end());
   entries.push_back("ENV_JOB_NAME=" + context.job_name);
@@ -58,10 +68,7 @@ std::vector<std::string> make_environment(const std::vector<std::string>& inheri
   entries.push_back("DKRON_ATTEMPT=" + std::to_string(context.attempt));
   entries.push_back("DKRON_FENCE=" + std::to_string(context.fence));
   entries.push_back("DKRON_NODE_NAME=" + context.node_name);
-  if (context.inputs != nullptr) {
-    for (const auto& [name, value] : context.inputs->env)
-      entries.emplace_back(name).append("=").append(value);
-  }
+  add_input_variables(context, false, &entries);
   for (const auto& [name, value] : context.secrets.env)
     entries.emplace_back(name).append("=").append(value);
   if (!context.scheduled_at.is_zero()) {

@@ -14,8 +14,8 @@ namespace dkron::executor {
 // commas.
 Result<std::vector<std::string>> parse_env(std::string_view text);
 
-// In order of increasing precedence: `inherited`, `own`, the variables that describe the run, its
-// inputs and its secrets.
+// In order of increasing precedence: the defaults of a pipeline's root, `inherited`, `own`, the
+// variables that describe the run, its other inputs and its secrets.
 std::vector<std::string> make_environment(const std::vector<std::string>& inherited,
                                           const std::vector<std::string>& own,
                                           const RunContext& context);

@@ -84,6 +84,8 @@ class JobBackend {
   // Why a run that started now would find no node, or would fail on any node.
   virtual std::optional<std::string> find_run_obstacle(const model::Job& job,
                                                        const model::JobReview& review) const = 0;
+  // Whether a node with the job's tags has max-running-jobs.
+  virtual bool has_limited_node(const model::Job& /*job*/) const { return false; }
   // What the older nodes with the job's tags lack for such a run. Any thread.
   virtual std::vector<std::string> unmet_needs(const model::Job&, const needs::RunTraits&) const {
     return {};

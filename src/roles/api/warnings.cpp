@@ -1,9 +1,11 @@
 #include "roles/api/warnings.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "core/state/needs/judge.h"
 #include "core/state/views.h"
+#include "domain/model/jobs/job_warnings.h"
 #include "domain/model/jobs/pipeline_warnings.h"
 #include "domain/model/rows.h"
 #include "domain/secrets/vault.h"
@@ -59,18 +61,58 @@ void add_need_warnings(const Services& services, const model::Job& job,
   }
 }
 
+model::FindDefinition stored_definitions(const Services& services) {
+  return [&services](const std::string& name) {
+    return state::find_job_definition(services.store.reader(), name).value_or(std::nullopt);
+  };
+}
+
+model::ListChildren stored_children(const Services& services) {
+  return [&services](const std::string& name) {
+    const auto step = state::find_job(services.store.reader(), name).value_or(std::nullopt);
+    return step ? step->dependent_jobs : std::vector<std::string>();
+  };
+}
+
+bool may_have_rival_defaults(const model::Job& job) {
+  return (job.is_child() || !job.dependent_jobs.empty()) && model::has_input_defaults(job);
+}
+
+// A header's value may hold printable ASCII only.
+std::string to_header_value(std::string text) {
+  for (char& c : text) c = c >= ' ' && c < 0x7f ? c : '?';
+  return text;
+}
+
 }  // namespace
+
+std::vector<std::string> find_pipeline_notices(const Services& services, const auth::Grant& grant,
+                                               const model::Job& stored) {
+  if (!may_have_rival_defaults(stored)) return {};
+  const auto is_shown = [&grant](const std::string& name) {
+    return auth::may(grant.principal(), auth::Capability::Read, name);
+  };
+  return model::find_default_notices(
+      stored, {stored_definitions(services), stored_children(services), is_shown});
+}
+
+void add_notice_headers(const Services& services, const ExchangePtr& exchange,
+                        const model::Job& stored, std::vector<std::string> pipeline_notices) {
+  std::vector<std::string> notices = model::job_notices(
+      stored, [&services, &stored] { return services.jobs.has_limited_node(stored); });
+  std::ranges::move(pipeline_notices, std::back_inserter(notices));
+  std::size_t size_bytes = 0;
+  for (std::string& notice : notices) {
+    if ((size_bytes += notice.size()) > kWarningLimitBytes) break;
+    exchange->add_header("X-Dkron-Notice", to_header_value(std::move(notice)));
+  }
+}
 
 model::JobReview review_job(const Services& services, const model::SharedJob& shared) {
   const model::Job& job = *shared;
   model::JobReview review = services.jobs.review(shared);
-  const auto find = [&services](const std::string& name) {
-    return state::find_job_definition(services.store.reader(), name).value_or(std::nullopt);
-  };
-  const auto children = [&services](const std::string& name) {
-    const auto step = state::find_job(services.store.reader(), name).value_or(std::nullopt);
-    return step ? step->dependent_jobs : std::vector<std::string>();
-  };
+  const model::FindDefinition find = stored_definitions(services);
+  const model::ListChildren children = stored_children(services);
   auto warning = may_be_oversized_root(services, job) ? model::find_size_warning(job.name, children)
                                                       : model::find_blocking_warning(job, find);
   if (warning) review.other_warnings.push_back(std::move(*warning));
@@ -84,7 +126,7 @@ model::JobReview review_job(const Services& services, const model::SharedJob& sh
 
 bool is_quick_to_review(const Services& services, const model::Job& job) {
   return job.on_parent != "always" && job.needs.empty() && !may_be_oversized_root(services, job) &&
-         (job.finish_by.empty() || !job.is_child()) &&
+         (job.finish_by.empty() || !job.is_child()) && !may_have_rival_defaults(job) &&
          executor::is_quick_to_check(services.executors, job);
 }
 
@@ -127,9 +169,7 @@ void add_warning_header(const ExchangePtr& exchange, const std::vector<std::stri
     all.replace(kWarningLimitBytes - kMore.size(), std::string::npos, kMore);
     break;
   }
-  // A header's value may hold printable ASCII only.
-  for (char& c : all) c = c >= ' ' && c < 0x7f ? c : '?';
-  if (!all.empty()) exchange->add_header("X-Dkron-Warning", std::move(all));
+  if (!all.empty()) exchange->add_header("X-Dkron-Warning", to_header_value(std::move(all)));
 }
 
 }  // namespace dkron::api

@@ -42,4 +42,11 @@ void log_warnings(const std::string& job_name, const std::vector<std::string>& w
 // Does nothing when there are none.
 void add_warning_header(const ExchangePtr& exchange, const std::vector<std::string>& warnings);
 
+// Reads the store unless is_quick_to_review().
+std::vector<std::string> find_pipeline_notices(const Services& services, const auth::Grant& grant,
+                                               const model::Job& stored);
+// One X-Dkron-Notice for each of those and of the job's own, up to kWarningLimitBytes in all.
+void add_notice_headers(const Services& services, const ExchangePtr& exchange,
+                        const model::Job& stored, std::vector<std::string> pipeline_notices);
+
 }  // namespace dkron::api

@@ -98,6 +98,10 @@ class Leader {
 
   // Duties start and stop in the order in which they were added.
   void add_duty(Duty duty);
+  // See runner::Services::is_outage_unrecorded.
+  void await_outage_records(std::function<bool()> is_unrecorded) {
+    is_outage_unrecorded_ = std::move(is_unrecorded);
+  }
 
   // To be called after every change of the Raft role, term or leader.
   void on_raft_change();
@@ -132,6 +136,7 @@ class Leader {
   Services services_;
   RemoteRuns remote_;
   std::unique_ptr<runner::Nodes> nodes_;
+  std::function<bool()> is_outage_unrecorded_;
   runner::Services runner_services_;
   runner::GroupIds groups_;
   runner::Launcher launcher_;

@@ -81,6 +81,10 @@ std::optional<std::string> ApiBackend::find_run_obstacle(const model::Job& job,
   return services_.leader.control().find_run_obstacle(job, review);
 }
 
+bool ApiBackend::has_limited_node(const model::Job& job) const {
+  return services_.peers.has_limited_node(job.tags.value_or(model::StringMap()));
+}
+
 std::vector<std::string> ApiBackend::unmet_needs(const model::Job& job,
                                                  const needs::RunTraits& run) const {
   return leader::describe_unmet_needs(job, run, services_.peers);

@@ -69,6 +69,7 @@ class ApiBackend final : public api::ClusterBackend,
                                     const model::JobReview& review) const override;
   std::optional<std::string> find_run_obstacle(const model::Job& job,
                                                const model::JobReview& review) const override;
+  bool has_limited_node(const model::Job& job) const override;
   std::vector<std::string> unmet_needs(const model::Job& job,
                                        const needs::RunTraits& run) const override;
   bool is_paused() const override { return services_.replica.is_paused(); }

@@ -340,13 +340,19 @@ void Planner::check_pipelines() {
   for (const auto& [name, step] : steps_) {
     for (const std::string& parent : step.after->all_parents()) children[parent].push_back(name);
   }
-  const auto list_children = [&children](const std::string& name) { return children[name]; };
+  const auto list_children = [&children](const std::string& name) {
+    return children.contains(name) ? children.at(name) : std::vector<std::string>();
+  };
   const auto find = [this](const std::string& name) -> std::optional<model::Job> {
     if (steps_.contains(name)) return steps_.at(name).after;
     if (ancestors_.contains(name)) return ancestors_.at(name);
     return std::nullopt;
   };
-  for (const auto& [name, step] : steps_) {
+  const model::PipelineLookups lookups{find, list_children, [](const auto&) { return true; }};
+  for (auto& [name, step] : steps_) {
+    step.notices = model::job_notices(*step.after);
+    for (std::string& notice : model::find_default_notices(*step.after, lookups))
+      step.notices.push_back(std::move(notice));
     if (const auto warning = model::find_blocking_warning(*step.after, find))
       report(&plan_.warnings, *defined_[name], *warning);
     if (const auto warning = model::find_deadline_warning(*step.after, find))
@@ -390,15 +396,18 @@ std::size_t Plan::count(Action action) const {
 }
 
 std::vector<std::string> Plan::notices() const {
-  std::map<std::string, std::vector<std::string>> names;
+  JobNotices notices;
   for (const JobStep& step : jobs) {
-    if (step.action == Action::Keep || !step.after) continue;
-    for (const std::string& notice : model::job_notices(*step.after))
-      names[notice].push_back(step.name);
+    if (step.action == Action::Keep) continue;
+    for (const std::string& notice : step.notices) notices[notice].push_back(step.name);
   }
+  return describe_notices(notices);
+}
+
+std::vector<std::string> describe_notices(const JobNotices& notices) {
   std::vector<std::string> texts;
-  texts.reserve(names.size());
-  for (const auto& [notice, all] : names) {
+  texts.reserve(notices.size());
+  for (const auto& [notice, all] : notices) {
     texts.push_back(fmt::format("job {}{}: {}", all.front(),
                                 all.size() == 1 ? "" : fmt::format(" and {} more", all.size() - 1),
                                 notice));

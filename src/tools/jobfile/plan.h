@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -49,6 +50,7 @@ struct JobStep {
   bool may_exist = false;       // A creation may replace a job that the caller cannot read.
   bool stays_disabled = false;  // By its failure limit; the file does not set `disabled`.
   bool has_new_pool = false;    // The same plan creates its pool.
+  std::vector<std::string> notices{};
 };
 
 struct CalendarStep {
@@ -69,6 +71,10 @@ struct PoolStep {
   store::Pool after{};
   bool is_unreadable = false;
 };
+
+// The names of the jobs that each notice is about.
+using JobNotices = std::map<std::string, std::vector<std::string>>;
+std::vector<std::string> describe_notices(const JobNotices& notices);
 
 struct Plan {
   // In the order in which they can be carried out: pools, calendars, parents, children, deletions.

@@ -1,9 +1,11 @@
 """Whether and in which order runs start, where holds, pauses, pools and deadlines meet."""
 
+import concurrent.futures
 import json
+import time
 
 import cases
-from harness import ServerTest, eventually, run_dkron, soon
+from harness import ServerTest, eventually, parse_time, run_dkron, soon
 
 
 class Starting(ServerTest):
@@ -24,6 +26,9 @@ class Starting(ServerTest):
         """Each run notes its start, and then lasts until the gate exists."""
         command = f"echo {name} >> {self.marks}; until test -e {self.gate}; do sleep 0.05; done"
         self.s.set_job(name, executor_config={"shell": "true", "command": command}, **fields)
+
+    def outcomes(self, name):
+        return [(row["outcome"], row.get("reason")) for row in self.s.ledger(name)]
 
     def wait_started(self, count):
         return eventually(lambda: len(names := self.marks.read_text().split()) >= count and names, f"{count} starts")
@@ -86,10 +91,65 @@ class Starting(ServerTest):
         self.save("other", pool="db")
         self.start("other")
         self.wait_started(1)
-        self.save("punctual", pool="db", schedule=soon(2), missed_runs={"policy": "skip"})
-        eventually(lambda: [(r["outcome"], r["reason"]) for r in self.s.ledger("punctual")] ==
-                   [("missed", "policy skip")], "the time is missed")
+        due = soon(2)
+        self.save("skips", pool="db", schedule=due, missed_runs={"policy": "skip"})
+        self.save("punctual", pool="db", schedule=due, missed_runs={"policy": "latest", "window": "6s"})
+        eventually(lambda: self.outcomes("punctual") == [("missed", "outside window")], "the time is missed")
         self.assertIn("punctual", self.dkron("catch-up"))
+        self.gate.touch()
+        self.assertEqual(self.wait_started(2), ["other", "skips"])
+
+    def test_an_outage_counts_against_skip_while_a_run_waits(self):
+        self.save("other", pool="db", concurrency="queue", concurrency_key="lock")
+        self.start("other")
+        self.wait_started(1)
+        fields = {"schedule": soon(2), "missed_runs": {"policy": "skip"}}
+        self.save("pooled", pool="db", **fields)
+        self.save("queued", concurrency="queue", concurrency_key="lock", **fields)
+        eventually(lambda: self.s.ledger("pooled") and self.s.ledger("queued"), "both wait")
+        self.s.kill()
+        self.gate.touch()
+        end = time.monotonic() + 6
+        eventually(lambda: time.monotonic() > end, "an outage of six seconds")
+        self.s.start()
+        for name in ("pooled", "queued"):
+            eventually(lambda name=name: self.outcomes(name) == [("missed", "policy skip")], f"{name} is missed")
+        self.assertEqual(self.wait_started(1), ["other"])
+
+    def test_saving_says_when_a_window_limits_a_wait(self):
+        def notice(**fields):
+            job = {"name": "a", "schedule": "@daily", "executor": "shell", "executor_config": {"command": "true"}}
+            return self.s.call("POST", "/v1/jobs", {**job, **fields}).headers.get("X-Dkron-Notice")
+
+        window = {"policy": "latest", "window": "1h"}
+        self.assertRegex(notice(pool="db", missed_runs=window), "window of 1h.* for a slot in its pool")
+        self.assertIn("behind another run", notice(concurrency="queue", missed_runs=window))
+        self.assertIn("grace period", notice(pool="db", schedule="@after 2090-01-01T00:00:00Z <PT1H"))
+        for missed_runs in (None, {"policy": "skip", "window": "1h"}, {"policy": "all"}):
+            self.assertIsNone(notice(pool="db", missed_runs=missed_runs))
+        self.assertIsNone(notice(missed_runs=window))
+        self.s.stop()
+        self.s.arguments.append("--max-running-jobs=4")
+        self.s.start()
+        self.assertIn("max-running-jobs", notice(missed_runs=window))
+
+    def test_adding_jitter_at_the_scheduled_time_runs_that_time_once(self):
+        second = int(time.time()) + 5
+        schedule = time.strftime("%S %M %H * * *", time.gmtime(second))
+        names = [f"job{number}" for number in range(60)]
+        for name in names:
+            self.s.set_job(name, schedule=schedule, timezone="UTC")
+        eventually(lambda: time.time() > second - 0.15, "the moment before the scheduled time")
+        # Every other edit also rewrites the schedule, which needs no race to bring the time back.
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            list(pool.map(lambda n: self.s.set_job(names[n], schedule=schedule[:-1] + "*?"[n % 2], timezone="UTC",
+                                                   jitter="4s"), range(len(names))))
+        for name in names:
+            eventually(lambda name=name: parse_time(self.s.get(f"/v1/jobs/{name}")["next"]).timestamp() > second + 60,
+                       "the next time is tomorrow's")
+            rows = self.s.ledger(name)
+            self.assertLessEqual(sum("group" in row for row in rows), 1, rows)
+            self.assertTrue(rows)
 
     def test_waiting_runs_do_not_copy_their_job(self):
         self.save("other", pool="db")

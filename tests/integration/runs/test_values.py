@@ -7,6 +7,7 @@ import unittest
 import urllib.parse
 
 import cases
+from administered_server import AdministeredServer
 from cluster import ClusterTest
 from harness import ServerTest, eventually, run_dkron
 from receivers import open_web
@@ -128,6 +129,66 @@ class OneServer(ServerTest):
         set_pair(server, "job", shell('echo "file=$DKRON_OUTPUT" >> "$DKRON_OUTPUT"', su="nobody", cwd="/"))
         server.run("job")
         self.assertFalse(os.path.exists(received(server, "job")["file"]))
+
+
+class InputsOfTheRoot(ClusterTest):
+    def test_a_default_of_the_root_yields_to_the_step_and_its_node(self):
+        cluster = self.cluster(servers=1, agents=1)
+        cluster["agent1"].environment["TARGET"] = "node"
+        cluster["agent1"].arguments.append("--tag=has=variable")
+        cluster["server1"].arguments.append("--tag=has=nothing")
+        server = cluster.start().wait_leader()
+        eventually(lambda: (v := server.get("/v1/cluster/version"))["cluster_version"] == v["max_cluster_version"],
+                   "the highest cluster version")
+        server.set_job("load", inputs={"TARGET": {"default": "production"}}, tags={"has": "nothing"})
+        steps = {"scratch": {"inputs": {"TARGET": {"default": "scratch"}}, "tags": {"has": "variable"}},
+                 "node": {"tags": {"has": "variable"}},
+                 "production": {"tags": {"has": "nothing"}}}
+        for name, fields in steps.items():
+            server.set_job(name, schedule="", parent_job="load", executor_config=shell('printf "$TARGET"'),
+                           wait_for_node="1m", **fields)
+        server.run("load")
+        for name in steps:
+            self.assertEqual(server.wait_finished(name)[0]["output"], name)
+        server.call("POST", "/v1/jobs/load/run", {"env": {"TARGET": "given"}})
+        for name in steps:
+            self.assertCountEqual([run["output"] for run in server.wait_finished(name, 2)], [name, "given"])
+
+    def test_saving_either_job_says_that_the_defaults_differ(self):
+        server = self.cluster(servers=1).start().wait_leader()
+
+        def apply(*jobs):
+            common = {"executor": "shell", "executor_config": {"command": "true"}}
+            result = run_dkron("job", "apply", "-", "--api-addr", server.address,
+                               stdin=json.dumps([{**common, **job} for job in jobs]))
+            self.assertEqual(result.returncode, 0, result.stderr)
+            return [line for line in result.stderr.splitlines() if line.startswith("notice: ")]
+
+        def root(default):
+            return {"name": "load", "schedule": "@daily", "inputs": {"TARGET": {"default": default}}}
+
+        step = {"name": "clean", "parent_job": "load", "inputs": {"TARGET": {"default": "scratch"}}}
+        self.assertRegex("\n".join(apply(root("production"), step)), "job clean: .*TARGET.* in job load above it")
+        (notice,) = apply(root("staging"))
+        self.assertRegex(notice, "job load: .*TARGET.* in job clean below it")
+        self.assertEqual(apply(root("scratch")), [])
+
+    def test_an_undeclared_variable_reaches_no_request_and_no_other_team(self):
+        server, web = AdministeredServer(), open_web(self)
+        self.addCleanup(server.close)
+        server.start()
+        for team in ("db", "web"):
+            rules = {"job": {f"{team}-*": {"capabilities": ["read", "logs", "write", "run"]}}}
+            self.assertLess(server.call("POST", f"/v1/acl/policies/{team}", rules).status, 300)
+        server.set_job("db-migrate")
+        for name in ("db-check", "web-check"):
+            server.set_job(name, "env", schedule="", parent_job="db-migrate")
+        server.set_job("db-notify", executor="http", schedule="", parent_job="db-migrate",
+                       executor_config={"method": "GET", "url": f"http://127.0.0.1:{web.port}/"})
+        server.call("POST", "/v1/jobs/db-migrate/run", {"env": {"DB_PASSWORD": "hunter2"}})
+        self.assertNotIn("hunter2", str(web.get()))
+        self.assertIn("DKRON_VALUE_DB_PASSWORD=hunter2", server.wait_finished("db-check")[0]["output"])
+        self.assertNotIn("hunter2", str(server.wait_finished("web-check")))
 
 
 class Restarts(ClusterTest):

@@ -4,6 +4,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "pipelines/transition.h"
 
@@ -176,7 +177,7 @@ class ActiveRunsPromise final : public PipelinePromise {
 };
 
 // A step gets the root's inputs and the values of all its ancestors, of which the nearest wins. A
-// replay gets what the execution got.
+// replay gets what the execution got. A step's own default yields only to an input that was given.
 class InheritancePromise final : public PipelinePromise {
   using Values = std::map<std::string, std::string>;
 
@@ -189,6 +190,7 @@ class InheritancePromise final : public PipelinePromise {
         check_replay(t, name, run);
       } else if (name != t.after.run.job()) {
         check_values(t, name, received);
+        check_default(t, name, run);
       }
     }
   }
@@ -200,6 +202,18 @@ class InheritancePromise final : public PipelinePromise {
       t.expect(!received_.contains(row.group()) || received_[row.group()] == received_[run.group()],
                name, "a replay does not get the values of the run that it repeats");
       return;
+    }
+  }
+
+  static void check_default(const Transition& t, const std::string& name,
+                            const store::OpenGroup& run) {
+    const store::JobDefinition job = t.find_job(name)->definition;
+    if (must(state::read_cluster(t.reader)).cluster_version() < 11) return;
+    const auto& roots = t.after.run.inputs().env();
+    for (const auto& [input, declared] : job.inputs()) {
+      const bool is_given = roots.contains(input) && roots.at(input) == "given";
+      t.expect(run.inputs().env().at(input) == (is_given ? "given" : declared.default_value()),
+               name, "a step gets neither its own default nor the input that was given");
     }
   }
 

@@ -94,6 +94,7 @@ class BusyPipelines {
       job->parents.assign(parents.begin(), parents.end());
       job->parents_needed = pick({"all", "all", "any"});
     }
+    if (one_in(3)) job->inputs = {{kUserValueName, model::DeclaredInput{false, "own", {}}}};
     job->on_parent = pick({"", "", "", "", "always", "failure"});
     if (version_ >= state::kPipelineGraphVersion && job->parents_needed != "any" && one_in(5))
       job->on_parent = "finally";
@@ -132,9 +133,18 @@ class BusyPipelines {
     check_invariants();
   }
 
+  void run_job(std::size_t number) {
+    state::RunJob request{job_name(number)};
+    if (one_in(2)) {
+      request.inputs =
+          std::make_shared<model::RunInputs>(model::RunInputs{{{kUserValueName, "given"}}, {}, {}});
+    }
+    submit(std::move(request));
+  }
+
   void change_job(std::size_t number) {
     switch (random_.below(scenario_.edits ? 6 : 2)) {
-      case 0: return submit(state::RunJob{job_name(number)});
+      case 0: return run_job(number);
       case 1: return submit(state::CancelRuns{job_name(number), 0, "", {.by = "a client"}});
       case 2: return submit(state::DeleteJob{job_name(number)});
       default: return save_job(number);

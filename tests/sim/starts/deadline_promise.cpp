@@ -2,11 +2,15 @@
 //
 // A scheduled run of a job that sets `missed_runs` or uses `@after` never starts later than that
 // deadline, counted from its scheduled time. A job with `needs` gets its max_wait on top. Other
-// jobs have no deadline.
+// jobs have no deadline. With `skip` or the default window, a run that waits for a slot or behind
+// another run is missed only because of a pause. These simulations record no outages.
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 
+#include "core/state/pools/pools.h"
+#include "core/state/views.h"
 #include "starts/promise.h"
 
 namespace dkron::sim {
@@ -31,6 +35,12 @@ std::optional<Duration> find_deadline(const model::Job& job) {
   return std::max(deadline, job.wait_for_node + kShortestDeadline) + wait;
 }
 
+bool has_excused_waits(const model::Job& job) {
+  return job.missed_runs && !job.schedule.starts_with("@after") &&
+         (job.missed_runs->policy == model::MissedPolicy::Skip ||
+          job.missed_runs->window == seconds(60));
+}
+
 class DeadlinePromise final : public Promise {
  public:
   using Promise::Promise;
@@ -40,7 +50,10 @@ class DeadlinePromise final : public Promise {
     const bool has_waited = start.has_waited_for_slot || start.trigger.was_queued;
     const Duration edited_at = std::max(restored_at_, edited_at_[start.job.uid]);
     if (!has_waited && scene().elapsed - edited_at < kLongestLaunchDelay) return;
-    const Duration delay = start.now - start.trigger.scheduled_at;
+    const Instant time = start.trigger.scheduled_at;
+    const Duration delay = has_waited && has_excused_waits(start.job)
+                               ? paused_between(time, start.now)
+                               : start.now - time;
     const std::optional<Duration> deadline = find_deadline(start.job);
     if (!deadline || delay <= *deadline) return;
     broken(start.job, describe(start.trigger) + " starts " + format_duration(delay) + " late" +
@@ -48,10 +61,59 @@ class DeadlinePromise final : public Promise {
                           ", but its deadline is " + format_duration(*deadline));
   }
 
+  void on_trigger(const Trigger& trigger) override {
+    if (trigger.was_queued) check_miss(trigger.uid, trigger.reason, trigger.scheduled_at);
+  }
+
+  void on_changes(const state::Changes& changes) override {
+    std::set<std::uint64_t> waited;
+    for (const state::Change& change : changes) {
+      const auto* edit = std::get_if<state::JobChanged>(&change);
+      if (edit != nullptr && edit->definition_changed) on_edit(edit->summary.uid);
+    }
+    for (const state::Change& change : changes) {
+      if (const auto* ended = std::get_if<state::WaitEnded>(&change)) waited.insert(ended->uid);
+      const auto* skipped = std::get_if<state::InstantsSkipped>(&change);
+      if (skipped != nullptr && waited.contains(skipped->uid) && has_waited_for_slot(*skipped))
+        check_miss(skipped->uid, skipped->reason, skipped->first);
+    }
+  }
+
   void on_edit(std::uint64_t uid) override { edited_at_[uid] = scene().elapsed; }
   void on_restore() override { restored_at_ = scene().elapsed; }
 
  private:
+  Duration paused_between(Instant since, Instant until) const {
+    const store::SchedulerState scheduler = must(state::read_scheduler(reader()));
+    Duration paused{0};
+    const auto add = [&](const store::SchedulerPause& pause) {
+      const Instant end = pause.has_until() ? model::get_time(pause.until()) : until;
+      const Instant start = std::max(since, model::get_time(pause.since()));
+      paused += std::max(Duration(0), std::min(end, until) - start);
+      since = std::max(since, std::min(end, until));
+    };
+    std::ranges::for_each(scheduler.past(), add);
+    if (scheduler.has_pause()) add(scheduler.pause());
+    return paused;
+  }
+
+  bool has_waited_for_slot(const state::InstantsSkipped& skipped) const {
+    const auto row = must(state::find_outcome(reader(), skipped.uid, skipped.first));
+    return row && row->has_wait();
+  }
+
+  void check_miss(std::uint64_t uid, store::LedgerRow::Reason reason, Instant time) {
+    const auto job = must(state::find_job(reader(), uid));
+    if (!job || !has_excused_waits(*job) || scene().elapsed == edited_at_[uid] ||
+        (reason != store::LedgerRow::POLICY_SKIP && reason != store::LedgerRow::OUTSIDE_WINDOW))
+      return;
+    for (const store::Pool& pool : must(state::list_pools(reader()))) {
+      if (pool.has_pause() || model::get_time(pool.resumed_at()) >= time) return;
+    }
+    if (paused_between(time, time + hours(24)) > *find_deadline(*job)) return;
+    broken(*job, "the time " + format_rfc3339(time) + " is missed only because it has waited");
+  }
+
   std::map<std::uint64_t, Duration> edited_at_;
   Duration restored_at_{0};
 };

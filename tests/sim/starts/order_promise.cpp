@@ -86,8 +86,6 @@ class OrderPromise final : public Promise {
     const bool has_time = earlier.cause == Trigger::Cause::Schedule;
     if (is_scheduled && later.scheduled_at < (has_time ? earlier.scheduled_at : earlier.now))
       return false;
-    // The queue is ordered by the leader's clock, which may have stepped back.
-    if (!is_scheduled && later.now < (has_time ? earlier.scheduled_at : earlier.now)) return false;
     if (job.uid == queued.job.uid && job.concurrency == "queue" && is_scheduled && has_time)
       return true;
     if (queued.lets_pass) return false;

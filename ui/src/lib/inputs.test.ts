@@ -30,11 +30,8 @@ test('only what is needed and has no usual value is missing', () => {
   expect(missingInputs({}, {})).toEqual([]);
 });
 
-test('an empty field is sent only in place of a usual value', () => {
-  expect(givenInputs(job, { TABLE: 'users', MODE: 'full', NOTE: '' })).toEqual({
-    TABLE: 'users',
-    MODE: 'full',
-  });
+test('a field is sent only if it differs from its default', () => {
+  expect(givenInputs(job, { TABLE: 'users', MODE: 'full', NOTE: '' })).toEqual({ TABLE: 'users' });
   expect(givenInputs(job, { TABLE: 'users', MODE: '', NOTE: 'x' })).toEqual({
     TABLE: 'users',
     MODE: '',

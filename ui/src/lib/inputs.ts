@@ -25,11 +25,10 @@ export const missingInputs = (job: Pick<Job, 'inputs'>, values: StringMap): stri
     .filter(([name, input]) => isOpen(input) && !values[name])
     .map(([name]) => name);
 
-/** An empty field is an empty value where the server would put the usual one in its place, else nothing. */
+/** The fields that differ from their defaults. A default that was sent would override those of the job's steps. */
 export const givenInputs = (job: Pick<Job, 'inputs'>, values: StringMap): StringMap =>
   Object.fromEntries(
     declaredInputs(job)
-      .map(([name, input]): [string, string, boolean] => [name, values[name] ?? '', !!input.default])
-      .filter(([, value, hasUsual]) => value !== '' || hasUsual)
-      .map(([name, value]) => [name, value]),
+      .filter(([name, input]) => (values[name] ?? '') !== (input.default ?? ''))
+      .map(([name]) => [name, values[name] ?? '']),
   );

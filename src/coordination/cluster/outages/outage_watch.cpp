@@ -1,5 +1,6 @@
 #include "coordination/cluster/outages/outage_watch.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/state/cluster/outages.h"
@@ -60,6 +61,18 @@ void OutageWatch::look() {
   saved_at_ = now;
   services_.save(gap_);
   if (!is_in_gap_) offer_reports();
+}
+
+bool OutageWatch::has_unrecorded_outage() const {
+  if (!is_running_ || gap_.since_ns() == 0) return false;
+  // After a suspension, another timer can fire before look() does.
+  const Duration gap = led_at_ ? services_.clock.steady() - *led_at_
+                               : services_.clock.wall() - Instant::from_unix_nanos(gap_.since_ns());
+  return gap >= state::kShortestOutage || std::ranges::any_of(reports_, [](const Report& report) {
+           const store::Outage& outage = report.command.outage();
+           return report.is_on_offer && report.offers_left == kOutageOffers - 1 &&
+                  Duration(outage.until_ns() - outage.since_ns()) >= state::kShortestOutage;
+         });
 }
 
 void OutageWatch::blame_own_server(store::Outage::Cause cause) {

@@ -45,6 +45,8 @@ class OutageWatch {
   void stop();
   // Looks now, instead of at the next tick.
   void look();
+  // Whether an outage has passed that this server, as the leader, has yet to offer.
+  bool has_unrecorded_outage() const;
 
  private:
   struct Report {

@@ -34,6 +34,7 @@ void set_run_request(const RunRequest& request, ::types::v1::AgentRunRequest* me
       sent->set_has_children(pipeline->has_children);
       model::set_wire_time(sent->mutable_scheduled_at(), pipeline->scheduled_at);
       sent->mutable_values()->insert(pipeline->values.begin(), pipeline->values.end());
+      for (const std::string& name : pipeline->fallback_inputs) sent->add_fallback_inputs(name);
     }
   }
 }
@@ -60,10 +61,12 @@ Result<RunRequest> read_run_request(const ::types::v1::AgentRunRequest& message)
       request.launch->start_by = Instant::from_unix_nanos(launch.start_by_ns());
     if (launch.has_pipeline()) {
       const auto& sent = launch.pipeline();
+      const auto& fallbacks = sent.fallback_inputs();
       request.launch->pipeline = std::make_shared<const model::PipelineContext>(
-          model::PipelineContext{sent.has_children(),
-                                 model::get_wire_time(sent.scheduled_at()),
-                                 {sent.values().begin(), sent.values().end()}});
+          model::PipelineContext{.has_children = sent.has_children(),
+                                 .scheduled_at = model::get_wire_time(sent.scheduled_at()),
+                                 .values = {sent.values().begin(), sent.values().end()},
+                                 .fallback_inputs = {fallbacks.begin(), fallbacks.end()}});
     }
   }
   return request;

@@ -163,12 +163,11 @@ std::map<std::string, state::PoolUsage> SlotQueue::usage() const {
 void SlotQueue::review(Waiter& waiter) {
   const Instant now = services_.clock.wall();
   const auto pool = pools_.find(waiter.target->pool());
-  const state::StartFacts facts{
-      .version = cluster_version_,
-      .scheduler = state::facts_of(scheduler_, now),
-      .job = waiter.job->facts,
-      .is_pool_paused = pool != pools_.end() && pool->second.limits.has_pause()};
+  state::StartFacts facts{cluster_version_, state::facts_of(scheduler_, now), waiter.job->facts};
   const state::StartRequest request = state::slot_request(*waiter.run, *waiter.target, now);
+  if (pool != pools_.end()) state::add_pool_pause(pool->second.limits, &facts);
+  // The rule adds the outages when the run gets its slot.
+  if (state::excuses_wait(facts, request)) state::add_pauses(scheduler_, &facts);
   const state::Verdict verdict = state::may_start(facts, request);
   if (verdict.action == state::Verdict::Action::Skip || !waiter.target->canceled_by().empty())
     return drop(waiter);
@@ -263,7 +262,8 @@ void SlotQueue::wake_after(Duration delay) {
 void SlotQueue::decide() {
   wakes_at_.reset();
   freed_.reset();
-  if (awaits_triggers_ || awaits_reports_()) return wake_after(kSlotPoll);
+  if (awaits_triggers_ || awaits_reports_() || services_.is_outage_unrecorded())
+    return wake_after(kSlotPoll);
   const Duration began = services_.clock.steady();
   for (const Instant now = services_.clock.wall(); Waiter* waiter = waiting_.find_overdue(now);)
     drop(*waiter);

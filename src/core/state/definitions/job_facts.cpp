@@ -23,8 +23,11 @@ std::optional<Duration> find_grace_period(std::string_view schedule) {
 }
 
 void add_deadline(const store::JobDefinition& definition, JobFacts* facts) {
-  facts->max_delay = find_grace_period(definition.schedule());
+  facts->max_delay = facts->grace = find_grace_period(definition.schedule());
   const bool skips = definition.missed_runs().policy() == store::MissedRuns::SKIP;
+  facts->excuses_waits =
+      skips || (!facts->grace && Duration(definition.missed_runs().window_ns()) ==
+                                     model::MissedRuns::kDefaultWindow);
   const Duration node_wait(definition.wait_for_node_ns());
   facts->skips_missed = skips && node_wait == Duration(0);
   if (facts->skips_missed) {
@@ -35,8 +38,9 @@ void add_deadline(const store::JobDefinition& definition, JobFacts* facts) {
   }
   // The wait for `needs` has a limit of its own.
   const Duration wait = longest_wait_of(definition);
-  if (facts->max_delay)
-    facts->max_delay = std::min(*facts->max_delay, Duration::max() - wait) + wait;
+  for (std::optional<Duration>* limit : {&facts->max_delay, &facts->grace}) {
+    if (*limit) *limit = std::min(**limit, Duration::max() - wait) + wait;
+  }
 }
 
 }  // namespace

@@ -20,7 +20,10 @@ struct JobFacts {
   // How late a scheduled run may start. Set only by the job's own missed_runs or @after.
   std::optional<Duration> max_delay{};
   bool skips_missed = false;  // The delay is that of the policy `skip`.
-  bool has_hold = false;      // Also after its end, until the leader has released it.
+  // With `skip` or the default window, waiting for a slot or behind another run does not count.
+  bool excuses_waits = false;
+  std::optional<Duration> grace{};  // Of @after. It limits every wait.
+  bool has_hold = false;            // Also after its end, until the leader has released it.
   std::optional<Instant> held_until{};
   Instant released_at{};
   std::optional<Instant> recalled_until{};

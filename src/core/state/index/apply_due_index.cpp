@@ -30,7 +30,10 @@ Result<Outcome> apply_index_due_times(Txn& txn, const store::IndexDueTimesComman
   return Outcome{};
 }
 
-Result<void> set_next_time(Txn& txn, store::JobState* state, const store::Time& next) {
+Result<void> set_next_time(Txn& txn, store::JobState* state, const store::Time& proposed) {
+  const bool is_moved_repeat = state->has_decided_until() &&
+                               model::get_time(proposed) <= model::get_time(state->decided_until());
+  const store::Time& next = is_moved_repeat ? state->last_instant() : proposed;
   const std::uint32_t minute = due_minute(model::get_time(next));
   const bool is_earlier = minute < due_minute(model::get_time(state->next()));
   *state->mutable_next() = next;

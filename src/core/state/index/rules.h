@@ -12,6 +12,10 @@ namespace dkron::state {
 Result<Outcome> apply_index_due_times(Txn& txn, const store::IndexDueTimesCommand& command);
 
 // The only way for a rule to give a job its next time. The caller then stores the state.
-Result<void> set_next_time(Txn& txn, store::JobState* state, const store::Time& next);
+//
+// A launch can be committed while a command is on its way, so the time may have been decided by
+// now. That time is refused, but not the command: `next` is then at most `last_instant`, which no
+// rule launches, and which makes the leader propose the first undecided time at once.
+Result<void> set_next_time(Txn& txn, store::JobState* state, const store::Time& proposed);
 
 }  // namespace dkron::state

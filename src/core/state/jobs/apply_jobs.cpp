@@ -7,6 +7,7 @@
 #include "core/state/deadlines/rules.h"
 #include "core/state/definitions/job_versions.h"
 #include "core/state/index/rules.h"
+#include "core/state/jobs/jitter.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
 #include "core/state/needs/rules.h"
@@ -80,6 +81,16 @@ store::JobAnswer answer_of(store::JobDefinition definition, store::JobState stat
   return answer;
 }
 
+Result<void> follow_jitter(Txn& txn, const store::JobDefinition& before,
+                           const store::JobDefinition& after, Instant now, store::JobState* state) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kMovedTimesVersion) return {};
+  const Instant moved = move_decided_time(before, after, get_time(state->last_instant()),
+                                          get_time(state->decided_until()), now);
+  moved.is_zero() ? state->clear_decided_until() : set_time(state->mutable_decided_until(), moved);
+  return {};
+}
+
 // The activations of a job are about to follow another rule.
 Result<void> leave_schedule(Txn& txn, const store::Overdue& overdue, Instant now,
                             const store::JobDefinition& definition, store::JobState* state) {
@@ -136,6 +147,8 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   if (activations_moved) {
     if (stored) {
       const Instant now = get_time(command.now());
+      // A due time that this edit drops has not run, so it may come again with the new delay.
+      DK_TRY(follow_jitter(txn, stored->definition, definition, now, &state));
       DK_TRY(leave_schedule(txn, command.overdue(), now, stored->definition, &state));
     }
     definition.set_schedule_revision(txn.index());

@@ -1,5 +1,6 @@
 #include "core/state/jobs/plan_save.h"
 
+#include "core/state/jobs/jitter.h"
 #include "domain/model/rows.h"
 #include "lib/cron/following.h"
 #include "lib/cron/time_range.h"
@@ -32,20 +33,29 @@ Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* s
   if (stored != nullptr) {
     before = model::parse_schedule(*stored, zone);
     *command.mutable_overdue() = find_overdue(*stored, before, now);
-    // The phase of an @every job depends on its last activation.
-    if (stored->has_same_schedule(*job) && job->last_instant != stored->last_instant) {
-      model::Job continued = *job;
-      continued.last_instant = stored->last_instant;
-      job = job.revised(std::move(continued));
-    }
+  }
+  // The phase of an @every job depends on its last activation. `decided_until` is computed below.
+  const Instant last_instant = stored != nullptr && stored->has_same_schedule(*job)
+                                   ? stored->last_instant
+                                   : job->last_instant;
+  if (job->last_instant != last_instant || !job->decided_until.is_zero()) {
+    model::Job continued = *job;
+    continued.last_instant = last_instant;
+    continued.decided_until = Instant();
+    job = job.revised(std::move(continued));
   }
   *command.mutable_definition() = model::to_definition(*job);
   if (command.definition().ByteSizeLong() > model::kJobLimitBytes) {
     return fail(ErrorCode::InvalidArgument, "the job is larger than 256 KiB");
   }
   if (const auto schedule = job.schedule(zone)) {
-    const Instant next = before ? model::next_after_edit(*stored, *before, *job, *schedule, now)
-                                : model::next_activation(*job, *schedule, now);
+    Instant next = before ? model::next_after_edit(*stored, *before, *job, *schedule, now)
+                          : model::next_activation(*job, *schedule, now);
+    if (stored != nullptr && job->jitter > Duration(0) && !next.is_zero()) {
+      const Instant decided = move_decided_time(model::to_definition(*stored), command.definition(),
+                                                stored->last_instant, stored->decided_until, now);
+      if (next <= decided) next = schedule->next_after(decided);
+    }
     if (!next.is_zero()) model::set_time(command.mutable_next(), next);
   }
   command.set_calendars_revision(job->calendars_revision);

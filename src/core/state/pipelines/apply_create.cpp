@@ -6,6 +6,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/rules.h"
 #include "core/state/machine.h"
+#include "core/state/pipelines/root_inputs.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
@@ -56,6 +57,9 @@ Result<Pipeline> new_pipeline(Txn& txn, const store::JobDefinition& definition,
   *run.mutable_root() = root_of(root);
   run.set_job(definition.name());
   run.set_lacks_inputs(root.lacks_inputs());
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version >= kInputOriginsVersion)
+    *run.mutable_origins() = find_input_origins(definition, root);
   if (!root.lacks_inputs()) add_defaults(definition, &root);
   if (root.has_inputs()) *run.mutable_inputs() = root.inputs();
   if (root.step().has_scheduled_at()) *run.mutable_scheduled_at() = root.step().scheduled_at();
@@ -127,6 +131,7 @@ Result<void> begin_backfill_at_step(Txn& txn, const store::Backfill& backfill,
   }
   DK_ASSIGN(const auto earlier, take_over_time(txn, run, false));
   if (earlier && earlier->has_inputs()) *run.mutable_inputs() = earlier->inputs();
+  if (earlier && earlier->has_origins()) *run.mutable_origins() = earlier->origins();
   for (StepId id = 0; id < graph.size(); ++id) {
     const bool is_below = std::ranges::any_of(graph[id].parents(), [&pipeline](StepId parent) {
       return is_untriggered(pipeline.phase(parent));

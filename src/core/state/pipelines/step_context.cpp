@@ -1,12 +1,12 @@
 #include "core/state/pipelines/step_context.h"
 
 #include <algorithm>
-#include <array>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "core/state/access/access_rows.h"
+#include "core/state/pipelines/root_inputs.h"
 #include "core/state/runs/execution_id.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
@@ -16,19 +16,17 @@ namespace {
 
 using StoredValues = google::protobuf::Map<std::string, std::string>;
 
-bool is_variable_character(char c) {
-  return c == '_' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-}
-
 // Takes values from the nearest source to the farthest.
 class ValueCollector {
  public:
   explicit ValueCollector(StoredValues* received) : received_(*received) {}
 
-  void add(const StoredValues& values, bool is_from_parent) {
+  // `root` is set if the values may include the root's variables.
+  void add(const StoredValues& values, bool is_from_parent, const RootInputs* root = nullptr) {
     // The order decides which values fit, so it must be the same on every server.
     std::vector<std::pair<std::string_view, std::string_view>> added;
     for (const auto& [name, value] : values) {
+      if (root != nullptr && root->is_withheld(name)) continue;
       if (!received_.contains(name) && std::ranges::all_of(name, is_variable_character))
         added.emplace_back(name, value);
     }
@@ -60,57 +58,6 @@ std::vector<StepId> list_by_distance(const PipelineGraph& graph, StepId id) {
   return steps;
 }
 
-// Whether a setting has the text. A whole name must not be the beginning of a longer one.
-bool settings_contain(const store::JobDefinition& job, const std::string& text, bool is_whole) {
-  for (const auto& [key, value] : job.executor_config().entries()) {
-    for (auto at = value.find(text); at != std::string::npos; at = value.find(text, at + 1)) {
-      if (!is_whole || !is_variable_character(value[at + text.size()])) return true;
-    }
-  }
-  return false;
-}
-
-// Whether the settings name a variable that neither the job nor every node sets.
-bool asks_for_variable(const store::JobDefinition& job, const std::string& name) {
-  constexpr std::array<std::string_view, 4> kExecutors{"shell", "docker", "kubernetes", "ecs"};
-  constexpr std::array<std::string_view, 4> kOfNode{"PATH", "HOME", "SHELL", "TMPDIR"};
-  const auto& config = job.executor_config().entries();
-  const bool is_set = job.secrets().env().contains(name) ||
-                      (config.contains("env") &&
-                       ("," + config.at("env")).find("," + name + "=") != std::string::npos);
-  if (is_set || !job.inputs().empty() || std::ranges::count(kExecutors, job.executor()) == 0 ||
-      std::ranges::count(kOfNode, name) > 0 || name.starts_with("LD_"))
-    return false;
-  return settings_contain(job, "$" + name, true) || settings_contain(job, "${" + name, true);
-}
-
-// Returns a warning, or an empty text. With policies, whoever runs the root may have no right to
-// the step, and could take it over through a variable that it has not declared.
-Result<std::string> pass_root_inputs(const Pipeline& pipeline, const store::JobDefinition& job,
-                                     store::OpenGroup* run) {
-  const StoredValues& inputs = pipeline.run().inputs().env();
-  std::string warning;
-  for (const auto& [name, value] : model::Values(inputs.begin(), inputs.end())) {
-    std::string_view objection;
-    if (const auto declared = job.inputs().find(name); declared != job.inputs().end()) {
-      const auto& options = declared->second.options();
-      if (!options.empty() && std::ranges::count(options, value) == 0)
-        objection = ", whose value is not among its own options";
-    } else {
-      if (!asks_for_variable(job, name)) continue;
-      DK_ASSIGN(const bool has_policies,
-                has_rows(pipeline.reader(), kPolicyRows, store::keys::end_of(kPolicyRows)));
-      if (has_policies) objection = "; with access policies, it must declare that in `inputs`";
-    }
-    if (objection.empty()) {
-      run->mutable_inputs()->mutable_env()->insert({name, value});
-    } else {
-      warning = ("it did not get the first job's input " + name).append(objection);
-    }
-  }
-  return warning;
-}
-
 }  // namespace
 
 Result<std::string> add_step_context(const Pipeline& pipeline, StepId id,
@@ -127,6 +74,7 @@ Result<std::string> add_step_context(const Pipeline& pipeline, StepId id,
   if (id == kRootStep) {
     if (whole.has_inputs()) *run->mutable_inputs() = whole.inputs();
     *context.mutable_received() = whole.inherited();
+    if (whole.has_origins()) *context.mutable_origins() = whole.origins();
     return "";
   }
   context.clear_received();
@@ -142,11 +90,14 @@ Result<std::string> add_step_context(const Pipeline& pipeline, StepId id,
       has_values_of_parent |= is_parent;
     }
   }
-  values.add(whole.inherited(), false);
-  values.add(whole.inputs().env(), false);
+  std::set<std::string> own_values;
+  for (const auto& [name, value] : context.received()) own_values.insert(name);
+  DK_ASSIGN(const RootInputs root, RootInputs::read(pipeline, job));
+  values.add(whole.inherited(), false, &root);
+  values.add(whole.inputs().env(), false, &root);
   context.set_has_optional_values(!context.received().empty() && !has_values_of_parent &&
                                   !settings_contain(job, "DKRON_VALUE_", false));
-  DK_ASSIGN(std::string warning, pass_root_inputs(pipeline, job, run));
+  DK_ASSIGN(std::string warning, root.pass_to(own_values, run));
   if (values.is_full())
     return "the values from above its parents exceed 32 KiB, so it did not get the farthest ones";
   return warning;

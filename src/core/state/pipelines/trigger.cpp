@@ -68,6 +68,7 @@ Result<Trigger> read_trigger(const store::Reader& reader, const store::FollowUp&
     if (follow_up.has_root()) trigger.root = follow_up.root();
   } else {
     request.turn_ticket = -static_cast<std::uint64_t>(follow_up.group());
+    if (follow_up.has_queued_at()) request.queued_at = model::get_time(follow_up.queued_at());
     if (follow_up.has_queued_root()) trigger.root = follow_up.queued_root();
     if (follow_up.has_queued_instant()) {
       request.kind = RunKind::Queued;

@@ -47,7 +47,7 @@ Result<Verdict> may_take_slot(const store::Reader& reader, const store::JobDefin
   DK_ASSIGN(auto facts, read_start_facts(reader, definition, state, request));
   if (!target.pool().empty()) {
     DK_ASSIGN(const auto pool, find_pool(reader, target.pool()));
-    facts.is_pool_paused = pool && pool->has_pause();
+    if (pool) add_pool_pause(*pool, &facts);
   }
   return may_start(facts, request);
 }

@@ -23,6 +23,7 @@ void open_turn(Txn& txn, const store::JobDefinition& definition, store::JobState
   turn.add_children(definition.name());
   if (state->has_queued_instant()) *turn.mutable_queued_instant() = state->queued_instant();
   if (state->has_queued_root()) *turn.mutable_queued_root() = state->queued_root();
+  if (state->has_queued_at()) *turn.mutable_queued_at() = state->queued_at();
   stop_waiting(state);
   txn.put(keys::follow_up(turn.uid(), turn.group()), turn);
   txn.publish(FollowUpOpened{std::move(turn)});
@@ -31,7 +32,7 @@ void open_turn(Txn& txn, const store::JobDefinition& definition, store::JobState
 }  // namespace
 
 Result<void> wait_for_turn(Txn& txn, const store::OpenGroup& run, std::uint64_t ticket,
-                           store::JobState* state) {
+                           Instant queued_at, store::JobState* state) {
   DK_ASSERT(!state->is_queued() && ticket != 0);
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version < kStartRulesVersion) {
@@ -40,6 +41,8 @@ Result<void> wait_for_turn(Txn& txn, const store::OpenGroup& run, std::uint64_t 
   state->set_is_queued(true);
   state->set_queue_ticket(ticket);
   if (run.has_scheduled_at()) *state->mutable_queued_instant() = run.scheduled_at();
+  if (!run.has_scheduled_at() && version >= kQueueOrderVersion)
+    model::set_time(state->mutable_queued_at(), queued_at);
   if (run.has_root()) *state->mutable_queued_root() = run.root();
   return {};
 }
@@ -61,6 +64,7 @@ void stop_waiting(store::JobState* state) {
   state->set_is_queued(false);
   state->clear_queue_ticket();
   state->clear_queued_instant();
+  state->clear_queued_at();
   state->clear_queued_root();
 }
 

@@ -31,6 +31,7 @@ namespace {
 Result<void> move_on(Txn& txn, store::JobState* state, const store::Time& last_instant,
                      const store::Time& next, bool has_next) {
   *state->mutable_last_instant() = last_instant;
+  state->clear_decided_until();
   if (has_next) return set_next_time(txn, state, next);
   state->clear_next();
   return {};

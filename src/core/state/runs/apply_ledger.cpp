@@ -222,6 +222,7 @@ Result<void> settle_queued(Txn& txn, const store::Time& instant, LedgerRow::Reas
 Result<void> void_future(Txn& txn, store::JobState* state, Instant now) {
   if (get_time(state->last_instant()) - now <= kClockBack) return {};
   set_time(state->mutable_last_instant(), now);
+  state->clear_decided_until();
   if (is_recalled_time(*state, now)) set_time(state->mutable_recalled_until(), now);
   const std::string rows = keys::ledger_of(state->uid());
   std::vector<std::string> doomed;

@@ -53,6 +53,9 @@ Result<void> check_ledger(InvariantCheck& check, const store::JobState& state) {
         return true;
       }));
   check.expect_count(rows, state.ledger_rows(), "ledger rows");
+  const Instant next = get_time(state.next());
+  check.expect(next <= get_time(state.last_instant()) || next > get_time(state.decided_until()),
+               "a time with an outcome can be launched again with another jitter");
   for (const std::int64_t group : without_slot) {
     DK_ASSIGN(const auto run,
               find_message<store::OpenGroup>(check.reader, store::keys::group(state.uid(), group)));

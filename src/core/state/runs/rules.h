@@ -15,7 +15,7 @@ namespace dkron::state {
 // apply_admission.cpp
 // `ticket` is its place, from kStartRulesVersion on; see ticket_of().
 Result<void> wait_for_turn(Txn& txn, const store::OpenGroup& run, std::uint64_t ticket,
-                           store::JobState* state);
+                           Instant queued_at, store::JobState* state);
 // Has the leader start a time whose ledger row is queued, without the job's place in the queue.
 Result<void> open_turn_for(Txn& txn, const FoundJob& job, Instant time);
 void stop_waiting(store::JobState* state);

@@ -146,7 +146,7 @@ Result<Outcome> decide_start(Txn& txn, const store::JobDefinition& definition,
     verdict = {Verdict::Action::Skip,
                run->are_nodes_drained ? LedgerRow::DRAINED : LedgerRow::NO_TARGET};
   }
-  run->ticket = ticket_of(facts.rivals, request);
+  run->ticket = ticket_of(facts, request);
   DK_ASSIGN(run->waits_for_slot, needs_slot(txn, definition, run->has_limited_node));
   return Outcome{};
 }
@@ -163,7 +163,8 @@ Result<Outcome> start_run(Txn& txn, const store::JobDefinition& definition, stor
     DK_TRY(call_hooks(&Hooks::needs_awaited, txn, definition, run->request.time,
                       is_late ? run->request.now : run->request.time, state));
   } else if (verdict.action == Verdict::Action::Queue) {
-    DK_TRY(wait_for_turn(txn, run->row, run->ticket, state));
+    const Instant queued_at = run->request.queued_at.value_or(run->request.time);
+    DK_TRY(wait_for_turn(txn, run->row, run->ticket, queued_at, state));
     const Holder& holder = verdict.holder;
     if (holder.is_backfill)
       DK_TRY(promote_backfill_run(txn, holder.job_name.empty() ? state->name() : holder.job_name,

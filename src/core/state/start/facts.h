@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "core/state/definitions/job_facts.h"
 #include "core/state/features.h"
@@ -14,6 +15,10 @@ namespace dkron::state {
 
 // Of one job that needs slots, because an edit or a cancellation visits them all.
 inline constexpr std::uint32_t kWaitingJobRunsLimit = 5'000;
+// Ordinary waits stop counting against `skip` and the default window; see JobFacts::excuses_waits.
+inline constexpr ClusterVersion kExcusedWaitsVersion = 11;
+// A step of the clock no longer changes the order of a queue; see ticket_of().
+inline constexpr ClusterVersion kQueueOrderVersion = 11;
 
 enum class RunKind : std::uint8_t {
   Scheduled,
@@ -45,9 +50,17 @@ struct StartRequest {
   bool is_catching_up = false;          // It would rather wait for a rival than be skipped.
   bool is_at_parallel_limit = false;    // Of its backfill.
   std::uint64_t turn_ticket = 0;        // Set if it was queued, and its turn has come.
+  std::optional<Instant> queued_at{};   // Of such a turn, if the run has no scheduled time.
   std::optional<Holder> node_holder{};  // See avoid_taken_nodes(). A preview may not know it.
   bool is_behind_earlier_run = false;   // An earlier pipeline run must pass this step first.
   NeedsState needs = NeedsState::Met;
+  bool has_awaited_needs = false;  // It is a waiting time that has not got its turn.
+};
+
+// A time in which nothing could start. It has no end while it lasts.
+struct Standstill {
+  Instant since;
+  std::optional<Instant> until{};
 };
 
 struct SchedulerFacts {
@@ -66,7 +79,17 @@ struct StartFacts {
   JobFacts job{};
   Rivals rivals{};              // A run that waits for a slot has none: it already counts.
   bool is_pool_paused = false;  // Set by whoever asks for a run that waits for a slot.
+  // Pauses and outages, which may overlap. Only needed if excuses_wait().
+  std::vector<Standstill> standstills{};
 };
+
+// Whether only pauses and outages count against the deadline of the run.
+bool excuses_wait(const StartFacts& facts, const StartRequest& request);
+// How much of the time since the run was due counts against its deadline.
+Duration counted_delay(const StartFacts& facts, const StartRequest& request);
+void add_pauses(const store::SchedulerState& scheduler, StartFacts* facts);
+Result<void> add_outages(const store::Reader& reader, StartFacts* facts);
+void add_pool_pause(const store::Pool& pool, StartFacts* facts);
 
 // `state` may be newer than the job's row. Rivals are read only if they matter to the request.
 Result<StartFacts> read_start_facts(const store::Reader& reader,
@@ -75,6 +98,8 @@ Result<StartFacts> read_start_facts(const store::Reader& reader,
 
 // The place of the run in the queue: that of its time, after any run that has the same.
 std::uint64_t ticket_of(const Rivals& rivals, const StartRequest& request);
+// The same, but also after every run that came before it, whatever the clock has done since.
+std::uint64_t ticket_of(const StartFacts& facts, const StartRequest& request);
 // The run that has to finish first: one in progress, or else one that is ahead in the queue.
 std::optional<Holder> find_holder(const StartFacts& facts, const StartRequest& request);
 // Whether an earlier run has its turn, and its launch decides what is left for this one.

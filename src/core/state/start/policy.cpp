@@ -120,8 +120,9 @@ bool has_needs_in(const StartFacts&, const StartRequest& run) {
 template <bool SkipsMissed>
 bool is_too_late(const StartFacts& facts, const StartRequest& run) {
   const JobFacts& job = facts.job;
-  return job.skips_missed == SkipsMissed && job.max_delay && run.now - run.time > *job.max_delay &&
-         !run.has_started;
+  if (job.skips_missed != SkipsMissed || !job.max_delay || run.has_started) return false;
+  return counted_delay(facts, run) > *job.max_delay ||
+         (job.grace && run.now - run.time > *job.grace);
 }
 
 bool has_too_many_runs(const StartFacts& facts, const StartRequest&) {
@@ -356,7 +357,16 @@ std::optional<std::string_view> awaited_for(LedgerRow::Reason reason) {
 
 std::optional<Instant> find_deadline(const StartFacts& facts, StartRequest request) {
   if (!facts.job.max_delay) return std::nullopt;
-  const Instant deadline = request.time + *facts.job.max_delay;
+  Instant deadline = request.time + *facts.job.max_delay;
+  if (excuses_wait(facts, request)) {
+    const bool is_counting = facts.scheduler.is_paused || facts.is_pool_paused;
+    if (!is_counting && !facts.job.grace) return std::nullopt;
+    deadline = request.now + (*facts.job.max_delay - counted_delay(facts, request));
+    if (facts.job.grace) {
+      const Instant end_of_grace = request.time + *facts.job.grace;
+      deadline = is_counting ? std::min(deadline, end_of_grace) : end_of_grace;
+    }
+  }
   request.now = deadline + nanoseconds(1);
   if (!is_past_deadline(may_start(facts, request).reason)) return std::nullopt;
   return deadline;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
 
 namespace dkron::state {
 namespace {
@@ -49,14 +50,23 @@ Result<void> add_open_runs(const store::Reader& reader, const RivalJob& rival, T
   return scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(rival.state.uid()), add);
 }
 
+// `row` is a store::JobState or a store::FollowUp.
+template <class Row>
+std::optional<Instant> find_queued_time(const Row& row) {
+  if (row.has_queued_instant()) return model::get_time(row.queued_instant());
+  return row.has_queued_at() ? std::optional(model::get_time(row.queued_at())) : std::nullopt;
+}
+
 Result<void> add_queued_runs(const store::Reader& reader, const RivalJob& rival,
                              std::vector<QueuedRun>* queued) {
-  if (rival.state.is_queued() && !rival.is_passed)
-    queued->push_back({rival.state.queue_ticket(), rival.name, false, rival.shares_nodes});
+  if (rival.state.is_queued() && !rival.is_passed) {
+    queued->push_back({rival.state.queue_ticket(), rival.name, false, rival.shares_nodes,
+                       find_queued_time(rival.state)});
+  }
   DK_ASSIGN(const auto turns, read_turns(reader, rival.state.uid()));
   for (const store::FollowUp& turn : turns) {
     const auto ticket = -static_cast<std::uint64_t>(turn.group());
-    queued->push_back({ticket, rival.name, true, rival.shares_nodes});
+    queued->push_back({ticket, rival.name, true, rival.shares_nodes, find_queued_time(turn)});
   }
   return {};
 }

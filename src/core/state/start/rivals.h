@@ -34,6 +34,8 @@ struct QueuedRun {
   std::string job_name;       // Empty if it is a run of the same job.
   bool has_turn = false;      // It has left the queue, and is about to be launched.
   bool shares_nodes = false;  // Both jobs count by node, so they may be able to run side by side.
+  // Its scheduled time, or when it was triggered. Its ticket is later if the clock went back.
+  std::optional<Instant> time{};
 };
 
 struct Rivals {

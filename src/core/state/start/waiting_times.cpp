@@ -32,6 +32,7 @@ Result<Verdict> may_end_wait(const store::Reader& reader, const FoundJob& job, I
   if (time > model::get_time(job.state.last_instant())) return Verdict{Verdict::Action::Skip};
   StartRequest request{RunKind::Queued, time, now};
   request.needs = needs;
+  request.has_awaited_needs = true;
   DK_ASSIGN(const auto waiting, read_message<store::WaitingTime>(
                                     reader, need_row_key(kWaitingTimeRows, job.state.uid(), time)));
   // After max_wait, `concurrency` decides as usual. But an old time never replaces a newer run.

@@ -262,9 +262,7 @@ Result<cron::Schedule> parse_with(const Job& job, cron::Options options) {
   auto policy = cron::parse_dst_policy(job.dst_policy);
   if (!policy) return fail(policy.error());
   options.dst_policy = *policy;
-  const auto window =
-      static_cast<std::uint64_t>(std::max<std::int64_t>(job.jitter / seconds(1), 0));
-  if (window > 0) options.delay = seconds(checksum64(job.name) % (window + 1));
+  options.delay = jitter_delay(job.name, job.jitter);
   return parse_expressions(job, options);
 }
 
@@ -318,6 +316,11 @@ Result<cron::Schedule> parse_or_estimate_schedule(const Job& job, const TimeZone
   return at_offset(0);
 }
 
+Duration jitter_delay(std::string_view job_name, Duration jitter) {
+  const auto window = static_cast<std::uint64_t>(std::max<std::int64_t>(jitter / seconds(1), 0));
+  return window > 0 ? Duration(seconds(checksum64(job_name) % (window + 1))) : Duration(0);
+}
+
 Instant next_activation(const Job& job, const cron::Schedule& schedule, Instant now) {
   if (job.disabled || job.is_child()) return Instant();
   const Instant instant = schedule.instant();
@@ -343,7 +346,8 @@ Instant next_activation(const Job& job, const cron::Schedule& schedule, Instant 
     }
     case cron::Schedule::Kind::Fields: break;
   }
-  return schedule.next_after(from);
+  // If the last outcome is still ahead, the clock was wrong, or the caller asks about the past.
+  return schedule.next_after(job.last_instant <= now ? std::max(from, job.decided_until) : from);
 }
 
 Instant next_after_edit(const Job& before, const cron::Schedule& before_schedule, const Job& job,

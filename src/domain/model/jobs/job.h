@@ -150,6 +150,7 @@ struct Job {
   std::string status;
   Instant next;
   Instant last_instant;
+  Instant decided_until;  // See state/jobs/jitter.h. Zero: no edit has moved `last_instant`.
   std::uint32_t open_groups = 0;
   std::uint32_t consecutive_failures = 0;  // Counted only while the job has a failure limit.
   std::string disabled_reason;             // Empty unless the failure limit disabled the job.
@@ -208,6 +209,9 @@ Result<cron::Schedule> parse_schedule(const Job& job, const TimeZone& server_zon
 // The same, but a time zone that this host lacks is replaced by the fixed UTC offset that fits the
 // job's stored next activation. For recording missed times; never launch a run by an estimate.
 Result<cron::Schedule> parse_or_estimate_schedule(const Job& job, const TimeZone& server_zone);
+
+// By how much `jitter` delays the times of a cron expression.
+Duration jitter_delay(std::string_view job_name, Duration jitter);
 
 // The next activation after `now` that the scheduler will launch: zero for disabled jobs, children
 // and schedules that never fire; not before starts_at. `last_instant` keeps the phase of @every and

@@ -87,8 +87,8 @@ TEST(JobFields, match_the_protobuf_messages) {
 }
 
 TEST(JobFields, match_the_openapi_document) {
-  const auto document = boost::json::parse(
-      read_file(source_path("src/roles/api/openapi.json"), 1 << 22).value());
+  const auto document =
+      boost::json::parse(read_file(source_path("src/roles/api/openapi.json"), 1 << 22).value());
   const auto& schemas = document.at("components").at("schemas");
   for (const bool is_response : {false, true}) {
     auto properties =

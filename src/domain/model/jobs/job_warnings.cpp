@@ -152,6 +152,21 @@ void warn_about_notifications(const Job& job, Warnings* warnings) {
   }
 }
 
+// Empty if no wait for a slot or behind another run can make the job miss a time.
+std::string describe_wait_limit(const Job& job) {
+  if (job.is_child() || job.schedule == "@manually") return "";
+  if (job.schedule.find("@after ") != std::string::npos) return "the grace period of @after";
+  const MissedRuns missed = job.missed();
+  if (missed.policy == MissedPolicy::Skip || missed.window == MissedRuns::kDefaultWindow) return "";
+  return "the missed_runs window of " + format_duration(missed.window);
+}
+
+std::string_view describe_possible_wait(const Job& job, bool has_limited_node) {
+  if (!job.pool.empty()) return "for a slot in its pool";
+  if (job.concurrency == "queue") return "behind another run";
+  return has_limited_node ? "for a node below its max-running-jobs" : "";
+}
+
 }  // namespace
 
 std::vector<std::string> job_warnings(const SharedJob& shared, const TimeZone& server_zone,
@@ -171,10 +186,22 @@ std::vector<std::string> job_warnings(const SharedJob& shared, const TimeZone& s
   return warnings;
 }
 
-std::vector<std::string> job_notices(const Job& job) {
-  if (!accepts_any_http_status(job)) return {};
-  return {
-      "any HTTP status counts as a success, even 500; set expectCode to 2xx in executor_config"};
+std::vector<std::string> job_notices(const Job& job,
+                                     const std::function<bool()>& has_limited_node) {
+  std::vector<std::string> notices;
+  if (accepts_any_http_status(job)) {
+    notices.emplace_back(
+        "any HTTP status counts as a success, even 500; set expectCode to 2xx in executor_config");
+  }
+  const std::string limit = describe_wait_limit(job);
+  if (limit.empty()) return notices;
+  const std::string_view wait = describe_possible_wait(job, has_limited_node && has_limited_node());
+  if (!wait.empty()) {
+    notices.push_back((limit + " also limits how long a run waits ")
+                          .append(wait)
+                          .append(", and a run that waits longer is missed"));
+  }
+  return notices;
 }
 
 }  // namespace dkron::model

@@ -4,6 +4,7 @@
 // Pure function, thread-safe.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -14,7 +15,9 @@ namespace dkron::model {
 std::vector<std::string> job_warnings(const SharedJob& shared, const TimeZone& server_zone,
                                       Instant now);
 
-// Advice on a default that is kept for compatibility. Unlike a warning, it fails no strict check.
-std::vector<std::string> job_notices(const Job& job);
+// Advice on a setting that works, but may surprise. Unlike a warning, it fails no strict check.
+// `has_limited_node`: a node with the job's tags has max-running-jobs.
+std::vector<std::string> job_notices(const Job& job,
+                                     const std::function<bool()>& has_limited_node = {});
 
 }  // namespace dkron::model

@@ -1,5 +1,6 @@
 #include "domain/model/jobs/pipeline_warnings.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -39,7 +40,57 @@ std::optional<std::string> find_blockable_parent(const Job& job, const FindDefin
   return found;
 }
 
+// A step looks at fewer jobs than a root, because a pipeline has many of them.
+constexpr std::size_t kStepDefaultLookups = 256;
+
+// The roots of a step, or the steps of a root, nearest first.
+std::vector<Job> list_jobs_with_defaults(const Job& job, const PipelineLookups& lookups) {
+  const bool goes_up = job.is_child();
+  const std::size_t limit = goes_up ? kStepDefaultLookups : kSupportedPipelineSteps;
+  std::vector<Job> found;
+  std::vector<std::string> names;
+  std::set<std::string> seen{job.name};
+  const auto add_links = [&](const Job& from) {
+    for (std::string& name : goes_up ? from.all_parents() : lookups.children(from.name)) {
+      if (names.size() < limit && seen.insert(name).second) names.push_back(std::move(name));
+    }
+  };
+  add_links(job);
+  for (std::size_t next = 0; next < names.size();) {
+    std::optional<Job> other = lookups.find(names[next++]);
+    if (!other) continue;
+    add_links(*other);
+    if (other->is_child() != goes_up && has_input_defaults(*other))
+      found.push_back(std::move(*other));
+  }
+  return found;
+}
+
 }  // namespace
+
+bool has_input_defaults(const Job& job) {
+  return std::ranges::any_of(
+      job.inputs, [](const auto& input) { return input.second.default_value.has_value(); });
+}
+
+std::vector<std::string> find_default_notices(const Job& job, const PipelineLookups& lookups) {
+  if (!has_input_defaults(job)) return {};
+  const std::vector<Job> others = list_jobs_with_defaults(job, lookups);
+  std::vector<std::string> notices;
+  for (const auto& input : job.inputs) {
+    const auto other = std::ranges::find_if(others, [&input](const Job& one) {
+      const auto same = one.inputs.find(input.first);
+      return input.second.default_value && same != one.inputs.end() && same->second.default_value &&
+             same->second.default_value != input.second.default_value;
+    });
+    if (other == others.end()) continue;
+    std::string notice = "the input " + input.first + " has another default in ";
+    notice += lookups.is_shown(other->name) ? "job " + other->name : "a hidden job";
+    notice += job.is_child() ? " above it" : " below it";
+    notices.push_back(notice + "; each job keeps its own unless a user gives the input");
+  }
+  return notices;
+}
 
 std::optional<std::string> find_blocking_warning(const Job& job, const FindDefinition& find) {
   if (job.on_parent != "always") return std::nullopt;

@@ -23,4 +23,14 @@ std::optional<std::string> find_deadline_warning(const Job& job, const FindDefin
 using ListChildren = std::function<std::vector<std::string>(const std::string& name)>;
 std::optional<std::string> find_size_warning(const std::string& root, const ListChildren& children);
 
+// For inputs to which a root and one of its steps give different defaults; `job` is either of them.
+// A notice names the other job only if it `is_shown`.
+struct PipelineLookups {
+  FindDefinition find;
+  ListChildren children;
+  std::function<bool(const std::string& name)> is_shown;
+};
+std::vector<std::string> find_default_notices(const Job& job, const PipelineLookups& lookups);
+bool has_input_defaults(const Job& job);
+
 }  // namespace dkron::model

@@ -61,17 +61,18 @@ void answer_created(const Services& services, const ExchangePtr& exchange,
                     const model::SharedJob& job, std::vector<std::string> warnings) {
   compute(
       services, !is_quick_to_review(services, *job),
-      [&services, job] { return review_job(services, job); },
-      [&services, exchange, job,
-       warnings = std::move(warnings)](const model::JobReview& review) mutable {
-        for (std::string& found : find_save_warnings(services, *job, review))
+      [&services, exchange, job] {
+        return std::pair(review_job(services, job),
+                         find_pipeline_notices(services, exchange->grant(), *job));
+      },
+      [&services, exchange, job, warnings = std::move(warnings)](const auto& reviewed) mutable {
+        for (std::string& found : find_save_warnings(services, *job, reviewed.first))
           warnings.push_back(std::move(found));
         if (model::has_malformed_characters(exchange->request().body))
           warnings.emplace_back(kMalformedText);
         log_warnings(job->name, warnings);
         add_warning_header(exchange, warnings);
-        for (std::string& notice : model::job_notices(*job))
-          exchange->add_header("X-Dkron-Notice", std::move(notice));
+        add_notice_headers(services, exchange, *job, reviewed.second);
         exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(job->name));
         answer_written(services, exchange, 201, *job);
       });

@@ -238,7 +238,9 @@ Result<int> apply_job_files(const Flags& flags) {
   }
   if (must_ask && !is_prune_confirmed(*plan))
     return fail(ErrorCode::Canceled, "not confirmed; nothing was changed");
-  return apply_job_plan(*plan, store);
+  auto status = apply_job_plan(*plan, store);
+  print_notes("notice: ", store.further_notices());
+  return status;
 }
 
 // Returns whether anything would change.

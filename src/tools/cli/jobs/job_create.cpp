@@ -160,6 +160,7 @@ Result<std::vector<std::string>> send_created_job(JobStore& store, const model::
   if (is_dry_run) return store.try_out(step);
   const auto warning = store.carry_out(step);
   if (!warning) return fail(warning.error().code == ErrorCode::Conflict ? exists : warning.error());
+  print_notes("notice: ", store.further_notices());
   return warning->empty() ? std::vector<std::string>() : std::vector{*warning};
 }
 

@@ -94,6 +94,7 @@ Result<void> save_edit(JobStore& store, const JobEdit& edit, const std::string& 
                                  " undoes this edit");
   print_notes("warning: ", plan.file_warnings);
   print_notes("notice: ", plan.notices());
+  print_notes("notice: ", store.further_notices());
   return {};
 }
 

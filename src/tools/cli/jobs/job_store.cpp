@@ -194,10 +194,16 @@ Result<std::string> JobStore::carry_out(const jobfile::CalendarStep& step) const
 
 Result<std::string> JobStore::carry_out(const jobfile::JobStep& step) const {
   DK_ASSIGN(const auto condition, condition_for(step));
-  return warning_of_write(
+  const auto response =
       step.after ? client_.ask("POST", "/v1/jobs", jobfile::job_request_body(*step.after),
                                seconds(30), condition)
-                 : client_.ask("DELETE", job_path(step.name), {}, seconds(30), condition));
+                 : client_.ask("DELETE", job_path(step.name), {}, seconds(30), condition);
+  DK_ASSIGN(std::string warning, warning_of_write(response));
+  for (const auto& [name, value] : response->headers) {
+    if (net::is_same_header(name, "X-Dkron-Notice") && std::ranges::count(step.notices, value) == 0)
+      notices_[value].push_back(step.name);
+  }
+  return warning;
 }
 
 Result<std::vector<std::string>> JobStore::try_out(const jobfile::PoolStep& step) const {

@@ -41,6 +41,8 @@ class JobStore final : public jobfile::ClusterView {
   Result<std::string> carry_out(const jobfile::PoolStep& step) const;
   Result<std::string> carry_out(const jobfile::CalendarStep& step) const;
   Result<std::string> carry_out(const jobfile::JobStep& step) const;
+  // What the server had to say about the saved jobs, beyond the notices of their steps.
+  std::vector<std::string> further_notices() const { return jobfile::describe_notices(notices_); }
   // The server's warnings, or why it would refuse the step. Nothing is written. Unsupported if the
   // server is too old to tell.
   Result<std::vector<std::string>> try_out(const jobfile::PoolStep& step) const;
@@ -54,6 +56,7 @@ class JobStore final : public jobfile::ClusterView {
   Instant now_;
   std::map<std::string, model::Job> listed_;
   std::optional<bool> fills_in_owner_;
+  mutable jobfile::JobNotices notices_;
 };
 
 template <class T>

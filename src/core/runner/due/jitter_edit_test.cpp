@@ -1,0 +1,100 @@
+// An edit of `jitter` neither repeats a scheduled time nor loses one (docs/schedules.md).
+#include "core/runner/rules_fixture.h"
+#include "core/state/jobs/plan_save.h"
+#include "core/state/views.h"
+
+namespace dkron::runner {
+namespace {
+
+class JitterEditTest : public testing_support::RulesFixture {
+ protected:
+  JitterEditTest() {
+    job_.name = "a";
+    job_.schedule = "0 * * * * *";
+    commit_plan(plan());
+    first_ = bench_.state("a").next().seconds() - kStart;
+    job_.jitter = seconds(1);
+    while (model::jitter_delay("a", job_.jitter) != seconds(kDelay)) job_.jitter += seconds(1);
+  }
+
+  store::SetJobCommand plan() const {
+    const auto stored = state::find_job(bench_.store.reader(), "a").value();
+    return state::plan_save(job_, stored ? &*stored : nullptr, TimeZone::utc(),
+                            leader_.clock.wall())
+        .value();
+  }
+  void commit_plan(const store::SetJobCommand& command) {
+    ASSERT_EQ(bench_.apply(state::Kind::SetJob, command).code, ErrorCode::Ok);
+    settle();
+  }
+  std::int64_t next() const { return bench_.state("a").next().seconds() - kStart; }
+  void expect_each_time_once() {
+    EXPECT_EQ(next(), first_ + 60 + kDelay);
+    pass_until(first_ + 100);
+    EXPECT_THAT(dispatched(), testing::ElementsAre(first_, first_ + 60 + kDelay));
+  }
+
+  static constexpr std::int64_t kDelay = 20;
+  model::Job job_;
+  std::int64_t first_ = 0;
+};
+
+TEST_F(JitterEditTest, a_launch_overtakes_the_edit) {
+  pass_until(first_ - 1);
+  const store::SetJobCommand edit = plan();
+  pass_until(first_);
+  commit_plan(edit);
+  expect_each_time_once();
+}
+
+TEST_F(JitterEditTest, the_edit_also_changes_the_schedule) {
+  pass_until(first_ + 1);
+  job_.schedule = "0 */1 * * * *";
+  const store::SetJobCommand edit = plan();
+  EXPECT_EQ(edit.next().seconds() - kStart, first_ + 60 + kDelay);
+  commit_plan(edit);
+  expect_each_time_once();
+}
+
+TEST_F(JitterEditTest, the_job_is_disabled_during_the_edit) {
+  pass_until(first_ + 1);
+  job_.disabled = true;
+  commit_plan(plan());
+  fail_over();
+  job_.disabled = false;
+  commit_plan(plan());
+  expect_each_time_once();
+}
+
+TEST_F(JitterEditTest, another_command_brings_the_time) {
+  pass_until(first_ + 1);
+  commit_plan(plan());
+  const auto job = state::find_job(bench_.store.reader(), "a").value();
+  apply<store::SetNextCommand>(state::Kind::SetNext,
+                               "uid: " + std::to_string(job->uid) +
+                                   " schedule_revision: " + std::to_string(job->schedule_revision) +
+                                   " next <seconds: " + std::to_string(kStart + first_ + kDelay) +
+                                   ">");
+  expect_each_time_once();
+}
+
+TEST_F(JitterEditTest, a_time_that_was_due_but_not_launched_runs_with_the_delay) {
+  step_down();
+  pass_until(first_ + 1);
+  commit_plan(plan());
+  fail_over();
+  pass_until(first_ + 30);
+  EXPECT_THAT(dispatched(), testing::ElementsAre(first_ + kDelay));
+}
+
+TEST_F(JitterEditTest, removing_the_jitter_again_frees_the_times_before_its_delay) {
+  pass_until(first_ + 1);
+  commit_plan(plan());
+  job_.jitter = Duration(0);
+  job_.schedule = "*/5 * * * * *";
+  commit_plan(plan());
+  EXPECT_EQ(next(), first_ + 5);
+}
+
+}  // namespace
+}  // namespace dkron::runner

@@ -1,0 +1,47 @@
+#include "core/state/access/teams.h"
+
+#include "core/state/access/access_rows.h"
+#include "core/state/typed_rows.h"
+#include "domain/auth/authorize.h"
+#include "lib/base/bounded_cache.h"
+#include "lib/base/checksum.h"
+
+namespace dkron::state {
+namespace {
+
+// Every step of a pipeline run asks about all policies, so each thread keeps those that it has
+// parsed. They are compared by their text, so the cache can never be out of date.
+auth::PolicyPtr parse_stored_policy(const std::string& rules) {
+  constexpr std::size_t kCachedTextBytes = std::size_t{2} * 1024 * 1024;
+  thread_local BoundedCache<std::uint64_t, auth::PolicyPtr> cache(kCachedTextBytes);
+  const std::uint64_t key = checksum64(rules);
+  if (const auto* known = cache.find(key); known != nullptr && (*known)->text == rules)
+    return *known;
+  // As in auth::AccessTable, a policy that cannot be read grants nothing.
+  auto policy =
+      std::make_shared<const auth::Policy>(auth::parse_policy(rules).value_or(auth::Policy{rules}));
+  cache.put(key, policy, rules.size());
+  return policy;
+}
+
+bool owns_job(const auth::Principal& holder, std::string_view job) {
+  return auth::may(holder, auth::Capability::Write, job) ||
+         auth::may(holder, auth::Capability::Logs, job);
+}
+
+}  // namespace
+
+Result<bool> are_of_one_team(const store::Reader& reader, std::string_view job,
+                             std::string_view other) {
+  DK_ASSERT(!job.empty() && !other.empty());
+  bool is_one_team = true;
+  DK_TRY(scan_prefix<store::AclPolicy>(
+      reader, std::string(kPolicyRows), [&](std::string_view, const store::AclPolicy& row) {
+        const auth::Principal holder{.policies = {parse_stored_policy(row.rules())}};
+        is_one_team = owns_job(holder, job) == owns_job(holder, other);
+        return is_one_team;
+      }));
+  return is_one_team;
+}
+
+}  // namespace dkron::state
