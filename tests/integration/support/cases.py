@@ -14,6 +14,10 @@ import time
 import traceback
 import unittest
 
+import sanitizers
+import supervision
+from harness import IS_SANITIZED
+
 DEFAULT_WORKERS = 4
 # Starting servers is the expensive part of a case, so cases do not start at the same moment.
 START_INTERVAL_S = 0.2
@@ -27,6 +31,11 @@ def takes(seconds):
         function.takes_s = seconds
         return function
     return mark
+
+
+def measured(case):
+    """Marks a case that measures or limits time or memory, which is meaningless under a sanitizer."""
+    return unittest.skipIf(IS_SANITIZED, "it measures the release build")(case)
 
 
 def main(names=None, prepare=None):
@@ -55,9 +64,7 @@ def _expected_s(case):
 def _run_all(cases, prepare):
     """Returns the number of cases that passed."""
     workers = int(os.environ.get("TEST_WORKERS", DEFAULT_WORKERS))
-    # The harness sets an alarm for the file's time limit. Each case inherits what is left of it.
-    alarm_s = signal.alarm(0)
-    deadline = time.monotonic() + alarm_s if alarm_s else None
+    supervision.stop_clock()
     waiting, running, passed = collections.deque(cases), {}, 0
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, lambda *_: waiting.clear())
@@ -65,7 +72,7 @@ def _run_all(cases, prepare):
         can_start = waiting and len(running) < workers
         if can_start:
             case, output = waiting.popleft(), tempfile.TemporaryFile() if len(cases) > 1 else None
-            running[_start(case, output, prepare, deadline)] = Running(case, output, time.monotonic())
+            running[_start(case, output, prepare)] = Running(case, output, time.monotonic())
             # This wait only spreads the CPU load. No case depends on it, so there is no event to wait for.
             threading.Event().wait(START_INTERVAL_S)
         pid, status, usage = os.wait4(-1, os.WNOHANG if can_start else 0)
@@ -75,7 +82,7 @@ def _run_all(cases, prepare):
     return passed
 
 
-def _start(case, output, prepare, deadline):
+def _start(case, output, prepare):
     sys.stdout.flush()
     pid = os.fork()
     if pid:
@@ -86,23 +93,33 @@ def _start(case, output, prepare, deadline):
             os.dup2(output.fileno(), sys.stdout.fileno())
             os.dup2(output.fileno(), sys.stderr.fileno())
         sys.stdout.reconfigure(line_buffering=True)
-        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGALRM):
+        for number in (signal.SIGINT, signal.SIGTERM):
             signal.signal(number, _fail_case)
-        if deadline:
-            signal.alarm(max(1, round(deadline - time.monotonic())))
+        supervision.restart_clock()
+        if IS_SANITIZED:
+            sanitizers.start_collecting()
         if prepare:
             prepare()
         status = 0 if _run(case) else 1
     except BaseException:
         traceback.print_exc()
     finally:
+        _exit_case(status)
+
+
+def _exit_case(status):
+    """Never returns into the parent's code. The servers of a class fixture may have left a report after the case."""
+    try:
+        supervision.stop_clock()
         sys.stdout.flush()
-        os._exit(status)
+        os._exit(status if sanitizers.finish_collecting() else 1)
+    finally:
+        os._exit(1)
 
 
-def _fail_case(number, _frame):
+def _fail_case(*_):
     """Fails the case instead of ending the process, so that its cleanups stop the servers."""
-    raise AssertionError("the file's time limit has passed" if number == signal.SIGALRM else "interrupted")
+    raise AssertionError("interrupted")
 
 
 def _run(case):

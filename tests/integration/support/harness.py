@@ -21,6 +21,8 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+import sanitizers
+import supervision
 from addresses import take_address
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -28,20 +30,9 @@ BINARY = os.environ.get("DKRON_BINARY", str(ROOT / "build/release/dkron"))
 ZERO_TIME = "0001-01-01T00:00:00Z"
 DEADLINE_S = 60  # Far above what is needed, also on a machine that does much else.
 SEED = int(os.environ.get("SEED") or 1)  # Of every random choice in a test. `./dev soak` sets a new one.
+IS_SANITIZED = sanitizers.is_sanitized(BINARY)
 
-
-def say_where_it_hangs(limit_s):
-    """Before the limit of the whole file kills it without a word, fails the test under way, and ends after it."""
-    def fail(*_):
-        signal.raise_signal(signal.SIGINT)  # To unittest: no further test.
-        raise AssertionError(f"still here after {limit_s} s")
-    unittest.installHandler()
-    signal.signal(signal.SIGALRM, fail)
-    signal.alarm(limit_s)
-
-
-if "TEST_TIMEOUT_S" in os.environ:
-    say_where_it_hangs(int(os.environ["TEST_TIMEOUT_S"]) - 30)
+supervision.install(IS_SANITIZED)
 
 
 def eventually(condition, what, deadline_s=DEADLINE_S):
