@@ -262,6 +262,5 @@ if __name__ == "__main__":
             print("a tmpfs can be mounted neither here nor in a user namespace")
             sys.exit(CANNOT_MOUNT)
         os.environ["DKRON_TEST_NAMESPACE"] = "1"
-        inner = subprocess.run(["unshare", "-Urm", sys.executable, "-B", *sys.argv])
-        sys.exit(inner.returncode if inner.returncode in (0, CANNOT_MOUNT) else 1)
+        os.execvp("unshare", ["unshare", "-Urm", sys.executable, "-B", *sys.argv])
     cases.main()

@@ -7,6 +7,7 @@ import urllib.parse
 import cases
 from cluster import ClusterTest
 from harness import Server, ServerTest, eventually, mark_once, run_dkron
+from sanitizers import NO_LEAK_CHECK
 
 
 class FaultyServer(Server):
@@ -15,7 +16,7 @@ class FaultyServer(Server):
     fault = ()
 
     def command(self):
-        return ["strace", "-D", "-f", "-o", "/dev/null", *self.fault, *super().command()]
+        return ["strace", "-D", "-f", "-o", "/dev/null", "-E", NO_LEAK_CHECK, *self.fault, *super().command()]
 
 
 class Kernel(ServerTest):

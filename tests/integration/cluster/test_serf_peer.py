@@ -516,6 +516,7 @@ class Steps(ClusterTest):
         s1.stays_without("EventMember(Failed|Leave)", 120 if IS_SOAK else 5)
         self.assert_no_failures(s1, *peers)
 
+    @cases.measured
     @takes(30)
     @sets_keys  # With one, all rubbish ends at the door.
     def test_23_rubbish_arrives_at_c(self):

@@ -28,6 +28,7 @@ def check_config(*arguments, **options):
 
 
 class Configuration(ServerTest):
+    @cases.measured
     def test_nesting_and_expansion_are_refused_under_a_cap_and_at_a_reload(self):
         s = self.server(arguments=["--config=dkron.yml"])
         for name, text, cause in (("a.toml", "a." * 400_000 + "a = 1", "more than 64 levels"),
@@ -137,6 +138,7 @@ class Jobs(ServerTest):
         self.assertIn("none.json contains no jobs",
                       run_dkron("import", str(s.directory / "none.json"), "--api-addr", s.address).stdout)
 
+    @cases.measured
     def test_a_refused_restore_takes_less_than_three_times_its_size(self):
         s = self.server().start()
         valid = "".join(f'{{"name":"j{i}","schedule":"@daily"}},' for i in range(200_000))

@@ -17,6 +17,7 @@ import unittest
 import cases
 from cluster import Cluster
 from harness import BINARY, SEED, eventually, run_dkron
+from sanitizers import NO_LEAK_CHECK
 
 ROUNDS = 6
 ALL = False
@@ -26,7 +27,7 @@ CHANGES = "rename,renameat,renameat2,unlink,unlinkat,rmdir,mkdir,mkdirat,link,li
 
 def kill_at(call):
     """The beginning of a command that is killed at its `call`th change of the disk. -D: it stays our child."""
-    return ["strace", "-D", "-f", "-qq", "-o", os.devnull, "-e", f"trace={CHANGES}",
+    return ["strace", "-D", "-f", "-qq", "-o", os.devnull, "-E", NO_LEAK_CHECK, "-e", f"trace={CHANGES}",
             "-e", f"inject={CHANGES}:signal=KILL:when={call}"]
 
 

@@ -56,6 +56,7 @@ class Processes(ServerTest):
         lasted = parse_time(run["finished_at"]) - parse_time(run["started_at"])
         self.assertGreater(lasted.total_seconds(), 0.9)
 
+    @cases.measured
     def test_a_hundred_megabytes_of_output_cost_the_server_little(self):
         s = self.server().start()
         before = s.resident_mb()

@@ -91,6 +91,7 @@ class Starting(ServerTest):
                    [("missed", "policy skip")], "the time is missed")
         self.assertIn("punctual", self.dkron("catch-up"))
 
+    @cases.measured
     def test_waiting_runs_do_not_copy_their_job(self):
         self.save("other", pool="db")
         self.start("other")
