@@ -15,6 +15,7 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(dkron_flags)
 include(dkron_dependencies)
 include(dkron_targets)
+include(dkron_test_inputs)
 
 enable_testing()
 set(DKRON_UI_PACK ${CMAKE_BINARY_DIR}/ui/ui.pack)

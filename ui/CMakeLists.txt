@@ -42,15 +42,20 @@ add_dependencies(manual ui_packages)
 
 if(DKRON_TESTS)
   add_test(NAME ui.unit COMMAND ${DKRON_NPM} test --silent WORKING_DIRECTORY ${source})
-  add_test(NAME ui.browser COMMAND ${DKRON_NPM} run --silent test:browser -- --exclude browser/first-paint.test.ts
-    WORKING_DIRECTORY ${source})
+  if(DKRON_SANITIZE)
+    set(fail_on_reports python3 -B ${PROJECT_SOURCE_DIR}/tests/integration/support/sanitizers.py)
+  endif()
+  add_test(NAME ui.browser WORKING_DIRECTORY ${source}
+    COMMAND ${fail_on_reports} ${DKRON_NPM} run --silent test:browser -- --exclude browser/first-paint.test.ts)
   add_test(NAME ui.first_paint COMMAND ${DKRON_NPM} run --silent test:browser -- first-paint WORKING_DIRECTORY ${source})
   set_tests_properties(ui.first_paint PROPERTIES
-    TIMEOUT 180 LABELS ui RUN_SERIAL TRUE ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
+    TIMEOUT 180 LABELS "ui;measured" RUN_SERIAL TRUE ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
   set_tests_properties(ui.unit PROPERTIES TIMEOUT 300 LABELS ui COST 30)
   set_tests_properties(ui.browser PROPERTIES
     TIMEOUT 1500 LABELS "ui;cores=1.2" COST 200
     ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
+  dkron_test_inputs(ui.unit NEEDS ui_packages SOURCES ui roles/api/openapi.json)
+  dkron_test_inputs(ui.browser SOURCES ui extensions/oidc roles/api/pages)
   add_test(NAME soak.ui_speed CONFIGURATIONS soak
     COMMAND ${DKRON_NPM} run --silent test:browser -- many WORKING_DIRECTORY ${source})
   set_tests_properties(soak.ui_speed PROPERTIES

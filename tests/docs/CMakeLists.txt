@@ -2,7 +2,7 @@
 function(dkron_docs_test name script)
   add_test(NAME docs.${name} COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${script})
   set_tests_properties(docs.${name} PROPERTIES
-    TIMEOUT 300 LABELS docs ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;TEST_TIMEOUT_S=300")
+    LABELS docs ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>;TEST_TIMEOUT_S=300")
 endfunction()
 
 dkron_docs_test(reference reference.py)
@@ -12,3 +12,8 @@ dkron_docs_test(links links.py)
 dkron_docs_test(structure structure.py)
 dkron_docs_test(tutorial test_tutorial.py)
 set_tests_properties(docs.tutorial PROPERTIES LABELS "docs;cores=0.3" COST 45)
+
+dkron_test_inputs(docs.reference SOURCES docs/reference domain/config tools/cli agent/metrics)
+dkron_test_inputs(docs.examples NEEDS dkron_test_plugins SOURCES README.md docs examples tests/plugins)
+dkron_test_inputs(docs.structure SOURCES docs)
+dkron_test_inputs(docs.tutorial SOURCES tools/cli/demo examples/jobs docs/tutorial.md docs/demo.md)

@@ -13,3 +13,4 @@ add_test(NAME soak.gossip CONFIGURATIONS soak COMMAND dkron_gossip_sim --members
 add_test(NAME soak.gossip_large CONFIGURATIONS soak
          COMMAND dkron_gossip_sim --members=2000 --scenario=join,steady,newcomer,kill --seconds=30 --profile)
 set_tests_properties(soak.gossip soak.gossip_large PROPERTIES TIMEOUT 7200 LABELS "soak;sim;batch")
+dkron_test_inputs(sim.gossip sim.gossip_small soak.gossip soak.gossip_large NEEDS dkron_gossip_sim)

@@ -14,6 +14,8 @@ from catalog import Job
 
 # After SIGTERM a test has this long to stop its servers.
 KILL_AFTER_S = 15
+# A job that hangs while it keeps printing is stopped after this many times its timeout.
+MAX_TIMEOUTS = 5
 # Linux divides the CPU among sessions first (autogroups), so nice alone would not put a job behind the servers.
 LOWEST_PRIORITY = ["sh", "-c", '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; exec nice -n 19 "$@"', "sh"]
 
@@ -21,14 +23,14 @@ LOWEST_PRIORITY = ["sh", "-c", '{ echo 19 >/proc/self/autogroup; } 2>/dev/null; 
 @dataclasses.dataclass
 class Result:
     job: Job
-    verdict: str  # "passed", "skipped", "FAILED" or "TIMEOUT".
+    verdict: str  # "passed", "recorded" (passed in an earlier run), "skipped", "FAILED" or "TIMEOUT".
     wall_s: float
     cpu_s: float
     log: pathlib.Path
 
     @property
     def has_failed(self) -> bool:
-        return self.verdict not in ("passed", "skipped")
+        return self.verdict not in ("passed", "recorded", "skipped")
 
 
 class Process:
@@ -61,9 +63,17 @@ class Process:
         threading.Thread(target=escalate, daemon=True).start()
 
     def _enforce_timeout(self) -> None:
-        if not self.exited.wait(self.job.timeout_s):
-            self.has_timed_out = True
-            self.stop()
+        if not (timeout_s := self.job.timeout_s):
+            return
+        size, printed_at = 0, self.started_at
+        while not self.exited.wait(timeout_s / 10):
+            now, previous_size, size = time.monotonic(), size, self.log.stat().st_size
+            if size != previous_size:
+                printed_at = now
+            if now > min(printed_at + timeout_s, self.started_at + MAX_TIMEOUTS * timeout_s):
+                self.has_timed_out = True
+                self.stop()
+                return
 
     def _wait(self) -> Result:
         _, status, usage = os.wait4(self.child.pid, 0)

@@ -20,12 +20,15 @@ def print_summary(results: list[Result], wall_s: float) -> None:
     cpu_s: dict[str, float] = collections.defaultdict(float)
     for result in results:
         cpu_s[result.job.name.partition(".")[0]] += result.cpu_s
-    print(f"\nFinished in {wall_s:.0f} s. CPU: " + ", ".join(f"{kind} {s:.0f} s" for kind, s in sorted(cpu_s.items())))
+    parts = ", ".join(f"{kind} {s:.0f} s" for kind, s in sorted(cpu_s.items()))
+    print(f"\nFinished in {wall_s:.0f} s. CPU: {sum(cpu_s.values()):.0f} s in total ({parts})")
     skipped = [result for result in results if result.verdict == "skipped"]
     for result in skipped + failed:
         print(f"{result.verdict:8}{result.job.name}  {result.log}{find_cause(result)}")
     passed = sum(result.verdict == "passed" and "build" not in result.job.labels for result in results)
-    print(f"{passed} passed, {len(failed)} failed" + (f", {len(skipped)} skipped" if skipped else ""), flush=True)
+    recorded = sum(result.verdict == "recorded" for result in results)
+    print(f"{passed} passed, {len(failed)} failed" + (f", {len(skipped)} skipped" if skipped else "")
+          + (f", {recorded} unchanged since they passed" if recorded else ""), flush=True)
 
 
 def find_cause(result: Result) -> str:

@@ -1,9 +1,7 @@
 """Builds and runs a test suite, and overlaps the two. `./dev test` and `./dev soak` call it."""
 
 import argparse
-import dataclasses
 import os
-import pathlib
 import queue
 import random
 import signal
@@ -11,51 +9,27 @@ import sys
 import time
 
 import report
-from catalog import Job, read_tests
+from catalog import Job
+from passes import Passes
 from process import Process, Result
 from schedule import find_next
-
-BUILDS = pathlib.Path(__file__).resolve().parents[2] / "build"
-
-
-@dataclasses.dataclass
-class Stage:
-    """Targets to build, and the tests that can start afterwards. Stages are built one after another."""
-
-    name: str
-    build: pathlib.Path
-    targets: list[str]
-    selection: list[str]  # Arguments for ctest.
-
-    def build_job(self) -> Job:
-        return Job(f"build.{self.name}", ["cmake", "--build", ".", "--target", *self.targets], self.build,
-                   labels=frozenset({"build", "batch"}), expected_s=float("inf"))
-
-
-NEEDS_ONLY_PROGRAM = "^(integration|ui|static)$"
-SUITES = {
-    "release": [
-        Stage("program", BUILDS / "release", ["dkron", "dkron_gossip_peer", "dkron_test_plugins"],
-              ["-L", NEEDS_ONLY_PROGRAM]),
-        Stage("tests", BUILDS / "release", ["all"], ["-LE", NEEDS_ONLY_PROGRAM]),
-    ],
-    "asan": [Stage("asan", BUILDS / "asan", ["dkron_unit_tests"], ["-L", "^(unit|sim)$"])],
-    # gRPC is not instrumented, so everything that it passes between threads would count as a race.
-    "tsan": [Stage("tsan", BUILDS / "tsan", ["dkron_unit_tests"], ["-L", "^(unit|sim)$", "-E", r"^unit\.rpc$"])],
-    "soak": [Stage("soak", BUILDS / "release", ["all"], ["-C", "soak", "-L", "^(soak|unit)$"])],
-}
+from suites import SUITES, Stage, Suite, plan_stages
+from timings import Timings
 
 
 class Run:
-    """One run of a suite. No job is ever started twice."""
+    """One run of a suite. No job is ever started twice. With `passes`, a test that has passed before is left out."""
 
-    def __init__(self, stages: list[Stage], cores: int, extra_selection: list[str], draws_seeds: bool) -> None:
+    def __init__(self, suite: Suite, stages: list[Stage], draws_seeds: bool = False,
+                 passes: Passes | None = None) -> None:
+        self.suite = suite
         self.stages = list(stages)
-        self.cores = cores
-        self.extra_selection = extra_selection
+        self.cores = len(os.sched_getaffinity(0))
         self.draws_seeds = draws_seeds
-        self.logs = stages[0].build / "test-logs"
-        self.waiting = [stages[0].build_job()]
+        self.passes = passes
+        self.timings = Timings(suite.build)
+        self.logs = suite.build / "test-logs"
+        self.waiting: list[Job] = []
         self.running: dict[str, Process] = {}
         self.exits: queue.SimpleQueue[Result] = queue.SimpleQueue()
         self.results: list[Result] = []
@@ -63,6 +37,7 @@ class Run:
 
     def run(self) -> list[Result]:
         self.logs.mkdir(exist_ok=True)
+        self.begin_stage()
         while (self.waiting and not self.is_interrupted) or self.running:
             job = find_next(self.waiting, [process.job for process in self.running.values()], self.cores)
             if job and not self.is_interrupted:
@@ -75,6 +50,21 @@ class Run:
         self.is_interrupted = True
         for process in self.running.values():
             process.stop()
+
+    def begin_stage(self) -> None:
+        if self.stages and self.stages[0].targets:
+            self.waiting.append(self.stages[0].build_job(self.suite.build))
+        elif self.stages:
+            self.on_stage_built()
+
+    def on_stage_built(self) -> None:
+        for job in self.suite.load_tests(self.stages.pop(0).tests):
+            if self.passes and self.passes.has_passed(job):
+                self.results.append(Result(job, "recorded", 0, 0, self.logs / f"{job.name}.log"))
+            else:
+                self.timings.apply(job)
+                self.waiting.append(job)
+        self.begin_stage()
 
     def start(self, job: Job) -> None:
         self.waiting.remove(job)
@@ -90,11 +80,26 @@ class Run:
         del self.running[result.job.name]
         self.results.append(result)
         report.print_result(result)
-        if "build" not in result.job.labels or result.has_failed:
+        # A test that was asked to stop may exit with status 0 before its last case.
+        if result.verdict != "passed" or self.is_interrupted:
             return
-        stage = self.stages.pop(0)
-        self.waiting += read_tests(stage.build, stage.selection + self.extra_selection)
-        self.waiting += [following.build_job() for following in self.stages[:1]]
+        if "build" in result.job.labels:
+            self.on_stage_built()
+            return
+        self.timings.save(result)
+        if self.passes:
+            self.passes.record(result.job)
+
+
+def run_to_end(run: Run) -> bool:
+    """Prints the summary, and returns whether there were tests and all of them have passed."""
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: run.interrupt())
+    began = time.monotonic()
+    results = run.run()
+    report.print_summary(results, time.monotonic() - began)
+    has_run_tests = any("build" not in result.job.labels for result in results)
+    return has_run_tests and not run.is_interrupted and not any(result.has_failed for result in results)
 
 
 def main() -> int:
@@ -103,16 +108,11 @@ def main() -> int:
     parser.add_argument("-R", dest="pattern", help="run only the tests whose names match this regular expression")
     arguments = parser.parse_args()
 
-    run = Run(SUITES[arguments.suite], len(os.sched_getaffinity(0)),
-              ["-R", arguments.pattern] if arguments.pattern else [],
-              draws_seeds=arguments.suite == "soak" and not os.environ.get("SEED"))
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, lambda *_: run.interrupt())
-    began = time.monotonic()
-    results = run.run()
-    report.print_summary(results, time.monotonic() - began)
-    has_run_tests = any("build" not in result.job.labels for result in results)
-    return 0 if has_run_tests and not run.is_interrupted and not any(r.has_failed for r in results) else 1
+    suite = SUITES[arguments.suite]
+    stages = plan_stages(suite.list_tests(arguments.pattern),
+                         builds_all=arguments.suite == "release" and not arguments.pattern)
+    draws_seeds = arguments.suite == "soak" and not os.environ.get("SEED")
+    return 0 if run_to_end(Run(suite, stages, draws_seeds)) else 1
 
 
 if __name__ == "__main__":

@@ -9,8 +9,11 @@ import unittest
 
 import report
 from catalog import Job
-from run import Run, Stage
+from process import Result
+from run import Run
 from schedule import find_next
+from suites import SUITES, Stage, Suite, is_in_check, plan_stages
+from timings import Timings
 
 
 def job(name, **fields):
@@ -40,6 +43,61 @@ class Schedule(unittest.TestCase):
         self.assertIsNone(find_next([other], [alone], 2))
 
 
+class MeasuredTimes(unittest.TestCase):
+    def setUp(self):
+        self.build = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def schedule_after(self, *runs, **fields):
+        """The cores and the seconds of a test that declares 0.7 and 5, after runs with these wall and CPU times."""
+        test = job("test", cores=0.7, expected_s=5, **fields)
+        for wall_s, cpu_s in runs:
+            Timings(self.build).save(Result(test, "passed", wall_s, cpu_s, self.build))
+        Timings(self.build).apply(test)
+        return round(test.cores, 2), test.expected_s
+
+    def test_the_declared_values_count_until_there_is_a_measurement(self):
+        self.assertEqual(self.schedule_after(), (0.7, 5))
+        self.assertEqual(self.schedule_after((100, 40)), (0.5, 100))
+
+    def test_a_damaged_file_is_ignored(self):
+        (self.build / "test-times.json").write_text('{"test": ')
+        self.assertEqual(self.schedule_after(), (0.7, 5))
+
+    def test_a_run_on_a_busy_machine_barely_lowers_the_reservation(self):
+        self.assertEqual(self.schedule_after((100, 40), (400, 40)), (0.45, 110))
+
+    def test_a_test_that_has_grown_gets_its_new_duration(self):
+        self.assertEqual(self.schedule_after((100, 40), (200, 80)), (0.5, 200))
+
+    def test_one_busy_thread_reserves_one_core(self):
+        self.assertEqual(self.schedule_after((10, 9.9)), (1, 10))
+
+    def test_a_batch_test_is_ordered_by_its_cpu_time(self):
+        self.assertEqual(self.schedule_after((900, 30), labels={"batch"}), (0.7, 30))
+
+
+class Suites(unittest.TestCase):
+    RUNS = job("runs", labels={"integration", "subject=runs"}, environment={"DKRON_BINARY": "dkron"})
+    STATE = job("unit.state", labels={"unit", "needs=state_test"})
+
+    def test_only_the_targets_of_the_selected_tests_are_built(self):
+        self.assertEqual(plan_stages([self.STATE]), [Stage("tests", ["state_test"], {"unit.state"})])
+        self.assertEqual(plan_stages([self.RUNS]), [Stage("program", ["dkron"], {"runs"})])
+
+    def test_the_whole_suite_builds_the_program_and_then_everything(self):
+        stages = plan_stages([self.STATE, self.RUNS], builds_all=True)
+        self.assertEqual([stage.targets for stage in stages], [["dkron"], ["all"]])
+
+    def test_measured_tests_run_only_on_the_release_build(self):
+        measured = job("stalls", labels={"integration", "subject=runs", "measured"})
+        self.assertEqual([name for name, suite in SUITES.items() if suite.includes(measured)], ["release"])
+        self.assertEqual((is_in_check(measured), is_in_check(self.RUNS)), (False, True))
+
+    def test_tsan_runs_some_subjects_of_the_integration_tests(self):
+        tests = [self.RUNS, self.STATE, job("jobs", labels={"integration", "subject=jobs"})]
+        self.assertEqual(list(filter(SUITES["tsan"].includes, tests)), [self.RUNS, self.STATE])
+
+
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
 project(sample NONE)
@@ -50,10 +108,11 @@ add_test(NAME passes COMMAND sh -c "test -e built && test $WORD = a=b")
 add_test(NAME fails COMMAND sh -c "echo the reason | tee -a attempts; exit 1")
 add_test(NAME skips COMMAND sh -c "exit 77")
 add_test(NAME hangs COMMAND tail -f /dev/null)
+add_test(NAME chatters COMMAND sh -c "while echo more; do timeout 0.1 tail -f /dev/null; done")
 add_test(NAME missing COMMAND no-such-program)
 set_tests_properties(passes PROPERTIES ENVIRONMENT WORD=a=b)
 set_tests_properties(skips PROPERTIES SKIP_RETURN_CODE 77)
-set_tests_properties(hangs PROPERTIES TIMEOUT 1)
+set_tests_properties(hangs chatters PROPERTIES TIMEOUT 2)
 """
 
 
@@ -64,17 +123,22 @@ class WholeRuns(unittest.TestCase):
         self.build = source / "build"
         subprocess.run(["cmake", "-G", "Ninja", "-S", source, "-B", self.build], check=True, capture_output=True)
         with contextlib.redirect_stdout(io.StringIO()) as output:
-            results = Run([Stage("sample", self.build, [target], [])], 2, [], draws_seeds=False).run()
+            suite = Suite(self.build, lambda _: True)
+            results = Run(suite, [Stage("sample", [target], {test.name for test in suite.list_tests()})]).run()
             report.print_summary(results, 0)
+        self.wall_s = {result.job.name: result.wall_s for result in results}
         return {result.job.name: result.verdict for result in results}, output.getvalue()
 
     def test_every_test_runs_once_and_failures_are_shown(self):
         verdicts, output = self.run_project("good")
         self.assertEqual(verdicts, {"build.sample": "passed", "passes": "passed", "fails": "FAILED",
-                                    "skips": "skipped", "hangs": "TIMEOUT", "missing": "FAILED"})
+                                    "skips": "skipped", "hangs": "TIMEOUT", "chatters": "TIMEOUT", "missing": "FAILED"})
+        self.assertGreater(self.wall_s["chatters"], 3, "output restarts the timeout")
+        self.assertEqual(list(Timings(self.build).times), ["passes"])
+        self.assertRegex(output, r"CPU: \d+ s in total")
         self.assertEqual((self.build / "attempts").read_text(), "the reason\n")
         self.assertIn("==== FAILED fails\nthe reason\n", output)
-        self.assertTrue(output.endswith("\n1 passed, 3 failed, 1 skipped\n"), output)
+        self.assertTrue(output.endswith("\n1 passed, 4 failed, 1 skipped\n"), output)
 
     def test_a_failed_build_is_a_failure_and_starts_no_test(self):
         verdicts, output = self.run_project("broken")

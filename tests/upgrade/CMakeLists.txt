@@ -1,8 +1,9 @@
 # Compatibility with each release: its stored data and its public interface.
 function(dkron_upgrade_test name)
   add_test(NAME upgrade.${name} COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
-  set_tests_properties(upgrade.${name} PROPERTIES TIMEOUT 180 LABELS integration ENVIRONMENT
+  set_tests_properties(upgrade.${name} PROPERTIES LABELS integration ENVIRONMENT
     "DKRON_BINARY=$<TARGET_FILE:dkron>;TEST_TIMEOUT_S=180;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/integration/support")
+  dkron_test_inputs(upgrade.${name} SOURCES tests/upgrade core/state domain roles/api storage)
 endfunction()
 
 dkron_upgrade_test(interface)
