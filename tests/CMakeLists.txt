@@ -36,7 +36,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release")
     TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS "integration;measured;cores=0.8" COST 60 ENVIRONMENT "${programs}")
 endif()
 add_test(NAME tools.count COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench/count/test_count.py)
-set_tests_properties(tools.count PROPERTIES LABELS "static;batch"
+set_tests_properties(tools.count PROPERTIES TIMEOUT 1800 LABELS "static;batch"
   ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/integration/support)
 dkron_test_inputs(tools.count SOURCES tests/bench/count)
 

@@ -307,10 +307,10 @@ class Server:
 
 def remove_with_jobs(directory):
     """Processes of jobs outlive their node; those that are left in its directory end with it."""
-    for link in pathlib.Path("/proc").glob("[0-9]*/cwd"):
+    for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
-            if link.readlink().is_relative_to(directory):
-                os.kill(int(link.parent.name), signal.SIGKILL)
+            if (os.readlink(f"/proc/{pid}/cwd") + "/").startswith(f"{directory}/"):
+                os.kill(int(pid), signal.SIGKILL)
         except OSError:
             continue  # It has ended.
     shutil.rmtree(directory, ignore_errors=True)

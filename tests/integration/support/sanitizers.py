@@ -6,7 +6,6 @@ exit status. A test in another language runs as `sanitizers.py COMMAND ...`, whi
 
 import contextlib
 import functools
-import mmap
 import os
 import pathlib
 import shutil
@@ -25,15 +24,16 @@ OPTIONS = {
 }
 # For a process under strace. The leak check uses ptrace itself, and a process can have only one tracer.
 NO_LEAK_CHECK = "LSAN_OPTIONS=detect_leaks=0"
+DYNAMIC_SYMBOLS_BYTES = 4 << 20  # Linkers put their names at the start of a program. Those of dkron end below 1 MiB.
 USER_OPTIONS = {name: os.environ.get(name, "") for name in OPTIONS}
 
 _directory = None  # Set while this process collects reports.
 
 
 def is_sanitized(program):
-    with contextlib.suppress(OSError, ValueError), open(program, "rb") as file:
-        with mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as content:
-            return content.find(b"__asan_init\0") >= 0 or content.find(b"__tsan_init\0") >= 0
+    with contextlib.suppress(OSError), open(program, "rb") as file:
+        head = file.read(DYNAMIC_SYMBOLS_BYTES)
+        return b"__asan_init\0" in head or b"__tsan_init\0" in head
     return False
 
 
