@@ -134,10 +134,6 @@ function(dkron_library name)
   set_property(GLOBAL APPEND PROPERTY DKRON_HOT_OBJECTS "$<FILTER:$<TARGET_OBJECTS:dkron_${name}>,EXCLUDE,_cold_unit>")
 endfunction()
 
-if(DKRON_TESTS)
-  add_custom_target(dkron_unit_tests)  # What runs under the sanitizers: unit tests and simulators.
-endif()
-
 # dkron_test(<folder> [SOURCES ... | OMIT ...] [EXTRA ...] [DEPS ...]): the folder's unit tests, one program and one
 # ctest entry "unit.<folder>". Test data is read relative to the source tree (source_path()).
 function(dkron_test name)
@@ -156,7 +152,6 @@ function(dkron_test name)
   target_link_libraries(${name}_test PRIVATE
     ${ARG_DEPS} dkron_source_path dkron_warnings dkron_unoptimised GTest::gmock GTest::gtest_main)
   dkron_take_headers(${name}_test dkron_test_headers)
-  add_dependencies(dkron_unit_tests ${name}_test)
   add_test(NAME unit.${name} COMMAND ${name}_test)
   set_tests_properties(unit.${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS unit)
   # DATA names the files that the tests read from outside the folders that they link.
