@@ -151,6 +151,7 @@ class Starting(ServerTest):
             self.assertLessEqual(sum("group" in row for row in rows), 1, rows)
             self.assertTrue(rows)
 
+    @cases.measured
     def test_waiting_runs_do_not_copy_their_job(self):
         self.save("other", pool="db")
         self.start("other")
