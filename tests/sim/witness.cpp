@@ -5,6 +5,7 @@
 #include "core/state/commands.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "moved_times.h"
 #include "random_job.h"
 #include "report.h"
 #include "storage/store/keys.h"
@@ -298,7 +299,8 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
   Watched& w = jobs_[job->uid];
   const bool is_new = w.job.uid == 0;
   const bool moved = is_new || w.job.schedule_revision != job->schedule_revision;
-  if (moved) follow_jitter(*job, edits.back().now, &w);
+  if (moved && cluster_version() >= 11)
+    w.moved_newest = move_with_jitter(w.job, *job, w.newest, w.moved_newest, edits.back().now);
   // The last one counts. If its time has been decided meanwhile, check_skip() judges the next.
   const Instant decided = std::max(job->last_instant, w.moved_newest);
   const bool is_refused = !job->next.is_zero() && job->next <= job->last_instant;
@@ -333,21 +335,6 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
   }
   w.edited_at = time_.now();
   w.job = std::move(*job);
-}
-
-// A time keeps its outcome when an edit gives it another delay.
-void Witness::follow_jitter(const model::Job& edited, Instant now, Watched* w) const {
-  const auto delay_of = [](const model::Job& job) {
-    const auto schedule = model::parse_schedule(job, TimeZone::utc());
-    const bool has_delay =
-        schedule && schedule->kind() == cron::Schedule::Kind::Fields && !job.is_child();
-    return has_delay ? schedule->delay() : Duration(0);
-  };
-  const Instant moved =
-      std::max(w->newest, w->moved_newest) + (delay_of(edited) - delay_of(w->job));
-  const bool is_credible = !w->newest.is_zero() && w->newest - now <= state::kClockBack;
-  const bool applies = is_credible && cluster_version() >= 11 && moved > w->newest;
-  w->moved_newest = applies ? moved : Instant();
 }
 
 // Nothing is decided twice: what comes is the first activation behind the newest outcome.

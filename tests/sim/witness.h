@@ -143,7 +143,6 @@ class Witness {
   void refused(std::uint64_t uid, const raft::Outcome& outcome);
   void check_policy(const Watched& watched, const store::MissCommand& command) const;
   void reload(const std::string& name, const std::vector<Edit>& edits);
-  void follow_jitter(const model::Job& edited, Instant now, Watched* w) const;
   void check_skip(const Watched& before, Instant next) const;
   static void forget_future(Watched* watched, Instant now);
   static bool keeps_its_times(const Watched& before, const model::Job& job, Instant now);

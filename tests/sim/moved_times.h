@@ -1,0 +1,28 @@
+// A time keeps its outcome when an edit of `jitter` gives it another delay (docs/schedules.md).
+#pragma once
+
+#include <algorithm>
+
+#include "core/state/machine.h"
+#include "domain/model/jobs/job.h"
+
+namespace dkron::sim {
+
+inline Duration delay_by_schedule(const model::Job& job) {
+  const auto schedule = model::parse_schedule(job, TimeZone::utc());
+  const bool has_delay =
+      schedule && schedule->kind() == cron::Schedule::Kind::Fields && !job.is_child();
+  return has_delay ? schedule->delay() : Duration(0);
+}
+
+// Where the job's newest decided time lies after the edit; zero unless it has become later.
+// `moved_newest` is the result for the previous edit, if no time has been decided since.
+inline Instant move_with_jitter(const model::Job& before, const model::Job& edited, Instant newest,
+                                Instant moved_newest, Instant now) {
+  if (newest.is_zero() || newest - now > state::kClockBack) return {};
+  const Instant moved =
+      std::max(newest, moved_newest) + (delay_by_schedule(edited) - delay_by_schedule(before));
+  return moved > newest ? moved : Instant();
+}
+
+}  // namespace dkron::sim
