@@ -9,6 +9,8 @@
 
 #include "core/state/test_commands.h"
 #include "core/state/test_support.h"
+#include "core/state/typed_rows.h"
+#include "history.pb.h"
 #include "lib/base/checksum.h"
 #include "lib/base/test_source_path.h"
 #include "storage/store/generations.h"
@@ -66,21 +68,63 @@ class LogReplica {
       }).value();
 };
 
+void record_entry(const std::vector<raft::Command>& entry, LogReplica* replica, std::string* log) {
+  for (const raft::Command& command : entry) {
+    std::string key(1, static_cast<char>(command.kind));
+    if (command.request_id != 0) store::keys::append_u64(&key, command.request_id);
+    store::append_row(log, key, command.payload);
+  }
+  store::append_row(log, "", replica->apply(entry));
+}
+
+// Only a pipeline with more steps than one entry may change accepts AdvancePipeline. The random
+// commands make none that wide.
+void record_wide_pipeline(LogReplica* replica, std::string* log) {
+  constexpr int kWideSteps = 300;
+  constexpr std::int64_t kStartSeconds = 1'790'000'000;  // After all random commands.
+  const auto make = [](Kind kind, auto command) {
+    command.mutable_now()->set_seconds(kStartSeconds);
+    return make_command(kind, command);
+  };
+  std::vector<raft::Command> saves;
+  for (int step = 0; step <= kWideSteps; ++step) {
+    store::SetJobCommand save;
+    save.mutable_definition()->set_name("wide" + std::to_string(step));
+    if (step > 0) save.mutable_definition()->set_parent_job("wide0");
+    saves.push_back(make(Kind::SetJob, save));
+  }
+  record_entry(saves, replica, log);
+
+  store::ManualRunCommand run;
+  run.set_name("wide0");
+  run.set_group(kStartSeconds * 1'000'000'000);
+  run.add_targets("wide-node");
+  store::DoneCommand failure;
+  failure.set_uid(read_message<store::JobDefinition>(replica->reader(), "j/wide0").value().uid());
+  failure.set_group(run.group());
+  failure.set_node("wide-node");
+  failure.set_attempt(1);
+  failure.mutable_finished_at()->set_seconds(kStartSeconds);
+  record_entry({make(Kind::ManualRun, run), make(Kind::Done, failure)}, replica, log);
+
+  const auto follow_ups = list_messages<store::FollowUp>(replica->reader(), "f/").value();
+  for (const store::FollowUp& follow_up : follow_ups) {
+    if (follow_up.root().uid() != failure.uid()) continue;
+    store::AdvancePipelineCommand advance;
+    advance.set_uid(follow_up.uid());
+    advance.set_number(follow_up.group());
+    record_entry({make(Kind::AdvancePipeline, advance)}, replica, log);
+  }
+}
+
 // The logs of earlier releases cover the earlier cluster versions.
 void record_log(const Path& file) {
   LogReplica replica;
   testing_support::RandomCommands commands(replica.reader(), 1, kMaxClusterVersion - 1,
                                            kMaxClusterVersion);
   std::string log;
-  for (int count = 0; count < 3'000; ++count) {
-    const auto entry = commands.next_entry();
-    for (const raft::Command& command : entry) {
-      std::string key(1, static_cast<char>(command.kind));
-      if (command.request_id != 0) store::keys::append_u64(&key, command.request_id);
-      store::append_row(&log, key, command.payload);
-    }
-    store::append_row(&log, "", replica.apply(entry));
-  }
+  for (int count = 0; count < 3'000; ++count) record_entry(commands.next_entry(), &replica, &log);
+  record_wide_pipeline(&replica, &log);
   std::ofstream(file, std::ios::binary) << log;
 }
 
@@ -114,6 +158,10 @@ TEST(RecordedLog, every_kind_of_command_gives_the_rows_of_release_1_0_0) {
 
 TEST(RecordedLog, every_kind_of_command_gives_the_rows_of_release_1_1_0) {
   replay_log("1.1.0", 61);
+}
+
+TEST(RecordedLog, every_kind_of_command_gives_the_rows_of_release_1_2_0) {
+  replay_log("1.2.0", 78);
 }
 
 }  // namespace
