@@ -33,7 +33,8 @@ def use_pools_and_pipelines(server):
         server.set_job(name, executor_config={"shell": "true", "command": command}, **fields)
 
     request("PUT", "/v1/pools/single", {"max_running": 1})
-    add("blocker", f"until test -e {server.directory}/gate; do sleep 0.1; done", pool="single")
+    # The path is relative to the job directory, so that a recorded chain holds no path of the machine.
+    add("blocker", "until test -e ../gate; do sleep 0.1; done", pool="single")
     add("extract", 'echo rows=7 >> "$DKRON_OUTPUT"', schedule="@daily", timezone="UTC", disabled=True, pool="single")
     add("load", 'test "$DKRON_VALUE_rows" = 7', parent_job="extract", concurrency="queue")
     request("PUT", "/v1/jobs/load/hold", {"reason": "migration"})
