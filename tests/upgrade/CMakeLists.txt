@@ -8,3 +8,4 @@ endfunction()
 
 dkron_upgrade_test(interface)
 dkron_upgrade_test(fixtures)
+dkron_upgrade_test(open_work)

@@ -12,6 +12,7 @@ import tempfile
 
 from harness import Server, eventually, remove_with_jobs, run_dkron
 from managed_fixture import record_managed
+from open_work_fixture import record_open_work
 from secured_server import LOGIN, REPORT_RULES, THREE_DAYS, SecuredServer, bearer
 from stored_state import (EXITED_CHILD, EXITED_JOB, LOST_JOB, NODE_NAME, WAITING_JOB, differences, pack,
                           read_pools_and_pipelines, read_restored_state, read_settled_state, read_state, read_subjects,
@@ -29,7 +30,9 @@ EVERY_FIELD = {
     "inputs": {"MODE": {"default": "full", "options": ["full", "quick"]}},
     "secrets": {"env": {"PASSWORD": "db/password"}}, "disable_after_failures": 3, "wait_for_node": "30m",
     "pool": "reports", "priority": 7, "placement": "sticky", "prefer_tags": {"zone": "a"}, "outputs": {"id": "/id"},
-    "notify_after_failures": 2, "too_short_under": "2s",
+    "notify_after_failures": 2, "too_short_under": "2s", "description": "Loads the **warehouse**.",
+    "finish_by": "06:00", "needs": [{"job": "fetch", "within": "12h", "max_wait": "30m"}], "max_wait": "2h",
+    "max_active_runs": 2,
 }
 
 
@@ -109,6 +112,8 @@ def write_pools_and_pipelines_before_recovery(server):
 def write_pools_and_pipelines_after_recovery(server):
     request(server, "DELETE", "/v1/pools/obsolete")
     request(server, "PUT", "/v1/pools/single", {"max_running": 1})
+    request(server, "PUT", "/v1/pools/paused", {"max_running": 1})
+    request(server, "POST", "/v1/pools/paused/pause", {})
     request(server, "POST", "/v1/jobs/extract/pipeline-runs/latest/resume", {}, 202)
     server.wait_finished("load", 2)
     server.set_job("backfill-pipeline", schedule="@daily", timezone="UTC", disabled=True, pool="reports")
@@ -122,8 +127,11 @@ def write_before_recovery(server):
     """What ends up in the Raft snapshot."""
     request(server, "PUT", "/v1/calendars/holidays", {"dates": ["2200-01-01", "2200-12-24..2200-12-26"]})
     request(server, "PUT", "/v1/calendars/obsolete", {"dates": ["2030-05-01"]})
-    server.set_job("every-field", **EVERY_FIELD)
     server.set_job("fetch", executor="http", executor_config={"method": "GET", "url": "https://example.com/"})
+    server.set_job("every-field", **EVERY_FIELD)
+    server.set_job("unauthorized", executor="http",
+                   executor_config={"method": "GET", "url": server.address + "/v1/jobs", "expectCode": "200"})
+    server.run("unauthorized")
     server.set_job("obsolete")
     server.set_job("parent", "echo first version")
     server.set_job("child", "echo child", parent_job="parent")
@@ -226,6 +234,7 @@ def make(fixture, scratch):
           "--node-name", NODE_NAME)
     record(restored, read_restored_state, fixture / "archive.json")
     record_managed(fixture / "managed")
+    record_open_work(fixture / "open-work")
 
 
 def main():

@@ -1,4 +1,5 @@
 """The `managed` folder of a fixture: a server from `dkron init`, with a snapshot, its recovery kit and a join token.
+Since 1.2.0, it also has the credentials of a witness that has joined, but has never started.
 
 No run is open in it. Any run that ends trims summaries that are older than 30 days, so only this server shows the
 recorded run index at every later date.
@@ -10,10 +11,10 @@ from harness import eventually, run_dkron
 from managed import WORKER, ManagedCluster, succeed
 from stored_state import load, pack, save
 
-SERVER = "server1"
+SERVER, WITNESS = "server1", "witness"
 DELETED_JOB = "deleted"
 # These replace what is particular to the recording in dkron.yml and in the join token.
-DIRECTORY, ADDRESS = "<directory>", "<address>"
+DIRECTORY, ADDRESS, SERVER_ADDRESS = "<directory>", "<address>", "<server address>"
 ALLOW_SHELL = "--executors-allow=shell"
 
 
@@ -35,12 +36,32 @@ def write_runs(server):
     assert server.call("DELETE", f"/v1/jobs/{DELETED_JOB}").status == 200
 
 
+def pack_node(path, node, server):
+    config = node.config_dir / "dkron.yml"
+    text = config.read_text().replace(str(node.directory), DIRECTORY)
+    config.write_text(text.replace(node.ip, ADDRESS).replace(server.ip, SERVER_ADDRESS))
+    pack(path, *(directory for directory in (node.directory / "data", node.config_dir) if directory.exists()))
+
+
+def unpack_node(path, node, server):
+    with tarfile.open(path) as archive:
+        archive.extraction_filter = getattr(tarfile, "fully_trusted_filter", None)  # It keeps the private modes.
+        archive.extractall(node.directory)
+    config = node.config_dir / "dkron.yml"
+    text = config.read_text().replace(DIRECTORY, str(node.directory))
+    config.write_text(text.replace(ADDRESS, node.ip).replace(SERVER_ADDRESS, server.ip))
+    return node
+
+
 def record_managed(folder):
     folder.mkdir(exist_ok=True)
     cluster = ManagedCluster(servers=1, arguments=[ALLOW_SHELL])
     try:
-        server = cluster.create(lifetime_s=365 * 86400)[SERVER]
+        # A witness cannot issue its own certificate, so that lasts as long as the CA.
+        server = cluster.create(lifetime_s=3650 * 86400)[SERVER]
         write_runs(server)
+        witness = cluster.add(WITNESS, True).join(server.join_token("--witness", "--ttl=8760h"))
+        pack_node(folder / "witness.tar.gz", witness, server)
         token = server.join_token("--agent", WORKER, "--ttl=8760h")
         (folder / "join-token").write_text(token.replace(server.ip, ADDRESS) + "\n")
         config = server.config_dir / "dkron.yml"
@@ -51,8 +72,7 @@ def record_managed(folder):
         save(folder / "state.json",
              {"token": cluster.token, "credentials": read_credentials(server), "runs": read_runs(server)})
         assert server.stop() == 0
-        config.write_text(config.read_text().replace(str(server.directory), DIRECTORY).replace(server.ip, ADDRESS))
-        pack(folder / "node.tar.gz", server.directory / "data", server.config_dir)
+        pack_node(folder / "node.tar.gz", server, server)
     finally:
         cluster.close()
 
@@ -60,11 +80,7 @@ def record_managed(folder):
 def start_managed(folder, cluster):
     """Starts the recorded server as the only server of `cluster`."""
     server = cluster[SERVER]
-    with tarfile.open(folder / "node.tar.gz") as archive:
-        archive.extraction_filter = getattr(tarfile, "fully_trusted_filter", None)  # It keeps the private modes.
-        archive.extractall(server.directory)
-    config = server.config_dir / "dkron.yml"
-    config.write_text(config.read_text().replace(DIRECTORY, str(server.directory)).replace(ADDRESS, server.ip))
+    unpack_node(folder / "node.tar.gz", server, server)
     cluster.token = load(folder / "state.json")["token"]
     server.start()
     eventually(server.leader, "the server leads")

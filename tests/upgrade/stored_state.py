@@ -59,18 +59,21 @@ def read_subjects(server):
             "backfills": [server.get(f"/v1/jobs/backfill-{name}/backfill") for name in ("completed", "canceled")]}
 
 
+def without(fields, value):
+    return {key: item for key, item in value.items() if key not in fields}
+
+
+def read_pipeline_runs(server, job):
+    """Leaves out wording that is free to change."""
+    path = f"/v1/jobs/{job}/pipeline-runs"
+    runs = [server.get(f"{path}/{listed['id']}") for listed in server.get(path)]
+    return [{**run, "steps": [without({"text"}, step) for step in run["steps"]]} for run in runs]
+
+
 def read_pools_and_pipelines(server):
-    """What releases since 1.1.0 also store. It leaves out the usage of pools, and wording that is free to change."""
-    def without(fields, value):
-        return {key: item for key, item in value.items() if key not in fields}
-
-    def read_pipeline(job, listed):
-        run = server.get(f"/v1/jobs/{job}/pipeline-runs/{listed['id']}")
-        return {**run, "steps": [without({"text"}, step) for step in run["steps"]]}
-
+    """What releases since 1.1.0 also store. It leaves out the usage of pools."""
     return {"pools": [without({"running", "waiting"}, pool) for pool in server.get("/v1/pools")],
-            "pipelines": {job: [read_pipeline(job, run) for run in server.get(f"/v1/jobs/{job}/pipeline-runs")]
-                          for job in ("extract", "backfill-pipeline")},
+            "pipelines": {job: read_pipeline_runs(server, job) for job in ("extract", "backfill-pipeline")},
             "backfill": server.get("/v1/jobs/backfill-pipeline/backfill")}
 
 

@@ -9,7 +9,7 @@ import unittest
 import cases
 from harness import Server, ServerTest, eventually, parse_time, run_dkron
 from managed import WORKER, ManagedTest, succeed
-from managed_fixture import ADDRESS, DELETED_JOB, read_credentials, read_runs, start_managed
+from managed_fixture import ADDRESS, DELETED_JOB, WITNESS, read_credentials, read_runs, start_managed, unpack_node
 from releases import CLUSTER_VERSIONS
 from secured_server import LOGIN, SecuredServer, bearer
 from stored_state import (EXITED_CHILD, EXITED_JOB, FIXTURES, LOST_JOB, NODE_NAME, WAITING_JOB, differences, load,
@@ -181,6 +181,10 @@ class Release110(Release100):
             self.assertEqual(self.node.wait_backfill("held")["succeeded"], 3)
 
 
+class Release120(Release110):
+    fixture = FIXTURES / "1.2.0"
+
+
 class ManagedRelease110(ManagedTest):
     """The tests of a later release derive from this class and set `folder`."""
 
@@ -205,7 +209,7 @@ class ManagedRelease110(ManagedTest):
         self.assertEqual(list(differences(self.recorded["credentials"], read_credentials(server))), [])
         self.assert_runs_are_listed(server)
         token = (self.folder / "join-token").read_text().strip().replace(ADDRESS, server.ip)
-        (listed,) = self.recorded["credentials"]["join_tokens"]
+        (listed,) = [one for one in self.recorded["credentials"]["join_tokens"] if one["role"] == "agent"]
         # No join token is valid for longer than a year.
         if parse_time(listed["expires_at"]).timestamp() < time.time():
             self.assert_refused(self.managed_cluster["agent1"], token, "has expired")
@@ -221,6 +225,21 @@ class ManagedRelease110(ManagedTest):
         self.assertEqual(server.get("/v1/credentials")["keys"], self.recorded["credentials"]["keys"])
         self.assert_runs_are_listed(server)
         self.assert_agent_works(server.join_token("--agent", WORKER))
+
+
+class ManagedRelease120(ManagedRelease110):
+    folder = FIXTURES / "1.2.0/managed"
+
+    def test_a_witness_starts_with_its_credentials_and_votes_without_the_secrets_key(self):
+        cluster = self.managed_cluster
+        server = start_managed(self.folder, cluster)
+        witness = unpack_node(self.folder / "witness.tar.gz", cluster.add(WITNESS, True), server).start()
+        cluster.wait_voters({server.name, WITNESS})
+        self.assertIs(cluster.wait_leader(), server)
+        self.assertRegex(server.cli("node", "list"), rf"(?m)^{WITNESS} .*witness ")
+        for node, can_decrypt in ((server, True), (witness, False)):
+            self.assertEqual([secret["decryptable"] for secret in node.get("/v1/secrets?consistent=true")],
+                             [can_decrypt])
 
 
 class Releases(unittest.TestCase):
