@@ -20,7 +20,7 @@ SKIPPED = 77
 LANGUAGES = {".cpp": "c++", ".h": "c++", ".py": "python", ".sh": "shell",
              ".ts": "typescript", ".tsx": "typescript", ".js": "typescript", ".mjs": "typescript"}
 # The only Python below tests/ that is tooling rather than test code, and therefore has types.
-TOOLS = ("tests/lint/", "tests/runner/")
+TOOLS = ("tests/lint/", "tests/runner/", "tests/upgrade/previous/")
 
 Check = Callable[[], subprocess.CompletedProcess[str]]
 

@@ -1,0 +1,43 @@
+"""Keeps new routes, commands and flags from failing the previous release's tests.
+
+Some tests ask the program for everything that it offers, and look up in a table what to expect of each item.
+released_tree.py copies this module to the release's test support, and applies it to those lists and tables.
+"""
+
+import pathlib
+import runpy
+from collections.abc import Callable
+from typing import Any
+
+ListPages = Callable[..., dict[str, Any]]
+
+
+def with_new_routes(released: dict[str, str], current_table: str) -> dict[str, str]:
+    """Adds the routes that only today's access table has. A released route keeps its released permissions."""
+    def split(routes: str) -> list[str]:
+        return [route.strip() for route in routes.split(",")]
+
+    table = {row: split(routes) for row, routes in released.items()}
+    known = {route for routes in table.values() for route in routes}
+    for row, routes in runpy.run_path(current_table)["REST"].items():
+        table.setdefault(row, []).extend(route for route in split(routes) if route not in known)
+    return {row: ", ".join(routes) for row, routes in table.items() if routes}
+
+
+def only_released_pages(list_pages: ListPages, interface: str) -> ListPages:
+    """Leaves out the commands and flags that the release's interface.txt lacks, and the examples of those commands."""
+    facts = pathlib.Path(interface).read_text().splitlines()
+    commands = {" ".join(fact.split()[2:]) for fact in facts if fact.startswith("command ")}
+    flags = {" ".join(fact.split()[2:-1]) for fact in facts if fact.startswith("flag ")}
+
+    def list_released(*arguments: Any) -> dict[str, Any]:
+        pages = list_pages(*arguments)
+        if arguments:  # A step of the recursion. Only the complete list shows which examples a group repeats.
+            return pages
+        new_examples = {line for name, page in pages.items() if name not in commands for line in page.examples}
+        for name, page in pages.items():
+            page.examples = [line for line in page.examples if line not in new_examples]
+            page.flags = {flag: usage for flag, usage in page.flags.items() if f"{name} {flag}".strip() in flags}
+        return {name: page for name, page in pages.items() if name in commands}
+
+    return list_released
