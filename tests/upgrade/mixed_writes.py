@@ -6,7 +6,7 @@ import unittest
 from cluster import Cluster, ClusterTest, start_together
 from harness import eventually, run_dkron
 from mixed_cluster import CURRENT, DATES, RELEASE, RELEASED, SwitchableNode, manual_job
-from releases import FIRST_RELEASE
+from releases import CLUSTER_VERSIONS, FIRST_RELEASE
 from secured_server import KEY, LOGIN, OTHER_KEY, REPORT_RULES, THREE_DAYS, SecuredServer, bearer
 from stored_state import differences
 
@@ -38,9 +38,12 @@ class MixedWrites(ClusterTest):
             self.write("POST", f"/v1/leader/transfer?to={self.leader.name}")
             eventually(lambda: cluster.wait_leader() is self.leader, "leadership is transferred")
         self.follower.wait_version()
-        for check in (self.check_access, self.check_jobs, self.check_runs, self.check_cancels, self.check_calendars,
-                      self.check_pauses, self.check_secrets, self.check_backfills, self.check_imports,
-                      self.check_snapshot_restore, self.check_fenced_servers, self.check_audit):
+        checks = [self.check_access, self.check_jobs, self.check_runs, self.check_cancels, self.check_calendars,
+                  self.check_pauses, self.check_secrets, self.check_backfills, self.check_imports,
+                  self.check_snapshot_restore, self.check_fenced_servers, self.check_audit]
+        if CLUSTER_VERSIONS[RELEASE] >= 10:
+            checks += [self.check_pools, self.check_holds, self.check_pipeline_runs, self.check_deadlines_and_needs]
+        for check in checks:
             with self.subTest(check.__name__):
                 check()
                 self.assertIs(cluster.wait_leader(), self.leader)
@@ -194,3 +197,42 @@ class MixedWrites(ClusterTest):
         self.set_job("audited")
         eventually(lambda: self.leader.get(path), "the audit record reaches the leader")
         self.assertEqual([(r["server"], r["result"]) for r in self.stored(path)], [(self.follower.name, "ok")])
+
+    def check_pools(self):
+        path = "/v1/pools/database"
+        self.write("PUT", path, {"max_running": 2})
+        for verb, is_paused in (("pause", True), ("resume", False)):
+            self.write("POST", f"{path}/{verb}", {})
+            pool = self.stored(path)
+            self.assertEqual((pool["max_running"], "pause" in pool), (2, is_paused))
+        self.delete(path)
+
+    def check_holds(self):
+        path = "/v1/jobs/held"
+        self.set_job("held")
+        self.write("PUT", path + "/hold", {"reason": "migration"})
+        self.assertIn("migration", str(self.stored(path)))
+        self.write("POST", path + "/run", status=409)
+        self.write("DELETE", path + "/hold")
+        self.write("POST", path + "/run?wait=true")
+
+    def check_pipeline_runs(self):
+        path = "/v1/jobs/first-step/pipeline-runs/latest"
+        self.set_job("first-step", "false")
+        self.set_job("last-step", "tail -f /dev/null", parent_job="first-step")
+        self.follower.run("first-step")
+        self.write("POST", path + "/resume", {}, 202)
+        self.leader.wait_finished("first-step", 2)
+        self.write("POST", path + "/mark", {"reason": "done manually"}, 202)
+        eventually(lambda: self.leader.executions("last-step"), "the last step starts")
+        self.write("POST", path + "/cancel", {}, 202)
+        eventually(lambda: self.leader.get(path)["finished_at"], "the pipeline run ends")
+        self.assertEqual([step["outcome"] for step in self.stored(path)["steps"]], ["success", "cancelled"])
+
+    def check_deadlines_and_needs(self):
+        fields = {"finish_by": "06:00", "needs": [{"job": "needed", "within": "12h0m0s"}], "description": "Sales."}
+        self.set_job("needed")
+        self.set_job("needing", schedule="@daily", disabled=True, **fields)
+        self.assertEqual(list(differences(fields, self.stored("/v1/jobs/needing"))), [])
+        self.assertEqual(self.stored("/v1/jobs/needed")["needed_by"], ["needing"])
+        self.write("DELETE", "/v1/jobs/needed", status=409)
