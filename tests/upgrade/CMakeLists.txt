@@ -12,3 +12,4 @@ dkron_upgrade_test(open_work)
 
 add_test(NAME tools.previous COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/previous/test_previous.py)
 set_tests_properties(tools.previous PROPERTIES TIMEOUT 180 LABELS "static;batch")
+dkron_test_inputs(tools.previous SOURCES tests/upgrade/previous)
