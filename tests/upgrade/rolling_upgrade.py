@@ -19,6 +19,8 @@ RELEASED_VERSION, CURRENT_VERSION = CLUSTER_VERSIONS[RELEASE], highest_cluster_v
 HOLD = f"--max-cluster-version={RELEASED_VERSION}"
 # Runs of an every-second job that take longer than the leader needs to raise the cluster version.
 TICKS_TO_RAISE = 4
+# From this cluster version, notifications are delivered at least once.
+OUTBOX_VERSION = 10
 
 
 def is_available(member):
@@ -271,7 +273,12 @@ class MixedAlerts(ClusterTest):
         hook.status = 200
         hook.wait("failure", names[-1])
         wait_queue(mixed.wait_successor(server))
-        self.assertEqual([request.message["job"] for request in hook.requests if request.status == 200], names)
+        accepted = [request for request in hook.requests if request.status == 200]
+        if RELEASED_VERSION >= OUTBOX_VERSION:
+            # A leader that stops before it has recorded a delivery leaves it to the next, which must use the same ID.
+            self.assertNotIn(None, [request.id for request in accepted])
+            accepted = {request.id: request for request in accepted}.values()
+        self.assertEqual([request.message["job"] for request in accepted], names)
 
 
 class MixedRecovery(ClusterTest):
