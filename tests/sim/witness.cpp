@@ -340,8 +340,7 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
 // Nothing is decided twice: what comes is the first activation behind the newest outcome.
 void Witness::check_skip(const Watched& before, Instant next) const {
   Instant t = before.next;
-  while (!t.is_zero() && t <= std::max(before.newest, before.moved_newest))
-    t = behind(*before.schedule, t);
+  while (!t.is_zero() && t <= before.decided()) t = behind(*before.schedule, t);
   if (t != next)
     fail_simulation("the skip to " + text(next) + " leaves out " + text(t) + ": " + say(before));
 }

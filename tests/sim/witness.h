@@ -9,6 +9,7 @@
 // what was confirmed was committed. A check that fails ends the simulation.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -113,6 +114,8 @@ class Witness {
     Duration edited_at{0};
     int refused = 0;
     std::deque<Cover> covers;
+
+    Instant decided() const { return std::max(newest, moved_newest); }
   };
   // What an entry did to one job by commands that move activations.
   struct Edit {

@@ -147,6 +147,46 @@ TEST_F(RootInputsTest, an_undeclared_variable_stays_out_of_requests_below_a_repl
   EXPECT_THAT(values("c"), testing::IsEmpty());
 }
 
+TEST_F(RootInputsTest, the_resume_of_a_replay_withholds_what_the_replay_did) {
+  save("a", "");
+  step("b", "a", "executor: 'http'");
+  step("c", "b", shell_command("true"));
+  give("PASSWORD", "x");
+  end("abc");
+  replay("b");
+  fail("b");
+  resume_run("", 1);
+  end("b");
+  EXPECT_EQ(started(), "abcbbc");
+  EXPECT_THAT(values("b"), testing::IsEmpty());
+  EXPECT_EQ(values("c"), kPassword);
+}
+
+TEST_F(RootInputsTest, a_fallback_stays_one_in_the_resume_of_a_replay) {
+  save("a", target_default("production"));
+  step("b", "a", shell_command("echo $TARGET"));
+  step("c", "b");
+  run("a");
+  end("abc");
+  replay("b");
+  fail("b");
+  resume_run("", 1);
+  EXPECT_EQ(started(), "abcbb");
+  EXPECT_THAT(latest("b").pipeline->fallback_inputs, testing::ElementsAre("TARGET"));
+}
+
+TEST_F(RootInputsTest, a_given_input_passes_through_the_replay_of_a_step_that_does_not_use_it) {
+  save("a", target_default("production"));
+  step("b", "a");
+  step("c", "b", target_default("scratch"));
+  give("TARGET", "given");
+  end("abc");
+  replay("b");
+  end("b");
+  EXPECT_EQ(started(), "abcbc");
+  EXPECT_EQ(target("c"), "given");
+}
+
 TEST_F(RootInputsTest, an_undeclared_variable_stays_in_the_team_of_the_root) {
   add_team("owners", "{a,b,d}", "write");
   add_team("others", "c", "write");
@@ -197,6 +237,21 @@ TEST_F(RootInputsOfVersion10, a_run_in_progress_follows_the_new_rule_once_the_ve
   replay("a");
   end("a");
   EXPECT_EQ(target("b"), "scratch");
+}
+
+TEST_F(RootInputsOfVersion10, the_replay_of_an_earlier_execution_withholds_an_undeclared_variable) {
+  save("a", "");
+  step("b", "a", "executor: 'http'");
+  step("c", "b", "executor: 'http'");
+  give("PASSWORD", "x");
+  end("abc");
+  EXPECT_EQ(values("c"), kPassword);
+  upgrade();
+  replay("b");
+  end("b");
+  EXPECT_EQ(started(), "abcbc");
+  EXPECT_THAT(values("b"), testing::IsEmpty());
+  EXPECT_THAT(values("c"), testing::IsEmpty());
 }
 
 TEST_F(RootInputsOfVersion10, an_undeclared_variable_of_a_run_in_progress_is_withheld) {

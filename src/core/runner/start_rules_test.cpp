@@ -17,6 +17,11 @@ class StartRulesTest : public testing_support::RulesFixture {
       texts.push_back(job.name + "=" + std::to_string(job.runs));
     return texts;
   }
+  static std::string outage(std::int64_t since, std::int64_t until) {
+    return "is_from_leader: true outage <since_ns: " +
+           std::to_string(at(kStart + since).unix_nanos()) +
+           " until_ns: " + std::to_string(at(kStart + until).unix_nanos()) + ">";
+  }
 };
 
 const std::string kQueueOnKey = "concurrency: 'queue' concurrency_key: 'k'";
@@ -138,7 +143,7 @@ TEST_F(StartRulesTest, a_run_does_not_overtake_the_queue_after_the_clock_went_ba
   pass_until(20);
   run("p");
   finish_last();
-  leader_.clock.step_wall(seconds(-10));
+  leader_.clock.wall_now = at(kStart + 10);
   run("q");
   finish_last();
   save("a", kQueueOnKey, 12);  // After c was triggered, but before b by the clock.
@@ -147,6 +152,20 @@ TEST_F(StartRulesTest, a_run_does_not_overtake_the_queue_after_the_clock_went_ba
   finish_last();
   finish_last();
   EXPECT_EQ(started(), "xpqbca");
+}
+
+TEST_F(StartRulesTest, a_turn_without_a_node_does_not_delay_later_times_beyond_their_own_wait) {
+  leader_.nodes.dead.insert("n2");
+  save("x", kQueueOnKey);
+  run("x");
+  save("a", kQueueOnKey + " wait_for_node_ns: 20000000000 tags <entries <key: 'node' value: 'n2'>>",
+       10, "@every 10s");
+  pass_until(49);
+  finish_last();
+  for (std::int64_t second = 50; second < 80; ++second) {
+    pass_until(second);
+    ASSERT_LE(kStart + second - bench_.state("a").next().seconds(), 22) << second;
+  }
 }
 
 // ---- Deadlines
@@ -196,16 +215,27 @@ TEST_F(StartRulesTest, pauses_and_outages_during_an_excused_wait_add_up) {
   EXPECT_EQ(preview(), (Texts{"a=1", "b=1"}));
   resume();
   pass_until(200);
-  apply<store::ReportOutageCommand>(
-      state::Kind::ReportOutage,
-      "is_from_leader: true outage <since_ns: " + std::to_string(at(kStart + 170).unix_nanos()) +
-          " until_ns: " + std::to_string(at(kStart + 200).unix_nanos()) + ">");
+  apply<store::ReportOutageCommand>(state::Kind::ReportOutage, outage(170, 200));
   EXPECT_EQ(preview(), (Texts{"a=0", "b=0", "c=1"}));
   finish_last();
   pass_until(202);
   EXPECT_EQ(started(), "xc");
   EXPECT_EQ(rows(), (Texts{"1+1 outside window"}));
   EXPECT_EQ(bench_.ledger("b").at(0).reason(), store::LedgerRow::OUTSIDE_WINDOW);
+}
+
+TEST_F(StartRulesTest, a_run_that_an_outage_has_made_too_late_gives_its_place_to_a_later_time) {
+  fill_pool();
+  save("a", kSkips + "pool: 'p' concurrency: 'forbid'", 20, "@every 20s");
+  pass_until(21);
+  step_down();
+  pass_until(30);
+  commit<store::ReportOutageCommand>(state::Kind::ReportOutage, outage(21, 30));
+  fail_over();
+  pass_until(41);
+  finish_last();
+  EXPECT_EQ(started(), "xa");
+  EXPECT_EQ(rows().at(0), "20+1 policy skip");
 }
 
 TEST_F(StartRulesTest, the_pause_of_a_pool_counts_against_skip) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/runner/launcher.h"
 #include "core/runner/node_choice.h"
 #include "core/state/commands.h"
 #include "core/state/pipelines/trigger.h"
@@ -50,6 +51,7 @@ Triggers::Triggers(const Services& services, GroupIds& groups, std::function<boo
     : services_(services),
       groups_(groups),
       awaits_reports_(std::move(awaits_reports)),
+      awake_since_(services.clock.steady()),
       timer_(services.loop.make_timer()) {}
 
 void Triggers::start(const std::vector<store::FollowUp>& follow_ups, Task done) {
@@ -66,6 +68,8 @@ void Triggers::start(const std::vector<store::FollowUp>& follow_ups, Task done) 
 
 void Triggers::on_change(const state::SchedulerChanged& change) {
   ++scheduler_changes_;
+  if (change.state.revision() != scheduler_revision_) awake_since_ = services_.clock.steady();
+  scheduler_revision_ = change.state.revision();
   if (!change.state.has_pause()) wake([](const Deferred&) { return true; });
 }
 
@@ -172,9 +176,13 @@ bool Triggers::waits_for_node(const Pending& trigger) {
   const bool has_waited_in_line =
       is_turn && failed != failed_turns_.end() && since - failed->second < kNextTurnDelay &&
       services_.clock.wall() - Instant::from_unix_nanos(-key.second) >= job.wait_for_node;
+  // Nor may a turn keep the job's next time from its outcome once that has waited in full.
+  const bool delays_next_time = !job.next.is_zero() && is_turn &&
+                                services_.clock.wall() - job.next >= job.wait_for_node &&
+                                now - awake_since_ >= Launcher::kNodesGrace;
   const bool lacks_node = may_run && services_.nodes.select(job, job.tags, trigger.needs).empty();
   if (lacks_node && waits.size() <= kNodeWaitsLimit && now - since < job.wait_for_node &&
-      !has_waited_in_line)
+      !has_waited_in_line && !delays_next_time)
     return true;
   failed_turns_.erase(job.uid);
   if (lacks_node && is_turn) failed_turns_[job.uid] = now;

@@ -82,6 +82,8 @@ class Triggers {
   std::size_t proposed_weight_ = 0;
   bool is_proposing_ = false;
   std::uint64_t scheduler_changes_ = 0;
+  std::uint64_t scheduler_revision_ = 0;
+  Duration awake_since_;  // Steady time of the takeover, or of the latest pause or resume.
   bool is_polling_ = false;
   std::unique_ptr<Timer> timer_;
   // Since when a trigger has had no node, by steady time. The keys are the uid of its job, and the

@@ -145,6 +145,8 @@ Result<Grant> authorize(const PrincipalPtr& principal, const Action& action) {
   }
 }
 
+// An apply rule asks about Write and Logs (state/access/teams.h). Changing what a stored policy
+// grants of those two therefore needs a new cluster version.
 bool may(const Principal& principal, Capability capability, std::string_view job) {
   if (principal.is_admin) return true;
   const auto decide = [&] {

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "core/state/cluster/regions.h"
+#include "lib/base/assert.h"
 #include "lib/base/log.h"
 #include "roles/leader/executor_need.h"
 
@@ -77,6 +78,11 @@ RemoteRuns::Services Leader::remote_services() {
 
 void Leader::add_duty(Duty duty) {
   duties_.push_back(std::move(duty));
+}
+
+void Leader::await_outage_records(std::function<bool()> is_unrecorded) {
+  DK_ASSERT(!is_outage_unrecorded_);
+  is_outage_unrecorded_ = std::move(is_unrecorded);
 }
 
 void Leader::start_duties() {

@@ -99,9 +99,7 @@ class Leader {
   // Duties start and stop in the order in which they were added.
   void add_duty(Duty duty);
   // See runner::Services::is_outage_unrecorded.
-  void await_outage_records(std::function<bool()> is_unrecorded) {
-    is_outage_unrecorded_ = std::move(is_unrecorded);
-  }
+  void await_outage_records(std::function<bool()> is_unrecorded);
 
   // To be called after every change of the Raft role, term or leader.
   void on_raft_change();

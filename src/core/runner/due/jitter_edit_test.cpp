@@ -58,6 +58,7 @@ TEST_F(JitterEditTest, the_edit_also_changes_the_schedule) {
 
 TEST_F(JitterEditTest, the_job_is_disabled_during_the_edit) {
   pass_until(first_ + 1);
+  finish_last();  // The next leader would dispatch an open run again.
   job_.disabled = true;
   commit_plan(plan());
   fail_over();

@@ -6,6 +6,7 @@
 #include "core/state/runs/open_run.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
+#include "lib/base/run_on_worker.h"
 
 namespace dkron::runner {
 namespace {
@@ -160,14 +161,21 @@ std::map<std::string, state::PoolUsage> SlotQueue::usage() const {
 
 // ---- Deciding
 
+// They lack the outages, which other servers can still shorten. The rule reads those itself.
+state::StartFacts SlotQueue::facts_for(const Waiter& waiter,
+                                       const state::StartRequest& request) const {
+  state::StartFacts facts{cluster_version_, state::facts_of(scheduler_, request.now),
+                          waiter.job->facts};
+  if (const auto pool = pools_.find(waiter.target->pool()); pool != pools_.end())
+    state::add_pool_pause(pool->second.limits, &facts);
+  if (state::excuses_wait(facts, request)) state::add_pauses(scheduler_, &facts);
+  return facts;
+}
+
 void SlotQueue::review(Waiter& waiter) {
   const Instant now = services_.clock.wall();
-  const auto pool = pools_.find(waiter.target->pool());
-  state::StartFacts facts{cluster_version_, state::facts_of(scheduler_, now), waiter.job->facts};
   const state::StartRequest request = state::slot_request(*waiter.run, *waiter.target, now);
-  if (pool != pools_.end()) state::add_pool_pause(pool->second.limits, &facts);
-  // The rule adds the outages when the run gets its slot.
-  if (state::excuses_wait(facts, request)) state::add_pauses(scheduler_, &facts);
+  const state::StartFacts facts = facts_for(waiter, request);
   const state::Verdict verdict = state::may_start(facts, request);
   if (verdict.action == state::Verdict::Action::Skip || !waiter.target->canceled_by().empty())
     return drop(waiter);
@@ -250,6 +258,34 @@ void SlotQueue::drop_expired() {
   }
 }
 
+void SlotQueue::read_outages() {
+  const auto is_concerned = [](const auto& entry) { return entry.second.job->facts.excuses_waits; };
+  const auto read = [&reader = services_.store.reader()] {
+    state::StartFacts facts;
+    return state::add_outages(reader, &facts).map([&facts] { return facts.standstills; });
+  };
+  const auto judge = [this, alive = std::weak_ptr(alive_)](const auto& outages) {
+    if (!alive.expired() && outages) drop_missed_in_outages(*outages);
+  };
+  has_read_outages_ = std::ranges::none_of(waiting_.all(), is_concerned) ||
+                      run_on_worker(services_.workers, services_.loop, read, judge);
+}
+
+// A run that can no longer start must not keep the later times of its job from running.
+void SlotQueue::drop_missed_in_outages(const std::vector<state::Standstill>& outages) {
+  DK_ASSERT(is_open_);
+  const Instant now = services_.clock.wall();
+  for (auto next = waiting_.all().begin(); next != waiting_.all().end();) {
+    const Waiter& waiter = (next++)->second;
+    if (!waiter.job->facts.excuses_waits) continue;
+    const state::StartRequest request = state::slot_request(*waiter.run, *waiter.target, now);
+    state::StartFacts facts = facts_for(waiter, request);
+    facts.standstills.insert(facts.standstills.end(), outages.begin(), outages.end());
+    if (state::may_start(facts, request).action == state::Verdict::Action::Skip) drop(waiter);
+  }
+  wake_after(Duration(0));
+}
+
 void SlotQueue::wake_after(Duration delay) {
   if (!batch_.empty() || (waiting_.all().empty() && drops_.empty())) return;
   const Duration now = services_.clock.steady();
@@ -262,8 +298,12 @@ void SlotQueue::wake_after(Duration delay) {
 void SlotQueue::decide() {
   wakes_at_.reset();
   freed_.reset();
-  if (awaits_triggers_ || awaits_reports_() || services_.is_outage_unrecorded())
+  if (services_.is_outage_unrecorded()) {
+    has_read_outages_ = false;
     return wake_after(kSlotPoll);
+  }
+  if (awaits_triggers_ || awaits_reports_()) return wake_after(kSlotPoll);
+  if (!has_read_outages_) read_outages();
   const Duration began = services_.clock.steady();
   for (const Instant now = services_.clock.wall(); Waiter* waiter = waiting_.find_overdue(now);)
     drop(*waiter);

@@ -78,6 +78,7 @@ class SlotQueue {
   void apply(const state::SchedulerChanged& change);
   void apply(const state::ClusterVersionRaised& change);
 
+  state::StartFacts facts_for(const Waiter& waiter, const state::StartRequest& request) const;
   void review(Waiter& waiter);
   void review_all();
   // Both remove the waiter.
@@ -87,6 +88,8 @@ class SlotQueue {
   Reason last_obstacle(const Waiter& waiter);
   Instant waits_since(const std::string& pool) const;
   void drop_expired();
+  void read_outages();
+  void drop_missed_in_outages(const std::vector<state::Standstill>& outages);
   void wake_after(Duration delay);
   void decide();
   void start_in_turns();
@@ -105,6 +108,7 @@ class SlotQueue {
   std::int64_t kept_slots_ = 0;       // Numbers their keys.
   bool is_open_ = false;
   bool awaits_triggers_ = true;
+  bool has_read_outages_ = false;  // Since the latest one was recorded.
   Duration opened_at_{0};
   std::vector<Task> deferred_;
   std::deque<store::EndWaitCommand> drops_;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/pipelines/root_inputs.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/pipelines/version9/rules.h"
@@ -83,6 +84,11 @@ Result<std::optional<Pipeline>> prepare_replay(Txn& txn, const store::JobDefinit
   if (!replayed.root) return std::nullopt;
   DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), *replayed.root));
   const auto id = pipeline ? pipeline->graph().find(definition.name()) : std::nullopt;
+  if (id && run->has_step() && !run->step().has_origins()) {
+    DK_ASSIGN(const RootInputs root, RootInputs::read(*pipeline, definition));
+    root.classify(run);
+  }
+  if (run->has_step()) withhold_from_request(definition, run);
   if (!id) return std::nullopt;
   DK_ASSIGN(const bool is_resumed, resume_with_run(txn, *id, *run, &*pipeline));
   if (!is_resumed) return std::nullopt;

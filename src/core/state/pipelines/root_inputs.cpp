@@ -8,7 +8,6 @@
 #include "core/state/access/teams.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
-#include "domain/model/pipeline_context.h"
 
 namespace dkron::state {
 namespace {
@@ -31,6 +30,16 @@ bool asks_for_variable(const store::JobDefinition& job, const std::string& name)
       std::ranges::count(kOfNode, name) > 0 || name.starts_with("LD_"))
     return false;
   return settings_contain(job, "$" + name, true) || settings_contain(job, "${" + name, true);
+}
+
+bool names_variable(const store::JobDefinition& job, const std::string& name) {
+  return job.inputs().contains(name) || settings_contain(job, "DKRON_VALUE_" + name, true) ||
+         settings_contain(job, "$" + name, true) || settings_contain(job, "${" + name, true);
+}
+
+bool has_default_for(const store::JobDefinition& job, const std::string& name) {
+  const auto declared = job.inputs().find(name);
+  return declared != job.inputs().end() && declared->second.has_default_value();
 }
 
 // Rows must be the same on every server, and the order of a stored map is not.
@@ -93,47 +102,82 @@ store::InputOrigins find_input_origins(const store::JobDefinition& job,
   return origins;
 }
 
+std::string withhold_from_request(const store::JobDefinition& job, store::OpenGroup* run) {
+  DK_ASSERT(run->has_step());
+  store::OpenGroup::Step& step = *run->mutable_step();
+  step.clear_unsent_values();
+  if (starts_program(job)) return "";
+  for (const std::string& name : step.origins().undeclared()) {
+    if (step.received().contains(name) && !names_variable(job, name)) step.add_unsent_values(name);
+  }
+  if (step.unsent_values().empty() || job.executor() != "http") return "";
+  return describe_missing_input(step.unsent_values(0), ", which neither job declares in `inputs`");
+}
+
 Result<RootInputs> RootInputs::read(const Pipeline& pipeline, const store::JobDefinition& job) {
   RootInputs root(pipeline, job);
   const store::PipelineRun& run = pipeline.run();
-  if (run.inputs().env().empty() && run.inherited().empty()) return root;
+  root.variables_ = sorted_variables(run.inputs());
   DK_ASSIGN(const auto cluster, read_cluster(pipeline.reader()));
   root.knows_origins_ = cluster_version_of(cluster) >= kInputOriginsVersion;
   if (!root.knows_origins_) return root;
   DK_ASSIGN(const auto origins, read_origins(pipeline));
   root.given_ = {origins.given().begin(), origins.given().end()};
   root.undeclared_ = {origins.undeclared().begin(), origins.undeclared().end()};
+  // A root that replays a step has the variables that it did not ask for only as values.
+  for (const auto& [name, value] : run.inherited()) {
+    if (!root.is_default(name)) root.variables_.emplace(name, value);
+  }
   if (root.undeclared_.empty()) return root;
   DK_ASSIGN(const bool is_one_team, are_of_one_team(pipeline.reader(), run.job(), job.name()));
   root.is_other_team_ = !is_one_team;
   return root;
 }
 
-Result<std::string> RootInputs::pass_to(const std::set<std::string>& own_values,
-                                        store::OpenGroup* run) const {
+Result<std::string> RootInputs::pass_to(store::OpenGroup* run) const {
   DK_ASSERT(run->has_step());
-  store::OpenGroup::Step& step = *run->mutable_step();
-  step.clear_fallback_inputs();
-  step.clear_unsent_values();
   std::string warning;
-  for (const std::string& name : undeclared_) {
-    if (own_values.contains(name)) continue;
-    if (is_other_team_ && is_named(name)) warning = describe_missing_input(name, kNotDeclared);
-    if (starts_program(job_) || is_named(name) || !step.received().contains(name)) continue;
-    step.add_unsent_values(name);
-    if (job_.executor() == "http")
-      warning = describe_missing_input(name, ", which neither job declares in `inputs`");
-  }
-  for (const auto& [name, value] : sorted_variables(pipeline_.run().inputs())) {
+  for (const auto& [name, value] : variables_) {
+    if (is_withheld(name) && names_variable(job_, name))
+      warning = describe_missing_input(name, kNotDeclared);
+    if (is_withheld(name)) continue;
     DK_ASSIGN(const std::string objection, pass_variable(name, value, run));
     if (!objection.empty()) warning = describe_missing_input(name, objection);
   }
-  if (knows_origins_) record_origins(run);
-  return warning;
+  classify(run);
+  const std::string unsent = withhold_from_request(job_, run);
+  return warning.empty() ? unsent : warning;
 }
 
-bool RootInputs::is_named(const std::string& name) const {
-  return job_.inputs().contains(name) || settings_contain(job_, "DKRON_VALUE_" + name, true);
+// The origins are kept, because a replay of the step can become the root of another pipeline run.
+void RootInputs::classify(store::OpenGroup* run) const {
+  DK_ASSERT(run->has_step());
+  if (!knows_origins_) return;
+  store::OpenGroup::Step& step = *run->mutable_step();
+  store::InputOrigins& origins = *step.mutable_origins();
+  origins.Clear();
+  step.clear_fallback_inputs();
+  for (const auto& [name, value] : variables_) {
+    const auto input = run->inputs().env().find(name);
+    const bool has_input = input != run->inputs().env().end() && input->second == value;
+    if (is_withheld(name)) {
+      if (has_value(*run, name)) step.mutable_received()->erase(name);
+      if (has_input) run->mutable_inputs()->mutable_env()->erase(name);
+    } else if (undeclared_.contains(name)) {
+      if (has_input || has_value(*run, name)) origins.add_undeclared(name);
+    } else if (given_.contains(name)) {
+      if (has_input || (has_value(*run, name) && !has_default_for(job_, name)))
+        origins.add_given(name);
+    } else if (has_input && !has_default_for(job_, name)) {
+      step.add_fallback_inputs(name);
+    }
+  }
+}
+
+// A step above can have replaced the root's value.
+bool RootInputs::has_value(const store::OpenGroup& run, const std::string& name) const {
+  const auto received = run.step().received().find(name);
+  return received != run.step().received().end() && received->second == variables_.at(name);
 }
 
 // Returns why the step does not get a variable that it asks for, or else an empty text. With
@@ -142,35 +186,19 @@ bool RootInputs::is_named(const std::string& name) const {
 Result<std::string> RootInputs::pass_variable(const std::string& name, const std::string& value,
                                               store::OpenGroup* run) const {
   const auto declared = job_.inputs().find(name);
-  if (declared == job_.inputs().end() && !asks_for_variable(job_, name)) return "";
-  if (is_withheld(name)) return std::string(kNotDeclared);
   if (declared != job_.inputs().end()) {
     if (is_default(name) && declared->second.has_default_value()) return "";
     const auto& options = declared->second.options();
     if (!options.empty() && std::ranges::count(options, value) == 0)
       return ", whose value is not among its own options";
   } else {
+    if (!asks_for_variable(job_, name)) return "";
     DK_ASSIGN(const bool has_policies,
               has_rows(pipeline_.reader(), kPolicyRows, store::keys::end_of(kPolicyRows)));
     if (has_policies) return "; with access policies, it must declare that in `inputs`";
   }
   run->mutable_inputs()->mutable_env()->insert({name, value});
-  if (is_default(name)) run->mutable_step()->add_fallback_inputs(name);
   return "";
-}
-
-// A replay of the step can become the root of another pipeline run.
-void RootInputs::record_origins(store::OpenGroup* run) const {
-  store::InputOrigins& origins = *run->mutable_step()->mutable_origins();
-  origins.Clear();
-  const auto& variables = run->inputs().env();
-  for (const std::string& name : given_) {
-    if (variables.contains(name)) origins.add_given(name);
-  }
-  for (const std::string& name : undeclared_) {
-    if (variables.contains(name) || run->step().received().contains(name))
-      origins.add_undeclared(name);
-  }
 }
 
 }  // namespace dkron::state

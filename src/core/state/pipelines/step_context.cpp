@@ -1,7 +1,6 @@
 #include "core/state/pipelines/step_context.h"
 
 #include <algorithm>
-#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -71,11 +70,12 @@ Result<std::string> add_step_context(const Pipeline& pipeline, StepId id,
     if (whole.is_backfill() || (id == kRootStep && model::parents_of(job).empty()))
       *run->mutable_scheduled_at() = whole.scheduled_at();
   }
+  DK_ASSIGN(const RootInputs root, RootInputs::read(pipeline, job));
   if (id == kRootStep) {
     if (whole.has_inputs()) *run->mutable_inputs() = whole.inputs();
     *context.mutable_received() = whole.inherited();
-    if (whole.has_origins()) *context.mutable_origins() = whole.origins();
-    return "";
+    root.classify(run);
+    return withhold_from_request(job, run);
   }
   context.clear_received();
   ValueCollector values(context.mutable_received());
@@ -90,14 +90,11 @@ Result<std::string> add_step_context(const Pipeline& pipeline, StepId id,
       has_values_of_parent |= is_parent;
     }
   }
-  std::set<std::string> own_values;
-  for (const auto& [name, value] : context.received()) own_values.insert(name);
-  DK_ASSIGN(const RootInputs root, RootInputs::read(pipeline, job));
   values.add(whole.inherited(), false, &root);
   values.add(whole.inputs().env(), false, &root);
   context.set_has_optional_values(!context.received().empty() && !has_values_of_parent &&
                                   !settings_contain(job, "DKRON_VALUE_", false));
-  DK_ASSIGN(std::string warning, root.pass_to(own_values, run));
+  DK_ASSIGN(std::string warning, root.pass_to(run));
   if (values.is_full())
     return "the values from above its parents exceed 32 KiB, so it did not get the farthest ones";
   return warning;

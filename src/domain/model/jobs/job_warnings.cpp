@@ -163,7 +163,9 @@ std::string describe_wait_limit(const Job& job) {
 
 std::string_view describe_possible_wait(const Job& job, bool has_limited_node) {
   if (!job.pool.empty()) return "for a slot in its pool";
-  if (job.concurrency == "queue") return "behind another run";
+  const bool catches_up_in_turn = job.missed().policy == MissedPolicy::All &&
+                                  (job.concurrency == "forbid" || job.max_active_runs != 0);
+  if (job.concurrency == "queue" || catches_up_in_turn) return "behind another run";
   return has_limited_node ? "for a node below its max-running-jobs" : "";
 }
 
