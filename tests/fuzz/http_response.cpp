@@ -1,4 +1,5 @@
 // Any bytes as the response to an http job. However they are cut, the same response must come out.
+#include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <string>
@@ -12,10 +13,11 @@ using namespace dkron::net;
 
 struct Transcript final : ResponseSink {
   void take_head(int status, Headers headers) override {
-    if (status < 100 || status > 999 || !text.empty()) std::abort();
+    if (status < 200 || status > 999 || !text.empty()) std::abort();
     text = std::to_string(status);
     for (const auto& [name, value] : headers) text.append(name).append(":").append(value);
   }
+  bool take_line(int, std::string_view) override { std::abort(); }
   bool take_body(std::string_view part) override {
     text += part;
     return true;
@@ -28,8 +30,14 @@ std::string read_in_pieces(std::string_view bytes, std::size_t piece, bool is_he
   Transcript transcript;
   ResponseReader reader(transcript, is_head_request);
   State state = State::Reading;
-  for (std::size_t at = 0; state == State::Reading; at += piece)
-    state = at < bytes.size() ? reader.read(bytes.substr(at, piece)) : reader.read_end();
+  while (state == State::Reading) {
+    state = bytes.empty() ? reader.read_end() : reader.read(bytes.substr(0, piece));
+    bytes.remove_prefix(std::min(piece, bytes.size()));
+  }
+  if (state == State::Unusual) {
+    const ResponseReader::Remainder remainder = reader.remainder();
+    transcript.text.append(remainder.preamble).append(remainder.bytes).append(bytes);
+  }
   return transcript.text + std::to_string(static_cast<int>(state));
 }
 

@@ -10,6 +10,8 @@
 #include <cstring>
 #include <utility>
 
+#include "lib/base/assert.h"
+
 namespace dkron::net {
 namespace {
 
@@ -49,7 +51,9 @@ DirectTransfer::DirectTransfer(ConnectionPool::Connection& connection, const Hop
                                std::string_view body, ResponseSink& sink)
     : connection_(connection),
       request_(format_request(hop, connection.host_header(), body)),
-      reader_(sink, hop.method == "HEAD") {}
+      sink_(sink),
+      is_head_request_(hop.method == "HEAD"),
+      reader_(sink, is_head_request_) {}
 
 std::optional<DirectTransfer::End> DirectTransfer::go_on() {
   if (auto end = receive()) return end;
@@ -57,8 +61,7 @@ std::optional<DirectTransfer::End> DirectTransfer::go_on() {
 }
 
 std::uint32_t DirectTransfer::events() const {
-  return (state_ == ResponseReader::State::Reading ? EPOLLIN : 0U) |
-         (!is_sent() || has_yielded_ ? EPOLLOUT : 0U);
+  return (is_reading() ? EPOLLIN : 0U) | (!is_sent() || has_yielded_ ? EPOLLOUT : 0U);
 }
 
 bool DirectTransfer::allows_reuse() const {
@@ -79,7 +82,7 @@ std::optional<DirectTransfer::End> DirectTransfer::send() {
 
 std::optional<DirectTransfer::End> DirectTransfer::receive() {
   std::array<char, kDirectBufferBytes> buffer;
-  for (int reads = 0; state_ == ResponseReader::State::Reading; ++reads) {
+  for (int reads = 0; is_reading(); ++reads) {
     has_yielded_ = reads == kDirectReadsPerTurn;
     if (has_yielded_) break;
     std::size_t size = 0;
@@ -87,9 +90,26 @@ std::optional<DirectTransfer::End> DirectTransfer::receive() {
     if (outcome.code == CURLE_AGAIN) break;
     if (outcome.code != CURLE_OK) return explain(std::move(outcome));
     has_received_ |= size > 0;
-    state_ = size == 0 ? reader_.read_end() : reader_.read({buffer.data(), size});
+    parse({buffer.data(), size});
   }
   return judge_response();
+}
+
+void DirectTransfer::parse(std::string_view bytes) {
+  DK_ASSERT(is_reading());
+  if (curl_reader_ == nullptr) {
+    state_ = bytes.empty() ? reader_.read_end() : reader_.read(bytes);
+    if (state_ != ResponseReader::State::Unusual) return;
+    curl_reader_ = std::make_unique<CurlReader>(sink_, is_head_request_);
+    curl_end_ = curl_reader_->begin(reader_.remainder());
+  } else {
+    curl_end_ = curl_reader_->read(bytes);
+  }
+  if (bytes.empty() && !curl_end_) curl_end_ = curl_reader_->read_end();
+}
+
+bool DirectTransfer::is_reading() const {
+  return curl_reader_ == nullptr ? state_ == ResponseReader::State::Reading : !curl_end_;
 }
 
 std::optional<DirectTransfer::End> DirectTransfer::judge_response() const {
@@ -100,16 +120,19 @@ std::optional<DirectTransfer::End> DirectTransfer::judge_response() const {
       // A server that accepts a request early still gets all of it, unless it is closing.
       if (is_sent() || reader_.status() >= 300 || !reader_.allows_reuse()) return End{CURLE_OK};
       break;
-    case Stopped:
-    case TooLarge: return End{CURLE_WRITE_ERROR};
-    case BadHead: return End{CURLE_WEIRD_SERVER_REPLY};
-    case BadChunkSize:
-      return End{CURLE_RECV_ERROR, "Illegal or missing hexadecimal sequence in chunked-encoding"};
-    case BadChunkEnd: return End{CURLE_RECV_ERROR, "Malformed encoding found in chunked-encoding"};
+    case Stopped: return End{CURLE_WRITE_ERROR};
+    case Unusual: return judge_unusual_response();
     case Empty: return End{CURLE_GOT_NOTHING};
     case Cut: return End{CURLE_PARTIAL_FILE};
   }
   return std::nullopt;
+}
+
+// As above, a server that has accepted the request gets all of it, unless it is closing.
+std::optional<DirectTransfer::End> DirectTransfer::judge_unusual_response() const {
+  const bool is_accepted_early = curl_end_ && curl_end_->code == CURLE_OK && !is_sent() &&
+                                 curl_reader_->status() < 300 && curl_reader_->keeps_connection();
+  return is_accepted_early ? std::nullopt : curl_end_;
 }
 
 // A server that closes a connection as a request arrives resets it.

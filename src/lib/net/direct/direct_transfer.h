@@ -8,10 +8,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "lib/net/direct/curl_reader.h"
 #include "lib/net/direct/response_reader.h"
 #include "lib/net/http/http_hop.h"
 #include "lib/net/http/http_pool.h"
@@ -23,10 +25,7 @@ bool can_send_directly(const FetchOptions& request);
 
 class DirectTransfer {
  public:
-  struct End {
-    int code = 0;        // A CURLcode.
-    std::string text{};  // What libcurl would write to its error buffer, unless it has.
-  };
+  using End = TransferEnd;
 
   // The connection is open. It and the sink outlive the transfer.
   DirectTransfer(ConnectionPool::Connection& connection, const Hop& hop, std::string_view body,
@@ -43,7 +42,10 @@ class DirectTransfer {
  private:
   std::optional<End> send();
   std::optional<End> receive();
+  void parse(std::string_view bytes);  // Empty at the end of the connection.
+  bool is_reading() const;
   std::optional<End> judge_response() const;
+  std::optional<End> judge_unusual_response() const;
   End explain(End failure) const;
   End write_some(std::size_t* size);
   End read_some(char* buffer, std::size_t capacity, std::size_t* size);
@@ -52,8 +54,12 @@ class DirectTransfer {
   ConnectionPool::Connection& connection_;
   const std::string request_;
   std::size_t sent_bytes_ = 0;
+  ResponseSink& sink_;
+  const bool is_head_request_;
   ResponseReader reader_;
   ResponseReader::State state_ = ResponseReader::State::Reading;
+  std::unique_ptr<CurlReader> curl_reader_;  // In the state Unusual.
+  std::optional<End> curl_end_;
   bool has_received_ = false;
   bool has_yielded_ = false;  // There may be more to read, even if only in the buffers of TLS.
 };

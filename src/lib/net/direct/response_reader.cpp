@@ -4,13 +4,13 @@
 
 #include <algorithm>
 #include <boost/beast/http/basic_parser.hpp>
+#include <cctype>
 #include <charconv>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "lib/base/assert.h"
-#include "lib/base/text/ascii.h"
 
 namespace dkron::net {
 namespace {
@@ -61,49 +61,37 @@ class BeastResponse final : public boost::beast::http::basic_parser<false> {
   ResponseSink& sink_;
 };
 
-std::string_view without_blanks(std::string_view text) {
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(" \t\r\n")));
-  return text.substr(0, text.find_last_not_of(" \t\r\n") + 1);
+// Of a head or a chunk size.
+constexpr std::size_t kUsualLinesLimitBytes = std::size_t{32} * 1024;
+// Longer lengths and chunk sizes may overflow.
+constexpr std::size_t kUsualNumberDigits = 15;
+
+// Beast joins folded lines and trims tabs, and libcurl does neither.
+bool is_usual_line(std::string_view line) {
+  return line.ends_with("\r\n") && line.front() != ' ' && line.find('\t') == line.npos;
 }
 
-std::optional<std::uint64_t> number_at_start(std::string_view text, int base) {
-  std::uint64_t number = 0;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  return parsed.ec == std::errc() ? std::optional(number) : std::nullopt;
+bool is_usual_header(const Headers::value_type& header) {
+  const auto& [name, value] = header;
+  if (is_same_header(name, "Transfer-Encoding")) return is_same_header(value, "chunked");
+  return !is_same_header(name, "Content-Length") ||
+         (value.size() <= kUsualNumberDigits &&
+          value.find_first_not_of("0123456789") == value.npos);
 }
 
-// For a head that Beast refuses. Returns a standard one with the same status and framing, or "".
-// Such a server is not trusted with another request on the connection.
-std::string repair_head(std::string_view head, Headers* headers) {
-  const auto next_line = [&head] {
-    const std::string_view line = head.substr(0, head.find('\n'));
-    head.remove_prefix(line.size() + 1);
-    return line;
-  };
-  if (head.find('\0') != head.npos) return "";
-  const std::string_view first = next_line();
-  const auto status = number_at_start(without_blanks(first.substr(first.find(' ') + 1)), 10);
-  if (!status) return "";
-  std::string length;
-  bool is_chunked = false;
-  while (!head.empty()) {
-    const std::string_view line = next_line();
-    const std::size_t colon = line.find(':');
-    if (colon == line.npos) {
-      if (line.empty() || line[0] == '\r' || line[0] == ' ' || line[0] == '\t') continue;
-      return "";
-    }
-    const auto& [name, value] =
-        headers->emplace_back(line.substr(0, colon), without_blanks(line.substr(colon + 1)));
-    if (is_same_header(name, "Content-Length")) length = value;
-    if (is_same_header(name, "Transfer-Encoding"))
-      is_chunked |= ascii_lower(value).find("chunked") != std::string::npos;
-  }
-  const std::string start = fmt::format("HTTP/1.1 {} \r\nConnection: close\r\n", *status);
-  if (is_chunked) return start + "Transfer-Encoding: chunked\r\n\r\n";
-  if (length.empty()) return start + "\r\n";
-  const auto size = number_at_start(length.substr(length[0] == '+' ? 1 : 0), 10);
-  return size ? fmt::format("{}Content-Length: {}\r\n\r\n", start, *size) : "";
+// Newer versions of libcurl refuse a second Location.
+bool are_usual_headers(const Headers& headers) {
+  const auto is_location = [](const auto& one) { return is_same_header(one.first, "Location"); };
+  return std::ranges::all_of(headers, is_usual_header) &&
+         std::ranges::count_if(headers, is_location) <= 1;
+}
+
+std::optional<std::uint64_t> read_usual_chunk_size(std::string_view line) {
+  std::uint64_t size = 0;
+  const auto parsed = std::from_chars(line.data(), line.data() + line.size(), size, 16);
+  const auto digits = static_cast<std::size_t>(parsed.ptr - line.data());
+  if (parsed.ec != std::errc() || digits > kUsualNumberDigits) return std::nullopt;
+  return line[digits] == '\r' || line[digits] == ';' ? std::optional(size) : std::nullopt;
 }
 
 }  // namespace
@@ -119,14 +107,23 @@ class ResponseReader::Impl {
     while (state == State::Reading && !bytes.empty())
       state = part_ == Part::Body ? read_body(&bytes) : read_line(&bytes);
     has_surplus_ = !bytes.empty();
+    if (state == State::Unusual) text_ += bytes;
     return state;
   }
   State read_end() const {
-    if (part_ == Part::Head) return line_start_ == 0 ? State::Empty : State::Cut;
+    if (!text_.empty()) return State::Unusual;
+    if (part_ == Part::Head) return State::Empty;
     return parser_->need_eof() ? State::Complete : State::Cut;
   }
   int status() const { return parser_->code; }
-  bool allows_reuse() const { return !has_surplus_ && status() >= 200 && parser_->keep_alive(); }
+  bool allows_reuse() const { return !has_surplus_ && parser_->keep_alive(); }
+  Remainder remainder() const {
+    DK_ASSERT(part_ != Part::Body && !text_.empty());
+    if (part_ == Part::Head) return {"", text_};
+    const char* chunk = part_ == Part::ChunkEnd ? "1\r\nx" : part_ == Part::Trailer ? "0\r\n" : "";
+    return {fmt::format("HTTP/1.1 {} \r\nTransfer-Encoding: chunked\r\n\r\n{}", status(), chunk),
+            text_};
+  }
 
  private:
   enum class Part : std::uint8_t { Head, ChunkSize, Body, ChunkEnd, Trailer };
@@ -145,30 +142,28 @@ class ResponseReader::Impl {
     const std::size_t size = std::min(bytes->find('\n'), bytes->size() - 1) + 1;
     text_.append(bytes->substr(0, size));
     bytes->remove_prefix(size);
-    if (head_bytes_ + text_.size() > kResponseHeaderLimitBytes) return State::TooLarge;
+    if (text_.size() > kUsualLinesLimitBytes || !has_usual_start()) return State::Unusual;
     const std::string_view line = std::string_view(text_).substr(line_start_);
-    if (part_ == Part::Head && line_start_ == 0 &&
-        !is_same_header(line.substr(0, 5), std::string_view("HTTP/").substr(0, line.size())))
-      return State::BadHead;
     if (line.back() != '\n') return State::Reading;
+    if (!is_usual_line(line)) return State::Unusual;
     line_start_ = text_.size();
-    const bool is_blank = line.find_first_not_of("\r\n") == line.npos;
     if (part_ == Part::ChunkSize) return read_chunk_size();
-    if (part_ == Part::ChunkEnd) return is_blank ? go_to(Part::ChunkSize) : State::BadChunkEnd;
-    if (!is_blank) return State::Reading;
-    return part_ == Part::Head ? read_head() : State::Complete;
+    if (part_ == Part::ChunkEnd) return go_to(Part::ChunkSize);
+    if (part_ == Part::Trailer) return State::Complete;
+    return line == "\r\n" ? read_head() : State::Reading;
+  }
+
+  // A server that sends something else may never end the line.
+  bool has_usual_start() const {
+    if (part_ == Part::ChunkSize) return std::isxdigit(static_cast<unsigned char>(text_[0])) != 0;
+    const std::string_view start = part_ == Part::Head ? "HTTP/1." : "\r\n";
+    return start.starts_with(std::string_view(text_).substr(0, start.size()));
   }
 
   State read_head() {
-    head_bytes_ += text_.size();
-    if (parser_.emplace(sink_, is_head_request_).feed(text_) != text_.size()) {
-      Headers headers;
-      const std::string head = repair_head(text_, &headers);
-      if (parser_.emplace(sink_, is_head_request_).feed(head) == 0) return State::BadHead;
-      parser_->headers = std::move(headers);
-    }
-    if (status() < 100) return State::BadHead;
-    if (status() < 200 && status() != 101) return go_to(Part::Head);
+    if (parser_.emplace(sink_, is_head_request_).feed(text_) != text_.size() || status() < 200 ||
+        !are_usual_headers(parser_->headers))
+      return State::Unusual;
     sink_.take_head(status(), std::move(parser_->headers));
     if (parser_->is_done()) return State::Complete;
     return go_to(parser_->chunked() ? Part::ChunkSize : Part::Body);
@@ -176,12 +171,11 @@ class ResponseReader::Impl {
 
   // Beast does not get the last chunk, because it asserts that it is not split (see http_parser.h).
   State read_chunk_size() {
-    const auto size = number_at_start(text_, 16);
-    if (!size) return State::BadChunkSize;
+    const auto size = read_usual_chunk_size(text_);
+    if (!size) return State::Unusual;
     if (*size == 0) return go_to(Part::Trailer);
     const char* previous_end = std::exchange(has_chunk_, true) ? "\r\n" : "";
-    if (parser_->feed(fmt::format("{}{:x}\r\n", previous_end, *size)) == 0)
-      return State::BadChunkSize;
+    if (parser_->feed(fmt::format("{}{:x}\r\n", previous_end, *size)) == 0) return State::Unusual;
     return go_to(Part::Body);
   }
 
@@ -198,7 +192,6 @@ class ResponseReader::Impl {
   Part part_ = Part::Head;
   std::string text_;  // The lines of the current part so far.
   std::size_t line_start_ = 0;
-  std::size_t head_bytes_ = 0;
   bool has_chunk_ = false;
   bool has_surplus_ = false;
 };
@@ -221,6 +214,10 @@ int ResponseReader::status() const {
 
 bool ResponseReader::allows_reuse() const {
   return impl_->allows_reuse();
+}
+
+ResponseReader::Remainder ResponseReader::remainder() const {
+  return impl_->remainder();
 }
 
 }  // namespace dkron::net

@@ -1,13 +1,14 @@
 // ResponseReader: turns the bytes of a connection into one HTTP response, with Beast's parser.
 //
-// Beast is stricter than libcurl, and a request cannot be repeated with another client. So what
-// libcurl tolerates, such as bare line feeds or padded chunk sizes, is first rewritten in standard
-// form. Interim responses and trailers are skipped. No socket and no clock. One thread.
+// It reads only responses in the usual form, on which Beast and libcurl agree. At the first head,
+// chunk size or trailer that is anything else, it stops, and a CurlReader reads the remainder.
+// No socket and no clock. One thread.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "lib/net/http/http.h"
@@ -21,6 +22,8 @@ class ResponseSink {
  public:
   virtual ~ResponseSink() = default;
   virtual void take_head(int status, Headers headers) = 0;
+  // libcurl reports heads and trailers line by line instead. False stops the reader.
+  virtual bool take_line(int status, std::string_view line) = 0;
   virtual bool take_body(std::string_view part) = 0;  // False stops the reader.
 };
 
@@ -30,12 +33,15 @@ class ResponseReader {
     Reading,
     Complete,
     Stopped,  // By the sink.
-    TooLarge,
-    BadHead,
-    BadChunkSize,
-    BadChunkEnd,
+    Unusual,
     Empty,  // The connection ended before the response began.
     Cut,    // It ended within the response.
+  };
+
+  struct Remainder {
+    // Brings another reader to the same point of a response. It is not meant for the sink.
+    std::string preamble;
+    std::string bytes;  // Received, but not yet passed to the sink.
   };
 
   // The sink outlives the reader.
@@ -49,6 +55,8 @@ class ResponseReader {
   // After Complete.
   int status() const;
   bool allows_reuse() const;
+  // After Unusual.
+  Remainder remainder() const;
 
  private:
   class Impl;

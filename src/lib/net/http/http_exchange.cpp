@@ -14,6 +14,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
 #include "lib/net/dead_peer.h"
+#include "lib/net/direct/curl_reader.h"
 #include "lib/net/direct/curl_url.h"
 #include "lib/net/http/capped_body.h"
 #include "lib/net/http/gzip_decoder.h"
@@ -92,6 +93,7 @@ class Exchange::Impl final : public ResponseSink {
   bool is_redirected() const;
   bool is_gzipped() const;
   void take_head(int status, Headers headers) override;
+  bool take_line(int status, std::string_view line) override;
   bool take_body(std::string_view bytes) override;
   bool deliver(std::string_view bytes);
   bool is_canceled() const { return options_.canceled != nullptr && options_.canceled->load(); }
@@ -258,7 +260,7 @@ void Exchange::Impl::set_up(const Hop& hop) {
   curl_easy_setopt(curl, CURLOPT_NOPROXY, "");
   curl_easy_setopt(curl, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L);
   curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
-  curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+  set_response_options(curl);
   curl_easy_setopt(curl, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
   curl_easy_setopt(curl, CURLOPT_FOLLOWLOCATION, 0L);
   curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, error_text_);
@@ -381,26 +383,33 @@ void Exchange::Impl::finish_headers() {
 std::size_t Exchange::Impl::on_header(char* data, std::size_t size, std::size_t count,
                                       void* self) noexcept {
   auto& exchange = *static_cast<Impl*>(self);
+  long status = 0;
+  curl_easy_getinfo(exchange.easy_.get(), CURLINFO_RESPONSE_CODE, &status);
   const std::string_view line(data, size * count);
-  exchange.header_bytes_ += line.size();
-  if (exchange.header_bytes_ > kResponseHeaderLimitBytes) return 0;  // Ends the transfer.
+  return exchange.take_line(static_cast<int>(status), line) ? line.size() : 0;
+}
+
+bool Exchange::Impl::take_line(int status, std::string_view line) {
+  answer_.status = status;
+  header_bytes_ += line.size();
+  if (header_bytes_ > kResponseHeaderLimitBytes) return false;
   if (line.starts_with("HTTP/")) {  // A new head: the one before was "100 Continue" or the like.
-    exchange.answer_.headers.clear();
-    exchange.has_final_head_ = false;
-    return line.size();
+    answer_.headers.clear();
+    has_final_head_ = false;
+    return true;
   }
   std::string_view text = line;
   while (!text.empty() && (text.back() == '\r' || text.back() == '\n' || text.back() == ' ')) {
     text.remove_suffix(1);
   }
   const std::size_t colon = text.find(':');
-  if (text.empty()) exchange.has_final_head_ = true;
+  if (text.empty()) has_final_head_ = true;
   if (colon != text.npos) {
     const std::string_view value = text.substr(colon + 1);
     const std::size_t begin = std::min(value.size(), value.find_first_not_of(" \t"));
-    exchange.answer_.headers.emplace_back(text.substr(0, colon), value.substr(begin));
+    answer_.headers.emplace_back(text.substr(0, colon), value.substr(begin));
   }
-  return line.size();
+  return true;
 }
 
 std::size_t Exchange::Impl::on_body(char* data, std::size_t size, std::size_t count,
@@ -522,6 +531,8 @@ tl::unexpected<Error> Exchange::Impl::transport_error(const Hop& hop, CURLcode c
                     error == 0 ? "dial tcp " + first_peer_ + ": " + error_text_
                                : socket_error("connect", error));
     case CURLE_WRITE_ERROR:
+      if (header_bytes_ <= kResponseHeaderLimitBytes)
+        return failed(hop, ErrorCode::Io, "the body does not match its Transfer-Encoding");
       return failed(hop, ErrorCode::TooLarge,
                     fmt::format("net/http: server response headers exceeded {} bytes; aborted",
                                 kResponseHeaderLimitBytes));

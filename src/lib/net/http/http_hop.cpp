@@ -28,7 +28,7 @@ std::vector<std::string> curl_header_lines(const Hop& hop) {
   std::vector<std::string> lines;
   if (asks_for_gzip(hop)) lines.emplace_back("Accept-Encoding: gzip");
   // "Name:" suppresses a header that libcurl would add, and "Name;" sends an empty value.
-  for (const char* name : {"Accept", "Content-Type", "Expect", "Proxy-Connection"}) {
+  for (const char* name : {"Accept", "Content-Type", "Expect", "Proxy-Connection", "TE"}) {
     const auto is_given = [name](const auto& header) { return is_same_header(header.first, name); };
     if (std::ranges::none_of(hop.headers, is_given)) lines.push_back(std::string(name) + ":");
   }
