@@ -138,8 +138,6 @@ class HelpExamples(unittest.TestCase):
         self.make_endless("send")
 
     def before_leave(self):
-        # The demo gives a new server the gossip key that it began with.
-        self.shell('dkron keys install "$OLD_KEY" && dkron keys use "$OLD_KEY"')
         self.demo.type("kill agent1")
         self.wait_failed("agent1")
 
@@ -148,6 +146,8 @@ class HelpExamples(unittest.TestCase):
         self.wait_failed("server3")
 
     def before_recover(self):
+        # The demo gives a new server the gossip key that it began with.
+        self.shell('dkron keys install "$OLD_KEY" && dkron keys use "$OLD_KEY"')
         self.demo.type("destroy server3")
         self.demo.type("start server3")
         eventually(lambda: sum(peer["voter"] for peer in self.get("/v1/peers")["servers"]) == 3, "three voters")

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "coordination/gossip/serf/query_filters.h"
+#include "coordination/gossip/serf/query_follow_up.h"
 #include "coordination/gossip/serf/serf.h"
 #include "lib/base/log.h"
 
@@ -47,6 +48,11 @@ Result<> Serf::ask(std::string_view name, std::string_view payload, const QueryO
   if (message.size() > options_.query_limit_bytes) {
     return fail(ErrorCode::TooLarge, "the query is larger than " +
                                          std::to_string(options_.query_limit_bytes) + " bytes");
+  }
+  // Dkron differs: a member that these queries miss would be reported as unresponsive.
+  if (find_key_action(name) || (name == kPingQuery && options.wants_ack)) {
+    handlers =
+        with_follow_up(query, std::move(handlers), roster_.members(), *memberlist_, env_.timers);
   }
   open_queries_.open(query, options.enough_responses, std::move(handlers));
   on_message(query);
