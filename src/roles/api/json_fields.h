@@ -17,7 +17,7 @@ using JsonFields = std::map<std::string, codec::JsonValue>;
 Result<JsonFields> read_json_fields(std::string_view body,
                                     std::initializer_list<std::string_view> known);
 
-// The same, but parameters in the query are an error, because a misplaced dry_run would be ignored.
+// The same, but parameters in the query are an error, because a misplaced field would be ignored.
 Result<JsonFields> read_body_fields(const net::Request& request,
                                     std::initializer_list<std::string_view> known);
 

@@ -6,6 +6,7 @@
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
 #include "lib/codec/json.h"
+#include "roles/api/dry_run_rule.h"
 #include "roles/api/request_body.h"
 #include "roles/api/routes.h"
 
@@ -57,26 +58,59 @@ BodyRule read_body_rule(const codec::JsonValue& operation,
   return rule;
 }
 
-std::map<std::string, BodyRule> read_body_rules() {
+// The rules of one route that is not a GET.
+struct WriteRules {
+  BodyRule body;
+  DryRunRule dry_run;
+};
+
+WriteRules read_write_rules(const codec::JsonValue& operation,
+                            const codec::JsonValue& shared_parameters) {
+  using enum DryRunRule::Place;
+  using enum DryRunRule::Options;
+  WriteRules rules{read_body_rule(operation, shared_parameters), {}};
+  const auto types = described_field(described_field(operation, "requestBody"), "content");
+  for (const auto [type, content] : types) {
+    if (type.text() != "application/json") rules.dry_run.options = InJsonObject;
+    const auto fields = described_field(described_field(content, "schema"), "properties");
+    if (described_field(fields, "dry_run").raw() != "{}") rules.dry_run.place = Body;
+  }
+  if (std::ranges::count(rules.body.switches, "dry_run") > 0) rules.dry_run.place = Query;
+  if (described_field(operation, "x-changes-nothing").raw() == "true") rules.dry_run.place = Always;
+  const bool takes_json = described_field(types, "application/json").raw() != "{}";
+  if (rules.body.is_read && (!takes_json || rules.dry_run.place == Always))
+    rules.dry_run.options = InNoBody;
+  return rules;
+}
+
+std::map<std::string, WriteRules> read_all_write_rules() {
   const codec::JsonValue document(
       go::trim_space(std::string_view(dkron_openapi_json, dkron_openapi_json_end)));
   const auto parameters = described_field(described_field(document, "components"), "parameters");
-  std::map<std::string, BodyRule> rules;
+  std::map<std::string, WriteRules> rules;
   for (const auto [path, operations] : described_field(document, "paths")) {
     for (const auto [method, operation] : operations) {
       if (operation.is(codec::ValueKind::Map) && method.text() != "get")
-        rules[operation_key(method.text(), path.text())] = read_body_rule(operation, parameters);
+        rules[operation_key(method.text(), path.text())] = read_write_rules(operation, parameters);
     }
   }
   return rules;
 }
 
+WriteRules find_write_rules(net::Method method, std::string_view pattern) {
+  static const std::map<std::string, WriteRules> kRules = read_all_write_rules();
+  const auto found = kRules.find(operation_key(net::to_string(method), pattern));
+  return found == kRules.end() ? WriteRules() : found->second;
+}
+
 }  // namespace
 
 BodyRule find_body_rule(net::Method method, std::string_view pattern) {
-  static const std::map<std::string, BodyRule> kRules = read_body_rules();
-  const auto found = kRules.find(operation_key(net::to_string(method), pattern));
-  return found == kRules.end() ? BodyRule() : found->second;
+  return find_write_rules(method, pattern).body;
+}
+
+DryRunRule find_dry_run_rule(net::Method method, std::string_view pattern) {
+  return find_write_rules(method, pattern).dry_run;
 }
 
 void add_openapi_route(Router& router) {

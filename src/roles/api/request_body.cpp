@@ -18,7 +18,6 @@ constexpr std::size_t kUnreadNameLimitBytes = 32;
 constexpr std::size_t kUnreadTextLimitBytes = 4'096;
 // Shorter names are one letter away from unrelated words.
 constexpr std::size_t kShortestMisspelledName = 5;
-constexpr std::string_view kDryRunField = "dry_run";
 constexpr const char* kIgnoredBodyText = "the request body is ignored: this request takes none";
 
 struct UnreadField {
@@ -40,8 +39,7 @@ Result<UnreadBody> check_unread_text(const BodyRule& rule, std::string_view body
   std::ranges::replace_if(
       text, [](char c) { return (c < 'a' || c > 'z') && c != '_'; }, ' ');
   for (const std::string_view word : go::fields(text)) {
-    if (word == kDryRunField || std::ranges::count(rule.switches, word) > 0 ||
-        std::ranges::count(rule.refused, word) > 0) {
+    if (std::ranges::count(rule.switches, word) > 0 || std::ranges::count(rule.refused, word) > 0) {
       return invalid("the body mentions " + go::quote(word) +
                      ", but is not a JSON object of up to 128 fields, so nothing was done");
     }
@@ -76,10 +74,7 @@ Result<void> check_may_ignore(const BodyRule& rule, const UnreadField& field,
       return invalid("unknown field " + go::quote(field.name) + "; did you mean " +
                      go::quote(name) + "?");
   }
-  const bool is_dry_run =
-      resembles_field(field.name, kDryRunField) && go::parse_bool(value).value_or(true);
-  const bool is_refused = std::ranges::count(rule.refused, field.name) > 0 && value != rule.target;
-  if (!is_dry_run && !is_refused) return {};
+  if (std::ranges::count(rule.refused, field.name) == 0 || value == rule.target) return {};
   return invalid("this request does not take " + go::quote(field.name) +
                  " in its body, so nothing was done. Its only options are its query parameters");
 }
@@ -105,8 +100,7 @@ Result<UnreadBody> check_unread_body(const BodyRule& rule, const net::Request& r
     return field.name == "schedule" || field.name == "executor_config";
   };
   const auto is_request = [&rule](const UnreadField& field) {
-    return field.name == kDryRunField ||
-           (field.name != "disabled" && std::ranges::count(rule.switches, field.name) > 0);
+    return field.name != "disabled" && std::ranges::count(rule.switches, field.name) > 0;
   };
   if (std::ranges::any_of(fields, is_of_job) && std::ranges::none_of(fields, is_request))
     return UnreadBody{.warnings = {kIgnoredBodyText}};

@@ -4,6 +4,7 @@
 #include <re2/re2.h>
 
 #include "roles/api/api_fixture.h"
+#include "roles/api/dry_run_rule.h"
 
 namespace dkron::api {
 namespace {
@@ -18,7 +19,7 @@ class RequestBody : public testing_support::ApiTest {
     net::Request request = testing_support::request_of(net::Method::Post, "/" + query);
     request.body = std::move(body);
     const auto checked = check_unread_body(find_body_rule(net::Method::Post, pattern), request);
-    if (!checked) return "refused";
+    if (!checked || !check_dry_run(pattern, request)) return "refused";
     std::string text;
     for (const auto& parameter : checked->parameters)
       text.append(parameter.name).append("=").append(parameter.value);

@@ -5,6 +5,7 @@
 #include "domain/model/unicode.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/lists.h"
+#include "roles/api/dry_run_rule.h"
 #include "roles/api/pages/help_link.h"
 #include "roles/api/warnings.h"
 
@@ -305,6 +306,10 @@ ExchangePtr Router::start_exchange(net::Request request, net::Responder responde
 
 void Router::dispatch(const Route& route, ExchangePtr exchange) const {
   const bool is_read = route.method == net::Method::Get;
+  if (!is_read) {
+    if (const auto safe = check_dry_run(route.pattern, exchange->request()); !safe)
+      return exchange->error(safe.error());
+  }
   if (!is_read && !route.body.is_read && !exchange->request().body.empty()) {
     const auto body = check_unread_body(route.body, exchange->request());
     if (!body) return exchange->error(body.error());

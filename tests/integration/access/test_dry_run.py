@@ -1,10 +1,11 @@
-"""`dkron job apply --dry-run` with a team's token."""
+"""`dkron job apply --dry-run` with a team's token, and writes that are asked for a dry run."""
 
 import json
 import re
 
 import cases
-from harness import ROOT
+from cluster import ClusterTest
+from harness import ROOT, eventually
 from test_access import AccessTest, job
 
 
@@ -52,6 +53,85 @@ class DryRun(AccessTest):
         self.assertIn('"read" capability on /v1/calendars/off', unknown.stderr)
         file.write_text("kind: pool\nname: db\n")
         self.assertIn("would refuse 1 change", team.dkron("job", "apply", "--dry-run", str(file)).stderr)
+
+
+REFUSAL = "asks for a dry run, so nothing was done"
+QUERIES = ["dry_run=true", "dry_run", "dry_run=", "dry_run=1", "dryRun=All", "dry-run=yes", "DRY_RUN=t", "dry%5Frun=1",
+           "dry_runn=1", "dry_run=false&dry_run=true", "dry_run=true;a", "dry_run=%zz", "by=a?dry_run=true"]
+FIELDS = ['{"dry_run": true}', '{"dryRun": 1}', '{"Dry-Run": "yes"}', '{"dry_run": true, "dry_run": false}',
+          '{"\\u0064ry_\\u0072un": true}', '{"dry_run": true}'.encode("utf-16")]
+TEXTS = ["dry_run=true", "a=1&dry-run", "{dry_run: true}", "a: 1\ndryRun: yes\n", '{} {"dry_run": true}',
+         '--b\r\nContent-Disposition: form-data; name="dry_run"\r\n\r\ntrue\r\n--b--\r\n']
+# The routes that have a dry run, with the requests above that ask for it in the right way.
+IN_QUERY = ("^/v1/bulk/", ["dry_run=true", "dry_run", "dry_run=", "dry_run=1", "dry%5Frun=1"])
+IN_BODY = ("POST .*/(backfill|pipeline-runs/1/[a-z]+|regions/switch)$", [FIELDS[0], *FIELDS[-2:]])
+CHANGES_NOTHING = "^/v1/(dry-run/|validate|snapshot/verify|recovery/plan)"
+
+
+class Writes(ClusterTest):
+    def start(self, servers=1):
+        cluster = self.cluster(servers=servers).start()
+        self.leader = cluster.wait_leader()
+        self.s = cluster.followers()[0] if servers > 1 else self.leader
+        self.leader.set_job("1")
+
+    def assert_untouched(self):
+        jobs = self.leader.get("/v1/jobs?consistent=true")
+        self.assertEqual([(one["name"], one["disabled"]) for one in jobs], [("1", False)])
+        self.assertEqual((self.leader.get("/v1/jobs/1/executions"), self.leader.get("/v1/busy")), ([], []))
+
+    def assert_refusal(self, method, target, body=None, headers=None, is_expected=True):
+        answer = self.s.call(method, target, body, headers or {})
+        self.assertEqual(answer.status == 400 and REFUSAL in answer.text, is_expected,
+                         (method, target, body, answer.status, answer.text))
+
+    def test_every_write_on_a_follower_refuses_a_dry_run_that_it_does_not_perform(self):
+        self.start(servers=2)
+        writes = [(method.upper(), re.sub(r"{\w+}", "1", path), operation.get("requestBody", {}).get("content", {}))
+                  for path, operations in self.s.get("/v1/openapi.json")["paths"].items()
+                  for method, operation in operations.items() if method not in ("get", "parameters")]
+        self.assertGreater(len(writes), 80)
+        for method, path, types in writes:
+            if re.search(CHANGES_NOTHING, path):
+                self.assert_refusal(method, path + "?dry_run=true", is_expected=False)
+                continue
+            for query in QUERIES:
+                is_supported = re.search(IN_QUERY[0], path) and query in IN_QUERY[1]
+                self.assert_refusal(method, f"{path}?{query}", is_expected=not is_supported)
+            takes_json = not types or "application/json" in types
+            for body in (FIELDS if takes_json else []) + (TEXTS if takes_json and len(types) < 2 else []):
+                is_supported = re.search(IN_BODY[0], f"{method} {path}") and body in IN_BODY[1]
+                self.assert_refusal(method, path, body, is_expected=not is_supported)
+        self.assertEqual(self.s.call("POST", "/v1/bulk/jobs/delete?all=true&dry_run").json["matched"], 1)
+        self.assert_untouched()
+
+    def test_a_job_or_a_file_of_jobs_is_not_saved(self):
+        self.start()
+        self.assert_refusal("POST", "/v1/jobs", job("new", dry_run=True))
+        for body in (json.dumps([job("first"), job("new", dry_run=True)]) + " " * 2**20,
+                     "name: new\nschedule: '@daily'\ndry_run: true\n"):
+            self.assert_refusal("POST", "/v1/restore", body)
+        upload = f'--b\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\n{json.dumps(job("new"))}\r\n'
+        self.assert_refusal("POST", "/v1/restore", upload + TEXTS[-1],
+                            {"Content-Type": "multipart/form-data; boundary=b"})
+        self.assert_untouched()
+
+    def test_a_write_that_declines_a_dry_run_or_has_the_name_in_its_data_is_performed(self):
+        self.start()
+        for query, body in (("dry_run=false", None), ("dry_run=0&dryRun=False", None), ("by=dry_run", None),
+                            ("", {"dry_run": False}), ("", {"dry_run": None}), ("", "dry_run=false")):
+            self.leader.set_job("gone")
+            self.assertEqual(self.s.call("DELETE", f"/v1/jobs/gone?{query}", body).status, 200, (query, body))
+            self.assertEqual(self.s.call("GET", "/v1/jobs/gone").status, 404)
+        bodies = [{"env": {"DRY_RUN": "1"}}, {"event": {"dry_run": True}}, "text=fix+the+dry-run+option"]
+        for body in bodies:
+            self.assertEqual(self.s.call("POST", "/v1/jobs/1/run?dry_run=false", body).status, 200, body)
+        eventually(lambda: len(self.s.finished("1")) == len(bodies), "the runs")
+        saved = job("sync", metadata={"dry_run": "true"}, executor_config={"command": "rsync --dry-run a b"})
+        self.assertEqual(self.s.call("POST", "/v1/jobs", saved).status, 201)
+        restored = self.s.call("POST", "/v1/restore", "name: yaml\nschedule: '@daily'\nmetadata:\n  dry_run: yes\n")
+        self.assertEqual((restored.status, self.s.call("GET", "/v1/jobs/yaml").status), (200, 200))
+        self.assert_refusal("PUT", "/v1/secrets/options", FIELDS[0], is_expected=False)
 
 
 if __name__ == "__main__":

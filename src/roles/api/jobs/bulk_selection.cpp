@@ -21,7 +21,7 @@ Result<void> check_bulk_request(const Exchange& exchange, const store::Reader& r
       {"all", "dry_run", "expect", "cursor", "respect_concurrency", "by", "pretty"});
   if (!faults.empty()) return invalid(faults.front());
   if (const auto body = go::trim_space(exchange.request().body); !body.empty() && body != "{}")
-    return invalid("this request takes no body; put filters and dry_run in the query");
+    return invalid("this request takes no body; put the filters in the query");
   bool has_filter = exchange.query("all") == "true";
   for (const net::QueryParameter& p : exchange.request().query) {
     if (!is_job_filter(p.name)) continue;

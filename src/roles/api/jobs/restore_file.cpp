@@ -10,7 +10,9 @@
 #include "lib/base/assert.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
 #include "lib/net/http/multipart.h"
+#include "roles/api/dry_run_rule.h"
 
 namespace dkron::api {
 namespace {
@@ -23,6 +25,7 @@ Result<model::JobFile> open_restored_file(const net::Request& request) {
   const auto upload = net::find_file(type, request.body, "file");
   if (!upload && (request.body.empty() || type.starts_with("multipart/")))
     return fail(ErrorCode::NotFound, std::string(kNoJobs));
+  if (upload) DK_TRY(check_no_dry_run_part(request.body));
   const std::string_view bytes = upload ? *upload : std::string_view(request.body);
   auto file = model::JobFile::open(bytes, "", RestoreFile::kYamlLimitBytes);
   if (file || file.error().code == ErrorCode::TooLarge) return file;
@@ -60,6 +63,7 @@ Result<RestoreFile> RestoreFile::read(const net::Request& request, const Checks&
 
 Result<void> RestoreFile::add(const codec::JsonValue& value, TextPosition position,
                               const Checks& checks) {
+  DK_TRY(check_no_dry_run_field(value));
   const auto job = model::read_job(value, true);
   auto valid = job ? checks.validate(*job) : fail(job.error());
   const std::size_t size_bytes = valid ? model::to_definition(*job).ByteSizeLong() : 0;
