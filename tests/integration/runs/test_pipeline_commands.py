@@ -37,9 +37,9 @@ class PipelineTest(ClusterTest):
         answer = self.call("POST", "/v1/jobs", job)
         self.assertEqual(answer.status, 201, answer.text)
 
-    def dkron(self, line, status=0):
+    def dkron(self, line, status=0, **variables):
         result = run_dkron(*line.split(), "--api-addr", self.s.address,
-                           environment={"DKRON_TOKEN": self.token} if self.token else {})
+                           environment={"DKRON_TOKEN": self.token, **variables} if self.token else variables)
         self.assertEqual(result.returncode, status, result.stdout + result.stderr)
         return result
 
@@ -51,6 +51,58 @@ class PipelineTest(ClusterTest):
 
     def texts(self, job):
         return {step["job"]: step["text"] for step in self.latest(job)["steps"]}
+
+
+class ExitStatus(PipelineTest):
+    def test_steps_left_out_for_a_disabled_one_do_not_fail_job_run(self):
+        self.start()
+        self.step("export")
+        self.step("off", "export", disabled=True)
+        self.step("below", "off")
+        self.step("last", "below")
+        self.step("load", "export")
+        for flags in ("--wait", "--wait --quiet"):
+            self.assertIn("failed: step off was skipped (disabled)", self.dkron(f"job run export {flags}").stderr)
+        self.assertEqual(self.ran(), ["export", "load"] * 2)
+        self.assertEqual((self.latest("export")["status"], self.texts("export")["last"]), ("failed", "blocked by off"))
+        self.dkron("pipeline show export --wait", 1)
+
+    def test_a_disabled_step_hides_no_other_failure(self):
+        self.start()
+        self.step("export")
+        self.step("a-off", "export", disabled=True)
+        self.step("load", "export", f"test -e {self.gate}")
+        self.step("join", parents=["a-off", "load"], schedule="")
+        self.dkron("job run export --wait", 1)
+        self.assertEqual(self.texts("export")["join"], "blocked by a-off")
+        self.gate.touch()
+        self.dkron("pipeline resume export --wait", 1)
+        self.dkron("job run export --wait")
+        self.dkron("job hold load --reason=repair")
+        self.dkron("job run export --wait", 1)
+
+    def test_a_variable_selects_what_job_run_waits_for(self):
+        self.start()
+        self.step("export")
+        self.step("load", "export", self.until_gate + "; false")
+        self.assertEqual(self.dkron("job run export --wait", DKRON_WAIT="job").stderr, "")
+        self.assertEqual(self.latest("export")["status"], "running")
+        self.gate.touch()
+        self.dkron("pipeline show export --wait", 1, DKRON_WAIT="job")
+        self.dkron("job run export --wait --job-only=false", 1, DKRON_WAIT="job")
+        for value in ("pipeline", ""):
+            self.dkron("job run export --wait", 1, DKRON_WAIT=value)
+        self.assertIn('DKRON_WAIT is "jobs", but must be job or pipeline',
+                      self.dkron("job run export --wait", 1, DKRON_WAIT="jobs").stderr)
+        self.assertEqual(self.ran().count("export"), 4)
+        self.dkron("job run export --wait --job-only", DKRON_WAIT="pipeline")
+        for value in ("job", "jobs"):
+            for line in ("job run export", "job list"):
+                self.assertEqual(self.dkron(line, DKRON_WAIT=value).stderr, "")
+            checked = run_dkron("agent", "--check-config", "--server", f"--bind-addr={self.s.ip}",
+                                f"--advertise-addr={self.s.ip}", environment={"DKRON_WAIT": value})
+            self.assertEqual(checked.returncode, 0, checked.stderr)
+            self.assertNotIn("wait", (checked.stdout + checked.stderr).lower())
 
 
 class Commands(PipelineTest):

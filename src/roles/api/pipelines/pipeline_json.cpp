@@ -184,6 +184,24 @@ Result<void> add_expected_ends(const PipelineView& view, Instant now, boost::jso
   return {};
 }
 
+// Whether each unsuccessful step is disabled, or blocked by one that is. A step names only one of
+// those that block it, but the others are judged as steps too.
+Result<bool> has_only_disabled_failures(const state::Pipeline& pipeline) {
+  const store::PipelineRun& run = pipeline.run();
+  if (state::is_running(run) || state::has_succeeded(run) || state::is_canceled(run)) return false;
+  const state::PipelineGraph& graph = pipeline.graph();
+  for (state::StepId id = 0; id < graph.size(); ++id) {
+    if (!state::is_unsuccessful(pipeline.phase(id))) continue;
+    DK_ASSIGN(const auto step, pipeline.step(id));
+    const bool is_blocked = pipeline.phase(id) == state::StepPhase::Blocked;
+    const auto origin = is_blocked ? graph.find(step.blocked_by()) : id;
+    if (!origin || pipeline.phase(*origin) != state::StepPhase::Skipped) return false;
+    DK_ASSIGN(const auto skipped, pipeline.step(*origin));
+    if (skipped.reason() != store::LedgerRow::DISABLED || skipped.failed_runs() > 0) return false;
+  }
+  return true;
+}
+
 Result<void> add_possible_actions(const PipelineView& view, const store::PipelineRun& run,
                                   Instant now, boost::json::object* json) {
   const state::Pipeline& pipeline = view.pipeline();
@@ -233,6 +251,8 @@ Result<boost::json::object> pipeline_run_json(const store::Reader& reader,
   if (is_full) {
     DK_ASSIGN(json["changes"], list_step_changes(view, &steps));
     DK_TRY(add_expected_ends(view, now, &steps, &json));
+    DK_ASSIGN(const bool is_only_disabled, has_only_disabled_failures(view.pipeline()));
+    if (is_only_disabled) json["only_disabled_steps"] = true;
   }
   json["omitted_steps"] = view.pipeline().graph().size() - steps.size();
   json["steps"] = std::move(steps);

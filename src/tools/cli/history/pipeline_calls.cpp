@@ -129,14 +129,18 @@ Result<json::object> await_pipeline_run(const ApiClient& client, PipelineRunRef 
   }
 }
 
-Result<int> follow_pipeline_run(const ApiClient& client, const PipelineRunRef& run, bool is_quiet) {
-  DK_ASSIGN(const auto ended, await_pipeline_run(client, run, is_quiet));
+int report_pipeline_result(const json::object& ended, const std::string& job) {
   const std::string status = text_of(ended, "status");
   const std::string cause = text_of(ended, "cause");
   print_notes("pipeline run " + text_of(ended, "id") + ": ",
               {cause.empty() ? status : status + ": " + cause});
-  print_notes("", resume_advice(ended, run.job));
+  print_notes("", resume_advice(ended, job));
   return status == "success" ? 0 : 1;
+}
+
+Result<int> follow_pipeline_run(const ApiClient& client, const PipelineRunRef& run, bool is_quiet) {
+  DK_ASSIGN(const auto ended, await_pipeline_run(client, run, is_quiet));
+  return report_pipeline_result(ended, run.job);
 }
 
 Result<int> offer_to_resume(const ApiClient& client, const std::vector<std::string>& jobs,

@@ -23,7 +23,9 @@ Result<json::object> change_pipeline_run(const ApiClient& client, const Pipeline
 // Returns the run once it has finished, and outlasts a failover. Unless `is_quiet`, each change of
 // a step is a line on standard error. NotFound only if the run never appeared.
 Result<json::object> await_pipeline_run(const ApiClient& client, PipelineRunRef run, bool is_quiet);
-// The same, followed by the result on standard error. Returns the exit status.
+// Prints the result of a finished run on standard error. Returns the exit status.
+int report_pipeline_result(const json::object& ended, const std::string& job);
+// Both of these.
 Result<int> follow_pipeline_run(const ApiClient& client, const PipelineRunRef& run, bool is_quiet);
 
 // Resumes the runs that the holds of these jobs stopped. Without a `choice`, it asks on a terminal,

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstdio>
+#include <cstdlib>
 #include <map>
 #include <set>
 
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
+#include "lib/base/text/go_text.h"
 #include "lib/base/try.h"
 #include "tools/cli/history/pipeline_calls.h"
 #include "tools/cli/jobs/job_files.h"
@@ -31,9 +33,11 @@ constexpr std::array kRunOptions{
     kRespectConcurrency,
     Option{"wait", Type::Bool, "",
            "Stream the run's output, and then follow the jobs that depend on it.\n"
-           "Exit with status 1 unless the whole pipeline run succeeds."},
+           "Exit with status 1 unless the pipeline run succeeds, apart from\n"
+           "disabled steps and those that they block."},
     Option{"job-only", Type::Bool, "",
-           "With --wait, wait only for this job. The jobs that depend on it still run."},
+           "With --wait, wait only for this job. The jobs that depend on it still run.\n"
+           "(environment: DKRON_WAIT=job)"},
     kQuiet};
 
 // For so long a server may be away that somebody waits at.
@@ -245,10 +249,28 @@ Result<int> await_dependents(const ApiClient& client, const PipelineRunRef& run,
   if (!is_quiet)
     print_notes("note: ",
                 {"waiting for the jobs below " + run.job + "; --job-only turns this off"});
-  auto status = follow_pipeline_run(client, run, is_quiet);
-  if (status || status.error().code != ErrorCode::NotFound) return status;
-  print_notes("warning: this is the result of " + run.job + " alone: ", {status.error().message});
+  const auto ended = await_pipeline_run(client, run, is_quiet);
+  if (!ended) {
+    if (ended.error().code != ErrorCode::NotFound) return fail(ended.error());
+    print_notes("warning: this is the result of " + run.job + " alone: ", {ended.error().message});
+    return job_status;
+  }
+  const int status = report_pipeline_result(*ended, run.job);
+  if (!is_true(*ended, "only_disabled_steps")) return status;
+  print_notes("note: ", {"steps that are disabled, or blocked by a disabled step, do not count "
+                         "for the exit status"});
   return job_status;
+}
+
+// Release 1.1.0 refuses --job-only, so a script that must also work there sets the variable.
+Result<bool> waits_for_job_only(const Flags& flags) {
+  const char* variable = std::getenv("DKRON_WAIT");
+  const std::string_view scope = variable == nullptr ? "" : variable;
+  if (!scope.empty() && scope != "job" && scope != "pipeline") {
+    return invalid("DKRON_WAIT is " + go::quote(scope.substr(0, 64)) +
+                   ", but must be job or pipeline. The job was not started");
+  }
+  return flags.has("job-only") ? flags.is_on("job-only") : scope == "job";
 }
 
 Result<int> start_run(const Flags& flags, const std::string& name, const std::string& action,
@@ -258,6 +280,8 @@ Result<int> start_run(const Flags& flags, const std::string& name, const std::st
   const bool is_quiet = config::read_bool(flags.get("quiet", kReplayOptions));
   if (is_quiet && !waits) return usage_error("--quiet requires --wait");
   if (flags.is_on("job-only") && !waits) return usage_error("--job-only requires --wait");
+  const bool may_follow = waits && action == "/run";
+  DK_ASSIGN(const bool is_job_only, may_follow ? waits_for_job_only(flags) : false);
   const ApiClient client = client_of(flags);
   const bool streams = waits && !is_quiet && can_stream_output(client, name);
   const std::string path = job_path(name) + action +
@@ -279,7 +303,7 @@ Result<int> start_run(const Flags& flags, const std::string& name, const std::st
   DK_ASSIGN(const int status, await_job(client, name, *answer, streams));
   const PipelineRunRef pipeline{
       name, std::string(net::find_header(answer->headers, "X-Dkron-Pipeline-Run"))};
-  if (pipeline.id.empty() || flags.is_on("job-only")) return status;
+  if (pipeline.id.empty() || is_job_only) return status;
   std::fflush(stdout);
   if (action == "/run") return await_dependents(client, pipeline, status, is_quiet);
   print_notes("note: ", {"to wait for the whole pipeline run: dkron pipeline show " + name + " " +
