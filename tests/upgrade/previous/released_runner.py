@@ -28,7 +28,7 @@ class ReleasedRunner:
         targets = ["ui_packages"]
         if any("DKRON_TEST_PLUGINS" in self.tests[name].environment for name in names):
             targets.append("dkron_test_plugins")
-        stage = self.runner.Stage("helpers", self.build, targets, ["-R", f"^{re.escape(PREFIX)}({'|'.join(names)})$"])
+        stage = self.runner.Stage("tools", self.build, targets, ["-R", f"^{re.escape(PREFIX)}({'|'.join(names)})$"])
         run = self.runner.Run([stage], len(os.sched_getaffinity(0)), [], draws_seeds=False)
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
             signal.signal(number, lambda *_: run.interrupt())
