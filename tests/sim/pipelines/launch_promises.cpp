@@ -129,12 +129,13 @@ class TurnPromise final : public PipelinePromise {
 // The times of a catch-up or a backfill pass each step whose runs exclude each other, in order.
 class StepOrderPromise final : public PipelinePromise {
   struct Passage {
-    std::int64_t run = 0;
+    std::uint64_t run = 0;  // Counts the runs as they begin. Their IDs follow the leaders' clocks.
     std::int64_t second = 0;  // Of its scheduled time.
   };
 
   void check(const Transition& t) override {
-    if (t.is_new() && (t.after.run.is_backfill() || is_caught_up(t))) ordered_.insert(t.after.id());
+    if (t.is_new() && (t.after.run.is_backfill() || is_caught_up(t)))
+      ordered_[t.after.id()] = ++runs_;
     if (t.is_resume() || t.is_recall()) ordered_.erase(t.after.id());
     if (!ordered_.contains(t.after.id())) return;
     for (const auto& [name, step] : t.after.steps) {
@@ -143,8 +144,8 @@ class StepOrderPromise final : public PipelinePromise {
       if (!t.launched.contains(name) || step.is_finally() || step.parents.empty()) continue;
       const store::JobDefinition job = t.find_job(name)->definition;
       if (job.concurrency() == "allow") continue;
-      // The IDs of two leaders follow their clocks, and a new backfill can go back in time.
-      const Passage passage{t.after.id().second, t.after.run.scheduled_at().seconds()};
+      // A new backfill can go back in time.
+      const Passage passage{ordered_.at(t.after.id()), t.after.run.scheduled_at().seconds()};
       const Passage last = std::exchange(
           newest_[{t.after.id().first, job.uid(), t.after.run.is_backfill()}], passage);
       t.expect(last.run <= passage.run || last.second < passage.second, name,
@@ -158,7 +159,8 @@ class StepOrderPromise final : public PipelinePromise {
            t.find_job(root->first)->definition.missed_runs().policy() == store::MissedRuns::ALL;
   }
 
-  std::set<PipelineId> ordered_;
+  std::uint64_t runs_ = 0;
+  std::map<PipelineId, std::uint64_t> ordered_;
   // By root and step, apart for backfills.
   std::map<std::tuple<std::uint64_t, std::uint64_t, bool>, Passage> newest_;
 };
