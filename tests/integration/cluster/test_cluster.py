@@ -304,9 +304,12 @@ class Losses(ClusterTest):
         agent, server = cluster["agent1"], cluster["server1"]
         marks = cluster.directory / "marks"
         marks.mkdir()
-        when = soon(3)
+        # The pause makes it one burst, however long saving the jobs takes.
+        self.assertEqual(server.call("POST", "/v1/scheduler/pause").status, 200)
+        when = soon(-1).replace("@at", "@after") + " <PT10M"
         for i in range(count):
             server.set_job(f"burst{i}", schedule=when, tags={"kind": "worker"}, executor_config=once(marks))
+        self.assertEqual(server.call("POST", "/v1/scheduler/resume").status, 200)
         eventually(lambda: len(list(marks.iterdir())) >= 5, "the first runs have begun")
         agent.kill()
         self.assertLess(len(list(marks.iterdir())), count, "the agent was killed too late to show anything")
