@@ -73,13 +73,20 @@ class ExitStatus(PipelineTest):
         self.step("a-off", "export", disabled=True)
         self.step("load", "export", f"test -e {self.gate}")
         self.step("join", parents=["a-off", "load"], schedule="")
-        self.dkron("job run export --wait", 1)
+        self.assertIn("step load failed", self.dkron("job run export --wait --quiet", 1).stderr)
         self.assertEqual(self.texts("export")["join"], "blocked by a-off")
         self.gate.touch()
         self.dkron("pipeline resume export --wait", 1)
         self.dkron("job run export --wait")
         self.dkron("job hold load --reason=repair")
         self.dkron("job run export --wait", 1)
+
+    def test_a_step_that_its_failures_have_disabled_still_fails_job_run(self):
+        self.start()
+        self.step("export")
+        self.step("broken", "export", "false", disable_after_failures=1)
+        self.dkron("job run export --wait", 1)
+        self.assertIn("skipped (disabled)", self.dkron("job run export --wait", 1).stderr)
 
     def test_a_variable_selects_what_job_run_waits_for(self):
         self.start()

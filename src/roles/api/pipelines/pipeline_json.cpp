@@ -198,6 +198,9 @@ Result<bool> has_only_disabled_failures(const state::Pipeline& pipeline) {
     if (!origin || pipeline.phase(*origin) != state::StepPhase::Skipped) return false;
     DK_ASSIGN(const auto skipped, pipeline.step(*origin));
     if (skipped.reason() != store::LedgerRow::DISABLED || skipped.failed_runs() > 0) return false;
+    DK_ASSIGN(const auto job, state::read_message<store::JobState>(
+                                  pipeline.reader(), store::keys::state(graph[*origin].uid())));
+    if (!job.disabled_reason().empty()) return false;  // By its failures, so it is broken.
   }
   return true;
 }

@@ -238,6 +238,22 @@ Result<int> await_job(const ApiClient& client, const std::string& name,
   return report_end(client, name, group, job->get_object());
 }
 
+// The cause of a pipeline run names one step. If that is disabled, it hides the one that counts.
+std::vector<std::string> find_failure_beside_disabled_step(const json::object& ended) {
+  const json::value* steps = ended.if_contains("steps");
+  if (steps == nullptr || !steps->is_array()) return {};
+  bool has_disabled_step = false;
+  std::vector<std::string> failure;
+  for (const json::value& entry : steps->get_array()) {
+    const json::object* step = entry.if_object();
+    if (step == nullptr) continue;
+    has_disabled_step |= text_of(*step, "reason") == "disabled";
+    if (failure.empty() && text_of(*step, "outcome") == "failed")
+      failure.push_back("step " + text_of(*step, "job") + " " + text_of(*step, "text"));
+  }
+  return has_disabled_step ? failure : std::vector<std::string>();
+}
+
 // It writes only to standard error, because scripts read the job's output and its last line.
 Result<int> await_dependents(const ApiClient& client, const PipelineRunRef& run, int job_status,
                              bool is_quiet) {
@@ -256,7 +272,10 @@ Result<int> await_dependents(const ApiClient& client, const PipelineRunRef& run,
     return job_status;
   }
   const int status = report_pipeline_result(*ended, run.job);
-  if (!is_true(*ended, "only_disabled_steps")) return status;
+  if (!is_true(*ended, "only_disabled_steps")) {
+    print_notes("note: ", find_failure_beside_disabled_step(*ended));
+    return status;
+  }
   print_notes("note: ", {"steps that are disabled, or blocked by a disabled step, do not count "
                          "for the exit status"});
   return job_status;
