@@ -44,6 +44,8 @@ Result<auth::Token> read_token_request(std::string_view body, Instant now) {
   for (const codec::JsonEntry entry : policies->second) {
     if (!entry.value.is(codec::ValueKind::String)) return not_names();
     token.policies.push_back(entry.value.text());
+    // The rule refuses the token, and copying the rest would hold the main loop.
+    if (token.policies.size() > auth::Token::kPoliciesLimit) break;
   }
   return token;
 }
