@@ -11,6 +11,7 @@
 
 #include "core/state/pools/pools.h"
 #include "core/state/views.h"
+#include "domain/model/rows.h"
 #include "starts/promise.h"
 
 namespace dkron::sim {

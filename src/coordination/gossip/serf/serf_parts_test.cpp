@@ -4,8 +4,8 @@
 #include "coordination/gossip/serf/coalescer.h"
 #include "coordination/gossip/serf/event_ring.h"
 #include "coordination/gossip/serf/mailbox.h"
-#include "coordination/gossip/serf/query_filters.h"
 #include "coordination/gossip/serf/query_ring.h"
+#include "coordination/gossip/serf/recipients/query_filters.h"
 #include "coordination/gossip/serf/roster.h"
 #include "coordination/gossip/serf/serf_broadcasts.h"
 

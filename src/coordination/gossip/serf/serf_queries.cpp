@@ -3,8 +3,8 @@
 #include <cmath>
 #include <utility>
 
-#include "coordination/gossip/serf/query_filters.h"
-#include "coordination/gossip/serf/query_follow_up.h"
+#include "coordination/gossip/serf/recipients/query_filters.h"
+#include "coordination/gossip/serf/recipients/query_follow_up.h"
 #include "coordination/gossip/serf/serf.h"
 #include "lib/base/log.h"
 

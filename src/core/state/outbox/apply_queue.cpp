@@ -13,7 +13,7 @@ namespace dkron::state {
 namespace {
 
 // Once the outbox holds half of its bytes, it keeps only the end of each output.
-constexpr std::size_t kShortOutputBytes = 2048;
+constexpr std::size_t kShortenedEventOutputBytes = 2048;
 
 std::uint64_t topic_number(const store::NotificationEvent& event) {
   const auto news = model::parse_news(event.news());
@@ -75,9 +75,9 @@ Result<void> queue_notification(Txn& txn, store::NotificationEvent event) {
   if (outbox.count() >= 2 * kOutboxLimit || outbox.size_bytes() >= 2 * kOutboxLimitBytes)
     return count_overflow(txn, event.job().name());
   if (outbox.size_bytes() > kOutboxLimitBytes / 2 && event.execution().has_finished_at() &&
-      event.output().size() > kShortOutputBytes)
-    event.set_output(
-        fmt::format("[...]{}", model::tail_at_character(event.output(), kShortOutputBytes)));
+      event.output().size() > kShortenedEventOutputBytes)
+    event.set_output(fmt::format(
+        "[...]{}", model::tail_at_character(event.output(), kShortenedEventOutputBytes)));
   const std::string bytes = to_row_bytes(event);
   store::Notification row;
   row.set_id(outbox.last_id() + 1);

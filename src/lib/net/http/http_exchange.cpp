@@ -22,6 +22,7 @@
 #include "lib/net/http/http_proxy.h"
 #include "lib/net/http/http_token.h"
 #include "lib/net/http/http_url.h"
+#include "lib/net/http/peer_text.h"
 #include "lib/net/tls/client_trust.h"
 
 namespace dkron::net {
@@ -33,19 +34,6 @@ bool is_header_value(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) {
     return static_cast<unsigned char>(c) >= 0x20 ? c != 0x7f : c == '\t';
   });
-}
-
-std::string show_peer(const sockaddr* address) {
-  char text[INET6_ADDRSTRLEN] = "";
-  if (address->sa_family == AF_INET) {
-    const auto* v4 = reinterpret_cast<const sockaddr_in*>(address);
-    ::inet_ntop(AF_INET, &v4->sin_addr, text, sizeof(text));
-    return fmt::format("{}:{}", text, ntohs(v4->sin_port));
-  }
-  if (address->sa_family != AF_INET6) return "";
-  const auto* v6 = reinterpret_cast<const sockaddr_in6*>(address);
-  ::inet_ntop(AF_INET6, &v6->sin6_addr, text, sizeof(text));
-  return fmt::format("[{}]:{}", text, ntohs(v6->sin6_port));
 }
 
 // libcurl would use the last one, and return a body that may be cut.

@@ -1,4 +1,4 @@
-#include "coordination/gossip/serf/query_filters.h"
+#include "coordination/gossip/serf/recipients/query_filters.h"
 
 #include <re2/re2.h>
 

@@ -1,4 +1,4 @@
-#include "coordination/gossip/serf/query_follow_up.h"
+#include "coordination/gossip/serf/recipients/query_follow_up.h"
 
 #include <memory>
 #include <set>
