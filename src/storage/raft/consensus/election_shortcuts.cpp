@@ -27,6 +27,10 @@ void send_probe(struct raft_io* io, ElectionShortcuts::Send send, const struct r
 
 }  // namespace
 
+bool ElectionShortcuts::is_probe(const struct raft_message& message) {
+  return message.type == RAFT_REQUEST_VOTE_RESULT && message.request_vote_result.term == kProbeTerm;
+}
+
 void ElectionShortcuts::probe_connections(struct raft_io* io, Send send) {
   const auto& raft = *static_cast<const struct raft*>(io->data);
   if (raft.state != RAFT_FOLLOWER) return;

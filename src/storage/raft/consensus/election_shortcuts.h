@@ -22,6 +22,7 @@ namespace dkron::raft {
 
 class ElectionShortcuts {
  public:
+  static bool is_probe(const struct raft_message& message);
   using Send = decltype(raft_io::send);
 
   // Call it on each tick.

@@ -256,9 +256,10 @@ void Guards::after_event(struct raft_io* io) {
 }
 
 bool Guards::may_receive(struct raft_io* io, struct raft_message* message) {
-  // A server that campaigns does not hear its leader, so the link works in one direction at most.
-  const bool is_leader = static_cast<struct raft*>(io->data)->state == RAFT_LEADER;
-  if (!is_leader || message->type != RAFT_REQUEST_VOTE) hooks_.on_message(message->server_id);
+  // A server that campaigns or probes does not hear its leader, so the link may work in only one
+  // direction. That also matters to a follower, which may become the leader a moment later.
+  if (message->type != RAFT_REQUEST_VOTE && !ElectionShortcuts::is_probe(*message))
+    hooks_.on_message(message->server_id);
   learn_term(io, *message);
   if (!rollback_.admits(*static_cast<struct raft*>(io->data), *message)) return false;
   if (message->type == RAFT_REQUEST_VOTE_RESULT) {
