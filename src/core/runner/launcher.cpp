@@ -418,7 +418,9 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
   const model::Job& job = *planned.job;
   const bool has_waited =
       held_.contains(summary.uid) || backlog_.has_delayed(summary.next, timetable_.awake_since());
-  const model::MissedRuns missed = state::missed_runs_at(job, backlog_.record(), now);
+  model::MissedRuns missed = state::missed_runs_at(job, backlog_.record(), now);
+  // The time could not have been launched before that edit.
+  if (summary.next < planned.moved_at) missed.window += planned.moved_at - summary.next;
   const scheduler::PlanInput input{planned.schedule, missed,    summary.next, now,
                                    job.expires_at,   has_waited};
   const auto has_node = [&] {

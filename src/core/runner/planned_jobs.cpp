@@ -67,6 +67,19 @@ Result<std::shared_ptr<const model::Job>> PlanReader::find_job(
   return job;
 }
 
+// No other edit gives a cron expression a next time that has already passed.
+Result<Instant> PlanReader::find_moving_edit(const model::Job& job, const cron::Schedule& schedule,
+                                             Instant next) const {
+  if (job.missed_runs || job.revision != job.schedule_revision || next.is_zero() ||
+      schedule.kind() != cron::Schedule::Kind::Fields ||
+      now_ - next < model::MissedRuns::kDefaultWindow / 2)
+    return Instant();
+  DK_ASSIGN(const auto row,
+            state::read_message<store::JobDefinition>(reader_, store::keys::definition(job.name)));
+  const Instant edited_at = model::get_time(row.changed_at());
+  return next < edited_at && edited_at <= now_ ? edited_at : Instant();
+}
+
 std::vector<Planned> PlanReader::read(const std::vector<state::JobSummary>& jobs) const {
   std::vector<Planned> loaded;
   loaded.reserve(jobs.size());
@@ -83,12 +96,16 @@ std::vector<Planned> PlanReader::read(const std::vector<state::JobSummary>& jobs
       with_next.next = summary.next;
       if (may_estimate(reader_)) schedule = model::parse_or_estimate_schedule(with_next, zone_);
     }
+    if (!schedule) continue;
     const auto decided_until = read_decided_until(reader_, **job);
-    if (!decided_until)
-      log::error("scheduler: Cannot read job", {{"error", decided_until.error()}});
-    if (!schedule || !decided_until) continue;
-    loaded.push_back(
-        {*job, std::move(*schedule), needs::of_run(**job), is_estimate, nullptr, *decided_until});
+    const auto moved_at = find_moving_edit(**job, *schedule, summary.next);
+    if (!decided_until || !moved_at) {
+      log::error("scheduler: Cannot read job",
+                 {{"error", moved_at ? decided_until.error() : moved_at.error()}});
+      continue;
+    }
+    loaded.push_back({*job, std::move(*schedule), needs::of_run(**job), is_estimate, nullptr,
+                      *decided_until, *moved_at});
   }
   return loaded;
 }

@@ -28,6 +28,8 @@ struct Planned {
   // launcher has planned it once.
   std::shared_ptr<const state::StartFacts> facts{};
   Instant decided_until{};  // As in the job's state.
+  // The edit whose shorter jitter has moved the job's next time far into the past; zero: none.
+  Instant moved_at{};
 };
 
 using PlannedJobs = boost::unordered_flat_map<std::uint64_t, Planned>;  // By uid.
@@ -38,7 +40,8 @@ class PlanReader {
   explicit PlanReader(const Services& services)
       : reader_(services.store.reader()),
         definitions_(services.definitions),
-        zone_(services.server_zone) {}
+        zone_(services.server_zone),
+        now_(services.clock.wall()) {}
 
   // The jobs lack the fields of their state. Leaves out those that were deleted, and logs those
   // that it cannot read.
@@ -49,10 +52,13 @@ class PlanReader {
 
  private:
   Result<std::shared_ptr<const model::Job>> find_job(const state::JobSummary& summary) const;
+  Result<Instant> find_moving_edit(const model::Job& job, const cron::Schedule& schedule,
+                                   Instant next) const;
 
   const store::Reader& reader_;
   state::DefinitionCache* definitions_;
   TimeZone zone_;
+  Instant now_;
 };
 
 // The activation that must replace the job's stored one, which is due; zero for none. Nullopt if

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/scheduler/plan.h"
 #include "core/state/needs/judge.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_warnings.h"
@@ -20,6 +21,19 @@ std::optional<std::string> find_secret_obstacle(const Services& services, const 
   const std::string error = services.vault->find_obstacle(job.secrets);
   if (error.empty()) return std::nullopt;
   return "runs will fail: " + error;
+}
+
+// Only an edit that shortens the jitter gives a cron expression a next time in the past.
+std::optional<std::string> find_moved_time_notice(const model::Job& job, Instant now) {
+  if (!job.missed_runs || job.revision != job.schedule_revision || job.next.is_zero())
+    return std::nullopt;
+  const bool skips = job.missed_runs->policy == model::MissedPolicy::Skip;
+  if (now - job.next <= std::max(skips ? Duration(0) : job.missed_runs->window, scheduler::kOnTime))
+    return std::nullopt;
+  const auto schedule = model::parse_schedule(job, TimeZone::local());
+  if (!schedule || schedule->kind() != cron::Schedule::Kind::Fields) return std::nullopt;
+  return "the shorter jitter moves its next time to " + format_rfc3339(job.next) +
+         ", which is too late for its missed_runs; run that time with: dkron catch-up " + job.name;
 }
 
 // Counting the steps whenever one of them is saved would take quadratic time.
@@ -100,6 +114,8 @@ void add_notice_headers(const Services& services, const ExchangePtr& exchange,
                         const model::Job& stored, std::vector<std::string> pipeline_notices) {
   std::vector<std::string> notices = model::job_notices(
       stored, [&services, &stored] { return services.jobs.has_limited_node(stored); });
+  if (auto moved = find_moved_time_notice(stored, services.clock.wall()))
+    notices.push_back(std::move(*moved));
   std::ranges::move(pipeline_notices, std::back_inserter(notices));
   std::size_t size_bytes = 0;
   for (std::string& notice : notices) {

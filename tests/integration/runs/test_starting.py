@@ -116,6 +116,30 @@ class Starting(ServerTest):
             eventually(lambda name=name: self.outcomes(name) == [("missed", "policy skip")], f"{name} is missed")
         self.assertEqual(self.wait_started(1), ["other"])
 
+    def test_explain_names_the_pause_in_which_a_waiting_run_was_missed(self):
+        self.save("other", pool="db")
+        self.start("other")
+        self.wait_started(1)
+        self.save("pooled", pool="db", schedule=soon(2), missed_runs={"policy": "skip"})
+        self.wait_waiting(1)
+        self.dkron("scheduler", "pause")
+        eventually(lambda: self.outcomes("pooled") == [("missed", "policy skip")], "the time is missed")
+        self.assertIn("The scheduler was paused", self.dkron("job", "explain", "pooled"))
+
+    def test_a_time_that_a_shorter_jitter_moves_into_the_past_is_not_lost(self):
+        schedule = time.strftime("%S %M %H * * *", time.gmtime(time.time() - 120))
+        for name, missed_runs in (("plain", None), ("strict", {"policy": "skip"})):
+            job = {"name": name, "schedule": schedule, "timezone": "UTC", "missed_runs": missed_runs,
+                   "executor": "shell", "executor_config": {"command": "true"}}
+            waiting = parse_time(self.s.call("POST", "/v1/jobs", {**job, "jitter": "12h"}).json["next"])
+            self.assertLess(waiting.timestamp(), time.time() + 12 * 3600)
+            notice = self.s.call("POST", "/v1/jobs", job).headers.get("X-Dkron-Notice", "")
+            self.assertEqual("dkron catch-up strict" in notice, name == "strict", notice)
+        eventually(lambda: self.s.get("/v1/jobs/plain")["success_count"] == 1, "the moved time has run")
+        eventually(lambda: self.outcomes("strict") == [("missed", "outside window")], "the other is missed")
+        self.dkron("catch-up", "strict", "--yes")
+        eventually(lambda: self.s.get("/v1/jobs/strict/executions"), "the advice runs it")
+
     def test_saving_says_when_a_window_limits_a_wait(self):
         def notice(**fields):
             job = {"name": "a", "schedule": "@daily", "executor": "shell", "executor_config": {"command": "true"}}

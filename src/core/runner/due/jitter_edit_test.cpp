@@ -6,6 +6,8 @@
 namespace dkron::runner {
 namespace {
 
+using testing_support::kStart;
+
 class JitterEditTest : public testing_support::RulesFixture {
  protected:
   JitterEditTest() {
@@ -86,6 +88,19 @@ TEST_F(JitterEditTest, a_time_that_was_due_but_not_launched_runs_with_the_delay)
   fail_over();
   pass_until(first_ + 30);
   EXPECT_THAT(dispatched(), testing::ElementsAre(first_ + kDelay));
+}
+
+TEST_F(JitterEditTest, a_time_that_a_shorter_delay_moves_into_the_past_runs_at_once) {
+  job_.schedule = "0 0 * * * *";
+  job_.jitter = minutes(30);
+  while (model::jitter_delay("a", job_.jitter) < minutes(5)) job_.jitter += seconds(1);
+  commit_plan(plan());
+  const std::int64_t undelayed = next() - model::jitter_delay("a", job_.jitter) / seconds(1);
+  pass_until(next() - 10);
+  job_.jitter = Duration(0);
+  commit_plan(plan());
+  pass_until(undelayed + 1800);
+  EXPECT_THAT(dispatched(), testing::ElementsAre(undelayed));
 }
 
 TEST_F(JitterEditTest, removing_the_jitter_again_frees_the_times_before_its_delay) {

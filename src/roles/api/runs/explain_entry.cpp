@@ -95,6 +95,19 @@ std::string explain_paused(const LedgerEntry& entry, Instant at,
                                 : ", and the job's missed-run policy did not make up for it.");
 }
 
+// For a run that was already waiting when a pause began, and then passed its deadline.
+std::string explain_pause_in_wait(const LedgerRow& row, const store::SchedulerState& scheduler) {
+  if (!state::is_past_deadline(row.reason())) return "";
+  const Instant end = model::get_time(row.recorded_at()) + Duration(row.wait().length_ns());
+  const auto began_in_wait = [&row, end](const store::SchedulerPause& pause) {
+    const Instant since = model::get_time(pause.since());
+    return model::get_time(row.last()) < since && since < end;
+  };
+  const auto past = std::ranges::find_if(scheduler.past(), began_in_wait);
+  const store::SchedulerPause& pause = past != scheduler.past().end() ? *past : scheduler.pause();
+  return began_in_wait(pause) ? " The scheduler was paused " + state::describe(pause) + "." : "";
+}
+
 }  // namespace
 
 std::string explain_waiting(const WaitingRun& run) {
@@ -143,7 +156,8 @@ std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Insta
   }
   if (row.reason() == LedgerRow::SUPERSEDED && row.has_no_start())
     return "It was not launched again, because a later scheduled time had come first.";
-  return "It did not run because " + std::string(reason_sentence(row.reason())) + ".";
+  return "It did not run because " + std::string(reason_sentence(row.reason())) + "." +
+         explain_pause_in_wait(row, scheduler);
 }
 
 bool is_uncertain(const LedgerEntry& entry) {
