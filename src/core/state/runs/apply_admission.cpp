@@ -48,10 +48,12 @@ Result<void> wait_for_turn(Txn& txn, const store::OpenGroup& run, std::uint64_t 
 }
 
 Result<void> open_turn_for(Txn& txn, const FoundJob& job, Instant time) {
-  DK_ASSIGN(const auto rivals, read_rivals(txn.batch(), job.definition, job.state));
+  StartFacts facts;
+  DK_ASSIGN(facts.version, txn.cluster_version());
+  DK_ASSIGN(facts.rivals, read_rivals(txn.batch(), job.definition, job.state));
   store::FollowUp turn;
   turn.set_uid(job.state.uid());
-  turn.set_group(-static_cast<std::int64_t>(ticket_of(rivals, {RunKind::Queued, time})));
+  turn.set_group(-static_cast<std::int64_t>(ticket_of(facts, {RunKind::Queued, time})));
   turn.set_job_name(job.state.name());
   turn.add_children(job.state.name());
   model::set_time(turn.mutable_queued_instant(), time);

@@ -110,19 +110,14 @@ void add_pool_pause(const store::Pool& pool, StartFacts* facts) {
   if (pool.has_pause()) facts->standstills.push_back({model::get_time(pool.pause().since())});
 }
 
-std::uint64_t ticket_of(const Rivals& rivals, const StartRequest& request) {
-  if (request.turn_ticket != 0) return request.turn_ticket;
-  return first_free_ticket(rivals, ticket_at(request.time));
-}
-
 // A run without a scheduled time is requested now, so all queued runs came before it.
 std::uint64_t ticket_of(const StartFacts& facts, const StartRequest& request) {
-  if (request.turn_ticket != 0 || facts.version < kQueueOrderVersion)
-    return ticket_of(facts.rivals, request);
+  if (request.turn_ticket != 0) return request.turn_ticket;
   const bool has_time = request.kind == RunKind::Scheduled || request.kind == RunKind::Queued;
   std::uint64_t ticket = ticket_at(request.time);
   for (const QueuedRun& run : facts.rivals.queued) {
-    if (!has_time || (run.time && *run.time <= request.time))
+    const bool is_earlier = !has_time || (run.time && *run.time <= request.time);
+    if (is_earlier && facts.version >= kQueueOrderVersion)
       ticket = std::max(ticket, run.ticket + 1);
   }
   return first_free_ticket(facts.rivals, ticket);

@@ -96,9 +96,8 @@ Result<StartFacts> read_start_facts(const store::Reader& reader,
                                     const store::JobDefinition& definition,
                                     const store::JobState& state, const StartRequest& request);
 
-// The place of the run in the queue: that of its time, after any run that has the same.
-std::uint64_t ticket_of(const Rivals& rivals, const StartRequest& request);
-// The same, but also after every run that came before it, whatever the clock has done since.
+// The place of the run in the queue: that of its time, but after every run that came before it,
+// whatever the clock has done since.
 std::uint64_t ticket_of(const StartFacts& facts, const StartRequest& request);
 // The run that has to finish first: one in progress, or else one that is ahead in the queue.
 std::optional<Holder> find_holder(const StartFacts& facts, const StartRequest& request);
