@@ -106,7 +106,7 @@ class GuardsTest : public ::testing::Test {
     guards_ = std::make_unique<Guards>(
         acknowledged_index,
         Guards::Hooks{[this](const Guards::Loaded& loaded) { loaded_ = loaded.n_entries; },
-                      [](std::uint64_t, int) {}, [](std::uint64_t) {},
+                      [](std::uint64_t, int) {}, [this](std::uint64_t) { ++contacts_; },
                       [this](const struct raft_message&) { return may_install_; }});
     guards_->install(raft_, io_);
   }
@@ -135,6 +135,7 @@ class GuardsTest : public ::testing::Test {
   struct raft_io_send request_ = {};
   std::unique_ptr<Guards> guards_;
   std::size_t loaded_ = 0;
+  int contacts_ = 0;
   bool may_install_ = true;
   raft_term term_ = 0;
   raft_id voted_for_ = 0;
@@ -268,6 +269,24 @@ TEST_F(GuardsTest, a_candidate_takes_the_term_of_another_that_asks_for_a_pre_vot
   EXPECT_EQ(raft_.current_term, 49u);
   EXPECT_EQ(fake.stored_term, 49u);
   EXPECT_EQ(raft_.voted_for, 0u);
+}
+
+TEST_F(GuardsTest, a_follower_counts_neither_a_probe_nor_a_campaign_as_contact) {
+  install(0);
+  Voters group(raft_.configuration, {1, 2});
+  raft_.state = RAFT_FOLLOWER;
+  ASSERT_EQ(io_.start(&io_, 100, nullptr, [](struct raft_io*, struct raft_message*) {}), 0);
+  const auto receive = [this](auto type) {
+    struct raft_message message = {};  // A vote for term 0 is a probe.
+    message.type = type;
+    message.server_id = 2;
+    fake.receive(&io_, &message);
+  };
+  receive(RAFT_REQUEST_VOTE);
+  receive(RAFT_REQUEST_VOTE_RESULT);
+  EXPECT_EQ(contacts_, 0);
+  receive(RAFT_APPEND_ENTRIES_RESULT);
+  EXPECT_EQ(contacts_, 1);
 }
 
 TEST_F(GuardsTest, a_server_votes_although_it_knows_of_no_vote) {
