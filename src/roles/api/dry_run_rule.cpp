@@ -27,19 +27,22 @@ enum class DryRunWish : std::uint8_t {
   Other,
 };
 
-// Also dryRun, dry-run, and names with one wrong letter.
+// Also dryRun, dry-run, and names with one wrong letter, except for words such as `try_run`.
 bool is_dry_run_name(std::string_view name) {
   constexpr std::string_view kLetters = "dryrun";
   if (name.size() + 1 < kLetters.size() || name.size() > 2 * kLetters.size()) return false;
   std::string letters = ascii_lower(name);
   std::erase_if(letters, [](char c) { return c < 'a' || c > 'z'; });
-  return (letters.starts_with("dry") || letters.ends_with("run")) &&
+  const bool is_other_word =
+      letters.size() == kLetters.size() && !std::ranges::is_permutation(letters, kLetters);
+  return (letters.starts_with("dry") || (letters.ends_with("run") && !is_other_word)) &&
          edit_distance(letters, kLetters) <= 1;
 }
 
 // Any other value asks for a dry run, because a doubt must not end in a write.
 bool declines_dry_run(std::string_view value) {
-  constexpr std::array<std::string_view, 7> kWords{"false", "f", "0", "no", "n", "off", "null"};
+  constexpr std::array<std::string_view, 9> kWords{"false", "f",   "0",    "0.0", "no",
+                                                   "n",     "off", "none", "null"};
   return std::ranges::count(kWords, ascii_lower(value)) > 0;
 }
 
@@ -87,26 +90,58 @@ bool has_dry_run_mention(std::string_view text, const RE2& mention) {
 }
 
 bool multipart_asks_for_dry_run(std::string_view text) {
-  static const RE2 kPart(R"((?i); ?name="?dry[-_]?run\b(?:"?\r?\n\r?\n(\w{0,8}))?)", RE2::Latin1);
+  static const RE2 kPart(R"((?i)\ncontent-disposition:[^\n]{0,32}; ?name="?dry[-_]?run\b)"
+                         R"((?:"?\r?\n\r?\n(\w{0,8}))?)",
+                         RE2::Latin1);
   return has_dry_run_mention(text, kPart);
 }
 
 // A form, YAML or malformed JSON. The name must be where a field begins, because webhooks that
 // start a job send text in which it can be an ordinary word.
 bool text_asks_for_dry_run(std::string_view text) {
-  static const RE2 kField(R"((?i)(?:^|[&{,;\n])[\s"'\\]{0,32}dry[-_]?run[\s"'\\]{0,8})"
+  static const RE2 kField(R"((?i)(?:^|[&{,;\n])[\s"'\\]{0,32}dry(?:[-_]|%5f|%2d)?run[\s"'\\]{0,8})"
                           R"((?:[=:][ "'\\]{0,8}(\w{0,8})|&|$|true))",
                           RE2::Latin1);
   return has_dry_run_mention(text, kField) || multipart_asks_for_dry_run(text);
+}
+
+// What no handler reads as options. In JSON, only the fields of the outermost objects can ask.
+bool rest_asks_for_dry_run(std::string_view text) {
+  const auto asks = [](const codec::JsonValue& value) {
+    return value.is(codec::ValueKind::Map) && find_wish_in_object(value) != DryRunWish::None;
+  };
+  for (std::size_t end = 0;;) {
+    const std::string_view rest = text.substr(end);
+    const auto next = codec::read_json_value(text, &end);
+    if (!next || !*next) return text_asks_for_dry_run(rest);
+    const codec::JsonValue& value = **next;
+    if (asks(value)) return true;
+    if (value.is(codec::ValueKind::Map)) continue;
+    if (!value.is(codec::ValueKind::List)) return text_asks_for_dry_run(rest);
+    for (const auto entry : value) {
+      if (asks(entry.value)) return true;
+    }
+  }
+}
+
+// Whether "run" ends a name that is_dry_run_name() may accept, unlike in `missed_runs`.
+bool has_misspelled_dry_run(std::string_view lower) {
+  constexpr std::size_t kPrefixBytes = 9;
+  for (auto at = lower.find("run"); at != lower.npos; at = lower.find("run", at + 1)) {
+    const std::string_view prefix = lower.substr(0, at).substr(at - std::min(at, kPrefixBytes));
+    const auto is_in_prefix = [prefix](char letter) { return prefix.find(letter) != prefix.npos; };
+    if (std::ranges::count_if(std::string_view("dry"), is_in_prefix) >= 2) return true;
+  }
+  return false;
 }
 
 // It spares most writes a second parse. An escape or UTF-16 can hide the letters.
 bool may_mention_dry_run(std::string_view body) {
   if (body.size() > kDryRunBodyLimitBytes) return false;
   const std::string lower = ascii_lower(body);
-  constexpr std::array<std::string_view, 4> kSigns{"dry", "run", "\\u00", {"\0", 1}};
-  return std::ranges::any_of(kSigns,
-                             [&lower](auto sign) { return lower.find(sign) != lower.npos; });
+  constexpr std::array<std::string_view, 3> kSigns{"dry", "\\u00", {"\0", 1}};
+  const auto is_in_body = [&lower](auto sign) { return lower.find(sign) != lower.npos; };
+  return std::ranges::any_of(kSigns, is_in_body) || has_misspelled_dry_run(lower);
 }
 
 DryRunWish find_wish_in_body(std::string_view body, DryRunRule::Options options) {
@@ -120,7 +155,7 @@ DryRunWish find_wish_in_body(std::string_view body, DryRunRule::Options options)
     wish = find_wish_in_object(**first);
     text.remove_prefix(end);
   }
-  const bool is_asked = options == DryRunRule::Options::InAnyBody && text_asks_for_dry_run(text);
+  const bool is_asked = options == DryRunRule::Options::InAnyBody && rest_asks_for_dry_run(text);
   return is_asked ? DryRunWish::Other : wish;
 }
 

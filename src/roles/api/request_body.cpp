@@ -39,7 +39,8 @@ Result<UnreadBody> check_unread_text(const BodyRule& rule, std::string_view body
   std::ranges::replace_if(
       text, [](char c) { return (c < 'a' || c > 'z') && c != '_'; }, ' ');
   for (const std::string_view word : go::fields(text)) {
-    if (std::ranges::count(rule.switches, word) > 0 || std::ranges::count(rule.refused, word) > 0) {
+    if (word == "dry_run" || std::ranges::count(rule.switches, word) > 0 ||
+        std::ranges::count(rule.refused, word) > 0) {
       return invalid("the body mentions " + go::quote(word) +
                      ", but is not a JSON object of up to 128 fields, so nothing was done");
     }

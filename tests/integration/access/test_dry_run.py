@@ -60,7 +60,8 @@ QUERIES = ["dry_run=true", "dry_run", "dry_run=", "dry_run=1", "dryRun=All", "dr
            "dry_runn=1", "dry_run=false&dry_run=true", "dry_run=true;a", "dry_run=%zz", "by=a?dry_run=true"]
 FIELDS = ['{"dry_run": true}', '{"dryRun": 1}', '{"Dry-Run": "yes"}', '{"dry_run": true, "dry_run": false}',
           '{"\\u0064ry_\\u0072un": true}', '{"dry_run": true}'.encode("utf-16")]
-TEXTS = ["dry_run=true", "a=1&dry-run", "{dry_run: true}", "a: 1\ndryRun: yes\n", '{} {"dry_run": true}',
+TEXTS = ["dry_run=true", "dry%5Frun=true", '[{"dry_run": true}]',
+         "a=1&dry-run", "{dry_run: true}", "a: 1\ndryRun: yes\n", '{} {"dry_run": true}',
          '--b\r\nContent-Disposition: form-data; name="dry_run"\r\n\r\ntrue\r\n--b--\r\n']
 # The routes that have a dry run, with the requests above that ask for it in the right way.
 IN_QUERY = ("^/v1/bulk/", ["dry_run=true", "dry_run", "dry_run=", "dry_run=1", "dry%5Frun=1"])
@@ -105,6 +106,13 @@ class Writes(ClusterTest):
         self.assertEqual(self.s.call("POST", "/v1/bulk/jobs/delete?all=true&dry_run").json["matched"], 1)
         self.assert_untouched()
 
+    def test_a_request_without_a_body_refuses_any_text_that_mentions_a_dry_run(self):
+        self.start()
+        for body in ("<dry_run>true</dry_run>", "- dry_run: true", "a=1 dry_run=true", "options.dry_run=true",
+                     '["dry_run"]'):
+            self.assertEqual(self.s.call("DELETE", "/v1/jobs/1", body).status, 400, body)
+        self.assert_untouched()
+
     def test_a_job_or_a_file_of_jobs_is_not_saved(self):
         self.start()
         self.assert_refusal("POST", "/v1/jobs", job("new", dry_run=True))
@@ -119,11 +127,13 @@ class Writes(ClusterTest):
     def test_a_write_that_declines_a_dry_run_or_has_the_name_in_its_data_is_performed(self):
         self.start()
         for query, body in (("dry_run=false", None), ("dry_run=0&dryRun=False", None), ("by=dry_run", None),
-                            ("", {"dry_run": False}), ("", {"dry_run": None}), ("", "dry_run=false")):
+                            ("", {"dry_run": False}), ("", {"dry_run": None}), ("dry_run=None", None)):
             self.leader.set_job("gone")
             self.assertEqual(self.s.call("DELETE", f"/v1/jobs/gone?{query}", body).status, 200, (query, body))
             self.assertEqual(self.s.call("GET", "/v1/jobs/gone").status, 404)
-        bodies = [{"env": {"DRY_RUN": "1"}}, {"event": {"dry_run": True}}, "text=fix+the+dry-run+option"]
+        bodies = [{"env": {"DRY_RUN": "1"}}, {"event": {"dry_run": True}}, "text=fix+the+dry-run+option",
+                  "dry_run=false", {"day_run": "mon", "try_run": 2}, [{"event": {"dry_run": True}}],
+                  [{"text": "ok, dry-run: passed"}], '{}\n{"env": {"DRY_RUN": "1"}}']
         for body in bodies:
             self.assertEqual(self.s.call("POST", "/v1/jobs/1/run?dry_run=false", body).status, 200, body)
         eventually(lambda: len(self.s.finished("1")) == len(bodies), "the runs")
@@ -131,6 +141,10 @@ class Writes(ClusterTest):
         self.assertEqual(self.s.call("POST", "/v1/jobs", saved).status, 201)
         restored = self.s.call("POST", "/v1/restore", "name: yaml\nschedule: '@daily'\nmetadata:\n  dry_run: yes\n")
         self.assertEqual((restored.status, self.s.call("GET", "/v1/jobs/yaml").status), (200, 200))
+        saved = json.dumps(job("form", executor_config={"command": "cd /x; name=dry-run ./t"}))
+        upload = f'--b\r\nContent-Disposition: form-data; name="file"; filename="a"\r\n\r\n{saved}\r\n--b--\r\n'
+        self.assertEqual(self.s.call("POST", "/v1/restore", upload,
+                                     {"Content-Type": "multipart/form-data; boundary=b"}).status, 200)
         self.assert_refusal("PUT", "/v1/secrets/options", FIELDS[0], is_expected=False)
 
 
