@@ -107,6 +107,19 @@ TEST_F(BothClients, decode_transfer_codings) {
   EXPECT_EQ(agreed(ok_with("Transfer-Encoding: gzip", packed)), "200 hello");
 }
 
+TEST_F(BothClients, end_an_identity_body_at_its_length) {
+  const auto with_length = [](int length, std::string_view body) {
+    return fmt::format(
+        "HTTP/1.1 200 OK\r\nTransfer-Encoding: identity\r\nContent-Length: {}\r\n\r\n{}", length,
+        body);
+  };
+  EXPECT_THAT(agreed(with_length(3, "ok")), testing::Not(testing::StartsWith("200")));
+  is_closing_ = false;
+  EXPECT_EQ(agreed(with_length(2, "ok")), "200 ok");
+  EXPECT_EQ(agreed(with_length(2, "okay")), "200 ok");
+  EXPECT_EQ(agreed(with_length(0, "")), "200 ");
+}
+
 TEST_F(BothClients, treat_other_and_broken_codings_alike) {
   const std::string packed = gzip("hello");
   for (const char* codings :

@@ -17,6 +17,7 @@
 #include "lib/net/direct/curl_reader.h"
 #include "lib/net/direct/curl_url.h"
 #include "lib/net/http/capped_body.h"
+#include "lib/net/http/content_length.h"
 #include "lib/net/http/gzip_decoder.h"
 #include "lib/net/http/http_hop.h"
 #include "lib/net/http/http_proxy.h"
@@ -33,14 +34,6 @@ constexpr long kConnectTimeoutMs = 30'000;  // When the caller sets no limit.
 bool is_header_value(std::string_view text) {
   return std::all_of(text.begin(), text.end(), [](char c) {
     return static_cast<unsigned char>(c) >= 0x20 ? c != 0x7f : c == '\t';
-  });
-}
-
-// libcurl would use the last one, and return a body that may be cut.
-bool has_conflicting_lengths(const Headers& headers) {
-  const std::string_view first = find_header(headers, "Content-Length");
-  return std::ranges::any_of(headers, [first](const auto& header) {
-    return is_same_header(header.first, "Content-Length") && header.second != first;
   });
 }
 
@@ -83,6 +76,7 @@ class Exchange::Impl final : public ResponseSink {
   void take_head(int status, Headers headers) override;
   bool take_line(int status, std::string_view line) override;
   bool take_body(std::string_view bytes) override;
+  bool decode(std::string_view bytes);
   bool deliver(std::string_view bytes);
   bool is_canceled() const { return options_.canceled != nullptr && options_.canceled->load(); }
   void finish_headers();
@@ -116,6 +110,7 @@ class Exchange::Impl final : public ResponseSink {
   std::optional<Error> body_error_;
   std::string proxy_;
   std::size_t header_bytes_ = 0;
+  std::optional<std::uint64_t> unread_bytes_;  // Of a body whose length libcurl ignores.
   bool has_enough_ = false;      // The rest of the body was not wanted.
   bool is_refused_ = false;      // By FetchOptions::on_body.
   bool is_direct_ = false;       // A DirectTransfer carries the current hop.
@@ -171,6 +166,7 @@ CURL* Exchange::Impl::next_transfer() {
   body_.clear();
   gzip_.reset();
   header_bytes_ = 0;
+  unread_bytes_.reset();
   has_enough_ = is_connected_ = has_final_head_ = false;
   first_peer_.clear();
   error_text_[0] = '\0';
@@ -183,8 +179,10 @@ CURL* Exchange::Impl::go_on(CURLcode code) {
   if (is_refused_) return end(failed(hop_, ErrorCode::Canceled, "context canceled"));
   if (body_error_) return end(fail(*body_error_));
   if (was_resend_refused_) code = CURLE_GOT_NOTHING;
+  if (code == CURLE_WRITE_ERROR && unread_bytes_ == 0U && !has_enough_) code = CURLE_OK;
   // libcurl accepts a response that ends within its headers.
-  if (code == CURLE_OK && (!has_final_head_ || (gzip_ && !gzip_->is_complete())))
+  if (code == CURLE_OK &&
+      (!has_final_head_ || unread_bytes_ > 0U || (gzip_ && !gzip_->is_complete())))
     code = CURLE_PARTIAL_FILE;
   if (code == CURLE_OK && has_conflicting_lengths(answer_.headers))
     return end(failed(hop_, ErrorCode::Io, "the response has several different Content-Lengths"));
@@ -318,7 +316,7 @@ bool Exchange::Impl::is_redirected() const {
 // Where the answer sends us; empty when it is the end.
 std::string Exchange::Impl::next_url() {
   const std::string from = with_escaped_target(hop_.url);
-  if (is_direct_)
+  if (is_direct_ || unread_bytes_)
     return resolve_location(from, std::string(find_header(answer_.headers, "Location")));
   char* url = nullptr;
   curl_easy_getinfo(easy_.get(), CURLINFO_REDIRECT_URL, &url);
@@ -338,6 +336,13 @@ void Exchange::Impl::take_head(int status, Headers headers) {
 
 // Takes a part of the body as it arrives. Returns false to end the transfer.
 bool Exchange::Impl::take_body(std::string_view bytes) {
+  if (!unread_bytes_) return decode(bytes);
+  bytes = bytes.substr(0, *unread_bytes_);
+  *unread_bytes_ -= bytes.size();
+  return decode(bytes) && *unread_bytes_ > 0;
+}
+
+bool Exchange::Impl::decode(std::string_view bytes) {
   if (is_redirected()) {
     has_enough_ = !body_.append(bytes);
     return !has_enough_;
@@ -391,13 +396,14 @@ bool Exchange::Impl::take_line(int status, std::string_view line) {
     text.remove_suffix(1);
   }
   const std::size_t colon = text.find(':');
-  if (text.empty()) has_final_head_ = true;
+  if (text.empty() && !std::exchange(has_final_head_, true) && hop_.method != "HEAD")
+    unread_bytes_ = find_ignored_length(status, answer_.headers);
   if (colon != text.npos) {
     const std::string_view value = text.substr(colon + 1);
     const std::size_t begin = std::min(value.size(), value.find_first_not_of(" \t"));
     answer_.headers.emplace_back(text.substr(0, colon), value.substr(begin));
   }
-  return true;
+  return unread_bytes_ != 0U;
 }
 
 std::size_t Exchange::Impl::on_body(char* data, std::size_t size, std::size_t count,
