@@ -112,7 +112,7 @@ dkron_integration_test(cluster_alerts TIMEOUT 400 CORES 0.2 SECONDS 75 ARGUMENTS
 dkron_integration_test(durable_alerts TIMEOUT 500 CORES 0.6 SECONDS 45
   SOURCES core/state/outbox roles/leader/notifications)
 dkron_integration_test(dry_run TIMEOUT 120 CORES 0.2 SECONDS 3
-  SOURCES roles/api/jobs tools/jobfile docs/operations/access-control.md)
+  SOURCES roles/api tools/jobfile docs/operations/access-control.md)
 dkron_integration_test(surprises TIMEOUT 180 CORES 0.3 SECONDS 20
   SOURCES domain/model/jobs roles/api/jobs core/needs lib/cron)
 dkron_integration_test(services TIMEOUT 120 CORES 0.3 SECONDS 10
@@ -138,7 +138,8 @@ dkron_integration_test(daily_commands TIMEOUT 120 CORES 0.3 SECONDS 5 SMOKE
 dkron_integration_test(burst TIMEOUT 180 CORES 0.8 SECONDS 30 SOURCES core/runner/due core/runner/slots)
 dkron_integration_test(overload TIMEOUT 180 CORES 1.2 SECONDS 40 SOURCES core/runner/due core/runner/slots)
 dkron_integration_test(pools TIMEOUT 180 CORES 0.6 SECONDS 20 SOURCES core/state/pools core/runner/slots)
-dkron_integration_test(starting TIMEOUT 180 CORES 0.6 SECONDS 15 SOURCES core/state core/runner)
+dkron_integration_test(starting TIMEOUT 180 CORES 0.6 SECONDS 15
+  SOURCES core/state core/runner roles/api/runs roles/api/warnings.cpp)
 dkron_integration_test(pool_pause TIMEOUT 120 CORES 0.3 SECONDS 8
   SOURCES core/state/pools roles/api/pools tools/cli/pools)
 dkron_integration_test(cancel_many TIMEOUT 180 CORES 1 SECONDS 10 SOURCES core/state/runs roles/api/runs)
@@ -154,7 +155,7 @@ dkron_integration_test(members TIMEOUT 120 CORES 0.3 SECONDS 20 SOURCES coordina
 dkron_integration_test(cloud_join TIMEOUT 180 CORES 0.3 SECONDS 10 SOURCES extensions/discovery lib/cloud)
 dkron_integration_test(original_settings TIMEOUT 120 CORES 0.3 SECONDS 10 SOURCES domain/config agent)
 dkron_integration_test(completion TIMEOUT 60 CORES 0.3 SECONDS 5 SOURCES tools/cli)
-dkron_integration_test(conventions TIMEOUT 300 CORES 0.7 SECONDS 25 SOURCES tools/cli docs tests/docs/links.py)
+dkron_integration_test(conventions TIMEOUT 300 CORES 0.7 SECONDS 25 SOURCES tools/cli docs README.md tests/docs/links.py)
 dkron_integration_test(help_examples TIMEOUT 400 CORES 0.5 SECONDS 50
   SOURCES tools/cli/help tools/cli/conventions tools/cli/demo)
 dkron_integration_test(golden_cli TIMEOUT 180 CORES 0.5 SECONDS 20 SOURCES tools/cli domain/config tests/golden/cli)

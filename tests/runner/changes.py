@@ -8,6 +8,7 @@ import os
 import pathlib
 import subprocess
 
+from catalog import Job
 from records import read_record, write_record
 
 Snapshot = dict[str, str]  # The ID that git gives to the content of each file, by path.
@@ -51,16 +52,23 @@ def find_changed(before: Snapshot, after: Snapshot) -> set[str]:
     return {name for name, _ in before.items() ^ after.items()}
 
 
-class Baseline:
-    """The files as they were at the last full pass."""
+def read_declarations(tests: list[Job]) -> Snapshot:
+    """Leaves out C++ tests, whose commands are unknown until they are built."""
+    return {job.name: repr((job.command, job.environment)) for job in tests if not job.is_compiled}
 
-    def __init__(self, root: pathlib.Path, build: pathlib.Path) -> None:
+
+class Baseline:
+    """The files and the declarations of the tests as they were at the last full pass."""
+
+    def __init__(self, root: pathlib.Path, build: pathlib.Path, declarations: Snapshot) -> None:
         self.path = build / "test-baseline.json"
-        self.snapshot: Snapshot = read_record(self.path)
+        record = read_record(self.path)
+        self.snapshot: Snapshot = record.get("files", {})
+        self.declarations: Snapshot = record.get("declarations", {})
         if not self.snapshot:
             # It is saved at once, so that a commit on the main branch does not hide a change that has failed.
-            self.move_to(read_commit(root, find_tested_commit(root)))
+            self.move_to(read_commit(root, find_tested_commit(root)), declarations)
 
-    def move_to(self, snapshot: Snapshot) -> None:
-        self.snapshot = snapshot
-        write_record(self.path, snapshot)
+    def move_to(self, snapshot: Snapshot, declarations: Snapshot) -> None:
+        self.snapshot, self.declarations = snapshot, declarations
+        write_record(self.path, {"files": snapshot, "declarations": declarations})

@@ -5,7 +5,7 @@ import pathlib
 import sys
 
 from catalog import ROOT, Job, read_tests
-from changes import Baseline, find_changed, read_commit, read_working_tree
+from changes import Baseline, find_changed, read_commit, read_declarations, read_working_tree
 from impact import Impact
 from passes import Passes
 from programs import read_link_inputs
@@ -38,13 +38,16 @@ def check(root: pathlib.Path, suite: Suite, arguments: argparse.Namespace) -> bo
     tests = suite.list_tests(arguments.pattern)
     # Read before the build, so that an edit during the run still counts as a change in the next one.
     files = read_working_tree(root)
-    baseline = Baseline(root, suite.build)
+    declarations = read_declarations(suite.list_tests() if arguments.pattern else tests)
+    baseline = Baseline(root, suite.build, declarations)
     impact = Impact(root, read_tests(suite.build, ["-C", "soak"]), read_link_inputs(suite.build))
     if arguments.all or arguments.pattern:
         reasons = {job.name: "requested" for job in tests}
     else:
         changed = find_changed(read_commit(root, arguments.since) if arguments.since else baseline.snapshot, files)
         reasons = select_affected(tests, changed, impact)
+        for name in find_changed(baseline.declarations, declarations) & declarations.keys():
+            reasons.setdefault(name, "its declaration")
         print(f"Changed files: {len(changed)}. Selected tests: {len(reasons)} of {len(tests)}.", flush=True)
         if unnamed := sorted(filter(impact.affects_everything, changed)):
             print(f"All tests are selected, because none names {unnamed[0]} as its source.", flush=True)
@@ -55,8 +58,8 @@ def check(root: pathlib.Path, suite: Suite, arguments: argparse.Namespace) -> bo
     stages = plan_stages([job for job in tests if job.name in reasons])
     passes = None if arguments.pattern else Passes(suite.build, files, impact)
     has_passed = run_to_end(Run(suite, stages, passes=passes))
-    if has_passed and not arguments.pattern:
-        baseline.move_to(files)
+    if has_passed and not arguments.pattern and not arguments.since:
+        baseline.move_to(files, declarations)
     return has_passed
 
 

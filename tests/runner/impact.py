@@ -15,7 +15,7 @@ from programs import find_source_directory
 
 SUPPORT = "tests/integration/support"
 PRODUCT = ("src/", "proto/")
-# No test of `./dev check` depends on these. A changed declaration matters only to the test's own recorded pass.
+# No test of `./dev check` depends on these. A changed declaration selects only its own test.
 UNTESTED = (".ci/", ".clang-", ".dockerignore", ".flake8", ".gitignore", ".shellcheckrc", "Containerfile", "LICENSE",
             "deploy/", "tests/CMakeLists.txt", "tests/arm64/", "tests/bench/", "tests/hosts/", "tests/peers/",
             "tests/docs/CMakeLists.txt", "tests/tsan.supp")

@@ -120,6 +120,20 @@ class Check(unittest.TestCase):
         self.assertEqual(self.selected(), EVERYTHING - {"unit.cron"})
         self.assertEqual(self.selected("--since=HEAD"), {"life"})
 
+    def test_a_comparison_with_a_commit_is_no_full_pass(self):
+        self.selected()
+        self.write("docs/a.md", "edited")
+        self.commit()
+        self.assertEqual(self.started("--since=HEAD"), {"life"})
+        self.assertEqual(self.selected(), ALWAYS | {"schedules"})
+
+    def test_a_changed_declaration_selects_its_test(self):
+        self.write("tests/CMakeLists.txt", "")
+        self.write("CMakeLists.txt", PROJECT + "include(tests/CMakeLists.txt)\n")
+        self.started()
+        self.write("tests/CMakeLists.txt", "set_property(TEST runs APPEND PROPERTY ENVIRONMENT A=1)\n")
+        self.assertEqual(self.selected(), ALWAYS | {"runs"})
+
     def test_a_failed_run_continues_with_what_has_not_passed(self):
         self.write("src/state/state.c", "int state = 2;\n")
         self.write("tests/runs.py", "test -e repaired\n")
