@@ -10,7 +10,11 @@ const SCREENSHOTS = process.env.DKRON_SCREENSHOTS;
 const EXPECTED = /status of (4\d\d|503)/; // The browser's own lines on what a server refuses or does not have.
 
 export function launch(flags: string[] = []): Promise<Browser> {
-  const places = (process.env.PATH ?? '').split(':').map((folder) => join(folder, 'chromium'));
+  // The shell has the same engine, but spends no time on a window that nobody sees.
+  const folders = (process.env.PATH ?? '').split(':');
+  const places = ['chromium-headless-shell', 'chromium'].flatMap((name) =>
+    folders.map((folder) => join(folder, name)),
+  );
   const executablePath = places.find((place) => existsSync(place));
   if (!executablePath) throw new Error('chromium is not on the PATH: run packaging/install-deps');
   return chromium.launch({

@@ -7,14 +7,18 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { takeAddress } from './address';
 import { checkLook, finish } from './browser';
-import { BINARY } from './server';
+import { BINARY, SANITIZER_OPTIONS } from './server';
 import { useServer } from './single';
 
 const directory = mkdtempSync(join(tmpdir(), 'dkron-join-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 const dkron = (...words: string[]) =>
-  execFileSync(BINARY, words, { env: { HOME: directory }, stdio: 'pipe', timeout: 30_000 });
+  execFileSync(BINARY, words, {
+    env: { ...SANITIZER_OPTIONS, HOME: directory },
+    stdio: 'pipe',
+    timeout: 30_000,
+  });
 
 dkron('tls', 'ca', 'create', `--dir=${directory}`);
 writeFileSync(`${directory}/secrets.key`, randomBytes(32).toString('base64'), { mode: 0o600 });

@@ -8,6 +8,8 @@ import { fileURLToPath } from 'node:url';
 import { createInterface } from 'node:readline';
 import { takeAddress } from './address';
 
+// A process with an environment of its own needs these, or a sanitizer's report is lost.
+export const SANITIZER_OPTIONS = { ASAN_OPTIONS: process.env.ASAN_OPTIONS };
 export const BINARY =
   process.env.DKRON_BINARY ?? fileURLToPath(new URL('../../build/release/dkron', import.meta.url));
 const START_MS = 30_000;

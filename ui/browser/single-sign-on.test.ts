@@ -11,7 +11,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { checkLook, launch, visit } from './browser';
 import { CLIENT, encodePart, IdentityProvider, logInAs, makeKey } from './identity';
 import { type Proxy, startProxy } from './proxy';
-import { BINARY, FIXED_PORTS, Server } from './server';
+import { BINARY, FIXED_PORTS, SANITIZER_OPTIONS, Server } from './server';
 
 const provider = new IdentityProvider();
 const [first, second] = [new Server('s1', 2, FIXED_PORTS), new Server('s2', 2, FIXED_PORTS)] as const;
@@ -103,7 +103,7 @@ test('a login cannot be finished in a browser that did not start it', async () =
 
 test('dkron login saves a token for one address, and dkron logout revokes it', async () => {
   const home = mkdtempSync(join(tmpdir(), 'dkron-login-'));
-  const env = { HOME: home, DKRON_API_ADDR: root };
+  const env = { ...SANITIZER_OPTIONS, HOME: home, DKRON_API_ADDR: root };
   const dkron = (...words: string[]) => promisify(execFile)(BINARY, words, { env });
   const login = spawn(BINARY, ['login', '--no-browser'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
   onTestFinished(() => {
