@@ -112,10 +112,21 @@ void Leaderless::start() {
   look();
 }
 
+// Only a leader extends the log. A server that installs a snapshot can know its leader for less
+// than the time between two looks, because that work makes it miss the heartbeats.
+bool Leaderless::has_missed_leader(const raft::Status& status) const {
+  return !status.has_leader && seen_log_index_ != 0 && status.last_log_index > seen_log_index_;
+}
+
 void Leaderless::look() {
   timer_->start(kLookEvery, [this] { look(); });
   const raft::Status status = services_.raft.status();
   const Duration now = services_.clock.steady();
+  if (has_missed_leader(status)) {
+    since_ = now;
+    had_leader_ = true;
+  }
+  seen_log_index_ = status.last_log_index;
   if (status.has_leader && !services_.peers.is_witness(status.leader_name)) {
     if (said_at_)
       log::info("dkron: The cluster has a leader again", {{"leader", status.leader_name}});
@@ -147,7 +158,8 @@ void Leaderless::look() {
 }
 
 bool Leaderless::is_leader_near() const {
-  if (services_.raft.status().has_leader || !since_) return true;
+  const raft::Status status = services_.raft.status();
+  if (status.has_leader || !since_ || has_missed_leader(status)) return true;
   return had_leader_ && services_.clock.steady() - *since_ <= kElectionLimit;
 }
 

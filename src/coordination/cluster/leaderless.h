@@ -51,6 +51,8 @@ class Leaderless {
   std::string why() const { return finding().text(); }
 
  private:
+  bool has_missed_leader(const raft::Status& status) const;
+
   Services services_;
   std::optional<Duration> since_;    // Steady time; nothing: there is a leader.
   std::optional<Duration> said_at_;  // In this time without one.
@@ -58,6 +60,7 @@ class Leaderless {
   std::string said_code_;
   bool is_told_ = false;
   bool had_leader_ = false;
+  std::uint64_t seen_log_index_ = 0;
   std::unique_ptr<Timer> timer_;
 };
 

@@ -36,6 +36,20 @@ TEST_F(LeaderlessTest, a_server_that_finds_no_leader_behind_its_start_tells_it_o
       << told_[0];
 }
 
+TEST_F(LeaderlessTest, a_leader_that_came_and_went_between_two_looks_is_waited_for) {
+  know_group();
+  group_.state.last_log_index = 7;
+  leaderless_.start();
+  loop_.pass(seconds(10));
+  EXPECT_FALSE(leaderless_.is_leader_near());
+  group_.state.last_log_index = 450;
+  EXPECT_TRUE(leaderless_.is_leader_near());
+  loop_.pass(seconds(1));
+  EXPECT_TRUE(leaderless_.is_leader_near());
+  loop_.pass(Leaderless::kElectionLimit + seconds(1));
+  EXPECT_FALSE(leaderless_.is_leader_near());
+}
+
 TEST_F(LeaderlessTest, every_reason_mentions_quorum_and_names_a_command) {
   std::set<std::string> reasons;
   const auto collect = [&] { reasons.insert(leaderless_.why()); };
