@@ -16,7 +16,7 @@ import unittest
 
 import sanitizers
 import supervision
-from harness import IS_SANITIZED
+from harness import IS_SANITIZED, describe_logs
 
 DEFAULT_WORKERS = 4
 # Starting servers is the expensive part of a case, so cases do not start at the same moment.
@@ -122,8 +122,26 @@ def _fail_case(*_):
     raise AssertionError("interrupted")
 
 
+class _ResultWithLogs(unittest.TestResult):
+    """Adds the servers' logs to a failure, before the cleanups close the servers."""
+
+    def addError(self, test, err):
+        super().addError(test, err)
+        _add_logs(self.errors)
+
+    def addFailure(self, test, err):
+        super().addFailure(test, err)
+        _add_logs(self.failures)
+
+
+def _add_logs(reports):
+    test, text = reports[-1]
+    if "\nThe log of " not in text:
+        reports[-1] = (test, text + describe_logs())
+
+
 def _run(case):
-    result = unittest.TestResult()
+    result = _ResultWithLogs()
     unittest.TestSuite([case]).run(result)
     for test, text in result.errors + result.failures:
         print(f"{test}\n{text}")

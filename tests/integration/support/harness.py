@@ -35,6 +35,10 @@ IS_SANITIZED = sanitizers.is_sanitized(BINARY)
 supervision.install(IS_SANITIZED)
 
 
+def describe_logs():
+    return "".join(f"\n\nThe log of {server.name}:\n{server.log()}" for server in Server.launched)
+
+
 def eventually(condition, what, deadline_s=DEADLINE_S):
     """Asks `condition` until it gives something true; that value is returned."""
     pause = threading.Event()
@@ -45,8 +49,7 @@ def eventually(condition, what, deadline_s=DEADLINE_S):
         if value:
             return value
         if time.monotonic() > end:
-            logs = "".join(f"\n\nThe log of {server.name}:\n{server.log()}" for server in Server.launched)
-            raise AssertionError(f"timed out after {deadline_s} s: {what}{logs}")
+            raise AssertionError(f"timed out after {deadline_s} s: {what}{describe_logs()}")
         # Long waits poll less often, which leaves the CPU to the servers.
         pause.wait(min(max(0.02, (time.monotonic() - began) / 10), 0.2))
 
