@@ -31,7 +31,6 @@ struct ForwardingControl::Call {
   state::Request request;
   state::OnResponse done;
   std::optional<Duration> give_up_at;  // Of the failover that is in progress.
-  std::unique_ptr<Timer> again_timer;
   std::uint64_t turn = 0;          // Responses to an earlier turn are dropped.
   Duration sent_at{0};             // For the first time.
   Duration resend_for{0};          // For this long it may be resent even if its outcome is unknown.
@@ -74,7 +73,7 @@ void ForwardingControl::attempt(std::shared_ptr<Call> call) {
   services_.client.send(
       address, call->request, [this, call, turn, done](Result<state::Response>&& result) {
         if (!result || call->turn != turn) return done(std::move(result));
-        call->again_timer.reset();  // It is done, whatever becomes of that leader.
+        timers_.erase(call.get());  // It is done, whatever becomes of that leader.
         call->leader_index = services_.client.answered_index();
         services_.log.wait(
             call->leader_index, kCatchUpLimit,
@@ -85,7 +84,7 @@ void ForwardingControl::attempt(std::shared_ptr<Call> call) {
 void ForwardingControl::on_response(const std::shared_ptr<Call>& call,
                                     Result<state::Response>&& result) {
   ++call->turn;
-  call->again_timer.reset();
+  timers_.erase(call.get());
   if (result && call->waits_for_run) {
     return wait_for_run(std::get<state::StartedRun>(*result), call->leader_index,
                         state::provide_response<state::StartedRun>(call->done));
@@ -102,15 +101,23 @@ void ForwardingControl::on_response(const std::shared_ptr<Call>& call,
     if (call->may_be_done) result = fail(after_unknown_attempt(result.error()));
     return call->done(std::move(result));
   }
-  call->again_timer = services_.loop.make_timer();
-  call->again_timer->start(kAgainPause, [this, call] { attempt(call); });
+  start_timer(*call, kAgainPause, [this, call] { attempt(call); });
+}
+
+// It replaces the call's previous timer. `task` must own the call.
+void ForwardingControl::start_timer(const Call& call, Duration delay, Task task) {
+  std::unique_ptr<Timer>& timer = timers_[&call];
+  timer = services_.loop.make_timer();
+  timer->start(delay, [this, &call, task = std::move(task)] {
+    const auto expired = timers_.extract(&call);
+    task();
+  });
 }
 
 // A leader that hangs keeps its connections, and would keep its callers.
 void ForwardingControl::watch(std::shared_ptr<Call> call, std::uint64_t turn,
                               const std::string& address) {
-  call->again_timer = services_.loop.make_timer();
-  call->again_timer->start(kWatchPause, [this, call, turn, address] {
+  start_timer(*call, kWatchPause, [this, call, turn, address] {
     if (call->turn != turn) return;
     const std::string leader = services_.leader_address();
     const bool has_moved = services_.local.is_leader() || (!leader.empty() && leader != address);

@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -66,6 +67,7 @@ class ForwardingControl final : public state::Control {
   void attempt(std::shared_ptr<Call> call);
   void on_response(const std::shared_ptr<Call>& call, Result<state::Response>&& result);
   void watch(std::shared_ptr<Call> call, std::uint64_t turn, const std::string& address);
+  void start_timer(const Call& call, Duration delay, Task task);
 
   struct RunWait;
   void wait_for_run(const state::StartedRun& run, std::uint64_t start_index,
@@ -73,6 +75,7 @@ class ForwardingControl final : public state::Control {
   void watch_replication(const std::shared_ptr<RunWait>& wait);
 
   Services services_;
+  std::map<const Call*, std::unique_ptr<Timer>> timers_;
 };
 
 }  // namespace dkron::server

@@ -1,7 +1,11 @@
+#include <openssl/crypto.h>
+
 #include "tools/cli/commands.h"
 #include "tools/cli/settings.h"
 
 int main(int argc, char** argv) {
+  // Some threads, such as gRPC's, may still use OpenSSL while the process exits.
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   using dkron::cli::Command;
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   Command root;
