@@ -1,6 +1,7 @@
 #include "lib/net/direct/response_reader.h"
 
 #include <fmt/format.h>
+#include <array>
 
 #include <algorithm>
 #include <boost/beast/http/basic_parser.hpp>
@@ -11,6 +12,7 @@
 #include <utility>
 
 #include "lib/base/assert.h"
+#include "lib/base/text/go_text.h"
 
 namespace dkron::net {
 namespace {
@@ -71,9 +73,21 @@ bool is_usual_line(std::string_view line) {
   return line.ends_with("\r\n") && line.front() != ' ' && line.find('\t') == line.npos;
 }
 
+// Some servers send a MIME encoding or a charset, which changes no byte. libcurl refuses that, but
+// jobs rely on this reader to accept it.
+bool leaves_bytes_unchanged(std::string_view codings) {
+  constexpr std::array<std::string_view, 4> kLabels{"binary", "7bit", "8bit", "utf-8"};
+  const std::size_t comma = codings.find(',');
+  const auto is_first = [&](auto label) { return is_same_header(codings.substr(0, comma), label); };
+  return std::ranges::any_of(kLabels, is_first) &&
+         (comma == codings.npos ||
+          is_same_header(go::trim_space(codings.substr(comma + 1)), "chunked"));
+}
+
 bool is_usual_header(const Headers::value_type& header) {
   const auto& [name, value] = header;
-  if (is_same_header(name, "Transfer-Encoding")) return is_same_header(value, "chunked");
+  if (is_same_header(name, "Transfer-Encoding"))
+    return is_same_header(value, "chunked") || leaves_bytes_unchanged(value);
   return !is_same_header(name, "Content-Length") ||
          (value.size() <= kUsualNumberDigits &&
           value.find_first_not_of("0123456789") == value.npos);

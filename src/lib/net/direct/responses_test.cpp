@@ -120,6 +120,12 @@ TEST_F(BothClients, end_an_identity_body_at_its_length) {
   EXPECT_EQ(agreed(with_length(0, "")), "200 ");
 }
 
+TEST_F(DirectTransferTest, accepts_a_mime_encoding_or_a_charset_as_a_transfer_coding) {
+  const std::string chunks = ok_with("Transfer-Encoding: UTF-8, chunked", in_two_chunks("hello"));
+  EXPECT_EQ(exchange(true, {chunks}).outcome, "200 hello");
+  EXPECT_EQ(exchange(true, {ok_with("Transfer-Encoding: binary", "hello")}).outcome, "200 hello");
+}
+
 TEST_F(BothClients, treat_other_and_broken_codings_alike) {
   const std::string packed = gzip("hello");
   for (const char* codings :

@@ -530,6 +530,8 @@ tl::unexpected<Error> Exchange::Impl::transport_error(const Hop& hop, CURLcode c
       return failed(hop, ErrorCode::TooLarge,
                     fmt::format("net/http: server response headers exceeded {} bytes; aborted",
                                 kResponseHeaderLimitBytes));
+    case CURLE_BAD_CONTENT_ENCODING:
+      return failed(hop, ErrorCode::Io, "cannot decode the response's Transfer-Encoding");
     case CURLE_GOT_NOTHING: return failed(hop, ErrorCode::Unavailable, "EOF");
     case CURLE_PARTIAL_FILE: return fail(ErrorCode::Io, "unexpected EOF");
     case CURLE_RECV_ERROR:
