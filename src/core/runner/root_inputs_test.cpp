@@ -125,7 +125,7 @@ TEST_F(RootInputsTest, an_undeclared_variable_reaches_a_request_only_if_the_job_
   give("PASSWORD", "x");
   end("abcd");
   EXPECT_THAT(values("b"), testing::IsEmpty());
-  EXPECT_THAT(warning("b"), testing::HasSubstr("PASSWORD, which neither job declares"));
+  EXPECT_THAT(warning("b"), testing::HasSubstr("PASSWORD, which that job does not declare"));
   EXPECT_EQ(values("c"), kPassword);
   EXPECT_EQ(values("d"), kPassword);
   replay("b");

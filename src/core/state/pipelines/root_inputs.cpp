@@ -111,7 +111,7 @@ std::string withhold_from_request(const store::JobDefinition& job, store::OpenGr
     if (step.received().contains(name) && !names_variable(job, name)) step.add_unsent_values(name);
   }
   if (step.unsent_values().empty() || job.executor() != "http") return "";
-  return describe_missing_input(step.unsent_values(0), ", which neither job declares in `inputs`");
+  return describe_missing_input(step.unsent_values(0), kNotDeclared);
 }
 
 Result<RootInputs> RootInputs::read(const Pipeline& pipeline, const store::JobDefinition& job) {
