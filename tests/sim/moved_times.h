@@ -15,6 +15,13 @@ inline Duration delay_by_schedule(const model::Job& job) {
   return has_delay ? schedule->delay() : Duration(0);
 }
 
+inline bool differs_only_in_jitter(const model::Job& before, const model::Job& job) {
+  return before.schedule == job.schedule && before.schedules == job.schedules &&
+         before.timezone == job.timezone && before.dst_policy == job.dst_policy &&
+         before.starts_at == job.starts_at && before.only_on == job.only_on &&
+         before.not_on == job.not_on && !before.disabled && !before.is_child();
+}
+
 // Where the job's newest decided time lies after the edit; zero unless it has become later.
 // `moved_newest` is the result for the previous edit, if no time has been decided since.
 inline Instant move_with_jitter(const model::Job& before, const model::Job& edited, Instant newest,

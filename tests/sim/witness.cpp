@@ -299,6 +299,7 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
   Watched& w = jobs_[job->uid];
   const bool is_new = w.job.uid == 0;
   const bool moved = is_new || w.job.schedule_revision != job->schedule_revision;
+  w.moved_before_edit = w.moved_newest;
   if (moved && cluster_version() >= 11)
     w.moved_newest = move_with_jitter(w.job, *job, w.newest, w.moved_newest, edits.back().now);
   // The last one counts. If its time has been decided meanwhile, check_skip() judges the next.
@@ -360,11 +361,9 @@ void Witness::forget_future(Watched* w, Instant now) {
 
 // Whether an edit leaves a job that has an activation ahead its schedule, but for the jitter.
 bool Witness::keeps_its_times(const Watched& before, const model::Job& job, Instant now) {
-  return before.schedule && before.next == before.schedule->next_after(now) &&
-         before.job.schedule == job.schedule && before.job.schedules == job.schedules &&
-         before.job.timezone == job.timezone && before.job.dst_policy == job.dst_policy &&
-         before.job.starts_at == job.starts_at && before.job.only_on == job.only_on &&
-         before.job.not_on == job.not_on && !before.job.disabled && !before.job.is_child();
+  const Instant after = before.newest <= now ? std::max(now, before.moved_before_edit) : now;
+  return before.schedule && before.next == before.schedule->next_after(after) &&
+         differs_only_in_jitter(before.job, job);
 }
 
 // The first activation of a new or edited job, from the definition alone.

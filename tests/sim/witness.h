@@ -111,6 +111,7 @@ class Witness {
     Instant newest;  // With an outcome.
     // Where a longer jitter has moved `newest` to; zero if it has not.
     Instant moved_newest;
+    Instant moved_before_edit;  // Its value before the latest edit.
     Duration edited_at{0};
     int refused = 0;
     std::deque<Cover> covers;

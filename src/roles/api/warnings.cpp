@@ -36,6 +36,14 @@ std::optional<std::string> find_moved_time_notice(const model::Job& job, Instant
          ", which is too late for its missed_runs; run that time with: dkron catch-up " + job.name;
 }
 
+std::optional<std::string> find_jitter_gap_notice(const model::Job& job, Instant now) {
+  if (job.decided_until <= now || job.next.is_zero()) return std::nullopt;
+  const auto schedule = model::parse_schedule(job, TimeZone::local());
+  if (!schedule || schedule->next_after(now) > job.decided_until) return std::nullopt;
+  return "the longer jitter delays its next run until " + format_rfc3339(job.next) +
+         ", because earlier times have already run; choose a shorter jitter to run it sooner";
+}
+
 // Counting the steps whenever one of them is saved would take quadratic time.
 bool may_be_oversized_root(const Services& services, const model::Job& job) {
   return !job.is_child() && !job.dependent_jobs.empty() &&
@@ -114,8 +122,11 @@ void add_notice_headers(const Services& services, const ExchangePtr& exchange,
                         const model::Job& stored, std::vector<std::string> pipeline_notices) {
   std::vector<std::string> notices = model::job_notices(
       stored, [&services, &stored] { return services.jobs.has_limited_node(stored); });
-  if (auto moved = find_moved_time_notice(stored, services.clock.wall()))
-    notices.push_back(std::move(*moved));
+  if (stored.missed_runs || !stored.decided_until.is_zero()) {
+    const Instant now = services.clock.wall();
+    if (auto moved = find_moved_time_notice(stored, now)) notices.push_back(std::move(*moved));
+    if (auto gap = find_jitter_gap_notice(stored, now)) notices.push_back(std::move(*gap));
+  }
   std::ranges::move(pipeline_notices, std::back_inserter(notices));
   std::size_t size_bytes = 0;
   for (std::string& notice : notices) {

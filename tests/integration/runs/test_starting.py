@@ -140,6 +140,13 @@ class Starting(ServerTest):
         self.dkron("catch-up", "strict", "--yes")
         eventually(lambda: self.s.get("/v1/jobs/strict/executions"), "the advice runs it")
 
+    def test_saving_says_when_a_longer_jitter_leaves_a_gap(self):
+        job = {"name": "plain", "schedule": "* * * * * *", "executor": "shell", "executor_config": {"command": "true"}}
+        self.s.call("POST", "/v1/jobs", job)
+        eventually(lambda: self.s.ledger("plain"), "the first run")
+        answer = self.s.call("POST", "/v1/jobs", {**job, "schedule": "*/2 * * * * *", "jitter": "12h"})
+        self.assertIn("delays its next run until " + answer.json["next"], answer.headers.get("X-Dkron-Notice", ""))
+
     def test_saving_says_when_a_window_limits_a_wait(self):
         def notice(**fields):
             job = {"name": "a", "schedule": "@daily", "executor": "shell", "executor_config": {"command": "true"}}

@@ -103,6 +103,18 @@ TEST_F(JitterEditTest, a_time_that_a_shorter_delay_moves_into_the_past_runs_at_o
   EXPECT_THAT(dispatched(), testing::ElementsAre(undelayed));
 }
 
+TEST_F(JitterEditTest, undoing_a_delay_of_several_periods_loses_no_time) {
+  pass_until(first_ + 1);
+  job_.jitter = hours(1);
+  while (model::jitter_delay("a", job_.jitter) < minutes(5)) job_.jitter += seconds(1);
+  commit_plan(plan());
+  pass_until(first_ + 70);
+  job_.jitter = Duration(0);
+  commit_plan(plan());
+  pass_until(first_ + 80);
+  EXPECT_THAT(dispatched(), testing::ElementsAre(first_, first_ + 60));
+}
+
 TEST_F(JitterEditTest, removing_the_jitter_again_frees_the_times_before_its_delay) {
   pass_until(first_ + 1);
   commit_plan(plan());

@@ -353,12 +353,15 @@ Instant next_activation(const Job& job, const cron::Schedule& schedule, Instant 
 Instant next_after_edit(const Job& before, const cron::Schedule& before_schedule, const Job& job,
                         const cron::Schedule& schedule, Instant now) {
   const auto is_scheduled = [](const Job& j) { return !j.disabled && !j.is_child(); };
+  const Instant pending_after =
+      before.last_instant <= now ? std::max(now, before.decided_until) : now;
   const bool is_the_same = schedule.kind() == cron::Schedule::Kind::Fields &&
                            before.has_same_schedule(job) && before.timezone == job.timezone &&
                            before.dst_policy == job.dst_policy &&
                            before.starts_at == job.starts_at && before.only_on == job.only_on &&
                            before.not_on == job.not_on && is_scheduled(before) &&
-                           is_scheduled(job) && before.next == before_schedule.next_after(now);
+                           is_scheduled(job) &&
+                           before.next == before_schedule.next_after(pending_after);
   if (is_the_same) return before.next - before_schedule.delay() + schedule.delay();
   return next_activation(job, schedule, now);
 }
