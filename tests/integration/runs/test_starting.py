@@ -179,7 +179,7 @@ class Starting(ServerTest):
             eventually(lambda name=name: parse_time(self.s.get(f"/v1/jobs/{name}")["next"]).timestamp() > second + 60,
                        "the next time is tomorrow's")
             rows = self.s.ledger(name)
-            self.assertLessEqual(sum("group" in row for row in rows), 1, rows)
+            self.assertLessEqual(sum(row["group"] is not None for row in rows), 1, rows)
             self.assertTrue(rows)
 
     @cases.measured
