@@ -32,4 +32,12 @@ inline Instant move_with_jitter(const model::Job& before, const model::Job& edit
   return moved > newest ? moved : Instant();
 }
 
+// Whether a time that was due before the edit is still to come, with a longer delay.
+inline bool is_postponed(const model::Job& before, const model::Job& edited, Instant time) {
+  const Duration added = delay_by_schedule(edited) - delay_by_schedule(before);
+  if (added <= Duration(0) || edited.next.is_zero() || time + added < edited.next) return false;
+  const auto schedule = model::parse_schedule(edited, TimeZone::utc());
+  return schedule->next_after(time + added - nanoseconds(1)) == time + added;
+}
+
 }  // namespace dkron::sim

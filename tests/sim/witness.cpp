@@ -300,8 +300,9 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
   const bool is_new = w.job.uid == 0;
   const bool moved = is_new || w.job.schedule_revision != job->schedule_revision;
   w.moved_before_edit = w.moved_newest;
+  const Instant newest = std::max(w.newest, job->last_instant);  // The edit can record misses.
   if (moved && cluster_version() >= 11)
-    w.moved_newest = move_with_jitter(w.job, *job, w.newest, w.moved_newest, edits.back().now);
+    w.moved_newest = move_with_jitter(w.job, *job, newest, w.moved_newest, edits.back().now);
   // The last one counts. If its time has been decided meanwhile, check_skip() judges the next.
   const Instant decided = std::max(job->last_instant, w.moved_newest);
   const bool is_refused = !job->next.is_zero() && job->next <= job->last_instant;
@@ -317,7 +318,7 @@ void Witness::reload(const std::string& name, const std::vector<Edit>& edits) {
     } else {
       // The first may have changed nothing, and the clock may have gone back before the others.
       const auto earliest = std::ranges::min(edits, {}, &Edit::now).now;
-      if (!is_new) check_edit_lost_nothing(w, earliest);
+      if (!is_new) check_edit_lost_nothing(w, *job, earliest);
       if (!is_refused) check_first(w, *job, edit->now, job->next);
       for (const Edit& earlier : edits) {
         if (earlier.clock_went_back && w.newest - earlier.now > state::kClockBack)
@@ -401,13 +402,12 @@ void Witness::check_first(const Watched& before, const model::Job& job, Instant 
                     "\" the next activation is " + text(next) + ": " + say(before));
 }
 
-// What was due before the edit has its outcome in the ledger.
-void Witness::check_edit_lost_nothing(const Watched& before, Instant now) {
+// What was due before the edit has its outcome in the ledger, or is still to come.
+void Witness::check_edit_lost_nothing(const Watched& before, const model::Job& job, Instant now) {
   if (before.next.is_zero() || !before.schedule) return;
   for (Instant t = before.next; !t.is_zero() && t <= now; t = behind(*before.schedule, t)) {
-    if (t <= before.newest) continue;
-    const auto row = must(state::find_outcome(reader(), before.job.uid, t));
-    if (!row)
+    if (t <= before.newest || is_postponed(before.job, job, t)) continue;
+    if (!must(state::find_outcome(reader(), before.job.uid, t)))
       fail_simulation("an edit at " + text(now) + " lost the instant " + text(t) + ": " +
                       say(before));
   }

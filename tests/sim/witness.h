@@ -151,7 +151,7 @@ class Witness {
   static void forget_future(Watched* watched, Instant now);
   static bool keeps_its_times(const Watched& before, const model::Job& job, Instant now);
   void check_first(const Watched& before, const model::Job& job, Instant now, Instant next) const;
-  void check_edit_lost_nothing(const Watched& before, Instant now);
+  void check_edit_lost_nothing(const Watched& before, const model::Job& job, Instant now);
   void check_region(const state::Change& change);
   void check_open_runs(std::uint64_t uid) const;
   void check_alone(std::uint64_t uid, std::int64_t group) const;

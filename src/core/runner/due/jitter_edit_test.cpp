@@ -1,4 +1,6 @@
 // An edit of `jitter` neither repeats a scheduled time nor loses one (docs/schedules.md).
+#include <utility>
+
 #include "core/runner/rules_fixture.h"
 #include "core/state/jobs/plan_save.h"
 #include "core/state/views.h"
@@ -30,6 +32,10 @@ class JitterEditTest : public testing_support::RulesFixture {
     settle();
   }
   std::int64_t next() const { return bench_.state("a").next().seconds() - kStart; }
+  static testing::Matcher<std::string> row_at(std::int64_t second, const std::string& ending) {
+    return testing::AllOf(testing::StartsWith(std::to_string(second) + "+1 "),
+                          testing::EndsWith(ending));
+  }
   void expect_each_time_once() {
     EXPECT_EQ(next(), first_ + 60 + kDelay);
     pass_until(first_ + 100);
@@ -88,6 +94,31 @@ TEST_F(JitterEditTest, a_time_that_was_due_but_not_launched_runs_with_the_delay)
   fail_over();
   pass_until(first_ + 30);
   EXPECT_THAT(dispatched(), testing::ElementsAre(first_ + kDelay));
+  EXPECT_THAT(rows(), testing::ElementsAre(row_at(first_ + kDelay, "run")));
+}
+
+TEST_F(JitterEditTest, due_times_are_missed_only_if_the_delay_does_not_bring_them_back) {
+  step_down();
+  pass_until(first_ + 61);
+  commit_plan(plan());
+  fail_over();
+  pass_until(first_ + 90);
+  EXPECT_THAT(rows(),
+              testing::ElementsAre(row_at(first_, "edited"), row_at(first_ + 60 + kDelay, "run")));
+}
+
+TEST_F(JitterEditTest, a_time_that_the_edit_records_as_missed_does_not_also_run) {
+  job_.schedule = "*/10 * * * * *";
+  const Duration jitter = std::exchange(job_.jitter, Duration(0));
+  commit_plan(plan());
+  const std::int64_t due = next();
+  step_down();
+  pass_until(due + 11);
+  job_.schedule = (kStart + due) % 20 == 0 ? "*/20 * * * * *" : "10/20 * * * * *";
+  job_.jitter = jitter;
+  commit_plan(plan());
+  EXPECT_THAT(rows(), testing::ElementsAre(std::to_string(due) + "+2 edited"));
+  EXPECT_EQ(next(), due + 20 + kDelay);
 }
 
 TEST_F(JitterEditTest, a_time_that_a_shorter_delay_moves_into_the_past_runs_at_once) {

@@ -93,8 +93,10 @@ Result<void> follow_jitter(Txn& txn, const store::JobDefinition& before,
 
 // The activations of a job are about to follow another rule.
 Result<void> leave_schedule(Txn& txn, const store::Overdue& overdue, Instant now,
-                            const store::JobDefinition& definition, store::JobState* state) {
-  DK_TRY(record_overdue(txn, overdue, now, definition, state));
+                            const store::JobDefinition& before, const store::JobDefinition& after,
+                            store::JobState* state) {
+  DK_TRY(record_overdue(txn, overdue, now, before, state));
+  DK_TRY(follow_jitter(txn, before, after, now, state));
   // A job that waits for a future that will not come for long is freed by an edit.
   return void_future(txn, state, now);
 }
@@ -147,9 +149,7 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   if (activations_moved) {
     if (stored) {
       const Instant now = get_time(command.now());
-      // A due time that this edit drops has not run, so it may come again with the new delay.
-      DK_TRY(follow_jitter(txn, stored->definition, definition, now, &state));
-      DK_TRY(leave_schedule(txn, command.overdue(), now, stored->definition, &state));
+      DK_TRY(leave_schedule(txn, command.overdue(), now, stored->definition, definition, &state));
     }
     definition.set_schedule_revision(txn.index());
     DK_TRY(set_next_row(txn, &state, command.next(), command.has_next()));
@@ -237,8 +237,8 @@ Result<Outcome> apply_toggle_job(Txn& txn, const store::ToggleJobCommand& comman
   if (!disable && command.overdue().schedule_revision() != definition.schedule_revision()) {
     return refuse(ErrorCode::Conflict, kChangedMeanwhile);
   }
-  DK_TRY(
-      leave_schedule(txn, command.overdue(), get_time(command.now()), definition, &found->state));
+  DK_TRY(leave_schedule(txn, command.overdue(), get_time(command.now()), definition, definition,
+                        &found->state));
   DK_TRY(keep_version(definition, &txn.batch()));
   DK_TRY(mark_runs_outdated(txn, found->state));
   copy_time(definition.mutable_changed_at(), command.now());

@@ -1,11 +1,32 @@
 #include "core/state/jobs/plan_save.h"
 
+#include <algorithm>
+
 #include "core/state/jobs/jitter.h"
 #include "domain/model/rows.h"
 #include "lib/cron/following.h"
 #include "lib/cron/time_range.h"
 
 namespace dkron::state {
+namespace {
+
+// An edit drops the due times up to the result. Its longer jitter brings the later ones back, from
+// `next` on, so they must not be recorded as missed.
+Instant find_dropped_until(const cron::Schedule& before, const cron::Schedule& after, Instant next,
+                           Instant now) {
+  const Duration added = after.delay() - before.delay();
+  if (before.kind() != cron::Schedule::Kind::Fields ||
+      after.kind() != cron::Schedule::Kind::Fields || added <= Duration(0) || next.is_zero())
+    return now;
+  const Instant dropped_until = std::min(now, next - added - nanoseconds(1));
+  for (Instant due = before.next_after(dropped_until); !due.is_zero() && due <= now;
+       due = before.next_after(due), next = after.next_after(next)) {
+    if (due + added != next) return now;
+  }
+  return dropped_until;
+}
+
+}  // namespace
 
 store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedule>& schedule,
                             Instant now) {
@@ -52,8 +73,14 @@ Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* s
     Instant next = before ? model::next_after_edit(*stored, *before, *job, *schedule, now)
                           : model::next_activation(*job, *schedule, now);
     if (stored != nullptr && job->jitter > Duration(0) && !next.is_zero()) {
+      if (before && command.overdue().has_first()) {
+        *command.mutable_overdue() =
+            find_overdue(*stored, before, find_dropped_until(*before, *schedule, next, now));
+      }
+      const Instant newest =
+          std::max(stored->last_instant, model::get_time(command.overdue().last()));
       const Instant decided = move_decided_time(model::to_definition(*stored), command.definition(),
-                                                stored->last_instant, stored->decided_until, now);
+                                                newest, stored->decided_until, now);
       if (next <= decided) next = schedule->next_after(decided);
     }
     if (!next.is_zero()) model::set_time(command.mutable_next(), next);
