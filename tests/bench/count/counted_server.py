@@ -85,7 +85,7 @@ class CountedServer(harness.Server):
     def step(self):
         self.settle()
         self.clock.value += STEP_NS
-        time.sleep(STEP_NS / SECOND_NS)  # The kernel's timers must not fall behind the clock.
+        time.sleep(STEP_NS / SECOND_NS)  # manual_clock.c needs half of that to notice the step.
 
     def seconds(self):
         """The server's time, since START."""

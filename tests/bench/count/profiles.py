@@ -6,8 +6,10 @@ import re
 
 ALLOCATOR = re.compile(r"(malloc|calloc|realloc|posix_memalign|aligned_alloc)$|operator new")
 COST = re.compile(r"[-+*\d]+ (\d+)")
-RANDOM_SEARCH = "::RecomputeSpliceLevels("  # For the place of a new row in RocksDB's skip list.
-BACKGROUND_WORK = ("pollset_work(", "rocksdb::DBImpl::BGWorkCompaction(")  # The first is gRPC's polling.
+# The search for the place of a new row in RocksDB's skip list, and the polling in manual_clock.c.
+RANDOM_CALLS = re.compile(r"::RecomputeSpliceLevels\(|poll_until_manual_time")
+# gRPC's polling, compactions, and the thread of manual_clock.c.
+BACKGROUND_WORK = ("pollset_work(", "rocksdb::DBImpl::BGWorkCompaction(", "ring_manual_alarms")
 MAIN_THREAD = 1
 RECEIVING_CALLS = ("recv", "recvmsg", "recvfrom")
 
@@ -21,7 +23,7 @@ class Thread:
 
 
 def read_thread(path):
-    """Leaves out what depends on chance: BACKGROUND_WORK, RANDOM_SEARCH, and libuv's own code, which spins."""
+    """Leaves out what depends on chance: BACKGROUND_WORK, RANDOM_CALLS, and libuv's own code, which spins."""
     thread = Thread()
     names = {}
     current = {"ob": ""}
@@ -35,7 +37,7 @@ def read_thread(path):
             current[role] = names.setdefault((role[-2:], number), re.sub(r"'\d+$", "", name))
         elif role == "calls":
             call_cost = COST.match(next(lines))
-            if call_cost and RANDOM_SEARCH in current["cfn"]:
+            if call_cost and RANDOM_CALLS.search(current["cfn"]):
                 thread.instructions -= int(call_cost.group(1))
             if not ALLOCATOR.match(current["fn"]):
                 calls[current["cfn"]] += int(number)
