@@ -30,7 +30,8 @@ bool resembles_field(std::string_view name, std::string_view known) {
          (known.size() >= kShortestMisspelledName && edit_distance(name, known) == 1);
 }
 
-// A form or malformed JSON can ask for something too.
+// A form or malformed JSON can ask for something too. No handler reads this text, so even a mention
+// of a dry run that check_dry_run() lets pass is refused.
 Result<UnreadBody> check_unread_text(const BodyRule& rule, std::string_view body) {
   for (const std::string& name : rule.refused) {
     if (body == name + "=" + rule.target) return UnreadBody{.warnings = {kIgnoredBodyText}};

@@ -1,9 +1,9 @@
 #include "lib/net/direct/response_reader.h"
 
 #include <fmt/format.h>
-#include <array>
 
 #include <algorithm>
+#include <array>
 #include <boost/beast/http/basic_parser.hpp>
 #include <cctype>
 #include <charconv>
