@@ -1,5 +1,6 @@
 #include "storage/raft/log/log_files.h"
 
+#include <cstring>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -44,8 +45,10 @@ std::string acknowledged_text(std::uint64_t index) {
   return head + std::to_string(checksum64(head)) + "\n";
 }
 
+// A start after a crash checks megabytes of zeros, which memcmp() does much faster than a loop.
 bool is_all_zero(std::string_view block) {
-  return block.find_first_not_of('\0') == std::string_view::npos;
+  return block.empty() ||
+         (block[0] == '\0' && std::memcmp(block.data(), block.data() + 1, block.size() - 1) == 0);
 }
 
 // Copies blocks that hold data and leaves holes for the others, at the same offsets. Creates `to`
