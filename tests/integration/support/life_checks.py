@@ -204,14 +204,21 @@ class Checks:
 
     def check_days(self, changes):
         """Each due instant has a run while the calendar was open, and none while it was closed."""
-        seconds = {parse_time(r["scheduled_at"]).timestamp() for r in self.books["closes"].launched}
+        launched_at = {parse_time(r["scheduled_at"]).timestamp(): int(r["group"]) / 1e9
+                       for r in self.books["closes"].launched}
+        seconds = set(launched_at)
         begin, end = min(seconds), max(seconds)
         # A run that was launched and lost is not repeated once the calendar has changed.
         seconds |= {parse_time(r["scheduled_at"]).timestamp() for r in self.books["closes"].rows
                     if self.may_lose and r.get("never_started") and r["reason"] == "edited"}
         sure = {True: set(), False: set()}
         for before, after in zip(changes, changes[1:]):
-            sure[before.is_closed] |= {s for s in range(int(before.end) + 2, int(after.begin)) if begin <= s <= end}
+            until = int(after.begin)
+            # A job that is behind when its day is excluded keeps only its oldest due time (docs/schedules.md).
+            last = max((time for time in launched_at if before.end < time < until), default=None)
+            if after.is_closed and last and launched_at[last] > after.begin:
+                until = int(last) + 1
+            sure[before.is_closed] |= {s for s in range(int(before.end) + 2, until) if begin <= s <= end}
         self.test.assertTrue(sure[True] and sure[False], "the calendar was not closed and open for long enough")
         self.test.assertEqual((sure[True] & seconds, sure[False] - seconds), (set(), set()), "closed days and others")
         first, last = self.life.window
