@@ -78,6 +78,7 @@ if(DKRON_SANITIZE STREQUAL "address")
   add_link_options(${sanitizers})
 elseif(DKRON_SANITIZE STREQUAL "thread")
   add_compile_options(-fsanitize=thread -fno-omit-frame-pointer)
+  include_directories(SYSTEM ${PROJECT_SOURCE_DIR}/tests/tsan/include)
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # Asio has a fence that this sanitizer does not model; all its hand-overs also take a mutex.
     add_compile_options(-Wno-tsan)

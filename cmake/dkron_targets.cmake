@@ -158,6 +158,6 @@ function(dkron_test name)
   dkron_test_inputs(unit.${name} NEEDS ${name}_test SOURCES ${ARG_DATA})
   if(DKRON_SANITIZE STREQUAL "thread")
     set_tests_properties(unit.${name} PROPERTIES TIMEOUT 900
-      ENVIRONMENT "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
+      ENVIRONMENT "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan/tsan.supp")
   endif()
 endfunction()

@@ -1,4 +1,7 @@
 add_subdirectory(fuzz)
+if(DKRON_SANITIZE STREQUAL "thread")
+  add_subdirectory(tsan)
+endif()
 if(DKRON_BENCH)
   add_subdirectory(bench)
 endif()

@@ -18,7 +18,7 @@ PRODUCT = ("src/", "proto/")
 # No test of `./dev check` depends on these. A changed declaration selects only its own test.
 UNTESTED = (".ci/", ".clang-", ".dockerignore", ".flake8", ".gitignore", ".shellcheckrc", "Containerfile", "LICENSE",
             "deploy/", "tests/CMakeLists.txt", "tests/arm64/", "tests/bench/", "tests/hosts/", "tests/peers/",
-            "tests/docs/CMakeLists.txt", "tests/tsan.supp")
+            "tests/docs/CMakeLists.txt", "tests/tsan")
 # The cases of a unit test, which no other program contains.
 UNIT_TEST_FILE = re.compile(r"^src/.*(_test\.cpp$|_test_main\.cpp$|/testdata/)")
 # Helpers that unit tests share, and that dkron does not contain.

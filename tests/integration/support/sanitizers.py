@@ -13,14 +13,15 @@ import subprocess
 import sys
 import tempfile
 
-SUPPRESSIONS = pathlib.Path(__file__).resolve().parents[2] / "tsan.supp"
+SUPPRESSIONS = pathlib.Path(__file__).resolve().parents[2] / "tsan/tsan.supp"
 # With handle_abort, a failed assertion of dkron or of the standard library also leaves a report.
 OPTIONS = {
     # Some tests preload a library, which then comes before the sanitizer's own.
     "ASAN_OPTIONS": "handle_abort=1:verify_asan_link_order=0",
     # Alongside ASan, GCC's UBSan prints only to standard error. If it aborts, ASan writes the stack to the file.
     "UBSAN_OPTIONS": "abort_on_error=1:halt_on_error=1:print_stacktrace=1",
-    "TSAN_OPTIONS": f"handle_abort=1:suppressions='{SUPPRESSIONS}'",
+    # A suppression cannot match the earlier access once its stack has left the history.
+    "TSAN_OPTIONS": f"handle_abort=1:history_size=7:suppressions='{SUPPRESSIONS}'",
 }
 # For a process under strace. The leak check uses ptrace itself, and a process can have only one tracer.
 NO_LEAK_CHECK = "LSAN_OPTIONS=detect_leaks=0"
