@@ -10,6 +10,13 @@
 #include <pthread.h>
 #include <sanitizer/tsan_interface.h>
 
+// CMakeLists.txt defines the symbols. The linter reads this file without them.
+#ifdef __clang_analyzer__
+#define DKRON_ABSL_LOCK "lock"
+#define DKRON_ABSL_UNLOCK "unlock"
+#define DKRON_GRPC_ON_DONE "on_done"
+#endif
+
 // NOLINTBEGIN(bugprone-reserved-identifier, readability-identifier-naming): the tools set the
 // names.
 extern "C" {
