@@ -419,8 +419,10 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
   const bool has_waited =
       held_.contains(summary.uid) || backlog_.has_delayed(summary.next, timetable_.awake_since());
   model::MissedRuns missed = state::missed_runs_at(job, backlog_.record(), now);
-  // The time could not have been launched before that edit.
-  if (summary.next < planned.moved_at) missed.window += planned.moved_at - summary.next;
+  // The due times could not have been launched before that edit, unless one came after it.
+  if (summary.next < planned.moved_at &&
+      scheduler::newest_due(planned.schedule, summary.next, now) <= planned.moved_at)
+    missed.window += planned.moved_at - summary.next;
   const scheduler::PlanInput input{planned.schedule, missed,    summary.next, now,
                                    job.expires_at,   has_waited};
   const auto has_node = [&] {

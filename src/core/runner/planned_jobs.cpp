@@ -7,6 +7,7 @@
 #include "core/scheduler/plan.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
+#include "core/state/definitions/job_versions.h"
 #include "core/state/features.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -67,17 +68,25 @@ Result<std::shared_ptr<const model::Job>> PlanReader::find_job(
   return job;
 }
 
-// No other edit gives a cron expression a next time that has already passed.
 Result<Instant> PlanReader::find_moving_edit(const model::Job& job, const cron::Schedule& schedule,
                                              Instant next) const {
-  if (job.missed_runs || job.revision != job.schedule_revision || next.is_zero() ||
-      schedule.kind() != cron::Schedule::Kind::Fields ||
+  if (job.missed_runs || next.is_zero() || schedule.kind() != cron::Schedule::Kind::Fields ||
       now_ - next < model::MissedRuns::kDefaultWindow / 2)
     return Instant();
   DK_ASSIGN(const auto row,
             state::read_message<store::JobDefinition>(reader_, store::keys::definition(job.name)));
-  const Instant edited_at = model::get_time(row.changed_at());
-  return next < edited_at && edited_at <= now_ ? edited_at : Instant();
+  if (model::get_time(row.changed_at()) <= next) return Instant();
+  DK_ASSIGN(const auto versions, state::list_versions(reader_, job.name));
+  const auto delay_of = [](const state::JobVersion& version) {
+    return model::jitter_delay(version.job.name, version.job.jitter);
+  };
+  for (std::size_t i = 0; i + 1 < versions.size() && versions[i].changed_at > next; ++i) {
+    const state::JobVersion& after = versions[i];
+    const state::JobVersion& before = versions[i + 1];
+    if (after.job.disabled != before.job.disabled) break;
+    if (delay_of(after) < delay_of(before) && after.changed_at <= now_) return after.changed_at;
+  }
+  return Instant();
 }
 
 std::vector<Planned> PlanReader::read(const std::vector<state::JobSummary>& jobs) const {

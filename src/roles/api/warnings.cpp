@@ -1,5 +1,7 @@
 #include "roles/api/warnings.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <iterator>
 
@@ -23,17 +25,29 @@ std::optional<std::string> find_secret_obstacle(const Services& services, const 
   return "runs will fail: " + error;
 }
 
-// Only an edit that shortens the jitter gives a cron expression a next time in the past.
-std::optional<std::string> find_moved_time_notice(const model::Job& job, Instant now) {
-  if (!job.missed_runs || job.revision != job.schedule_revision || job.next.is_zero())
-    return std::nullopt;
-  const bool skips = job.missed_runs->policy == model::MissedPolicy::Skip;
-  if (now - job.next <= std::max(skips ? Duration(0) : job.missed_runs->window, scheduler::kOnTime))
-    return std::nullopt;
+// Only a save that shortens the jitter gives a cron expression a next time in the past.
+void add_moved_time_notices(const model::Job& job, Instant now, std::vector<std::string>* notices) {
+  if (job.revision != job.schedule_revision || job.next.is_zero() || job.next > now) return;
   const auto schedule = model::parse_schedule(job, TimeZone::local());
-  if (!schedule || schedule->kind() != cron::Schedule::Kind::Fields) return std::nullopt;
-  return "the shorter jitter moves its next time to " + format_rfc3339(job.next) +
-         ", which is too late for its missed_runs; run that time with: dkron catch-up " + job.name;
+  if (!schedule || schedule->kind() != cron::Schedule::Kind::Fields) return;
+  Instant next = job.next;
+  if (next < job.last_instant) {
+    const Instant last = cron::newest_due(*schedule, next, job.last_instant);
+    notices->push_back(fmt::format(
+        "the shorter jitter skips its times from {} to {}, because it moves them before the last "
+        "one that was due; run them with: dkron job backfill {} --from {} --to {}",
+        format_rfc3339(next), format_rfc3339(last), job.name,
+        format_rfc3339(next - schedule->delay()), format_rfc3339(last - schedule->delay())));
+    next = schedule->next_after(last);
+  }
+  if (!job.missed_runs || next.is_zero()) return;
+  const bool skips = job.missed_runs->policy == model::MissedPolicy::Skip;
+  if (now - next <= std::max(skips ? Duration(0) : job.missed_runs->window, scheduler::kOnTime))
+    return;
+  notices->push_back("the shorter jitter moves its next time to " + format_rfc3339(next) +
+                     ", which is too late for its missed_runs; run that time with: dkron "
+                     "catch-up " +
+                     job.name);
 }
 
 std::optional<std::string> find_jitter_gap_notice(const model::Job& job, Instant now) {
@@ -41,7 +55,7 @@ std::optional<std::string> find_jitter_gap_notice(const model::Job& job, Instant
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   if (!schedule || schedule->next_after(now) > job.decided_until) return std::nullopt;
   return "the longer jitter delays its next run until " + format_rfc3339(job.next) +
-         ", because earlier times have already run; choose a shorter jitter to run it sooner";
+         ", so that no time comes due twice; choose a shorter jitter to run it sooner";
 }
 
 // Counting the steps whenever one of them is saved would take quadratic time.
@@ -122,11 +136,9 @@ void add_notice_headers(const Services& services, const ExchangePtr& exchange,
                         const model::Job& stored, std::vector<std::string> pipeline_notices) {
   std::vector<std::string> notices = model::job_notices(
       stored, [&services, &stored] { return services.jobs.has_limited_node(stored); });
-  if (stored.missed_runs || !stored.decided_until.is_zero()) {
-    const Instant now = services.clock.wall();
-    if (auto moved = find_moved_time_notice(stored, now)) notices.push_back(std::move(*moved));
-    if (auto gap = find_jitter_gap_notice(stored, now)) notices.push_back(std::move(*gap));
-  }
+  const Instant now = services.clock.wall();
+  add_moved_time_notices(stored, now, &notices);
+  if (auto gap = find_jitter_gap_notice(stored, now)) notices.push_back(std::move(*gap));
   std::ranges::move(pipeline_notices, std::back_inserter(notices));
   std::size_t size_bytes = 0;
   for (std::string& notice : notices) {

@@ -140,6 +140,24 @@ class Starting(ServerTest):
         self.dkron("catch-up", "strict", "--yes")
         eventually(lambda: self.s.get("/v1/jobs/strict/executions"), "the advice runs it")
 
+    def test_saving_says_when_a_shorter_jitter_skips_times(self):
+        def at(second):
+            return time.strftime("%S %M %H * * *", time.gmtime(second))
+
+        now = int(time.time())
+        job = {"name": "plain", "timezone": "UTC", "executor": "shell", "executor_config": {"command": "true"}}
+        delayed = self.s.call("POST", "/v1/jobs", {**job, "schedule": at(now - 1), "jitter": "12h"}).json["next"]
+        first = int(time.time()) + 5 - (int(parse_time(delayed).timestamp()) - (now - 1))
+        job["schedules"] = [at(first), at(first + 60)]
+        self.s.call("POST", "/v1/jobs", {**job, "jitter": "12h"})
+        self.s.wait_finished("plain")
+        notice = self.s.call("POST", "/v1/jobs", job).headers.get("X-Dkron-Notice", "")
+        self.assertIn("run them with: dkron job backfill", notice)
+        self.dkron(*notice.split("with: dkron ")[1].split())
+        times = {parse_time(run["scheduled_at"]).timestamp() for run in self.s.wait_finished("plain", 2)}
+        self.assertEqual(min(times), first + 60)
+        self.assertIsNone(self.s.call("POST", "/v1/jobs", job).headers.get("X-Dkron-Notice"))
+
     def test_saving_says_when_a_longer_jitter_leaves_a_gap(self):
         job = {"name": "plain", "schedule": "* * * * * *", "executor": "shell", "executor_config": {"command": "true"}}
         self.s.call("POST", "/v1/jobs", job)

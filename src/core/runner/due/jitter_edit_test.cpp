@@ -4,6 +4,7 @@
 #include "core/runner/rules_fixture.h"
 #include "core/state/jobs/plan_save.h"
 #include "core/state/views.h"
+#include "migration.pb.h"
 
 namespace dkron::runner {
 namespace {
@@ -35,6 +36,18 @@ class JitterEditTest : public testing_support::RulesFixture {
   static testing::Matcher<std::string> row_at(std::int64_t second, const std::string& ending) {
     return testing::AllOf(testing::StartsWith(std::to_string(second) + "+1 "),
                           testing::EndsWith(ending));
+  }
+  // Saves an hourly job with a delay of 5 to 30 minutes, and returns its next time without it.
+  std::int64_t save_hourly_with_delay() {
+    job_.schedule = "0 0 * * * *";
+    job_.jitter = minutes(30);
+    while (model::jitter_delay("a", job_.jitter) < minutes(5)) job_.jitter += seconds(1);
+    commit_plan(plan());
+    return next() - model::jitter_delay("a", job_.jitter) / seconds(1);
+  }
+  void remove_jitter() {
+    job_.jitter = Duration(0);
+    commit_plan(plan());
   }
   void expect_each_time_once() {
     EXPECT_EQ(next(), first_ + 60 + kDelay);
@@ -122,16 +135,64 @@ TEST_F(JitterEditTest, a_time_that_the_edit_records_as_missed_does_not_also_run)
 }
 
 TEST_F(JitterEditTest, a_time_that_a_shorter_delay_moves_into_the_past_runs_at_once) {
-  job_.schedule = "0 0 * * * *";
-  job_.jitter = minutes(30);
-  while (model::jitter_delay("a", job_.jitter) < minutes(5)) job_.jitter += seconds(1);
-  commit_plan(plan());
-  const std::int64_t undelayed = next() - model::jitter_delay("a", job_.jitter) / seconds(1);
+  const std::int64_t undelayed = save_hourly_with_delay();
   pass_until(next() - 10);
-  job_.jitter = Duration(0);
-  commit_plan(plan());
+  remove_jitter();
   pass_until(undelayed + 1800);
   EXPECT_THAT(dispatched(), testing::ElementsAre(undelayed));
+}
+
+TEST_F(JitterEditTest, further_saves_do_not_keep_the_moved_time_from_running) {
+  const std::int64_t undelayed = save_hourly_with_delay();
+  pass_until(next() - 10);
+  step_down();
+  remove_jitter();
+  commit_plan(plan());
+  job_.owner = "ops";
+  commit_plan(plan());
+  fail_over();
+  pass_until(undelayed + 1800);
+  EXPECT_THAT(dispatched(), testing::ElementsAre(undelayed));
+}
+
+TEST_F(JitterEditTest, a_job_that_is_behind_keeps_the_time_that_its_delay_still_held) {
+  const std::int64_t undelayed = save_hourly_with_delay();
+  step_down();
+  pass_until(next() + 3600 - 10);
+  remove_jitter();
+  fail_over();
+  pass_until(undelayed + 3600 + 1800);
+  EXPECT_THAT(rows(), testing::ElementsAre(testing::EndsWith("+1 edited"), testing::_));
+  EXPECT_THAT(dispatched(), testing::ElementsAre(undelayed + 3600));
+}
+
+TEST_F(JitterEditTest, a_time_after_the_edit_has_the_usual_window) {
+  const std::int64_t undelayed = save_hourly_with_delay();
+  pass_until(next() - 10);
+  step_down();
+  remove_jitter();
+  pass_until(undelayed + 3600 + 120);
+  fail_over();
+  pass_until(undelayed + 3600 + 180);
+  EXPECT_THAT(dispatched(), testing::IsEmpty());
+}
+
+TEST_F(JitterEditTest, a_past_time_that_another_change_brings_has_the_usual_window) {
+  remove_jitter();
+  job_.schedule = "0 0 * * * *";
+  commit_plan(plan());
+  const std::int64_t due = next();
+  job_.disabled = true;
+  commit_plan(plan());
+  pass_until(due + 600);
+  const auto job = state::find_job(bench_.store.reader(), "a").value();
+  apply<store::ImportHistoryCommand>(state::Kind::ImportHistory,
+                                     "name: 'a' enable_after <seconds: 1> schedule_revision: " +
+                                         std::to_string(job->schedule_revision) +
+                                         " next <seconds: " + std::to_string(kStart + due) + ">");
+  pass_until(due + 660);
+  EXPECT_THAT(dispatched(), testing::IsEmpty());
+  EXPECT_THAT(rows(), testing::ElementsAre(row_at(due, "")));
 }
 
 TEST_F(JitterEditTest, undoing_a_delay_of_several_periods_loses_no_time) {

@@ -360,9 +360,12 @@ Instant next_after_edit(const Job& before, const cron::Schedule& before_schedule
                            before.dst_policy == job.dst_policy &&
                            before.starts_at == job.starts_at && before.only_on == job.only_on &&
                            before.not_on == job.not_on && is_scheduled(before) &&
-                           is_scheduled(job) &&
-                           before.next == before_schedule.next_after(pending_after);
-  if (is_the_same) return before.next - before_schedule.delay() + schedule.delay();
+                           is_scheduled(job) && !before.next.is_zero();
+  const Instant pending = is_the_same ? before_schedule.next_after(pending_after) : Instant();
+  const Duration added = schedule.delay() - before_schedule.delay();
+  // The due times of a job that is behind count as missed, but not those that its delay still held.
+  const bool is_behind = before.next <= now && added < Duration(0);
+  if (!pending.is_zero() && (before.next == pending || is_behind)) return pending + added;
   return next_activation(job, schedule, now);
 }
 
