@@ -27,15 +27,14 @@ enum class DryRunWish : std::uint8_t {
   Other,
 };
 
-// Also dryRun, dry-run, and names with one wrong letter, except for words such as `try_run`.
+// Also dryRun, dry-run, and names with one wrong letter, except for `day_run` and `try_run`.
 bool is_dry_run_name(std::string_view name) {
   constexpr std::string_view kLetters = "dryrun";
   if (name.size() + 1 < kLetters.size() || name.size() > 2 * kLetters.size()) return false;
   std::string letters = ascii_lower(name);
   std::erase_if(letters, [](char c) { return c < 'a' || c > 'z'; });
-  const bool is_other_word =
-      letters.size() == kLetters.size() && !std::ranges::is_permutation(letters, kLetters);
-  return (letters.starts_with("dry") || (letters.ends_with("run") && !is_other_word)) &&
+  if (letters == "dayrun" || letters == "tryrun") return false;
+  return (letters.starts_with("dry") || letters.ends_with("run")) &&
          edit_distance(letters, kLetters) <= 1;
 }
 

@@ -76,7 +76,11 @@ Result<void> check_may_ignore(const BodyRule& rule, const UnreadField& field,
       return invalid("unknown field " + go::quote(field.name) + "; did you mean " +
                      go::quote(name) + "?");
   }
-  if (std::ranges::count(rule.refused, field.name) == 0 || value == rule.target) return {};
+  // No handler reads this body, so a word that check_dry_run() takes for data can only be a typo.
+  const bool is_typo = field.name != "dry_run" && resembles_field(field.name, "dry_run") &&
+                       go::parse_bool(value).value_or(true);
+  const bool is_refused = std::ranges::count(rule.refused, field.name) > 0 && value != rule.target;
+  if (!is_typo && !is_refused) return {};
   return invalid("this request does not take " + go::quote(field.name) +
                  " in its body, so nothing was done. Its only options are its query parameters");
 }

@@ -113,6 +113,15 @@ class Writes(ClusterTest):
             self.assertEqual(self.s.call("DELETE", "/v1/jobs/1", body).status, 400, body)
         self.assert_untouched()
 
+    def test_a_mistyped_name_asks_for_a_dry_run(self):
+        self.start()
+        for name in ("dru_run", "sry_run", "dry_rum"):
+            self.assert_refusal("DELETE", "/v1/jobs/1", {name: True})
+            self.assert_refusal("POST", "/v1/jobs/1/run", {name: True})
+            self.assert_refusal("DELETE", f"/v1/jobs/1?{name}=true")
+        self.assertEqual(self.s.call("DELETE", "/v1/jobs/1", {"try_run": True}).status, 400)
+        self.assert_untouched()
+
     def test_a_job_or_a_file_of_jobs_is_not_saved(self):
         self.start()
         self.assert_refusal("POST", "/v1/jobs", job("new", dry_run=True))
