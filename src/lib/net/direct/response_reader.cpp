@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "lib/base/assert.h"
+#include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 
 namespace dkron::net {
@@ -82,6 +83,17 @@ bool leaves_bytes_unchanged(std::string_view codings) {
   return std::ranges::any_of(kLabels, is_first) &&
          (comma == codings.npos ||
           is_same_header(go::trim_space(codings.substr(comma + 1)), "chunked"));
+}
+
+// Beast refuses any Transfer-Encoding after a Content-Length, even one that it ignores before it.
+std::string with_coding_first(std::string head) {
+  const std::size_t line = ascii_lower(head).find("\ntransfer-encoding:");
+  if (line == head.npos) return head;
+  const auto after_newline = [&head](std::size_t from) {
+    return head.begin() + static_cast<std::ptrdiff_t>(head.find('\n', from) + 1);
+  };
+  std::rotate(after_newline(0), after_newline(line), after_newline(line + 1));
+  return head;
 }
 
 bool is_usual_header(const Headers::value_type& header) {
@@ -175,7 +187,10 @@ class ResponseReader::Impl {
   }
 
   State read_head() {
-    if (parser_.emplace(sink_, is_head_request_).feed(text_) != text_.size() || status() < 200 ||
+    const auto parses = [this](std::string_view head) {
+      return parser_.emplace(sink_, is_head_request_).feed(head) == head.size();
+    };
+    if ((!parses(text_) && !parses(with_coding_first(text_))) || status() < 200 ||
         !are_usual_headers(parser_->headers))
       return State::Unusual;
     sink_.take_head(status(), std::move(parser_->headers));

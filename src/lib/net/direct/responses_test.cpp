@@ -124,6 +124,9 @@ TEST_F(DirectTransferTest, accepts_a_mime_encoding_or_a_charset_as_a_transfer_co
   const std::string chunks = ok_with("Transfer-Encoding: UTF-8, chunked", in_two_chunks("hello"));
   EXPECT_EQ(exchange(true, {chunks}).outcome, "200 hello");
   EXPECT_EQ(exchange(true, {ok_with("Transfer-Encoding: binary", "hello")}).outcome, "200 hello");
+  for (const char* headers : {"Transfer-Encoding: binary\r\nContent-Length: 2",
+                              "Content-Length: 2\r\nX: y\r\nTransfer-Encoding: binary"})
+    EXPECT_EQ(exchange(true, {ok_with(headers, "ok")}).outcome, "200 ok") << headers;
 }
 
 TEST_F(BothClients, treat_other_and_broken_codings_alike) {
