@@ -26,9 +26,9 @@ namespace dkron::server {
 class WritePath {
  public:
   // A new cluster raises its version moments after it is ready, so a write that needs the new
-  // version waits for that instead of failing. Beyond these limits it is refused.
+  // version waits for that, as long as it would for a leader. Beyond these limits it is refused.
   static constexpr Duration kRaisePoll = milliseconds(50);
-  static constexpr int kRaisePolls = 40;
+  static constexpr int kRaisePolls = ForwardingControl::kFailOverLimit / kRaisePoll;
   static constexpr std::size_t kWaitingLimit = 128;
 
   struct Services {
