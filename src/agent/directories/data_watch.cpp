@@ -18,10 +18,6 @@ bool means_gone(int error) {
   return error == ENOENT || error == ENOTDIR || error == ESTALE || error == ENOTCONN;
 }
 
-void report_once(const std::shared_ptr<DataWatch::OnLoss>& on_loss, const std::string& cause) {
-  if (on_loss != nullptr && *on_loss != nullptr) std::exchange(*on_loss, nullptr)(cause);
-}
-
 }  // namespace
 
 DataWatch::DataWatch(TaskLoop& loop, const Path& data_directory, OnLoss on_loss)
@@ -33,9 +29,11 @@ DataWatch::DataWatch(TaskLoop& loop, const Path& data_directory, OnLoss on_loss)
     std::unique_lock lock(unshared);
     std::condition_variable_any pause;
     while (!pause.wait_for(lock, stop, kInterval, [&stop] { return stop.stop_requested(); })) {
-      if (const auto loss = find_loss())
-        return post(
-            [weak = std::weak_ptr(on_loss_), cause = *loss] { report_once(weak.lock(), cause); });
+      if (const auto loss = find_loss()) {
+        return post([this, alive = std::weak_ptr(on_loss_), cause = *loss] {
+          if (!alive.expired()) report_once(cause);
+        });
+      }
     }
   });
 }
@@ -50,7 +48,13 @@ void DataWatch::add(const std::vector<Entry>& entries) {
 }
 
 void DataWatch::check_now() {
-  if (const auto loss = find_loss()) report_once(on_loss_, *loss);
+  if (const auto loss = find_loss()) report_once(*loss);
+}
+
+void DataWatch::report_once(const std::string& cause) {
+  if (*on_loss_ == nullptr) return;
+  thread_ = {};  // Joins it now, because the handler may exit the process.
+  std::exchange(*on_loss_, nullptr)(cause);
 }
 
 std::optional<std::string> DataWatch::find_loss() {

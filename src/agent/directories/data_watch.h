@@ -45,6 +45,7 @@ class DataWatch {
   };
   std::optional<std::string> find_loss();  // Any thread. A loss is permanent.
   std::optional<std::string> check(Watched& watched) const;
+  void report_once(const std::string& cause);
 
   const Path directory_;
   const std::shared_ptr<OnLoss> on_loss_;  // Holds null after the call.
