@@ -60,10 +60,8 @@ def is_in_check(job: Job) -> bool:
 
 
 def is_in_tsan(job: Job) -> bool:
-    if job.is_compiled:
-        # gRPC is not instrumented, so everything that it passes between threads would count as a race.
-        return job.name != "unit.rpc"
-    return "measured" not in job.labels and not TSAN_SUBJECTS.isdisjoint(read_labels(job.labels, "subject"))
+    has_subject = not TSAN_SUBJECTS.isdisjoint(read_labels(job.labels, "subject"))
+    return job.is_compiled or (has_subject and "measured" not in job.labels)
 
 
 CHECK = Suite(BUILDS / "check", is_in_check, slowdown=2)

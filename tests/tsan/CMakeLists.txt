@@ -1,7 +1,21 @@
-# Every program that links dkron_rpc gets grpc_boundary.cpp, which needs gRPC's archives.
-add_library(dkron_grpc_boundary STATIC grpc_boundary.cpp)
-target_compile_options(dkron_grpc_boundary PRIVATE -fno-sanitize=thread)
-target_link_libraries(dkron_grpc_boundary PRIVATE dkron_warnings gRPC::grpc++)
+# Adds NAME.cpp, without instrumentation, to every program that links the library `user`.
+function(dkron_tsan_adapter name user)
+  add_library(dkron_${name} STATIC ${name}.cpp)
+  target_compile_options(dkron_${name} PRIVATE -fno-sanitize=thread)
+  target_link_libraries(dkron_${name} PRIVATE dkron_warnings ${ARGN})
+  target_link_libraries(${user} PUBLIC dkron_${name})
+endfunction()
+
+dkron_tsan_adapter(libuv_close dkron_raft)
+target_link_options(dkron_libuv_close INTERFACE LINKER:--undefined=syscall)
+
+dkron_tsan_adapter(rocksdb_memtable dkron_store RocksDB::rocksdb)
+# The symbol includes the parameters, so a RocksDB with other ones fails to link.
+set(add _ZN7rocksdb8MemTable3AddEmNS_9ValueTypeERKNS_5SliceES4_PKNS_18ProtectionInfoKVOSImEEbPNS_23MemTablePostProcessInfoEPPv)
+target_compile_definitions(dkron_rocksdb_memtable PRIVATE DKRON_MEMTABLE_ADD="${add}")
+target_link_options(dkron_rocksdb_memtable INTERFACE LINKER:--wrap=${add} LINKER:--undefined=__wrap_${add})
+
+dkron_tsan_adapter(grpc_boundary dkron_rpc gRPC::grpc++)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS grpc_boundary.cpp)
 file(STRINGS grpc_boundary.cpp wrapped REGEX "^DKRON_WRAP\\(")
 list(TRANSFORM wrapped REPLACE "^DKRON_WRAP\\(([a-z_]+),.*" "\\1")
@@ -16,4 +30,3 @@ target_compile_definitions(dkron_grpc_boundary PRIVATE
 list(APPEND wrapped pthread_create __tsan_func_entry __tsan_func_exit ${lock} ${unlock} ${on_done})
 list(TRANSFORM wrapped PREPEND "LINKER:--wrap=")
 target_link_options(dkron_grpc_boundary INTERFACE ${wrapped})
-target_link_libraries(dkron_rpc PUBLIC dkron_grpc_boundary)

@@ -10,6 +10,8 @@
 #include <pthread.h>
 #include <sanitizer/tsan_interface.h>
 
+#include "ignore_accesses.h"
+
 // CMakeLists.txt defines the symbols. The linter reads this file without them.
 #ifdef __clang_analyzer__
 #define DKRON_ABSL_LOCK "lock"
@@ -20,8 +22,6 @@
 // NOLINTBEGIN(bugprone-reserved-identifier, readability-identifier-naming): the tools set the
 // names.
 extern "C" {
-void AnnotateIgnoreWritesBegin(const char* file, int line);  // Also ignores reads.
-void AnnotateIgnoreWritesEnd(const char* file, int line);
 void __real___tsan_func_entry(void* caller);
 void __real___tsan_func_exit();
 decltype(pthread_create) __real_pthread_create;

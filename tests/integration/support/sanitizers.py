@@ -20,7 +20,7 @@ OPTIONS = {
     "ASAN_OPTIONS": "handle_abort=1:verify_asan_link_order=0",
     # Alongside ASan, GCC's UBSan prints only to standard error. If it aborts, ASan writes the stack to the file.
     "UBSAN_OPTIONS": "abort_on_error=1:halt_on_error=1:print_stacktrace=1",
-    # A suppression cannot match the earlier access once its stack has left the history.
+    # With a short history, a report often lacks the stack of the earlier access.
     "TSAN_OPTIONS": f"handle_abort=1:history_size=7:suppressions='{SUPPRESSIONS}'",
 }
 # For a process under strace. The leak check uses ptrace itself, and a process can have only one tracer.

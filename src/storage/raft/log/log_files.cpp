@@ -1,6 +1,5 @@
 #include "storage/raft/log/log_files.h"
 
-#include <cstring>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -8,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <cstring>
 #include <vector>
 
 #include "lib/base/checksum.h"
