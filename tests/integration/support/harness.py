@@ -256,8 +256,7 @@ class Server:
             self.kill()
         if self in self.launched:
             self.launched.remove(self)
-        if self.owns_directory:
-            remove_with_jobs(self.directory)
+        (remove_with_jobs if self.owns_directory else kill_processes_in)(self.directory)
 
     def resident_mb(self, field="RssAnon"):
         """By default without the pages of the program file, which become resident when their code first runs."""
@@ -308,7 +307,7 @@ class Server:
         return self.get(f"/v1/jobs/{name}/ledger?_start=0&_end=1000")
 
 
-def remove_with_jobs(directory):
+def kill_processes_in(directory):
     """Processes of jobs outlive their node; those that are left in its directory end with it."""
     for pid in filter(str.isdigit, os.listdir("/proc")):
         try:
@@ -316,6 +315,10 @@ def remove_with_jobs(directory):
                 os.kill(int(pid), signal.SIGKILL)
         except OSError:
             continue  # It has ended.
+
+
+def remove_with_jobs(directory):
+    kill_processes_in(directory)
     shutil.rmtree(directory, ignore_errors=True)
 
 
