@@ -190,7 +190,8 @@ class LiveRuns(ServerTest):
         s = self.shared
         run = self.start_long("gone2", "echo $$; exec sleep 1000", max_run_time="2s")
         path = f"/v1/jobs/gone2/executions/{run['id']}/output"
-        process = int(eventually(lambda: s.call("GET", path).text, "its process"))
+        # If the time is up already, the output starts with the cause.
+        process = int(eventually(lambda: s.call("GET", path).text, "its process").split()[-1])
         self.assertEqual(s.call("DELETE", "/v1/jobs/gone2").status, 200)
         eventually(lambda: not os.path.exists(f"/proc/{process}"), "the process has ended")
 

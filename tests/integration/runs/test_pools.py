@@ -53,11 +53,18 @@ class Fairness(ServerTest):
         s = self.server().start()
         set_pool(s, "burst")
         set_pool(s, "other")
-        due = soon(6 + count // 2500)
-        for first in range(0, count, 500):
-            jobs = [{"name": f"b{number:06}", "schedule": due, "pool": "burst", "executor": "shell",
+
+        def save_batch(first, schedule):
+            jobs = [{"name": f"b{number:06}", "schedule": schedule, "pool": "burst", "executor": "shell",
                      "executor_config": {"command": "true"}} for number in range(first, first + 500)]
             self.assertEqual(s.call("POST", "/v1/restore", jobs).status, 200)
+
+        # All jobs must be saved before they are due, however slow the machine is.
+        begin = time.monotonic()
+        save_batch(0, "@manually")
+        due = soon(6 + int(2 * (time.monotonic() - begin) * count / 500))
+        for first in range(0, count, 500):
+            save_batch(first, due)
         s.set_job("last", schedule=due, pool="other")
         s.set_job("tick", schedule="* * * * * *", pool="other", keep_executions=1000)
         (last,) = s.wait_finished("last", deadline_s=60)
