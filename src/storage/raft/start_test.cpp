@@ -167,6 +167,8 @@ TEST(Start, the_open_segments_tell_what_was_committed_behind_damage) {
   damaged[damaged.rfind("value")] ^= 1;  // The newest was being written: it does not count.
   EXPECT_EQ(told(damaged), committed - 1);
   EXPECT_EQ(told(std::string(4096, '\xff')), 0U);
+  for (std::size_t zeros = 4064; zeros <= 4128; zeros += 8)
+    EXPECT_EQ(told(std::string(zeros, '\0') + content), committed) << zeros;
 }
 
 TEST(Start, damage_in_a_snapshot_is_refused) {

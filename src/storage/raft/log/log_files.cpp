@@ -45,12 +45,6 @@ std::string acknowledged_text(std::uint64_t index) {
   return head + std::to_string(checksum64(head)) + "\n";
 }
 
-// A start after a crash checks megabytes of zeros, which memcmp() does much faster than a loop.
-bool is_all_zero(std::string_view block) {
-  return block.empty() ||
-         (block[0] == '\0' && std::memcmp(block.data(), block.data() + 1, block.size() - 1) == 0);
-}
-
 // Copies blocks that hold data and leaves holes for the others, at the same offsets. Creates `to`
 // only when there is data; false otherwise.
 Result<bool> copy_sparse(const Path& from, const Path& to) {
@@ -103,6 +97,12 @@ Result<void> remove_old_copies(const Path& directory) {
 }
 
 }  // namespace
+
+// A start after a crash checks megabytes of zeros, which memcmp() does much faster than a loop.
+bool is_all_zero(std::string_view block) {
+  return block.empty() ||
+         (block[0] == '\0' && std::memcmp(block.data(), block.data() + 1, block.size() - 1) == 0);
+}
 
 Result<std::vector<std::string>> list_log_files(const Path& directory) {
   auto names = list_names(directory);

@@ -40,6 +40,9 @@ Result<std::uint64_t> read_acknowledged(const Path& directory);
 Result<void> write_acknowledged(const Path& directory, std::uint64_t index);
 Result<void> remove_acknowledged(const Path& directory);
 
+// As the unused part of an open segment is.
+bool is_all_zero(std::string_view block);
+
 // Copies open segments that hold data to unclean-<now>/ and keeps the newest kUncleanCopies of such
 // directories. Returns whether there were any.
 constexpr std::size_t kUncleanCopies = 2;

@@ -79,8 +79,14 @@ Batch read_batch(std::string_view bytes) {
 }
 
 std::uint64_t told_committed_in(std::string_view segment) {
+  constexpr std::size_t kSkipBytes = 512 * kAlignment;
   std::uint64_t committed = 0;
   for (std::size_t offset = 0; offset < segment.size();) {
+    // No batch has a count of zero.
+    if (is_all_zero(segment.substr(offset, kSkipBytes + kChecksumsBytes + kCountBytes))) {
+      offset += kSkipBytes;
+      continue;
+    }
     const Batch batch = read_batch(segment.substr(offset));
     committed = std::max(committed, batch.committed);
     offset += batch.length > 0 ? batch.length : kAlignment;
