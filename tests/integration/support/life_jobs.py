@@ -8,7 +8,7 @@ import datetime
 import os
 import pathlib
 
-from harness import mark_once
+from harness import IS_SANITIZED, mark_once
 
 EVERY_SECOND = "* * * * * *"
 RUN = "$DKRON_JOB_NAME $DKRON_EXECUTION_GROUP $DKRON_ATTEMPT"
@@ -108,7 +108,8 @@ class Life:
         talk = "for i in 0 1 2 3; do echo line $i; sleep 0.4; done"
         every(1, "alone", concurrency="forbid", **self.shell(talk))
         every(1, "queued", concurrency="queue", **self.shell("sleep 1.4"))
-        every(2, "replaced", concurrency="replace", **self.shell("sleep 30"))
+        # It must outlast every outage, and a sanitizer makes a restart take half a minute.
+        every(2, "replaced", concurrency="replace", **self.shell(f"sleep {300 if IS_SANITIZED else 30}"))
         job("top")  # It gets its schedule last: a pipeline run has only the steps that exist at its start.
         for name, members in {"then": {}, "repair": {"on_parent": "failure"}, "always": {"on_parent": "always"},
                               "left": {}, "right": {}}.items():
