@@ -103,7 +103,7 @@ class OpenWork120(ClusterTest):
         files = read_files(self.backup)
         self.assertEqual([name for name, content in recorded_files.items() if files.get(name) != content], [])
         succeed(snapshot("verify", self.backup))
-        self.assertEqual(jobs_in(build(self.backup)) - {"marker"}, recorded_jobs - {"marker"} | {"after-upgrade"})
+        self.assertEqual(jobs_in(build(self.backup)), recorded_jobs - {"marker"} | {"after-upgrade"})
 
     def test_the_backup_starts_a_new_cluster_with_the_outage_and_the_pipeline_runs(self):
         restored = Server()

@@ -43,4 +43,5 @@ def build(location, *flags):
 
 
 def jobs_in(file):
-    return {job["name"] for job in json.loads(succeed(snapshot("jobs", file)))}
+    """Without the job of wait_uploaded(), which does not wait for the upload of its deletion."""
+    return {job["name"] for job in json.loads(succeed(snapshot("jobs", file)))} - {"marker"}
