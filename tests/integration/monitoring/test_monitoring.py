@@ -14,7 +14,7 @@ import urllib.parse
 import alert_cases
 import cases
 from cluster import ClusterTest
-from harness import DEADLINE_S, ROOT, eventually, http
+from harness import ROOT, eventually, http
 from credentials import Authority
 
 RULES = ROOT / "deploy/monitoring/alerts.yml"
@@ -39,8 +39,7 @@ class Rules(unittest.TestCase):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copy(RULES, directory)
         (directory / "input.yml").write_text(text)
-        result = subprocess.run(["promtool", *arguments, directory / "input.yml"], capture_output=True, text=True,
-                                timeout=DEADLINE_S)
+        result = subprocess.run(["promtool", *arguments, directory / "input.yml"], capture_output=True, text=True)
         self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
         return result.stdout
 
