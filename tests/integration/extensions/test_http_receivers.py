@@ -84,28 +84,22 @@ class EarlyConnections(ServerTest):
         authority = Authority(server.directory / "ca", "receivers")
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(*authority.issue("web", "127.0.0.1"))
-
-        def has_early_connection(scheme, tls):
+        for scheme, tls in (("http", None), ("https", context)):
             web = Receiver(self, WebServer(("127.0.0.1", 0), KeptAlive))
             web.server.tls = tls
             config = {"url": f"{scheme}://127.0.0.1:{web.port}/", "tlsRootCAsFile": str(authority.certificate),
                       "body": "x" * 70_000 + "end", "expectBody": "xend$"}
-            names = [f"{scheme}-{web.port}-{number}" for number in range(4)]
+            names = [f"{scheme}-{number}" for number in range(4)]
             for name in names:
                 set_http_job(server, web.port, name, config, schedule="*/2 * * * * *")
             seen = []
-            eventually(lambda: seen.extend(web.take_all()) or any(ready < 0 for ready, _ in seen) or len(seen) >= 20,
-                       "a request on an early connection, or five runs of each job")
+            eventually(lambda: seen.extend(web.take_all()) or any(ready < 0 for ready, _ in seen),
+                       "a request on an early connection")
             self.assertGreaterEqual(min(arrived for _, arrived in seen), 0)
             for name in names:
                 self.assertEqual([run["output"][:200] for run in server.wait_finished(name, 2) if not run["success"]],
                                  [])
                 server.call("DELETE", f"/v1/jobs/{name}")
-            return any(ready < 0 for ready, _ in seen)
-
-        # A receiver that is once too slow for an early connection gets none for ten minutes, so another follows it.
-        eventually(lambda: has_early_connection("http", None), "a request on an early connection")
-        eventually(lambda: has_early_connection("https", context), "a request on an early TLS connection")
 
 
 class OneServer(ServerTest):
