@@ -221,7 +221,9 @@ TEST_P(GoldenTrace, a_death) {
                      {"*>* indirectPing", "*>* nackResp", kAtOnce},
                      {"*>C ping", "*>* suspect", kWithGossip},
                      {"*>* suspect", "*>* dead", kWithGossip}});
-  EXPECT_EQ(senders_of(members.trace(), "dead"), senders_of(theirs, "dead"));
+  std::map<std::string, int> expected = senders_of(theirs, "dead");
+  for (auto& [sender, count] : expected) ++count;  // Unlike Dkron 4, each also tells C directly.
+  EXPECT_EQ(senders_of(members.trace(), "dead"), expected);
 }
 
 TEST_P(GoldenTrace, leaving) {

@@ -114,11 +114,13 @@ void Memberlist::handle(const Endpoint& from, std::string_view bytes) {
     void operator()(const Ack& m) const { list.prober_->on_ack(m); }
     void operator()(const Nack& m) const { list.prober_->on_nack(m); }
     void operator()(const Suspect& m) const {
-      if (!list.answer_old_accusation(from, m.node, m.incarnation)) list.on_suspect(m);
+      list.on_suspect(m);
+      list.respond_to_accuser(from, m.node);
     }
     void operator()(Alive& m) const { list.on_alive(std::move(m)); }
     void operator()(const Dead& m) const {
-      if (!list.answer_old_accusation(from, m.node, m.incarnation)) list.on_dead(m);
+      list.on_dead(m);
+      list.respond_to_accuser(from, m.node);
     }
     void operator()(const User& m) const { list.env_.delegate.on_user_message(m.payload); }
   };

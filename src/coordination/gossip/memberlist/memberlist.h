@@ -127,8 +127,7 @@ class Memberlist {
   void review();
   void take_over(Node& node, const Alive& alive, bool is_changed);
   void refute(Node& self, std::uint32_t accused_incarnation);
-  bool answer_old_accusation(const Endpoint& from, const std::string& accused,
-                             std::uint32_t incarnation);
+  void respond_to_accuser(const Endpoint& accuser, const std::string& accused);
   Alive own_alive() const;
   void introduce_ourselves(const Endpoint& to);
   void arm_suspicion(Node& node);

@@ -280,6 +280,22 @@ TEST_F(MemberlistTest, tells_the_accused_at_once) {
   EXPECT_EQ(told[0].first, at(2));
 }
 
+TEST_F(MemberlistTest, responds_to_its_first_accuser) {
+  hear(Dead{1, "self", "n2"}, at(2));
+  const auto responses = net_.take<Alive>();
+  ASSERT_EQ(responses.size(), 1U);
+  EXPECT_EQ(responses[0].first, at(2));
+  EXPECT_EQ(responses[0].second.incarnation, 2U);
+}
+
+TEST_F(MemberlistTest, notifies_a_member_that_it_marks_as_failed) {
+  learn(5);
+  hear(Dead{1, "n2", "n3"}, at(3));
+  const auto notices = net_.take<Dead>();
+  ASSERT_EQ(notices.size(), 1U);
+  EXPECT_EQ(notices[0].first, at(2));
+}
+
 TEST_F(MemberlistTest, forgets_the_dead_after_a_while_so_that_the_name_is_free) {
   learn(1);
   hear(Dead{1, "n2", "n9"});

@@ -244,14 +244,11 @@ void Memberlist::refute(Node& self, std::uint32_t accused_incarnation) {
   broadcast(encode(own_alive()), options_.name);
 }
 
-// Who still accuses us by an old incarnation missed our refutation, and nobody else would tell:
-// to all others the accusation is no news. (memberlist stays silent here, so that a member that
-// missed one message declares a living one dead.)
-bool Memberlist::answer_old_accusation(const Endpoint& from, const std::string& accused,
-                                       std::uint32_t incarnation) {
-  if (!is_self(accused) || has_left_ || incarnation >= incarnation_) return false;
-  introduce_ourselves(from);
-  return true;
+// Gossip may not bring the refutation to the accuser, and the other members ignore an accusation
+// that they know to be stale. (memberlist does not respond, so a member that misses one message
+// declares a healthy node failed.)
+void Memberlist::respond_to_accuser(const Endpoint& accuser, const std::string& accused) {
+  if (is_self(accused) && !has_left_) introduce_ourselves(accuser);
 }
 
 Alive Memberlist::own_alive() const {
@@ -317,9 +314,9 @@ void Memberlist::on_dead(const Dead& message) {
   broadcast(encode(message), message.node);
   const bool is_on_purpose = message.node == message.from;
   if (!is_on_purpose) ++counters_.deaths;
-  // Who left gets no gossip. When these are words of an earlier life, the present one has to hear
-  // them, or it would stay out until it happens to exchange states with one of us.
-  if (is_on_purpose) send(node->endpoint(), {encode(message)}, false);
+  // A member that has restarted must hear this to refute it. Gossip reaches a failed member only at
+  // random, and never one that left, so it would stay out until the next exchange of states.
+  send(node->endpoint(), {encode(message)}, false);
   node->record.incarnation = message.incarnation;
   node->record.state = is_on_purpose ? NodeState::Left : NodeState::Dead;
   node->changed = env_.timers.now();

@@ -234,6 +234,28 @@ TEST(Serf, a_node_that_restarts_before_anybody_missed_it_is_updated) {
   EXPECT_EQ(cluster["a"].count("update b"), 1u);
 }
 
+// Gossip can miss a member, most easily when others fail before they have passed the news on.
+TEST(Serf, a_node_that_restarts_while_it_is_suspected_does_not_stay_failed_anywhere) {
+  int restarts = 0;
+  for (std::uint64_t round = 0; round < 300; ++round) {
+    TestCluster cluster(test_seed() + round);
+    cluster.set_adjust([](Serf::Options& o) { o.profile = find_profile("local").value(); });
+    cluster.form({"a", "b", "c", "d", "e"});
+    cluster.crash("e");
+    cluster.run(milliseconds(2'000 + round * 5));
+    if (!cluster.all_see("e", kAlive)) continue;
+    ++restarts;
+    ASSERT_TRUE(cluster.join(cluster.restart("e"), cluster["a"].endpoint()));
+    cluster.run(milliseconds(round % 4 * 100));
+    cluster.crash("a");
+    cluster.crash("b");
+    const auto is_alive = [&cluster] { return cluster.all_see("e", kAlive); };
+    while (cluster.run_until(std::not_fn(is_alive), seconds(10)))
+      ASSERT_TRUE(cluster.run_until(is_alive, milliseconds(50))) << "round " << round;
+  }
+  EXPECT_GT(restarts, 200);
+}
+
 TEST(Serf, who_left_may_come_back_elsewhere) {
   TestCluster cluster;
   cluster.form({"a", "b", "c"});
