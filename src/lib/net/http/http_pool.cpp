@@ -171,7 +171,10 @@ void ConnectionPool::add_early(std::unique_ptr<Connection> connection, Duration 
   DK_ASSERT(connection->is_early_);
   Server& server = servers_.at(*connection->key_);
   if (connection->socket_ < 0) {
-    server.no_early_until = now + kEarlyBackoff;
+    if (now < server.no_early_until) return;  // Connections that fail together count once.
+    if (now - server.no_early_until > kEarlyBackoff) server.backoff = kFirstEarlyBackoff;
+    server.no_early_until = now + server.backoff;
+    server.backoff = std::min(server.backoff * 2, kEarlyBackoff);
     return;
   }
   next_expiry_ = std::min(next_expiry_, connection->idle_until_);

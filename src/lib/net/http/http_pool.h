@@ -38,8 +38,11 @@ class ConnectionPool {
   // How long, and for how many servers, the pool remembers what they served at once.
   static constexpr Duration kServerMemory = hours(25);
   static constexpr std::size_t kRememberedServers = 1'024;
-  // A server that fails or closes an early connection gets no other for this long.
+  // A server that closes an early connection gets no other for this long.
   static constexpr Duration kEarlyBackoff = minutes(10);
+  // A failure to connect can be a moment of overload on either side, so this backoff is short. It
+  // doubles up to kEarlyBackoff, and starts again after that long without a failure.
+  static constexpr Duration kFirstEarlyBackoff = seconds(2);
 
   // Whether a connection is for libcurl's transfers or for DirectTransfers.
   enum class Use : std::uint8_t { Curl, Direct };
@@ -112,6 +115,7 @@ class ConnectionPool {
     std::size_t served_at_once = 0;
     Duration forget_at{0};
     Duration no_early_until{0};
+    Duration backoff = kFirstEarlyBackoff;
     std::size_t expected = 0;  // Requests that are due until `expected_until`.
     Duration expected_until{0};
 

@@ -246,6 +246,25 @@ TEST_F(EarlyConnectionTest, one_that_fails_is_not_repeated) {
   EXPECT_EQ(connect_early(1), 0U);
 }
 
+TEST_F(EarlyConnectionTest, the_backoff_after_a_failure_doubles_until_the_failures_stop) {
+  serve_at_once(3);
+  const auto fail_early = [this] {
+    auto planned = pool_.plan_early(request_, 2, now_ + kLead, now_, 2);
+    for (Pooled& connection : planned) pool_.add_early(std::move(connection), now_);
+    return planned.size();
+  };
+  for (const int backoff_s : {2, 4, 8, 16, 32, 64, 128, 256, 512, 600, 600}) {
+    ASSERT_EQ(fail_early(), 2U) << backoff_s;
+    now_ += seconds(backoff_s - 1);
+    ASSERT_EQ(fail_early(), 0U) << backoff_s;
+    now_ += seconds(1);
+  }
+  now_ += ConnectionPool::kEarlyBackoff + seconds(1);
+  ASSERT_EQ(fail_early(), 2U);
+  now_ += seconds(2);
+  EXPECT_EQ(fail_early(), 2U);
+}
+
 class ConnectionPoolTest : public testing::Test {
  protected:
   ConnectionPoolTest() {
