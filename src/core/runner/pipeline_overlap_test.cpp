@@ -1,6 +1,7 @@
 // Several runs of one pipeline: their order, their limit, and who runs a scheduled time.
 #include "core/runner/pipeline_fixture.h"
 #include "core/state/backfill/backfill_plan.h"
+#include "core/state/backfill/backfill_rows.h"
 
 namespace dkron::runner {
 namespace {
@@ -169,6 +170,26 @@ TEST_F(PipelineOverlap, a_replaced_run_that_succeeds_is_not_repeated) {
   EXPECT_EQ(attention(), "a");
   resume_run();
   EXPECT_EQ(started(), "aab");
+}
+
+TEST_F(PipelineOverlap, a_replaced_step_that_has_lost_its_children_does_not_fail_a_backfill) {
+  schedule("");
+  step("b", "a", "concurrency: 'replace'");
+  step("c", "b");
+  for (const std::int64_t second : {10, 20}) {
+    pass_until(second);
+    end("a");
+  }
+  end("bbc");
+  step("c", "a");
+  apply<store::StartBackfillCommand>(
+      state::Kind::StartBackfill,
+      "name: 'a' uid: 1 request <parallel: 1 include_dependents: true from_step: 'c'> "
+      "times <steps_ns: " +
+          std::to_string(at(kStart + 10).unix_nanos()) + ">");
+  end("c");
+  EXPECT_EQ(state::find_backfill(bench_.store.reader(), 1).value()->succeeded(), 1U);
+  EXPECT_EQ(attention(), "");
 }
 
 TEST_F(PipelineOverlap, a_caught_up_time_is_left_to_its_new_run) {

@@ -153,6 +153,18 @@ TEST_F(PipelineSteps, a_last_step_that_succeeds_while_it_is_replaced_completes_i
   EXPECT_TRUE(state::has_succeeded(pipeline().run()));
 }
 
+TEST_F(PipelineSteps, a_finally_step_cannot_be_marked_while_a_step_above_it_runs_again) {
+  step("t", "d", "on_parent: 'finally'");
+  run("a");
+  end("ab");
+  fail("c");
+  end("t", "lost: true");
+  resume_run();
+  EXPECT_THAT(plan("marked_step: 't'").refusal, testing::HasSubstr("above it has not finished"));
+  end("cd");
+  EXPECT_EQ(plan("marked_step: 't'").refusal, "");
+}
+
 TEST_F(PipelineSteps, a_cancellation_ends_steps_wherever_they_wait_and_spares_the_cleanup) {
   fill_pool();
   step("c", "a", "pool: 'p'");

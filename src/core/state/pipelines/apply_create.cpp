@@ -14,6 +14,7 @@
 namespace dkron::state {
 namespace {
 
+constexpr ClusterVersion kChildlessCopiesVersion = 11;
 // The times that come due while a backlog passes through the pipeline wait with it. This bounds
 // them, so that a step which is slower than the schedule does not fall ever further behind.
 constexpr std::uint32_t kOnTimeRunsPerCaughtUpRun = 4;
@@ -83,6 +84,11 @@ Result<void> carry_over_step(Txn& txn, const std::optional<store::PipelineRun>& 
   DK_ASSIGN(auto step,
             txn.read<store::PipelineStep>(step_key(earlier->root(), pipeline->graph()[id].job())));
   step.clear_ignored_parents();
+  // A replaced step that succeeded leaves only its children undone, and it may have none by now.
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version >= kChildlessCopiesVersion && step.outcome() == store::RunSummary::SUCCESS &&
+      pipeline->graph().children(id).empty())
+    step.clear_is_replaced();
   return phase_of(step) > StepPhase::Started ? pipeline->put(id, std::move(step)) : Result<void>();
 }
 

@@ -279,6 +279,21 @@ Result<std::string> find_job_obstacle(const store::Reader& reader, const Pipelin
   return std::string(may_start(facts, request).cause);
 }
 
+// A mark would count as the cleanup of work that is still to come.
+bool is_cleanup_of_open_steps(const Pipeline& pipeline, const std::string& job) {
+  const PipelineGraph& graph = pipeline.graph();
+  const auto cleanup = graph.find(job);
+  if (!cleanup || !graph.is_finally(*cleanup) || !is_unsuccessful(pipeline.phase(*cleanup)))
+    return false;
+  std::vector<bool> has_open_above(*cleanup + 1);
+  for (StepId id = 0; id <= *cleanup; ++id) {
+    has_open_above[id] = std::ranges::any_of(graph[id].parents(), [&](StepId parent) {
+      return has_open_above[parent] || pipeline.phase(parent) <= StepPhase::Started;
+    });
+  }
+  return has_open_above[*cleanup];
+}
+
 }  // namespace
 
 Result<ResumePlan> plan_resume(const store::Reader& reader, const store::PipelineRun& run,
@@ -286,6 +301,8 @@ Result<ResumePlan> plan_resume(const store::Reader& reader, const store::Pipelin
   DK_ASSIGN(const auto cluster, read_cluster(reader));
   DK_ASSIGN(auto pipeline, Pipeline::read(reader, run));
   if (cluster_version_of(cluster) >= kPipelineGraphVersion) {
+    if (is_cleanup_of_open_steps(pipeline, request.marked_step()))
+      return ResumePlan{.refusal = "it is a `finally` step, and a step above it has not finished"};
     const auto find_obstacle = [&](StepId id) {
       return find_job_obstacle(reader, pipeline.graph(), id, now);
     };
