@@ -171,6 +171,7 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
     rows = state::find_job_rows(reader, job.uid);
     if (!schedule || !rows || !*rows) return rows.has_value();
     facts.job = state::facts_of((*rows)->definition, (*rows)->state);
+    facts.job.is_at_active_limit = false;  // Like a rival, an active run can finish at any moment.
     job.missed_runs = state::missed_runs_at(job, work.scheduler.backlog(), now);
     std::vector<Instant> launches;
     DueJob due = assess_job(job, *schedule, facts, barred_until, now, &launches);

@@ -71,6 +71,19 @@ TEST_F(StartRulesTest, the_preview_of_a_resume_knows_holds_and_waiting_runs) {
   EXPECT_THAT(started(), testing::AnyOf("xbc", "xcb"));
 }
 
+TEST_F(StartRulesTest, the_preview_of_a_resume_counts_times_that_wait_for_max_active_runs) {
+  save("a", "max_active_runs: 1 missed_runs <policy: ALL window_ns: 600000000000>", 10,
+       "@every 10s");
+  save("b", "parent_job: 'a'", 0, "");
+  pass_until(10);
+  pause();
+  pass_until(35);
+  EXPECT_EQ(preview(), Texts{"a=2"});
+  resume();
+  for (int run = 0; run < 5; ++run) finish_last();
+  EXPECT_EQ(started(), "ababab");
+}
+
 // ---- Order
 
 TEST_F(StartRulesTest, a_later_time_does_not_overtake_the_queued_one_after_a_pause) {
@@ -166,6 +179,64 @@ TEST_F(StartRulesTest, a_turn_without_a_node_does_not_delay_later_times_beyond_t
     pass_until(second);
     ASSERT_LE(kStart + second - bench_.state("a").next().seconds(), 22) << second;
   }
+}
+
+// ---- Nodes that return later than the leader
+
+TEST_F(StartRulesTest, a_turn_from_before_a_failover_waits_for_a_node_to_rejoin) {
+  save("x", kQueueOnKey);
+  run("x");
+  save("a", kQueueOnKey + " tags <entries <key: 'node' value: 'n2'>>", 2);
+  pass_until(5);
+  leader_.nodes.dead.insert("n2");
+  fail_over();
+  finish_last();
+  pass_until(33);
+  leader_.nodes.dead.clear();
+  pass_until(34);
+  EXPECT_EQ(started(), "xa");
+  EXPECT_EQ(bench_.state("a").error_count(), 0);
+}
+
+TEST_F(StartRulesTest, a_dependent_run_from_before_a_failover_waits_30_seconds_for_a_node) {
+  save("x", "");
+  save("a", "parent_job: 'x' tags <entries <key: 'node' value: 'n2'>>", 0, "");
+  leader_.nodes.dead.insert("n2");
+  run("x");
+  pass_until(5);
+  fail_over();
+  finish_last();
+  pass_until(34);
+  EXPECT_EQ(bench_.state("a").error_count(), 0);
+  pass_until(36);
+  EXPECT_EQ(bench_.state("a").error_count(), 1);
+}
+
+TEST_F(StartRulesTest, a_step_of_a_catch_up_run_waits_for_a_node_to_rejoin) {
+  save("x", "missed_runs <policy: LATEST window_ns: 600000000000>", 2);
+  save("a", "parent_job: 'x' tags <entries <key: 'node' value: 'n2'>>", 0, "");
+  leader_.nodes.dead.insert("n2");
+  step_down();
+  pass_until(100);
+  become_leader();
+  pass_until(102);
+  finish_last();
+  pass_until(110);
+  leader_.nodes.dead.clear();
+  pass_until(111);
+  EXPECT_EQ(started(), "xa");
+  EXPECT_EQ(bench_.state("a").error_count(), 0);
+}
+
+TEST_F(StartRulesTest, a_dependent_run_that_began_under_this_leader_does_not_wait_for_a_node) {
+  save("x", "");
+  save("a", "parent_job: 'x' tags <entries <key: 'node' value: 'n2'>>", 0, "");
+  leader_.nodes.dead.insert("n2");
+  fail_over();
+  pass_until(1);
+  run("x");
+  finish_last();
+  EXPECT_EQ(bench_.state("a").error_count(), 1);
 }
 
 // ---- Deadlines

@@ -32,6 +32,16 @@ std::size_t weight_of_step(const state::Pipeline& pipeline) {
   return 1 + pipeline.graph().size() / 256 + pipeline.count(state::StepFlag::HasValues) / 16;
 }
 
+// When the work that a trigger continues was due, or else when it was started.
+Instant find_due_time(const state::Trigger& trigger) {
+  if (trigger.request.kind == state::RunKind::Queued || !trigger.root) return trigger.request.time;
+  const Instant started_at = Instant::from_unix_nanos(trigger.root->group());
+  if (!trigger.pipeline) return started_at;
+  const store::PipelineRun& run = trigger.pipeline->run();
+  return run.has_scheduled_at() && !run.is_backfill() ? model::get_time(run.scheduled_at())
+                                                      : started_at;
+}
+
 }  // namespace
 
 // Triggers that are read and proposed together.
@@ -51,6 +61,8 @@ Triggers::Triggers(const Services& services, GroupIds& groups, std::function<boo
     : services_(services),
       groups_(groups),
       awaits_reports_(std::move(awaits_reports)),
+      elected_at_(services.clock.wall()),
+      nodes_expected_until_(services.clock.steady() + Launcher::kNodesGrace),
       awake_since_(services.clock.steady()),
       timer_(services.loop.make_timer()) {}
 
@@ -100,6 +112,7 @@ Result<void> Triggers::read(const store::Reader& reader, Instant now, Pending* t
               state::read_start_facts(reader, job->definition, job->state, asked.request));
     trigger->job = model::to_job(job->definition, job->state);
     trigger->kind = asked.request.kind;
+    trigger->due_at = find_due_time(asked);
     trigger->verdict = state::may_start(facts, asked.request);
     if (asked.pipeline) trigger->weight = weight_of_step(*asked.pipeline);
     DK_ASSIGN(const auto step, state::preview_step(reader, asked, job->definition));
@@ -160,16 +173,28 @@ void Triggers::launch(const std::shared_ptr<Round>& round, const Pending& trigge
   propose(round, trigger);
 }
 
+bool Triggers::lacks_node(const Pending& trigger) const {
+  DK_ASSERT(trigger.job.has_value());
+  // A rival may have finished by the time there is a node.
+  const bool may_run = trigger.verdict.action != Action::Skip ||
+                       trigger.verdict.reason == store::LedgerRow::CONCURRENCY;
+  return may_run && services_.nodes.select(*trigger.job, trigger.job->tags, trigger.needs).empty();
+}
+
+// After an outage, nodes return later than the leader. Work that was due before the election waits
+// for them, as a catch-up run does.
+bool Triggers::expects_nodes(const Pending& trigger) const {
+  return trigger.due_at < elected_at_ && services_.clock.steady() < nodes_expected_until_;
+}
+
 bool Triggers::waits_for_node(const Pending& trigger) {
   const model::Job& job = *trigger.job;
-  if (job.wait_for_node == Duration(0) && !without_node_since_.contains(job.uid)) return false;
+  if (job.wait_for_node == Duration(0) && !without_node_since_.contains(job.uid))
+    return expects_nodes(trigger) && lacks_node(trigger);
   NodeWaits& waits = without_node_since_[job.uid];
   const std::pair key{trigger.follow_up.uid(), trigger.follow_up.group()};
   const Duration now = services_.clock.steady();
   const Duration since = waits.try_emplace(key, now).first->second;
-  // A rival may have finished by the time there is a node.
-  const bool may_run = trigger.verdict.action != Action::Skip ||
-                       trigger.verdict.reason == store::LedgerRow::CONCURRENCY;
   // Turns come one at a time. If each waited in full, the job would keep falling behind.
   const bool is_turn = trigger.kind == state::RunKind::Queued;
   const auto failed = failed_turns_.find(job.uid);
@@ -180,12 +205,16 @@ bool Triggers::waits_for_node(const Pending& trigger) {
   const bool delays_next_time = !job.next.is_zero() && is_turn &&
                                 services_.clock.wall() - job.next >= job.wait_for_node &&
                                 now - awake_since_ >= Launcher::kNodesGrace;
-  const bool lacks_node = may_run && services_.nodes.select(job, job.tags, trigger.needs).empty();
-  if (lacks_node && waits.size() <= kNodeWaitsLimit && now - since < job.wait_for_node &&
-      !has_waited_in_line && !delays_next_time)
+  const bool has_no_node = lacks_node(trigger);
+  const bool is_within_wait = waits.size() <= kNodeWaitsLimit && now - since < job.wait_for_node &&
+                              !has_waited_in_line && !delays_next_time;
+  if (has_no_node && is_within_wait) return true;
+  if (has_no_node && expects_nodes(trigger)) {
+    if (waits.size() > kNodeWaitsLimit) waits.erase(key);  // The older waits keep their places.
     return true;
+  }
   failed_turns_.erase(job.uid);
-  if (lacks_node && is_turn) failed_turns_[job.uid] = now;
+  if (has_no_node && is_turn) failed_turns_[job.uid] = now;
   waits.erase(key);
   if (waits.empty()) without_node_since_.erase(job.uid);
   return false;

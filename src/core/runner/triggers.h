@@ -50,6 +50,7 @@ class Triggers {
     // Known once it has been read.
     std::optional<model::Job> job{};  // Nullopt if it was deleted.
     state::RunKind kind = state::RunKind::Dependent;
+    Instant due_at{};
     state::Verdict verdict{};
     needs::Needs needs{};
     std::size_t weight = 1;  // What its command costs to apply, relative to a plain one.
@@ -65,6 +66,8 @@ class Triggers {
   static Result<void> read(const store::Reader& reader, Instant now, Pending* trigger);
   void start_round(std::vector<Pending> triggers, Task done);
   void launch(const std::shared_ptr<Round>& round, const Pending& trigger);
+  bool lacks_node(const Pending& trigger) const;
+  bool expects_nodes(const Pending& trigger) const;
   bool waits_for_node(const Pending& trigger);
   void propose(const std::shared_ptr<Round>& round, const Pending& trigger);
   void propose_ready();
@@ -83,6 +86,8 @@ class Triggers {
   bool is_proposing_ = false;
   std::uint64_t scheduler_changes_ = 0;
   std::uint64_t scheduler_revision_ = 0;
+  const Instant elected_at_;
+  const Duration nodes_expected_until_;
   Duration awake_since_;  // Steady time of the takeover, or of the latest pause or resume.
   bool is_polling_ = false;
   std::unique_ptr<Timer> timer_;

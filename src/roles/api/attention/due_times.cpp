@@ -13,14 +13,17 @@
 namespace dkron::api {
 namespace {
 
-Result<std::optional<store::RunSummary>> find_queued_time(const store::Reader& reader,
-                                                          std::uint64_t uid, Instant now) {
-  DK_ASSIGN(const auto job, state::read_message<store::JobState>(reader, store::keys::state(uid)));
-  if (!job.is_queued() || !job.has_queued_instant()) return std::nullopt;
+// `queue` is the state of the job, or the turn of a time that has left the queue and not started.
+template <class Queue>
+Result<void> add_queued_time(const store::Reader& reader, const Queue& queue,
+                             const std::string& job, Instant now,
+                             std::vector<store::RunSummary>* times) {
+  if (!queue.has_queued_instant()) return {};
   DK_ASSIGN(const auto row,
-            state::find_outcome(reader, uid, model::get_time(job.queued_instant())));
-  if (!row || row->reason() != store::LedgerRow::QUEUED) return std::nullopt;
-  return state::summarize_waiting_times(uid, job.name(), *row, now);
+            state::find_outcome(reader, queue.uid(), model::get_time(queue.queued_instant())));
+  if (row && row->reason() == store::LedgerRow::QUEUED)
+    times->push_back(state::summarize_waiting_times(queue.uid(), job, *row, now));
+  return {};
 }
 
 }  // namespace
@@ -70,8 +73,16 @@ Result<std::vector<store::RunSummary>> list_due_times(const store::Reader& reade
     if (found) times.push_back(std::move(*found));
   }
   for (const std::uint64_t uid : queued) {
-    DK_ASSIGN(auto found, find_queued_time(reader, uid, query.now));
-    if (found) times.push_back(std::move(*found));
+    DK_ASSIGN(const auto job,
+              state::read_message<store::JobState>(reader, store::keys::state(uid)));
+    if (job.is_queued()) DK_TRY(add_queued_time(reader, job, job.name(), query.now, &times));
+  }
+  DK_ASSIGN(const auto turns, state::list_messages<store::FollowUp>(reader, "f/"));
+  for (const store::FollowUp& turn : turns) {
+    probe.set_uid(turn.uid());
+    probe.set_job(turn.job_name());
+    if (!query.filter || query.filter(probe))
+      DK_TRY(add_queued_time(reader, turn, turn.job_name(), query.now, &times));
   }
   return times;
 }

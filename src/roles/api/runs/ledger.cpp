@@ -9,6 +9,7 @@
 #include "core/state/changes.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/start/need_status.h"
+#include "core/state/start/rivals.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/json_writer.h"
@@ -195,6 +196,19 @@ bool is_instant_of(const LedgerRow& row, Instant at, const model::Job& job) {
 }
 
 // The failed execution that was recorded for a time without a target names what excluded each node.
+constexpr std::string_view kTurnText =
+    "Its turn in the queue has come. It is waiting to be launched, which requires a matching node.";
+
+// Whether the time was queued behind a run that has finished since.
+Result<bool> is_awaiting_launch(const store::Reader& reader, const model::Job& job,
+                                const LedgerRow& row, Instant at) {
+  if (row.reason() != LedgerRow::QUEUED || row.blocked_by() == 0) return false;
+  DK_ASSIGN(const auto turns, state::read_turns(reader, job.uid));
+  return std::ranges::any_of(turns, [at](const store::FollowUp& turn) {
+    return turn.has_queued_instant() && model::get_time(turn.queued_instant()) == at;
+  });
+}
+
 Result<std::string> no_target_cause(const store::Reader& reader, const model::Job& job,
                                     const LedgerRow& row, Instant at) {
   if (row.reason() != LedgerRow::NO_TARGET) return std::string();
@@ -253,8 +267,10 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
     hide_blocker(caller, &entry->row);
     DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
     DK_ASSIGN(const auto cause, no_target_cause(reader, job, entry->row, at));
-    text = explain_entry(*entry, job, at, scheduler) + cause + explain_past_wait(entry->row) +
-           (backfilled ? "" : explain_no_start(*entry));
+    DK_ASSIGN(const bool has_turn, is_awaiting_launch(reader, job, entry->row, at));
+    text = (has_turn && !scheduler.has_pause() ? std::string(kTurnText)
+                                               : explain_entry(*entry, job, at, scheduler)) +
+           cause + explain_past_wait(entry->row) + (backfilled ? "" : explain_no_start(*entry));
     const PastOutage* outage = outage_of(*entry, outages, at, at);
     if (outage != nullptr) *text += " It was due in " + outage->text() + ".";
     if (outage == nullptr || outage->has_recovery) *text += recovery_caveat(*entry, at, recoveries);
