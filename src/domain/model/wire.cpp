@@ -57,6 +57,8 @@ void add_ours(const Job& job, Wire* message) {
   message->set_schedule_revision(job.schedule_revision);
   message->set_version(job.version);
   if (!job.last_instant.is_zero()) set_wire_time(message->mutable_last_instant(), job.last_instant);
+  if (!job.decided_until.is_zero())
+    set_wire_time(message->mutable_decided_until(), job.decided_until);
   if (!job.last_missed.is_zero()) set_wire_time(message->mutable_last_missed(), job.last_missed);
   message->set_open_groups(job.open_groups);
   message->set_consecutive_failures(job.consecutive_failures);
@@ -81,6 +83,7 @@ void read_ours(const Wire& message, Job* job) {
   job->schedule_revision = message.schedule_revision();
   job->version = message.version();
   if (message.has_last_instant()) job->last_instant = get_timestamp(message.last_instant());
+  if (message.has_decided_until()) job->decided_until = get_timestamp(message.decided_until());
   if (message.has_last_missed()) job->last_missed = get_timestamp(message.last_missed());
   job->open_groups = message.open_groups();
   job->consecutive_failures = message.consecutive_failures();

@@ -26,28 +26,33 @@ std::optional<std::string> find_secret_obstacle(const Services& services, const 
 }
 
 // Only a save that shortens the jitter gives a cron expression a next time in the past.
-void add_moved_time_notices(const model::Job& job, Instant now, std::vector<std::string>* notices) {
-  if (job.revision != job.schedule_revision || job.next.is_zero() || job.next > now) return;
+void add_moved_time_notices(const model::Job& job, Instant asked_at, Instant now,
+                            std::vector<std::string>* notices) {
+  if (job.revision != job.schedule_revision || job.next.is_zero() || job.next > asked_at) return;
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   if (!schedule || schedule->kind() != cron::Schedule::Kind::Fields) return;
   Instant next = job.next;
-  if (next < job.last_instant) {
+  // With `decided_until`, a next time equal to the last one only tells the leader to compute it.
+  if (next < job.last_instant || (next == job.last_instant && job.decided_until.is_zero())) {
     const Instant last = cron::newest_due(*schedule, next, job.last_instant);
     notices->push_back(fmt::format(
-        "the shorter jitter skips its times from {} to {}, because it moves them before the last "
-        "one that was due; run them with: dkron job backfill {} --from {} --to {}",
+        "the shorter jitter skips its times from {} to {}, because they are no longer after the "
+        "last one that was due; run them with: dkron job backfill {} --from {} --to {}",
         format_rfc3339(next), format_rfc3339(last), job.name,
         format_rfc3339(next - schedule->delay()), format_rfc3339(last - schedule->delay())));
     next = schedule->next_after(last);
   }
-  if (!job.missed_runs || next.is_zero()) return;
-  const bool skips = job.missed_runs->policy == model::MissedPolicy::Skip;
-  if (now - next <= std::max(skips ? Duration(0) : job.missed_runs->window, scheduler::kOnTime))
-    return;
-  notices->push_back("the shorter jitter moves its next time to " + format_rfc3339(next) +
-                     ", which is too late for its missed_runs; run that time with: dkron "
-                     "catch-up " +
-                     job.name);
+  if (next.is_zero() || next > now) return;
+  model::MissedRuns missed = job.missed();
+  if (!job.missed_runs) missed.window += now - next;  // The default window begins with the edit.
+  const auto steps = scheduler::plan({*schedule, missed, next, now, job.expires_at});
+  const auto last =
+      std::ranges::find(steps.rbegin(), steps.rend(), false, &scheduler::Step::is_launch);
+  if (last == steps.rend()) return;
+  notices->push_back(fmt::format(
+      "the shorter jitter moves its times from {} to {} into the past, where they count as "
+      "missed; run them with: dkron catch-up {}",
+      format_rfc3339(next), format_rfc3339(last->last), job.name));
 }
 
 std::optional<std::string> find_jitter_gap_notice(const model::Job& job, Instant now) {
@@ -133,11 +138,12 @@ std::vector<std::string> find_pipeline_notices(const Services& services, const a
 }
 
 void add_notice_headers(const Services& services, const ExchangePtr& exchange,
-                        const model::Job& stored, std::vector<std::string> pipeline_notices) {
+                        const model::Job& stored, Instant asked_at,
+                        std::vector<std::string> pipeline_notices) {
   std::vector<std::string> notices = model::job_notices(
       stored, [&services, &stored] { return services.jobs.has_limited_node(stored); });
   const Instant now = services.clock.wall();
-  add_moved_time_notices(stored, now, &notices);
+  add_moved_time_notices(stored, asked_at, now, &notices);
   if (auto gap = find_jitter_gap_notice(stored, now)) notices.push_back(std::move(*gap));
   std::ranges::move(pipeline_notices, std::back_inserter(notices));
   std::size_t size_bytes = 0;

@@ -154,6 +154,15 @@ class Jobs(ClusterTest):
         for node in cluster.servers:
             eventually(lambda n=node: n.call("GET", "/v1/jobs/everywhere").status == 404, "deleted")
 
+    def test_a_follower_gives_the_notice_of_a_longer_jitter(self):
+        cluster = self.cluster(servers=2).start()
+        leader = cluster.wait_leader()
+        job = {"name": "plain", "schedule": "* * * * * *", "executor": "shell", "executor_config": {"command": "true"}}
+        leader.call("POST", "/v1/jobs", job)
+        eventually(lambda: leader.ledger("plain"), "the first run")
+        answer = cluster.followers()[0].call("POST", "/v1/jobs", {**job, "jitter": "12h"})
+        self.assertIn("delays its next run until " + answer.json["next"], answer.headers.get("X-Dkron-Notice", ""))
+
     def test_a_write_is_seen_where_it_was_acknowledged(self):
         follower = self.cluster().start().followers()[0]
         for i in range(20):
@@ -192,6 +201,25 @@ class Jobs(ClusterTest):
         self.assertEqual({e["node_name"] for e in server.wait_finished("all", 2)}, {"agent1", "agent2"})
         self.assertEqual({e["output"] for e in server.finished("all")}, {"all\n"})
         self.assertEqual(len(server.wait_finished("one", 1)), 1)
+
+    def test_a_queued_time_waits_visibly_for_an_agent_that_returns_after_the_server(self):
+        cluster = self.cluster_with_worker(servers=1)
+        server, agent = cluster["server1"], cluster["agent1"]
+        shared = {"concurrency": "queue", "concurrency_key": "key"}
+        server.set_job("first", "sleep 1000", tags={"server": "true"}, **shared)
+        server.run("first", wait=False)
+        server.set_job("second", schedule=soon(2), tags={"kind": "worker"}, **shared)
+        [row] = eventually(lambda: server.ledger("second"), "the time is queued")
+        agent.kill()
+        server.kill()
+        server.start()
+        cluster.wait_leader().call("POST", "/v1/jobs/first/cancel")
+        explain = ["job", "explain", "second", row["scheduled_at"], "--api-addr", server.address]
+        eventually(lambda: "requires a matching node" in run_dkron(*explain).stdout, "its turn has come")
+        self.assertEqual([run["job"] for run in server.get("/v1/runs?outcome=waiting")["runs"]], ["second"])
+        self.assertEqual(server.get("/v1/runs?outcome=waiting&job=first")["runs"], [])
+        agent.start()
+        self.assertEqual([run["success"] for run in server.wait_finished("second")], [True])
 
     def test_what_runs_on_an_agent_is_shown_as_busy_on_every_server(self):
         cluster = self.cluster_with_worker(servers=3)

@@ -140,22 +140,41 @@ class Starting(ServerTest):
         self.dkron("catch-up", "strict", "--yes")
         eventually(lambda: self.s.get("/v1/jobs/strict/executions"), "the advice runs it")
 
+    def test_saving_names_all_times_that_a_shorter_jitter_makes_it_miss(self):
+        job = {"name": "plain", "schedule": f"0 {(time.gmtime().tm_min + 30) % 60} * * * *", "timezone": "UTC",
+               "executor": "shell", "executor_config": {"command": "true"}}
+        self.s.call("POST", "/v1/jobs", {**job, "jitter": "12h"})
+        notice = self.s.call("POST", "/v1/jobs", job).headers.get("X-Dkron-Notice", "")
+        self.s.wait_finished("plain")
+        [missed] = [row for row in self.s.ledger("plain") if row["outcome"] == "missed"]
+        self.assertIn(f"from {missed['scheduled_at']} to {missed['until']} ", notice)
+        self.dkron(*notice.split("with: dkron ")[1].split(), "--yes")
+        self.s.wait_finished("plain", missed["count"] + 1)
+
     def test_saving_says_when_a_shorter_jitter_skips_times(self):
+        self.check_notice_of_skipped_time(lambda delay_s: 60)
+
+    def test_saving_says_when_a_shorter_jitter_moves_a_time_onto_the_last_one(self):
+        self.check_notice_of_skipped_time(lambda delay_s: delay_s)
+
+    def check_notice_of_skipped_time(self, find_gap_s):
         def at(second):
             return time.strftime("%S %M %H * * *", time.gmtime(second))
 
         now = int(time.time())
         job = {"name": "plain", "timezone": "UTC", "executor": "shell", "executor_config": {"command": "true"}}
         delayed = self.s.call("POST", "/v1/jobs", {**job, "schedule": at(now - 1), "jitter": "12h"}).json["next"]
-        first = int(time.time()) + 5 - (int(parse_time(delayed).timestamp()) - (now - 1))
-        job["schedules"] = [at(first), at(first + 60)]
+        delay_s = int(parse_time(delayed).timestamp()) - (now - 1)
+        first = int(time.time()) + 5 - delay_s
+        second = first + find_gap_s(delay_s)
+        job["schedules"] = [at(first), at(second)]
         self.s.call("POST", "/v1/jobs", {**job, "jitter": "12h"})
         self.s.wait_finished("plain")
         notice = self.s.call("POST", "/v1/jobs", job).headers.get("X-Dkron-Notice", "")
         self.assertIn("run them with: dkron job backfill", notice)
         self.dkron(*notice.split("with: dkron ")[1].split())
-        times = {parse_time(run["scheduled_at"]).timestamp() for run in self.s.wait_finished("plain", 2)}
-        self.assertEqual(min(times), first + 60)
+        runs = self.s.wait_finished("plain", 2)
+        self.assertEqual(sorted(parse_time(run["scheduled_at"]).timestamp() for run in runs), [second, first + delay_s])
         self.assertIsNone(self.s.call("POST", "/v1/jobs", job).headers.get("X-Dkron-Notice"))
 
     def test_saving_says_when_a_longer_jitter_leaves_a_gap(self):

@@ -58,21 +58,23 @@ Result<void> check_may_create(const Exchange& exchange, const state::JobIndex& i
 }
 
 void answer_created(const Services& services, const ExchangePtr& exchange,
-                    const model::SharedJob& job, std::vector<std::string> warnings) {
+                    const model::SharedJob& job, Instant asked_at,
+                    std::vector<std::string> warnings) {
   compute(
       services, !is_quick_to_review(services, *job),
       [&services, exchange, job] {
         return std::pair(review_job(services, job),
                          find_pipeline_notices(services, exchange->grant(), *job));
       },
-      [&services, exchange, job, warnings = std::move(warnings)](const auto& reviewed) mutable {
+      [&services, exchange, job, asked_at,
+       warnings = std::move(warnings)](const auto& reviewed) mutable {
         for (std::string& found : find_save_warnings(services, *job, reviewed.first))
           warnings.push_back(std::move(found));
         if (model::has_malformed_characters(exchange->request().body))
           warnings.emplace_back(kMalformedText);
         log_warnings(job->name, warnings);
         add_warning_header(exchange, warnings);
-        add_notice_headers(services, exchange, *job, reviewed.second);
+        add_notice_headers(services, exchange, *job, asked_at, reviewed.second);
         exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(job->name));
         answer_written(services, exchange, 201, *job);
       });
@@ -83,6 +85,7 @@ void submit_job(const Services& services, const ExchangePtr& exchange, const mod
   const auto options = read_write_options(*exchange);
   if (!options) return exchange->error(options.error());
   services.control.submit(state::SaveJob{job, *options}, [&services, exchange,
+                                                          asked_at = services.clock.wall(),
                                                           warnings = std::move(warnings),
                                                           repeatable = options->repeatable](
                                                              Result<model::SharedJob>&& saved) {
@@ -90,20 +93,20 @@ void submit_job(const Services& services, const ExchangePtr& exchange, const mod
     const model::SharedJob& stored = *saved;
     exchange->audit().detail = stored->disabled ? "saved as disabled" : "saved as enabled";
     if (!exchange->flag("runoncreate") || stored->disabled)
-      return answer_created(services, exchange, stored, warnings);
+      return answer_created(services, exchange, stored, asked_at, warnings);
     state::WriteOptions run_options = caller_options(*exchange);
     run_options.repeatable = continued(repeatable, 1);
     // The answer waits for the launch, which a crash behind it would lose without a word.
     services.control.submit(
         state::RunJob{.name = stored->name, .options = run_options},
-        [&services, exchange, warnings = warnings,
+        [&services, exchange, asked_at, warnings = warnings,
          stored](const Result<state::StartedRun>& run) mutable {
           exchange->audit().detail += run ? ", with runoncreate" : ", but runoncreate failed";
           if (!run) {
             log::error("api: Unable to run job.", {{"job", stored->name}, {"error", run.error()}});
             warnings.push_back("runoncreate: " + run.error().message);
           }
-          answer_created(services, exchange, stored, warnings);
+          answer_created(services, exchange, stored, asked_at, warnings);
         });
   });
 }
