@@ -68,7 +68,7 @@ std::string openapi_type_of(const boost::json::value& property) {
 TEST(JobFields, match_the_protobuf_messages) {
   FieldNames stored{"uid", "revision", "schedule_revision", "changed_at", "changed_by"};
   FieldNames sent{"uid",          "revision",    "schedule_revision", "version",
-                  "last_instant", "open_groups", "empty_maps"};
+                  "last_instant", "open_groups", "empty_maps",        "decided_until"};
   for (const JobField& field : job_fields()) {
     const auto name = std::string(field.member) + (field.type == FieldType::Interval ? "_ns" : "");
     if (field.has(kComputed) && !field.has(kReadByNodes)) {
