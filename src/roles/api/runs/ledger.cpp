@@ -195,7 +195,6 @@ bool is_instant_of(const LedgerRow& row, Instant at, const model::Job& job) {
          is_activation(at, job);
 }
 
-// The failed execution that was recorded for a time without a target names what excluded each node.
 constexpr std::string_view kTurnText =
     "Its turn in the queue has come. It is waiting to be launched, which requires a matching node.";
 
@@ -209,6 +208,7 @@ Result<bool> is_awaiting_launch(const store::Reader& reader, const model::Job& j
   });
 }
 
+// The failed execution that was recorded for a time without a target names what excluded each node.
 Result<std::string> no_target_cause(const store::Reader& reader, const model::Job& job,
                                     const LedgerRow& row, Instant at) {
   if (row.reason() != LedgerRow::NO_TARGET) return std::string();
