@@ -73,7 +73,8 @@ TEST(OfflineLog, a_killed_follower_knows_that_its_last_entry_was_committed) {
   ASSERT_EQ(cluster.wait_for_leader(), 0U);
   ASSERT_TRUE(cluster.node(0).propose("confirmed"));
   ASSERT_TRUE(cluster.wait_for_values(1, 1));
-  const std::uint64_t index = cluster.node(1).node->status().commit_index;
+  // The status is published after the entry is applied, so it can still have the previous index.
+  const std::uint64_t index = cluster.node(1).machine->applied_index();
   const Path raft = cluster.node(1).options.directory;
   EXPECT_TRUE(cluster.run_until([&] { return read_commit_mark(raft).index >= index; }));
   cluster.kill(1);
