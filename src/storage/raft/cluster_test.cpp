@@ -389,6 +389,48 @@ TEST(Group, hands_leadership_to_the_named_voter_or_to_any) {
   EXPECT_NE(*leader, 2u);
 }
 
+TEST(Group, transfers_leadership_while_entries_are_in_flight) {
+  Cluster cluster(3);
+  for (std::size_t i = 0; i < 3; ++i) cluster.node(i).options.multiplier = 4;
+  ASSERT_TRUE(cluster.form());
+  for (std::size_t round = 0; round < 12; ++round) {
+    const std::size_t leader = round % 3;
+    const std::size_t successor = (leader + 1) % 3;
+    ASSERT_EQ(cluster.wait_for_leader(), leader);
+    ASSERT_TRUE(cluster.node(leader).propose("first"));
+    // Each of these writers proposes again as soon as its last entry is applied.
+    const auto is_writing = std::make_shared<bool>(true);
+    std::size_t applied = 0;
+    std::function<void()> write = [&] {
+      std::vector<Command> commands(1);
+      commands[0].kind = 1;
+      commands[0].payload = std::string(20'000, 'x');
+      cluster.node(leader).node->propose(std::move(commands), [&, is_writing](const auto& result) {
+        if (!*is_writing || !result) return;
+        ++applied;
+        write();
+      });
+    };
+    for (int writer = 0; writer < 4; ++writer) write();
+    EXPECT_TRUE(cluster.run_until([&] { return applied >= 8; }));
+    const auto moved = cluster.transfer(leader, "server" + std::to_string(successor));
+    *is_writing = false;
+    ASSERT_TRUE(moved) << "round " << round << ": " << why(moved);
+  }
+}
+
+TEST(Group, transfers_leadership_to_a_server_that_has_just_restarted) {
+  Cluster cluster(3);
+  for (std::size_t i = 0; i < 3; ++i) cluster.node(i).options.multiplier = 4;
+  ASSERT_TRUE(cluster.form());
+  ASSERT_TRUE(cluster.node(0).propose("one"));
+  ASSERT_TRUE(cluster.wait_for_values(2, 1));
+  cluster.stop(2);
+  ASSERT_TRUE(cluster.start(2));
+  const auto moved = cluster.transfer(0, "server2");
+  EXPECT_TRUE(moved) << why(moved);
+}
+
 TEST(Group, a_transfer_to_a_dead_server_fails_and_the_leader_leads_on) {
   Cluster cluster(3);
   ASSERT_TRUE(cluster.form());

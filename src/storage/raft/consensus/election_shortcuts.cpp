@@ -1,14 +1,26 @@
 #include "storage/raft/consensus/election_shortcuts.h"
 
+#include <algorithm>
 #include <memory>
 #include <span>
 #include <utility>
+
+#include "lib/base/assert.h"
 
 namespace dkron::raft {
 namespace {
 
 // No candidate has this term, so every release discards a vote that carries it.
 constexpr raft_term kProbeTerm = 0;
+
+void send_and_forget(struct raft_io* io, ElectionShortcuts::Send send,
+                     const struct raft_message& message) {
+  const auto on_sent = [](struct raft_io_send* sent, int) noexcept {
+    const std::unique_ptr<struct raft_io_send> owner(sent);
+  };
+  auto* request = new raft_io_send{};
+  if (send(io, request, &message, on_sent) != 0) on_sent(request, 0);
+}
 
 void send_probe(struct raft_io* io, ElectionShortcuts::Send send, const struct raft_server& to) {
   struct raft_message message = {};
@@ -18,11 +30,7 @@ void send_probe(struct raft_io* io, ElectionShortcuts::Send send, const struct r
   message.request_vote_result.version = 2;
   message.request_vote_result.term = kProbeTerm;
   message.request_vote_result.pre_vote = true;
-  const auto on_sent = [](struct raft_io_send* sent, int) noexcept {
-    const std::unique_ptr<struct raft_io_send> owner(sent);
-  };
-  auto* request = new raft_io_send{};
-  if (send(io, request, &message, on_sent) != 0) on_sent(request, 0);
+  send_and_forget(io, send, message);
 }
 
 }  // namespace
@@ -43,6 +51,27 @@ void ElectionShortcuts::probe_connections(struct raft_io* io, Send send) {
     if (server.id != raft.id && server.id != leader && server.role == RAFT_VOTER)
       send_probe(io, send, server);
   }
+}
+
+void ElectionShortcuts::repeat_timeout_now(struct raft_io* io, Send send,
+                                           const struct raft_message& response) {
+  DK_ASSERT(response.type == RAFT_APPEND_ENTRIES_RESULT);
+  auto& raft = *static_cast<struct raft*>(io->data);
+  if (raft.state != RAFT_LEADER || raft.leader_state.transferee != response.server_id ||
+      response.append_entries_result.last_log_index != raft_last_index(&raft))
+    return;
+  const std::span servers(raft.configuration.servers, raft.configuration.n);
+  const auto successor = std::ranges::find(servers, response.server_id, &raft_server::id);
+  if (successor == servers.end()) return;
+  struct raft_message message = {};
+  message.type = RAFT_TIMEOUT_NOW;
+  message.server_id = successor->id;
+  message.server_address = successor->address;
+  message.timeout_now.term = raft.current_term;
+  message.timeout_now.last_log_index = raft_last_index(&raft);
+  // A transfer begins only after an entry of this term is committed.
+  message.timeout_now.last_log_term = raft.current_term;
+  send_and_forget(io, send, message);
 }
 
 void ElectionShortcuts::on_send(const struct raft_message& message) {

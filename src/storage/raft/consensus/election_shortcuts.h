@@ -1,7 +1,7 @@
 // ElectionShortcuts: keeps an election from needing a second election timeout.
 //
 // Followers wait for their leader as long as they would without it, and every vote is still cast
-// by libraft. Three things would otherwise waste a round:
+// by libraft. Four things would otherwise waste a round:
 //
 //   Stale connections  Followers do not talk to each other, and libraft notices a closed connection
 //                      only by losing messages to it. So a follower that misses heartbeats sends
@@ -10,6 +10,9 @@
 //                      short to win, the candidate that refuses it asks again immediately.
 //   A split vote       If two pre-vote requests cross, the candidate with the shorter log or else
 //                      the higher ID ignores its responses.
+//   A missed transfer  libraft sends TimeoutNow once, and possibly before the successor has stored
+//                      the whole log, in which case it is ignored. So the leader sends it again
+//                      whenever the successor acknowledges the last entry.
 //
 // Owned by Guards; raft thread only.
 #pragma once
@@ -27,6 +30,9 @@ class ElectionShortcuts {
 
   // Call it on each tick.
   static void probe_connections(struct raft_io* io, Send send);
+  // Call it after libraft has handled a response to AppendEntries.
+  static void repeat_timeout_now(struct raft_io* io, Send send,
+                                 const struct raft_message& response);
   // Call it for each message that libraft sends.
   void on_send(const struct raft_message& message);
   // Call it after libraft has handled a vote request. True if a tick should follow at once.

@@ -290,6 +290,8 @@ void Guards::receive(struct raft_io* io, struct raft_message* message) {
   if (message->type == RAFT_APPEND_ENTRIES) return receive_entries(io, message);
   receive_(io, message);
   after_event(io);
+  if (message->type == RAFT_APPEND_ENTRIES_RESULT)
+    ElectionShortcuts::repeat_timeout_now(io, original_.send, *message);
 }
 
 void Guards::receive_entries(struct raft_io* io, struct raft_message* message) {

@@ -357,6 +357,31 @@ TEST_F(GuardsTest, a_leader_whose_election_ended_with_an_error_counts_as_one) {
   EXPECT_EQ(raft_.legacy.prev_state, RAFT_LEADER);
 }
 
+TEST_F(GuardsTest, a_successor_is_told_to_take_over_once_it_has_the_whole_log) {
+  install(0);
+  ASSERT_EQ(io_.start(&io_, 100, nullptr, [](struct raft_io*, struct raft_message*) {}), 0);
+  raft_.state = RAFT_LEADER;
+  const Voters voters(raft_.configuration, {1, 2, 3});
+  raft_.trail.snapshot.index = 107;
+  raft_.leader_state.transferee = 2;
+  const auto is_told = [this](raft_id sender, raft_index stored) {
+    struct raft_message message = {};
+    message.type = RAFT_APPEND_ENTRIES_RESULT;
+    message.server_id = sender;
+    message.append_entries_result.last_log_index = stored;
+    fake.receive(&io_, &message);
+    if (std::exchange(fake.sends, 0) == 0) return false;
+    fake.sent_callback(fake.sent, 0);
+    return true;
+  };
+  EXPECT_FALSE(is_told(2, 106));
+  EXPECT_FALSE(is_told(3, 107));
+  EXPECT_TRUE(is_told(2, 107));
+  EXPECT_TRUE(is_told(2, 107)) << "the first message may be lost";
+  raft_.leader_state.transferee = 0;
+  EXPECT_FALSE(is_told(2, 107));
+}
+
 // Entries are letters, C a configuration; their terms count up from 4.
 class EntriesTest : public GuardsTest {
  protected:
