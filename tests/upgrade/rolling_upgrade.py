@@ -67,10 +67,16 @@ class RollingUpgrade(ClusterTest):
         self.check_requests()
 
     def make_leader(self, server):
-        if self.mixed.wait_leader() is not server:
+        leader = self.mixed.wait_leader()
+        if leader is server:
+            return
+        # Up to 1.2.0, a leader gives up a transfer that begins while its successor stores an entry.
+        for _ in range(3 if leader.program == RELEASED and RELEASED_VERSION <= 10 else 1):
             result = server.dkron("raft", "transfer-leadership", "--to", server.name)
-            self.assertEqual(result.returncode, 0, result.stderr)
-            eventually(lambda: self.mixed.wait_leader() is server, f"{server.name} leads")
+            if "did not take over" not in result.stderr:
+                break
+        self.assertEqual(result.returncode, 0, result.stderr)
+        eventually(lambda: self.mixed.wait_leader() is server, f"{server.name} leads")
 
     def request(self, server, method, path, body=None, status=200):
         answer = server.call(method, path, body)
