@@ -29,3 +29,18 @@ test('a need is added in the form, and the job page says why a time waits', asyn
   await shown.page.getByText('Needed by').waitFor();
   await finish(shown);
 });
+
+test('a job page that is already open shows a time that begins to wait', async () => {
+  const never = '@at 2099-01-01T00:00:00Z';
+  await server.set('extract', 'true', { schedule: never });
+  await server.set('load', 'true', { schedule: never });
+  const seen = await open('/jobs/load/show');
+  await seen.page.getByText('Live', { exact: true }).waitFor();
+  const soon = new Date(Date.now() + 4_000).toISOString().replace(/\.\d+/, '');
+  await server.set('load', 'true', { schedule: `@at ${soon}`, needs: [{ job: 'extract', within: '1h' }] });
+  await seen.page.getByText(/job extract has no scheduled time/).waitFor();
+
+  await server.set('load', 'true', { schedule: never });
+  await seen.page.getByText('scheduled time is waiting').waitFor({ state: 'detached' });
+  await finish(seen);
+});

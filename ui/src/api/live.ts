@@ -1,8 +1,9 @@
 // Keeps what is shown up to date: by the server's events where it has them, by polling where not.
 //
 // States: `live` events arrive; `polling` the server answers, without events; `lost` it does not answer.
-import { useSyncExternalStore } from 'react';
-import type { QueryClient } from '@tanstack/react-query';
+import { useEffect, useSyncExternalStore } from 'react';
+import { type QueryClient, useQueryClient } from '@tanstack/react-query';
+import { isTime } from '../lib/time';
 import { getAnyway, onReached } from './client';
 import { canStream, type Events, openEvents } from './events';
 import { mayCall } from './permissions';
@@ -79,7 +80,15 @@ export function staleKeys(kind: string, event: { name?: string; job_name?: strin
     case 'run_waiting':
       return [['slots'], ['recent-runs'], ['ledger', name]];
     case 'run_started':
-      return [['slots'], ['busy'], ['pipelines'], ['recent-runs'], ['executions', name], ['ledger', name]];
+      return [
+        ['slots'],
+        ['busy'],
+        ['job', name],
+        ['pipelines'],
+        ['recent-runs'],
+        ['executions', name],
+        ['ledger', name],
+      ];
     case 'run_finished':
       return [
         ['busy'],
@@ -107,6 +116,29 @@ export function staleKeys(kind: string, event: { name?: string; job_name?: strin
     default:
       return [[]]; // Everything.
   }
+}
+
+const DECISION_MS = 1_000; // Time for the leader to decide a scheduled time.
+const LONGEST_TIMER_MS = 3_600_000;
+
+/** Reloads a job once its `next` time has passed, because a time that waits sends no event. */
+export function useReloadWhenDue(name: string, next: string | null | undefined) {
+  const client = useQueryClient();
+  useEffect(() => {
+    if (!isTime(next)) return;
+    let timer = 0;
+    const reloadAfter = (shortestMs: number) => {
+      const remainingMs = Date.parse(next) + DECISION_MS - Date.now();
+      timer = window.setTimeout(reload, Math.max(shortestMs, Math.min(remainingMs, LONGEST_TIMER_MS)));
+    };
+    const reload = () => {
+      for (const key of document.hidden ? [] : ['job', 'ledger'])
+        void client.invalidateQueries({ queryKey: [key, name] }, { cancelRefetch: false });
+      reloadAfter(POLL_MS);
+    };
+    reloadAfter(DECISION_MS);
+    return () => clearTimeout(timer);
+  }, [client, name, next]);
 }
 
 const PAUSE_MS = 400;

@@ -2,6 +2,7 @@
 import { Fragment, useEffect, useRef, useState } from 'react';
 import { Link, Navigate, NavLink, useLocation, useNavigate, useParams } from 'react-router-dom';
 import { isMissing } from '../api/client';
+import { useReloadWhenDue } from '../api/live';
 import { useMayOnJob } from '../api/permissions';
 import { useWaiting } from '../api/pools';
 import { useBusy, useJob } from '../api/queries';
@@ -167,6 +168,7 @@ const hasHours = (schedule: string) => /^\S+ +\S+ +\d/.test(schedule);
 export function JobPage({ tab: given }: { tab?: string }) {
   const { name = '', tab = given ?? '' } = useParams();
   const { data: job, error } = useJob(name);
+  useReloadWhenDue(name, job?.disabled ? null : job?.next);
   const may = useMayOnJob(name);
   const isOneRun = namesRun(useLocation().search);
   const tabs = useRef<HTMLElement>(null);
