@@ -102,9 +102,13 @@ def call(address, method, request, curl_options=(), scheme="http"):
                                *curl_options, "-D", head, "-o", body, f"{scheme}://{address}{method}"],
                               input=struct.pack(">BI", 0, len(request)) + request, capture_output=True)
         fields = dict(re.findall(r"^(grpc-[\w-]+): (.*?)\r?$", head.read_text() if head.exists() else "", re.MULTILINE))
+        answers, data = [], body.read_bytes() if body.exists() else b""
+        # curl 7.88 drops the trailers if it reads them together with GOAWAY, which follows a successful Leave.
+        # A unary call sends its response message only with the status OK.
+        if method.endswith("/Leave") and done.returncode == 0 and data:
+            fields.setdefault("grpc-status", "0")
         if "grpc-status" not in fields:
             return "Unavailable", done.stderr.decode().strip(), []
-        answers, data = [], body.read_bytes() if body.exists() else b""
         while data:
             length = struct.unpack(">I", data[1:5])[0]
             answers.append(data[5:5 + length])
