@@ -98,7 +98,10 @@ Roster::Effect Roster::on_intent(const LeaveIntent& intent) {
     // the leave first ignores that join, and takes the member for leaving from then on.
     return intent.time < known->status_time ? Effect::None : Effect::Refute;
   }
-  if (intent.time <= known->status_time) return Effect::None;
+  // Dkron differs: every state exchange adds one to the time of a leave, so Serf can take a later
+  // prune for an old one and keep the member. A member that has left is pruned whatever the time.
+  const bool prunes_left_member = intent.prune && known->member.status == MemberStatus::Left;
+  if (intent.time <= known->status_time && !prunes_left_member) return Effect::None;
   known->status_time = intent.time;
   if (known->member.status == MemberStatus::Alive) {
     members_.set_status(*known, MemberStatus::Leaving);

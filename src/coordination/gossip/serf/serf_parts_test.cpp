@@ -255,6 +255,24 @@ TEST_F(RosterTest, one_who_is_pruned_while_leaving_has_time_to_finish) {
   EXPECT_EQ(news, (std::vector<std::string>{"join a", "leave a", "reap a"}));
 }
 
+TEST_F(RosterTest, a_member_is_pruned_although_its_leave_came_from_a_state_exchange) {
+  roster.on_join(node("a"));
+  roster.on_leave(node("a"));
+  // The exchange adds one to the time of the leave, 5. The prune is its sender's next intent.
+  roster.on_intent(LeaveIntent{6, "a", false});
+  EXPECT_EQ(roster.on_intent(LeaveIntent{6, "a", true}), Roster::Effect::Gossip);
+  EXPECT_EQ(news, (std::vector<std::string>{"join a", "failed a", "leave a", "reap a"}));
+}
+
+TEST_F(RosterTest, an_old_prune_does_not_remove_a_member_that_is_back) {
+  roster.on_join(node("a"));
+  roster.on_intent(JoinIntent{7, "a"});
+  EXPECT_EQ(roster.on_intent(LeaveIntent{6, "a", true}), Roster::Effect::None);
+  roster.on_leave(node("a"));
+  EXPECT_EQ(roster.on_intent(LeaveIntent{6, "a", true}), Roster::Effect::None);
+  EXPECT_EQ(status("a"), MemberStatus::Failed);
+}
+
 TEST_F(RosterTest, intents_of_strangers_are_forgotten_and_limited) {
   const std::size_t limit = RecentIntents::kMaxIntents;
   for (std::size_t i = 0; i < limit; ++i) {
