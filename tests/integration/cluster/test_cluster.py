@@ -9,7 +9,7 @@ import threading
 import time
 
 import cases
-from cluster import ClusterTest, start_together
+from cluster import ClusterTest, memory_directory, start_together
 from harness import BINARY, DEADLINE_S, ZERO_TIME, eventually, once, run_dkron, soon
 
 
@@ -176,7 +176,7 @@ class Jobs(ClusterTest):
 
     def test_a_write_behind_a_pause_does_not_wait_for_a_heartbeat(self):
         # Ten times the usual times of raft: a heartbeat a second.
-        cluster = self.cluster(servers=3, arguments=("--raft-multiplier=10",))
+        cluster = self.cluster(servers=3, arguments=("--raft-multiplier=10",), parent=memory_directory())
         leader = cluster.start().wait_leader()
         times = []
         for i in range(5):

@@ -7,7 +7,7 @@ import threading
 import time
 
 import cases
-from cluster import ClusterTest
+from cluster import ClusterTest, memory_directory
 from harness import eventually
 
 OPEN = 10_000
@@ -62,7 +62,7 @@ class OpenRuns(ClusterTest):
         self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
         target = HangingTarget()
         self.addCleanup(target.close)
-        cluster = self.cluster_with_worker(servers=3, workers=2)
+        cluster = self.cluster_with_worker(servers=3, workers=2, parent=memory_directory())
         leader = cluster.wait_leader()
         names = [f"open{i}" for i in range(JOBS)]
         for name in names:

@@ -5,8 +5,10 @@ directory over restarts unless it is told otherwise.
 """
 
 import itertools
+import os
 import pathlib
 import re
+import shutil
 import tempfile
 import unittest
 
@@ -94,12 +96,18 @@ class Node(Server):
         return {m["Name"]: m for m in self.get("/v1/members")}
 
 
+def memory_directory():
+    """A directory whose syncs do not wait for the writes of other tests, or None if this machine has none."""
+    has_room = os.access("/dev/shm", os.W_OK) and shutil.disk_usage("/dev/shm").free > 1 << 30
+    return "/dev/shm" if has_room else None
+
+
 class Cluster:
     node_class = Node
 
-    def __init__(self, servers=3, agents=0, expect=None, arguments=(), reconnect_timeout="24h"):
+    def __init__(self, servers=3, agents=0, expect=None, arguments=(), reconnect_timeout="24h", parent=None):
         self.prefix = self.take_prefix()
-        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="dkron-cluster-"))
+        self.directory = pathlib.Path(tempfile.mkdtemp(prefix="dkron-cluster-", dir=parent))
         self.reconnect_timeout = reconnect_timeout
         self.arguments = tuple(arguments)
         self.addresses = itertools.count(1)
@@ -178,9 +186,9 @@ class ClusterTest(unittest.TestCase):
         self.addCleanup(cluster.close)
         return cluster
 
-    def cluster_with_worker(self, servers, workers=1, arguments=()):
+    def cluster_with_worker(self, servers, workers=1, arguments=(), parent=None):
         """A running cluster whose agents have the tag kind=worker and are known to the leader."""
-        cluster = self.cluster(servers=servers, agents=workers, arguments=arguments)
+        cluster = self.cluster(servers=servers, agents=workers, arguments=arguments, parent=parent)
         agents = [n for n in cluster.nodes.values() if not n.is_server]
         for agent in agents:
             agent.arguments.append("--tag=kind=worker")
