@@ -21,6 +21,7 @@ namespace dkron::gossip {
 struct KnownMember {
   Member member;
   LamportTime status_time = 0;  // Of the last join or leave intent that counted.
+  LamportTime join_time = 0;    // Of the last join intent that counted.
   Duration gone_since{};        // When it failed or left.
 
   bool is_gone() const {

@@ -1,5 +1,6 @@
 #include "coordination/gossip/serf/roster.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "lib/base/log.h"
@@ -51,6 +52,7 @@ KnownMember& Roster::admit(const NodeRecord& node) {
   KnownMember& known = members_.add(std::move(member));
   if (const auto intent = intents_.take(node.name)) {
     known.status_time = intent->time;
+    known.join_time = intent->is_leave ? 0 : intent->time;
     if (intent->is_leave) members_.set_status(known, MemberStatus::Leaving);
   }
   return known;
@@ -99,10 +101,13 @@ Roster::Effect Roster::on_intent(const LeaveIntent& intent) {
     return intent.time < known->status_time ? Effect::None : Effect::Refute;
   }
   // Dkron differs: every state exchange adds one to the time of a leave, so Serf can take a later
-  // prune for an old one and keep the member. A member that has left is pruned whatever the time.
-  const bool prunes_left_member = intent.prune && known->member.status == MemberStatus::Left;
-  if (intent.time <= known->status_time && !prunes_left_member) return Effect::None;
-  known->status_time = intent.time;
+  // prune for an old one and keep the member. Here only a later join makes a prune obsolete.
+  const bool has_left = known->member.status == MemberStatus::Leaving ||
+                        known->member.status == MemberStatus::Left;
+  const bool is_new_prune = intent.prune && has_left && intent.time > known->join_time &&
+                            !is_self(intent.node) && !prunings_.contains(intent.node);
+  if (intent.time <= known->status_time && !is_new_prune) return Effect::None;
+  known->status_time = std::max(known->status_time, intent.time);
   if (known->member.status == MemberStatus::Alive) {
     members_.set_status(*known, MemberStatus::Leaving);
   } else if (known->member.status == MemberStatus::Failed) {
@@ -123,6 +128,7 @@ Roster::Effect Roster::on_intent(const JoinIntent& intent) {
   }
   if (intent.time <= known->status_time) return Effect::None;
   known->status_time = intent.time;
+  known->join_time = intent.time;
   // The leave was overtaken: the member is here. Dkron differs: the original tells nobody, and who
   // lives on events takes the member for leaving from then on.
   if (known->member.status == MemberStatus::Leaving) {

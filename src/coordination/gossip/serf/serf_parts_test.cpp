@@ -271,6 +271,21 @@ TEST_F(RosterTest, an_old_prune_does_not_remove_a_member_that_is_back) {
   roster.on_leave(node("a"));
   EXPECT_EQ(roster.on_intent(LeaveIntent{6, "a", true}), Roster::Effect::None);
   EXPECT_EQ(status("a"), MemberStatus::Failed);
+
+  roster.on_intent(LeaveIntent{8, "a", false});
+  roster.on_intent(JoinIntent{10, "a"});  // It has restarted, and its alive message is late.
+  EXPECT_EQ(roster.on_intent(LeaveIntent{9, "a", true}), Roster::Effect::None);
+  roster.on_join(node("a"));
+  EXPECT_EQ(status("a"), MemberStatus::Alive);
+}
+
+TEST_F(RosterTest, a_prune_of_a_leaving_member_counts_once_after_a_state_exchange) {
+  roster.on_join(node("a"));
+  roster.on_intent(LeaveIntent{6, "a", false});
+  EXPECT_EQ(roster.on_intent(LeaveIntent{6, "a", true}), Roster::Effect::Gossip);
+  EXPECT_EQ(roster.on_intent(LeaveIntent{6, "a", true}), Roster::Effect::None);
+  timers.advance(seconds(7));
+  EXPECT_EQ(status("a"), MemberStatus::None);
 }
 
 TEST_F(RosterTest, intents_of_strangers_are_forgotten_and_limited) {
