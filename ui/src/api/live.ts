@@ -134,7 +134,8 @@ export function useReloadWhenDue(name: string, next: string | null | undefined) 
     const reload = () => {
       for (const key of document.hidden ? [] : ['job', 'ledger'])
         void client.invalidateQueries({ queryKey: [key, name] }, { cancelRefetch: false });
-      reloadAfter(POLL_MS);
+      // In a pause, the time stays in the past. The longer it has, the less often the job is read.
+      reloadAfter(Math.max(POLL_MS, Math.min(Date.now() - Date.parse(next), POLL_WHEN_LIVE_MS)));
     };
     reloadAfter(DECISION_MS);
     return () => clearTimeout(timer);
