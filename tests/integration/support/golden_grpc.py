@@ -93,6 +93,10 @@ def replace_prefix(message, old, new):
     return result + message[at:]
 
 
+def is_curl_7():
+    return subprocess.run(["curl", "--version"], capture_output=True, check=True).stdout.startswith(b"curl 7.")
+
+
 def call(address, method, request, curl_options=(), scheme="http"):
     """The code's name, the text, and the answers' bytes."""
     with tempfile.TemporaryDirectory(prefix="dkron-grpc-") as directory:
@@ -105,7 +109,7 @@ def call(address, method, request, curl_options=(), scheme="http"):
         answers, data = [], body.read_bytes() if body.exists() else b""
         # curl 7.88 drops the trailers if it reads them together with GOAWAY, which follows a successful Leave.
         # A unary call sends its response message only with the status OK.
-        if method.endswith("/Leave") and done.returncode == 0 and data:
+        if method.endswith("/Leave") and done.returncode == 0 and data and is_curl_7():
             fields.setdefault("grpc-status", "0")
         if "grpc-status" not in fields:
             return "Unavailable", done.stderr.decode().strip(), []
