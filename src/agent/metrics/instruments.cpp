@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/state/reasons.h"
 #include "lib/telemetry/timings.h"
 
 namespace dkron::agent {

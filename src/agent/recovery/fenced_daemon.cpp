@@ -6,6 +6,7 @@
 #include "agent/metrics/instruments.h"
 #include "agent/metrics/node_gauges.h"
 #include "coordination/recover/state_source.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/log.h"
 #include "lib/base/try.h"
 #include "storage/raft/identity.h"
@@ -30,11 +31,11 @@ FencedDaemon::~FencedDaemon() {
 
 // Runs that were in progress continue. Their results stay in the journal.
 Result<void> FencedDaemon::open() {
-  auto opened =
-      core_.open_local({[](const rpc::RunResult&, const rpc::ServerService::OnResult& done) {
-                          done(fail(ErrorCode::Unavailable, "this server is fenced"));
-                        },
-                        nullptr, nullptr, nullptr});
+  auto opened = core_.open_local(
+      {[](const rpc::RunResult&, const rpc::ServerService::OnResult& done) {
+         done(fail(ErrorCode::Unavailable, "this server is fenced", ErrorDetail::Fenced));
+       },
+       nullptr, nullptr, nullptr});
   if (opened) opened = open_state();
   if (opened) opened = open_calls();
   if (opened) opened = open_api();

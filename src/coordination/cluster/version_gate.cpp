@@ -4,6 +4,7 @@
 #include <string>
 
 #include "domain/model/unicode.h"
+#include "lib/base/error_detail.h"
 
 namespace dkron::cluster {
 namespace {
@@ -60,12 +61,14 @@ Result<void> check_cluster_version(const state::Requirement& requirement,
   std::string text = requirement.feature + " requires cluster version " +
                      std::to_string(requirement.version) + ", but the cluster is at version " +
                      std::to_string(versions.committed) + ".";
-  if (too_old.empty() && unreachable.empty())
-    return fail(ErrorCode::Unavailable, text + " The leader is about to raise it; try again.");
+  if (too_old.empty() && unreachable.empty()) {
+    return fail(ErrorCode::Unavailable, text + " The leader is about to raise it; try again.",
+                ErrorDetail::ClusterVersionTooLow);
+  }
   if (!too_old.empty())
     text += " Upgrade these servers, or raise their max-cluster-version: " + too_old + ".";
   if (!unreachable.empty()) text += " Start or remove these servers: " + unreachable + ".";
-  return fail(ErrorCode::Conflict, text);
+  return fail(ErrorCode::Conflict, text, ErrorDetail::ClusterVersionTooLow);
 }
 
 model::ClusterVersions VersionGate::describe() const {

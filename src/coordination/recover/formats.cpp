@@ -6,7 +6,7 @@
 #include <string_view>
 #include <system_error>
 
-#include "core/state/manifest.h"
+#include "core/state/backup/manifest.h"
 #include "core/state/stored_versions.h"
 #include "lib/base/format_version.h"
 #include "storage/raft/snapshots/snapshot_payload.h"

@@ -7,7 +7,7 @@
 #include <map>
 #include <string>
 
-#include "core/state/manifest.h"
+#include "core/state/backup/manifest.h"
 #include "core/state/stored_versions.h"
 #include "lib/base/test_directory.h"
 #include "storage/raft/log/offline_log.h"

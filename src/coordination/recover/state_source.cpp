@@ -1,6 +1,6 @@
 #include "coordination/recover/state_source.h"
 
-#include "core/state/manifest.h"
+#include "core/state/backup/manifest.h"
 #include "storage/store/keys.h"
 #include "storage/store/offline.h"
 

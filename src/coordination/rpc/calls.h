@@ -22,6 +22,7 @@
 #include "domain/model/raft_servers.h"
 #include "domain/model/secrets.h"
 #include "lib/base/error.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/executor.h"
 #include "lib/base/time.h"
 #include "storage/raft/node.h"
@@ -59,6 +60,9 @@ inline constexpr std::string_view kDispatchExpired = "the dispatch arrived after
 inline constexpr std::string_view kNotTheLeader = "node is not the leader";
 inline constexpr std::string_view kServerIsNotLeader =
     "grpc: Error, server is not leader, this operation should be run on the leader";
+inline Error not_leader_error(std::string_view text = kNotTheLeader) {
+  return {ErrorCode::Unavailable, std::string(text), ErrorDetail::NotLeader};
+}
 
 struct RunRequest {
   model::Job job;  // Name, executor and its settings.
@@ -209,7 +213,8 @@ class ServerService {
   // Runs the permission check of a write on a worker, with this server's stored jobs.
   using StoreCheck = std::function<Result<void>(const store::Reader&)>;
   virtual void check_stored(const StoreCheck& /*check*/, const OnDone& done) {
-    done(fail(ErrorCode::Unavailable, "no leader: this server is fenced or recovering"));
+    done(fail(ErrorCode::Unavailable, "no leader: this server is fenced or recovering",
+              ErrorDetail::Fenced));
   }
   using OnResult = std::function<void(Result<RunResultAnswer>)>;
   // ExecutionDone.
@@ -225,7 +230,7 @@ class ServerService {
   virtual void remove_peer(std::string id, bool force, bool is_forwarded, OnDone done) = 0;
   // A live server asks the leader to remove it; never forwarded. See cluster/leave_queue.h.
   virtual void request_leave(std::string /*node_name*/, OnDone done) {
-    done(fail(ErrorCode::Unavailable, std::string(kNotTheLeader)));
+    done(fail(not_leader_error()));
   }
   // A dead node counts as left from now on, and gives up its vote.
   virtual void force_leave(std::string node_name, bool force, bool is_forwarded, OnDone done) = 0;

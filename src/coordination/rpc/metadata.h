@@ -24,6 +24,7 @@ inline constexpr const char* kAppliedKey = "x-dkron-applied";
 // Behind failed answers: our error's code as a word (to_string), and its text when the status
 // carries the original's instead.
 inline constexpr const char* kCodeKey = "x-dkron-code";
+inline constexpr const char* kDetailKey = "x-dkron-detail";  // The name of its ErrorDetail.
 inline constexpr const char* kTextKey = "x-dkron-text-bin";
 
 }  // namespace dkron::rpc

@@ -327,7 +327,7 @@ TEST_F(RpcFailure, others_get_the_texts_that_they_know) {
   services_.local.error = Error{ErrorCode::Conflict, "job j is already running"};
   expect_other("/types.v1.Dkron/RunJob", run, grpc::FAILED_PRECONDITION,
                "job j is already running");
-  services_.local.error = Error{ErrorCode::Unavailable, std::string(kNotTheLeader)};
+  services_.local.error = not_leader_error();
   expect_other("/types.v1.Dkron/DeleteJob", remove, grpc::UNKNOWN, "node is not the leader");
   services_.local.error = Error{ErrorCode::Unavailable, "no leader"};
   expect_other("/types.v1.Dkron/DeleteJob", remove, grpc::UNAVAILABLE, "no leader");

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "coordination/rpc/calls.h"
 #include "domain/model/unicode.h"
+#include "lib/base/error_detail.h"
 
 namespace dkron::rpc {
 namespace {
@@ -24,7 +24,7 @@ constexpr ErrorCode kCodes[] = {ErrorCode::InvalidArgument, ErrorCode::NotFound,
 grpc::StatusCode status_code(const Error& error) {
   switch (error.code) {
     case ErrorCode::Unavailable:
-      if (error.message == kNotTheLeader || error.message == kServerIsNotLeader) break;
+      if (error.detail == ErrorDetail::NotLeader) break;
       return grpc::StatusCode::UNAVAILABLE;
     case ErrorCode::Unauthenticated: return grpc::StatusCode::UNAUTHENTICATED;
     case ErrorCode::Forbidden: return grpc::StatusCode::PERMISSION_DENIED;
@@ -88,6 +88,7 @@ Error to_error(const grpc::Status& status, const Failure& failure) {
   error.code = failure.code_word.empty()
                    ? code_of_other(status.error_code(), failure.has_reached_peer)
                    : parse_error_code(failure.code_word);
+  error.detail = read_error_detail(failure.detail_name, error.message);
   if (is_broken_stream(error)) error.code = ErrorCode::OutcomeUnknown;
   if (error.message.empty() && error.code == ErrorCode::Unsupported)
     error.message = "the node does not support this request";

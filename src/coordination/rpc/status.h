@@ -31,6 +31,7 @@ struct Failure {
   std::string code_word;          // Of a node of ours; empty: the answer is of others.
   std::string text;               // Instead of the status' text; empty: none.
   bool has_reached_peer = false;  // A connection was there for the call.
+  std::string detail_name{};      // See read_error_detail().
 };
 Error to_error(const grpc::Status& status, const Failure& failure);
 

@@ -17,6 +17,7 @@
 #include "core/runner/runner.h"
 #include "core/runner/success_watch.h"
 #include "core/runner/test_support.h"
+#include "core/state/reasons.h"
 
 namespace dkron::runner::testing_support {
 

@@ -143,38 +143,4 @@ AttemptOpened attempt_of(std::shared_ptr<const model::Job> job, const store::Ope
           .pipeline = pipeline_context_of(group)};
 }
 
-std::string_view reason_name(store::LedgerRow::Reason reason) {
-  switch (reason) {
-    case store::LedgerRow::CONCURRENCY: return "concurrency";
-    case store::LedgerRow::DISABLED: return "disabled";
-    case store::LedgerRow::NOT_STARTED_YET: return "not started yet";
-    case store::LedgerRow::EXPIRED: return "expired";
-    case store::LedgerRow::NO_TARGET: return "no target";
-    case store::LedgerRow::OUTSIDE_WINDOW: return "outside window";
-    case store::LedgerRow::SUPERSEDED: return "superseded";
-    case store::LedgerRow::POLICY_SKIP: return "policy skip";
-    case store::LedgerRow::OVERLOAD: return "overload";
-    case store::LedgerRow::EDITED: return "edited";
-    case store::LedgerRow::QUEUED: return "queued";
-    case store::LedgerRow::RESTORED: return "restored";
-    case store::LedgerRow::FAILOVER: return "failover";
-    case store::LedgerRow::PAUSED: return "paused";
-    case store::LedgerRow::DRAINED: return "drained";
-    case store::LedgerRow::UNKNOWN_TIMEZONE: return "unknown time zone";
-    case store::LedgerRow::PARENT_LOST: return "parent lost";
-    case store::LedgerRow::POOL_FULL: return "pool full";
-    case store::LedgerRow::NODE_FULL: return "node full";
-    case store::LedgerRow::BLOCKED: return "blocked";
-    case store::LedgerRow::HELD: return "held";
-    case store::LedgerRow::POOL_PAUSED: return "pool paused";
-    case store::LedgerRow::LOST: return "lost";
-    case store::LedgerRow::ACTIVE_RUNS: return "max active runs";
-    case store::LedgerRow::DELETED: return "deleted";
-    case store::LedgerRow::CANCELED: return "pipeline cancelled";
-    case store::LedgerRow::AWAITING_NEEDS: return "needs";
-    case store::LedgerRow::NEEDS_UNMET: return "needs not met";
-    default: return "";
-  }
-}
-
 }  // namespace dkron::state

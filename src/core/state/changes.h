@@ -357,18 +357,6 @@ void notify(Subscriber& subscriber, const Change& change) {
   std::visit([&subscriber](const auto& kind) { notify(subscriber, kind); }, change);
 }
 
-// The word for a reason in the API and in metrics ("overload"); "" for NONE.
-std::string_view reason_name(store::LedgerRow::Reason reason);
-// Whether the time has no known outcome, because the state that would have it was lost or replaced.
-constexpr bool may_have_run(store::LedgerRow::Reason reason) {
-  return reason == store::LedgerRow::RESTORED || reason == store::LedgerRow::FAILOVER;
-}
-
-// Whether the time passed its job's own deadline.
-constexpr bool is_past_deadline(store::LedgerRow::Reason reason) {
-  return reason == store::LedgerRow::OUTSIDE_WINDOW || reason == store::LedgerRow::POLICY_SKIP;
-}
-
 // Sets the fields that follow from the definition alone.
 void summarize_definition(const store::JobDefinition& definition, JobSummary* summary);
 void summarize_state(const store::JobState& state, JobSummary* summary);

@@ -3,14 +3,15 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/state/backup/manifest.h"
 #include "core/state/history/rules.h"
 #include "core/state/history_checksum.h"
-#include "core/state/manifest.h"
 #include "core/state/stored_versions.h"
 #include "core/state/txn.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/log.h"
 #include "storage/store/keys.h"
 
@@ -99,6 +100,8 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
   return outcomes;
 }
 
+constexpr ClusterVersion kErrorDetailVersion = 11;
+
 // A request that comes again gets the answer of its first time.
 Result<raft::Outcome> Machine::apply_once(const raft::CommandView& command, Txn& txn) {
   if (command.request_id == 0) return apply_command(txn, command);
@@ -109,7 +112,9 @@ Result<raft::Outcome> Machine::apply_once(const raft::CommandView& command, Txn&
       return refuse(ErrorCode::Conflict,
                     "the idempotency key has already been used for a different request");
     }
-    return raft::Outcome{static_cast<ErrorCode>(first->code()), first->message(), first->payload()};
+    return raft::Outcome{static_cast<ErrorCode>(first->code()), first->message(), first->payload(),
+                         first->has_detail() ? static_cast<ErrorDetail>(first->detail())
+                                             : read_error_detail("", first->message())};
   }
   auto outcome = apply_command(txn, command);
   // A client may ask again under its key for what was refused: it did nothing.
@@ -118,6 +123,11 @@ Result<raft::Outcome> Machine::apply_once(const raft::CommandView& command, Txn&
   kept->set_code(static_cast<std::uint32_t>(outcome->code));
   kept->set_message(outcome->message);
   kept->set_fingerprint(fingerprint);
+  if (outcome->code != ErrorCode::Ok) {
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version >= kErrorDetailVersion)
+      kept->set_detail(static_cast<std::uint32_t>(outcome->detail));
+  }
   if (outcome->payload.size() <= kRememberedPayloadBytes) kept->set_payload(outcome->payload);
   return outcome;
 }

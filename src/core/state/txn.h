@@ -35,8 +35,8 @@ namespace dkron::state {
 
 using raft::Outcome;
 
-inline Outcome refuse(ErrorCode code, std::string message) {
-  return Outcome{code, std::move(message), {}};
+inline Outcome refuse(ErrorCode code, std::string message, ErrorDetail detail = {}) {
+  return Outcome{code, std::move(message), {}, detail};
 }
 // The response is stored for repeated requests, so its bytes must be the same on every server.
 inline Outcome accept(const google::protobuf::MessageLite& response) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "lib/base/error.h"
+#include "lib/base/error_detail.h"
 
 namespace dkron::state {
 
@@ -15,7 +16,7 @@ namespace dkron::state {
 inline constexpr std::string_view kFailedCondition =
     "the job is not what the request makes a condition: read it again";
 inline bool is_failed_condition(const Error& error) {
-  return error.code == ErrorCode::Conflict && error.message == kFailedCondition;
+  return error.detail == ErrorDetail::FailedCondition;
 }
 struct Condition {
   enum class Kind { None, Exists, Absent, Revision };

@@ -67,6 +67,7 @@ struct Execution {
   // The original output, if the leader leaves the job's alert processors to the outbox.
   std::shared_ptr<const std::string> alert_output{};
   std::uint32_t http_status = 0;  // Of the response that it received; 0: none.
+  bool found_no_node = false;     // Ask found_no_node(), which also knows older executions.
 
   std::string id() const { return make_id(started_at, node_name); }
   static std::string make_id(Instant started_at, const std::string& node_name) {

@@ -60,7 +60,12 @@ Duration time_limit_of(const Execution& execution) {
                                     : Duration(std::chrono::round<seconds>(length));
 }
 
-std::string describe_failure(const Execution& execution) {
+struct Cause {
+  std::string kind{};
+  std::string particulars{};
+};
+
+Cause failure_cause_of(const Execution& execution) {
   const std::string_view error = error_line_of(execution.output);
   std::string status;
   bool is_error_redundant = false;
@@ -73,7 +78,22 @@ std::string describe_failure(const Execution& execution) {
   }
   const std::string quote =
       is_error_redundant ? last_informative_line(execution.output) : quotable(error);
-  return status + (status.empty() || quote.empty() ? "" : ": ") + quote;
+  if (status.empty()) return {quote};
+  return {status, quote.empty() ? "" : ": " + quote};
+}
+
+Cause cause_of(const Execution& execution) {
+  if (execution.finished_at.is_zero()) return {};
+  if (execution.success)
+    return {is_http_error(execution.http_status) ? http_status_text(execution.http_status) : ""};
+  if (!execution.canceled_by.empty()) return {"canceled by " + quotable(execution.canceled_by)};
+  if (execution.lost) return {"lost on the node " + execution.node_name, "; it may have run"};
+  if (execution.timed_out) {
+    const Duration limit = time_limit_of(execution);
+    return {"timed out", limit > Duration(0) ? " after " + format_duration(limit) : ""};
+  }
+  if (execution.output.ends_with(" bytes). Job was killed")) return {"exceeded its memory limit"};
+  return failure_cause_of(execution);
 }
 
 }  // namespace
@@ -90,17 +110,17 @@ std::string_view error_line_of(std::string_view output) {
 }
 
 std::string describe_cause(const Execution& execution) {
-  if (execution.finished_at.is_zero()) return {};
-  if (execution.success)
-    return is_http_error(execution.http_status) ? http_status_text(execution.http_status) : "";
-  if (!execution.canceled_by.empty()) return "canceled by " + quotable(execution.canceled_by);
-  if (execution.lost) return "lost on the node " + execution.node_name + "; it may have run";
-  if (execution.timed_out) {
-    const Duration limit = time_limit_of(execution);
-    return limit > Duration(0) ? "timed out after " + format_duration(limit) : "timed out";
-  }
-  if (execution.output.ends_with(" bytes). Job was killed")) return "exceeded its memory limit";
-  return describe_failure(execution);
+  const Cause cause = cause_of(execution);
+  return cause.kind + cause.particulars;
+}
+
+std::string describe_cause_briefly(const Execution& execution) {
+  return cause_of(execution).kind;
+}
+
+bool found_no_node(const Execution& execution) {
+  return execution.found_no_node ||
+         (execution.node_name.empty() && execution.output.starts_with("no target nodes"));
 }
 
 }  // namespace dkron::model

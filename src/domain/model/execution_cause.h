@@ -25,5 +25,10 @@ std::string_view error_line_of(std::string_view output);
 // "timed out after 30s", "exit code 1: no such table". It quotes the output, so clear that for a
 // caller who may not read it. Empty while it runs, and for a success without an HTTP error.
 std::string describe_cause(const Execution& execution);
+// Its beginning, which the executions of one incident share: "timed out", "exit code 1".
+std::string describe_cause_briefly(const Execution& execution);
+
+// Whether it records that no node matched the job. Below cluster version 11, only its output tells.
+bool found_no_node(const Execution& execution);
 
 }  // namespace dkron::model

@@ -134,6 +134,7 @@ store::Execution to_row(const Execution& e) {
   row.set_repeats(e.repeats);
   row.set_root_group(e.root_group);
   row.set_is_backfill(e.is_backfill);
+  row.set_found_no_node(e.found_no_node);
   return row;
 }
 
@@ -156,6 +157,7 @@ Execution to_execution(const store::Execution& row, std::string output) {
   e.repeats = row.repeats();
   e.root_group = row.root_group();
   e.is_backfill = row.is_backfill();
+  e.found_no_node = row.found_no_node();
   e.output = std::move(output);
   return e;
 }

@@ -5,6 +5,7 @@
 // what only a bug can break is a DK_ASSERT (base/assert.h). Errors are values, free of threads.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
@@ -35,17 +36,20 @@ enum class ErrorCode {
 // Lower-case words, for logs and JSON ("invalid argument", "not found" ...).
 std::string_view to_string(ErrorCode code);
 
+enum class ErrorDetail : std::uint8_t;  // See error_detail.h.
+
 struct Error {
   ErrorCode code = ErrorCode::Internal;
   std::string message;
+  ErrorDetail detail{};
 };
 
 template <class T = void>
 using Result = tl::expected<T, Error>;
 
 // `return fail(ErrorCode::NotFound, "no such job");` in any function that returns a Result.
-inline tl::unexpected<Error> fail(ErrorCode code, std::string message) {
-  return tl::unexpected<Error>(Error{code, std::move(message)});
+inline tl::unexpected<Error> fail(ErrorCode code, std::string message, ErrorDetail detail = {}) {
+  return tl::unexpected<Error>(Error{code, std::move(message), detail});
 }
 inline tl::unexpected<Error> fail(Error error) {
   return tl::unexpected<Error>(std::move(error));

@@ -76,7 +76,7 @@ class FakeControl final : public state::Control {
   }
   Result<state::Response> finish(const raft::Outcome& outcome, state::Response response) const {
     on_applied();
-    if (outcome.code != ErrorCode::Ok) return fail(outcome.code, outcome.message);
+    if (outcome.code != ErrorCode::Ok) return fail(outcome.error());
     return response;
   }
   state::testing_support::Bench* bench_;

@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "core/state/reasons.h"
 #include "lib/base/text/lists.h"
 #include "roles/api/event_data.h"
 #include "roles/api/event_stream.h"

@@ -9,6 +9,7 @@
 #include "domain/model/rows.h"
 #include "domain/model/secrets.h"
 #include "domain/model/twin_messages.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/try.h"
 #include "roles/leader/cancellation.h"
 #include "roles/leader/executor_need.h"
@@ -124,7 +125,7 @@ void LeaderControl::propose_pending(const std::shared_ptr<Pending>& pending) {
         if (outcomes) {
           raft::Outcome& outcome = outcomes->front();
           if (outcome.code == ErrorCode::Ok) return answer(*pending, std::move(outcome.payload));
-          return answer(*pending, fail(outcome.code, outcome.message));
+          return answer(*pending, fail(outcome.error()));
         }
         // Once an attempt may have been committed, a refusal of the next one says nothing about it.
         pending->is_outcome_unknown |= outcomes.error().code == ErrorCode::OutcomeUnknown;
@@ -307,7 +308,7 @@ void LeaderControl::run_job(model::Job job, const state::RunJob& request, OnRun 
           [this, run, done, why_no_target, &waiters](const Result<std::string>& outcome) {
             if (!outcome) {
               Error error = outcome.error();
-              if (!why_no_target.empty() && error.message.starts_with("no target nodes"))
+              if (!why_no_target.empty() && error.detail == ErrorDetail::NoTargetNodes)
                 error.message += " (" + why_no_target + ")";
               return done ? done(fail(error)) : waiters.refuse(run.group, error);
             }

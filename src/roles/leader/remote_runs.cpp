@@ -7,6 +7,7 @@
 #include "core/runner/admission.h"
 #include "domain/secrets/vault.h"
 #include "lib/base/assert.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/log.h"
 #include "roles/leader/dispatch_errors.h"
 #include "roles/leader/run_request.h"
@@ -252,7 +253,7 @@ void RemoteRuns::on_end(const std::string& node, const node::RunKey& key, const 
   if (attempt == nullptr) return;
   attempt->stream.reset();
   if (!attempt->last.finished_at.is_zero()) return report(*attempt, attempt->last);
-  if (!end && end.error().message == rpc::kDispatchExpired && attempt->stop_because.empty()) {
+  if (!end && end.error().detail == ErrorDetail::DispatchExpired && attempt->stop_because.empty()) {
     attempt->has_expired = true;
     --attempt->tries;
     return order(*attempt);

@@ -77,7 +77,7 @@ void Restorer::propose(raft::Command command, OnOutcome done) {
       [done = std::move(done)](const Result<std::vector<raft::Outcome>>& outcomes) {
         if (!outcomes) return done(fail(outcomes.error()));
         const raft::Outcome& outcome = outcomes->front();
-        if (outcome.code != ErrorCode::Ok) return done(fail(outcome.code, outcome.message));
+        if (outcome.code != ErrorCode::Ok) return done(fail(outcome.error()));
         done(outcome);
       },
       false);

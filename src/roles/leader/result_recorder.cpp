@@ -74,7 +74,7 @@ void ResultRecorder::propose_result(std::uint64_t uid, model::Execution&& execut
       [this, done = std::move(done)](const Result<std::vector<raft::Outcome>>& outcomes) {
         if (!outcomes) return done(fail(outcomes.error()));
         const raft::Outcome& outcome = outcomes->front();
-        if (outcome.code != ErrorCode::Ok) return done(fail(outcome.code, outcome.message));
+        if (outcome.code != ErrorCode::Ok) return done(fail(outcome.error()));
         if (!outcome.message.empty()) return done(fail(ErrorCode::NotFound, outcome.message));
         done(rpc::RunResultAnswer{node_name_, "saved"});
       },

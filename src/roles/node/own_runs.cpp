@@ -7,6 +7,7 @@
 
 #include "extensions/executor/secret_settings.h"
 #include "lib/base/checksum.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/log.h"
 #include "roles/node/run_spans.h"
 #include "storage/raft/node.h"
@@ -232,7 +233,8 @@ Result<node::RunOrder> OwnRuns::read_order(const rpc::RunRequest& request) {
   }
   recovery_epoch_ = launch.recovery_epoch;
   if (!launch.start_by.is_zero() && options_.environment.clock.wall() > launch.start_by)
-    return fail(ErrorCode::Unavailable, std::string(rpc::kDispatchExpired));
+    return fail(ErrorCode::Unavailable, std::string(rpc::kDispatchExpired),
+                ErrorDetail::DispatchExpired);
   order.key.uid = launch.uid;
   order.fence = launch.fence;
   order.origin = launch.origin;

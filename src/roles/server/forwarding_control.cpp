@@ -3,6 +3,7 @@
 #include <optional>
 #include <variant>
 
+#include "lib/base/error_detail.h"
 #include "lib/base/random.h"
 #include "lib/base/text/unknown_outcome.h"
 
@@ -68,7 +69,8 @@ void ForwardingControl::attempt(std::shared_ptr<Call> call) {
   };
   if (services_.local.is_leader()) return services_.local.handle(call->request, done);
   const std::string address = services_.leader_address();
-  if (address.empty()) return done(fail(ErrorCode::Unavailable, services_.why_no_leader()));
+  if (address.empty())
+    return done(fail(ErrorCode::Unavailable, services_.why_no_leader(), ErrorDetail::NoLeader));
   watch(call, turn, address);
   services_.client.send(
       address, call->request, [this, call, turn, done](Result<state::Response>&& result) {

@@ -11,6 +11,7 @@
 #include "coordination/cluster/peer_table.h"
 #include "coordination/rpc/client/client.h"
 #include "lib/base/clock.h"
+#include "lib/base/error_detail.h"
 #include "storage/raft/node.h"
 
 namespace dkron::server {
@@ -46,9 +47,10 @@ class LeaderLocator {
   // NOLINTNEXTLINE(performance-unnecessary-value-param): most callers take ownership of `done`.
   void route(bool was_forwarded, Done done, const Here& here, const Forward& forward) {
     if (is_leader()) return here(std::move(done));
-    if (was_forwarded) return done(fail(ErrorCode::Unavailable, std::string(rpc::kNotTheLeader)));
+    if (was_forwarded) return done(fail(rpc::not_leader_error()));
     const std::string address = leader_address();
-    if (address.empty()) return done(fail(ErrorCode::Unavailable, why_no_leader()));
+    if (address.empty())
+      return done(fail(ErrorCode::Unavailable, why_no_leader(), ErrorDetail::NoLeader));
     forward(address, std::move(done));
   }
 

@@ -9,6 +9,7 @@
 #include "core/state/command_table.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/log.h"
 #include "lib/base/log_batch.h"
 #include "lib/base/try.h"
@@ -176,8 +177,10 @@ Result<void> Replica::check_proposal(const std::vector<raft::Command>& commands)
   for (const raft::Command& command : commands) {
     const state::Requirement needed = state::requirement_of(command);
     if (needed.version <= cluster_version_) continue;
-    return fail(ErrorCode::Conflict, needed.feature + " requires cluster version " +
-                                         std::to_string(needed.version) + "; upgrade all servers");
+    return fail(ErrorCode::Conflict,
+                needed.feature + " requires cluster version " + std::to_string(needed.version) +
+                    "; upgrade all servers",
+                ErrorDetail::ClusterVersionTooLow);
   }
   return {};
 }

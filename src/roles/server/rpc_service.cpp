@@ -5,6 +5,7 @@
 #include "coordination/cluster/voters.h"
 #include "core/state/runs/node_reports.h"
 #include "core/state/views.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/log.h"
 
 namespace dkron::server {
@@ -98,7 +99,7 @@ void RpcService::record_result(rpc::RunResult&& result, OnResult done) {
 // From a leader of the original; ours record the start by themselves.
 void RpcService::set_execution(model::Execution execution, OnDone done) {
   if (!services_.locator.is_leader())
-    return done(fail(ErrorCode::Unavailable, std::string(rpc::kServerIsNotLeader)));
+    return done(fail(rpc::not_leader_error(rpc::kServerIsNotLeader)));
   services_.leader.results().record_start(execution, std::move(done));
 }
 
@@ -221,8 +222,9 @@ void RpcService::remove_peer_here(const std::string& id, bool force, OnDone done
   const auto server = std::find_if(status.configuration.begin(), status.configuration.end(),
                                    [&id](const raft::Server& s) { return s.node_name == id; });
   if (server == status.configuration.end()) {
-    return done(
-        fail(ErrorCode::NotFound, "id \"" + id + "\" was not found in the Raft configuration"));
+    return done(fail(ErrorCode::NotFound,
+                     "id \"" + id + "\" was not found in the Raft configuration",
+                     ErrorDetail::UnknownServer));
   }
   if (auto allowed = may_remove(id); !allowed && !force) return done(std::move(allowed));
   const cluster::Peer* peer = services_.peers.find(id);

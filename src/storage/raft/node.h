@@ -48,6 +48,9 @@ struct Outcome {
   ErrorCode code = ErrorCode::Ok;
   std::string message;
   std::string payload;
+  ErrorDetail detail{};
+
+  Error error() const { return {code, message, detail}; }  // Of a refusal.
 };
 
 // A file that belongs to a snapshot, as its manifest names it.

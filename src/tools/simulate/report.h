@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "lib/base/time.h"
+#include "store.pb.h"
 #include "tools/simulate/scenario.h"
 
 namespace dkron::simulate {
@@ -24,7 +25,7 @@ struct LedgerRow {
   Instant last;
   std::uint64_t count = 1;
   Outcome outcome = Outcome::Launched;
-  std::string_view reason;  // From state::reason_name().
+  store::LedgerRow::Reason reason = store::LedgerRow::NONE;
   std::int64_t group = 0;
   std::int64_t blocked_by = 0;
   JobNumber blocked_by_job = kNoJob;  // kNoJob: the job itself, or none.

@@ -1,4 +1,5 @@
 #include "tools/simulate/simulation.h"
+#include "core/state/reasons.h"
 
 #include <gtest/gtest.h>
 
@@ -43,7 +44,8 @@ class Simulation : public testing::Test {
     for (const LedgerRow& row : report.jobs.at(job).ledger) {
       std::string line = format_rfc3339(row.first).substr(11, 5);
       line += Lines{" launched", " late", " skipped", " missed"}.at(std::size_t(row.outcome));
-      if (!row.reason.empty()) line.append(" ").append(row.reason);
+      if (row.reason != store::LedgerRow::NONE)
+        line.append(" ").append(state::reason_name(row.reason));
       if (row.count > 1) line.append(" x").append(std::to_string(row.count));
       lines.push_back(line);
     }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/state/changes.h"
+#include "core/state/reasons.h"
 
 namespace dkron::simulate {
 namespace {
@@ -11,10 +11,10 @@ namespace {
 // Whether a server's ledger shows both rows as one range.
 bool extends_range(const LedgerRow& range, const LedgerRow& row) {
   const bool has_run = row.outcome != Outcome::Skipped && row.outcome != Outcome::Missed;
-  return !has_run && row.reason != state::reason_name(store::LedgerRow::NEEDS_UNMET) &&
-         row.reason != state::reason_name(store::LedgerRow::QUEUED) &&
-         range.outcome == row.outcome && range.reason == row.reason &&
-         range.blocked_by == row.blocked_by && range.blocked_by_job == row.blocked_by_job;
+  return !has_run && row.reason != store::LedgerRow::NEEDS_UNMET &&
+         row.reason != store::LedgerRow::QUEUED && range.outcome == row.outcome &&
+         range.reason == row.reason && range.blocked_by == row.blocked_by &&
+         range.blocked_by_job == row.blocked_by_job;
 }
 
 // A queued time gets its final outcome only after later times have theirs.
@@ -72,14 +72,12 @@ Result<void> Tally::add_row(JobNumber job, const LedgerRow& row) {
   Counts& counts = report_.jobs[job].counts;
   if (row.outcome == Outcome::Late) {
     ++counts.late;
-  } else if (row.outcome == Outcome::Missed ||
-             row.reason == state::reason_name(store::LedgerRow::NEEDS_UNMET)) {
+  } else if (row.outcome == Outcome::Missed || row.reason == store::LedgerRow::NEEDS_UNMET) {
     counts.missed += row.count;
   } else if (row.outcome == Outcome::Skipped) {
-    if (row.reason == state::reason_name(store::LedgerRow::CONCURRENCY) ||
-        row.reason == state::reason_name(store::LedgerRow::ACTIVE_RUNS)) {
+    if (state::has_trait(row.reason, state::kOverlaps)) {
       counts.overlaps += row.count;
-    } else if (row.reason != state::reason_name(store::LedgerRow::QUEUED)) {
+    } else if (row.reason != store::LedgerRow::QUEUED) {
       counts.skipped += row.count;
     }
   }

@@ -312,7 +312,7 @@ Result<void> VirtualCluster::submit(const raft::Command& command) {
   const auto outcomes = apply({&command, 1});
   if (!outcomes) return fail(outcomes.error());
   const raft::Outcome& outcome = outcomes->front();
-  if (outcome.code != ErrorCode::Ok) return fail(outcome.code, outcome.message);
+  if (outcome.code != ErrorCode::Ok) return fail(outcome.error());
   return {};
 }
 
@@ -380,7 +380,7 @@ void VirtualCluster::record_row(std::string_view key, const store::LedgerRow& st
   const Instant expires_at = jobs_[uid - 1].job.expires_at;
   if (expiry_ && (expires_at.is_zero() || row.first <= expires_at)) expiry_->on_outcome(uid);
   row.outcome = outcome_of(stored);
-  row.reason = state::reason_name(stored.reason());
+  row.reason = stored.reason();
   row.group = stored.group();
   row.blocked_by = stored.blocked_by();
   if (state::JobRef blocker;

@@ -13,6 +13,7 @@
 
 #include "core/runner/due_jobs.h"
 #include "core/state/commands.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/start/waiting_times.h"
 #include "core/state/views.h"

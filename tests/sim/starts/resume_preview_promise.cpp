@@ -10,6 +10,7 @@
 
 #include "core/state/commands.h"
 #include "core/state/pipelines/resume_plan.h"
+#include "core/state/reasons.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "starts/promise.h"

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "coordination/rpc/calls.h"
+#include "lib/base/error_detail.h"
 
 namespace dkron::recover {
 
@@ -33,7 +34,8 @@ class WaitingCalls final : public rpc::NodeService,
   rpc::RaftConfiguration raft_configuration() override;
   // Unavailable, with the reason.
   Result<void> refusal() const {
-    return fail(ErrorCode::Unavailable, "no leader: " + services_.why_no_leader());
+    return fail(ErrorCode::Unavailable, "no leader: " + services_.why_no_leader(),
+                ErrorDetail::NoLeader);
   }
 
   // NodeService.

@@ -216,8 +216,9 @@ Error read_error(const grpc::ClientContext& context, const grpc::Status& status,
   const auto& trailing = context.GetServerTrailingMetadata();
   // When no connection was there for the call, gRPC names the target as the peer.
   const std::string peer = context.peer();
-  return to_error(status, {find_metadata(trailing, kCodeKey), find_metadata(trailing, kTextKey),
-                           peer != target && peer != "unknown"});
+  return to_error(status,
+                  {find_metadata(trailing, kCodeKey), find_metadata(trailing, kTextKey),
+                   peer != target && peer != "unknown", find_metadata(trailing, kDetailKey)});
 }
 
 }  // namespace dkron::rpc

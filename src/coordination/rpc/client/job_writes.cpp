@@ -7,6 +7,7 @@
 #include "coordination/rpc/status.h"
 #include "coordination/rpc/write_options.h"
 #include "domain/model/wire.h"
+#include "lib/base/error_detail.h"
 
 namespace dkron::rpc {
 namespace {
@@ -16,7 +17,8 @@ using dkron::v1::SetJobsResponse;
 
 Result<model::Job> to_result(const SetJobsResponse::Outcome& outcome) {
   if (outcome.has_job()) return model::from_wire(outcome.job());
-  return fail(parse_error_code(outcome.error_code()), outcome.error_text());
+  return fail(parse_error_code(outcome.error_code()), outcome.error_text(),
+              read_error_detail(outcome.error_detail(), outcome.error_text()));
 }
 
 }  // namespace

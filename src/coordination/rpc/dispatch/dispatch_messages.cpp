@@ -6,6 +6,7 @@
 #include "coordination/rpc/status.h"
 #include "domain/model/twin_messages.h"
 #include "domain/model/wire.h"
+#include "lib/base/error_detail.h"
 
 namespace dkron::rpc {
 
@@ -76,11 +77,13 @@ void set_status(const Result<void>& status, v1::DispatchStatus* message) {
   if (status) return;
   message->set_error_code(std::string(to_string(status.error().code)));
   message->set_error_text(status.error().message);
+  message->set_error_detail(std::string(to_string(status.error().detail)));
 }
 
 Result<void> read_status(const v1::DispatchStatus& message) {
   if (message.error_code().empty()) return {};
-  return fail(parse_error_code(message.error_code()), message.error_text());
+  return fail(parse_error_code(message.error_code()), message.error_text(),
+              read_error_detail(message.error_detail(), message.error_text()));
 }
 
 }  // namespace dkron::rpc

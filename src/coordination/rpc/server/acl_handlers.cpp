@@ -6,6 +6,7 @@
 #include "core/state/access/access_admin.h"
 #include "domain/auth/authenticator.h"
 #include "domain/model/wire.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/log.h"
 #include "types/v1/pro.pb.h"
 
@@ -192,9 +193,10 @@ void Handlers::get_token(const CallPtr& call, const grpc::ByteBuffer& bytes) con
            if (accessor != own && !require_admin(call)) return;
            const auth::Token* token = authenticator.table().find_token(accessor);
            if (token == nullptr) {
-             return call->fail({ErrorCode::NotFound, accessor.empty()
-                                                         ? "the caller did not use a stored token"
-                                                         : "token not found"});
+             if (accessor.empty())
+               return call->fail({ErrorCode::NotFound, "the caller did not use a stored token"});
+             return call->fail(
+                 {ErrorCode::NotFound, "token not found", ErrorDetail::TokenNotFound});
            }
            pro::ACLTokenInfoResponse response;
            set_token(*token, response.mutable_token());

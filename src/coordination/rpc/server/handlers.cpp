@@ -19,6 +19,7 @@
 #include "core/state/access/job_access.h"
 #include "domain/model/twin_messages.h"
 #include "domain/model/wire.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/log.h"
 #include "lib/base/text/go_text.h"
 #include "types/v1/dkron.pb.h"
@@ -85,6 +86,7 @@ void set_outcome(const Result<model::SharedJob>& stored,
   if (stored) return model::to_wire(**stored, outcome->mutable_job());
   outcome->set_error_code(std::string(to_string(stored.error().code)));
   outcome->set_error_text(stored.error().message);
+  outcome->set_error_detail(std::string(to_string(stored.error().detail)));
 }
 
 template <class Message>
@@ -201,7 +203,7 @@ void Handlers::execution_done(const CallPtr& call, const ByteBuffer& bytes) cons
                          if (!answer) {
                            call->fail(answer.error(), text_of_missing(answer.error()));
                          } else if (answer->was_forwarded && call->info().from.empty()) {
-                           call->fail({ErrorCode::Unavailable, std::string(kServerIsNotLeader)});
+                           call->fail(not_leader_error(kServerIsNotLeader));
                          } else {
                            types::v1::ExecutionDoneResponse response;
                            response.set_from(answer->from);

@@ -7,6 +7,7 @@
 
 #include "coordination/rpc/metadata.h"
 #include "coordination/rpc/status.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/unknown_outcome.h"
 
 namespace dkron::rpc {
@@ -23,6 +24,7 @@ CallInfo read_call_info(const grpc::CallbackServerContext& context) {
 
 void add_error(grpc::CallbackServerContext& context, const Error& error, bool has_other_text) {
   context.AddTrailingMetadata(kCodeKey, std::string(to_string(error.code)));
+  context.AddTrailingMetadata(kDetailKey, std::string(to_string(error.detail)));
   if (has_other_text) context.AddTrailingMetadata(kTextKey, fit_error_text(error.message));
 }
 

@@ -6,6 +6,7 @@
 #include "core/state/cluster/backlog.h"
 #include "core/state/cluster/run_reports.h"
 #include "core/state/needs/judge.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/state/calendars/calendars.h"
+#include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "lib/cron/following.h"
@@ -56,9 +57,7 @@ Result<std::vector<RootSchedule::Range>> RootSchedule::list_decided(Instant afte
         if (oldest.is_zero() && last < job_.last_instant)
           ranges.push_back({last, job_.last_instant});
         oldest = model::get_time(row.first());
-        ranges.push_back({oldest, last,
-                          row.reason() == store::LedgerRow::EXPIRED ||
-                              row.reason() == store::LedgerRow::NOT_STARTED_YET});
+        ranges.push_back({oldest, last, state::has_trait(row.reason(), state::kOutsidePeriod)});
         return oldest > after;
       }));
   // Older rows may have been trimmed.

@@ -8,6 +8,7 @@
 #include "core/runner/pipeline_fixture.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/needs/judge.h"
+#include "core/state/reasons.h"
 #include "reports.pb.h"
 
 namespace dkron::runner {

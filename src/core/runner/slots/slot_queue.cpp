@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/state/commands.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/open_run.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
@@ -25,15 +26,6 @@ Duration start_interval(const store::Pool& pool) {
 
 Instant last_resume(const store::SchedulerState& scheduler) {
   return scheduler.past().empty() ? Instant() : model::get_time(scheduler.past().rbegin()->until());
-}
-
-std::string describe_obstacle(store::LedgerRow::Reason reason, const std::string& pool) {
-  switch (reason) {
-    case store::LedgerRow::POOL_FULL: return "a slot in the pool " + pool;
-    case store::LedgerRow::NODE_FULL: return "a node below its max-running-jobs";
-    case store::LedgerRow::NO_TARGET: return "a matching node";
-    default: return "the cluster to start it";
-  }
 }
 
 }  // namespace
@@ -254,7 +246,7 @@ void SlotQueue::drop_expired() {
     if (reason == store::LedgerRow::NONE) reason = store::LedgerRow::OVERLOAD;
     drop(*waiter, reason,
          "it waited " + format_duration(state::max_wait_of(pools_[pool].limits)) +
-             ", which is the limit, for " + describe_obstacle(reason, pool));
+             ", which is the limit, for " + state::awaited_text(reason, pool));
   }
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/state/access/access_rows.h"
 #include "domain/model/unicode.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/log.h"
 #include "security.pb.h"
 
@@ -62,7 +63,8 @@ void AccessAdmin::submit_token(IssuedToken wanted, std::optional<std::uint64_t> 
 }
 
 void AccessAdmin::delete_token(const std::string& accessor, WriteOptions options, OnDone done) {
-  if (!auth::check_policy_name(accessor)) return done(fail(ErrorCode::NotFound, "token not found"));
+  if (!auth::check_policy_name(accessor))
+    return done(fail(ErrorCode::NotFound, "token not found", ErrorDetail::TokenNotFound));
   // A secret that is given by mistake must not reach the log.
   if (const auth::PrincipalPtr holder = table_.principal_of_secret(accessor))
     return done(invalid("that is the token's secret; its accessor is " + holder->accessor));

@@ -5,6 +5,7 @@
 #include "core/state/access/revocations.h"
 #include "core/state/access/rules.h"
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
 #include "security.pb.h"
@@ -199,7 +200,7 @@ Result<Outcome> apply_set_token(Txn& txn, const store::SetTokenCommand& command)
 Result<Outcome> apply_delete_token(Txn& txn, const store::DeleteTokenCommand& command) {
   DK_ASSIGN(auto state, access_state(txn));
   DK_ASSIGN(const auto erased, erase_token(txn, command.accessor(), &state));
-  if (!erased) return refuse(ErrorCode::NotFound, "token not found");
+  if (!erased) return refuse(ErrorCode::NotFound, "token not found", ErrorDetail::TokenNotFound);
   DK_TRY(record_revocation(txn, *erased));
   txn.put(kAccessStateKey, state);
   return Outcome{};

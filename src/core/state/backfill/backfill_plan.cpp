@@ -10,6 +10,7 @@
 #include "core/state/changes.h"
 #include "core/state/definitions/job_rows.h"
 #include "core/state/definitions/job_versions.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
@@ -119,9 +120,7 @@ void warn_about_period(const model::Job& job, BackfillPlan* plan) {
 // A queued or waiting time still gets its run, and the job itself excludes those outside its
 // period.
 bool is_left_to_scheduler(const store::LedgerRow& row) {
-  using Row = store::LedgerRow;
-  return row.group() == 0 && (row.reason() == Row::QUEUED || row.reason() == Row::AWAITING_NEEDS ||
-                              row.reason() == Row::NOT_STARTED_YET || row.reason() == Row::EXPIRED);
+  return row.group() == 0 && has_trait(row.reason(), kStillWaits | kOutsidePeriod);
 }
 
 // A disabled job gets no ledger rows, but its history shows when it was disabled. A job that was

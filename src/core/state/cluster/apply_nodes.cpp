@@ -4,6 +4,7 @@
 #include "core/state/cluster/rules.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
@@ -80,7 +81,7 @@ Result<Outcome> refuse_without_target(Txn& txn, const std::string& job_name) {
   DK_ASSIGN(const auto nodes, read_drained_nodes(txn.batch()));
   std::string message = "no target nodes found to run job " + job_name;
   if (nodes.list_size() > 0) message += "; drained nodes get no new runs (see `dkron members`)";
-  return refuse(ErrorCode::Conflict, std::move(message));
+  return refuse(ErrorCode::Conflict, std::move(message), ErrorDetail::NoTargetNodes);
 }
 
 Result<void> prepare_set_fenced_server(const PrepareContext& context,

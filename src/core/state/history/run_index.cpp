@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "core/state/reasons.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/run_outcome.h"
 #include "domain/model/rows.h"
@@ -107,11 +108,8 @@ RunSummary summarize_waiting_times(std::uint64_t uid, const std::string& job,
 // A time whose lost run never started is already listed as that run.
 bool is_listed_without_run(const store::LedgerRow& row) {
   using store::LedgerRow;
-  constexpr std::array kOthers{LedgerRow::QUEUED,    LedgerRow::NO_TARGET,
-                               LedgerRow::DRAINED,   LedgerRow::POOL_FULL,
-                               LedgerRow::NODE_FULL, LedgerRow::AWAITING_NEEDS};
   return (row.outcome() == LedgerRow::SKIPPED || row.outcome() == LedgerRow::MISSED) &&
-         !row.has_no_start() && std::ranges::count(kOthers, row.reason()) == 0;
+         !row.has_no_start() && !has_trait(row.reason(), kStillWaits | kRecordsFailure);
 }
 
 }  // namespace dkron::state

@@ -44,7 +44,10 @@ Result<Outcome> apply_steps(Txn& txn, const store::TransactionCommand& command) 
 Result<Outcome> apply_transaction(Txn& txn, const store::TransactionCommand& command) {
   for (const auto& condition : command.conditions()) {
     DK_ASSIGN(auto held, holds(txn, condition));
-    if (!held) return refuse(ErrorCode::Conflict, std::string(kFailedCondition));
+    if (!held) {
+      return refuse(ErrorCode::Conflict, std::string(kFailedCondition),
+                    ErrorDetail::FailedCondition);
+    }
   }
   if (command.steps_size() > 1) {
     DK_ASSIGN(const ClusterVersion version, txn.cluster_version());

@@ -10,6 +10,7 @@
 #include "core/state/needs/latest_time.h"
 #include "core/state/needs/results.h"
 #include "core/state/pipelines/pipeline.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"

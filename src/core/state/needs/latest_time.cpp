@@ -8,6 +8,7 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/definitions/job_versions.h"
 #include "core/state/needs/results.h"
+#include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -44,7 +45,7 @@ Result<Instant> find_disabled_until(const store::Reader& reader, const store::Jo
 LatestTime time_of_row(const LedgerRow& row, const store::Time& time) {
   const LedgerRow::Reason reason = row.group() == 0 ? row.reason() : LedgerRow::NONE;
   return {.time = model::get_time(time),
-          .is_pending = reason == LedgerRow::QUEUED || reason == LedgerRow::AWAITING_NEEDS,
+          .is_pending = has_trait(reason, kStillWaits),
           .reason = reason};
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/state/outbox/events.h"
 #include "core/state/outbox/rules.h"
+#include "core/state/reasons.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 
@@ -13,24 +14,6 @@ namespace dkron::state {
 namespace {
 
 using model::News;
-
-// Not if the job's own settings skip the time, if its run only waits, or if it becomes a failure.
-bool is_notified_as_missed(store::LedgerRow::Reason reason) {
-  switch (reason) {
-    case store::LedgerRow::CONCURRENCY:
-    case store::LedgerRow::ACTIVE_RUNS:
-    case store::LedgerRow::OUTSIDE_WINDOW:
-    case store::LedgerRow::SUPERSEDED:
-    case store::LedgerRow::POLICY_SKIP:
-    case store::LedgerRow::OVERLOAD:
-    case store::LedgerRow::EDITED:
-    case store::LedgerRow::UNKNOWN_TIMEZONE:
-    case store::LedgerRow::PARENT_LOST:
-    case store::LedgerRow::FAILOVER:
-    case store::LedgerRow::RESTORED: return true;
-    default: return false;
-  }
-}
 
 bool has_alert_processor(const model::Job& job) {
   return std::ranges::any_of(job.processors,
@@ -69,7 +52,7 @@ class EventCollector {
   }
 
   Result<void> collect(const InstantsSkipped& change) {
-    if (change.first.is_zero() || !is_notified_as_missed(change.reason)) return {};
+    if (change.first.is_zero() || !has_trait(change.reason, kNotifies)) return {};
     DK_ASSIGN(const auto found, txn_.find_runnable_job(change.uid));
     if (!found) return {};
     const model::Job& job = found->parsed->job;

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/state/reasons.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {

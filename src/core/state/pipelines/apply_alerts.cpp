@@ -6,6 +6,7 @@
 
 #include "core/state/access/access_rows.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/reasons.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "domain/model/unicode.h"

@@ -4,6 +4,7 @@
 
 #include "core/state/history/rules.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
 
@@ -60,10 +61,9 @@ Result<void> show_blocked(Txn& txn, const store::PipelineRun& run, const std::st
 // large pipeline are marked. The root needs attention in any case.
 Result<void> block_below_missed_time(Txn& txn, std::uint64_t uid, const std::string& root,
                                      const LedgerRow& row) {
-  const bool was_missed = row.outcome() == LedgerRow::MISSED &&
-                          (is_past_deadline(row.reason()) || row.reason() == LedgerRow::OVERLOAD ||
-                           row.reason() == LedgerRow::UNKNOWN_TIMEZONE);
-  if (!was_missed && row.reason() != LedgerRow::NEEDS_UNMET) return {};
+  const bool was_missed =
+      row.outcome() == LedgerRow::MISSED || row.reason() == LedgerRow::NEEDS_UNMET;
+  if (!was_missed || !has_trait(row.reason(), kBlocksSteps)) return {};
   DK_ASSIGN(const auto state, txn.read<store::JobState>(store::keys::state(uid)));
   if (state.dependent_jobs().empty()) return {};
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());

@@ -6,6 +6,7 @@
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/pipelines/version9/rules.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/no_start.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_outcome.h"

@@ -6,6 +6,7 @@
 #include "core/state/history/rules.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/trigger.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/start_run.h"
 #include "domain/model/rows.h"

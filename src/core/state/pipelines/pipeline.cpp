@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"

@@ -65,8 +65,11 @@ class StepReopener {
       DK_ASSIGN(plan_.refusal, check_start());
       plan_.is_at_limit = !plan_.refusal.empty();
     }
-    if (!plan_.refusal.empty())
-      return ResumePlan{.refusal = plan_.refusal, .is_at_limit = plan_.is_at_limit};
+    if (!plan_.refusal.empty()) {
+      return ResumePlan{.refusal = plan_.refusal,
+                        .is_at_limit = plan_.is_at_limit,
+                        .needs_consent = plan_.needs_consent};
+    }
     std::ranges::sort(plan_.jobs);
     return plan_;
   }
@@ -215,10 +218,12 @@ class StepReopener {
   Result<void> follow(StepId id) {
     DK_ASSIGN(const bool is_stopped, stop_if_uncertain(id));
     // Its late result would count, although it rests on what is now being repeated.
-    if (is_stopped && from_)
+    if (is_stopped && from_) {
+      plan_.needs_consent = true;
       plan_.refusal =
           "a step below that one may still be running. Wait for its result, or add "
           "--include-may-have-run";
+    }
     if (is_stopped) return {};
     plan_.following.push_back(graph_[id].job());
     return wait_again(id, &pipeline_);

@@ -3,6 +3,7 @@
 #include "core/state/pools/pools.h"
 #include "core/state/pools/rules.h"
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
 #include "storage/store/generations.h"
 #include "storage/store/keys.h"
 
@@ -28,9 +29,10 @@ Result<void> prepare_set_pool(const PrepareContext& context, store::Pool* pool) 
   DK_ASSIGN(const auto cluster,
             read_message<store::ClusterState>(context.reader, store::keys::kCluster));
   if (pool->has_pause() && cluster_version_of(cluster) < kPoolPauseVersion) {
-    return fail(ErrorCode::Conflict, "a paused pool requires cluster version " +
-                                         std::to_string(kPoolPauseVersion) +
-                                         "; upgrade all servers");
+    return fail(ErrorCode::Conflict,
+                "a paused pool requires cluster version " + std::to_string(kPoolPauseVersion) +
+                    "; upgrade all servers",
+                ErrorDetail::ClusterVersionTooLow);
   }
   return validate_pool(*pool);
 }

@@ -7,6 +7,7 @@
 #include "core/state/pipelines/rules.h"
 #include "core/state/pools/pools.h"
 #include "core/state/pools/rules.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"

@@ -1,5 +1,6 @@
 // The descriptor of run reports, and of times that may have run.
 #include "core/state/cluster/run_reports.h"
+#include "core/state/reasons.h"
 #include "core/state/reports/rules.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/no_start.h"

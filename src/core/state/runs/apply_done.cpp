@@ -428,6 +428,8 @@ Result<void> store_result(Txn& txn, const store::DoneCommand& command, const sto
   return count_result(txn, command, state);
 }
 
+constexpr ClusterVersion kFoundNoNodeVersion = 11;
+
 // A run for which no node matched: a failed execution without node, so that people see it
 // where they look (spec engine 5.2).
 Result<void> record_without_node(Txn& txn, store::OpenGroup group, const store::Time& now,
@@ -449,7 +451,8 @@ Result<void> record_without_node(Txn& txn, store::OpenGroup group, const store::
   group.set_uid(definition.uid());
   if (version < 9) group.clear_root();
   DK_TRY(call_hooks(&Hooks::run_opening, txn, definition, state, &group));
-  const store::Execution row = execution_row(done, definition.name(), &group);
+  store::Execution row = execution_row(done, definition.name(), &group);
+  row.set_found_no_node(version >= kFoundNoNodeVersion);
   DK_TRY(store_result(txn, done, row, state));
   state->set_status("failed");
   state->clear_ignored_http_status();

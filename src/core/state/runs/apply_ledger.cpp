@@ -3,6 +3,7 @@
 
 #include "core/state/features.h"
 #include "core/state/machine.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_history.h"
@@ -25,22 +26,6 @@ bool extends(const LedgerRow& newest, const LedgerRow& row) {
   return foldable && !row.has_need() && row.reason() != LedgerRow::QUEUED &&
          newest.outcome() == row.outcome() && newest.reason() == row.reason() &&
          newest.blocked_by() == row.blocked_by() && newest.blocked_by_job() == row.blocked_by_job();
-}
-
-// Somebody wanted it to run, and something was in the way.
-bool is_missed(LedgerRow::Reason reason) {
-  switch (reason) {
-    case LedgerRow::NO_TARGET:
-    case LedgerRow::DRAINED:
-    case LedgerRow::UNKNOWN_TIMEZONE:
-    case LedgerRow::PARENT_LOST:
-    case LedgerRow::OUTSIDE_WINDOW:
-    case LedgerRow::SUPERSEDED:
-    case LedgerRow::POLICY_SKIP:
-    case LedgerRow::NEEDS_UNMET:
-    case LedgerRow::OVERLOAD: return true;
-    default: return false;
-  }
 }
 
 // One seek, where cut_ledger() visits every row that it keeps.
@@ -113,7 +98,7 @@ Result<void> trim_ledger(Txn& txn, store::JobState* state, Instant now) {
 Result<void> add_ledger_row(Txn& txn, store::JobState* state, const LedgerRow& row,
                             bool may_extend) {
   const Instant last = get_time(row.last());
-  if (is_missed(row.reason())) set_time(state->mutable_last_missed(), last);
+  if (has_trait(row.reason(), kMarksJob)) set_time(state->mutable_last_missed(), last);
   DK_TRY(call_hooks(&Hooks::times_recorded, txn, state->uid(), state->name(), row));
   std::optional<LedgerRow> extended;
   std::string replaced;

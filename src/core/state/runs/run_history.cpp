@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/state/reasons.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"

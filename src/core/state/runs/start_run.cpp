@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state/cluster/rules.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"
 #include "core/state/subject.h"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/reasons.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/ascii.h"
 

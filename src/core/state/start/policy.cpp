@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/state/reasons.h"
 #include "lib/base/assert.h"
 
 namespace dkron::state {
@@ -346,13 +347,6 @@ Verdict may_start(const StartFacts& facts, const StartRequest& request) {
   if (verdict.reason == LedgerRow::CONCURRENCY || verdict.reason == LedgerRow::QUEUED)
     verdict.holder = find_holder(facts, request).value_or(Holder());
   return verdict;
-}
-
-std::optional<std::string_view> awaited_for(LedgerRow::Reason reason) {
-  for (const Obstacle& obstacle : kObstacles) {
-    if (obstacle.reason == reason && !obstacle.awaited.empty()) return obstacle.awaited;
-  }
-  return std::nullopt;
 }
 
 std::optional<Instant> find_deadline(const StartFacts& facts, StartRequest request) {

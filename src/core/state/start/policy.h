@@ -30,8 +30,6 @@ struct Verdict {
 };
 
 Verdict may_start(const StartFacts& facts, const StartRequest& request);
-// What a run waits for that is delayed for this reason; nullopt if no obstacle does that.
-std::optional<std::string_view> awaited_for(store::LedgerRow::Reason reason);
 // The last moment at which the run may start, if the job's own deadline applies to it. A pause or a
 // resume can change it.
 std::optional<Instant> find_deadline(const StartFacts& facts, StartRequest request);

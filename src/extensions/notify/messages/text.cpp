@@ -25,16 +25,13 @@ std::string missing_node_cause(const model::Job& job) {
   return "no node" + tags + " is available";
 }
 
-std::string failure_cause(const Report& report) {
-  const model::Execution& e = report.execution;
-  if (e.node_name.empty() && e.output.starts_with("no target nodes"))
-    return missing_node_cause(report.job);
-  if (!e.canceled_by.empty()) return "canceled by " + e.canceled_by;
-  if (e.lost) return "lost on the node " + e.node_name;
-  if (e.timed_out) return "timed out";
-  if (e.exit_code.value_or(0) != 0) return "exit code " + std::to_string(*e.exit_code);
-  if (e.http_status >= 300) return model::http_status_text(e.http_status);
-  return std::string(model::error_line_of(e.output));
+std::string describe_report(const Report& report,
+                            std::string (*describe)(const model::Execution&)) {
+  const model::Execution& run = report.execution;
+  if (!report.reason.empty()) return shortened(first_line_of(report.reason), kCauseBytes);
+  if (!run.success && report.news != model::News::Failure) return "";
+  return shortened(model::found_no_node(run) ? missing_node_cause(report.job) : describe(run),
+                   kCauseBytes);
 }
 
 }  // namespace
@@ -74,18 +71,14 @@ std::string_view event_phrase(model::News news) {
 }
 
 std::string cause_of(const Report& report) {
-  if (report.execution.success && report.reason.empty())
-    return model::describe_cause(report.execution);
-  const bool is_failed_run = report.news == model::News::Failure && report.reason.empty();
-  return shortened(first_line_of(is_failed_run ? failure_cause(report) : report.reason),
-                   kCauseBytes);
+  return describe_report(report, model::describe_cause_briefly);
 }
 
 std::string title_of(const Report& report) {
   if (report.news == model::News::Digest) return report.reason;
   std::string title = report.execution.job_name.empty() ? "The cluster" : report.execution.job_name;
   title.append(" ").append(event_phrase(report.news));
-  const std::string cause = cause_of(report);
+  const std::string cause = describe_report(report, model::describe_cause);
   return cause.empty() ? title : title + ": " + cause;
 }
 

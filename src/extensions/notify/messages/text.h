@@ -13,7 +13,7 @@ namespace dkron::notify {
 std::string_view event_phrase(model::News news);
 // Why it happened, in words that the jobs of one incident share. It may be empty.
 std::string cause_of(const Report& report);
-// One line: "backup failed: exit code 2".
+// One line: "backup failed: exit code 2: no such table".
 std::string title_of(const Report& report);
 // The start of the job's description after a line break, or empty.
 std::string description_line(const Report& report);

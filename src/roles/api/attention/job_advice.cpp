@@ -5,6 +5,7 @@
 
 #include "core/runner/deadlines/deadline_list.h"
 #include "core/state/pipelines/pipeline.h"
+#include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/execution_cause.h"
@@ -135,7 +136,7 @@ Result<JobAdvice> JobAdviser::on_failure(const store::JobState& job) {
                   context_.reader, state::pipeline_key(pipeline_root(attempt->root_uid(), id))));
     if (run && run->superseded_by() == 0) return with_resume(std::move(advice), job, id);
   }
-  if (attempt->node().empty() && advice.cause.starts_with("no target nodes")) {
+  if (model::found_no_node(model::to_execution(*attempt, advice.cause))) {
     advice.action = "edit";
     advice.next_step =
         "Start a node that can run it, or correct it with " + job_command("edit", job);

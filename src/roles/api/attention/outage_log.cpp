@@ -5,6 +5,7 @@
 
 #include "core/state/cluster/outages.h"
 #include "core/state/machine.h"
+#include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -57,11 +58,8 @@ boost::json::array OutageLog::to_json(Instant first, Instant last) const {
 const PastOutage* OutageLog::blame(Instant first, Instant last,
                                    store::LedgerRow::Reason reason) const {
   using Row = store::LedgerRow;
+  if (!state::has_trait(reason, state::kOutageMayCause)) return nullptr;
   // A recovery pauses the scheduler, and that pause also covers the times of the outage.
-  constexpr std::array kDelays{Row::NONE,        Row::OUTSIDE_WINDOW, Row::SUPERSEDED,
-                               Row::POLICY_SKIP, Row::OVERLOAD,       Row::FAILOVER,
-                               Row::RESTORED,    Row::PAUSED};
-  if (std::ranges::count(kDelays, reason) == 0) return nullptr;
   const auto found = std::find_if(outages_.rbegin(), outages_.rend(), [&](const PastOutage& one) {
     return one.overlaps(first, last) && (reason != Row::PAUSED || one.has_recovery);
   });

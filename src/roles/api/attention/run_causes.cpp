@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/reasons.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/views.h"
 #include "domain/model/execution_cause.h"
@@ -14,15 +15,12 @@ namespace dkron::api {
 namespace {
 
 std::string awaited_by_time(store::LedgerRow::Reason reason, const std::string& blocker) {
-  switch (reason) {
-    case store::LedgerRow::NONE: return "a leader to launch it";
-    case store::LedgerRow::OVERLOAD: return "the scheduler, which is behind";
-    case store::LedgerRow::AWAITING_NEEDS:
-      return blocker.empty() ? "its turn" : "job " + blocker + ", which it needs";
-    case store::LedgerRow::QUEUED:
-      return blocker.empty() ? "an earlier run to finish" : "a run of " + blocker + " to finish";
-    default: return awaited_text(reason, "");
-  }
+  if (reason == store::LedgerRow::NONE) return "a leader to launch it";
+  if (reason == store::LedgerRow::AWAITING_NEEDS)
+    return blocker.empty() ? "its turn" : "job " + blocker + ", which it needs";
+  if (reason == store::LedgerRow::QUEUED && !blocker.empty())
+    return "a run of " + blocker + " to finish";
+  return state::awaited_text(reason, "");
 }
 
 }  // namespace
@@ -77,7 +75,7 @@ Result<std::string> RunCauses::of_wait(const store::RunSummary& run) {
   const auto found = runs->second.find(run.time());
   if (found == runs->second.end() || !limits_) return std::string();
   const WaitingRun& wait = found->second;
-  return "waiting for " + awaited_text(limits_->reason(wait.pool, wait.obstacle), wait.pool);
+  return "waiting for " + state::awaited_text(limits_->reason(wait.pool, wait.obstacle), wait.pool);
 }
 
 }  // namespace dkron::api

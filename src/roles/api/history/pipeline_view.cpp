@@ -4,6 +4,7 @@
 
 #include "core/state/history/run_index.h"
 #include "core/state/pipelines/trigger.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
@@ -42,13 +43,13 @@ Result<std::string> find_step_wait(const store::Reader& reader, const state::Pip
     DK_ASSIGN(const auto verdict,
               state::may_take_slot(reader, job->definition, job->state, run, target,
                                    model::get_time(target.waiting_since())));
-    return awaited_text(!verdict.awaited.empty() ? verdict.reason
-                        : target.pool().empty()  ? store::LedgerRow::NODE_FULL
-                                                 : store::LedgerRow::POOL_FULL,
-                        target.pool());
+    return state::awaited_text(!verdict.awaited.empty() ? verdict.reason
+                               : target.pool().empty()  ? store::LedgerRow::NODE_FULL
+                                                        : store::LedgerRow::POOL_FULL,
+                               target.pool());
   }
   if (job->state.is_queued() && job->state.queued_root().group() == pipeline.run().root().group())
-    return awaited_text(store::LedgerRow::QUEUED, "");
+    return state::awaited_text(store::LedgerRow::QUEUED, "");
   DK_ASSIGN(const auto request, state::read_step_request(reader, pipeline, id, time));
   DK_ASSIGN(const auto facts,
             state::read_start_facts(reader, job->definition, job->state, request));

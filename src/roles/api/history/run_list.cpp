@@ -6,6 +6,7 @@
 #include "core/state/access/job_access.h"
 #include "core/state/history/run_search.h"
 #include "core/state/pipelines/pipeline.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/execution_id.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"

@@ -7,6 +7,7 @@
 #include "coordination/cluster/version_gate.h"
 #include "core/state/views.h"
 #include "domain/model/values.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
 #include "roles/api/history/pipeline_view.h"
@@ -122,7 +123,10 @@ Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
   DK_ASSIGN(const auto plan, state::plan_resume(view.reader(), run, now, request));
   PipelineChange<store::ResumePipelineCommand> change{
       state::Kind::ResumePipeline, {}, plan.jobs, view.obstacles_in(plan)};
-  if (!plan.refusal.empty()) return fail(ErrorCode::Conflict, change.warnings.front());
+  if (!plan.refusal.empty()) {
+    return fail(ErrorCode::Conflict, change.warnings.front(),
+                plan.needs_consent ? ErrorDetail::StepMayBeRunning : ErrorDetail::None);
+  }
   if (!request.marked_step().empty()) {
     // The steps below it follow as they would after its run, so they need no permission.
     DK_TRY(check_mark_values(view, request, &change.warnings));

@@ -6,6 +6,7 @@
 #include "core/runner/deadlines/review.h"
 #include "core/state/definitions/job_versions.h"
 #include "core/state/history/run_index.h"
+#include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"

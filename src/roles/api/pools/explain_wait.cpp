@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/reasons.h"
 #include "core/state/views.h"
 #include "lib/base/text/go_text.h"
 #include "roles/api/pools/wait_causes.h"
@@ -13,7 +14,7 @@ std::string explain_past_wait(const store::LedgerRow& row) {
   const auto length =
       std::chrono::ceil<std::chrono::milliseconds>(Duration(row.wait().length_ns()));
   return " It waited " + format_duration(length) + " for " +
-         awaited_text(row.wait().reason(), row.wait().pool()) + ".";
+         state::awaited_text(row.wait().reason(), row.wait().pool()) + ".";
 }
 
 Result<std::string> explain_unscheduled_wait(const store::Reader& reader, const model::Job& job) {
@@ -23,7 +24,7 @@ Result<std::string> explain_unscheduled_wait(const store::Reader& reader, const 
     DK_ASSIGN(const auto causes, WaitCauses::read(reader));
     return " The " + std::string(run_kind_name(run.kind)) + " run " + std::to_string(group) +
            " has been waiting for " +
-           awaited_text(causes.reason(run.pool, run.obstacle), run.pool) + " since " +
+           state::awaited_text(causes.reason(run.pool, run.obstacle), run.pool) + " since " +
            format_rfc3339(run.since.floor_seconds()) + ".";
   }
   return std::string();

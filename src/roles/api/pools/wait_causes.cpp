@@ -52,16 +52,6 @@ Result<void> visit_waiting_attempts(
   return result;
 }
 
-std::string awaited_text(store::LedgerRow::Reason reason, const std::string& pool) {
-  switch (reason) {
-    case store::LedgerRow::POOL_FULL: return pool.empty() ? "a slot" : "a slot in pool " + pool;
-    case store::LedgerRow::POOL_PAUSED: return "the paused pool " + pool + " to be resumed";
-    case store::LedgerRow::NODE_FULL: return "a matching node with a free slot";
-    case store::LedgerRow::NO_TARGET: return "a matching node";
-    default: return std::string(state::awaited_for(reason).value_or("a slot"));
-  }
-}
-
 std::string_view run_kind_name(store::OpenGroup::Kind kind) {
   switch (kind) {
     case store::OpenGroup::MANUAL: return "manual";

@@ -31,8 +31,6 @@ Result<void> visit_waiting_attempts(
     const std::function<void(const store::OpenGroup&, const store::Target&,
                              store::LedgerRow::Reason obstacle)>& visit);
 
-// Completes "It is waiting for ..." and "It waited 5s for ...".
-std::string awaited_text(store::LedgerRow::Reason reason, const std::string& pool);
 // "scheduled", "manual", "dependent" or "backfill".
 std::string_view run_kind_name(store::OpenGroup::Kind kind);
 

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "core/state/changes.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"

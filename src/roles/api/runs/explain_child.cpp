@@ -114,7 +114,7 @@ Result<std::string> explain_by_parents(const store::Reader& reader, const auth::
   if (own != runs.end() && own->has_node)
     text += " It was then launched as run " + std::to_string(own->group) + ".";
   else if (!skipped.empty())
-    text += " " + skipped + " did not run because " + std::string(kParentLostText) + ".";
+    text += " " + skipped + " did not run because " + explain_reason(store::LedgerRow::PARENT_LOST);
   return text;
 }
 

@@ -5,6 +5,7 @@
 
 #include "core/state/changes.h"
 #include "core/state/cluster/scheduler_pause.h"
+#include "core/state/reasons.h"
 #include "core/state/start/need_status.h"
 #include "domain/model/rows.h"
 
@@ -12,42 +13,6 @@ namespace dkron::api {
 namespace {
 
 using store::LedgerRow;
-
-std::string_view reason_sentence(LedgerRow::Reason reason) {
-  switch (reason) {
-    case LedgerRow::CONCURRENCY:
-      return "another run was in progress, and the job's concurrency policy did not allow this one "
-             "to start or be queued";
-    case LedgerRow::DISABLED: return "the job was disabled";
-    case LedgerRow::HELD: return "the job was on hold";
-    case LedgerRow::NOT_STARTED_YET: return "the job's starts_at had not been reached";
-    case LedgerRow::EXPIRED: return "the job's expires_at had passed";
-    case LedgerRow::NO_TARGET: return "no node matched the job's tags";
-    case LedgerRow::DRAINED: return "every node that matched the job's tags was drained";
-    case LedgerRow::UNKNOWN_TIMEZONE:
-      return "the leader does not have the job's time zone; install a current tzdata package on "
-             "every server";
-    case LedgerRow::PARENT_LOST: return kParentLostText;
-    case LedgerRow::OUTSIDE_WINDOW:
-      return "the cluster could not start it before the job's missed-run window had passed";
-    case LedgerRow::SUPERSEDED:
-      return "it could not be launched before the next scheduled time, and the job's missed-run "
-             "policy is latest";
-    case LedgerRow::POLICY_SKIP:
-      return "it could not be started in time and the job's missed-run policy is skip";
-    case LedgerRow::OVERLOAD: return "more runs were due than could be started";
-    case LedgerRow::POOL_FULL: return "its pool was full, and it could wait no longer";
-    case LedgerRow::NODE_FULL:
-      return "no matching node had a free slot, and it could wait no longer";
-    case LedgerRow::LOST: return "a backfill or a replay took its place";
-    case LedgerRow::EDITED: return "the schedule was changed before the run could be started";
-    case LedgerRow::ACTIVE_RUNS:
-      return "the job had as many unfinished runs as its max_active_runs allows";
-    case LedgerRow::DELETED: return "the job was deleted before its turn";
-    case LedgerRow::CANCELED: return "its pipeline run was canceled";
-    default: return "of a reason that this version of dkron does not recognize";
-  }
-}
 
 std::string name_blocker(const LedgerRow& row, const model::Job& job) {
   if (job.max_active_runs > 0 && !job.dependent_jobs.empty() && row.blocked_by_job().empty()) {
@@ -110,8 +75,13 @@ std::string explain_pause_in_wait(const LedgerRow& row, const store::SchedulerSt
 
 }  // namespace
 
+std::string explain_reason(LedgerRow::Reason reason) {
+  const state::ReasonRow& row = state::reason_row(reason);
+  return std::string(row.sentence).append(row.advice.empty() ? "." : ". ").append(row.advice);
+}
+
 std::string explain_waiting(const WaitingRun& run) {
-  return "has been waiting for " + awaited_text(run.reason, run.pool) + " since " +
+  return "has been waiting for " + state::awaited_text(run.reason, run.pool) + " since " +
          format_rfc3339(run.since.floor_seconds()) + ".";
 }
 
@@ -156,7 +126,7 @@ std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Insta
   }
   if (row.reason() == LedgerRow::SUPERSEDED && row.has_no_start())
     return "It was not launched again, because a later scheduled time had come first.";
-  return "It did not run because " + std::string(reason_sentence(row.reason())) + "." +
+  return "It did not run because " + explain_reason(row.reason()) +
          explain_pause_in_wait(row, scheduler);
 }
 

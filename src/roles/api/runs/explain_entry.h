@@ -9,10 +9,8 @@
 
 namespace dkron::api {
 
-// Completes "It did not run because ...".
-inline constexpr std::string_view kParentLostText =
-    "its parent's run had already been recorded as lost when the node reported its success";
-
+// Completes "It did not run because ", up to the full stop, and adds the advice.
+std::string explain_reason(store::LedgerRow::Reason reason);
 // For an entry without a run, the text starts with "It ".
 std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Instant at,
                           const store::SchedulerState& scheduler);

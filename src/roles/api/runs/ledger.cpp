@@ -8,6 +8,7 @@
 #include "core/scheduler/plan.h"
 #include "core/state/changes.h"
 #include "core/state/cluster/scheduler_pause.h"
+#include "core/state/reasons.h"
 #include "core/state/start/need_status.h"
 #include "core/state/start/rivals.h"
 #include "core/state/views.h"

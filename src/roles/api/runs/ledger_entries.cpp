@@ -15,6 +15,7 @@
 #include "core/state/cluster/backlog.h"
 #include "core/state/definitions/job_facts.h"
 #include "core/state/definitions/job_rows.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"

@@ -11,6 +11,7 @@
 
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/reasons.h"
 #include "core/state/reports/undecided.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
@@ -67,9 +68,7 @@ std::string_view missed_reason(const LedgerRow& row, bool is_uncertain) {
 bool is_intended_skip(const LedgerRow& row) {
   const LedgerRow::Reason reason = row.reason();
   if (row.group() != 0 || (row.has_no_start() && reason == LedgerRow::CONCURRENCY)) return false;
-  return reason == LedgerRow::CONCURRENCY || reason == LedgerRow::QUEUED ||
-         reason == LedgerRow::AWAITING_NEEDS || reason == LedgerRow::ACTIVE_RUNS ||
-         reason == LedgerRow::NOT_STARTED_YET || reason == LedgerRow::EXPIRED;
+  return state::is_intended(reason);
 }
 
 struct MissedSearch {

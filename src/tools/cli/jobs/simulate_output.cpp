@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 #include <utility>
 
+#include "core/state/reasons.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/table.h"
 
@@ -65,7 +66,7 @@ std::vector<std::string> simulated_job_row(const SimulationResult& result, std::
 std::vector<std::string> simulated_ledger_row(const simulate::Scenario& scenario,
                                               const std::string& job,
                                               const simulate::LedgerRow& row) {
-  std::string reason(row.reason.empty() ? "-" : row.reason);
+  std::string reason(row.reason == store::LedgerRow::NONE ? "-" : state::reason_name(row.reason));
   if (row.blocked_by_job != simulate::kNoJob)
     reason += " (job " + scenario.jobs[row.blocked_by_job].job.name + ")";
   return {job,
@@ -113,7 +114,7 @@ json::array simulated_ledger_json(const simulate::Scenario& scenario,
                        {"until", format_rfc3339(row.last)},
                        {"count", row.count},
                        {"outcome", name_of_outcome(row.outcome)},
-                       {"reason", row.reason},
+                       {"reason", state::reason_name(row.reason)},
                        {"group", group_or_null(row.group)},
                        {"blocked_by", group_or_null(row.blocked_by)}};
     if (row.blocked_by_job != simulate::kNoJob)

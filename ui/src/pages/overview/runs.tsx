@@ -10,7 +10,7 @@ import { runAddress } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';
 import { MINUTE } from '../../lib/load';
 import { useZone } from '../../lib/preferences';
-import { isMissed, reasonTitle } from '../../lib/reasons';
+import { isMissed, mayHaveRun, reasonTitle } from '../../lib/reasons';
 import type { State } from '../../lib/status';
 import { formatClock, formatDay } from '../../lib/time';
 import { Bars } from '../../parts/bars';
@@ -150,6 +150,7 @@ export function History() {
 function stateOf({ kind, status, success, http_status = 0, reason = '' }: Happening): State {
   if (kind === 'run_too_long') return 'late';
   if (reason === 'blocked') return reason;
+  if (kind === 'run_skipped' && mayHaveRun(reason)) return 'uncertain';
   if (kind === 'run_skipped') return isMissed(reason) ? 'missed' : 'skipped';
   if (success && http_status >= 400) return 'doubtful';
   return status === 'cancelled' || status === 'lost' ? status : success ? 'success' : 'failed';

@@ -1,4 +1,4 @@
-#include "core/state/manifest.h"
+#include "core/state/backup/manifest.h"
 
 #include <algorithm>
 

@@ -1,0 +1,38 @@
+// What exactly went wrong, for code that must tell apart errors with the same ErrorCode.
+//
+// Code never decides by the text of a message. A detail crosses HTTP and gRPC by its name, and is
+// stored by its number, so neither may change. Pure functions, thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "lib/base/error.h"
+
+namespace dkron {
+
+// Declared in error.h, which nearly every file includes, so that a new value recompiles little.
+enum class ErrorDetail : std::uint8_t {
+  None = 0,
+  NoTargetNodes = 1,
+  TokenNotFound = 2,
+  ClusterVersionTooLow = 3,
+  FailedCondition = 4,  // See state::Condition.
+  NotLeader = 5,        // The request was meant for the leader, and is not forwarded.
+  NoLeader = 6,
+  Fenced = 7,
+  DispatchExpired = 8,  // See rpc::kDispatchExpired.
+  NoManagedCredentials = 9,
+  UnknownServer = 10,     // It is not in the Raft configuration.
+  StepMayBeRunning = 11,  // A resume needs include_may_have_run.
+  InvalidTime = 12,
+};
+
+// "no_leader".
+std::string_view to_string(ErrorDetail detail);
+
+// The detail of another node's error. Releases up to 1.2.0 send no `name`, and only for them the
+// message is read. A name from a later release counts as None.
+ErrorDetail read_error_detail(std::string_view name, std::string_view message);
+
+}  // namespace dkron
