@@ -11,6 +11,7 @@ export class ApiError extends Error {
   constructor(
     readonly status: number,
     message: string,
+    readonly detail = '', // Tells apart errors of one status.
   ) {
     super(message);
   }
@@ -104,7 +105,10 @@ async function reason(response: Response): Promise<string> {
 
 async function checked(path: string, init?: Parameters<typeof send>[1]): Promise<Response> {
   const response = await send(path, init);
-  if (!response.ok) throw new ApiError(response.status, await reason(response));
+  if (!response.ok) {
+    const detail = response.headers.get('X-Dkron-Error-Detail') ?? '';
+    throw new ApiError(response.status, await reason(response), detail);
+  }
   return response;
 }
 

@@ -28,7 +28,7 @@ import { parseMetrics } from '../lib/metrics';
 export const useJob = (name: string) =>
   useQuery({
     queryKey: ['job', name],
-    queryFn: ({ signal }) => getVersioned<Job>(jobPath(name), signal),
+    queryFn: ({ signal }) => getVersioned<Job>(jobPath(name, '?with_troubles=true'), signal),
     refetchInterval: pollInterval, // Also when it is not there: it may come.
     enabled: name !== '',
   });
@@ -43,7 +43,10 @@ export const jobsPage = (search: string, start: number, end: number) => ({
   queryKey: ['jobs', search, start, end],
   queryFn: async ({ signal }: { signal: AbortSignal }) => {
     const begin = performance.now();
-    const page = await getPage<Job>(`v1/jobs?${search}&_start=${start}&_end=${end}`, signal);
+    const page = await getPage<Job>(
+      `v1/jobs?${search}&_start=${start}&_end=${end}&with_troubles=true`,
+      signal,
+    );
     durations.set(search, performance.now() - begin);
     return page;
   },

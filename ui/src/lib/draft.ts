@@ -34,6 +34,7 @@ const COMPUTED = [
   'needed_by',
   'waiting_times',
   'ignored_http_status',
+  'troubles',
   'etag',
 ];
 

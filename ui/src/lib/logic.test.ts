@@ -83,6 +83,14 @@ test('the state of a job is the most urgent thing known about it', () => {
   expect(jobState(job({}), { now })).toBe('new');
 });
 
+test('a job with several troubles shows the one that the server ranks first', () => {
+  const now = Date.parse('2026-01-01T00:00:00Z');
+  const late = { status: 'failed', next: '2025-12-31T23:59:00Z' };
+  expect(jobState(job({ ...late, troubles: ['failing', 'late'] }), { now })).toBe('failed');
+  expect(jobState(job({ ...late, troubles: ['deadline_missed', 'failing'] }), { now })).toBe('breached');
+  expect(jobState(job({ status: 'success', troubles: ['http_error'] }), { now })).toBe('doubtful');
+});
+
 test('a run is as good as the last attempt of each node', () => {
   const failed = run({ id: '1', success: false });
   const retried = run({ id: '2', attempt: 2, started_at: '2026-01-01T00:00:02Z' });

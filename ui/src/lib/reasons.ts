@@ -31,13 +31,16 @@ export function explainRow(row: LedgerRow): Reason {
     return { title: `Waited ${formatDuration(wait.seconds * 1000)} for ${awaited(wait)}`, text: '' };
   if (row.need && row.outcome === 'late') return { title: `Waited for ${row.need.job}`, text: '' };
   if (row.need && row.outcome === 'waiting')
-    return row.blocked_by_job ? { ...explainReason('needs'), title: `Waiting for ${row.need.job}` } : explainReason('queued');
+    return row.blocked_by_job
+      ? { ...explainReason('needs'), title: `Waiting for ${row.need.job}` }
+      : explainReason('queued');
   if (row.need?.state === 'no_time')
     return {
       title: `${row.need.job} had no scheduled time`,
       text: 'Check its schedule, or widen the period in which it counts.',
     };
-  if (row.need) return { ...explainReason('needs not met'), title: `${row.need.job} did not succeed in time` };
+  if (row.need)
+    return { ...explainReason('needs not met'), title: `${row.need.job} did not succeed in time` };
   if (row.outcome === 'launched') return { title: 'Launched on time', text: '' };
   if (row.outcome === 'backfilled') return { title: 'Launched by a backfill', text: '' };
   if (row.outcome === 'waiting' && row.reason === 'overload')

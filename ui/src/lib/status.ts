@@ -77,11 +77,6 @@ export const endedBadly = (job: Job) =>
   isTime(job.last_error) &&
   (!isTime(job.last_success) || new Date(job.last_error) > new Date(job.last_success));
 
-/** It missed a scheduled time, and has not succeeded since. */
-const hasMissed = (job: Job) =>
-  isTime(job.last_missed) &&
-  (!isTime(job.last_success) || new Date(job.last_missed) > new Date(job.last_success));
-
 const LATE_MS = 5_000; // A launch takes milliseconds; a clock may differ by seconds.
 
 export const isLate = (job: Job, now: number) =>
@@ -96,26 +91,44 @@ export interface Facts {
   last?: Execution;
 }
 
+type Trouble = NonNullable<Job['troubles']>[number];
+
+const TROUBLE_STATES: Record<Trouble, State> = {
+  auto_disabled: 'stopped',
+  deadline_missed: 'breached',
+  deadline_at_risk: 'endangered',
+  failing: 'failed',
+  pipeline_failed: 'incomplete',
+  blocked: 'blocked',
+  overdue: 'overdue',
+  late: 'late',
+  missed: 'missed',
+  http_error: 'doubtful',
+};
+
+/** The clock and the newest row of the ledger can say more than these. */
+const MILD_TROUBLES: Trouble[] = ['missed', 'http_error'];
+
+/** What the job is doing, or else the worst of its troubles as the server ranks them. */
 export function jobState(job: Job, facts: Facts): State {
   if (facts.isRunning) return 'running';
   if (facts.isWaiting) return 'waiting';
   if (facts.last?.retry_at) return 'retrying';
   if (job.disabled) return job.disabled_reason ? 'stopped' : 'disabled';
   if (job.held_since) return 'held';
-  if (isLate(job, facts.now)) return 'late';
-  if (facts.outcome?.may_have_run && !facts.outcome.group) return 'uncertain';
-  if (facts.outcome?.outcome === 'missed') return 'missed';
+  const [worst] = job.troubles ?? [];
+  if (worst && worst !== 'failing' && !MILD_TROUBLES.includes(worst)) return TROUBLE_STATES[worst];
+  if (job.status === 'partially_failed') return 'partial';
   if (job.status === 'failed') {
     const last = facts.last && executionState(facts.last);
     return last === 'lost' || last === 'cancelled' ? last : 'failed';
   }
-  if (job.status === 'partially_failed') return 'partial';
-  if (job.failed_pipeline_run) return 'incomplete';
-  if (job.blocked_by) return 'blocked';
-  if (job.deadline_status) return job.deadline_status === 'missed' ? 'breached' : 'endangered';
-  if (job.success_overdue) return 'overdue';
-  if (hasMissed(job)) return 'missed';
-  return job.status === 'success' ? resultState('success', job.ignored_http_status) : 'new';
+  // A job becomes late without an event, so the server's answer may be from before that.
+  if (isLate(job, facts.now)) return 'late';
+  if (facts.outcome?.may_have_run && !facts.outcome.group) return 'uncertain';
+  if (facts.outcome?.outcome === 'missed') return 'missed';
+  if (worst) return TROUBLE_STATES[worst];
+  return job.status === 'success' ? 'success' : 'new';
 }
 
 /** Executions of one trigger, the newest trigger first. */

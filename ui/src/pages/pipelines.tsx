@@ -26,7 +26,9 @@ async function readPage(filter: Record<string, string>, signal: AbortSignal) {
   );
   const names = new URLSearchParams(page.pipelines.map(({ job }) => ['id', job]));
   const roots =
-    page.pipelines.length > 0 ? await get<Job[]>(`v1/jobs?${names}&_start=0&_end=${PAGE}`, signal) : [];
+    page.pipelines.length > 0
+      ? await get<Job[]>(`v1/jobs?${names}&_start=0&_end=${PAGE}&with_troubles=true`, signal)
+      : [];
   return {
     ...page,
     pipelines: page.pipelines.map((one) => ({ ...one, root: roots.find(({ name }) => name === one.job) })),
@@ -53,7 +55,10 @@ function Row({ pipeline }: { pipeline: Schemas['Pipeline'] & { root?: Job } }) {
   } = pipeline;
   const zone = useZone();
   const [latest] = runs;
-  const own = pipeline.root && jobState({ ...pipeline.root, next: '' }, { now: Date.now() });
+  const troubles = pipeline.root?.troubles?.filter(
+    (trouble) => trouble === 'overdue' || trouble === 'missed',
+  );
+  const own = pipeline.root && jobState({ ...pipeline.root, next: '', troubles }, { now: Date.now() });
   const idle = active === 0 ? IDLE_STATES.find((state) => state === own) : undefined;
   const counts = Object.entries(latest?.counts ?? {}).flatMap(([outcome, count]) =>
     count ? `${count} ${outcome.replace('_', ' ').replace('success', 'succeeded')}` : [],

@@ -47,6 +47,18 @@ TEST(Digest, groups_by_cause_with_the_largest_group_first) {
   EXPECT_NE(message_id(digest), message_id(make_digest(reports)));
 }
 
+TEST(Digest, a_title_gives_the_cause_that_lists_give_and_a_group_its_beginning) {
+  std::vector reports{failed_run("a", "exit status 2\nno such table"),
+                      failed_run("b", "exit status 2\nno such column"),
+                      failed_run("c", "exit status 137\n(1 bytes). Job was killed")};
+  reports[0].execution.exit_code = reports[1].execution.exit_code = 2;
+  reports[2].execution.exit_code = 137;
+  EXPECT_EQ(title_of(reports[0]), "a failed: exit code 2: no such table");
+  EXPECT_THAT(make_digest(reports).execution.output,
+              testing::StartsWith("2 jobs failed: exit code 2\n"
+                                  "c failed: exceeded its memory limit\n"));
+}
+
 TEST(Chat, messages_have_the_first_line_of_the_description) {
   Report report = failed_run("a", "");
   report.job.description = "Sends <invoices>\nSecond line";
@@ -78,7 +90,8 @@ TEST(Chat, slack_gets_the_cause_the_output_as_text_and_a_link) {
   report.execution.exit_code = 2;
   EXPECT_EQ(
       boost::json::parse(chat_body(config::ChatService::Slack, report)).at("text"),
-      "*a failed: exit code 2*\n```\n&lt;!channel&gt; &amp; \xEF\xBF\xBD\n```\n"
+      "*a failed: exit code 2: &lt;!channel&gt; &amp; \xEF\xBF\xBD*\n"
+      "```\n&lt;!channel&gt; &amp; \xEF\xBF\xBD\n```\n"
       "<https://cron.example.com/ui/#/jobs/a/show/executions?run=1000000000-n1|Open in dkron>");
 }
 

@@ -14,7 +14,7 @@ import { GraphView } from './graph';
 
 async function readJobs(names: string[]): Promise<Job[]> {
   const ids = names.map((name) => `id=${encodeURIComponent(name)}`).join('&');
-  return (await getPage<Job>(`v1/jobs?${ids}&_start=0&_end=${names.length}`)).rows;
+  return (await getPage<Job>(`v1/jobs?${ids}&_start=0&_end=${names.length}&with_troubles=true`)).rows;
 }
 
 function Picture({ job, graph }: { job: Job; graph: Graph }) {

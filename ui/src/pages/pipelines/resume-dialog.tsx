@@ -1,7 +1,7 @@
 // Previews the resume of a pipeline run with a dry run, and starts it.
 import { useState } from 'react';
 import { useMutation, useQuery, useQueryClient } from '@tanstack/react-query';
-import { change, post } from '../../api/client';
+import { ApiError, change, post } from '../../api/client';
 import { pipelinePath, usePipelineRun } from '../../api/history';
 import type { Schemas } from '../../api/types';
 import { Switch } from '../../parts/fields';
@@ -35,7 +35,8 @@ export default function ResumeRunDialog({ job, id, from, onClose }: ResumeTarget
   });
   const uncertain = run?.steps.filter((step) => step.may_have_run).map((step) => step.job) ?? [];
   const error = resume.error ?? plan.error;
-  const needsChoice = uncertain.length > 0 && error?.message.includes('--include-may-have-run');
+  const needsChoice =
+    uncertain.length > 0 && error instanceof ApiError && error.detail === 'step_may_be_running';
   return (
     <Dialog title={from ? `Resume from ${from}?` : 'Resume this pipeline run?'} onClose={onClose}>
       <div className="dialog-body stack">
