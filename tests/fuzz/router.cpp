@@ -33,7 +33,7 @@ void add(api::Router* router, Method method, const char* pattern, std::size_t pa
   router->add(method, pattern, auth::kByPath, [parameters](const ExchangePtr& exchange) {
     for (std::size_t i = 0; i < parameters; ++i)
       require(model::is_valid_utf8(exchange->parameter(i)));
-    exchange->text(200, "");
+    return api::Response::text(200, "");
   });
 }
 
@@ -51,7 +51,7 @@ const api::Router& router() {
     add(made.get(), Method::Post, "/v1/jobs/:job/run", 1);
     add(made.get(), Method::Get, "/v1/jobs/:job/executions/:execution", 2);
     made->add_tree("/ui/", auth::kOpen,
-                   [](const ExchangePtr& exchange) { exchange->text(200, ""); });
+                   [](const ExchangePtr&) { return api::Response::text(200, ""); });
     return made;
   }();
   return *kRouter;

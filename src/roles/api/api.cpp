@@ -53,7 +53,7 @@ Api::Api(Services services, Access access)
     if (!reads_replicated_state(route)) return {};
     const Health health = services_.status.health();
     if (health.has_state) return {};
-    return fail(ErrorCode::Unavailable, health.why_not_ready);
+    return fail(ErrorCode::Unavailable, health.why_not_ready, health.outage());
   });
   add_job_routes(router_, services_);
   add_run_routes(router_, services_);
@@ -71,7 +71,7 @@ Api::Api(Services services, Access access)
   add_backup_routes(router_, services_);
   add_access_routes(router_, services_);
   router_.add(net::Method::Get, "/v1/events", auth::on_some_jobs(auth::Capability::Read),
-              [this](const ExchangePtr& exchange) { events_.serve(exchange); });
+              [this](const ExchangePtr& exchange) { return events_.serve(exchange); });
   add_openapi_route(router_);
   add_manual_routes(router_);
   if (services_.ui_enabled) add_ui_routes(router_);

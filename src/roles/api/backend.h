@@ -22,6 +22,7 @@
 #include "domain/model/member.h"
 #include "domain/model/raft_servers.h"
 #include "domain/model/shared_job.h"
+#include "lib/base/error_detail.h"
 #include "roles/api/router.h"
 
 namespace dkron::api {
@@ -39,6 +40,12 @@ struct Health {
   std::string why_not_ready;        // A sentence for people; may be empty.
   std::vector<std::string> issues;  // Of plugins. /health responds 503 when there is one.
   std::optional<cluster::Finding> no_leader;
+
+  // The detail of an error that reports this state.
+  ErrorDetail outage() const {
+    if (no_leader && no_leader->is("server_fenced")) return ErrorDetail::Fenced;
+    return no_leader || leader.empty() ? ErrorDetail::NoLeader : ErrorDetail::None;
+  }
 };
 
 // The running executions of the cluster, without their output.

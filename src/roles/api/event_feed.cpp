@@ -203,13 +203,13 @@ void EventFeed::send(const Event& event) {
   });
 }
 
-void EventFeed::serve(const ExchangePtr& exchange) {
+Reply EventFeed::serve(const ExchangePtr& exchange) {
   std::erase_if(clients_, [](const Client& client) { return !client.stream->is_open(); });
   if (clients_.size() + probes_.size() >= kClientLimit) {
-    exchange->error(503, "this server has too many event stream clients; try another server");
-    return;
+    return fail(ErrorCode::Overloaded,
+                "this server has too many event stream clients; try another server");
   }
-  if (exchange->flag("probe")) return serve_probe(exchange);
+  if (exchange->flag("probe")) return serve_probe();
   Client client{std::make_shared<net::BodyStream>(),
                 {},
                 std::string(exchange->query("job")),
@@ -220,24 +220,24 @@ void EventFeed::serve(const ExchangePtr& exchange) {
   if (is_wanted(client, leader)) client.stream->write(leader.text());
   const std::string_view last_id = net::find_header(exchange->request().headers, "Last-Event-ID");
   if (!last_id.empty()) go_on_behind(last_id, client);
-  answer_events(exchange, client.stream);
-  if (!client.stream->is_open()) return;  // The Guard has refused it.
-  clients_.push_back(client);
-  if (exchange->flag("output") || client.types.contains("output"))
-    outputs_.add(client.stream, client.job_name, client.grant);
-  if (clients_.size() == 1) timer_->start(kKeepAlive, [this] { keep_alive(); });
+  const bool wants_output = exchange->flag("output") || client.types.contains("output");
+  return answer_events(client.stream, [this, client, wants_output] {
+    clients_.push_back(client);
+    if (wants_output) outputs_.add(client.stream, client.job_name, client.grant);
+    if (clients_.size() == 1) timer_->start(kKeepAlive, [this] { keep_alive(); });
+  });
 }
 
-void EventFeed::serve_probe(const ExchangePtr& exchange) {
+Response EventFeed::serve_probe() {
   const auto stream = std::make_shared<net::BodyStream>();
   stream->write(event_text("probe", "{}"));
-  answer_events(exchange, stream);
-  if (!stream->is_open()) return;
-  const auto timer = probes_.insert(probes_.end(), loop_.make_timer());
-  (*timer)->start(kProbeLength, [this, stream, timer] {
-    stream->write(event_text("end", "{}"));
-    stream->end();
-    probes_.erase(timer);
+  return answer_events(stream, [this, stream] {
+    const auto timer = probes_.insert(probes_.end(), loop_.make_timer());
+    (*timer)->start(kProbeLength, [this, stream, timer] {
+      stream->write(event_text("end", "{}"));
+      stream->end();
+      probes_.erase(timer);
+    });
   });
 }
 

@@ -44,7 +44,7 @@ class EventFeed {
   void on_member(const std::string& name);  // It came, left, failed or changed its tags.
 
   // Answers with the events from now on, or from those behind `Last-Event-ID`.
-  void serve(const ExchangePtr& exchange);
+  Reply serve(const ExchangePtr& exchange);
   std::size_t clients() const { return clients_.size(); }
 
  private:
@@ -76,7 +76,7 @@ class EventFeed {
   Event leader_event() const;
   // Responds with a stream that has one event at once and ends after kProbeLength. A client that
   // receives both at the same time is behind a proxy that buffers, and must not open a real stream.
-  void serve_probe(const ExchangePtr& exchange);
+  Response serve_probe();
   void keep_alive();
 
   void tell(std::uint64_t index, const state::JobChanged& change);

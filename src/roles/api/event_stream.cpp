@@ -9,14 +9,11 @@ std::string event_text(std::string_view type, std::string_view json) {
   return text.append(type).append("\ndata: ").append(json).append("\n\n");
 }
 
-void answer_events(const std::shared_ptr<Exchange>& exchange,
-                   std::shared_ptr<net::BodyStream> stream) {
-  net::Response response;
-  response.headers = {{"Content-Type", "text/event-stream"},
-                      {"Cache-Control", "no-store"},
-                      {"X-Accel-Buffering", "no"}};  // nginx passes each event on at once.
-  response.stream = std::move(stream);
-  exchange->send(std::move(response));
+Response answer_events(std::shared_ptr<net::BodyStream> stream, Task on_open) {
+  net::Headers headers{{"Content-Type", "text/event-stream"},
+                       {"Cache-Control", "no-store"},
+                       {"X-Accel-Buffering", "no"}};  // nginx passes each event on at once.
+  return Response::stream(std::move(headers), std::move(stream), std::move(on_open));
 }
 
 }  // namespace dkron::api

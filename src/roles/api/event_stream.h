@@ -5,15 +5,14 @@
 #include <string>
 #include <string_view>
 
-#include "roles/api/exchange.h"
+#include "roles/api/response.h"
 
 namespace dkron::api {
 
 // `json` must be on one line.
 std::string event_text(std::string_view type, std::string_view json);
 
-// Answers with the events that are written to `stream`, now and later.
-void answer_events(const std::shared_ptr<Exchange>& exchange,
-                   std::shared_ptr<net::BodyStream> stream);
+// The events that are written to `stream`, now and later. See Response::stream() for `on_open`.
+Response answer_events(std::shared_ptr<net::BodyStream> stream, Task on_open);
 
 }  // namespace dkron::api

@@ -1,13 +1,14 @@
-// Exchange: one request on its way through a handler, and the ways to answer it.
+// Exchange: one request on its way through a handler, and the one place that sends its reply.
 //
-// Shared by the callbacks that a handler leaves behind; the answer is sent once, from any thread.
-// Keeps the rules of spec rest-api 1.3 in one place: content types, `?pretty`, error texts (JSON
-// when the client asks for nothing else), never an empty error.
+// Shared by the continuations that a handler leaves behind; the reply is sent once, from any
+// thread. Keeps the rules of spec rest-api 1.3 in one place: content types, `?pretty`, error texts
+// (JSON when the client asks for nothing else), never an empty error.
 #pragma once
 
 #include <functional>
 #include <memory>
 #include <string>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -15,10 +16,9 @@
 #include "domain/auth/authorize.h"
 #include "lib/base/error.h"
 #include "lib/net/http/http.h"
+#include "roles/api/response.h"
 
 namespace dkron::api {
-
-int http_status(ErrorCode code);
 
 class Exchange {
  public:
@@ -52,13 +52,16 @@ class Exchange {
   void set_caught_up() { is_caught_up_ = true; }
 
   void add_header(std::string name, std::string value);
-  void json(int status, std::string body);
-  void text(int status, std::string body);
-  void error(int status, std::string_view message);
-  void error(const Error& error);  // Status by its code.
-  void send(net::Response response);
+  // For an error whose status does not follow from its code.
+  Response error_response(int status, const Error& error);
+  // Sends what a handler or a continuation has returned. For Response::later() it touches nothing,
+  // because another thread may already be running the continuation.
+  void respond(Reply&& reply);
 
  private:
+  Response error_response(Error error);
+  void send(Response&& response);
+
   net::Request request_;
   net::Responder responder_;
   net::Headers headers_;
@@ -67,8 +70,33 @@ class Exchange {
   auth::Grant grant_;
   auth::AuditEvent audit_{.kind = auth::AuditKind::Read};
   bool is_caught_up_ = false;
+  bool has_responded_ = false;
 };
 
 using ExchangePtr = std::shared_ptr<Exchange>;
+using RouteHandler = std::function<Reply(const ExchangePtr&)>;
+
+// Makes the callback of an asynchronous operation from a continuation. The callback passes its
+// arguments to `next`, and sends the reply that `next` returns.
+template <class Next>
+auto on_result(ExchangePtr exchange, Next next) {
+  return [exchange = std::move(exchange), next = std::move(next)](auto&&... results) mutable {
+    exchange->respond(next(std::forward<decltype(results)>(results)...));
+  };
+}
+
+// The same for an operation that ends with a Result. An error becomes the reply. Otherwise `next`
+// is called with the value, or without it if it takes no parameter.
+template <class Next>
+auto on_success(ExchangePtr exchange, Next next) {
+  return on_result(std::move(exchange), [next = std::move(next)](auto&& result) mutable -> Reply {
+    if (!result) return fail(result.error());
+    if constexpr (std::is_invocable_v<Next&>) {
+      return next();
+    } else {
+      return next(*std::forward<decltype(result)>(result));
+    }
+  });
+}
 
 }  // namespace dkron::api

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "lib/base/error_detail.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 
 namespace dkron::api {
 
@@ -37,27 +39,24 @@ Result<auth::Credentials> Guard::read_credentials(const net::Request& request) c
   return auth::Credentials{CredentialsKind::Bearer, std::string(token)};
 }
 
-void Guard::admit(ExchangePtr exchange, auth::Rule rule, std::function<auth::Action()> action,
-                  Proceed proceed) {
+Reply Guard::admit(const ExchangePtr& exchange, auth::Rule rule,
+                   std::function<auth::Action()> action, RouteHandler proceed) {
   auth::Authenticator& authenticator = access_.authenticator;
   if (!authenticator.is_required())
     exchange->set_grant(auth::Grant(auth::unrestricted_principal()));
-  if (!authenticator.is_required() || rule.kind == auth::Rule::Kind::Open)
-    return proceed(std::move(exchange));
-  const auto credentials = read_credentials(exchange->request());
-  if (!credentials) return exchange->error(credentials.error());
-  authenticator.authenticate(
-      rule, *credentials, exchange->request().remote,
-      [exchange, rule, action = std::move(action),
-       proceed = std::move(proceed)](const Result<auth::PrincipalPtr>& principal) {
-        if (!principal) return exchange->error(principal.error());
-        exchange->set_grant(auth::Grant(*principal));
-        auto grant =
-            auth::authorize(*principal, (*principal)->is_admin ? auth::Action{rule} : action());
-        if (!grant) return exchange->error(grant.error());
-        exchange->set_grant(std::move(*grant));
-        proceed(exchange);
-      });
+  if (!authenticator.is_required() || rule.kind == auth::Rule::Kind::Open) return proceed(exchange);
+  DK_ASSIGN(const auto credentials, read_credentials(exchange->request()));
+  auto authorize = [exchange, rule, action = std::move(action),
+                    proceed = std::move(proceed)](const auth::PrincipalPtr& principal) -> Reply {
+    exchange->set_grant(auth::Grant(principal));
+    DK_ASSIGN(auto grant,
+              auth::authorize(principal, principal->is_admin ? auth::Action{rule} : action()));
+    exchange->set_grant(std::move(grant));
+    return proceed(exchange);
+  };
+  authenticator.authenticate(rule, credentials, exchange->request().remote,
+                             on_success(exchange, std::move(authorize)));
+  return Response::later();
 }
 
 void Guard::on_response(Exchange& exchange, net::Response& response) {
@@ -119,6 +118,7 @@ void Guard::watch(Exchange& exchange, net::Response& response) {
     response.body = exchange.audit().detail =
         caller->describe() + " already has " + std::to_string(kEventStreamsPerCaller) +
         " event streams on this server; close some, or give each client its own token";
+    add_error_headers(ErrorCode::RateLimited, ErrorDetail::None, &response);
     return;
   }
   streams_.push_back({response.stream, caller, has_events});

@@ -43,11 +43,10 @@ class Guard {
 
   const Access& access() const { return access_; }
 
-  // Sets the exchange's grant and calls `proceed`, or responds with the refusal. `action` is called
-  // only if a policy must be consulted.
-  using Proceed = std::function<void(ExchangePtr)>;
-  void admit(ExchangePtr exchange, auth::Rule rule, std::function<auth::Action()> action,
-             Proceed proceed);
+  // Sets the exchange's grant and continues with `proceed`, or refuses the request. `action` is
+  // called only if a policy must be consulted.
+  Reply admit(const ExchangePtr& exchange, auth::Rule rule, std::function<auth::Action()> action,
+              RouteHandler proceed);
   Result<auth::Credentials> read_credentials(const net::Request& request) const;
 
   // Called right before the response is sent, on any thread. Denials are always audited, and other

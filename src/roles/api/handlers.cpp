@@ -3,116 +3,84 @@
 #include "core/state/access/job_access.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/try.h"
 
 namespace dkron::api {
 
 RouteHandler loop_handler(const Services& services, Handler handler) {
-  return [&services, handler](const ExchangePtr& exchange) { handler(services, exchange); };
+  return [&services, handler](const ExchangePtr& exchange) { return handler(services, exchange); };
 }
 
 RouteHandler worker_handler(const Services& services, Handler handler) {
   return [&services, handler](const ExchangePtr& exchange) {
-    on_worker(services, exchange, loop_handler(services, handler));
+    return on_worker(services, exchange, loop_handler(services, handler));
   };
 }
 
-void on_worker(const Services& services, const ExchangePtr& exchange,
-               std::function<void(ExchangePtr)> work) {
-  const bool accepted =
-      services.workers.try_post([exchange, work = std::move(work)] { work(exchange); });
-  if (!accepted)
-    exchange->error(
-        503,
-        "the server is overloaded: too many requests are waiting for the store. Try again later");
+Reply on_worker(const Services& services, const ExchangePtr& exchange, RouteHandler work) {
+  const bool accepted = services.workers.try_post(
+      [exchange, work = std::move(work)] { exchange->respond(work(exchange)); });
+  if (accepted) return Response::later();
+  return fail(
+      ErrorCode::Overloaded,
+      "the server is overloaded: too many requests are waiting for the store. Try again later");
 }
 
-// A write that has been committed must not be answered with 503, even if the workers are busy.
-void respond_about_jobs(const Services& services, const ExchangePtr& exchange, std::size_t jobs,
-                        const Task& respond) {
-  if (jobs <= exchange->grant().principal().names_per_turn() || !services.workers.try_post(respond))
-    respond();
+Response empty_object() {
+  return Response::json(200, "{}");
 }
 
 state::OnDone respond_when_done(const ExchangePtr& exchange) {
-  return [exchange](const Result<void>& done) {
-    if (done) return exchange->json(200, "{}");
-    exchange->error(done.error());
-  };
+  return on_success(exchange, empty_object);
 }
 
-void after_check(const Services& services, const ExchangePtr& exchange, bool needs_store,
-                 std::function<Result<void>(const store::Reader&)> check, Task proceed) {
-  if (!needs_store) {
-    const auto allowed = check(services.store.reader());
-    return allowed ? proceed() : exchange->error(allowed.error());
-  }
-  on_worker(
-      services, exchange,
-      [&services, check = std::move(check), proceed = std::move(proceed)](const ExchangePtr& e) {
-        const auto allowed = check(services.store.reader());
-        allowed ? services.loop.post(proceed) : e->error(allowed.error());
-      });
-}
-
-std::optional<model::Job> read_job(const Services& services, const ExchangePtr& exchange,
-                                   const std::string& name, const RouteHandler& again) {
-  auto job = state::find_job(services.store.reader(), name);
-  if (!job) {
-    exchange->error(job.error());
-    return std::nullopt;
-  }
-  if (!*job) {
-    answer_missing(services, exchange, "job " + name, again);
-    return std::nullopt;
-  }
-  return std::move(**job);
-}
-
-void answer_missing(const Services& services, const ExchangePtr& exchange, const std::string& what,
-                    const RouteHandler& again) {
-  if (!again || exchange->is_caught_up()) return exchange->error(404, what + " not found");
-  services.loop.post([&services, exchange, again] {
-    services.status.catch_up([exchange, again](const Result<void>& caught_up) {
-      if (!caught_up) return exchange->error(caught_up.error());
+Reply retry_if_missing(const Services& services, const ExchangePtr& exchange, const Error& error,
+                       const RouteHandler& again) {
+  if (error.code != ErrorCode::NotFound || !again || exchange->is_caught_up()) return fail(error);
+  return on_loop(services, exchange, [&services, exchange, again] {
+    return after_catch_up(services, exchange, [exchange, again] {
       exchange->set_caught_up();
-      again(exchange);
+      return again(exchange);
     });
   });
 }
 
-void answer_job(const Services& services, const ExchangePtr& exchange, int status,
-                const std::string& name) {
-  on_worker(services, exchange, [&services, status, name](const ExchangePtr& e) {
-    const auto job = read_job(services, e, name);
-    if (!job) return;
-    answer_stored(e, status, *job);
+Reply answer_job(const Services& services, const ExchangePtr& exchange, int status,
+                 const std::string& name) {
+  return on_worker(services, exchange, [&services, status, name](const ExchangePtr& e) -> Reply {
+    DK_ASSIGN(const auto job, state::require_job(services.store.reader(), name));
+    return answer_stored(e, status, job);
   });
 }
 
-void answer_stored(const ExchangePtr& exchange, int status, const model::Job& job) {
+Response answer_stored(const ExchangePtr& exchange, int status, const model::Job& job) {
   const auto visible = state::redacted(exchange->grant(), job);
   exchange->add_header("ETag", make_etag(job.revision));
-  exchange->json(status, model::to_json(visible ? *visible : job));
+  return Response::json(status, model::to_json(visible ? *visible : job));
 }
 
-void find_run(const Services& services, const ExchangePtr& exchange, OnExecution found) {
+Result<model::Execution> require_execution(const Services& services, const model::Job& job,
+                                           const std::string& id) {
+  DK_ASSIGN(auto run, state::find_execution(*services.store.snapshot(), job, id));
+  if (!run) return fail(ErrorCode::NotFound, "execution " + id + " not found");
+  return std::move(*run);
+}
+
+Reply find_run(const Services& services, const ExchangePtr& exchange, OnExecution found) {
   RouteHandler again;
   if (exchange->request().method != net::Method::Get)
-    again = [&services, found](const ExchangePtr& e) { find_run(services, e, found); };
-  on_worker(services, exchange, [&services, found = std::move(found), again](const ExchangePtr& e) {
-    auto job = read_job(services, e, e->parameter(0), again);
-    if (!job) return;
-    auto run = state::find_execution(*services.store.snapshot(), *job, e->parameter(1));
-    if (!run) {
-      e->error(run.error());
-    } else if (!*run) {
-      answer_missing(services, e, "execution " + e->parameter(1), again);
-    } else {
-      services.loop.post([e, found, job = std::move(*job), run = std::move(**run)]() mutable {
-        found(e, std::move(job), std::move(run));
+    again = [&services, found](const ExchangePtr& e) { return find_run(services, e, found); };
+  return on_worker(
+      services, exchange, [&services, found = std::move(found), again](const ExchangePtr& e) {
+        auto job = state::require_job(services.store.reader(), e->parameter(0));
+        if (!job) return retry_if_missing(services, e, job.error(), again);
+        auto run = require_execution(services, *job, e->parameter(1));
+        if (!run) return retry_if_missing(services, e, run.error(), again);
+        return on_loop(services, e,
+                       [e, found, job = std::move(*job), run = std::move(*run)]() mutable {
+                         return found(e, std::move(job), std::move(run));
+                       });
       });
-    }
-  });
 }
 
 }  // namespace dkron::api

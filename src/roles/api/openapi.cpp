@@ -114,10 +114,9 @@ DryRunRule find_dry_run_rule(net::Method method, std::string_view pattern) {
 }
 
 void add_openapi_route(Router& router) {
-  router.add(net::Method::Get, "/v1/openapi.json", auth::kAuthenticated,
-             [](const ExchangePtr& exchange) {
-               exchange->json(200, std::string(dkron_openapi_json, dkron_openapi_json_end));
-             });
+  router.add(net::Method::Get, "/v1/openapi.json", auth::kAuthenticated, [](const ExchangePtr&) {
+    return Response::json(200, std::string(dkron_openapi_json, dkron_openapi_json_end));
+  });
 }
 
 }  // namespace dkron::api

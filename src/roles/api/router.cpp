@@ -4,7 +4,9 @@
 
 #include "domain/model/unicode.h"
 #include "lib/base/clock.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/try.h"
 #include "roles/api/dry_run_rule.h"
 #include "roles/api/pages/help_link.h"
 #include "roles/api/warnings.h"
@@ -244,7 +246,8 @@ net::Headers Router::common_headers(const net::Request& request,
     headers.emplace_back("Access-Control-Allow-Origin", allowed_origin);
     if (allowed_origin != "*") headers.emplace_back("Vary", "Origin");
     headers.emplace_back("Access-Control-Expose-Headers",
-                         "*, X-Total-Count, X-Whom, Location, ETag");
+                         "*, X-Total-Count, X-Whom, Location, ETag, X-Dkron-Error-Code, "
+                         "X-Dkron-Error-Detail");
   }
   return headers;
 }
@@ -255,6 +258,7 @@ void Router::handle(net::Request request, net::Responder responder) const {
     response.status = 400;
     response.headers = {{"Content-Type", "text/plain; charset=utf-8"}, {"Connection", "close"}};
     response.body = "400 Bad Request";
+    add_error_headers(ErrorCode::InvalidArgument, ErrorDetail::None, &response);
     responder(std::move(response));
     return;
   }
@@ -269,7 +273,7 @@ void Router::handle(net::Request request, net::Responder responder) const {
     const bool is_page = audience == Audience::Page || route == nullptr;
     if (const auto passed = guard_.access().browsers.check(request, is_page); !passed)
       return start_exchange(std::move(request), std::move(responder), route, {})
-          ->error(passed.error());
+          ->respond(fail(passed.error()));
   }
   if (route == nullptr) return answer_unmatched(std::move(request), responder, found);
   net::Headers headers = common_headers(request, route->options);
@@ -283,8 +287,8 @@ void Router::handle(net::Request request, net::Responder responder) const {
     exchange->audit().target = exchange->parameter(0);
   }
   const auto action = [route, e = exchange.get()] { return action_of(*route, e->parameters()); };
-  guard_.admit(std::move(exchange), route->rule, action,
-               [this, route](ExchangePtr admitted) { dispatch(*route, std::move(admitted)); });
+  const auto proceed = [this, route](const ExchangePtr& e) { return dispatch(*route, e); };
+  exchange->respond(guard_.admit(exchange, route->rule, action, proceed));
 }
 
 ExchangePtr Router::start_exchange(net::Request request, net::Responder responder,
@@ -304,34 +308,21 @@ ExchangePtr Router::start_exchange(net::Request request, net::Responder responde
   return exchange;
 }
 
-void Router::dispatch(const Route& route, ExchangePtr exchange) const {
+Reply Router::dispatch(const Route& route, const ExchangePtr& exchange) const {
   const bool is_read = route.method == net::Method::Get;
-  if (!is_read) {
-    if (const auto safe = check_dry_run(route.pattern, exchange->request()); !safe)
-      return exchange->error(safe.error());
-  }
+  if (!is_read) DK_TRY(check_dry_run(route.pattern, exchange->request()));
   if (!is_read && !route.body.is_read && !exchange->request().body.empty()) {
-    const auto body = check_unread_body(route.body, exchange->request());
-    if (!body) return exchange->error(body.error());
-    for (const net::QueryParameter& parameter : body->parameters) exchange->add_query(parameter);
-    add_warning_header(exchange, body->warnings);
+    DK_ASSIGN(const auto body, check_unread_body(route.body, exchange->request()));
+    for (const net::QueryParameter& parameter : body.parameters) exchange->add_query(parameter);
+    add_warning_header(exchange, body.warnings);
   }
   if (!is_read || !catch_up_ || !exchange->flag("consistent") ||
       (route.rule.kind == auth::Rule::Kind::Open && !exchange->grant().principal().is_admin)) {
-    if (is_read && read_check_) {
-      if (const auto allowed_now = read_check_(route.pattern); !allowed_now)
-        return exchange->error(allowed_now.error());
-    }
-    route.handler(std::move(exchange));
-    return;
+    if (is_read && read_check_) DK_TRY(read_check_(route.pattern));
+    return route.handler(exchange);
   }
-  catch_up_([exchange, &route](const Result<void>& caught_up) {
-    if (caught_up) {
-      route.handler(exchange);
-    } else {
-      exchange->error(caught_up.error());
-    }
-  });
+  catch_up_(on_success(exchange, [exchange, &route] { return route.handler(exchange); }));
+  return Response::later();
 }
 
 void Router::answer_unmatched(net::Request request, const net::Responder& responder,
@@ -349,7 +340,8 @@ void Router::answer_unmatched(net::Request request, const net::Responder& respon
       responder(redirect(request, other));
     } else {
       net::Response missing = plain(404, "404 page not found");
-      add_help_link(request.path, &missing);
+      add_help_link(request.path, ErrorDetail::None, &missing);
+      add_error_headers(ErrorCode::NotFound, ErrorDetail::None, &missing);
       responder(std::move(missing));
     }
     return;
@@ -371,7 +363,7 @@ void Router::answer_unmatched(net::Request request, const net::Responder& respon
   }
   const std::string message = "method " + request.method_text + " is not allowed here";
   Exchange exchange(std::move(request), responder, std::move(headers));
-  exchange.error(405, message);
+  exchange.respond(exchange.error_response(405, {ErrorCode::InvalidArgument, message}));
 }
 
 }  // namespace dkron::api

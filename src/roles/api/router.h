@@ -24,8 +24,6 @@
 
 namespace dkron::api {
 
-using RouteHandler = std::function<void(ExchangePtr)>;
-
 inline constexpr std::size_t kFileLimitBytes = std::size_t{64} * 1024 * 1024;
 
 struct RouteOptions {
@@ -121,7 +119,7 @@ class Router {
                             std::vector<const Route*>* routes);
   ExchangePtr start_exchange(net::Request request, net::Responder responder, const Route* route,
                              net::Headers headers) const;
-  void dispatch(const Route& route, ExchangePtr exchange) const;
+  Reply dispatch(const Route& route, const ExchangePtr& exchange) const;
   net::Headers common_headers(const net::Request& request, const RouteOptions& options) const;
   void answer_unmatched(net::Request request, const net::Responder& responder,
                         const Match& match) const;

@@ -15,18 +15,19 @@ class RouterTest : public testing::Test {
  protected:
   RouterTest() : router_("node1", guard_) {
     router_.add(Method::Get, "/v1/jobs", auth::kOpen,
-                [](const ExchangePtr& e) { e->text(200, "list"); });
+                [](const ExchangePtr&) { return Response::text(200, "list"); });
     router_.add(Method::Post, "/v1/jobs", auth::kOpen,
-                [](const ExchangePtr& e) { e->text(201, "new"); }, {true, true, 77});
+                [](const ExchangePtr&) { return Response::text(201, "new"); }, {true, true, 77});
     router_.add(Method::Get, "/v1/jobs/:job", auth::kOpen,
-                [](const ExchangePtr& e) { e->text(200, "job " + e->parameter(0)); });
+                [](const ExchangePtr& e) { return Response::text(200, "job " + e->parameter(0)); });
     router_.add(Method::Get, "/v1/jobs/:job/runs/:run", auth::kOpen, [](const ExchangePtr& e) {
-      e->text(200, e->parameter(0) + "|" + e->parameter(1));
+      return Response::text(200, e->parameter(0) + "|" + e->parameter(1));
     });
     router_.add(Method::Get, "/health", auth::kOpen,
-                [](const ExchangePtr& e) { e->text(200, "ok"); }, {false, false, 1024});
-    router_.add_tree("/ui/", auth::kOpen,
-                     [](const ExchangePtr& e) { e->text(200, "file " + e->parameter(0)); });
+                [](const ExchangePtr&) { return Response::text(200, "ok"); }, {false, false, 1024});
+    router_.add_tree("/ui/", auth::kOpen, [](const ExchangePtr& e) {
+      return Response::text(200, "file " + e->parameter(0));
+    });
   }
   net::Response ask(Method method, const std::string& target, const net::Headers& more = {}) {
     Answer answer;
@@ -79,6 +80,15 @@ TEST_F(RouterTest, another_method_is_405_with_those_allowed) {
   EXPECT_EQ(header(response, "Allow"), "GET, HEAD, OPTIONS");
   EXPECT_EQ(response.body, R"({"error":"method POST is not allowed here"})");
   EXPECT_EQ(ask(Method::Post, "/ui/x").status, 405);
+}
+
+TEST_F(RouterTest, its_own_errors_name_their_code_and_other_origins_may_read_that) {
+  EXPECT_EQ(header(ask(Method::Get, "/v2"), "X-Dkron-Error-Code"), "not found");
+  EXPECT_EQ(header(ask(Method::Get, "/%zz"), "X-Dkron-Error-Code"), "invalid argument");
+  const auto response = ask(Method::Delete, "/v1/jobs", {{"Origin", "http://other"}});
+  EXPECT_EQ(header(response, "X-Dkron-Error-Detail"), "none");
+  EXPECT_TRUE(header(response, "Access-Control-Expose-Headers")
+                  .ends_with("X-Dkron-Error-Code, X-Dkron-Error-Detail"));
 }
 
 TEST_F(RouterTest, bytes_that_are_no_text_do_not_get_in) {

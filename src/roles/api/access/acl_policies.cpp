@@ -1,6 +1,5 @@
 // /v1/acl/policies. The fields are capitalized, as in Dkron Pro.
-#include <boost/json.hpp>
-
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "roles/api/access/routes.h"
@@ -33,18 +32,18 @@ Result<PolicyRequest> read_policy_request(const Exchange& exchange) {
   return PolicyRequest{std::move(*name), rules->second.text()};
 }
 
-boost::json::object policy_json(const std::string& name, const std::string& rules,
-                                bool is_builtin) {
-  return {{"Name", name}, {"Rules", rules}, {"Builtin", is_builtin}};
+std::string policy_json(const std::string& name, const std::string& rules, bool is_builtin) {
+  auto json = JsonWriter::object();
+  return json.field("Name", name).field("Rules", rules).field("Builtin", is_builtin).take();
 }
 
-void list_acl_policies(const std::vector<auth::NamedPolicy>& policies,
-                       const ExchangePtr& exchange) {
-  boost::json::array body;
+Reply list_acl_policies(const std::vector<auth::NamedPolicy>& policies,
+                        const ExchangePtr& exchange) {
+  auto json = JsonWriter::array();
   for (const auth::NamedPolicy& one : policies)
-    body.push_back(policy_json(one.name, one.policy->text, one.is_builtin));
-  exchange->add_header("X-Total-Count", std::to_string(body.size()));
-  exchange->json(200, boost::json::serialize(body));
+    json.value(RawJson{policy_json(one.name, one.policy->text, one.is_builtin)});
+  exchange->add_header("X-Total-Count", std::to_string(policies.size()));
+  return Response::json(200, json.take());
 }
 
 }  // namespace
@@ -54,29 +53,29 @@ void add_policy_routes(Router& router, const Services& services, state::AccessAd
   const auth::AccessTable& table = router.guard().access().authenticator.table();
   add_acl_route(router, Method::Get, "/v1/acl/policies", auth::kAdmin,
                 [&services, &table](const ExchangePtr& e) {
-                  on_worker(services, e, std::bind_front(list_acl_policies, table.policies()));
+                  return on_worker(services, e,
+                                   std::bind_front(list_acl_policies, table.policies()));
                 });
 
-  add_acl_route(
-      router, Method::Get, "/v1/acl/policies/:name", auth::kAdmin, [&table](const ExchangePtr& e) {
-        const std::string& name = e->parameter(0);
-        const auth::PolicyPtr policy = table.find_policy(name);
-        if (policy == nullptr) return e->error(404, "policy " + name + " not found");
-        e->json(200,
-                boost::json::serialize(policy_json(name, policy->text, table.is_builtin(name))));
-      });
+  add_acl_route(router, Method::Get, "/v1/acl/policies/:name", auth::kAdmin,
+                [&table](const ExchangePtr& e) -> Reply {
+                  const std::string& name = e->parameter(0);
+                  const auth::PolicyPtr policy = table.find_policy(name);
+                  if (policy == nullptr)
+                    return fail(ErrorCode::NotFound, "policy " + name + " not found");
+                  return Response::json(200,
+                                        policy_json(name, policy->text, table.is_builtin(name)));
+                });
 
-  const auto save = [&admin](const ExchangePtr& e) {
-    const auto wanted = read_policy_request(*e);
-    if (!wanted) return e->error(wanted.error());
-    e->audit().target = wanted->name;
-    admin.save_policy(
-        wanted->name, wanted->rules, caller_options(*e),
-        [e, saved = *wanted](const Result<std::vector<std::string>>& warnings) {
-          if (!warnings) return e->error(warnings.error());
-          add_warning_header(e, *warnings);
-          e->json(200, boost::json::serialize(policy_json(saved.name, saved.rules, false)));
-        });
+  const auto save = [&admin](const ExchangePtr& e) -> Reply {
+    DK_ASSIGN(const auto wanted, read_policy_request(*e));
+    e->audit().target = wanted.name;
+    admin.save_policy(wanted.name, wanted.rules, caller_options(*e),
+                      on_success(e, [e, wanted](const std::vector<std::string>& warnings) {
+                        add_warning_header(e, warnings);
+                        return Response::json(200, policy_json(wanted.name, wanted.rules, false));
+                      }));
+    return Response::later();
   };
   add_acl_route(router, Method::Post, "/v1/acl/policies", auth::kAdmin, save);
   add_acl_route(router, Method::Post, "/v1/acl/policies/:name", auth::kAdmin, save);
@@ -85,6 +84,7 @@ void add_policy_routes(Router& router, const Services& services, state::AccessAd
   add_acl_route(router, Method::Delete, "/v1/acl/policies/:name", auth::kAdmin,
                 [&admin](const ExchangePtr& e) {
                   admin.delete_policy(e->parameter(0), caller_options(*e), respond_when_done(e));
+                  return Response::later();
                 });
 }
 

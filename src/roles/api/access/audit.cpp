@@ -4,9 +4,11 @@
 #include <span>
 
 #include "core/state/access/audit_rows.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/try.h"
 #include "roles/api/access/routes.h"
 #include "roles/api/warnings.h"
 
@@ -29,7 +31,9 @@ Result<Instant> read_audit_time(const Exchange& exchange, const std::string& nam
   if (text.empty()) return Instant();
   if (const auto age = parse_duration(text); age && *age >= Duration(0)) return now - *age;
   if (auto time = parse_rfc3339(text)) return time;
-  return invalid(name + " must be a time such as 2026-01-02T03:04:05Z, or an age such as 24h");
+  return fail(ErrorCode::InvalidArgument,
+              name + " must be a time such as 2026-01-02T03:04:05Z, or an age such as 24h",
+              ErrorDetail::InvalidTime);
 }
 
 Result<state::AuditQuery> read_audit_query(const Exchange& exchange, Instant now) {
@@ -63,32 +67,33 @@ Result<state::AuditQuery> read_audit_query(const Exchange& exchange, Instant now
   return query;
 }
 
+Reply list_audit_records(const Services& services, const auth::AuditLog& log,
+                         const ExchangePtr& exchange, const state::AuditQuery& query) {
+  if (!log.is_enabled())
+    add_warning_header(exchange, {"audit-enabled is off, so this server records nothing"});
+  return on_worker(services, exchange,
+                   [&services, query, pending = log.pending()](const ExchangePtr&) -> Reply {
+                     DK_ASSIGN(const auto records,
+                               state::list_audit(*services.store.snapshot(), pending, query));
+                     auto json = JsonWriter::array();
+                     for (const store::AuditRecord& record : records)
+                       json.value(RawJson{auth::audit_json(record)});
+                     return Response::json(200, json.take());
+                   });
+}
+
 }  // namespace
 
 void add_audit_route(Router& router, const Services& services) {
-  const Guard& guard = router.guard();
-  router.add(net::Method::Get, "/v1/audit", auth::kByPath,
-             [&services, &guard](const ExchangePtr& exchange) {
-               auto query = read_audit_query(*exchange, services.clock.wall());
-               if (!query) return exchange->error(query.error());
-               // Records of earlier responses may still be on their way through the loop.
-               services.loop.post([&services, &guard, exchange, query = std::move(*query)] {
-                 const auth::AuditLog& log = guard.access().audit;
-                 if (!log.is_enabled())
-                   add_warning_header(exchange,
-                                      {"audit-enabled is off, so this server records nothing"});
-                 on_worker(services, exchange,
-                           [&services, query, pending = log.pending()](const ExchangePtr& e) {
-                             const auto records =
-                                 state::list_audit(*services.store.snapshot(), pending, query);
-                             if (!records) return e->error(records.error());
-                             auto json = JsonWriter::array();
-                             for (const store::AuditRecord& record : *records)
-                               json.value(RawJson{auth::audit_json(record)});
-                             e->json(200, json.take());
-                           });
-               });
-             });
+  const auth::AuditLog& log = router.guard().access().audit;
+  const auto handle = [&services, &log](const ExchangePtr& exchange) -> Reply {
+    DK_ASSIGN(auto query, read_audit_query(*exchange, services.clock.wall()));
+    // Records of earlier responses may still be on their way through the loop.
+    return on_loop(services, exchange, [&services, &log, exchange, query = std::move(query)] {
+      return list_audit_records(services, log, exchange, query);
+    });
+  };
+  router.add(net::Method::Get, "/v1/audit", auth::kByPath, handle);
 }
 
 }  // namespace dkron::api

@@ -1,7 +1,8 @@
 // /v1/auth/methods, /v1/auth/login and /v1/auth/logout.
 #include <algorithm>
-#include <boost/json.hpp>
 
+#include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/access/routes.h"
 #include "roles/api/access/sessions.h"
 #include "roles/api/json_fields.h"
@@ -50,73 +51,76 @@ Result<auth::Credentials> read_login_credentials(const JsonFields& fields) {
 }
 
 // A token goes into the cookie as it is. That needs no leader, and revoking it ends the login.
-void log_in(const ExchangePtr& exchange, const Access& access, const Sessions& sessions) {
-  if (!access.authenticator.is_acl_enabled())
-    return exchange->error(409, "logging in needs the ACL system, which is off on this server");
-  const auto fields =
-      read_json_fields(exchange->request().body, {"token", "username", "password", "path"});
-  if (!fields) return exchange->error(fields.error());
-  const auto scope = read_cookie_scope(*exchange, *fields, access.login);
-  const auto credentials = read_login_credentials(*fields);
-  if (!scope || !credentials) return exchange->error(scope ? credentials.error() : scope.error());
-  const auto accept = [exchange, scope = *scope](const std::string& secret) {
+Reply log_in(const ExchangePtr& exchange, const Access& access, const Sessions& sessions) {
+  if (!access.authenticator.is_acl_enabled()) {
+    return fail(ErrorCode::Conflict,
+                "logging in needs the ACL system, which is off on this server");
+  }
+  DK_ASSIGN(const auto fields,
+            read_json_fields(exchange->request().body, {"token", "username", "password", "path"}));
+  DK_ASSIGN(const auto scope, read_cookie_scope(*exchange, fields, access.login));
+  DK_ASSIGN(const auto given, read_login_credentials(fields));
+  const auto accept = [exchange, scope](const std::string& secret) {
     set_cookie(*exchange, kSessionCookie, secret, scope);
-    exchange->json(200, "{}");
+    return empty_object();
   };
-  access.authenticator.authenticate(
-      *credentials, exchange->request().remote,
-      [exchange, sessions, accept, given = *credentials](const Result<auth::PrincipalPtr>& caller) {
-        if (!caller) return exchange->error(caller.error());
-        exchange->audit().caller = *caller;
-        if (given.kind == auth::Credentials::Kind::Bearer) return accept(given.secret);
-        sessions.create(exchange, {(*caller)->name, {std::string(auth::kAdminPolicy)}, {}},
-                        [exchange, accept](const Result<state::IssuedToken>& issued) {
-                          issued ? accept(issued->secret) : exchange->error(issued.error());
-                        });
-      });
+  const auto admit = [exchange, sessions, accept, given](const auth::PrincipalPtr& caller) {
+    exchange->audit().caller = caller;
+    if (given.kind == auth::Credentials::Kind::Bearer) return accept(given.secret);
+    sessions.create(exchange, {caller->name, {std::string(auth::kAdminPolicy)}, {}},
+                    on_success(exchange, [accept](const state::IssuedToken& issued) {
+                      return accept(issued.secret);
+                    }));
+    return Response::later();
+  };
+  access.authenticator.authenticate(given, exchange->request().remote, on_success(exchange, admit));
+  return Response::later();
 }
 
-void revoke_session(const ExchangePtr& exchange, const auth::PrincipalPtr& caller,
-                    state::AccessAdmin& admin) {
+Reply revoke_session(const ExchangePtr& exchange, const auth::PrincipalPtr& caller,
+                     state::AccessAdmin& admin) {
   exchange->set_grant(auth::Grant(caller));
-  if (caller->kind != auth::Principal::Kind::Session) return exchange->json(200, "{}");
+  if (caller->kind != auth::Principal::Kind::Session) return empty_object();
   exchange->audit().target = caller->accessor;
-  admin.delete_token(caller->accessor, caller_options(*exchange), [exchange](const auto& deleted) {
-    if (deleted || deleted.error().code == ErrorCode::NotFound) return exchange->json(200, "{}");
-    exchange->error({deleted.error().code,
-                     "could not revoke the session, so it may stay valid until it expires: " +
-                         deleted.error().message});
-  });
+  const auto report = [](const Result<void>& deleted) -> Reply {
+    if (deleted || deleted.error().code == ErrorCode::NotFound) return empty_object();
+    const Error& error = deleted.error();
+    return fail(
+        error.code,
+        "could not revoke the session, so it may stay valid until it expires: " + error.message,
+        error.detail);
+  };
+  admin.delete_token(caller->accessor, caller_options(*exchange), on_result(exchange, report));
+  return Response::later();
 }
 
-void log_out(const ExchangePtr& exchange, const Guard& guard, state::AccessAdmin& admin) {
-  const auto scope =
-      read_json_fields(exchange->request().body, {"path"}).and_then([&](const JsonFields& fields) {
-        return read_cookie_scope(*exchange, fields, guard.access().login);
-      });
-  if (!scope) return exchange->error(scope.error());
-  set_cookie(*exchange, kSessionCookie, "", *scope);
+Reply log_out(const ExchangePtr& exchange, const Guard& guard, state::AccessAdmin& admin) {
+  DK_ASSIGN(const auto fields, read_json_fields(exchange->request().body, {"path"}));
+  DK_ASSIGN(const auto scope, read_cookie_scope(*exchange, fields, guard.access().login));
+  set_cookie(*exchange, kSessionCookie, "", scope);
+  const auto revoke = [exchange, &admin](const Result<auth::PrincipalPtr>& caller) -> Reply {
+    if (caller && (*caller)->kind != auth::Principal::Kind::Anonymous)
+      return revoke_session(exchange, *caller, admin);
+    // Nothing has changed, and anonymous requests must not fill the record of logins.
+    exchange->audit().kind = auth::AuditKind::Read;
+    return empty_object();
+  };
   guard.access().authenticator.authenticate(
       guard.read_credentials(exchange->request()).value_or(auth::Credentials()),
-      exchange->request().remote, [exchange, &admin](const Result<auth::PrincipalPtr>& caller) {
-        if (caller && (*caller)->kind != auth::Principal::Kind::Anonymous)
-          return revoke_session(exchange, *caller, admin);
-        // Nothing has changed, and anonymous requests must not fill the record of logins.
-        exchange->audit().kind = auth::AuditKind::Read;
-        exchange->json(200, "{}");
-      });
+      exchange->request().remote, on_result(exchange, revoke));
+  return Response::later();
 }
 
-void describe_methods(const ExchangePtr& exchange, const Guard& guard) {
+Reply describe_methods(const ExchangePtr& exchange, const Guard& guard) {
   const auth::Authenticator& authenticator = guard.access().authenticator;
   const auto credentials = guard.read_credentials(exchange->request());
-  const boost::json::object body{
-      {"token", authenticator.is_acl_enabled()},
-      {"password", authenticator.has_password()},
-      {"oidc_url", oidc_start_url(guard.access().login)},
-      {"has_credentials", credentials && credentials->kind != auth::Credentials::Kind::None}};
+  auto json = JsonWriter::object();
+  json.field("token", authenticator.is_acl_enabled());
+  json.field("password", authenticator.has_password());
+  json.field("oidc_url", oidc_start_url(guard.access().login));
+  json.field("has_credentials", credentials && credentials->kind != auth::Credentials::Kind::None);
   exchange->add_header("Cache-Control", "no-store");
-  exchange->json(200, boost::json::serialize(body));
+  return Response::json(200, json.take());
 }
 
 }  // namespace
@@ -126,14 +130,14 @@ void add_login_routes(Router& router, const Services& services, state::AccessAdm
   using net::Method;
   const Sessions sessions(guard.access(), admin, services.clock);
   router.add(Method::Get, "/v1/auth/methods", auth::kOpen,
-             [&guard](const ExchangePtr& e) { describe_methods(e, guard); });
+             [&guard](const ExchangePtr& e) { return describe_methods(e, guard); });
   router.add(
       Method::Post, "/v1/auth/login", auth::kOpen,
-      [&guard, sessions](const ExchangePtr& e) { log_in(e, guard.access(), sessions); },
+      [&guard, sessions](const ExchangePtr& e) { return log_in(e, guard.access(), sessions); },
       kLoginRoute);
   router.add(
       Method::Post, "/v1/auth/logout", auth::kOpen,
-      [&guard, &admin](const ExchangePtr& e) { log_out(e, guard, admin); }, kLoginRoute);
+      [&guard, &admin](const ExchangePtr& e) { return log_out(e, guard, admin); }, kLoginRoute);
   add_oidc_routes(router, guard.access().login, sessions);
 }
 

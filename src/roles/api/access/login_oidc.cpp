@@ -4,13 +4,14 @@
 // The state of `dkron login` ends with its port. The callback passes such a code on to that port of
 // 127.0.0.1, and only the command has the verifier that redeems it. No other part of a redirect's
 // target comes from a request.
-#include <boost/json.hpp>
 #include <memory>
 
 #include "extensions/oidc/code_flow.h"
 #include "extensions/oidc/encoding.h"
 #include "extensions/oidc/pkce.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
+#include "lib/base/try.h"
 #include "roles/api/access/sessions.h"
 #include "roles/api/json_fields.h"
 
@@ -33,15 +34,15 @@ std::uint16_t read_loopback_port(std::string_view text) {
   return port >= 1024 ? port : 0;
 }
 
-void redirect_browser(Exchange& exchange, std::string location) {
+Response redirect_browser(std::string location) {
   net::Response response;
   response.status = 303;
   response.headers = {{"Location", std::move(location)}, {"Referrer-Policy", "no-referrer"}};
-  exchange.send(std::move(response));
+  return response;
 }
 
 // Never responds with 401, for which a browser might open its password dialog.
-void show_login_error(Exchange& exchange, const Error& error) {
+Response show_login_error(Exchange& exchange, const Error& error) {
   net::Response response;
   response.status = error.code == ErrorCode::Unauthenticated ? 403 : http_status(error.code);
   response.headers = {{"Content-Type", "text/html; charset=utf-8"},
@@ -54,7 +55,7 @@ void show_login_error(Exchange& exchange, const Error& error) {
     response.body += c == '<' ? "&lt;" : c == '&' ? "&amp;" : std::string(1, c);
   response.body += R"(.</p><p><a href="../../../ui/">Back to Dkron</a></p></html>)";
   exchange.audit().detail = error.message;
-  exchange.send(std::move(response));
+  return Response(std::move(response)).as_error(error);
 }
 
 class OidcRoutes {
@@ -62,35 +63,36 @@ class OidcRoutes {
   OidcRoutes(const LoginOptions& options, const Sessions& sessions)
       : options_(options), sessions_(sessions) {}
 
-  void start_in_browser(const ExchangePtr& exchange) const {
+  Reply start_in_browser(const ExchangePtr& exchange) const {
     const std::string verifier = oidc::make_verifier();
     const std::string challenge = oidc::challenge_of(verifier);
-    options_.code_flow->start(challenge, oidc::state_of(challenge),
-                              [exchange, verifier, scope = cookie_scope()](const auto& url) {
-                                if (!url) return show_login_error(*exchange, url.error());
-                                set_cookie(*exchange, kLoginCookie, verifier, scope,
-                                           kLoginCookieAttributes);
-                                redirect_browser(*exchange, *url);
-                              });
+    const auto show = [exchange, verifier, scope = cookie_scope()](const Result<std::string>& url) {
+      if (!url) return show_login_error(*exchange, url.error());
+      set_cookie(*exchange, kLoginCookie, verifier, scope, kLoginCookieAttributes);
+      return redirect_browser(*url);
+    };
+    options_.code_flow->start(challenge, oidc::state_of(challenge), on_result(exchange, show));
+    return Response::later();
   }
 
-  void start_for_command(const ExchangePtr& exchange) const {
-    const auto fields = read_json_fields(exchange->request().body, {"code_challenge", "port"});
-    if (!fields) return exchange->error(fields.error());
-    const std::string challenge = string_field(*fields, "code_challenge").value_or("");
+  Reply start_for_command(const ExchangePtr& exchange) const {
+    DK_ASSIGN(const auto fields,
+              read_json_fields(exchange->request().body, {"code_challenge", "port"}));
+    const std::string challenge = string_field(fields, "code_challenge").value_or("");
     const std::uint16_t port =
-        fields->contains("port") ? read_loopback_port(fields->at("port").text()) : 0;
+        fields.contains("port") ? read_loopback_port(fields.at("port").text()) : 0;
     if (!oidc::is_pkce_value(challenge) || port == 0)
-      return exchange->error(400, "send an S256 code_challenge and a port from 1024 to 65535");
+      return invalid("send an S256 code_challenge and a port from 1024 to 65535");
     const std::string state = oidc::state_of(challenge) + "." + std::to_string(port);
-    options_.code_flow->start(challenge, state, [exchange, state](const auto& url) {
-      if (!url) return exchange->error(url.error());
-      const boost::json::object body{{"url", *url}, {"state", state}};
-      exchange->json(200, boost::json::serialize(body));
-    });
+    const auto describe = [state](const std::string& url) {
+      auto json = JsonWriter::object();
+      return Response::json(200, json.field("url", url).field("state", state).take());
+    };
+    options_.code_flow->start(challenge, state, on_success(exchange, describe));
+    return Response::later();
   }
 
-  void on_callback(const ExchangePtr& exchange) const {
+  Reply on_callback(const ExchangePtr& exchange) const {
     const std::string_view state = exchange->query("state");
     if (const std::size_t dot = state.find('.'); dot != std::string_view::npos) {
       if (const std::uint16_t port = read_loopback_port(state.substr(dot + 1)))
@@ -102,29 +104,28 @@ class OidcRoutes {
     const CookieScope scope = cookie_scope();
     set_cookie(*exchange, kLoginCookie, "", scope);
     redeem(exchange, std::string(exchange->query("code")), verifier,
-           [exchange, scope](const Result<state::IssuedToken>& issued) {
+           on_result(exchange, [exchange, scope](const Result<state::IssuedToken>& issued) {
              if (!issued) return show_login_error(*exchange, issued.error());
              set_cookie(*exchange, kSessionCookie, issued->secret, scope);
-             redirect_browser(*exchange, "../../../ui/");
-           });
+             return redirect_browser("../../../ui/");
+           }));
+    return Response::later();
   }
 
-  void finish_for_command(const ExchangePtr& exchange) const {
-    const auto fields = read_json_fields(exchange->request().body, {"code", "code_verifier"});
-    if (!fields) return exchange->error(fields.error());
-    redeem(exchange, string_field(*fields, "code").value_or(""),
-           string_field(*fields, "code_verifier").value_or(""),
-           [exchange](const Result<state::IssuedToken>& issued) {
-             if (!issued) return exchange->error(issued.error());
-             const auth::Token& token = issued->token;
-             const boost::json::object body{
-                 {"name", token.name},
-                 {"accessor", token.accessor},
-                 {"secret", issued->secret},
-                 {"policies", boost::json::value_from(token.policies)},
-                 {"expire_time", format_rfc3339(token.expires_at.floor_seconds())}};
-             exchange->json(200, boost::json::serialize(body));
-           });
+  Reply finish_for_command(const ExchangePtr& exchange) const {
+    DK_ASSIGN(const auto fields,
+              read_json_fields(exchange->request().body, {"code", "code_verifier"}));
+    redeem(exchange, string_field(fields, "code").value_or(""),
+           string_field(fields, "code_verifier").value_or(""),
+           on_success(exchange, [](const state::IssuedToken& issued) {
+             const auth::Token& token = issued.token;
+             auto json = JsonWriter::object();
+             json.field("name", token.name).field("accessor", token.accessor);
+             json.field("secret", issued.secret).field("policies", token.policies);
+             json.field("expire_time", token.expires_at.floor_seconds());
+             return Response::json(200, json.take());
+           }));
+    return Response::later();
   }
 
  private:
@@ -148,7 +149,7 @@ class OidcRoutes {
             " " + oidc::quote_briefly(exchange.query("error_description")));
   }
 
-  static void pass_to_command(Exchange& exchange, std::uint16_t port) {
+  static Response pass_to_command(Exchange& exchange, std::uint16_t port) {
     std::string url = "http://127.0.0.1:" + std::to_string(port);
     url.append(oidc::kLoopbackPath).append("?state=") += net::encode_query(exchange.query("state"));
     for (const char* name : {"code", "error", "error_description"}) {
@@ -156,7 +157,7 @@ class OidcRoutes {
         url.append("&").append(name).append("=") += net::encode_query(exchange.query(name));
     }
     exchange.audit().kind = auth::AuditKind::Read;  // The login is audited when it finishes.
-    redirect_browser(exchange, std::move(url));
+    return redirect_browser(std::move(url));
   }
 
   void redeem(const ExchangePtr& exchange, const std::string& code, const std::string& verifier,
@@ -196,11 +197,11 @@ void add_oidc_routes(Router& router, const LoginOptions& options, const Sessions
     RouteOptions route = kLoginRoute;
     route.audit_kind = kind;
     if (method == Method::Get) route.audience = RouteOptions::Audience::Page;
-    const auto handle = [&options, step, routes](const ExchangePtr& exchange) {
+    const auto handle = [&options, step, routes](const ExchangePtr& exchange) -> Reply {
       if (options.code_flow == nullptr)
-        return exchange->error(409, "single sign-on is off on this server; set oidc-issuer");
+        return fail(ErrorCode::Conflict, "single sign-on is off on this server; set oidc-issuer");
       exchange->add_header("Cache-Control", "no-store");
-      (routes.*step)(exchange);
+      return (routes.*step)(exchange);
     };
     router.add(method, "/v1/auth/oidc/" + name, auth::kOpen, handle, route);
   };

@@ -1,5 +1,6 @@
 #include "roles/api/access/token_request.h"
 
+#include "lib/base/error_detail.h"
 #include "roles/api/json_fields.h"
 
 namespace dkron::api {
@@ -12,7 +13,10 @@ Result<Instant> read_token_expiry(const JsonFields& fields, Instant now) {
   if (!ttl->empty() && !time->empty()) return invalid("set either ttl or expire_time, not both");
   if (!time->empty()) {
     auto parsed = parse_rfc3339(*time);
-    if (!parsed) return invalid("expire_time must be a time such as 2030-01-02T03:04:05Z");
+    if (!parsed)
+      return fail(ErrorCode::InvalidArgument,
+                  "expire_time must be a time such as 2030-01-02T03:04:05Z",
+                  ErrorDetail::InvalidTime);
     return parsed;
   }
   if (ttl->empty()) return Instant();

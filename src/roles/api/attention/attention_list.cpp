@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/json.hpp>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/attention/job_advice.h"
 #include "roles/api/cluster/finding_json.h"
@@ -117,23 +117,21 @@ Result<TroubledJobs> find_troubled_jobs(const Services& services, const Exchange
   return jobs;
 }
 
-boost::json::object job_entry_json(const state::FoundJob& job, const TroubleKind& kind,
-                                   const JobAdvice& advice) {
-  boost::json::object entry{{"code", kind.code},      {"severity", "job"},
-                            {"title", kind.title},    {"job", job.state.name()},
-                            {"cause", advice.cause},  {"next_step", advice.next_step},
-                            {"action", advice.action}};
-  if (!job.definition.displayname().empty()) entry["displayname"] = job.definition.displayname();
-  if (!job.definition.description().empty()) entry["description"] = job.definition.description();
-  if (!advice.time.is_zero()) entry["time"] = format_rfc3339(advice.time);
-  if (!advice.since.is_zero()) entry["since"] = format_rfc3339(advice.since);
-  if (advice.run != 0) entry["run_id"] = std::to_string(advice.run);
-  if (advice.pipeline_run != 0) entry["pipeline_run"] = std::to_string(advice.pipeline_run);
-  return entry;
+void write_job_entry(JsonWriter& json, const state::FoundJob& job, const TroubleKind& kind,
+                     const JobAdvice& advice) {
+  json.begin_object().field("code", kind.code).field("severity", "job").field("title", kind.title);
+  json.field("job", job.state.name()).field("cause", advice.cause);
+  json.field("next_step", advice.next_step).field("action", advice.action);
+  json.field_if_set("displayname", job.definition.displayname());
+  json.field_if_set("description", job.definition.description());
+  json.field_if_set("time", advice.time).field_if_set("since", advice.since);
+  if (advice.run != 0) json.field("run_id", std::to_string(advice.run));
+  if (advice.pipeline_run != 0) json.field("pipeline_run", std::to_string(advice.pipeline_run));
+  json.end();
 }
 
-Result<void> add_job_entries(const JobAdviser::Context& context, const TroubledJobs& jobs,
-                             boost::json::array* entries) {
+Result<void> write_job_entries(JsonWriter& json, const JobAdviser::Context& context,
+                               const TroubledJobs& jobs) {
   JobAdviser adviser(context);
   for (std::size_t kind = 0; kind < kTroubleKinds.size(); ++kind) {
     for (const TroubledJobs::Job& listed : jobs.by_kind.at(kind)) {
@@ -143,7 +141,7 @@ Result<void> add_job_entries(const JobAdviser::Context& context, const TroubledJ
       if (!job || !has_trouble(state::summarize(job->definition, job->state), trouble, context.now))
         continue;
       DK_ASSIGN(const auto advice, adviser.advise(*job, trouble));
-      entries->push_back(job_entry_json(*job, kTroubleKinds.at(kind), advice));
+      write_job_entry(json, *job, kTroubleKinds.at(kind), advice);
     }
   }
   return {};
@@ -175,8 +173,8 @@ std::string attention_headline(const cluster::Findings& findings, const Troubled
 
 }  // namespace
 
-Result<boost::json::object> attention_json(const Services& services, const Exchange& exchange,
-                                           cluster::Findings findings) {
+Result<std::string> attention_json(const Services& services, const Exchange& exchange,
+                                   cluster::Findings findings) {
   const Instant now = services.clock.wall();
   const auth::Principal& caller = exchange.grant().principal();
   DK_ASSIGN(const auto limit, read_limit(exchange, kDefaultTroubledJobs, kTroubledJobsLimit));
@@ -187,26 +185,26 @@ Result<boost::json::object> attention_json(const Services& services, const Excha
   DK_ASSIGN(const auto outages, OutageLog::read(*reader, now));
   const auto leader = findings.empty() ? JobAdviser::Leader::Present : leader_in(findings.front());
 
-  boost::json::array entries;
+  auto json = JsonWriter::object();
+  json.field("headline", attention_headline(findings, jobs)).key("entries").begin_array();
   const auto add_ranked = [&](bool is_above) {
     for (const Finding& finding : findings) {
       if (ranks_above_jobs(finding) != is_above) continue;
-      entries.push_back(finding_json(finding, caller));
-      if (!is_above) entries.back().get_object()["advice"] = true;
+      json.value(RawJson{finding_json(finding, caller).field_if_set("advice", !is_above).take()});
     }
   };
   add_ranked(true);
-  DK_TRY(add_job_entries({*reader, caller, outages, now, leader}, jobs, &entries));
+  DK_TRY(write_job_entries(json, {*reader, caller, outages, now, leader}, jobs));
   add_ranked(false);
-  boost::json::object counts{{"any", jobs.total}, {"held", jobs.held}};
-  for (std::size_t kind = 0; kind < kTroubleKinds.size(); ++kind)
-    counts[kTroubleKinds.at(kind).code] = jobs.counts.at(kind);
-  if (jobs.is_loading) counts.clear();
-  boost::json::object body{{"headline", attention_headline(findings, jobs)},
-                           {"entries", std::move(entries)},
-                           {"counts", std::move(counts)}};
-  if (!outages.all().empty()) body["last_outage"] = outages.all().back().to_json();
-  return body;
+  json.end().key("counts").begin_object();
+  if (!jobs.is_loading) {
+    json.field("any", jobs.total).field("held", jobs.held);
+    for (std::size_t kind = 0; kind < kTroubleKinds.size(); ++kind)
+      json.field(kTroubleKinds.at(kind).code, jobs.counts.at(kind));
+  }
+  json.end();
+  if (!outages.all().empty()) json.field("last_outage", RawJson{outages.all().back().to_json()});
+  return json.take();
 }
 
 }  // namespace dkron::api

@@ -3,7 +3,7 @@
 // `dkron status` and the web UI only display it. Reads the disk: worker threads only.
 #pragma once
 
-#include <boost/json/object.hpp>
+#include <string>
 
 #include "coordination/cluster/health/finding.h"
 #include "roles/api/exchange.h"
@@ -12,7 +12,7 @@
 namespace dkron::api {
 
 // The request's job filters and `limit` apply. The caller sees only what its policies allow.
-Result<boost::json::object> attention_json(const Services& services, const Exchange& exchange,
-                                           cluster::Findings findings);
+Result<std::string> attention_json(const Services& services, const Exchange& exchange,
+                                   cluster::Findings findings);
 
 }  // namespace dkron::api

@@ -68,6 +68,31 @@ TEST_F(AttentionRoute, one_late_job_hides_neither_the_others_nor_the_cluster) {
   EXPECT_EQ(ask(net::Method::Get, "/v1/attention?ownr=a").status, 400);
 }
 
+TEST_F(AttentionRoute, a_job_lists_its_troubles_on_request_with_the_worst_first) {
+  const auto troubles = [this](const std::string& name) {
+    const auto job = get("/v1/jobs/" + name + "?with_troubles=true");
+    EXPECT_EQ(get("/v1/jobs?with_troubles=true&id=" + name).at(0), job);
+    return boost::json::serialize(job.at("troubles"));
+  };
+  run_once("fine", true);
+  run_once("a", false);
+  EXPECT_EQ(troubles("fine"), "[]");
+  EXPECT_EQ(troubles("a"), R"(["failing"])");
+  bench_.set_job(state::testing_support::job_named("a"));
+  follow();
+  bench_.aim_at("a", -1'000'000'000);
+  follow();
+  EXPECT_EQ(troubles("a"), R"(["failing","late"])");
+  EXPECT_EQ(get("/v1/jobs?attention=late").as_array().size(), 1U);
+  bench_.pause(0);  // The job does not change, so its cached JSON stays valid.
+  EXPECT_EQ(troubles("a"), R"(["failing"])");
+  EXPECT_FALSE(get("/v1/jobs/a").as_object().contains("troubles"));
+  EXPECT_FALSE(get("/v1/jobs").at(0).as_object().contains("troubles"));
+  const auto list = ask(net::Method::Get, "/v1/jobs?with_troubles=true");
+  EXPECT_EQ(testing_support::header(list, "X-Dkron-Warning"), "");
+  add(ask(net::Method::Get, "/v1/jobs/fine?with_troubles=true").body);
+}
+
 TEST_F(AttentionRoute, the_advised_catch_up_reaches_back_to_the_first_missed_time) {
   using state::testing_support::kStart;
   const std::uint64_t uid = bench_.set_job(state::testing_support::job_named("a"));

@@ -9,6 +9,7 @@
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 
 namespace dkron::api {
 
@@ -21,12 +22,10 @@ std::string PastOutage::text() const {
          format_rfc3339(until.floor_seconds()) + ": " + cause;
 }
 
-boost::json::object PastOutage::to_json() const {
-  return {{"since", format_rfc3339(since)},
-          {"until", format_rfc3339(until)},
-          {"code", code},
-          {"cause", cause},
-          {"recovered", has_recovery}};
+std::string PastOutage::to_json() const {
+  auto json = JsonWriter::object();
+  json.field("since", since).field("until", until).field("code", code).field("cause", cause);
+  return json.field("recovered", has_recovery).take();
 }
 
 Result<OutageLog> OutageLog::read(const store::Reader& reader, Instant now) {
@@ -47,12 +46,12 @@ Result<OutageLog> OutageLog::read(const store::Reader& reader, Instant now) {
   return outages;
 }
 
-boost::json::array OutageLog::to_json(Instant first, Instant last) const {
-  boost::json::array list;
+std::string OutageLog::to_json(Instant first, Instant last) const {
+  auto json = JsonWriter::array();
   for (const PastOutage& outage : outages_) {
-    if (outage.overlaps(first, last)) list.push_back(outage.to_json());
+    if (outage.overlaps(first, last)) json.value(RawJson{outage.to_json()});
   }
-  return list;
+  return json.take();
 }
 
 const PastOutage* OutageLog::blame(Instant first, Instant last,

@@ -1,7 +1,6 @@
 // The stored outages, as lists and explanations name them.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,7 +21,7 @@ struct PastOutage {
   bool overlaps(Instant first, Instant last) const;
   // "the outage from TIME to TIME: quorum was lost".
   std::string text() const;
-  boost::json::object to_json() const;
+  std::string to_json() const;
 };
 
 class OutageLog {
@@ -31,7 +30,7 @@ class OutageLog {
   static Result<OutageLog> read(const store::Reader& reader, Instant now);
 
   const std::vector<PastOutage>& all() const { return outages_; }
-  boost::json::array to_json(Instant first, Instant last) const;
+  std::string to_json(Instant first, Instant last) const;
   // The latest outage that kept these times from starting promptly, given the ledger's reason.
   const PastOutage* blame(Instant first, Instant last, store::LedgerRow::Reason reason) const;
 

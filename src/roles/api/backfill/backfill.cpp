@@ -15,6 +15,7 @@
 #include "core/state/views.h"
 #include "domain/model/calendars/dates.h"
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
@@ -46,7 +47,10 @@ Result<void> read_backfill_time(const JsonFields& fields, const std::string& nam
   *day = model::read_date(text);
   if (*day) return {};
   const auto parsed = parse_rfc3339(text);
-  if (!parsed) return invalid(name + " must be a time such as 2026-01-02T03:04:05Z, or a date");
+  if (!parsed)
+    return fail(ErrorCode::InvalidArgument,
+                name + " must be a time such as 2026-01-02T03:04:05Z, or a date",
+                ErrorDetail::InvalidTime);
   model::set_time(time, *parsed);
   return {};
 }
@@ -207,14 +211,14 @@ Result<std::string> backfill_json(const JobBackend& jobs, const store::Reader& r
   return json.field("warnings", backfill_warnings(jobs, job, backfill.warnings())).take();
 }
 
-void answer_backfill(const Services& services, const ExchangePtr& exchange, int status,
-                     const std::vector<std::string>& warnings = {}) {
-  on_worker(services, exchange, [&services, status, warnings](const ExchangePtr& e) {
-    auto body = backfill_json(services.jobs, *services.store.snapshot(), *e, warnings,
-                              services.clock.wall());
-    if (!body) return e->error(body.error());
-    e->json(status, std::move(*body));
-  });
+Reply answer_backfill(const Services& services, const ExchangePtr& exchange, int status,
+                      const std::vector<std::string>& warnings = {}) {
+  return on_worker(services, exchange,
+                   [&services, status, warnings](const ExchangePtr& e) -> Reply {
+                     DK_ASSIGN(auto body, backfill_json(services.jobs, *services.store.snapshot(),
+                                                        *e, warnings, services.clock.wall()));
+                     return Response::json(status, std::move(body));
+                   });
 }
 
 std::string describe_range(const store::BackfillRequest& request) {
@@ -226,23 +230,23 @@ std::string describe_range(const store::BackfillRequest& request) {
          (request.from_step().empty() ? "" : ", from step " + request.from_step());
 }
 
-void submit_backfill(const Services& services, const ExchangePtr& exchange,
-                     const store::BackfillRequest& request,
-                     const std::vector<std::string>& warnings) {
+Reply submit_backfill(const Services& services, const ExchangePtr& exchange,
+                      const store::BackfillRequest& request,
+                      const std::vector<std::string>& warnings) {
   exchange->audit().detail = describe_range(request);
   store::StartBackfillCommand command;
   command.set_name(exchange->parameter(0));
   *command.mutable_request() = request;
-  submit_and_respond<store::BackfillAnswer>(services, exchange, state::Kind::StartBackfill, command,
-                                            [&services, exchange, warnings](const auto&) {
-                                              answer_backfill(services, exchange, 202, warnings);
-                                            });
+  return submit_and_respond<store::BackfillAnswer>(
+      services, exchange, state::Kind::StartBackfill, command,
+      [&services, exchange, warnings](const auto&) {
+        return answer_backfill(services, exchange, 202, warnings);
+      });
 }
 
 // On a worker thread.
-Result<void> preview_or_submit_backfill(const Services& services, const ExchangePtr& exchange,
-                                        const model::Job& job, const BackfillBody& body,
-                                        bool is_leader) {
+Reply preview_or_submit_backfill(const Services& services, const ExchangePtr& exchange,
+                                 const model::Job& job, const BackfillBody& body, bool is_leader) {
   const auto reader = services.store.snapshot();
   const Instant now = services.clock.wall();
   DK_ASSIGN(const auto request, resolve_backfill_dates(body, job, is_leader, now));
@@ -259,50 +263,47 @@ Result<void> preview_or_submit_backfill(const Services& services, const Exchange
   }
   if (body.is_dry_run) {
     plan.warnings.insert(plan.warnings.end(), warnings.begin(), warnings.end());
-    exchange->json(200, backfill_preview_json(services.jobs, job, request, plan));
-  } else {
-    services.loop.post([&services, exchange, request, warnings] {
-      submit_backfill(services, exchange, request, warnings);
-    });
+    return Response::json(200, backfill_preview_json(services.jobs, job, request, plan));
   }
-  return {};
-}
-
-void start_backfill(const Services& services, const ExchangePtr& exchange) {
-  const auto body = read_backfill_body(*exchange);
-  if (!body) return exchange->error(body.error());
-  if (!body->request.from_step().empty()) {
-    const auto allowed = cluster::check_cluster_version(
-        {state::kPipelineGraphVersion, "a backfill that starts at a step"},
-        services.cluster.versions());
-    if (!allowed) return exchange->error(allowed.error());
-  } else if (!body->is_dry_run && !body->from_day && !body->to_day) {
-    return submit_backfill(services, exchange, body->request, {});
-  }
-  const bool is_leader = services.control.is_leader();
-  on_worker(services, exchange, [&services, body = *body, is_leader](const ExchangePtr& e) {
-    const auto job = read_job(services, e, e->parameter(0), loop_handler(services, start_backfill));
-    if (!job) return;
-    if (const auto done = preview_or_submit_backfill(services, e, *job, body, is_leader); !done)
-      e->error(done.error());
+  return on_loop(services, exchange, [&services, exchange, request, warnings] {
+    return submit_backfill(services, exchange, request, warnings);
   });
 }
 
-void cancel_backfill(const Services& services, const ExchangePtr& exchange) {
+Reply start_backfill(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto body, read_backfill_body(*exchange));
+  if (!body.request.from_step().empty()) {
+    DK_TRY(cluster::check_cluster_version(
+        {state::kPipelineGraphVersion, "a backfill that starts at a step"},
+        services.cluster.versions()));
+  } else if (!body.is_dry_run && !body.from_day && !body.to_day) {
+    return submit_backfill(services, exchange, body.request, {});
+  }
+  const bool is_leader = services.control.is_leader();
+  return on_worker(services, exchange, [&services, body, is_leader](const ExchangePtr& e) {
+    const auto job = state::require_job(services.store.reader(), e->parameter(0));
+    if (!job)
+      return retry_if_missing(services, e, job.error(), loop_handler(services, start_backfill));
+    return preview_or_submit_backfill(services, e, *job, body, is_leader);
+  });
+}
+
+Reply cancel_backfill(const Services& services, const ExchangePtr& exchange) {
   store::CancelBackfillCommand command;
   command.set_name(exchange->parameter(0));
-  submit_and_respond<store::BackfillAnswer>(
+  return submit_and_respond<store::BackfillAnswer>(
       services, exchange, state::Kind::CancelBackfill, command,
-      [&services, exchange](const auto&) { answer_backfill(services, exchange, 200); });
+      [&services, exchange](const auto&) { return answer_backfill(services, exchange, 200); });
 }
 
 }  // namespace
 
 void add_backfill_routes(Router& router, const Services& services) {
   const std::string path = "/v1/jobs/:job/backfill";
-  router.add(
-      net::Method::Get, path, auth::on_job(auth::Capability::Read),
-      [&services](const ExchangePtr& exchange) { answer_backfill(services, exchange, 200); });
+  router.add(net::Method::Get, path, auth::on_job(auth::Capability::Read),
+             [&services](const ExchangePtr& exchange) {
+               return answer_backfill(services, exchange, 200);
+             });
 
   router.add(net::Method::Post, path, auth::on_job(auth::Capability::Run),
              loop_handler(services, start_backfill),

@@ -9,6 +9,7 @@
 
 #include "coordination/recover/committed_state.h"
 #include "core/archive/verify.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "restore.pb.h"
@@ -19,8 +20,6 @@
 
 namespace dkron::api {
 namespace {
-
-namespace json = boost::json;
 
 // 0 for what is no number; no step takes that.
 std::uint64_t read_number(std::string_view text) {
@@ -48,64 +47,51 @@ Result<std::shared_ptr<const net::FileBody>> write_archive(const store::Reader& 
       net::FileBody{std::move(file), static_cast<std::uint64_t>(status.st_size)});
 }
 
-json::array to_array(const std::vector<std::string>& lines) {
-  return json::array(lines.begin(), lines.end());
-}
-
 // A snapshot that cannot be read is an answer as well.
-json::object to_json(const Result<archive::Verified>& verified) {
-  if (!verified) return {{"good", false}, {"problems", {verified.error().message}}};
+std::string verification_json(const Result<archive::Verified>& verified) {
+  auto json = JsonWriter::object();
+  json.field("good", verified && verified->report.problems.empty());
+  if (!verified) return json.key("problems").begin_array().value(verified.error().message).take();
   const archive::Meta& meta = verified->contents.meta;
-  return {{"good", verified->report.problems.empty()},
-          {"problems", to_array(verified->report.problems)},
-          {"warnings", to_array(verified->report.warnings)},
-          {"time", format_rfc3339(meta.time)},
-          {"version", meta.version},
-          {"cluster_id", std::to_string(meta.cluster_id)},
-          {"index", meta.index},
-          {"jobs", meta.jobs},
-          {"executions", meta.executions}};
+  json.field("problems", verified->report.problems).field("warnings", verified->report.warnings);
+  json.field("time", meta.time).field("version", meta.version);
+  json.field("cluster_id", std::to_string(meta.cluster_id)).field("index", meta.index);
+  return json.field("jobs", meta.jobs).field("executions", meta.executions).take();
 }
 
 // One at a time: each keeps a worker and a view of a whole state.
-// `work` returns the task that responds.
-void on_snapshot_worker(const Services& services, std::atomic<bool>& is_busy,
-                        const ExchangePtr& exchange, std::function<Task(const ExchangePtr&)> work) {
+Reply on_snapshot_worker(const Services& services, std::atomic<bool>& is_busy,
+                         const ExchangePtr& exchange, RouteHandler work) {
   if (is_busy.exchange(true)) {
-    exchange->error(
-        503, "another snapshot is being written or verified; try again when it has finished");
-    return;
+    return fail(ErrorCode::Overloaded,
+                "another snapshot is being written or verified; try again when it has finished");
   }
   // Also released if the worker refuses the task.
   const auto turn =
       std::make_shared<std::shared_ptr<void>>(nullptr, [&is_busy](void*) { is_busy = false; });
-  on_worker(services, exchange, [turn, work = std::move(work)](const ExchangePtr& e) {
-    const Task respond = work(e);
+  return on_worker(services, exchange, [turn, work = std::move(work)](const ExchangePtr& e) {
+    Reply reply = work(e);
     turn->reset();  // First, because the client may send its next request at once.
-    respond();
+    return reply;
   });
 }
 
 // Without a leader nobody tells this server what was committed; its log knows of more than the
 // store holds.
-void send_snapshot(const Services& services, std::atomic<bool>& is_busy,
-                   const ExchangePtr& exchange) {
-  on_snapshot_worker(
+Reply send_snapshot(const Services& services, std::atomic<bool>& is_busy,
+                    const ExchangePtr& exchange) {
+  return on_snapshot_worker(
       services, is_busy, exchange,
-      [&services, meta = services.status.describe_state()](const ExchangePtr& e) -> Task {
-        auto state = e->flag("stale")
-                         ? recover::read_committed_state(services.store, services.data_directory,
-                                                         recover::LogExtent::Committed)
-                         : services.store.snapshot();
-        if (!state) return [e, error = state.error()] { e->error(error); };
-        return [e, body = write_archive(**state, meta, services.data_directory)] {
-          if (!body) return e->error(body.error());
-          net::Response response;
-          response.headers = {{"Content-Type", "application/gzip"},
-                              {"Content-Disposition", "attachment; filename=\"dkron.snapshot\""}};
-          response.file_body = *body;
-          e->send(std::move(response));
-        };
+      [&services, meta = services.status.describe_state()](const ExchangePtr& e) -> Reply {
+        DK_ASSIGN(const auto state, e->flag("stale") ? recover::read_committed_state(
+                                                           services.store, services.data_directory,
+                                                           recover::LogExtent::Committed)
+                                                     : services.store.snapshot());
+        net::Response response;
+        DK_ASSIGN(response.file_body, write_archive(*state, meta, services.data_directory));
+        response.headers = {{"Content-Type", "application/gzip"},
+                            {"Content-Disposition", "attachment; filename=\"dkron.snapshot\""}};
+        return response;
       });
 }
 
@@ -122,8 +108,9 @@ void add_restore_steps(Router& router, const Services& services) {
       if (kind == Kind::Rows) step.page = read_number(exchange->parameter(1));
       if (kind == Kind::Finish) step.page = read_number(exchange->query("pages"));
       if (kind == Kind::Rows) step.rows = exchange->request().body;
-      services.control.submit(state::RestoreSnapshot{std::move(step), {.by = caller_of(*exchange)}},
-                              respond_when_done(exchange));
+      return submit_write(services, exchange,
+                          state::RestoreSnapshot{std::move(step), {.by = caller_of(*exchange)}},
+                          empty_object);
     });
   };
   add(net::Method::Post, "/v1/snapshot/restore/:id", Kind::Begin);
@@ -141,22 +128,20 @@ Result<store::RestoreObjectsCommand> read_restored_objects(const Exchange& excha
   DK_ASSIGN(const auto replaces, read_bool_field(fields, "replace"));
   command.set_replaces(replaces.value_or(false));
   if (!fields.contains("jobs")) return command;
-  const auto names = json::try_value_to<std::vector<std::string>>(fields.at("jobs"));
+  const auto names = boost::json::try_value_to<std::vector<std::string>>(fields.at("jobs"));
   if (!names) return invalid("jobs must be a list of names");
   command.mutable_jobs()->Assign(names->begin(), names->end());
   return command;
 }
 
-void post_restored_objects(const Services& services, const ExchangePtr& exchange) {
-  const auto command = read_restored_objects(*exchange);
-  if (!command) return exchange->error(command.error());
+Reply post_restored_objects(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto command, read_restored_objects(*exchange));
   exchange->audit().detail = "objects to restore";
-  exchange->audit().names.assign(command->jobs().begin(), command->jobs().end());
-  if (!command->object().empty()) exchange->audit().names.push_back(command->object());
-  submit_and_respond<store::RestoreObjectsAnswer>(
-      services, exchange, state::Kind::RestoreObjects, *command, [exchange](const auto& answer) {
-        const json::array skipped(answer.skipped().begin(), answer.skipped().end());
-        exchange->json(200, json::serialize(json::object{{"skipped", skipped}}));
+  exchange->audit().names.assign(command.jobs().begin(), command.jobs().end());
+  if (!command.object().empty()) exchange->audit().names.push_back(command.object());
+  return submit_and_respond<store::RestoreObjectsAnswer>(
+      services, exchange, state::Kind::RestoreObjects, command, [](const auto& answer) {
+        return Response::json(200, JsonWriter::object().field("skipped", answer.skipped()).take());
       });
 }
 
@@ -168,12 +153,12 @@ void add_backup_routes(Router& router, const Services& services) {
              auth::with_current_token(auth::kAdmin), loop_handler(services, post_restored_objects),
              {.body_limit_bytes = 65'536});
   auto& is_busy = router.make_state<std::atomic<bool>>(false);
-  const auto verify = [&services, &is_busy](const ExchangePtr& exchange) {
+  const auto verify = [&services, &is_busy](const ExchangePtr& exchange) -> Reply {
     std::optional<std::vector<std::string>> keys;
     if (services.vault != nullptr && !services.vault->is_witness())
       keys = services.vault->keys().ids();
-    on_snapshot_worker(
-        services, is_busy, exchange, [&services, keys](const ExchangePtr& e) -> Task {
+    return on_snapshot_worker(
+        services, is_busy, exchange, [&services, keys](const ExchangePtr& e) -> Reply {
           auto verified = archive::verify_bytes(e->request().body, services.data_directory);
           const std::string secrets =
               verified && keys ? state::describe_undecryptable(verified->contents.secrets, *keys)
@@ -182,8 +167,8 @@ void add_backup_routes(Router& router, const Services& services) {
             verified->report.warnings.push_back("this server cannot decrypt " + secrets);
           const bool is_answer = verified || verified.error().code == ErrorCode::Corrupt ||
                                  verified.error().code == ErrorCode::Unsupported;
-          if (!is_answer) return [e, error = verified.error()] { e->error(error); };
-          return [e, body = json::serialize(to_json(verified))] { e->json(200, body); };
+          if (!is_answer) return fail(verified.error());
+          return Response::json(200, verification_json(verified));
         });
   };
   router.add(net::Method::Post, "/v1/snapshot/verify", auth::kAdmin, verify,
@@ -192,9 +177,8 @@ void add_backup_routes(Router& router, const Services& services) {
       net::Method::Get, "/v1/snapshot", auth::kAdmin,
       [&services, &is_busy](const ExchangePtr& exchange) {
         if (exchange->flag("stale")) return send_snapshot(services, is_busy, exchange);
-        services.status.catch_up([&services, &is_busy, exchange](const Result<void>& caught_up) {
-          if (!caught_up) return exchange->error(caught_up.error());
-          send_snapshot(services, is_busy, exchange);
+        return after_catch_up(services, exchange, [&services, &is_busy, exchange] {
+          return send_snapshot(services, is_busy, exchange);
         });
       },
       {.audit_kind = auth::AuditKind::Export});

@@ -5,6 +5,7 @@
 #include "domain/model/calendars/calendar.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/routes.h"
 #include "roles/api/warnings.h"
 
@@ -19,49 +20,42 @@ std::string calendar_json(const std::string& name, const store::Calendar& calend
   return json.field("changed_by", calendar.changed_by()).take();
 }
 
-void answer_calendar(const Services& services, const ExchangePtr& exchange) {
-  on_worker(services, exchange, [&services](const ExchangePtr& e) {
+Reply answer_calendar(const Services& services, const ExchangePtr& exchange) {
+  return on_worker(services, exchange, [&services](const ExchangePtr& e) -> Reply {
     const std::string& name = e->parameter(0);
-    const auto calendar = state::find_calendar(services.store.reader(), name);
-    if (!calendar) return e->error(calendar.error());
-    if (!*calendar) return e->error(404, "calendar " + name + " not found");
-    e->json(200, calendar_json(name, **calendar));
+    DK_ASSIGN(const auto calendar, state::find_calendar(services.store.reader(), name));
+    if (!calendar) return fail(ErrorCode::NotFound, "calendar " + name + " not found");
+    return Response::json(200, calendar_json(name, *calendar));
   });
 }
 
-void set_calendar(const Services& services, const ExchangePtr& exchange) {
-  auto calendar = model::parse_calendar(exchange->request().body, services.clock.wall());
-  if (!calendar) return exchange->error(calendar.error());
-  state::Write write = state::to_write({exchange->parameter(0), std::move(calendar->days),
-                                        caller_of(*exchange), calendar->recurrence});
+Reply set_calendar(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto calendar, model::parse_calendar(exchange->request().body, services.clock.wall()));
+  state::Write write = state::to_write({exchange->parameter(0), std::move(calendar.days),
+                                        caller_of(*exchange), calendar.recurrence});
   write.options.proof = exchange->grant().principal().proof;
-  services.loop.post([&services, exchange, write, warnings = std::move(calendar->warnings)] {
-    services.control.submit(write,
-                            [&services, exchange, warnings](const Result<std::string>& done) {
-                              if (!done) return exchange->error(done.error());
-                              add_warning_header(exchange, warnings);
-                              answer_calendar(services, exchange);
-                            });
-  });
+  return on_loop(services, exchange,
+                 [&services, exchange, write, warnings = std::move(calendar.warnings)] {
+                   return submit_write(services, exchange, write, [&services, exchange, warnings] {
+                     add_warning_header(exchange, warnings);
+                     return answer_calendar(services, exchange);
+                   });
+                 });
 }
 
-void get_calendars(const Services& services, const ExchangePtr& exchange) {
+Reply get_calendars(const Services& services, const ExchangePtr&) {
   auto json = JsonWriter::array();
-  const auto visited = state::visit_calendars(
-      services.store.reader(), [&json](const std::string& name, const store::Calendar& calendar) {
-        json.value(RawJson{calendar_json(name, calendar)});
-      });
-  if (!visited) return exchange->error(visited.error());
-  exchange->json(200, json.take());
+  DK_TRY(state::visit_calendars(services.store.reader(),
+                                [&json](const std::string& name, const store::Calendar& calendar) {
+                                  json.value(RawJson{calendar_json(name, calendar)});
+                                }));
+  return Response::json(200, json.take());
 }
 
-void delete_calendar(const Services& services, const ExchangePtr& exchange) {
+Reply delete_calendar(const Services& services, const ExchangePtr& exchange) {
   state::Write write = state::to_write({exchange->parameter(0), std::nullopt});
   write.options.proof = exchange->grant().principal().proof;
-  services.control.submit(std::move(write), [exchange](const Result<std::string>& done) {
-    if (!done) return exchange->error(done.error());
-    exchange->json(200, "{}");
-  });
+  return submit_write(services, exchange, std::move(write), empty_object);
 }
 
 }  // namespace

@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "core/state/views.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
+#include "lib/base/try.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
@@ -91,7 +93,7 @@ std::string statistics_json(const std::vector<state::DayCount>& days) {
   return json.take();
 }
 
-void get_agent_status(const Services& services, const ExchangePtr& exchange) {
+Reply get_agent_status(const Services& services, const ExchangePtr&) {
   auto json = JsonWriter::object();
   json.key("agent").begin_object().field("name", services.node_name);
   json.field("version", services.version).end();
@@ -99,10 +101,10 @@ void get_agent_status(const Services& services, const ExchangePtr& exchange) {
   const auto members = services.cluster.members();
   const auto own = std::ranges::find(members, services.node_name, &Member::name);
   json.field("tags", own == members.end() ? model::StringMap() : own->tags);
-  exchange->json(200, json.take());
+  return Response::json(200, json.take());
 }
 
-void get_members(const Services& services, const ExchangePtr& exchange) {
+Reply get_members(const Services& services, const ExchangePtr& exchange) {
   auto members = services.cluster.members();
   // By name; those that are no members, because they were refused, behind the others.
   std::sort(members.begin(), members.end(), [](const Member& a, const Member& b) {
@@ -114,55 +116,52 @@ void get_members(const Services& services, const ExchangePtr& exchange) {
     json.value(RawJson{member_json(member, drained)});
   }
   exchange->add_header("X-Total-Count", std::to_string(members.size()));
-  exchange->json(200, json.take());
+  return Response::json(200, json.take());
 }
 
-void get_leader(const Services& services, const ExchangePtr& exchange) {
+Reply get_leader(const Services& services, const ExchangePtr&) {
   const std::string leader = services.control.leader_name();
   for (const Member& member : services.cluster.members()) {
     if (leader.empty() || member.name != leader) continue;
-    exchange->json(200, member_json(member, drained_nodes_of(services.store)));
-    return;
+    return Response::json(200, member_json(member, drained_nodes_of(services.store)));
   }
   const Health health = services.status.health();
-  const bool has_reason = health.why_not_ready.starts_with("no leader");
-  exchange->error(503, has_reason ? health.why_not_ready : std::string(kLeaderUnknownText));
+  // A problem with the disk takes the place of the finding as the reason.
+  const bool has_reason =
+      health.no_leader && health.why_not_ready.starts_with(health.no_leader->cause);
+  if (has_reason) return fail(ErrorCode::Unavailable, health.why_not_ready, health.outage());
+  return fail(ErrorCode::Unavailable, std::string(kLeaderUnknownText), ErrorDetail::NoLeader);
 }
 
-void get_is_leader(const Services& services, const ExchangePtr& exchange) {
-  if (services.control.is_leader()) {
-    exchange->json(200, "\"I am a leader\"");
-  } else {
-    exchange->json(404, "\"I am a follower\"");
-  }
+Reply get_is_leader(const Services& services, const ExchangePtr&) {
+  if (services.control.is_leader()) return Response::json(200, "\"I am a leader\"");
+  return Response::json(404, "\"I am a follower\"")
+      .as_error({ErrorCode::NotFound, {}, ErrorDetail::NotLeader});
 }
 
-void get_agent_config(const Services& services, const ExchangePtr& exchange) {
-  const auto settings = services.status.settings();
-  if (!settings) return exchange->error(settings.error());
-  exchange->json(200, settings_json(*settings));
+Reply get_agent_config(const Services& services, const ExchangePtr&) {
+  DK_ASSIGN(const auto settings, services.status.settings());
+  return Response::json(200, settings_json(settings));
 }
 
-void answer_pause(const ExchangePtr& exchange, bool paused) {
-  exchange->json(200, JsonWriter::object().field("paused", paused).take());
+Response answer_pause(bool paused) {
+  return Response::json(200, JsonWriter::object().field("paused", paused).take());
 }
 
-void set_paused(const Services& services, const ExchangePtr& exchange, bool paused) {
+Reply set_paused(const Services& services, const ExchangePtr& exchange, bool paused) {
   store::SetPauseCommand command;
   command.set_paused(paused);
-  services.control.submit(write_of(*exchange, state::Kind::SetPause, command),
-                          [exchange, paused](const Result<std::string>& done) {
-                            if (!done) return exchange->error(done.error());
-                            answer_pause(exchange, paused);
-                          });
+  return submit_write(services, exchange, write_of(*exchange, state::Kind::SetPause, command),
+                      [paused] { return answer_pause(paused); });
 }
 
-void get_statistics(const Services& services, const ExchangePtr& exchange) {
-  on_worker(services, exchange, [&services, today = services.clock.wall()](const ExchangePtr& e) {
-    auto days = state::list_statistics(services.store.reader(), today, read_days(e->query("days")));
-    if (!days) return e->error(days.error());
-    e->json(200, statistics_json(*days));
-  });
+Reply get_statistics(const Services& services, const ExchangePtr& exchange) {
+  return on_worker(services, exchange,
+                   [&services, today = services.clock.wall()](const ExchangePtr& e) -> Reply {
+                     DK_ASSIGN(auto days, state::list_statistics(services.store.reader(), today,
+                                                                 read_days(e->query("days"))));
+                     return Response::json(200, statistics_json(days));
+                   });
 }
 
 }  // namespace
@@ -178,11 +177,11 @@ void add_status_routes(Router& router, const Services& services) {
              loop_handler(services, get_agent_config));
 
   router.add(net::Method::Get, "/v1/pause", auth::kByPath,
-             [&services](const ExchangePtr& e) { answer_pause(e, services.jobs.is_paused()); });
+             [&services](const ExchangePtr&) { return answer_pause(services.jobs.is_paused()); });
   router.add(net::Method::Post, "/v1/pause", auth::kByPath,
-             [&services](const ExchangePtr& e) { set_paused(services, e, true); });
+             [&services](const ExchangePtr& e) { return set_paused(services, e, true); });
   router.add(net::Method::Post, "/v1/unpause", auth::kByPath,
-             [&services](const ExchangePtr& e) { set_paused(services, e, false); });
+             [&services](const ExchangePtr& e) { return set_paused(services, e, false); });
   router.add(net::Method::Get, "/v1/stats", auth::on_all_jobs(auth::Capability::Read),
              loop_handler(services, get_statistics));
 }

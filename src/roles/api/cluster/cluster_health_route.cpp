@@ -2,12 +2,15 @@
 #include <boost/json.hpp>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "coordination/cluster/health/assessment.h"
 #include "core/archive/continuous/ranges_json.h"
 #include "core/state/backup/records.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/views.h"
+#include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/attention/attention_list.h"
 #include "roles/api/cluster/finding_json.h"
 #include "roles/api/cluster/region_routes.h"
@@ -25,97 +28,98 @@ const char* cluster_status_name(ClusterHealth::Status status) {
   return status == ClusterHealth::Status::Degraded ? "degraded" : "no_leader";
 }
 
-boost::json::array sites_json(const std::vector<cluster::SiteHealth>& sites) {
-  boost::json::array rows;
+void write_sites(JsonWriter& json, const std::vector<cluster::SiteHealth>& sites) {
+  json.key("sites").begin_array();
   for (const cluster::SiteHealth& site : sites) {
-    rows.push_back(
-        {{"name", site.name}, {"voters", site.voters}, {"can_be_lost", site.can_be_lost}});
+    json.begin_object().field("name", site.name).field("voters", site.voters);
+    json.field("can_be_lost", site.can_be_lost).end();
   }
-  return rows;
+  json.end();
 }
 
-void add_findings_json(const cluster::Findings& findings, const auth::Principal& caller,
-                       boost::json::object* body) {
-  for (const char* list : {"findings", "issues", "warnings"}) (*body)[list].emplace_array();
+void write_servers(JsonWriter& json, const std::vector<cluster::ServerHealth>& servers) {
+  json.key("servers").begin_array();
+  for (const cluster::ServerHealth& server : servers) {
+    json.begin_object().field("name", server.name).field("status", server.status);
+    json.field("voter", server.is_voter).field("witness", server.placement.is_witness);
+    json.field("datacenter", server.placement.datacenter);
+    json.field("leader_priority", server.placement.leader_priority);
+    json.field("version", server.version).field_if_set("lag_entries", server.lag_entries).end();
+  }
+  json.end();
+}
+
+void write_findings(JsonWriter& json, const cluster::Findings& findings,
+                    const auth::Principal& caller) {
+  std::vector<std::string> issues;
+  std::vector<std::string> warnings;
+  json.key("findings").begin_array();
   for (const cluster::Finding& finding : findings) {
-    body->at("findings").as_array().push_back(finding_json(finding, caller));
-    const bool is_warning = finding.severity == cluster::Severity::Warning;
-    body->at(is_warning ? "warnings" : "issues").as_array().emplace_back(finding.text());
+    json.value(RawJson{finding_json(finding, caller).take()});
+    (finding.severity == cluster::Severity::Warning ? warnings : issues).push_back(finding.text());
   }
+  json.end().field("issues", issues).field("warnings", warnings);
 }
 
-boost::json::object backup_status_json(const archive::BackupStatus& status) {
-  boost::json::object body{{"location", status.location}, {"lag_seconds", status.lag / seconds(1)}};
-  if (!status.timeline.empty()) body["timeline"] = status.timeline;
-  archive::add_ranges_json(status.ranges, std::nullopt, &body);
-  return body;
+void write_backup_status(JsonWriter& json, const archive::BackupStatus& status) {
+  json.key("backup").begin_object().field("location", status.location);
+  json.field("lag_seconds", status.lag / seconds(1)).field_if_set("timeline", status.timeline);
+  boost::json::object ranges;
+  archive::add_ranges_json(status.ranges, std::nullopt, &ranges);
+  for (const auto& field : ranges)
+    json.field(std::string_view(field.key()), RawJson{boost::json::serialize(field.value())});
+  json.end();
 }
 
-boost::json::object drill_record_json(const store::Drill& drill) {
-  const Instant finished = Instant::from_unix_nanos(drill.finished_at_ns());
+void write_drill(JsonWriter& json, std::string_view name, const store::Drill& drill) {
   const Duration length(drill.finished_at_ns() - drill.started_at_ns());
-  boost::json::object body{{"node", drill.node()},
-                           {"location", drill.location()},
-                           {"finished_at", format_rfc3339(finished)},
-                           {"duration_ms", length / milliseconds(1)}};
+  json.key(name).begin_object().field("node", drill.node()).field("location", drill.location());
+  json.field("finished_at", Instant::from_unix_nanos(drill.finished_at_ns()));
+  json.field("duration_ms", length / milliseconds(1));
   if (drill.failure().empty()) {
-    body["state_time"] = format_rfc3339(Instant::from_unix_nanos(drill.state_time_ns()));
+    json.field("state_time", Instant::from_unix_nanos(drill.state_time_ns()));
   } else {
-    body["failure"] = drill.failure();
+    json.field("failure", drill.failure());
   }
-  return body;
+  json.end();
 }
 
-void add_drills_json(const store::Reader& reader, boost::json::object* body) {
+void write_drills(JsonWriter& json, const store::Reader& reader) {
   const auto drills = state::read_message<store::Drills>(reader, state::kDrillsKey);
-  if (drills && drills->has_last()) (*body)["last_drill"] = drill_record_json(drills->last());
+  if (drills && drills->has_last()) write_drill(json, "last_drill", drills->last());
   if (drills && drills->has_last_passed())
-    (*body)["last_passed_drill"] = drill_record_json(drills->last_passed());
+    write_drill(json, "last_passed_drill", drills->last_passed());
 }
 
-Result<boost::json::object> cluster_health_json(const Services& services, const Exchange& exchange,
-                                                const ClusterFacts& facts) {
+Result<std::string> cluster_health_json(const Services& services, const Exchange& exchange,
+                                        const ClusterFacts& facts) {
   const auth::Principal& caller = exchange.grant().principal();
   const ClusterHealth health = assess_cluster(facts);
-  boost::json::array servers;
-  for (const cluster::ServerHealth& server : health.servers) {
-    boost::json::object row{{"name", server.name},
-                            {"status", server.status},
-                            {"voter", server.is_voter},
-                            {"witness", server.placement.is_witness},
-                            {"datacenter", server.placement.datacenter},
-                            {"leader_priority", server.placement.leader_priority},
-                            {"version", server.version}};
-    if (server.lag_entries) row["lag_entries"] = *server.lag_entries;
-    servers.push_back(std::move(row));
-  }
-  boost::json::object body{{"status", cluster_status_name(health.status)},
-                           {"answered_by", services.node_name},
-                           {"leader", health.leader},
-                           {"failure_tolerance", health.failure_tolerance},
-                           {"sites", sites_json(health.sites)},
-                           {"scheduler_paused", facts.scheduler_pause.has_value()},
-                           {"drained_nodes", boost::json::value_from(facts.drained_nodes)},
-                           {"servers", std::move(servers)}};
-  add_findings_json(health.findings, caller, &body);
+  auto json = JsonWriter::object();
+  json.field("status", cluster_status_name(health.status)).field("answered_by", services.node_name);
+  json.field("leader", health.leader).field("failure_tolerance", health.failure_tolerance);
+  write_sites(json, health.sites);
+  json.field("scheduler_paused", facts.scheduler_pause.has_value());
+  json.field("drained_nodes", facts.drained_nodes);
+  write_servers(json, health.servers);
+  write_findings(json, health.findings, caller);
   if (facts.regions && (facts.regions->regions.size() > 1 || facts.regions->unfinished_switch))
-    body["federation"] = regions_json(*facts.regions, caller);
-  if (facts.backup) body["backup"] = backup_status_json(*facts.backup);
-  if (facts.last_snapshot) body["last_snapshot_at"] = format_rfc3339(*facts.last_snapshot);
-  add_drills_json(services.store.reader(), &body);
-  if (!exchange.flag("with_attention")) return body;
+    json.field("federation", RawJson{regions_json(*facts.regions, caller)});
+  if (facts.backup) write_backup_status(json, *facts.backup);
+  json.field_if_set("last_snapshot_at", facts.last_snapshot);
+  write_drills(json, services.store.reader());
+  if (!exchange.flag("with_attention")) return json.take();
   // The findings matter most on a server that cannot read its jobs.
-  if (auto attention = attention_json(services, exchange, health.findings)) {
-    body["attention"] = std::move(*attention);
+  if (const auto attention = attention_json(services, exchange, health.findings)) {
+    json.field("attention", RawJson{*attention});
   } else {
-    body["attention_error"] = attention.error().message;
+    json.field("attention_error", attention.error().message);
   }
-  return body;
+  return json.take();
 }
 
-Result<boost::json::object> filtered_attention_json(const Services& services,
-                                                    const Exchange& exchange,
-                                                    const ClusterFacts& facts) {
+Result<std::string> filtered_attention_json(const Services& services, const Exchange& exchange,
+                                            const ClusterFacts& facts) {
   const auto faults =
       find_filter_faults(exchange, services.store.reader(), {"limit", "pretty", "consistent"});
   if (!faults.empty()) return invalid(faults.front());
@@ -132,17 +136,18 @@ void add_operator_state(const store::Reader& reader, ClusterFacts* facts) {
 }
 
 template <auto Render>
-void respond_with_facts(const Services& services, const ExchangePtr& exchange) {
-  services.cluster.peers([&services, exchange](const model::RaftConfiguration& peers) {
-    on_worker(
-        services, exchange,
-        [&services, facts = services.status.cluster_facts(peers)](const ExchangePtr& e) mutable {
-          add_operator_state(services.store.reader(), &facts);
-          const auto body = Render(services, *e, facts);
-          if (!body) return e->error(body.error());
-          e->json(200, boost::json::serialize(*body));
-        });
-  });
+Reply respond_with_facts(const Services& services, const ExchangePtr& exchange) {
+  const auto assess = [&services, exchange](const model::RaftConfiguration& peers) {
+    return on_worker(services, exchange,
+                     [&services, facts = services.status.cluster_facts(peers)](
+                         const ExchangePtr& e) mutable -> Reply {
+                       add_operator_state(services.store.reader(), &facts);
+                       DK_ASSIGN(auto body, Render(services, *e, facts));
+                       return Response::json(200, std::move(body));
+                     });
+  };
+  services.cluster.peers(on_result(exchange, assess));
+  return Response::later();
 }
 
 }  // namespace

@@ -1,25 +1,21 @@
 // The cluster version, and the nodes that keep it from rising.
-#include <boost/json.hpp>
-
+#include "lib/base/text/json_writer.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 namespace {
 
-void get_cluster_version(const Services& services, const ExchangePtr& exchange) {
+Reply get_cluster_version(const Services& services, const ExchangePtr&) {
   const model::ClusterVersions versions = services.cluster.versions();
-  boost::json::array nodes;
+  auto json = JsonWriter::object();
+  json.field("cluster_version", versions.committed);
+  json.field("max_cluster_version", versions.supported).key("nodes").begin_array();
   for (const model::NodeVersion& node : versions.nodes) {
-    nodes.push_back(boost::json::object{{"name", node.name},
-                                        {"server", node.is_server},
-                                        {"alive", node.is_alive},
-                                        {"max_cluster_version", node.max_cluster_version},
-                                        {"version", node.version}});
+    json.begin_object().field("name", node.name).field("server", node.is_server);
+    json.field("alive", node.is_alive).field("max_cluster_version", node.max_cluster_version);
+    json.field("version", node.version).end();
   }
-  exchange->json(
-      200, boost::json::serialize(boost::json::object{{"cluster_version", versions.committed},
-                                                      {"max_cluster_version", versions.supported},
-                                                      {"nodes", std::move(nodes)}}));
+  return Response::json(200, json.take());
 }
 
 }  // namespace

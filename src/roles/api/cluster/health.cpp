@@ -1,6 +1,5 @@
 // Health, metrics and the redirect of "/" (spec rest-api 9).
 #include <algorithm>
-#include <boost/json/serialize.hpp>
 
 #include "extensions/plugin/host.h"
 #include "lib/base/text/json_writer.h"
@@ -41,33 +40,34 @@ std::string keep_families(std::string text, const std::vector<std::string>& name
   return kept;
 }
 
-void get_health(const Services& services, const ExchangePtr& exchange) {
+Reply get_health(const Services& services, const ExchangePtr&) {
   Health health = services.status.health();
   if (services.plugins != nullptr) health.issues = services.plugins->health_issues();
   auto json = JsonWriter::object();
   json.field_if_set("issues", health.issues).field("leader", health.is_leader);
   json.field("status", health.issues.empty() ? "healthy" : "unhealthy");
-  exchange->json(health.issues.empty() ? 200 : 503, json.take());
+  if (health.issues.empty()) return Response::json(200, json.take());
+  return Response::json(503, json.take()).as_error({ErrorCode::Unavailable, {}});
 }
 
-void get_readiness(const Services& services, const ExchangePtr& exchange) {
+Reply get_readiness(const Services& services, const ExchangePtr&) {
   const Health health = services.status.health();
   auto json = JsonWriter::object();
   json.field("status", health.is_ready ? "ready" : "not ready");
   json.field("leader", health.leader).field("raft_state", health.raft_state);
   if (!health.is_ready) json.key("issues").begin_array().value(why_not_ready(health)).end();
-  if (health.no_leader)
-    json.field("finding", RawJson{boost::json::serialize(finding_json(*health.no_leader))});
-  exchange->json(health.is_ready ? 200 : 503, json.take());
+  if (health.no_leader) json.field("finding", RawJson{finding_json(*health.no_leader).take()});
+  if (health.is_ready) return Response::json(200, json.take());
+  return Response::json(503, json.take()).as_error({ErrorCode::Unavailable, {}, health.outage()});
 }
 
-void get_metrics(const Services& services, const ExchangePtr& exchange) {
+Reply get_metrics(const Services& services, const ExchangePtr& exchange) {
   services.metrics->refresh();
   std::vector<std::string> names;
   for (const net::QueryParameter& parameter : exchange->request().query) {
     if (parameter.name == "name[]") names.push_back(parameter.value);
   }
-  on_worker(services, exchange, [&services, names = std::move(names)](const ExchangePtr& e) {
+  return on_worker(services, exchange, [&services, names = std::move(names)](const ExchangePtr& e) {
     net::Response response;
     response.headers = {{"Content-Type", kMetricsType}, {"Vary", "Accept-Encoding"}};
     response.body = keep_families(services.metrics->text(), names);
@@ -75,7 +75,7 @@ void get_metrics(const Services& services, const ExchangePtr& exchange) {
       response.headers.emplace_back("Content-Encoding", "gzip");
       response.body = net::gzip(response.body);
     }
-    e->send(std::move(response));
+    return response;
   });
 }
 
@@ -88,8 +88,8 @@ void add_health_routes(Router& router, const Services& services) {
   router.add(net::Method::Get, "/health", auth::kOpen, loop_handler(services, get_health), bare);
   router.add(
       net::Method::Get, "/health/live", auth::kOpen,
-      [](const ExchangePtr& exchange) {
-        exchange->json(200, JsonWriter::object().field("status", "alive").take());
+      [](const ExchangePtr&) {
+        return Response::json(200, JsonWriter::object().field("status", "alive").take());
       },
       bare);
 
@@ -97,10 +97,10 @@ void add_health_routes(Router& router, const Services& services) {
              bare);
   router.add(net::Method::Get, "/debug/vars", auth::kByPath,
              [&services](const ExchangePtr& exchange) {
-               on_worker(services, exchange,
-                         [variables = services.status.variables()](const ExchangePtr& e) {
-                           e->json(200, variables());
-                         });
+               return on_worker(services, exchange,
+                                [variables = services.status.variables()](const ExchangePtr&) {
+                                  return Response::json(200, variables());
+                                });
              });
 
   if (services.metrics != nullptr) {
@@ -109,16 +109,15 @@ void add_health_routes(Router& router, const Services& services) {
   if (services.ui_enabled) {
     router.add(
         net::Method::Get, "/", auth::kOpen,
-        [](const ExchangePtr& exchange) {
+        [](const ExchangePtr& exchange) -> Reply {
           if (!wants_html(net::find_header(exchange->request().headers, "Accept"))) {
-            exchange->error(404, "this path serves only the web UI; the API is at /v1");
-            return;
+            return fail(ErrorCode::NotFound, "this path serves only the web UI; the API is at /v1");
           }
           net::Response response;
           response.status = 303;
           response.headers = {{"Location", "ui/"}, {"Content-Type", "text/html; charset=utf-8"}};
           response.body = "<a href=\"ui/\">See Other</a>.\n\n";
-          exchange->send(std::move(response));
+          return response;
         },
         {.audience = RouteOptions::Audience::Page});
   }

@@ -3,10 +3,10 @@
 // The methods are those of Consul: GET lists, POST installs, PUT makes primary, DELETE removes. The
 // answers hold the keys themselves, so only clients on this machine are served. Everybody may see
 // by fingerprints which node has which key.
-#include <boost/json.hpp>
-
 #include "core/archive/sha256.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/cluster/gossip_key.h"
 #include "roles/api/cluster/routes.h"
 #include "roles/api/json_fields.h"
@@ -15,7 +15,6 @@
 namespace dkron::api {
 namespace {
 
-namespace json = boost::json;
 using gossip::KeyAction;
 
 bool is_this_machine(const std::string& remote) {
@@ -29,22 +28,24 @@ std::string fingerprint_of(const std::string& key) {
   return sum.hex().substr(0, 8);
 }
 
-json::object counts(const std::map<std::string, std::size_t>& map, bool as_fingerprints) {
-  json::object object;
-  for (const auto& [key, count] : map) object[as_fingerprints ? fingerprint_of(key) : key] = count;
-  return object;
+void write_key_counts(JsonWriter& json, std::string_view name,
+                      const std::map<std::string, std::size_t>& counts, bool as_fingerprints) {
+  json.key(name).begin_object();
+  for (const auto& [key, count] : counts)
+    json.field(as_fingerprints ? fingerprint_of(key) : key, count);
+  json.end();
 }
 
-std::string key_report_json(const gossip::KeyReport& report, bool as_fingerprints) {
-  json::object messages;
-  for (const auto& [member, message] : report.messages) messages[member] = message;
-  const json::object object{{"members", report.members},
-                            {"responses", report.responses},
-                            {"errors", report.errors},
-                            {"messages", std::move(messages)},
-                            {"keys", counts(report.keys, as_fingerprints)},
-                            {"primary_keys", counts(report.primary_keys, as_fingerprints)}};
-  return json::serialize(object);
+Response answer_key_report(const gossip::KeyReport& report, bool as_fingerprints) {
+  auto json = JsonWriter::object();
+  json.field("members", report.members).field("responses", report.responses);
+  json.field("errors", report.errors).field("messages", report.messages);
+  write_key_counts(json, "keys", report.keys, as_fingerprints);
+  write_key_counts(json, "primary_keys", report.primary_keys, as_fingerprints);
+  if (report.errors == 0 && report.responses >= report.members)
+    return Response::json(200, json.take());
+  // Some members did not follow: the report says which and why.
+  return Response::json(500, json.take()).as_error({ErrorCode::Internal, {}});
 }
 
 }  // namespace
@@ -53,31 +54,27 @@ void add_keyring_routes(Router& router, const Services& services) {
   const auto add = [&router, &services](net::Method method, KeyAction action) {
     router.add(
         method, "/v1/agent/keyring", auth::kAdmin,
-        [&services, action](const ExchangePtr& exchange) {
+        [&services, action](const ExchangePtr& exchange) -> Reply {
           const bool as_fingerprints = action == KeyAction::List && exchange->flag("fingerprints");
           if (action == KeyAction::List && !as_fingerprints)
             exchange->audit().kind = auth::AuditKind::Export;
           if (!as_fingerprints && !is_this_machine(exchange->request().remote)) {
-            return exchange->error(403,
-                                   "gossip keys can be listed and changed only from the machine "
-                                   "that the node runs on");
+            return fail(ErrorCode::Forbidden,
+                        "gossip keys can be listed and changed only from the machine "
+                        "that the node runs on");
           }
           std::string key;
           if (action != KeyAction::List) {
-            auto read = read_gossip_key(exchange->request().body);
-            if (!read) return exchange->error(read.error());
+            DK_ASSIGN(key, read_gossip_key(exchange->request().body));
             if (!read_json_fields(exchange->request().body, {"key"}))
               add_warning_header(exchange, {"the request body is ignored, except for its key"});
-            key = std::move(*read);
             exchange->audit().target = "key " + fingerprint_of(key);
           }
           services.cluster.manage_keys(
-              action, key, [exchange, as_fingerprints](const Result<gossip::KeyReport>& report) {
-                if (!report) return exchange->error(report.error());
-                // Some members did not follow: the report says which and why.
-                const bool is_whole = report->errors == 0 && report->responses >= report->members;
-                exchange->json(is_whole ? 200 : 500, key_report_json(*report, as_fingerprints));
-              });
+              action, key, on_success(exchange, [as_fingerprints](const gossip::KeyReport& report) {
+                return answer_key_report(report, as_fingerprints);
+              }));
+          return Response::later();
         });
   };
   add(net::Method::Get, KeyAction::List);

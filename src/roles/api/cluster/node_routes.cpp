@@ -13,6 +13,7 @@
 #include "domain/model/unicode.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
+#include "lib/base/try.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
@@ -26,28 +27,28 @@ std::string drain_json(const std::string& name, const store::NodeDrainAnswer& an
   return json.field("changed", answer.changed()).field("active_runs", answer.active_runs()).take();
 }
 
-void set_drained(const Services& services, const ExchangePtr& exchange, bool drained) {
+Reply set_drained(const Services& services, const ExchangePtr& exchange, bool drained) {
   const std::string name = exchange->parameter(0);
-  const auto not_found = [exchange, name] {
-    exchange->error(404, "node " + name + " not found; `dkron members` lists the nodes");
+  const auto not_found = [name] {
+    return fail(ErrorCode::NotFound,
+                "node " + name + " not found; `dkron members` lists the nodes");
   };
-  if (!model::is_valid_utf8(name)) return exchange->error(400, "the node name is not valid UTF-8");
+  if (!model::is_valid_utf8(name)) return invalid("the node name is not valid UTF-8");
   const bool is_member = std::ranges::count(services.cluster.members(), name, &Member::name) > 0;
   if (drained && !is_member) {
-    const auto nodes = state::read_drained_nodes(services.store.reader());
-    if (!nodes) return exchange->error(nodes.error());
-    if (std::ranges::count(nodes->list(), name, &store::DrainedNode::name) == 0) return not_found();
+    DK_ASSIGN(const auto nodes, state::read_drained_nodes(services.store.reader()));
+    if (std::ranges::count(nodes.list(), name, &store::DrainedNode::name) == 0) return not_found();
   }
   store::SetNodeDrainCommand command;
   command.mutable_node()->set_name(name);
   command.set_drained(drained);
-  submit_and_respond<store::NodeDrainAnswer>(
+  return submit_and_respond<store::NodeDrainAnswer>(
       services, exchange, state::Kind::SetNodeDrain, command,
-      [exchange, name, is_member, not_found](const auto& answer) {
+      [exchange, name, is_member, not_found](const auto& answer) -> Reply {
         // A drained node that no longer exists can still be undrained.
         if (!is_member && !answer.changed() && !answer.has_node()) return not_found();
         exchange->audit().set_changed(answer.changed());
-        exchange->json(200, drain_json(name, answer));
+        return Response::json(200, drain_json(name, answer));
       });
 }
 
@@ -64,20 +65,20 @@ void write_node_load(JsonWriter& json, const Member& member, std::size_t running
   json.field("free_memory_bytes", load.free_memory_bytes).end();
 }
 
-void get_node_loads(const Services& services, const ExchangePtr& exchange) {
-  on_worker(services, exchange,
-            [&services, members = services.cluster.members(),
-             loads = services.status.cluster_facts({}).loads](const ExchangePtr& e) mutable {
-              auto usage = state::read_slot_usage(services.store.reader());
-              if (!usage) return e->error(usage.error());
-              std::erase_if(members, [](const Member& member) { return !member.refused.empty(); });
-              std::ranges::sort(members, {}, &Member::name);
-              auto json = JsonWriter::array();
-              for (const Member& member : members) {
-                write_node_load(json, member, usage->nodes[member.name], loads[member.name]);
-              }
-              e->json(200, json.take());
-            });
+Reply get_node_loads(const Services& services, const ExchangePtr& exchange) {
+  return on_worker(
+      services, exchange,
+      [&services, members = services.cluster.members(),
+       loads = services.status.cluster_facts({}).loads](const ExchangePtr&) mutable -> Reply {
+        DK_ASSIGN(auto usage, state::read_slot_usage(services.store.reader()));
+        std::erase_if(members, [](const Member& member) { return !member.refused.empty(); });
+        std::ranges::sort(members, {}, &Member::name);
+        auto json = JsonWriter::array();
+        for (const Member& member : members) {
+          write_node_load(json, member, usage.nodes[member.name], loads[member.name]);
+        }
+        return Response::json(200, json.take());
+      });
 }
 
 }  // namespace
@@ -85,10 +86,12 @@ void get_node_loads(const Services& services, const ExchangePtr& exchange) {
 void add_node_routes(Router& router, const Services& services) {
   router.add(net::Method::Get, "/v1/nodes/load", auth::kByPath,
              loop_handler(services, get_node_loads));
-  router.add(net::Method::Post, "/v1/nodes/:name/drain", auth::kByPath,
-             [&services](const ExchangePtr& exchange) { set_drained(services, exchange, true); });
-  router.add(net::Method::Post, "/v1/nodes/:name/undrain", auth::kByPath,
-             [&services](const ExchangePtr& exchange) { set_drained(services, exchange, false); });
+  router.add(
+      net::Method::Post, "/v1/nodes/:name/drain", auth::kByPath,
+      [&services](const ExchangePtr& exchange) { return set_drained(services, exchange, true); });
+  router.add(
+      net::Method::Post, "/v1/nodes/:name/undrain", auth::kByPath,
+      [&services](const ExchangePtr& exchange) { return set_drained(services, exchange, false); });
 }
 
 }  // namespace dkron::api

@@ -5,6 +5,7 @@
 
 #include "coordination/recover/online/coordinator.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/cluster/body_fields.h"
 #include "roles/api/cluster/routes.h"
 
@@ -40,106 +41,91 @@ Result<std::vector<std::string>> read_object_ids(const boost::json::object& fiel
 }
 
 Coordinator::OnPlan respond_with_plan(const ExchangePtr& exchange) {
-  return [exchange](const Result<recover::OnlinePlan>& plan) {
-    if (!plan) return exchange->error(plan.error());
-    exchange->json(200, to_json(*plan));
-  };
+  return on_success(
+      exchange, [](const recover::OnlinePlan& plan) { return Response::json(200, to_json(plan)); });
 }
 
 Coordinator::OnServer respond_with_server(const ExchangePtr& exchange) {
-  return [exchange](const Result<std::string>& server) {
-    if (!server) return exchange->error(server.error());
-    exchange->audit().target = *server;
-    exchange->json(200, boost::json::serialize(boost::json::object{{"server", *server}}));
-  };
+  return on_success(exchange, [exchange](const std::string& server) {
+    exchange->audit().target = server;
+    return Response::json(200, JsonWriter::object().field("server", server).take());
+  });
 }
 
-void post_plan(Coordinator& coordinator, const ExchangePtr& exchange) {
-  const auto fields = read_fields(*exchange, {"ignore_backup"});
-  if (!fields) return exchange->error(fields.error());
-  const auto ignore_backup = read_bool_field(*fields, "ignore_backup");
-  if (!ignore_backup) return exchange->error(ignore_backup.error());
+Reply post_plan(Coordinator& coordinator, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto fields, read_fields(*exchange, {"ignore_backup"}));
+  DK_ASSIGN(const auto ignore_backup, read_bool_field(fields, "ignore_backup"));
   exchange->audit().set_changed(false);
-  coordinator.plan(ignore_backup->value_or(false), respond_with_plan(exchange));
+  coordinator.plan(ignore_backup.value_or(false), respond_with_plan(exchange));
+  return Response::later();
 }
 
-void post_apply(Coordinator& coordinator, const ExchangePtr& exchange) {
-  auto confirmation = read_confirmation(*exchange);
-  if (!confirmation) return exchange->error(confirmation.error());
-  exchange->audit().target = confirmation->plan_id;
-  coordinator.apply(std::move(*confirmation), respond_with_plan(exchange));
+Reply post_apply(Coordinator& coordinator, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto confirmation, read_confirmation(*exchange));
+  exchange->audit().target = confirmation.plan_id;
+  coordinator.apply(std::move(confirmation), respond_with_plan(exchange));
+  return Response::later();
 }
 
-void get_diff(Coordinator& coordinator, const ExchangePtr& exchange) {
+Reply get_diff(Coordinator& coordinator, const ExchangePtr& exchange) {
   coordinator.diff(std::string(exchange->query("server")),
-                   [exchange](const Result<recover::StateDiff>& diff) {
-                     if (!diff) return exchange->error(diff.error());
-                     exchange->json(200, to_json(*diff));
-                   });
+                   on_success(exchange, [](const recover::StateDiff& diff) {
+                     return Response::json(200, to_json(diff));
+                   }));
+  return Response::later();
 }
 
-void post_merge(Coordinator& coordinator, const ExchangePtr& exchange) {
-  const auto fields = read_fields(*exchange, {"server", "jobs", "objects"});
-  if (!fields) return exchange->error(fields.error());
-  const auto server = read_text_field(*fields, "server");
-  if (!server) return exchange->error(server.error());
-  auto ids = read_object_ids(*fields);
-  if (!ids) return exchange->error(ids.error());
+Reply post_merge(Coordinator& coordinator, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto fields, read_fields(*exchange, {"server", "jobs", "objects"}));
+  DK_ASSIGN(const auto server, read_text_field(fields, "server"));
+  DK_ASSIGN(auto ids, read_object_ids(fields));
   exchange->audit().detail = "objects to merge";
-  exchange->audit().names = *ids;
-  coordinator.merge(*server, std::move(*ids), respond_with_server(exchange));
+  exchange->audit().names = ids;
+  coordinator.merge(server, std::move(ids), respond_with_server(exchange));
+  return Response::later();
 }
 
-void post_rejoin(Coordinator& coordinator, const ExchangePtr& exchange) {
-  const auto fields = read_fields(*exchange, {"server"});
-  if (!fields) return exchange->error(fields.error());
-  const auto server = read_text_field(*fields, "server");
-  if (!server) return exchange->error(server.error());
-  coordinator.rejoin(*server, respond_with_server(exchange));
+Reply post_rejoin(Coordinator& coordinator, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto fields, read_fields(*exchange, {"server"}));
+  DK_ASSIGN(const auto server, read_text_field(fields, "server"));
+  coordinator.rejoin(server, respond_with_server(exchange));
+  return Response::later();
 }
 
-void get_recovery(Coordinator& coordinator, const ExchangePtr& exchange) {
+Reply get_recovery(Coordinator& coordinator, const ExchangePtr&) {
   const rpc::Standing own = coordinator.standing();
-  boost::json::array fenced_servers;
-  for (const store::FencedServer& server : coordinator.fenced_servers()) {
-    fenced_servers.push_back({{"name", server.name()},
-                              {"address", server.address()},
-                              {"since", format_rfc3339(model::get_time(server.since()))}});
-  }
-  boost::json::array fenced_by;
+  auto json = JsonWriter::object();
+  json.field("node", own.node_name).field("recovery_epoch", std::to_string(own.recovery_epoch));
+  json.field("has_leader", own.has_leader).field("fenced", own.fenced_by != 0);
+  json.key("fenced_by").begin_array();
   if (own.fenced_by != 0) {
     for (const raft::Server& server : own.servers)
-      fenced_by.push_back({{"name", server.node_name}, {"address", server.address}});
+      json.begin_object().field("name", server.node_name).field("address", server.address).end();
   }
-  exchange->json(200, boost::json::serialize(boost::json::object{
-                          {"node", own.node_name},
-                          {"recovery_epoch", std::to_string(own.recovery_epoch)},
-                          {"has_leader", own.has_leader},
-                          {"fenced", own.fenced_by != 0},
-                          {"fenced_by", std::move(fenced_by)},
-                          {"fenced_servers", std::move(fenced_servers)},
-                          {"secret_keys", boost::json::value_from(coordinator.secret_keys())},
-                          {"last_error", coordinator.last_error()}}));
+  json.end().key("fenced_servers").begin_array();
+  for (const store::FencedServer& server : coordinator.fenced_servers()) {
+    json.begin_object().field("name", server.name()).field("address", server.address());
+    json.field("since", model::get_time(server.since())).end();
+  }
+  json.end().field("secret_keys", coordinator.secret_keys());
+  return Response::json(200, json.field("last_error", coordinator.last_error()).take());
 }
 
-void forget_fenced_server(state::Control& control, const ExchangePtr& exchange) {
+Reply forget_fenced_server(const Services& services, const ExchangePtr& exchange) {
   store::SetFencedServerCommand command;
   command.mutable_server()->set_name(exchange->parameter(0));
   command.set_forget(true);
-  control.submit(write_of(*exchange, state::Kind::SetFencedServer, command),
-                 [exchange](const Result<std::string>& written) {
-                   if (!written) return exchange->error(written.error());
-                   exchange->json(200, "{}");
-                 });
+  return submit_write(services, exchange,
+                      write_of(*exchange, state::Kind::SetFencedServer, command), empty_object);
 }
 
 }  // namespace
 
 void add_online_recovery_routes(Router& router, const Services& services) {
   const auto add = [&router, &services](net::Method method, const std::string& path, auto handler) {
-    const auto serve = [&services, handler](const ExchangePtr& exchange) {
+    const auto serve = [&services, handler](const ExchangePtr& exchange) -> Reply {
       if (services.recovery != nullptr) return handler(*services.recovery, exchange);
-      exchange->error(409, "this server is recovering from a raft/peers.json file");
+      return fail(ErrorCode::Conflict, "this server is recovering from a raft/peers.json file");
     };
     const auto kind =
         method == net::Method::Get ? auth::AuditKind::Read : auth::AuditKind::Recovery;
@@ -152,7 +138,7 @@ void add_online_recovery_routes(Router& router, const Services& services) {
   add(net::Method::Post, "/v1/recovery/merge", post_merge);
   add(net::Method::Post, "/v1/recovery/rejoin", post_rejoin);
   router.add(net::Method::Delete, "/v1/recovery/fenced/:name", auth::kAdmin,
-             [&services](const ExchangePtr& e) { forget_fenced_server(services.control, e); },
+             loop_handler(services, forget_fenced_server),
              {.audit_kind = auth::AuditKind::Recovery});
 }
 

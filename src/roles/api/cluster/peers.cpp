@@ -5,6 +5,7 @@
 #include <initializer_list>
 
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
@@ -41,48 +42,50 @@ Result<bool> read_only_force(Exchange& exchange) {
   return read_force(exchange);
 }
 
-void remove_peer(const Services& services, const ExchangePtr& exchange) {
-  const auto force = read_only_force(*exchange);
-  if (!force) return exchange->error(force.error());
-  services.cluster.remove_peer(exchange->parameter(0), *force, respond_when_done(exchange));
+Reply remove_peer(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto force, read_only_force(*exchange));
+  services.cluster.remove_peer(exchange->parameter(0), force, respond_when_done(exchange));
+  return Response::later();
 }
 
-void remove_member(const Services& services, const ExchangePtr& exchange) {
-  const auto force = read_only_force(*exchange);
-  if (!force) return exchange->error(force.error());
-  services.cluster.remove_failed_node(exchange->parameter(0), *force, respond_when_done(exchange));
+Reply remove_member(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto force, read_only_force(*exchange));
+  services.cluster.remove_failed_node(exchange->parameter(0), force, respond_when_done(exchange));
+  return Response::later();
 }
 
-void transfer_leadership(const Services& services, const ExchangePtr& exchange) {
-  if (auto checked = check_only_parameter(*exchange, "to"); !checked)
-    return exchange->error(checked.error());
+Reply transfer_leadership(const Services& services, const ExchangePtr& exchange) {
+  DK_TRY(check_only_parameter(*exchange, "to"));
   exchange->audit().target = exchange->query("to");
   services.cluster.transfer_leadership(std::string(exchange->query("to")),
                                        respond_when_done(exchange));
+  return Response::later();
 }
 
 // Existing clients may send any parameter, so only one that names another node is refused.
-void leave_cluster(const Services& services, const ExchangePtr& exchange) {
+Reply leave_cluster(const Services& services, const ExchangePtr& exchange) {
   if (exchange->has_query("node") || exchange->has_query("name")) {
-    return exchange->error(400,
-                           "this request removes the server that receives it and takes no node "
-                           "name. To remove a failed node, use DELETE /v1/members/NAME");
+    return invalid(
+        "this request removes the server that receives it and takes no node "
+        "name. To remove a failed node, use DELETE /v1/members/NAME");
   }
-  const auto force = read_force(*exchange);
-  if (!force) return exchange->error(force.error());
+  DK_ASSIGN(const auto force, read_force(*exchange));
   exchange->audit().target = services.node_name;
-  services.cluster.leave(*force, respond_when_done(exchange));
+  services.cluster.leave(force, respond_when_done(exchange));
+  return Response::later();
 }
 
 }  // namespace
 
 void add_peer_routes(Router& router, const Services& services) {
   constexpr auth::Rule kChange = auth::with_current_token(auth::kByPath);
-  router.add(net::Method::Get, "/v1/peers", auth::kByPath,
-             [&services](const ExchangePtr& exchange) {
-               services.cluster.peers(
-                   [exchange](const auto& peers) { exchange->json(200, to_json(peers)); });
-             });
+  router.add(
+      net::Method::Get, "/v1/peers", auth::kByPath, [&services](const ExchangePtr& exchange) {
+        services.cluster.peers(on_result(exchange, [](const model::RaftConfiguration& peers) {
+          return Response::json(200, to_json(peers));
+        }));
+        return Response::later();
+      });
 
   router.add(net::Method::Delete, "/v1/peers/:id", kChange, loop_handler(services, remove_peer));
   router.add(net::Method::Delete, "/v1/members/:name", kChange,

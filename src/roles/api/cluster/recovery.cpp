@@ -7,6 +7,7 @@
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
@@ -22,29 +23,28 @@ void write_recovery(JsonWriter& json, const store::Recovery& recovery) {
   json.field("text", state::describe(recovery)).end();
 }
 
-void get_recovery_report(const Services& services, const ExchangePtr& exchange) {
+Reply get_recovery_report(const Services& services, const ExchangePtr& exchange) {
   std::optional<std::vector<std::string>> keys;
   if (services.recovery != nullptr) keys = services.recovery->secret_keys();
-  on_worker(services, exchange,
-            [&services, keys,
-             has_leader = !services.status.health().leader.empty()](const ExchangePtr& e) {
-              auto found = recover::report_on_server(services.store, services.data_directory,
-                                                     services.clock.wall());
-              if (!found) return e->error(found.error());
-              found->has_leader = has_leader;
-              found->secret_keys = keys;
-              e->json(200, recover::to_json(*found));
-            });
+  return on_worker(
+      services, exchange,
+      [&services, keys,
+       has_leader = !services.status.health().leader.empty()](const ExchangePtr&) -> Reply {
+        DK_ASSIGN(auto found, recover::report_on_server(services.store, services.data_directory,
+                                                        services.clock.wall()));
+        found.has_leader = has_leader;
+        found.secret_keys = keys;
+        return Response::json(200, recover::to_json(found));
+      });
 }
 
-void get_recoveries(const Services& services, const ExchangePtr& exchange) {
-  const auto recoveries = state::read_recoveries(services.store.reader());
-  if (!recoveries) return exchange->error(recoveries.error());
+Reply get_recoveries(const Services& services, const ExchangePtr&) {
+  DK_ASSIGN(const auto recoveries, state::read_recoveries(services.store.reader()));
   auto json = JsonWriter::array();
-  for (const store::Recovery& recovery : recoveries->list()) {
+  for (const store::Recovery& recovery : recoveries.list()) {
     write_recovery(json, recovery);
   }
-  exchange->json(200, json.take());
+  return Response::json(200, json.take());
 }
 
 }  // namespace

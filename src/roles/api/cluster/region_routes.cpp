@@ -1,6 +1,10 @@
 #include "roles/api/cluster/region_routes.h"
 
+#include <boost/json.hpp>
+
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/cluster/body_fields.h"
 
 namespace dkron::api {
@@ -11,35 +15,39 @@ using cluster::RegionStatus;
 constexpr std::size_t kSwitchBodyLimitBytes = 4'096;
 constexpr std::size_t kJobsInRegionStatus = 10;
 
-boost::json::value lag_json(const std::optional<Duration>& lag) {
-  return lag ? boost::json::value(to_seconds(std::chrono::ceil<milliseconds>(*lag))) : nullptr;
+// JsonWriter has no fractions. Clients have always received these in Boost's notation, as 1.5E0.
+void write_lag(JsonWriter& json, const std::optional<Duration>& lag) {
+  boost::json::value number;
+  if (lag) number = to_seconds(std::chrono::ceil<milliseconds>(*lag));
+  json.field("lag_seconds", RawJson{boost::json::serialize(number)});
 }
 
-boost::json::object sample_json(const cluster::JobSample& jobs, const auth::Principal& caller,
-                                std::size_t limit) {
-  boost::json::array examples;
+void write_jobs_without_node(JsonWriter& json, const cluster::JobSample& jobs,
+                             const auth::Principal& caller, std::size_t limit) {
+  std::vector<std::string_view> examples;
   for (const std::string& job : jobs.examples) {
     if (examples.size() < limit && auth::may(caller, auth::Capability::Read, job))
       examples.emplace_back(job);
   }
-  return {{"count", jobs.count}, {"examples", std::move(examples)}};
+  json.key("jobs_without_node").begin_object().field("count", jobs.count);
+  json.field("examples", examples).end();
 }
 
-void with_region_status(const Services& services, const ExchangePtr& exchange,
-                        std::function<void(const RegionStatus&)> use) {
-  if (services.regions == nullptr)
-    return exchange->error(503, "this server is fenced or recovering; see `dkron status`");
+Reply with_region_status(const Services& services, const ExchangePtr& exchange,
+                         std::function<Reply(const RegionStatus&)> use) {
+  if (services.regions == nullptr) {
+    return fail(ErrorCode::Unavailable, "this server is fenced or recovering; see `dkron status`",
+                ErrorDetail::Fenced);
+  }
   if (!services.status.health().has_state)
-    return exchange->error(503, "this server has not joined a cluster yet");
-  services.regions->check([exchange, use = std::move(use)](const Result<RegionStatus>& status) {
-    status ? use(*status) : exchange->error(status.error());
-  });
+    return fail(ErrorCode::Unavailable, "this server has not joined a cluster yet");
+  services.regions->check(on_success(exchange, std::move(use)));
+  return Response::later();
 }
 
-void get_regions(const Services& services, const ExchangePtr& exchange) {
-  with_region_status(services, exchange, [exchange](const RegionStatus& status) {
-    exchange->json(200,
-                   boost::json::serialize(regions_json(status, exchange->grant().principal())));
+Reply get_regions(const Services& services, const ExchangePtr& exchange) {
+  return with_region_status(services, exchange, [exchange](const RegionStatus& status) {
+    return Response::json(200, regions_json(status, exchange->grant().principal()));
   });
 }
 
@@ -59,75 +67,65 @@ Result<SwitchRequest> read_switch_request(const Exchange& exchange) {
   return SwitchRequest{region, is_dry_run.value_or(false)};
 }
 
-void start_switch(const Services& services, const ExchangePtr& exchange,
-                  const SwitchRequest& request, const RegionStatus& status) {
-  const auto plan = plan_switch(status, request.region);
-  if (!plan) return exchange->error(plan.error());
-  const std::string body = boost::json::serialize(boost::json::object{
-      {"from", status.active},
-      {"to", request.region},
-      {"changed", plan->is_change},
-      {"dry_run", request.is_dry_run},
-      {"text", plan->text},
-      {"warnings", boost::json::value_from(plan->warnings)},
-      {"jobs_without_node",
-       sample_json(status.regions.at(request.region).jobs_without_node,
-                   exchange->grant().principal(), cluster::RegionMonitor::kExampleJobs)}});
-  const bool is_write = plan->is_change && !request.is_dry_run;
+Reply start_switch(const Services& services, const ExchangePtr& exchange,
+                   const SwitchRequest& request, const RegionStatus& status) {
+  DK_ASSIGN(const auto plan, plan_switch(status, request.region));
+  auto json = JsonWriter::object();
+  json.field("from", status.active).field("to", request.region).field("changed", plan.is_change);
+  json.field("dry_run", request.is_dry_run).field("text", plan.text);
+  json.field("warnings", plan.warnings);
+  write_jobs_without_node(json, status.regions.at(request.region).jobs_without_node,
+                          exchange->grant().principal(), cluster::RegionMonitor::kExampleJobs);
+  const std::string body = json.take();
+  const bool is_write = plan.is_change && !request.is_dry_run;
   exchange->audit().set_changed(is_write);
-  if (!is_write) return exchange->json(200, body);
+  if (!is_write) return Response::json(200, body);
   store::Regions::Switch command;
   command.set_to(request.region);
-  submit_and_respond<store::Regions::Switch>(
+  return submit_and_respond<store::Regions::Switch>(
       services, exchange, state::Kind::SwitchRegion, command,
-      [exchange, body](const auto&) { exchange->json(200, body); });
+      [body](const auto&) { return Response::json(200, body); });
 }
 
-void post_switch(const Services& services, const ExchangePtr& exchange) {
-  const auto request = read_switch_request(*exchange);
-  if (!request) return exchange->error(request.error());
-  exchange->audit().target = request->region;
-  services.status.catch_up([&services, exchange, request](const Result<void>& caught_up) {
-    if (!caught_up) return exchange->error(caught_up.error());
-    with_region_status(services, exchange,
-                       std::bind_front(start_switch, std::cref(services), exchange, *request));
+Reply post_switch(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto request, read_switch_request(*exchange));
+  exchange->audit().target = request.region;
+  return after_catch_up(services, exchange, [&services, exchange, request] {
+    return with_region_status(
+        services, exchange, std::bind_front(start_switch, std::cref(services), exchange, request));
   });
 }
 
 }  // namespace
 
-boost::json::object regions_json(const RegionStatus& status, const auth::Principal& caller) {
-  boost::json::array regions;
+std::string regions_json(const RegionStatus& status, const auth::Principal& caller) {
+  auto json = JsonWriter::object();
+  json.field("active", status.active).key("regions").begin_array();
   for (const auto& [name, region] : status.regions) {
-    boost::json::array servers;
-    for (const cluster::RegionServer& server : region.servers) {
-      servers.push_back(
-          {{"name", server.name},
-           {"voter", server.is_voter},
-           {"status", server.status},
-           {"can_decrypt", server.can_decrypt ? boost::json::value(*server.can_decrypt) : nullptr},
-           {"lag_seconds", lag_json(server.lag)}});
-    }
     const bool is_active = name == status.active;
-    boost::json::object row{{"name", name},
-                            {"role", is_active ? "active" : "standby"},
-                            {"live_nodes", region.live_nodes},
-                            {"problems", boost::json::value_from(region.problems)},
-                            {"servers", std::move(servers)}};
-    if (!is_active) {
-      row["lag_seconds"] = lag_json(region.lag);
-      row["failover_ready"] = region.problems.empty();
-      row["jobs_without_node"] = sample_json(region.jobs_without_node, caller, kJobsInRegionStatus);
+    json.begin_object().field("name", name).field("role", is_active ? "active" : "standby");
+    json.field("live_nodes", region.live_nodes).field("problems", region.problems);
+    json.key("servers").begin_array();
+    for (const cluster::RegionServer& server : region.servers) {
+      json.begin_object().field("name", server.name).field("voter", server.is_voter);
+      json.field("status", server.status).field("can_decrypt", server.can_decrypt);
+      write_lag(json, server.lag);
+      json.end();
     }
-    regions.push_back(std::move(row));
+    json.end();
+    if (!is_active) {
+      write_lag(json, region.lag);
+      json.field("failover_ready", region.problems.empty());
+      write_jobs_without_node(json, region.jobs_without_node, caller, kJobsInRegionStatus);
+    }
+    json.end();
   }
-  boost::json::object body{{"active", status.active}, {"regions", std::move(regions)}};
+  json.end();
   if (const auto& unfinished = status.unfinished_switch) {
-    body["switch"] = {{"to", unfinished->to()},
-                      {"since", format_rfc3339(model::get_time(unfinished->since()))},
-                      {"by", unfinished->by()}};
+    json.key("switch").begin_object().field("to", unfinished->to());
+    json.field("since", model::get_time(unfinished->since())).field("by", unfinished->by());
   }
-  return body;
+  return json.take();
 }
 
 void add_region_routes(Router& router, const Services& services) {

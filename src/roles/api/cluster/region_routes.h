@@ -1,14 +1,13 @@
 // /v1/regions: the status of the standby regions, and the planned switch.
 #pragma once
 
-#include <boost/json.hpp>
+#include <string>
 
 #include "coordination/cluster/regions/region_monitor.h"
 #include "roles/api/cluster/routes.h"
 
 namespace dkron::api {
 
-boost::json::object regions_json(const cluster::RegionStatus& status,
-                                 const auth::Principal& caller);
+std::string regions_json(const cluster::RegionStatus& status, const auth::Principal& caller);
 
 }  // namespace dkron::api

@@ -100,11 +100,11 @@ Result<SchedulerStatus> read_scheduler_status(const Services& services, const au
   return SchedulerStatus{std::move(pause), std::move(due_jobs), awaits_reports};
 }
 
-void submit_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed,
-                   DueJobsJson due_jobs) {
+Reply submit_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed,
+                    DueJobsJson due_jobs) {
   store::ResumeSchedulerCommand command;
   command.set_skips_missed(skips_missed);
-  submit_and_respond<store::SchedulerAnswer>(
+  return submit_and_respond<store::SchedulerAnswer>(
       services, exchange, state::Kind::ResumeScheduler, command,
       [exchange, skips_missed, due_jobs = std::move(due_jobs)](const auto& answer) {
         exchange->audit().detail = skips_missed ? "missed=skip" : "missed=policy";
@@ -112,49 +112,44 @@ void submit_resume(const Services& services, const ExchangePtr& exchange, bool s
         auto json = JsonWriter::object();
         json.field("paused", false).field("changed", answer.changed());
         json.field("missed", skips_missed ? "skip" : "policy");
-        exchange->json(200,
-                       answer.changed() ? due_jobs.complete(json) : DueJobsJson().complete(json));
+        return Response::json(
+            200, answer.changed() ? due_jobs.complete(json) : DueJobsJson().complete(json));
       });
 }
 
 // The due jobs are listed first, because they are launched as soon as the resume commits.
-void list_and_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed) {
-  on_worker(services, exchange, [&services, skips_missed](const ExchangePtr& e) {
-    auto status = read_scheduler_status(services, e->grant());
-    if (!status) return e->error(status.error());
+Reply list_and_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed) {
+  return on_worker(services, exchange, [&services, skips_missed](const ExchangePtr& e) -> Reply {
+    DK_ASSIGN(auto status, read_scheduler_status(services, e->grant()));
     if (skips_missed) {
-      for (runner::DueJob& job : status->due_jobs) job.runs = 0;
+      for (runner::DueJob& job : status.due_jobs) job.runs = 0;
     }
-    services.loop.post([&services, e, skips_missed, due = DueJobsJson(*status)] {
-      submit_resume(services, e, skips_missed, due);
+    return on_loop(services, e, [&services, e, skips_missed, due = DueJobsJson(status)] {
+      return submit_resume(services, e, skips_missed, due);
     });
   });
 }
 
-void get_scheduler(const Services& services, const ExchangePtr& exchange) {
-  const auto status = read_scheduler_status(services, exchange->grant());
-  if (!status) return exchange->error(status.error());
-  if (!status->pause)
-    return exchange->json(200, JsonWriter::object().field("paused", false).take());
-  exchange->json(200, DueJobsJson(*status).complete(pause_json_head(*status->pause)));
+Reply get_scheduler(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto status, read_scheduler_status(services, exchange->grant()));
+  if (!status.pause) return Response::json(200, JsonWriter::object().field("paused", false).take());
+  return Response::json(200, DueJobsJson(status).complete(pause_json_head(*status.pause)));
 }
 
-void pause_scheduler(const Services& services, const ExchangePtr& exchange) {
-  submit_and_respond<store::SchedulerAnswer>(
+Reply pause_scheduler(const Services& services, const ExchangePtr& exchange) {
+  return submit_and_respond<store::SchedulerAnswer>(
       services, exchange, state::Kind::PauseScheduler, store::PauseSchedulerCommand(),
       [exchange](const auto& answer) {
         exchange->audit().set_changed(answer.changed());
-        exchange->json(200,
-                       pause_json_head(answer.pause()).field("changed", answer.changed()).take());
+        return Response::json(
+            200, pause_json_head(answer.pause()).field("changed", answer.changed()).take());
       });
 }
 
-void resume_scheduler(const Services& services, const ExchangePtr& exchange) {
-  const auto skips = read_skips_missed(exchange->request());
-  if (!skips) return exchange->error(skips.error());
-  services.status.catch_up([&services, exchange, skips = *skips](const Result<void>& caught_up) {
-    if (!caught_up) return exchange->error(caught_up.error());
-    list_and_resume(services, exchange, skips);
+Reply resume_scheduler(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto skips, read_skips_missed(exchange->request()));
+  return after_catch_up(services, exchange, [&services, exchange, skips] {
+    return list_and_resume(services, exchange, skips);
   });
 }
 

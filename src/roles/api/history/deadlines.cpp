@@ -1,5 +1,4 @@
 // GET /v1/deadlines and GET /v1/jobs/:job/deadlines.
-#include <boost/json.hpp>
 #include <set>
 
 #include "core/runner/deadlines/deadline_list.h"
@@ -7,6 +6,7 @@
 #include "core/state/history/run_index.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/history/routes.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/jobs/load_wait.h"
@@ -15,29 +15,24 @@
 namespace dkron::api {
 namespace {
 
-void respond_with_deadlines(const ExchangePtr& exchange, Result<runner::DeadlineList> list) {
-  if (!list) return exchange->error(list.error());
+Response respond_with_deadlines(const ExchangePtr& exchange, runner::DeadlineList list) {
   const auto is_shown = [&exchange](const std::string& job) {
     return exchange->grant().allows(auth::Capability::Read, job);
   };
-  const auto time = [](Instant at) { return nanos_as_json(state::index_time(at)); };
-  boost::json::array body;
-  for (runner::DeadlineView& view : list->deadlines) {
+  const auto time = [](Instant at) { return nanos_or_null(state::index_time(at)); };
+  auto json = JsonWriter::array();
+  for (runner::DeadlineView& view : list.deadlines) {
     runner::hide_jobs(is_shown, &view);
-    boost::json::object entry{{"job", view.job},
-                              {"root", view.root},
-                              {"status", to_string(view.status)},
-                              {"scheduled_at", time(view.scheduled_at)},
-                              {"finish_by", time(view.finish_by)},
-                              {"expected_end", time(view.expected_end)},
-                              {"finished_at", time(view.finished_at)},
-                              {"cause", runner::describe_cause(view)},
-                              {"critical_path", boost::json::value_from(view.critical_path)}};
-    if (view.has_pipeline_run) entry["pipeline_run"] = std::to_string(view.root_run);
-    body.push_back(std::move(entry));
+    json.begin_object().field("job", view.job).field("root", view.root);
+    json.field("status", to_string(view.status)).field("scheduled_at", time(view.scheduled_at));
+    json.field("finish_by", time(view.finish_by)).field("expected_end", time(view.expected_end));
+    json.field("finished_at", time(view.finished_at)).field("cause", runner::describe_cause(view));
+    json.field("critical_path", view.critical_path);
+    if (view.has_pipeline_run) json.field("pipeline_run", std::to_string(view.root_run));
+    json.end();
   }
-  exchange->add_header("X-Total-Count", std::to_string(list->total));
-  exchange->json(200, boost::json::serialize(body));
+  exchange->add_header("X-Total-Count", std::to_string(list.total));
+  return Response::json(200, json.take());
 }
 
 Result<runner::DeadlineList> read_all_deadlines(const Services& services,
@@ -80,8 +75,9 @@ Result<runner::DeadlineList> read_job_deadlines(const Services& services,
 }
 
 template <auto Read>
-void get_deadlines(const Services& services, const ExchangePtr& exchange) {
-  respond_with_deadlines(exchange, Read(services, *exchange));
+Reply get_deadlines(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto list, Read(services, *exchange));
+  return respond_with_deadlines(exchange, std::move(list));
 }
 
 }  // namespace

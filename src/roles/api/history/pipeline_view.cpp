@@ -268,8 +268,11 @@ Result<std::string> PipelineView::find_cause() const {
   const auto failure = pipeline_.first_failure();
   if (!failure) return "";
   DK_ASSIGN(const auto step, read_step(*failure));
-  const std::string text = describe(step);
-  return "step " + name_of(step.job()) + (text.starts_with("failed") ? " " : " was ") + text;
+  // Only these steps are described with a verb: "failed on some nodes", but "was skipped".
+  const bool has_failed = (!step.is_replaced() || step.open_runs() > 0) &&
+                          (step.outcome() == RunSummary::PARTIALLY_FAILED ||
+                           (step.outcome() == RunSummary::FAILED && !state::may_have_run(step)));
+  return "step " + name_of(step.job()) + (has_failed ? " " : " was ") + describe(step);
 }
 
 std::vector<std::string> PipelineView::obstacles_in(const state::ResumePlan& plan) const {

@@ -1,9 +1,8 @@
 // The routes for runs across jobs, and what they share.
 #pragma once
 
-#include <boost/json/value.hpp>
-
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "history.pb.h"
@@ -18,7 +17,7 @@ std::string_view run_outcome_name(store::RunSummary::Outcome outcome);
 bool has_execution(const store::Reader& reader, std::uint64_t uid, std::int64_t group,
                    std::string_view id);
 // Null for 0.
-boost::json::value nanos_as_json(std::int64_t time);
+std::optional<Instant> nanos_or_null(std::int64_t time);
 Result<std::size_t> read_limit(const Exchange& exchange, std::size_t standard, std::size_t most);
 
 }  // namespace dkron::api

@@ -1,6 +1,5 @@
 // GET /v1/runs: the runs and scheduled times of all jobs, newest first.
 #include <array>
-#include <boost/json.hpp>
 #include <unordered_set>
 
 #include "core/state/access/job_access.h"
@@ -12,7 +11,9 @@
 #include "core/state/views.h"
 #include "domain/model/execution_cause.h"
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/numbers.h"
 #include "roles/api/attention/due_times.h"
@@ -41,7 +42,9 @@ Result<std::int64_t> read_range_end(const Exchange& exchange, const std::string&
                                     Instant standard) {
   if (exchange.query(name).empty()) return state::index_time(standard);
   const auto time = parse_rfc3339(exchange.query(name));
-  if (!time) return invalid(name + " must be a time such as 2026-01-02T03:04:05Z");
+  if (!time)
+    return fail(ErrorCode::InvalidArgument, name + " must be a time such as 2026-01-02T03:04:05Z",
+                ErrorDetail::InvalidTime);
   return state::index_time(*time);
 }
 
@@ -147,87 +150,76 @@ bool is_obsolete(const store::Reader& reader, const RunSummary& run) {
 }
 
 // What the pipeline run knows about an unsuccessful run of its step.
-Result<void> add_step_marks(const store::Reader& reader, const RunSummary& run,
-                            boost::json::object* row) {
+Result<void> write_step_marks(JsonWriter& json, const store::Reader& reader,
+                              const RunSummary& run) {
   if (!run.has_pipeline() || run.count() != 0 || run.outcome() <= RunSummary::SUCCESS) return {};
   DK_ASSIGN(const auto step, state::read_message<store::PipelineStep>(
                                  reader, state::step_key(run.pipeline(), run.job())));
   if (step.group() != run.time()) return {};
-  if (!step.marked_by().empty()) (*row)["marked_by"] = step.marked_by();
-  if (state::may_have_run(step)) (*row)["may_have_run"] = true;
+  json.field_if_set("marked_by", step.marked_by());
+  json.field_if_set("may_have_run", state::may_have_run(step));
   return {};
 }
 
-Result<void> add_run_cause(const RunSummary& run, const OutageLog& outages, RunCauses& causes,
-                           boost::json::object* row) {
+Result<void> write_run_cause(JsonWriter& json, const RunSummary& run, const OutageLog& outages,
+                             RunCauses& causes) {
   const bool is_run = run.count() == 0;
   std::string cause;
   if (run.http_error() != 0) {
-    (*row)["http_error"] = run.http_error();
+    json.field("http_error", run.http_error());
     cause = model::http_status_text(run.http_error());
   } else if (run.outcome() == RunSummary::WAITING) {
     DK_ASSIGN(cause, causes.of_wait(run));
   } else if (is_run && run.outcome() > RunSummary::SUCCESS) {
     DK_ASSIGN(cause, causes.of_finished_run(run.uid(), run.time()));
   }
-  if (!cause.empty()) (*row)["cause"] = cause;
+  json.field_if_set("cause", cause);
   if (is_run && run.kind() != store::OpenGroup::LATE) return {};
   const Instant first = Instant::from_unix_nanos(is_run ? run.scheduled_at() : run.time());
   const Instant last = is_run ? first : first + Duration(run.length_ns());
   if (const PastOutage* outage = outages.blame(first, last, run.reason()))
-    (*row)["outage"] = outage->to_json();
+    json.field("outage", RawJson{outage->to_json()});
   return {};
 }
 
-boost::json::object run_summary_json(const RunSelection& selection, const RunSummary& run) {
+void write_run_summary(JsonWriter& json, const RunSelection& selection, const RunSummary& run) {
   const auto may_read = [&selection](const std::string& job) {
     return selection.grant.allows(auth::Capability::Read, job);
   };
   const bool is_run = run.count() == 0;
   const bool has_ended = run.outcome() > RunSummary::RUNNING;
+  const bool has_own_time = is_run || run.kind() >= store::OpenGroup::DEPENDENT;
   const std::int64_t end = run.time() + run.length_ns();
-  boost::json::object row{
-      {"job", run.job()},
-      {"time", format_rfc3339(Instant::from_unix_nanos(run.time()))},
-      {"run_id", nullptr},
-      {"outcome", run_outcome_name(run.outcome())},
-      {"reason", state::reason_name(run.reason())},
-      {"kind", is_superseded(run) ? "superseded" : run_kind_name(run.kind())},
-      {"scheduled_at",
-       nanos_as_json(is_run || run.kind() >= store::OpenGroup::DEPENDENT ? run.scheduled_at()
-                                                                         : run.time())},
-      {"started_at", nanos_as_json(run.nodes().empty() ? 0 : run.time() + run.wait_ns())},
-      {"finished_at", nanos_as_json(is_run && has_ended ? end : 0)},
-      {"nodes", boost::json::array(run.nodes().begin(), run.nodes().end())},
-      {"attempts", run.attempts()},
-      {"pool", run.pool()},
-      {"count", std::max(run.count(), 1U)},
-      {"until", nanos_as_json(is_run ? 0 : end)}};
-  if (is_run) row["run_id"] = std::to_string(run.time());
-  if (run.count_is_minimum()) row["count_is_minimum"] = true;
+  json.field("job", run.job()).field("time", Instant::from_unix_nanos(run.time()));
+  json.field("run_id", is_run ? std::optional(std::to_string(run.time())) : std::nullopt);
+  json.field("outcome", run_outcome_name(run.outcome()));
+  json.field("reason", state::reason_name(run.reason()));
+  json.field("kind", is_superseded(run) ? "superseded" : run_kind_name(run.kind()));
+  json.field("scheduled_at", nanos_or_null(has_own_time ? run.scheduled_at() : run.time()));
+  json.field("started_at", nanos_or_null(run.nodes().empty() ? 0 : run.time() + run.wait_ns()));
+  json.field("finished_at", nanos_or_null(is_run && has_ended ? end : 0));
+  json.field("nodes", run.nodes()).field("attempts", run.attempts()).field("pool", run.pool());
+  json.field("count", std::max(run.count(), 1U)).field("until", nanos_or_null(is_run ? 0 : end));
+  json.field_if_set("count_is_minimum", run.count_is_minimum());
   if (!run.blocked_by().empty())
-    row["blocked_by"] = may_read(run.blocked_by()) ? run.blocked_by() : "(hidden)";
+    json.field("blocked_by", may_read(run.blocked_by()) ? run.blocked_by() : "(hidden)");
   if (run.has_pipeline()) {
     state::JobSummary root;
     const bool is_known = selection.index.find(run.pipeline().uid(), &root) && may_read(root.name);
-    row["pipeline"] = {{"job", is_known ? root.name : run.job()},
-                       {"id", std::to_string(run.pipeline().group())}};
+    json.key("pipeline").begin_object().field("job", is_known ? root.name : run.job());
+    json.field("id", std::to_string(run.pipeline().group())).end();
   }
-  return row;
 }
 
-Result<boost::json::array> list_interruptions(const store::Reader& reader,
-                                              const state::RunQuery& query) {
-  boost::json::array list;
+Result<std::string> interruptions_json(const store::Reader& reader, const state::RunQuery& query) {
+  auto json = JsonWriter::array();
   const auto add = [&](const char* kind, const store::Time& since, const store::Time& until,
                        const std::string& by) {
     const std::int64_t first = state::index_time(model::get_time(since));
     const std::int64_t last = state::index_time(model::get_time(until));
     if (first == 0 || first > query.before.time || (last != 0 && last < query.ended_since)) return;
-    list.push_back({{"kind", kind},
-                    {"since", nanos_as_json(first)},
-                    {"until", nanos_as_json(last)},
-                    {"by", by}});
+    json.begin_object().field("kind", kind).field("since", nanos_or_null(first));
+    json.field("until", nanos_or_null(last)).field("by", by).end();
   };
   DK_ASSIGN(auto scheduler, state::read_scheduler(reader));
   DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
@@ -236,7 +228,7 @@ Result<boost::json::array> list_interruptions(const store::Reader& reader,
   for (const auto& pause : scheduler.past()) add("pause", pause.since(), pause.until(), pause.by());
   for (const auto& recovery : recoveries.list()) add("recovery", recovery.at(), recovery.at(), "");
   add("restore", restore.decided_until(), restore.decided_until(), "");
-  return list;
+  return json.take();
 }
 
 Result<std::string> run_list_json(const Services& services, const Exchange& exchange) {
@@ -254,29 +246,28 @@ Result<std::string> run_list_json(const Services& services, const Exchange& exch
   DK_ASSIGN(const auto outages, OutageLog::read(*reader, query.now));
   RunCauses causes(*reader, exchange.grant().principal());
   DK_ASSIGN(const auto page, state::search_runs(*reader, query));
-  DK_ASSIGN(auto interruptions, list_interruptions(*reader, query));
-  boost::json::object body;
-  boost::json::array& runs = body["runs"].emplace_array();
+  DK_ASSIGN(const auto interruptions, interruptions_json(*reader, query));
+  auto json = JsonWriter::object();
+  json.key("runs").begin_array();
   for (const RunSummary& run : page.runs) {
-    boost::json::object row = run_summary_json(selection, run);
-    DK_TRY(add_step_marks(*reader, run, &row));
-    DK_TRY(add_run_cause(run, outages, causes, &row));
-    runs.push_back(std::move(row));
+    write_run_summary(json.begin_object(), selection, run);
+    DK_TRY(write_step_marks(json, *reader, run));
+    DK_TRY(write_run_cause(json, run, outages, causes));
+    json.end();
   }
-  body["next_cursor"] = nullptr;
-  if (page.next)
-    body["next_cursor"] = std::to_string(page.next->time) + "-" + std::to_string(page.next->uid);
-  body["complete_since"] = nanos_as_json(page.complete_since);
-  body["interruptions"] = std::move(interruptions);
-  body["outages"] = outages.to_json(Instant::from_unix_nanos(query.ended_since),
-                                    Instant::from_unix_nanos(query.before.time));
-  return boost::json::serialize(body);
+  std::optional<std::string> cursor;
+  if (page.next) cursor = std::to_string(page.next->time) + "-" + std::to_string(page.next->uid);
+  json.end().field("next_cursor", cursor);
+  json.field("complete_since", nanos_or_null(page.complete_since));
+  json.field("interruptions", RawJson{interruptions});
+  json.field("outages", RawJson{outages.to_json(Instant::from_unix_nanos(query.ended_since),
+                                                Instant::from_unix_nanos(query.before.time))});
+  return json.take();
 }
 
-void get_run_list(const Services& services, const ExchangePtr& exchange) {
-  auto body = run_list_json(services, *exchange);
-  if (!body) return exchange->error(body.error());
-  exchange->json(200, std::move(*body));
+Reply get_run_list(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto body, run_list_json(services, *exchange));
+  return Response::json(200, std::move(body));
 }
 
 }  // namespace
@@ -300,9 +291,9 @@ bool has_execution(const store::Reader& reader, std::uint64_t uid, std::int64_t 
                        *ended, [id](const auto& row) { return state::has_execution_id(row, id); }));
 }
 
-boost::json::value nanos_as_json(std::int64_t time) {
-  if (time == 0) return nullptr;
-  return boost::json::string(format_rfc3339(Instant::from_unix_nanos(time)));
+std::optional<Instant> nanos_or_null(std::int64_t time) {
+  if (time == 0) return std::nullopt;
+  return Instant::from_unix_nanos(time);
 }
 
 Result<std::size_t> read_limit(const Exchange& exchange, std::size_t standard, std::size_t most) {

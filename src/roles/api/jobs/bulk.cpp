@@ -8,7 +8,9 @@
 #include <memory>
 #include <utility>
 
+#include "lib/base/assert.h"
 #include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/jobs/bulk_selection.h"
 #include "roles/api/jobs/load_wait.h"
 #include "roles/api/jobs/routes.h"
@@ -87,6 +89,7 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
   }
 
   void record(const std::string& name, const Result<void>& outcome) {
+    DK_ASSERT(pending_ > 0);
     --pending_;
     const ErrorCode code = outcome ? ErrorCode::Ok : outcome.error().code;
     const bool is_unknown = code == ErrorCode::OutcomeUnknown;
@@ -104,7 +107,9 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
       stopped_ = message;
   }
 
-  void respond() const {
+  void respond() const { exchange_->respond(report()); }
+
+  Response report() const {
     auth::AuditEvent& audit = exchange_->audit();
     audit.detail =
         fmt::format("succeeded {}, failed {}, unknown {}", succeeded_, failed_, unknown_);
@@ -131,7 +136,7 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
                                               : std::string(exchange_->query("cursor"));
     json.field("cursor", remaining > 0 ? cursor : "");
     json.field("stopped", stopped_);
-    exchange_->json(200, json.take());
+    return Response::json(200, json.take());
   }
 
   const Services& services_;
@@ -147,19 +152,19 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
   std::string stopped_;
 };
 
-void change_matching_jobs(const Services& services, BulkAction action, auth::Capability capability,
-                          const ExchangePtr& exchange) {
-  auto options = read_write_options(*exchange);
-  if (!options) return exchange->error(options.error());
-  if (options->only_if.kind != state::Condition::Kind::None)
-    return exchange->error(400, "If-Match and If-None-Match apply to single jobs; use expect");
+Reply change_matching_jobs(const Services& services, BulkAction action, auth::Capability capability,
+                           const ExchangePtr& exchange) {
+  DK_ASSIGN(auto options, read_write_options(*exchange));
+  if (options.only_if.kind != state::Condition::Kind::None)
+    return invalid("If-Match and If-None-Match apply to single jobs; use expect");
   // When a series of requests is repeated, a job can come under another cursor.
-  options->repeatable.fingerprint = options->repeatable.request_id;
-  auto selection = select_bulk_jobs(services, *exchange, capability, action == BulkAction::Delete);
-  if (!selection) return exchange->error(selection.error());
+  options.repeatable.fingerprint = options.repeatable.request_id;
+  DK_ASSIGN(auto selection,
+            select_bulk_jobs(services, *exchange, capability, action == BulkAction::Delete));
   const auto change =
-      std::make_shared<BulkChange>(services, exchange, action, *options, std::move(*selection));
+      std::make_shared<BulkChange>(services, exchange, action, options, std::move(selection));
   services.loop.post([change] { change->advance(); });
+  return Response::later();
 }
 
 RouteHandler bulk_handler(const Services& services, BulkAction action,
@@ -167,12 +172,11 @@ RouteHandler bulk_handler(const Services& services, BulkAction action,
   return [&services, action, capability](const ExchangePtr& exchange) {
     if (exchange->flag("dry_run")) exchange->audit().kind = auth::AuditKind::Read;
     // A server that lags would select by outdated definitions.
-    services.status.catch_up(
-        [&services, action, capability, exchange](const Result<void>& current) {
-          if (!current) return exchange->error(current.error());
-          on_worker(services, exchange,
-                    std::bind_front(change_matching_jobs, std::cref(services), action, capability));
-        });
+    return after_catch_up(services, exchange, [&services, action, capability, exchange] {
+      return on_worker(
+          services, exchange,
+          std::bind_front(change_matching_jobs, std::cref(services), action, capability));
+    });
   };
 }
 

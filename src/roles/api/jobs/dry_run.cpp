@@ -14,46 +14,38 @@
 
 namespace dkron::api {
 
-bool authorize_as(const ExchangePtr& exchange, const auth::Action& action) {
-  auto grant = auth::authorize(exchange->grant().shared_principal(), action);
-  if (!grant) {
-    exchange->error(grant.error());
-    return false;
-  }
-  exchange->set_grant(std::move(*grant));
-  return true;
+Result<void> authorize_as(const ExchangePtr& exchange, const auth::Action& action) {
+  DK_ASSIGN(auto grant, auth::authorize(exchange->grant().shared_principal(), action));
+  exchange->set_grant(std::move(grant));
+  return {};
 }
 
-void answer_dry_run(const Services& services, const ExchangePtr& exchange,
-                    const state::Requirement& requirement,
-                    const std::vector<std::string>& warnings) {
+Reply answer_dry_run(const Services& services, const state::Requirement& requirement,
+                     const std::vector<std::string>& warnings) {
   const auto allowed = cluster::check_cluster_version(requirement, services.cluster.versions());
   // A real write waits while the leader is about to raise the version.
-  if (!allowed && allowed.error().code != ErrorCode::Unavailable)
-    return exchange->error(allowed.error());
-  exchange->json(200, JsonWriter::object().field("warnings", warnings).take());
+  if (!allowed && allowed.error().code != ErrorCode::Unavailable) return fail(allowed.error());
+  return Response::json(200, JsonWriter::object().field("warnings", warnings).take());
 }
 
 namespace {
 
-void try_delete_job(const Services& services, const ExchangePtr& exchange) {
+Reply try_delete_job(const Services& services, const ExchangePtr& exchange) {
   const std::string& name = exchange->parameter(0);
-  if (authorize_as(exchange, {auth::on_job(auth::Capability::Write), bit(auth::Verb::Delete),
-                              "/v1/jobs/" + auth::as_one_segment(name), name}))
-    answer_dry_run(services, exchange, {}, {});
+  DK_TRY(authorize_as(exchange, {auth::on_job(auth::Capability::Write), bit(auth::Verb::Delete),
+                                 "/v1/jobs/" + auth::as_one_segment(name), name}));
+  return answer_dry_run(services, {}, {});
 }
 
-void try_set_calendar(const Services& services, const ExchangePtr& exchange) {
-  if (!authorize_as(exchange, {auth::kByPath, bit(auth::Verb::Update),
-                               "/v1/calendars/" + auth::as_one_segment(exchange->parameter(0))}))
-    return;
-  on_worker(services, exchange, [&services](const ExchangePtr& e) {
-    auto calendar = model::parse_calendar(e->request().body, services.clock.wall());
-    if (!calendar) return e->error(calendar.error());
+Reply try_set_calendar(const Services& services, const ExchangePtr& exchange) {
+  DK_TRY(authorize_as(exchange, {auth::kByPath, bit(auth::Verb::Update),
+                                 "/v1/calendars/" + auth::as_one_segment(exchange->parameter(0))}));
+  return on_worker(services, exchange, [&services](const ExchangePtr& e) -> Reply {
+    DK_ASSIGN(auto calendar, model::parse_calendar(e->request().body, services.clock.wall()));
     const state::Requirement requirement = state::requirement_of(
-        state::to_write({e->parameter(0), std::move(calendar->days), "", calendar->recurrence}));
-    services.loop.post([&services, e, requirement, warnings = std::move(calendar->warnings)] {
-      answer_dry_run(services, e, requirement, warnings);
+        state::to_write({e->parameter(0), std::move(calendar.days), "", calendar.recurrence}));
+    return on_loop(services, e, [&services, requirement, warnings = std::move(calendar.warnings)] {
+      return answer_dry_run(services, requirement, warnings);
     });
   });
 }
@@ -73,13 +65,13 @@ Result<model::JobReview> try_definition(const Services& services, model::Job job
   return review_job(services, job);
 }
 
-void answer_dry_save(const Services& services, const ExchangePtr& exchange, model::Job job,
-                     const model::JobReview& review, std::vector<std::string> warnings) {
-  if (services.jobs.is_paused()) return exchange->error(503, kPausedText);
+Reply answer_dry_save(const Services& services, model::Job job, const model::JobReview& review,
+                      std::vector<std::string> warnings) {
+  if (services.jobs.is_paused()) return fail(ErrorCode::Unavailable, std::string(kPausedText));
   for (std::string& found : find_save_warnings(services, job, review))
     warnings.push_back(std::move(found));
   executor::drop_needless_confinement(services.executors, &job);
-  answer_dry_run(services, exchange, state::requirement_to_save(job), warnings);
+  return answer_dry_run(services, state::requirement_to_save(job), warnings);
 }
 
 void add_dry_run_routes(Router& router, const Services& services, const RouteHandler& save) {
@@ -87,10 +79,10 @@ void add_dry_run_routes(Router& router, const Services& services, const RouteHan
   const RouteOptions options{.audit_kind = auth::AuditKind::Read};
   router.add(
       Method::Post, "/v1/dry-run/jobs", auth::kAuthenticated,
-      [save](const ExchangePtr& e) {
-        if (authorize_as(e, {auth::on_some_jobs(auth::Capability::Write),
-                             bit(auth::Verb::Create) | bit(auth::Verb::Update), "/v1/jobs"}))
-          save(e);
+      [save](const ExchangePtr& e) -> Reply {
+        DK_TRY(authorize_as(e, {auth::on_some_jobs(auth::Capability::Write),
+                                bit(auth::Verb::Create) | bit(auth::Verb::Update), "/v1/jobs"}));
+        return save(e);
       },
       options);
   router.add(Method::Delete, "/v1/dry-run/jobs/:job", auth::kAuthenticated,

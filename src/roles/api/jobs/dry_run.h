@@ -16,14 +16,13 @@ namespace dkron::api {
 Result<model::JobReview> try_definition(const Services& services, model::Job job,
                                         std::string_view new_pool = {});
 
-// Gives the exchange the grant that the real route would. False after it has responded.
-bool authorize_as(const ExchangePtr& exchange, const auth::Action& action);
-void answer_dry_run(const Services& services, const ExchangePtr& exchange,
-                    const state::Requirement& requirement,
-                    const std::vector<std::string>& warnings);
+// Gives the exchange the grant that the real route would.
+Result<void> authorize_as(const ExchangePtr& exchange, const auth::Action& action);
+Reply answer_dry_run(const Services& services, const state::Requirement& requirement,
+                     const std::vector<std::string>& warnings);
 // Takes the place of submitting a job that has passed the checks of POST /v1/jobs.
-void answer_dry_save(const Services& services, const ExchangePtr& exchange, model::Job job,
-                     const model::JobReview& review, std::vector<std::string> warnings);
+Reply answer_dry_save(const Services& services, model::Job job, const model::JobReview& review,
+                      std::vector<std::string> warnings);
 // `save` makes the checks of POST /v1/jobs, and ends in answer_dry_save().
 void add_dry_run_routes(Router& router, const Services& services, const RouteHandler& save);
 

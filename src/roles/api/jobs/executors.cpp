@@ -1,58 +1,56 @@
 // The executors of this server and their settings, for forms and reference pages.
-#include <boost/json.hpp>
+#include <string_view>
+#include <vector>
 
+#include "lib/base/text/json_writer.h"
 #include "roles/api/jobs/routes.h"
 
 namespace dkron::api {
 namespace {
 
-boost::json::object describe_executor(const executor::Descriptor& descriptor) {
-  boost::json::array settings;
+void write_executor(JsonWriter& json, const executor::Descriptor& descriptor) {
+  json.begin_object().field("name", descriptor.name).key("settings").begin_array();
   for (const executor::Setting& setting : descriptor.settings) {
-    settings.push_back(boost::json::object{{"name", setting.name},
-                                           {"label", setting.label},
-                                           {"type", to_string(setting.type)},
-                                           {"use", to_string(setting.use)},
-                                           {"description", setting.description},
-                                           {"default", setting.default_value},
-                                           {"secret", setting.is_secret}});
+    json.begin_object().field("name", setting.name).field("label", setting.label);
+    json.field("type", to_string(setting.type)).field("use", to_string(setting.use));
+    json.field("description", setting.description).field("default", setting.default_value);
+    json.field("secret", setting.is_secret).end();
   }
-  return {{"name", descriptor.name}, {"settings", std::move(settings)}};
+  json.end().end();
 }
 
-void get_executors(const Services& services, const ExchangePtr& exchange) {
-  boost::json::array all;
+Reply get_executors(const Services& services, const ExchangePtr&) {
+  auto json = JsonWriter::array();
   for (const executor::Descriptor* descriptor : services.executors.descriptors())
-    all.push_back(describe_executor(*descriptor));
-  exchange->json(200, boost::json::serialize(all));
+    write_executor(json, *descriptor);
+  return Response::json(200, json.take());
 }
 
 // Dkron's form converts each string to its property's type, and saves any default into the job. So
 // the types are real ones, and there are no defaults.
-boost::json::object executor_schema(const executor::Descriptor& descriptor) {
+void write_executor_schema(JsonWriter& json, const executor::Descriptor& descriptor) {
   using Type = executor::Setting::Type;
-  boost::json::object properties;
-  boost::json::array required;
+  std::vector<std::string_view> required;
+  json.begin_object().field("type", "object").key("properties").begin_object();
   for (const executor::Setting& setting : descriptor.settings) {
     const char* type = setting.type == Type::Boolean   ? "boolean"
                        : setting.type == Type::Integer ? "integer"
                                                        : "string";
-    properties[setting.name] = boost::json::object{
-        {"type", type}, {"title", setting.label}, {"description", setting.description}};
+    json.key(setting.name).begin_object().field("type", type).field("title", setting.label);
+    json.field("description", setting.description).end();
     if (setting.use == executor::Setting::Use::Required) required.emplace_back(setting.name);
   }
-  return {
-      {"type", "object"}, {"properties", std::move(properties)}, {"required", std::move(required)}};
+  json.end().field("required", required).end();
 }
 
-void get_executor_schemas(const Services& services, const ExchangePtr& exchange) {
-  boost::json::array all;
+Reply get_executor_schemas(const Services& services, const ExchangePtr&) {
+  auto json = JsonWriter::array();
   for (const executor::Descriptor* descriptor : services.executors.descriptors()) {
-    boost::json::object entry{{"id", descriptor->name}, {"name", descriptor->name}};
-    if (!descriptor->settings.empty()) entry["schema"] = executor_schema(*descriptor);
-    all.push_back(std::move(entry));
+    json.begin_object().field("id", descriptor->name).field("name", descriptor->name);
+    if (!descriptor->settings.empty()) write_executor_schema(json.key("schema"), *descriptor);
+    json.end();
   }
-  exchange->json(200, boost::json::serialize(all));
+  return Response::json(200, json.take());
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "core/state/views.h"
 #include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/jobs/routes.h"
 
 namespace dkron::api {
@@ -79,31 +80,27 @@ void append_ordered(JsonWriter& json, const Jobs& jobs) {
   }
 }
 
-void get_job_graph(const Services& services, const ExchangePtr& exchange) {
-  const auto job = read_job(services, exchange, exchange->parameter(0));
-  if (!job) return;
+Reply get_job_graph(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto job, state::require_job(services.store.reader(), exchange->parameter(0)));
   const store::Reader& reader = services.store.reader();
   const auth::Grant grant(exchange->grant().shared_principal());
   Jobs ancestors;
-  auto read = collect(
-      reader, grant, {job->name}, [](const model::Job& j) { return j.all_parents(); }, &ancestors);
+  DK_TRY(collect(
+      reader, grant, {job.name}, [](const model::Job& j) { return j.all_parents(); }, &ancestors));
   std::deque<std::string> roots;
   for (const auto& [name, ancestor] : ancestors) {
     if (parents_in(ancestors, ancestor).empty()) roots.push_back(name);
   }
   Jobs family;
-  if (read) {
-    read = collect(
-        reader, grant, std::move(roots), [](const model::Job& j) { return j.dependent_jobs; },
-        &family);
-  }
-  if (!read) return exchange->error(read.error());
-  if (family.empty()) family.emplace(job->name, *job);  // A path rule granted only this route.
+  DK_TRY(collect(
+      reader, grant, std::move(roots), [](const model::Job& j) { return j.dependent_jobs; },
+      &family));
+  if (family.empty()) family.emplace(job.name, job);  // A path rule granted only this route.
   auto json = JsonWriter::object();
   json.key("jobs").begin_array();
   append_ordered(json, family);
   const bool is_cut = family.size() >= kJobLimit || ancestors.size() >= kJobLimit;
-  exchange->json(200, json.end().field("is_cut", is_cut).take());
+  return Response::json(200, json.end().field("is_cut", is_cut).take());
 }
 
 }  // namespace

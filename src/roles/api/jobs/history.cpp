@@ -4,6 +4,7 @@
 #include "core/state/definitions/job_versions.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/paging.h"
 
@@ -16,18 +17,18 @@ void write_version(JsonWriter& json, const state::JobVersion& version) {
   json.field("job", RawJson{model::to_json(version.job)}).end();
 }
 
-void get_job_history(const Services& services, const ExchangePtr& exchange) {
-  const auto versions = state::list_versions(services.store.reader(), exchange->parameter(0));
-  if (!versions) return exchange->error(versions.error());
-  if (versions->empty())
-    return exchange->error(404, "job " + exchange->parameter(0) + " not found");
+Reply get_job_history(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto versions,
+            state::list_versions(services.store.reader(), exchange->parameter(0)));
+  if (versions.empty())
+    return fail(ErrorCode::NotFound, "job " + exchange->parameter(0) + " not found");
   const Page wanted = read_page(*exchange);
   auto json = JsonWriter::array();
-  for (std::uint64_t i = wanted.start; i < std::min(versions->size(), wanted.end); ++i) {
-    write_version(json, (*versions)[i]);
+  for (std::uint64_t i = wanted.start; i < std::min(versions.size(), wanted.end); ++i) {
+    write_version(json, versions[i]);
   }
-  exchange->add_header("X-Total-Count", std::to_string(versions->size()));
-  exchange->json(200, json.take());
+  exchange->add_header("X-Total-Count", std::to_string(versions.size()));
+  return Response::json(200, json.take());
 }
 
 }  // namespace

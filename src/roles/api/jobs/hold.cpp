@@ -2,6 +2,7 @@
 #include <string>
 
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "roles/api/jobs/routes.h"
@@ -23,17 +24,18 @@ Result<store::HoldJobCommand> read_hold_command(Exchange& exchange) {
   exchange.audit().detail = (until.empty() ? "" : "until " + until + ": ") + reason;
   if (until.empty()) return command;
   const auto end = parse_rfc3339(until);
-  if (!end) return invalid("until must be a time such as 2026-01-02T03:04:05Z");
+  if (!end)
+    return fail(ErrorCode::InvalidArgument, "until must be a time such as 2026-01-02T03:04:05Z",
+                ErrorDetail::InvalidTime);
   model::set_time(command.mutable_hold()->mutable_until(), *end);
   return command;
 }
 
-void change_hold(const Services& services, const ExchangePtr& exchange) {
-  const auto command = read_hold_command(*exchange);
-  if (!command) return exchange->error(command.error());
-  submit_and_respond<store::JobState::Hold>(
-      services, exchange, state::Kind::HoldJob, *command, [&services, exchange](const auto&) {
-        answer_job(services, exchange, 200, exchange->parameter(0));
+Reply change_hold(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto command, read_hold_command(*exchange));
+  return submit_and_respond<store::JobState::Hold>(
+      services, exchange, state::Kind::HoldJob, command, [&services, exchange](const auto&) {
+        return answer_job(services, exchange, 200, exchange->parameter(0));
       });
 }
 

@@ -1,6 +1,7 @@
 // GET /v1/jobs and GET /v1/backup.
 #include "core/state/access/job_access.h"
 #include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/jobs/job_cache.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/jobs/load_wait.h"
@@ -19,57 +20,81 @@ std::string concatenate(const std::vector<JobCache::Rendered>& rendered) {
   return list.take();
 }
 
-void answer_jobs(const Services& services, JobCache& cache, const ExchangePtr& exchange,
-                 const state::IndexPage& page, std::vector<std::string> warnings = {}) {
-  const auth::Grant& grant = exchange->grant();
+Result<std::vector<JobCache::Rendered>> render_jobs(const Services& services, JobCache& cache,
+                                                    const auth::Grant& grant,
+                                                    const std::vector<state::JobRef>& jobs) {
   JobCache::Redact redact;
   if (!grant.allows_all(auth::Capability::Read))
     redact = [&grant](const model::Job& job) { return state::redacted(grant, job); };
-  auto rendered = cache.get(services.store.reader(), page.jobs, redact);
-  if (!rendered) return exchange->error(rendered.error());
-  exchange->add_header("X-Total-Count", std::to_string(page.total));
-  std::string body = concatenate(*rendered);
+  return cache.get(services.store.reader(), jobs, redact);
+}
+
+Reply answer_jobs(const ExchangePtr& exchange, std::string body, std::uint64_t total,
+                  std::vector<std::string> warnings = {}) {
+  exchange->add_header("X-Total-Count", std::to_string(total));
   if (body.size() > kFileLimitBytes) {
     warnings.emplace_back(
         "this list exceeds the 64 MiB that POST /v1/restore accepts; "
         "restore it with `dkron import`, or back up with a snapshot");
   }
   add_warning_header(exchange, warnings);
-  exchange->json(200, std::move(body));
+  return Response::json(200, std::move(body));
+}
+
+// What POST /v1/restore takes.
+Reply export_jobs(const Services& services, JobCache& cache, const ExchangePtr& exchange) {
+  DK_TRY(services.index.check_loaded());
+  exchange->add_header("Content-Disposition", "attachment; filename=\"jobs.json\"");
+  state::IndexQuery query;
+  state::confine(exchange->grant(), auth::Capability::Read, &query);
+  const state::IndexPage page = services.index.list(query);
+  DK_ASSIGN(const auto rendered, render_jobs(services, cache, exchange->grant(), page.jobs));
+  return answer_jobs(exchange, concatenate(rendered), page.total);
+}
+
+Result<std::string> job_list_json(const Services& services, JobCache& cache,
+                                  const Exchange& exchange, const std::vector<state::JobRef>& jobs,
+                                  Instant now) {
+  if (!exchange.flag("with_troubles"))
+    return render_jobs(services, cache, exchange.grant(), jobs).map(&concatenate);
+  DK_ASSIGN(const Instant late_before, read_late_before(services.store.reader(), now));
+  auto list = JsonWriter::array();
+  for (const state::JobRef& job : jobs) {
+    DK_ASSIGN(const auto rendered, render_jobs(services, cache, exchange.grant(), {job}));
+    if (rendered.empty()) continue;  // It has just been deleted.
+    list.value(RawJson{with_troubles(*rendered.front(), services.index, job.uid, late_before)});
+  }
+  return list.take();
+}
+
+Reply get_jobs(const Services& services, JobCache& cache, const ExchangePtr& exchange) {
+  const store::Reader& reader = services.store.reader();
+  const Instant now = services.clock.wall();
+  DK_ASSIGN(const auto page,
+            find_jobs(*exchange, services.index, reader, now, auth::Capability::Read));
+  DK_ASSIGN(auto body, job_list_json(services, cache, *exchange, page.jobs, now));
+  return answer_jobs(exchange, std::move(body), page.total,
+                     find_filter_faults(*exchange, reader,
+                                        {"_start", "_end", "_sort", "_order", "pretty",
+                                         "consistent", "by", "with_troubles"}));
 }
 
 }  // namespace
 
 void add_job_list_route(Router& router, const Services& services) {
   auto& cache = router.make_state<JobCache>();
-  // What POST /v1/restore takes.
-  add_route_across_jobs(
-      router, services, net::Method::Get, "/v1/backup", auth::on_some_jobs(auth::Capability::Read),
-      [&services, &cache](const ExchangePtr& exchange) {
-        on_worker(services, exchange, [&services, &cache](const ExchangePtr& e) {
-          if (const auto loaded = services.index.check_loaded(); !loaded)
-            return e->error(loaded.error());
-          e->add_header("Content-Disposition", "attachment; filename=\"jobs.json\"");
-          state::IndexQuery query;
-          state::confine(e->grant(), auth::Capability::Read, &query);
-          answer_jobs(services, cache, e, services.index.list(query));
-        });
-      },
-      {.audit_kind = auth::AuditKind::Export});
-
-  add_route_across_jobs(
-      router, services, net::Method::Get, "/v1/jobs", auth::on_some_jobs(auth::Capability::Read),
-      [&services, &cache](const ExchangePtr& exchange) {
-        on_worker(services, exchange, [&services, &cache](const ExchangePtr& e) {
-          const auto page = find_jobs(*e, services.index, services.store.reader(),
-                                      services.clock.wall(), auth::Capability::Read);
-          if (!page) return e->error(page.error());
-          answer_jobs(services, cache, e, *page,
-                      find_filter_faults(
-                          *e, services.store.reader(),
-                          {"_start", "_end", "_sort", "_order", "pretty", "consistent", "by"}));
-        });
+  const auto on_a_worker = [&services, &cache](decltype(&get_jobs) list) -> RouteHandler {
+    return [&services, &cache, list](const ExchangePtr& exchange) {
+      return on_worker(services, exchange, [&services, &cache, list](const ExchangePtr& e) {
+        return list(services, cache, e);
       });
+    };
+  };
+  constexpr auth::Rule kReadsJobs = auth::on_some_jobs(auth::Capability::Read);
+  add_route_across_jobs(router, services, net::Method::Get, "/v1/backup", kReadsJobs,
+                        on_a_worker(export_jobs), {.audit_kind = auth::AuditKind::Export});
+  add_route_across_jobs(router, services, net::Method::Get, "/v1/jobs", kReadsJobs,
+                        on_a_worker(get_jobs));
 }
 
 }  // namespace dkron::api

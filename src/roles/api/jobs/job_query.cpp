@@ -10,8 +10,10 @@
 #include "core/state/access/job_access.h"
 #include "core/state/pools/pools.h"
 #include "core/state/views.h"
+#include "lib/base/assert.h"
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "roles/api/jobs/job_troubles.h"
@@ -260,6 +262,20 @@ Result<state::IndexPage> list_by_definitions(const ListQuery& query, const state
 Result<Instant> read_late_before(const store::Reader& reader, Instant now) {
   DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
   return pause ? Instant() : now - kLateAfter;
+}
+
+std::string with_troubles(std::string_view job_json, const state::JobIndex& index,
+                          std::uint64_t uid, Instant late_before) {
+  DK_ASSERT(job_json.size() > 2 && job_json.starts_with('{') && job_json.ends_with('}'));
+  auto json = JsonWriter::object();
+  json.value(RawJson{job_json.substr(1, job_json.size() - 2)});  // All of its fields.
+  json.key("troubles").begin_array();
+  if (state::JobSummary job; index.find(uid, &job)) {
+    for (const TroubleKind& kind : kTroubleKinds) {
+      if (has_trouble(job, kind.trouble, late_before)) json.value(kind.code);
+    }
+  }
+  return json.take();
 }
 
 bool is_job_filter(std::string_view parameter) {

@@ -5,6 +5,7 @@
 // decide, and to sort the matches by a field that the index lacks.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <initializer_list>
 #include <string>
@@ -19,6 +20,10 @@ namespace dkron::api {
 
 // For has_trouble(). No job is late while the scheduler is paused.
 Result<Instant> read_late_before(const store::Reader& reader, Instant now);
+// The job's JSON with the field `troubles`. It judges as the filter `attention` does. A job becomes
+// late without any change, so the result must not be cached.
+std::string with_troubles(std::string_view job_json, const state::JobIndex& index,
+                          std::uint64_t uid, Instant late_before);
 
 bool is_job_filter(std::string_view parameter);
 // A sentence for each of the first few parameters that are neither filters nor among `others`, are

@@ -1,5 +1,5 @@
-// The reasons for which a job needs attention. The filter `attention` and the attention list both
-// use this table. Pure functions, thread-safe.
+// The reasons for which a job needs attention. The filter `attention`, the attention list and a
+// job's field `troubles` all use this table. Pure functions, thread-safe.
 #pragma once
 
 #include <array>

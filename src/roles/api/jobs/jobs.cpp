@@ -4,10 +4,12 @@
 #include "core/state/views.h"
 #include "domain/model/jobs/job_file.h"
 #include "domain/model/jobs/job_json.h"
-#include "extensions/executor/secret_settings.h"
 #include "domain/model/jobs/job_warnings.h"
+#include "extensions/executor/secret_settings.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 #include "roles/api/jobs/dry_run.h"
+#include "roles/api/jobs/job_query.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/pipelines/step_starts.h"
 #include "roles/api/warnings.h"
@@ -16,23 +18,22 @@ namespace dkron::api {
 namespace {
 
 // A refused definition has another text than other refusals.
-void answer_refusal(const ExchangePtr& exchange, const Error& error) {
-  if (error.code == ErrorCode::InvalidArgument) {
-    // A hint follows Dkron 4's text, which includes the period.
-    std::string text = "Job validation failed: " + error.message;
-    const std::size_t hint = text.ends_with(')') ? text.rfind(" (hint: ") : text.npos;
-    exchange->error(400, text.insert(std::min(hint, text.size()), "."));
-  } else {
-    exchange->error(error);
-  }
+Error as_refusal(Error error) {
+  if (error.code != ErrorCode::InvalidArgument) return error;
+  // A hint follows Dkron 4's text, which includes the period.
+  std::string& text = error.message.insert(0, "Job validation failed: ");
+  const std::size_t hint = text.ends_with(')') ? text.rfind(" (hint: ") : text.npos;
+  text.insert(std::min(hint, text.size()), ".");
+  return error;
 }
 
 // The response hides the dependent jobs that the caller may not read.
-void answer_written(const Services& services, const ExchangePtr& exchange, int status,
-                    const model::Job& job) {
+Reply answer_written(const Services& services, const ExchangePtr& exchange, int status,
+                     const model::Job& job) {
   if (job.dependent_jobs.empty()) return answer_stored(exchange, status, job);
-  respond_about_jobs(services, exchange, job.dependent_jobs.size(),
-                     [exchange, status, job] { answer_stored(exchange, status, job); });
+  return respond_about_jobs(services, exchange, job.dependent_jobs.size(), [exchange, status, job] {
+    return answer_stored(exchange, status, job);
+  });
 }
 
 // A caller who cannot read the executions still learns how the run that it waited for has ended.
@@ -57,11 +58,11 @@ Result<void> check_may_create(const Exchange& exchange, const state::JobIndex& i
   return auth::authorize(exchange.grant().shared_principal(), create).map([](const auto&) {});
 }
 
-void answer_created(const Services& services, const ExchangePtr& exchange,
-                    const model::SharedJob& job, Instant asked_at,
-                    std::vector<std::string> warnings) {
-  compute(
-      services, !is_quick_to_review(services, *job),
+Reply answer_created(const Services& services, const ExchangePtr& exchange,
+                     const model::SharedJob& job, Instant asked_at,
+                     std::vector<std::string> warnings) {
+  return compute(
+      services, exchange, !is_quick_to_review(services, *job),
       [&services, exchange, job] {
         return std::pair(review_job(services, job),
                          find_pipeline_notices(services, exchange->grant(), *job));
@@ -76,126 +77,138 @@ void answer_created(const Services& services, const ExchangePtr& exchange,
         add_warning_header(exchange, warnings);
         add_notice_headers(services, exchange, *job, asked_at, reviewed.second);
         exchange->add_header("Location", "/v1/jobs/" + net::encode_segment(job->name));
-        answer_written(services, exchange, 201, *job);
+        return answer_written(services, exchange, 201, *job);
       });
 }
 
-void submit_job(const Services& services, const ExchangePtr& exchange, const model::SharedJob& job,
-                std::vector<std::string> warnings) {
-  const auto options = read_write_options(*exchange);
-  if (!options) return exchange->error(options.error());
-  services.control.submit(state::SaveJob{job, *options}, [&services, exchange,
-                                                          asked_at = services.clock.wall(),
-                                                          warnings = std::move(warnings),
-                                                          repeatable = options->repeatable](
-                                                             Result<model::SharedJob>&& saved) {
-    if (!saved) return answer_refusal(exchange, saved.error());
+// The response waits for the launch, which a crash after it would lose silently.
+Reply run_on_create(const Services& services, const ExchangePtr& exchange,
+                    const model::SharedJob& job, state::Repeatable repeatable, Instant asked_at,
+                    std::vector<std::string> warnings) {
+  state::WriteOptions options = caller_options(*exchange);
+  options.repeatable = continued(repeatable, 1);
+  auto report = [&services, exchange, job, asked_at,
+                 warnings = std::move(warnings)](const Result<state::StartedRun>& run) mutable {
+    exchange->audit().detail += run ? ", with runoncreate" : ", but runoncreate failed";
+    if (!run) {
+      log::error("api: Unable to run job.", {{"job", job->name}, {"error", run.error()}});
+      warnings.push_back("runoncreate: " + run.error().message);
+    }
+    return answer_created(services, exchange, job, asked_at, warnings);
+  };
+  services.control.submit(state::RunJob{.name = job->name, .options = options},
+                          on_result(exchange, std::move(report)));
+  return Response::later();
+}
+
+Reply submit_job(const Services& services, const ExchangePtr& exchange, const model::SharedJob& job,
+                 std::vector<std::string> warnings) {
+  DK_ASSIGN(const auto options, read_write_options(*exchange));
+  auto report = [&services, exchange, asked_at = services.clock.wall(),
+                 warnings = std::move(warnings),
+                 repeatable = options.repeatable](const Result<model::SharedJob>& saved) -> Reply {
+    if (!saved) return fail(as_refusal(saved.error()));
     const model::SharedJob& stored = *saved;
     exchange->audit().detail = stored->disabled ? "saved as disabled" : "saved as enabled";
-    if (!exchange->flag("runoncreate") || stored->disabled)
-      return answer_created(services, exchange, stored, asked_at, warnings);
-    state::WriteOptions run_options = caller_options(*exchange);
-    run_options.repeatable = continued(repeatable, 1);
-    // The answer waits for the launch, which a crash behind it would lose without a word.
-    services.control.submit(
-        state::RunJob{.name = stored->name, .options = run_options},
-        [&services, exchange, asked_at, warnings = warnings,
-         stored](const Result<state::StartedRun>& run) mutable {
-          exchange->audit().detail += run ? ", with runoncreate" : ", but runoncreate failed";
-          if (!run) {
-            log::error("api: Unable to run job.", {{"job", stored->name}, {"error", run.error()}});
-            warnings.push_back("runoncreate: " + run.error().message);
-          }
-          answer_created(services, exchange, stored, asked_at, warnings);
-        });
-  });
+    if (exchange->flag("runoncreate") && !stored->disabled)
+      return run_on_create(services, exchange, stored, repeatable, asked_at, warnings);
+    return answer_created(services, exchange, stored, asked_at, warnings);
+  };
+  services.control.submit(state::SaveJob{job, options}, on_result(exchange, std::move(report)));
+  return Response::later();
 }
 
-void save_job(const Services& services, const ExchangePtr& exchange, const model::SharedJob& job,
-              std::vector<std::string> warnings) {
+Reply save_job(const Services& services, const ExchangePtr& exchange, const model::SharedJob& job,
+               std::vector<std::string> warnings) {
   if (services.control.is_leader()) return submit_job(services, exchange, job, std::move(warnings));
   // A bad definition is reported as such even while there is no leader.
-  compute(
-      services, !executor::is_quick_to_check(services.executors, *job),
+  return compute(
+      services, exchange, !executor::is_quick_to_check(services.executors, *job),
       [&services, job] { return services.jobs.validate(*job); },
-      [&services, exchange, job, warnings = std::move(warnings)](const Result<void>& valid) {
-        if (!valid) return answer_refusal(exchange, valid.error());
-        submit_job(services, exchange, job, warnings);
+      [&services, exchange, job,
+       warnings = std::move(warnings)](const Result<void>& valid) -> Reply {
+        if (!valid) return fail(as_refusal(valid.error()));
+        return submit_job(services, exchange, job, warnings);
       });
 }
 
-void try_job(const Services& services, const ExchangePtr& exchange, const model::SharedJob& job,
-             std::vector<std::string> warnings) {
-  compute(
-      services, true,
+Reply try_job(const Services& services, const ExchangePtr& exchange, const model::SharedJob& job,
+              std::vector<std::string> warnings) {
+  return compute(
+      services, exchange, true,
       [&services, exchange, job] {
         return try_definition(services, *job, exchange->query("new_pool"));
       },
-      [&services, exchange, job,
-       warnings = std::move(warnings)](const Result<model::JobReview>& review) {
-        if (!review) return answer_refusal(exchange, review.error());
-        answer_dry_save(services, exchange, *job, *review, warnings);
+      [&services, job,
+       warnings = std::move(warnings)](const Result<model::JobReview>& review) -> Reply {
+        if (!review) return fail(as_refusal(review.error()));
+        return answer_dry_save(services, *job, *review, warnings);
       });
 }
 
 using Save = decltype(&save_job);
 
-void set_parsed_job(const Services& services, const ExchangePtr& exchange,
-                    const std::string& name_in_path, Save save, Result<model::Job>&& job,
-                    std::vector<std::string> warnings) {
+Reply set_parsed_job(const Services& services, const ExchangePtr& exchange,
+                     const std::string& name_in_path, Save save, Result<model::Job>&& job,
+                     std::vector<std::string> warnings) {
   if (!job) {
-    return exchange->error(400, "Unable to parse payload: " + job.error().message + ".");
+    return fail(ErrorCode::InvalidArgument, "Unable to parse payload: " + job.error().message + ".",
+                job.error().detail);
   }
   if (job->name.empty()) job->name = name_in_path;
   if (!name_in_path.empty() && job->name != name_in_path) {
-    return exchange->error(400, "name in path and body differ");
+    return invalid("name in path and body differ");
   }
   exchange->audit().target = job->name;
   const auth::Grant& grant = exchange->grant();
   state::stamp_with_caller(grant, &*job);
   if (grant.principal().is_admin)
     return save(services, exchange, std::move(*job), std::move(warnings));
-  if (auto allowed = check_may_create(*exchange, services.index, job->name); !allowed)
-    return exchange->error(allowed.error());
+  DK_TRY(check_may_create(*exchange, services.index, job->name));
   if (exchange->flag("runoncreate") && !grant.allows(auth::Capability::Trigger, job->name))
-    return exchange->error(
-        auth::deny(grant.principal(), auth::Capability::Trigger, job->name).value());
+    return auth::deny(grant.principal(), auth::Capability::Trigger, job->name);
   const model::SharedJob wanted(std::move(*job));
-  after_check(
+  return after_check(
       services, exchange, true,
       [&grant, wanted](auto& reader) { return state::authorize_save(reader, grant, *wanted); },
       [&services, exchange, wanted, warnings, save] {
-        save(services, exchange, wanted, warnings);
+        return save(services, exchange, wanted, warnings);
       });
 }
 
-void set_job(const Services& services, const ExchangePtr& exchange, const std::string& name_in_path,
-             Save save = save_job) {
+Reply set_job(const Services& services, const ExchangePtr& exchange,
+              const std::string& name_in_path, Save save = save_job) {
   // Elsewhere the leader decides: this server may not know yet that the pause is over.
   if (services.control.is_leader() && services.jobs.is_paused())
-    return exchange->error(503, kPausedText);
+    return fail(ErrorCode::Unavailable, std::string(kPausedText));
   const auto warnings = std::make_shared<std::vector<std::string>>();
-  compute(
-      services, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
+  return compute(
+      services, exchange, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
       [exchange, warnings] { return model::parse_job(exchange->request().body, true, &*warnings); },
       [&services, exchange, name_in_path, save, warnings](Result<model::Job>&& job) {
-        set_parsed_job(services, exchange, name_in_path, save, std::move(job), *warnings);
+        return set_parsed_job(services, exchange, name_in_path, save, std::move(job), *warnings);
       });
 }
 
-void delete_job(const Services& services, const ExchangePtr& exchange) {
-  const auto options = read_write_options(*exchange);
-  if (!options) return exchange->error(options.error());
-  on_worker(services, exchange, [&services, options = *options](const ExchangePtr& e) {
-    auto job = read_job(services, e, e->parameter(0),
-                        [&services](const ExchangePtr& late) { delete_job(services, late); });
-    if (!job) return;
-    services.loop.post([&services, e, options, job = std::move(*job)] {
-      services.control.submit(state::DeleteJob{job.name, options},
-                              [e, job](const Result<void>& done) {
-                                if (!done) return e->error(done.error());
-                                answer_stored(e, 200, job);
-                              });
+Reply get_job(const Services& services, const ExchangePtr& exchange) {
+  const store::Reader& reader = services.store.reader();
+  DK_ASSIGN(const auto job, state::require_job(reader, exchange->parameter(0)));
+  Response response = answer_stored(exchange, 200, job);
+  if (exchange->flag("with_troubles")) {
+    DK_ASSIGN(const Instant late_before, read_late_before(reader, services.clock.wall()));
+    response.http.body = with_troubles(response.http.body, services.index, job.uid, late_before);
+  }
+  return response;
+}
+
+Reply delete_job(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto options, read_write_options(*exchange));
+  return on_worker(services, exchange, [&services, options](const ExchangePtr& e) {
+    auto job = state::require_job(services.store.reader(), e->parameter(0));
+    if (!job) return retry_if_missing(services, e, job.error(), loop_handler(services, delete_job));
+    return on_loop(services, e, [&services, e, options, job = std::move(*job)] {
+      return submit_write(services, e, state::DeleteJob{job.name, options},
+                          [e, job] { return answer_stored(e, 200, job); });
     });
   });
 }
@@ -206,78 +219,82 @@ void warn_if_needed(const ExchangePtr& exchange, const model::Job& job) {
                                 ", and will skip the times that depend on its next runs"});
 }
 
-void submit_run(const Services& services, const ExchangePtr& exchange, const state::RunJob& request,
-                std::int64_t continued_run) {
-  services.control.submit(request, [&services, exchange, continued_run,
-                                    wait = request.wait](const Result<state::StartedRun>& started) {
-    if (!started) return exchange->error(started.error());
-    exchange->add_header("Location", exchange->request().target);
-    exchange->audit().detail = "group " + std::to_string(started->group);
-    exchange->add_header("X-Dkron-Group", std::to_string(started->group));
-    if (!started->job.needs.empty()) {
-      add_warning_header(
-          exchange,
-          {"a manual run does not wait for the jobs that " + started->job.name + " needs" +
-           (started->job.waiting_times > 0
-                ? ", and does not replace the scheduled times that are waiting"
-                : "")});
-    }
-    if (continued_run != 0) {
-      exchange->audit().detail += ", continues pipeline run " + std::to_string(continued_run);
-      exchange->add_header("X-Dkron-Pipeline-Run", std::to_string(continued_run));
-    } else if (!started->job.dependent_jobs.empty()) {
-      exchange->add_header("X-Dkron-Pipeline-Run", std::to_string(started->group));
-    }
-    // As the original answers, even when the run is over.
-    if (!wait) return answer_written(services, exchange, 200, started->job);
-    on_worker(services, exchange,
-              [&services, before = started->job, group = started->group](const ExchangePtr& e) {
-                if (!e->grant().allows(auth::Capability::Logs, before.name))
-                  add_run_result(*e, *services.store.snapshot(), before, group);
-                auto now = state::find_job(services.store.reader(), before.name);
-                answer_stored(e, 200, now && *now ? **now : before);
-              });
-  });
+Reply answer_started(const Services& services, const ExchangePtr& exchange,
+                     const state::StartedRun& started, bool has_waited,
+                     std::int64_t continued_run) {
+  exchange->add_header("Location", exchange->request().target);
+  exchange->audit().detail = "group " + std::to_string(started.group);
+  exchange->add_header("X-Dkron-Group", std::to_string(started.group));
+  if (!started.job.needs.empty()) {
+    add_warning_header(
+        exchange, {"a manual run does not wait for the jobs that " + started.job.name + " needs" +
+                   (started.job.waiting_times > 0
+                        ? ", and does not replace the scheduled times that are waiting"
+                        : "")});
+  }
+  if (continued_run != 0) {
+    exchange->audit().detail += ", continues pipeline run " + std::to_string(continued_run);
+    exchange->add_header("X-Dkron-Pipeline-Run", std::to_string(continued_run));
+  } else if (!started.job.dependent_jobs.empty()) {
+    exchange->add_header("X-Dkron-Pipeline-Run", std::to_string(started.group));
+  }
+  // As the original answers, even when the run is over.
+  if (!has_waited) return answer_written(services, exchange, 200, started.job);
+  return on_worker(services, exchange,
+                   [&services, before = started.job, group = started.group](const ExchangePtr& e) {
+                     if (!e->grant().allows(auth::Capability::Logs, before.name))
+                       add_run_result(*e, *services.store.snapshot(), before, group);
+                     auto now = state::find_job(services.store.reader(), before.name);
+                     return answer_stored(e, 200, now && *now ? **now : before);
+                   });
 }
 
-void start_run(const Services& services, const ExchangePtr& exchange,
-               const state::RunJob& request) {
+Reply submit_run(const Services& services, const ExchangePtr& exchange,
+                 const state::RunJob& request, std::int64_t continued_run) {
+  return submit_write(
+      services, exchange, request,
+      [&services, exchange, continued_run, wait = request.wait](const state::StartedRun& started) {
+        return answer_started(services, exchange, started, wait, continued_run);
+      });
+}
+
+Reply start_run(const Services& services, const ExchangePtr& exchange,
+                const state::RunJob& request) {
   if (request.repeats.empty() && !has_parent(services.index, request.name))
     return submit_run(services, exchange, request, 0);
-  compute(
-      services, true,
+  return compute(
+      services, exchange, true,
       [&services, exchange, request] {
         return review_step_start(*services.store.snapshot(), exchange->grant().principal(),
                                  request.name, request.repeats, services.clock.wall());
       },
-      [&services, exchange, request](const Result<StepStart>& start) {
-        if (!start) return exchange->error(start.error());
+      [&services, exchange, request](const Result<StepStart>& start) -> Reply {
+        DK_TRY(start);
         add_warning_header(exchange, start->warnings);
-        submit_run(services, exchange, request, start->continued_run);
+        return submit_run(services, exchange, request, start->continued_run);
       });
 }
 
-void run_with_inputs(const Services& services, const ExchangePtr& exchange,
-                     Result<model::RunInputsPtr> inputs) {
-  const auto write = read_write_options(*exchange);
-  if (!write) return exchange->error(write.error());
-  if (!inputs) return exchange->error(inputs.error());
+Reply run_with_inputs(const Services& services, const ExchangePtr& exchange,
+                      Result<model::RunInputsPtr> inputs) {
+  DK_ASSIGN(const auto write, read_write_options(*exchange));
+  DK_TRY(inputs);
   if (const auto more =
           *inputs ? model::find_text_after_json(exchange->request().body) : std::nullopt)
     add_warning_header(exchange, {more->to_string() + ": the text after the inputs is ignored"});
   const state::RunJob request{exchange->parameter(0), exchange->flag("respect_concurrency"),
-                              exchange->flag("wait"), *write, std::move(*inputs)};
-  after_check(
+                              exchange->flag("wait"), write, std::move(*inputs)};
+  return after_check(
       services, exchange, state::needs_store(exchange->grant(), request.inputs),
       [exchange, inputs = request.inputs](const store::Reader& reader) {
         return state::authorize_inputs(reader, exchange->grant(), exchange->parameter(0), inputs);
       },
-      [&services, exchange, request] { start_run(services, exchange, request); });
+      [&services, exchange, request] { return start_run(services, exchange, request); });
 }
 
-void run_job(const Services& services, const ExchangePtr& exchange) {
-  compute(
-      services, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
+Reply run_job(const Services& services, const ExchangePtr& exchange) {
+  return compute(
+      services, exchange, exchange->request().body.size() > executor::kQuickCheckLimitBytes,
       [exchange] {
         auto inputs = model::parse_run_inputs(exchange->request().body);
         if (inputs && !*inputs && !model::is_blank_run_body(exchange->request().body))
@@ -288,25 +305,23 @@ void run_job(const Services& services, const ExchangePtr& exchange) {
       std::bind_front(run_with_inputs, std::cref(services), exchange));
 }
 
-void repeat_run(const Services& services, const ExchangePtr& exchange) {
-  const auto write = read_write_options(*exchange);
-  if (!write) return exchange->error(write.error());
+Reply repeat_run(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto write, read_write_options(*exchange));
   // A replay passes the inputs of somebody else's run.
   const auth::Grant& grant = exchange->grant();
   if (const std::string& name = exchange->parameter(0); !grant.allows(auth::Capability::Logs, name))
-    return exchange->error(auth::deny(grant.principal(), auth::Capability::Logs, name).value());
-  find_run(services, exchange,
-           [&services, write = *write](const ExchangePtr& e, const model::Job& job,
-                                       const model::Execution& run) {
-             start_run(services, e,
-                       {job.name, e->flag("respect_concurrency"), e->flag("wait"), write,
-                        run.inputs, run.id(), run.scheduled_at});
-           });
+    return auth::deny(grant.principal(), auth::Capability::Logs, name);
+  return find_run(
+      services, exchange,
+      [&services, write](const ExchangePtr& e, const model::Job& job, const model::Execution& run) {
+        return start_run(services, e,
+                         {job.name, e->flag("respect_concurrency"), e->flag("wait"), write,
+                          run.inputs, run.id(), run.scheduled_at});
+      });
 }
 
-void toggle_job(const Services& services, const ExchangePtr& exchange) {
-  const auto options = read_write_options(*exchange);
-  if (!options) return exchange->error(options.error());
+Reply toggle_job(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto options, read_write_options(*exchange));
   auto wish = state::ToggleWish::Flip;
   if (exchange->has_query("disabled")) {
     wish = exchange->flag("disabled") ? state::ToggleWish::Disable : state::ToggleWish::Enable;
@@ -316,15 +331,14 @@ void toggle_job(const Services& services, const ExchangePtr& exchange) {
   if (state::JobRef ref; services.index.find(exchange->parameter(0), &ref))
     services.index.find(ref.uid, &before);
   const std::uint64_t revision = before.schedule_revision;
-  services.control.submit(state::ToggleJob{exchange->parameter(0), wish, *options},
-                          [&services, exchange, revision](const Result<model::Job>& job) {
-                            if (!job) return exchange->error(job.error());
-                            exchange->audit().detail = job->disabled ? "disabled" : "enabled";
-                            exchange->audit().set_changed(job->schedule_revision != revision);
-                            warn_if_needed(exchange, *job);
-                            exchange->add_header("Location", exchange->request().target);
-                            answer_written(services, exchange, 200, *job);
-                          });
+  return submit_write(services, exchange, state::ToggleJob{exchange->parameter(0), wish, options},
+                      [&services, exchange, revision](const model::Job& job) {
+                        exchange->audit().detail = job.disabled ? "disabled" : "enabled";
+                        exchange->audit().set_changed(job.schedule_revision != revision);
+                        warn_if_needed(exchange, job);
+                        exchange->add_header("Location", exchange->request().target);
+                        return answer_written(services, exchange, 200, job);
+                      });
 }
 
 }  // namespace
@@ -332,14 +346,14 @@ void toggle_job(const Services& services, const ExchangePtr& exchange) {
 void add_single_job_routes(Router& router, const Services& services) {
   using net::Method;
   router.add(Method::Post, "/v1/jobs", auth::on_some_jobs(auth::Capability::Write),
-             [&services](const ExchangePtr& e) { set_job(services, e, ""); },
+             [&services](const ExchangePtr& e) { return set_job(services, e, ""); },
              {.other_verbs = bit(auth::Verb::Update)});
   router.add(Method::Patch, "/v1/jobs", auth::on_some_jobs(auth::Capability::Write),
-             [&services](const ExchangePtr& e) { set_job(services, e, ""); });
+             [&services](const ExchangePtr& e) { return set_job(services, e, ""); });
   router.add(Method::Put, "/v1/jobs/:job", auth::on_job(auth::Capability::Write),
-             [&services](const ExchangePtr& e) { set_job(services, e, e->parameter(0)); });
+             [&services](const ExchangePtr& e) { return set_job(services, e, e->parameter(0)); });
   router.add(Method::Get, "/v1/jobs/:job", auth::on_job(auth::Capability::Read),
-             [&services](const ExchangePtr& e) { answer_job(services, e, 200, e->parameter(0)); });
+             worker_handler(services, get_job));
   router.add(Method::Delete, "/v1/jobs/:job", auth::on_job(auth::Capability::Write),
              loop_handler(services, delete_job));
   router.add(Method::Post, "/v1/jobs/:job", auth::on_job(auth::Capability::Trigger),
@@ -351,8 +365,9 @@ void add_single_job_routes(Router& router, const Services& services) {
              {.audit_kind = auth::AuditKind::Run});
   router.add(Method::Post, "/v1/jobs/:job/toggle", auth::on_job(auth::Capability::Toggle),
              loop_handler(services, toggle_job));
-  add_dry_run_routes(router, services,
-                     [&services](const ExchangePtr& e) { set_job(services, e, "", try_job); });
+  add_dry_run_routes(router, services, [&services](const ExchangePtr& e) {
+    return set_job(services, e, "", try_job);
+  });
 }
 
 }  // namespace dkron::api

@@ -12,11 +12,12 @@ class LoadWait {
   LoadWait(const Services& services, RouteHandler handler)
       : services_(services), handler_(std::move(handler)), timer_(services.loop.make_timer()) {}
 
-  void handle(ExchangePtr exchange) {
+  Reply handle(const ExchangePtr& exchange) {
     if (!services_.index.is_loading() || waiting_.size() == kRequestsLimit)
-      return handler_(std::move(exchange));
+      return handler_(exchange);
     if (waiting_.empty()) timer_->start(kPoll, [this] { release(); });
-    waiting_.emplace_back(services_.clock.steady() + kLongestWait, std::move(exchange));
+    waiting_.emplace_back(services_.clock.steady() + kLongestWait, exchange);
+    return Response::later();
   }
 
  private:
@@ -29,7 +30,8 @@ class LoadWait {
     for (; !waiting_.empty(); waiting_.pop_front()) {
       if (may_wait && services_.clock.steady() < waiting_.front().first)
         return timer_->start(kPoll, [this] { release(); });
-      handler_(waiting_.front().second);
+      const ExchangePtr& exchange = waiting_.front().second;
+      exchange->respond(handler_(exchange));
     }
   }
 

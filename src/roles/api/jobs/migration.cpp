@@ -99,37 +99,33 @@ std::string verdict_json(const Services& services, const model::Job& job,
   return json.field("runs", runs).field("warnings", warnings).take();
 }
 
-void validate_job(const Services& services, const ExchangePtr& exchange) {
+Reply validate_job(const Services& services, const ExchangePtr& exchange) {
   std::vector<std::string> warnings;
-  auto parsed = model::parse_job(exchange->request().body, false, &warnings);
-  if (!parsed) return exchange->error(parsed.error());
+  DK_ASSIGN(auto parsed, model::parse_job(exchange->request().body, false, &warnings));
   // The warnings reveal which secrets exist, so the caller must be allowed to save the job.
-  const auto allowed = state::authorize_save(services.store.reader(), exchange->grant(), *parsed);
-  if (!allowed) return exchange->error(allowed.error());
-  const auto review = try_definition(services, *parsed);
-  services.loop.post([&services, exchange, job = std::move(*parsed), review, warnings] {
-    exchange->json(200, verdict_json(services, job, review, warnings));
+  DK_TRY(state::authorize_save(services.store.reader(), exchange->grant(), parsed));
+  const auto review = try_definition(services, parsed);
+  return on_loop(services, exchange, [&services, job = std::move(parsed), review, warnings] {
+    return Response::json(200, verdict_json(services, job, review, warnings));
   });
 }
 
-void import_history(const Services& services, const ExchangePtr& exchange) {
-  auto command = read_import_command(*exchange);
-  if (!command) return exchange->error(command.error());
+Reply import_history(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto command, read_import_command(*exchange));
   const auth::Grant& grant = exchange->grant();
-  if (command->has_enable_after() && !grant.allows(auth::Capability::Toggle, command->name()))
-    return exchange->error(
-        auth::deny(grant.principal(), auth::Capability::Toggle, command->name()).value());
-  services.loop.post([&services, exchange, command = std::move(*command)] {
+  if (command.has_enable_after() && !grant.allows(auth::Capability::Toggle, command.name()))
+    return auth::deny(grant.principal(), auth::Capability::Toggle, command.name());
+  return on_loop(services, exchange, [&services, exchange, command = std::move(command)] {
     const bool enables = command.has_enable_after();
     const bool has_more = enables || command.has_phase() || command.has_results();
-    submit_and_respond<store::ImportHistoryAnswer>(
+    return submit_and_respond<store::ImportHistoryAnswer>(
         services, exchange, state::Kind::ImportHistory, command,
         [exchange, enables, has_more](const auto& answer) {
           exchange->audit().detail = "executions added " +
                                      std::to_string(answer.added_executions()) +
                                      (enables ? ", enabled" : "");
           exchange->audit().set_changed(has_more || answer.added_executions() > 0);
-          exchange->json(
+          return Response::json(
               200,
               JsonWriter::object().field("added_executions", answer.added_executions()).take());
         });

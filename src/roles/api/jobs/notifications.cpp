@@ -1,11 +1,12 @@
 // The routes that send sample notifications.
-#include <boost/json.hpp>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/state/views.h"
 #include "domain/model/mail_addresses.h"
-#include "domain/model/unicode.h"
+#include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/json_fields.h"
 #include "roles/leader/sample_sender.h"
@@ -21,46 +22,48 @@ std::string without_response_body(const std::string& response) {
   return response.substr(0, status == response.npos ? status : response.find(':', status));
 }
 
-void send_samples(const Services& services, const ExchangePtr& exchange, model::Job job) {
-  if (services.samples == nullptr) return exchange->error(503, "this server is being recovered");
+Reply send_samples(const Services& services, const ExchangePtr& exchange, model::Job job) {
+  if (services.samples == nullptr)
+    return fail(ErrorCode::Unavailable, "this server is being recovered");
   const bool is_admin =
       auth::authorize(exchange->grant().shared_principal(), {auth::kAdmin}).has_value();
-  const auto respond = [exchange, is_admin](const std::vector<leader::SampleResult>& results) {
-    boost::json::array all;
+  const auto respond = [is_admin](const std::vector<leader::SampleResult>& results) {
+    auto json = JsonWriter::array();
     for (const leader::SampleResult& one : results) {
       const std::string response = is_admin ? one.response : without_response_body(one.response);
-      all.push_back(boost::json::object{{"destination", one.destination},
-                                        {"target", model::to_valid_utf8(one.target)},
-                                        {"ok", one.is_ok},
-                                        {"response", model::to_valid_utf8(response)}});
+      json.begin_object().field("destination", one.destination).field("target", one.target);
+      json.field("ok", one.is_ok).field("response", response).end();
     }
-    exchange->json(200, boost::json::serialize(all));
+    return Response::json(200, json.take());
   };
-  if (!services.samples->try_send(std::move(job), respond))
-    exchange->error(429, "other notification tests are in progress; try again shortly");
+  if (!services.samples->try_send(std::move(job), on_result(exchange, respond)))
+    return fail(ErrorCode::RateLimited,
+                "other notification tests are in progress; try again shortly");
+  return Response::later();
 }
 
-void test_server_notifications(const Services& services, const ExchangePtr& exchange) {
+Reply test_server_notifications(const Services& services, const ExchangePtr& exchange) {
   if (exchange->request().body.size() > kSampleBodyLimitBytes)
-    return exchange->error(413, "the body is larger than 4 KiB");
-  const auto fields = read_json_fields(exchange->request().body, {"email"});
-  if (!fields) return exchange->error(fields.error());
-  const auto email = string_field(*fields, "email");
-  if (!email) return exchange->error(email.error());
-  if (!model::parse_mail_addresses(*email).invalid.empty())
-    return exchange->error(400, "email must be a list of addresses, separated by commas");
+    return fail(ErrorCode::TooLarge, "the body is larger than 4 KiB");
+  DK_ASSIGN(const auto fields, read_json_fields(exchange->request().body, {"email"}));
+  DK_ASSIGN(const auto email, string_field(fields, "email"));
+  if (!model::parse_mail_addresses(email).invalid.empty())
+    return invalid("email must be a list of addresses, separated by commas");
   model::Job job;
   job.name = "dkron-test";
-  job.owner_email = *email;
-  send_samples(services, exchange, std::move(job));
+  job.owner_email = email;
+  return send_samples(services, exchange, std::move(job));
 }
 
-void test_job_notifications(const Services& services, const ExchangePtr& exchange) {
-  auto job = read_job(services, exchange, exchange->parameter(0),
-                      worker_handler(services, test_job_notifications));
-  if (!job) return;
-  services.loop.post(
-      [&services, exchange, job = std::move(*job)] { send_samples(services, exchange, job); });
+Reply test_job_notifications(const Services& services, const ExchangePtr& exchange) {
+  auto job = state::require_job(services.store.reader(), exchange->parameter(0));
+  if (!job) {
+    return retry_if_missing(services, exchange, job.error(),
+                            worker_handler(services, test_job_notifications));
+  }
+  return on_loop(services, exchange, [&services, exchange, job = std::move(*job)] {
+    return send_samples(services, exchange, job);
+  });
 }
 
 }  // namespace

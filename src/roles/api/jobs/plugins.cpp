@@ -1,30 +1,25 @@
 // The plugins of this server, and the state of their processes.
-#include <boost/json.hpp>
-
-#include "domain/model/unicode.h"
 #include "extensions/plugin/host.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/jobs/routes.h"
 
 namespace dkron::api {
 namespace {
 
-boost::json::object describe_plugin(const plugin::Plugin& plugin) {
+void write_plugin(JsonWriter& json, const plugin::Plugin& plugin) {
   const plugin::Status status = plugin.status();
-  return {{"name", model::to_valid_utf8(plugin.file().name)},
-          {"kind", to_string(plugin.file().kind)},
-          {"path", model::to_valid_utf8(plugin.file().path.string())},
-          {"state", to_string(status.state)},
-          {"pid", status.pid},
-          {"failures", status.failures},
-          {"last_error", model::to_valid_utf8(status.last_error)}};
+  json.begin_object().field("name", plugin.file().name);
+  json.field("kind", to_string(plugin.file().kind)).field("path", plugin.file().path.string());
+  json.field("state", to_string(status.state)).field("pid", status.pid);
+  json.field("failures", status.failures).field("last_error", status.last_error).end();
 }
 
-void get_plugins(const Services& services, const ExchangePtr& exchange) {
-  boost::json::array all;
+Reply get_plugins(const Services& services, const ExchangePtr&) {
+  auto json = JsonWriter::array();
   if (services.plugins != nullptr) {
-    for (const auto& plugin : services.plugins->plugins()) all.push_back(describe_plugin(*plugin));
+    for (const auto& plugin : services.plugins->plugins()) write_plugin(json, *plugin);
   }
-  exchange->json(200, boost::json::serialize(all));
+  return Response::json(200, json.take());
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/try.h"
 #include "roles/api/jobs/expected_load.h"
 #include "roles/api/jobs/routes.h"
 
@@ -67,7 +68,7 @@ std::string describe_repetition(const model::Job& job, const cron::Schedule& sch
          (has_choice ? " (see dst_policy)" : "");
 }
 
-void preview(const Services& services, const ExchangePtr& exchange) {
+Reply preview(const Services& services, const ExchangePtr& exchange) {
   model::Job job;
   job.name = exchange->has_query("name") ? std::string(exchange->query("name")) : "preview";
   job.schedule = exchange->query("schedule");
@@ -77,37 +78,33 @@ void preview(const Services& services, const ExchangePtr& exchange) {
   job.timezone = exchange->query("timezone");
   job.dst_policy = exchange->query("dst_policy");
   const auto jitter = parse_duration(exchange->query("jitter"));
-  if (exchange->has_query("jitter") && !jitter)
-    return exchange->error(400, "jitter: " + jitter.error().message);
+  if (exchange->has_query("jitter") && !jitter) return invalid("jitter: " + jitter.error().message);
   if (jitter) job.jitter = *jitter;
   job.only_on = split_nonempty(exchange->query("only_on"), ',');
   job.not_on = split_nonempty(exchange->query("not_on"), ',');
-  if (auto valid = model::validate(job, TimeZone::local()); !valid)
-    return exchange->error(valid.error());
+  DK_TRY(model::validate(job, TimeZone::local()));
   const store::Reader& reader = services.store.reader();
   for (const auto* names : {&job.only_on, &job.not_on}) {
     for (const std::string& name : *names) {
-      const auto calendar = state::find_calendar(reader, name);
-      if (!calendar) return exchange->error(calendar.error());
-      if (!*calendar) return exchange->error(404, "calendar " + name + " not found");
+      DK_ASSIGN(const auto calendar, state::find_calendar(reader, name));
+      if (!calendar) return fail(ErrorCode::NotFound, "calendar " + name + " not found");
     }
   }
-  if (auto read = state::read_days(reader, &job); !read) return exchange->error(read.error());
-  const auto schedule = model::parse_schedule(job, TimeZone::local());
-  if (!schedule) return exchange->error(schedule.error());
-  const TimeZone& zone = schedule->zone();
+  DK_TRY(state::read_days(reader, &job));
+  DK_ASSIGN(const auto schedule, model::parse_schedule(job, TimeZone::local()));
+  const TimeZone& zone = schedule.zone();
   const auto wanted = go::parse_int(exchange->query("count")).value_or(kUsualCount);
   std::vector<std::string> next;
-  std::vector<std::string> notes = schedule->warnings();
+  std::vector<std::string> notes = schedule.warnings();
   Instant last = services.clock.wall();
   const auto window = model::suggest_missed_window(job, last);
   std::int32_t offset = zone.to_civil(last).utc_offset_seconds;
   for (std::int64_t i = 0; i < std::clamp<std::int64_t>(wanted, 1, kCountLimit); ++i) {
-    const Instant instant = model::next_activation(job, *schedule, last);
+    const Instant instant = model::next_activation(job, schedule, last);
     if (instant.is_zero() || instant <= last) break;
     const std::int32_t now = zone.to_civil(instant).utc_offset_seconds;
     next.push_back(format_rfc3339(instant, now));
-    std::string twice = describe_repetition(job, *schedule, instant);
+    std::string twice = describe_repetition(job, schedule, instant);
     if (!twice.empty() && std::ranges::find(notes, twice) == notes.end())
       notes.push_back(std::move(twice));
     if (std::exchange(offset, now) != now) {
@@ -126,12 +123,11 @@ void preview(const Services& services, const ExchangePtr& exchange) {
   auto json = JsonWriter::object();
   json.field("next", next).field("notes", notes).field_if_set("missed_run_window", window);
   if (go::parse_bool(exchange->query("load")).value_or(false)) {
-    const auto load = expected_load(reader, services.index, services.clock.wall());
-    if (!load) return exchange->error(load.error());
-    json.field("load_from", load->from).key("load").begin_array();
-    for (const double runs : load->runs) json.value(std::lround(runs));
+    DK_ASSIGN(const auto load, expected_load(reader, services.index, services.clock.wall()));
+    json.field("load_from", load.from).key("load").begin_array();
+    for (const double runs : load.runs) json.value(std::lround(runs));
   }
-  exchange->json(200, json.take());
+  return Response::json(200, json.take());
 }
 
 }  // namespace

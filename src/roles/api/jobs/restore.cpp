@@ -11,6 +11,7 @@
 
 #include "core/state/access/job_access.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 #include "roles/api/jobs/restore_file.h"
 #include "roles/api/jobs/restore_report.h"
 #include "roles/api/jobs/routes.h"
@@ -33,6 +34,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
   Restore(const ExchangePtr& exchange, const Services& services, state::WriteOptions options,
           RestoreFile file)
       : services_(services),
+        exchange_(exchange),
         options_(std::move(options)),
         caller_(exchange->grant().shared_principal()),
         is_confined_(exchange->grant().is_confined()),
@@ -77,7 +79,7 @@ class Restore : public std::enable_shared_from_this<Restore> {
     }
     while (next_ < file_.size() && may_send()) send_next();
     is_sent_ = writes_.empty();
-    if (is_sent_) report_.send();
+    if (is_sent_) exchange_->respond(report_.finish());
   }
 
   // The rest of a tree waits for its first part.
@@ -111,8 +113,8 @@ class Restore : public std::enable_shared_from_this<Restore> {
                                       continued(options_.repeatable, ++writes_sent_),
                                       is_known ? options_.by : "",
                                       options_.proof};
-    compute(
-        services_, true, [this, &write] { return read_jobs(write); },
+    compute_or_block(
+        services_, [this, &write] { return read_jobs(write); },
         [self = shared_from_this(), &write, options](std::vector<model::Job> jobs) {
           self->services_.control.submit(
               state::RestoreJobs{std::move(jobs), options},
@@ -134,8 +136,8 @@ class Restore : public std::enable_shared_from_this<Restore> {
       if (result.error().code == ErrorCode::Unavailable) unavailable_ = result.error();
       return finish(write, fail(result.error()));
     }
-    compute(
-        services_, true, [this, &write] { return review_jobs(write); },
+    compute_or_block(
+        services_, [this, &write] { return review_jobs(write); },
         [self = shared_from_this(), &write](std::vector<Stored> stored) {
           self->finish(write, std::move(stored));
         });
@@ -187,10 +189,11 @@ class Restore : public std::enable_shared_from_this<Restore> {
   }
 
   const Services& services_;
+  const ExchangePtr exchange_;
   const state::WriteOptions options_;
   const auth::PrincipalPtr caller_;
   const bool is_confined_;
-  const RestoreFile file_;  // Refers to the request, which report_ keeps alive.
+  const RestoreFile file_;  // Refers to the request, which exchange_ keeps alive.
   RestoreReport report_;
   const bool is_malformed_;
   std::deque<Write> writes_;  // In the order of the file, from the first that is not reported.
@@ -218,19 +221,19 @@ void add_restore_route(Router& router, const Services& services) {
           return services.index.find(name, &ignored);
         }};
   };
-  const auto restore = [&services, checks_for](const ExchangePtr& exchange) {
-    if (services.jobs.is_paused()) return exchange->error(503, kPausedText);
-    const auto options = read_write_options(*exchange);
-    if (!options) return exchange->error(options.error());
-    on_worker(services, exchange, [&services, checks_for, write = *options](const ExchangePtr& e) {
-      auto file = RestoreFile::read(e->request(), checks_for(e->grant()));
-      if (!file) return e->error(file.error());
-      e->audit().target =
-          file->size() == 1 ? std::string(file->name(0)) : std::to_string(file->size()) + " jobs";
-      services.loop.post([task = std::make_shared<Restore>(e, services, write, std::move(*file))] {
-        task->start();
-      });
-    });
+  const auto restore = [&services, checks_for](const ExchangePtr& exchange) -> Reply {
+    if (services.jobs.is_paused()) return fail(ErrorCode::Unavailable, std::string(kPausedText));
+    DK_ASSIGN(const auto options, read_write_options(*exchange));
+    return on_worker(
+        services, exchange,
+        [&services, checks_for, write = options](const ExchangePtr& e) -> Reply {
+          DK_ASSIGN(auto file, RestoreFile::read(e->request(), checks_for(e->grant())));
+          e->audit().target =
+              file.size() == 1 ? std::string(file.name(0)) : std::to_string(file.size()) + " jobs";
+          const auto task = std::make_shared<Restore>(e, services, write, std::move(file));
+          services.loop.post([task] { task->start(); });
+          return Response::later();
+        });
   };
   router.add(net::Method::Post, "/v1/restore", auth::on_some_jobs(auth::Capability::Write), restore,
              large);

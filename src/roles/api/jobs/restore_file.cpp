@@ -77,8 +77,9 @@ Result<void> RestoreFile::add(const codec::JsonValue& value, TextPosition positi
     const std::string name = job && !job->name.empty()
                                  ? shown_job_name(job->name)
                                  : "number " + std::to_string(order_.size() + 1);
-    return invalid(
-        fmt::format("job {}: {} ({})", name, valid.error().message, position.to_string()));
+    return fail(ErrorCode::InvalidArgument,
+                fmt::format("job {}: {} ({})", name, valid.error().message, position.to_string()),
+                valid.error().detail);
   }
   using Number = model::JobOrder::Number;
   entries_.push_back({static_cast<Number>(value.offset_in(source_.json())),

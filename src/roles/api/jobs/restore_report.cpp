@@ -42,7 +42,7 @@ void RestoreReport::add_failure(std::string_view job, const std::string& reason)
   add_note(&reasons_, job, reason);
 }
 
-void RestoreReport::send() {
+Response RestoreReport::finish() {
   // The status is 200 whatever has become of the jobs.
   auth::AuditEvent& audit = exchange_->audit();
   audit.detail = fmt::format("stored {} of {}", audit.names.size(), audit.names.size() + failures_);
@@ -58,7 +58,7 @@ void RestoreReport::send() {
   std::vector<std::string> header = std::move(reasons_.for_header);
   header.insert(header.end(), warnings_.for_header.begin(), warnings_.for_header.end());
   add_warning_header(exchange_, header);
-  exchange_->json(200, is_list_ ? lines_.take() : '"' + lines_.take() + '"');
+  return Response::json(200, is_list_ ? lines_.take() : '"' + lines_.take() + '"');
 }
 
 // Dkron 4's clients expect a string that holds the list, so each line is escaped twice for them.

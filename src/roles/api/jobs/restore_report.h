@@ -22,7 +22,7 @@ class RestoreReport {
   void add_success(std::string_view job, const std::vector<std::string>& warnings);
   void add_failure(std::string_view job, const std::string& reason);
   void set_outcome_unknown() { is_outcome_unknown_ = true; }  // A failed job may be stored.
-  void send();
+  Response finish();
 
  private:
   // Reasons and warnings have separate limits, so that warnings cannot hide a reason.

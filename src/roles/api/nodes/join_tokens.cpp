@@ -1,4 +1,8 @@
 // /v1/join-tokens.
+#include <boost/json.hpp>
+
+#include "lib/base/error_detail.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "roles/api/json_fields.h"
@@ -10,16 +14,16 @@ namespace {
 constexpr std::uint32_t kJoinTokenUsesLimit = 100'000;
 constexpr std::size_t kJoinTokenBodyLimitBytes = 8'192;
 
-boost::json::object join_token_json(const Services& services, const store::JoinToken& token) {
-  boost::json::object json = grant_json(token.grant());
-  json["id"] = state::join_token_id(token.secret_hash());
-  json["uses"] = token.uses();
-  json["used"] = token.used();
-  json["created_at"] = unix_time_text(token.created_at());
-  json["created_by"] = token.created_by();
-  json["expires_at"] = unix_time_text(token.expires_at());
-  json["state"] = state::join_token_state(token, services.clock.wall().unix_seconds(),
-                                          services.authority->recovery_epoch());
+// The JSON object is left open for further fields.
+JsonWriter join_token_json(const Services& services, const store::JoinToken& token) {
+  JsonWriter json = grant_json(token.grant());
+  json.field("id", state::join_token_id(token.secret_hash()));
+  json.field("uses", token.uses()).field("used", token.used());
+  json.field("created_at", unix_time_text(token.created_at()));
+  json.field("created_by", token.created_by());
+  json.field("expires_at", unix_time_text(token.expires_at()));
+  json.field("state", state::join_token_state(token, services.clock.wall().unix_seconds(),
+                                              services.authority->recovery_epoch()));
   return json;
 }
 
@@ -66,39 +70,37 @@ Result<trust::JoinToken> read_join_token(const Services& services, const std::st
   return services.authority->make_token(std::move(addresses), row);
 }
 
-void create_join_token(const Services& services, const ExchangePtr& exchange) {
+Reply create_join_token(const Services& services, const ExchangePtr& exchange) {
   store::JoinToken row;
-  const auto token = read_join_token(services, exchange->request().body, &row);
-  if (!token) return exchange->error(token.error());
-  submit_and_respond<store::JoinToken>(
+  DK_ASSIGN(const auto token, read_join_token(services, exchange->request().body, &row));
+  return submit_and_respond<store::JoinToken>(
       services, exchange, state::Kind::CreateJoinToken, row,
-      [&services, exchange, text = token->text()](const store::JoinToken& stored) {
-        boost::json::object json = join_token_json(services, stored);
+      [&services, exchange, text = token.text()](const store::JoinToken& stored) {
         exchange->audit().target = state::join_token_id(stored.secret_hash());
         exchange->audit().detail = std::string("role ") + state::role_of(stored.grant()) +
                                    ", uses " + std::to_string(stored.uses()) + ", tags " +
-                                   boost::json::serialize(json["tags"]);
-        json["token"] = text;
+                                   granted_tags_json(stored.grant());
         exchange->add_header("Cache-Control", "no-store");
-        exchange->json(201, boost::json::serialize(json));
+        return Response::json(201, join_token_json(services, stored).field("token", text).take());
       });
 }
 
-void list_join_tokens(const Services& services, const ExchangePtr& exchange) {
-  boost::json::array body;
+Reply list_join_tokens(const Services& services, const ExchangePtr&) {
+  auto json = JsonWriter::array();
   for (const auto& [id, token] : services.authority->services().registry.tokens)
-    body.push_back(join_token_json(services, token));
-  exchange->json(200, boost::json::serialize(body));
+    json.value(RawJson{join_token_json(services, token).take()});
+  return Response::json(200, json.take());
 }
 
-void revoke_join_token(const Services& services, const ExchangePtr& exchange) {
+Reply revoke_join_token(const Services& services, const ExchangePtr& exchange) {
   const std::string& id = exchange->parameter(0);
   if (id != state::join_token_id(id) || id.find_first_not_of("0123456789abcdef") != id.npos)
-    return exchange->error(404, "join token not found; use an ID from `dkron join-token list`");
+    return fail(ErrorCode::NotFound, "join token not found; use an ID from `dkron join-token list`",
+                ErrorDetail::TokenNotFound);
   store::DeleteJoinTokenCommand command;
   command.set_id(id);
-  submit_and_respond<store::JoinToken>(services, exchange, state::Kind::DeleteJoinToken, command,
-                                       [exchange](const auto&) { exchange->json(200, "{}"); });
+  return submit_and_respond<store::JoinToken>(services, exchange, state::Kind::DeleteJoinToken,
+                                              command, [](const auto&) { return empty_object(); });
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 // The routes that list, retry and discard the notifications that have not been delivered.
 #include <algorithm>
-#include <boost/json.hpp>
 #include <memory>
 #include <set>
 #include <string>
@@ -9,7 +8,6 @@
 #include "core/state/outbox/outbox.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
-#include "domain/model/unicode.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "roles/api/json_fields.h"
@@ -37,30 +35,27 @@ bool may_see_notification(const auth::Grant& grant, const std::string& job) {
                      : grant.allows(auth::Capability::Read, job);
 }
 
-boost::json::object delivery_json(const store::Notification& notification,
-                                  const store::Delivery& delivery, bool shows_body) {
+void write_delivery(JsonWriter& json, const store::Notification& notification,
+                    const store::Delivery& delivery, bool shows_body) {
   const bool is_pending = delivery.state() == store::Delivery::PENDING;
   std::string response = delivery.last_response();
   if (shows_body && !delivery.response_body().empty()) response += ": " + delivery.response_body();
-  boost::json::object row{{"id", std::to_string(notification.id())},
-                          {"event", notification.news()},
-                          {"job_name", notification.job_name()},
-                          {"destination", delivery.channel()},
-                          {"target", model::to_valid_utf8(delivery.target())},
-                          {"state", is_pending ? "pending" : "failed"},
-                          {"tries", delivery.tries()},
-                          {"response", model::to_valid_utf8(response)}};
-  const auto add_time = [&row](const char* name, const store::Time& time) {
-    if (time.seconds() > 0) row[name] = format_rfc3339(model::get_time(time).floor_seconds());
+  json.begin_object().field("id", std::to_string(notification.id()));
+  json.field("event", notification.news()).field("job_name", notification.job_name());
+  json.field("destination", delivery.channel()).field("target", delivery.target());
+  json.field("state", is_pending ? "pending" : "failed");
+  json.field("tries", delivery.tries()).field("response", response);
+  const auto add_time = [&json](const char* name, const store::Time& time) {
+    if (time.seconds() > 0) json.field(name, model::get_time(time).floor_seconds());
   };
   add_time("created_at", notification.created_at());
   add_time("last_try", delivery.last_try());
   if (is_pending) add_time("next_try", delivery.next_try());
   if (is_pending) add_time("expires_at", delivery.expires_at());
-  return row;
+  json.end();
 }
 
-Result<boost::json::object> list_deliveries(const store::Reader& reader, Exchange& exchange) {
+Result<std::string> list_deliveries(const store::Reader& reader, Exchange& exchange) {
   const Page page = read_page(exchange, kDeliveryPageLength);
   if (page.length() > kDeliveryPageLimit)
     return invalid("a page has at most 1000 deliveries; use a smaller _end");
@@ -75,7 +70,7 @@ Result<boost::json::object> list_deliveries(const store::Reader& reader, Exchang
   std::uint64_t pending = 0;
   std::uint64_t failed = 0;
   std::uint64_t matching = 0;
-  boost::json::array rows;
+  auto rows = JsonWriter::array();
   for (store::Notification& one : notifications) {
     if (!job.empty() && one.job_name() != job) continue;
     if (!may_see_notification(exchange.grant(), one.job_name())) continue;
@@ -86,21 +81,19 @@ Result<boost::json::object> list_deliveries(const store::Reader& reader, Exchang
       ++(is_pending ? pending : failed);
       if (!wanted.empty() && is_pending != (wanted == "pending")) continue;
       if (matching >= page.start && matching < page.end)
-        rows.push_back(delivery_json(one, delivery, shows_bodies));
+        write_delivery(rows, one, delivery, shows_bodies);
       ++matching;
     }
   }
   exchange.add_header("X-Total-Count", std::to_string(matching));
-  return boost::json::object{{"pending", pending},
-                             {"failed", failed},
-                             {"dropped", overflow.total()},
-                             {"deliveries", std::move(rows)}};
+  auto json = JsonWriter::object();
+  json.field("pending", pending).field("failed", failed).field("dropped", overflow.total());
+  return json.field("deliveries", RawJson{rows.take()}).take();
 }
 
-void get_deliveries(const Services& services, const ExchangePtr& exchange) {
-  const auto body = list_deliveries(*services.store.snapshot(), *exchange);
-  if (!body) return exchange->error(body.error());
-  exchange->json(200, boost::json::serialize(*body));
+Reply get_deliveries(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto body, list_deliveries(*services.store.snapshot(), *exchange));
+  return Response::json(200, std::move(body));
 }
 
 // If both are empty, it selects all.
@@ -182,40 +175,39 @@ Result<void> select_notifications(const store::Reader& reader, const auth::Grant
                                        " not found; it may have been delivered or discarded");
 }
 
-void submit_outbox_edit(const Services& services, const ExchangePtr& exchange,
-                        const std::shared_ptr<OutboxEdit>& edit) {
+Reply submit_outbox_edit(const Services& services, const ExchangePtr& exchange,
+                         const std::shared_ptr<OutboxEdit>& edit) {
   exchange->audit().detail = "notifications " + std::to_string(edit->changed);
   if (edit->changed > 0) exchange->audit().names.assign(edit->jobs.begin(), edit->jobs.end());
   if (edit->submitted == edit->ids.size()) {
     exchange->audit().set_changed(edit->changed > 0);
-    return exchange->json(200, JsonWriter::object().field("count", edit->changed).take());
+    return Response::json(200, JsonWriter::object().field("count", edit->changed).take());
   }
   store::RetryNotificationsCommand command;
   command.set_discards(edit->discards);
   while (edit->submitted < edit->ids.size() && command.ids_size() < state::kNotificationsPerCommand)
     command.add_ids(edit->ids[edit->submitted++]);
-  submit_and_respond<store::RetryNotificationsAnswer>(
+  return submit_and_respond<store::RetryNotificationsAnswer>(
       services, exchange, state::Kind::RetryNotifications, command,
       [&services, exchange, edit](const auto& answer) {
         edit->changed += answer.count();
-        submit_outbox_edit(services, exchange, edit);
+        return submit_outbox_edit(services, exchange, edit);
       });
 }
 
 template <bool Discards>
-void edit_outbox(const Services& services, const ExchangePtr& exchange) {
-  const auto selector = read_outbox_selector(exchange->request());
-  if (!selector) return exchange->error(selector.error());
+Reply edit_outbox(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto selector, read_outbox_selector(exchange->request()));
   const auto edit = std::make_shared<OutboxEdit>();
   edit->discards = Discards;
-  const auto select = [exchange, selector = *selector, edit](const store::Reader& reader) {
+  const auto select = [exchange, selector, edit](const store::Reader& reader) {
     return select_notifications(reader, exchange->grant(), selector, edit.get());
   };
   // The selection must include what the caller has seen on another server.
-  services.status.catch_up([&services, exchange, edit, select](const Result<void>& caught_up) {
-    if (!caught_up) return exchange->error(caught_up.error());
-    after_check(services, exchange, true, select,
-                [&services, exchange, edit] { submit_outbox_edit(services, exchange, edit); });
+  return after_catch_up(services, exchange, [&services, exchange, edit, select] {
+    return after_check(services, exchange, true, select, [&services, exchange, edit] {
+      return submit_outbox_edit(services, exchange, edit);
+    });
   });
 }
 

@@ -4,6 +4,8 @@
 #include <array>
 #include <string>
 
+#include "lib/base/assert.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/manual.h"
 
 namespace dkron::api {
@@ -71,8 +73,8 @@ std::string_view help_section_of_path(std::string_view path) {
   return kErrorsSection;
 }
 
-std::string_view help_section(std::string_view path, const net::Response& response) {
-  switch (response.status) {
+std::string_view help_section(std::string_view path, int status, ErrorDetail detail) {
+  switch (status) {
     case 400:
     case 409:
     case 422: return help_section_of_path(path);
@@ -81,29 +83,28 @@ std::string_view help_section(std::string_view path, const net::Response& respon
     case 412: return "docs/reference/api.md#conditional-writes";
     case 413:
     case 429: return "docs/reference/limits.md";
-    case 503: return help_section_of_outage(response.body, kErrorsSection);
+    case 503: return help_section_of_outage(detail, kErrorsSection);
     default: return kErrorsSection;
   }
 }
 
 }  // namespace
 
-// Status 503 has several causes, which only the message tells apart.
-std::string_view help_section_of_outage(std::string_view message, std::string_view otherwise) {
-  if (message.find("is fenced") != std::string_view::npos)
-    return "docs/operations/outage-recovery.md#fenced-servers";
-  if (message.find("no leader") != std::string_view::npos)
+// Status 503 has several causes, which only the detail tells apart.
+std::string_view help_section_of_outage(ErrorDetail detail, std::string_view otherwise) {
+  if (detail == ErrorDetail::Fenced) return "docs/operations/outage-recovery.md#fenced-servers";
+  if (detail == ErrorDetail::NoLeader)
     return "docs/operations/outage-recovery.md#diagnosing-the-outage";
   return otherwise;
 }
 
-void add_help_link(std::string_view path, net::Response* response) {
-  if (response->status < 400) return;
+void add_help_link(std::string_view path, ErrorDetail detail, net::Response* response) {
+  DK_ASSERT(response->status >= 400);
   const std::ptrdiff_t depth = std::ranges::count(path, '/');
   if (depth > kHelpLinkDepthLimit) return;
   std::string link = "<";
   for (std::ptrdiff_t level = 1; level < depth; ++level) link += "../";
-  link += manual_path(help_section(path, *response));
+  link += manual_path(help_section(path, response->status, detail));
   response->headers.emplace_back("Link", link + ">; rel=\"help\"");
 }
 

@@ -4,15 +4,15 @@
 
 #include <string_view>
 
+#include "lib/base/error_detail.h"
 #include "lib/net/http/http.h"
 
 namespace dkron::api {
 
-// Adds `Link: <...>; rel="help"` if the response is an error. The link is relative to the request's
-// undecoded `path`, so that it works below a proxy's prefix.
-void add_help_link(std::string_view path, net::Response* response);
-
-// The section about an outage that the message reports, or else `otherwise`. The CLI uses it too.
-std::string_view help_section_of_outage(std::string_view message, std::string_view otherwise);
+// Adds `Link: <...>; rel="help"` to an error. The link is relative to the request's undecoded
+// `path`, so that it works below a proxy's prefix.
+void add_help_link(std::string_view path, ErrorDetail detail, net::Response* response);
+// The section about the outage that an error reports, or else `otherwise`. The CLI uses it too.
+std::string_view help_section_of_outage(ErrorDetail detail, std::string_view otherwise);
 
 }  // namespace dkron::api

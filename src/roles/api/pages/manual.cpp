@@ -10,7 +10,7 @@ extern const char dkron_manual_pack[], dkron_manual_pack_end[];
 namespace dkron::api {
 
 void add_manual_routes(Router& router) {
-  const auto serve = [](const ExchangePtr& exchange) {
+  const auto serve = [](const ExchangePtr& exchange) -> Reply {
     static const PackedFiles kFiles = read_pack({dkron_manual_pack, dkron_manual_pack_end});
     std::string path = exchange->parameter(0);
     if (path.empty()) path = "index.html";
@@ -18,8 +18,8 @@ void add_manual_routes(Router& router) {
     if (path.ends_with(".md")) path.replace(path.size() - 3, 3, ".html");
     const auto found = kFiles.find(path);
     if (found == kFiles.end())
-      return exchange->error(404, "the manual has no such page; its contents are at /docs/");
-    exchange->send(packed_response(found->second, exchange->request(), /*is_immutable=*/false));
+      return fail(ErrorCode::NotFound, "the manual has no such page; its contents are at /docs/");
+    return packed_response(found->second, exchange->request(), /*is_immutable=*/false);
   };
   router.add_tree("/docs/", auth::kOpen, serve, {.audience = RouteOptions::Audience::Page});
 }

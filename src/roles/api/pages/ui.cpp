@@ -21,7 +21,7 @@ void add_ui_routes(Router& router) {
     const PackedFile& file = found == kFiles.end() ? kFiles.at("index.html") : found->second;
     // Names below assets/ change with the content.
     const bool may_change = found == kFiles.end() || !path.starts_with("assets/");
-    exchange->send(packed_response(file, exchange->request(), !may_change));
+    return packed_response(file, exchange->request(), !may_change);
   };
   router.add_tree("/ui/", rule, serve, {.audience = RouteOptions::Audience::Page});
 }

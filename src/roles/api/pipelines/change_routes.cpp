@@ -2,13 +2,12 @@
 //
 // Each request is read on the main loop, planned on a worker thread, and then submitted. The right
 // to a step that the caller names is checked first, so that no error reveals whether it exists.
-#include <boost/json.hpp>
-
 #include "coordination/cluster/version_gate.h"
 #include "core/state/views.h"
 #include "domain/model/values.h"
 #include "lib/base/error_detail.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/text/saved_text.h"
 #include "roles/api/history/pipeline_view.h"
 #include "roles/api/json_fields.h"
@@ -181,8 +180,8 @@ Result<PipelineChange<store::CancelPipelineCommand>> plan_cancel(const PipelineV
 // ---- Carrying it out
 
 template <auto Plan>
-Result<void> plan_and_submit(const Services& services, const ExchangePtr& exchange,
-                             const PipelineRequest& request) {
+Reply plan_and_submit(const Services& services, const ExchangePtr& exchange,
+                      const PipelineRequest& request) {
   const auto reader = services.store.snapshot();
   DK_ASSIGN(const auto run,
             require_pipeline_run(*reader, exchange->parameter(0), exchange->parameter(1)));
@@ -192,36 +191,34 @@ Result<void> plan_and_submit(const Services& services, const ExchangePtr& exchan
   if (request.is_dry_run) exchange->audit().set_changed(false);
   DK_ASSIGN(auto change, Plan(view, request.resume, services.clock.wall()));
   *change.command.mutable_root() = run.root();
-  boost::json::array steps;
-  for (const std::string& job : change.steps) steps.emplace_back(view.name_of(job));
-  const std::string body = boost::json::serialize(
-      boost::json::object{{"id", view.id()}, {"job", view.name_of(run.job())}, {"steps", steps}});
-  services.loop.post([&services, exchange, change, body, is_dry_run = request.is_dry_run] {
+  auto json = JsonWriter::object();
+  json.field("id", view.id()).field("job", view.name_of(run.job())).key("steps").begin_array();
+  for (const std::string& job : change.steps) json.value(view.name_of(job));
+  const std::string body = json.take();
+  const bool is_dry_run = request.is_dry_run;
+  return on_loop(services, exchange, [&services, exchange, change, body, is_dry_run]() -> Reply {
     add_warning_header(exchange, change.warnings);
-    if (is_dry_run) return exchange->json(200, body);
-    submit_and_respond<store::Root>(services, exchange, change.kind, change.command,
-                                    [exchange, body](const auto&) { exchange->json(202, body); });
+    if (is_dry_run) return Response::json(200, body);
+    return submit_and_respond<store::Root>(
+        services, exchange, change.kind, change.command,
+        [body](const auto&) { return Response::json(202, body); });
   });
-  return {};
 }
 
 template <auto Read, auto Plan>
-void change_pipeline(const Services& services, const ExchangePtr& exchange) {
-  const auto request = Read(*exchange);
-  if (!request) return exchange->error(request.error());
-  const auto proceed = [&services, exchange, request](const Result<void>& caught_up) {
-    if (!caught_up && !request->is_dry_run) return exchange->error(caught_up.error());
-    const auto allowed =
-        cluster::check_cluster_version(request->requirement, services.cluster.versions());
-    if (!allowed) return exchange->error(allowed.error());
-    on_worker(services, exchange, [&services, request](const ExchangePtr& e) {
-      if (const auto sent = plan_and_submit<Plan>(services, e, *request); !sent)
-        e->error(sent.error());
+Reply change_pipeline(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto request, Read(*exchange));
+  const auto proceed = [&services, exchange, request](const Result<void>& caught_up) -> Reply {
+    if (!request.is_dry_run) DK_TRY(caught_up);
+    DK_TRY(cluster::check_cluster_version(request.requirement, services.cluster.versions()));
+    return on_worker(services, exchange, [&services, request](const ExchangePtr& e) {
+      return plan_and_submit<Plan>(services, e, request);
     });
   };
   if (services.control.is_leader()) return proceed({});
   // On a server that lags, "latest" could be an earlier run than the caller means.
-  services.status.catch_up(proceed);
+  services.status.catch_up(on_result(exchange, proceed));
+  return Response::later();
 }
 
 }  // namespace

@@ -1,7 +1,9 @@
 #include "roles/api/pipelines/pipeline_json.h"
 
 #include <algorithm>
-#include <boost/json.hpp>
+#include <map>
+#include <optional>
+#include <vector>
 
 #include "core/runner/deadlines/review.h"
 #include "core/state/definitions/job_versions.h"
@@ -10,6 +12,7 @@
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/history/routes.h"
 
 namespace dkron::api {
@@ -18,8 +21,11 @@ namespace {
 constexpr std::size_t kShownStepsLimit = 5'000;
 constexpr std::size_t kListedStepsLimit = 200;
 
-boost::json::value stored_time_json(const store::Time& time) {
-  return nanos_as_json(state::index_time(model::get_time(time)));
+// Each is an open object, because later passes add fields to it.
+using StepsJson = std::vector<JsonWriter>;
+
+std::optional<Instant> stored_time_json(const store::Time& time) {
+  return nanos_or_null(state::index_time(model::get_time(time)));
 }
 
 std::string_view condition_name(store::PipelineGraph::Condition condition) {
@@ -43,69 +49,58 @@ Result<Instant> find_pipeline_end(const state::Pipeline& pipeline) {
   return end;
 }
 
-Result<boost::json::object> pipeline_summary_json(const PipelineView& view) {
+Result<void> write_pipeline_summary(JsonWriter& json, const PipelineView& view) {
   const store::PipelineRun& run = view.pipeline().run();
   std::map<store::RunSummary::Outcome, std::size_t> outcomes;
   for (state::StepId id = 0; id < view.pipeline().graph().size(); ++id) {
     DK_ASSIGN(const auto outcome, view.outcome_of(id));
     ++outcomes[outcome];
   }
-  boost::json::object counts;
-  for (const auto& [outcome, count] : outcomes) counts[run_outcome_name(outcome)] = count;
   DK_ASSIGN(const std::string cause, view.find_cause());
   DK_ASSIGN(const Instant end, find_pipeline_end(view.pipeline()));
   // Released programs expect the runs of a canceled backfill to have failed.
   const bool is_canceled = run.stop() == store::PipelineRun::CANCELED;
-  return boost::json::object{{"id", view.id()},
-                             {"job", view.name_of(run.job())},
-                             {"status", state::is_running(run)      ? "running"
-                                        : state::has_succeeded(run) ? "success"
-                                        : is_canceled               ? "cancelled"
-                                                                    : "failed"},
-                             {"is_backfill", run.is_backfill()},
-                             {"scheduled_at", stored_time_json(run.scheduled_at())},
-                             {"started_at", nanos_as_json(run.root().group())},
-                             {"finished_at", nanos_as_json(state::index_time(end))},
-                             {"cause", cause},
-                             {"counts", std::move(counts)}};
+  json.field("id", view.id()).field("job", view.name_of(run.job()));
+  json.field("status", state::is_running(run)      ? "running"
+                       : state::has_succeeded(run) ? "success"
+                       : is_canceled               ? "cancelled"
+                                                   : "failed");
+  json.field("is_backfill", run.is_backfill());
+  json.field("scheduled_at", stored_time_json(run.scheduled_at()));
+  json.field("started_at", nanos_or_null(run.root().group()));
+  json.field("finished_at", nanos_or_null(state::index_time(end)));
+  json.field("cause", cause).key("counts").begin_object();
+  for (const auto& [outcome, count] : outcomes) json.field(run_outcome_name(outcome), count);
+  json.end();
+  return {};
 }
 
-boost::json::object pipeline_step_json(const PipelineView& view, state::StepId id,
-                                       bool has_values) {
+JsonWriter pipeline_step_json(const PipelineView& view, state::StepId id, bool has_values) {
   const state::PipelineGraph& graph = view.pipeline().graph();
   const store::PipelineStep& step = view.steps()[id];
   const bool is_shown = view.is_shown(step.job());
   const bool is_blocked = step.outcome() == store::RunSummary::BLOCKED;
-  boost::json::array parents;
-  for (const state::StepId parent : graph[id].parents())
-    parents.emplace_back(view.name_of(graph[parent].job()));
   const std::int64_t group = is_shown ? step.group() : 0;
-  boost::json::object row{{"job", view.name_of(step.job())},
-                          {"parents", std::move(parents)},
-                          {"on_parent", condition_name(graph[id].condition())},
-                          {"outcome", run_outcome_name(step.outcome())},
-                          {"reason", state::reason_name(step.reason())},
-                          {"waiting_for", boost::json::value_from(view.awaited_by(id))},
-                          {"blocked_by", is_blocked ? view.name_of(step.blocked_by()) : ""},
-                          {"text", view.describe(step)},
-                          {"run_id", nullptr},
-                          {"started_at", nanos_as_json(group)},
-                          {"finished_at", nullptr}};
-  if (state::may_have_run(step)) row["may_have_run"] = true;
-  if (!is_shown) return row;
-  if (group != 0) {
-    row["run_id"] = std::to_string(group);
-    row["finished_at"] = stored_time_json(step.finished_at());
-  }
-  if (!step.marked_by().empty()) {
-    row["marked_by"] = step.marked_by();
-    row["mark_reason"] = step.mark_reason();
-  }
-  if (!step.warning().empty()) row["warning"] = step.warning();
+  auto json = JsonWriter::object();
+  json.field("job", view.name_of(step.job())).key("parents").begin_array();
+  for (const state::StepId parent : graph[id].parents())
+    json.value(view.name_of(graph[parent].job()));
+  json.end().field("on_parent", condition_name(graph[id].condition()));
+  json.field("outcome", run_outcome_name(step.outcome()));
+  json.field("reason", state::reason_name(step.reason())).field("waiting_for", view.awaited_by(id));
+  json.field("blocked_by", is_blocked ? view.name_of(step.blocked_by()) : "");
+  json.field("text", view.describe(step));
+  json.field("run_id", group != 0 ? std::optional(std::to_string(group)) : std::nullopt);
+  json.field("started_at", nanos_or_null(group));
+  json.field("finished_at", group != 0 ? stored_time_json(step.finished_at()) : std::nullopt);
+  json.field_if_set("may_have_run", state::may_have_run(step));
+  if (!is_shown) return json;
+  if (!step.marked_by().empty())
+    json.field("marked_by", step.marked_by()).field("mark_reason", step.mark_reason());
+  json.field_if_set("warning", step.warning());
   if (has_values && auth::may(view.caller(), auth::Capability::Logs, step.job()))
-    row["values"] =
-        boost::json::value_from(model::Values(step.values().begin(), step.values().end()));
-  return row;
+    json.field("values", model::Values(step.values().begin(), step.values().end()));
+  return json;
 }
 
 // Also if the job has been restored since, or edited and changed back.
@@ -125,10 +120,15 @@ Result<bool> is_as_it_was(const store::Reader& reader, const store::JobDefinitio
 }
 
 // Also sets `changed` in the steps. Jobs that the caller may not read are left out.
-Result<boost::json::array> list_step_changes(const PipelineView& view, boost::json::array* steps) {
+Result<std::string> step_changes_json(const PipelineView& view, StepsJson* steps) {
   const state::PipelineGraph& graph = view.pipeline().graph();
   const store::PipelineRun& run = view.pipeline().run();
-  boost::json::array changes;
+  auto changes = JsonWriter::array();
+  std::size_t count = 0;
+  const auto add = [&changes, &count](const std::string& job, const char* change) {
+    changes.begin_object().field("job", job).field("change", change).end();
+    ++count;
+  };
   for (state::StepId id = 0; id < steps->size(); ++id) {
     if (!view.is_shown(graph[id].job())) continue;
     DK_ASSIGN(const auto job, state::find_message<store::JobDefinition>(
@@ -138,23 +138,23 @@ Result<boost::json::array> list_step_changes(const PipelineView& view, boost::js
     DK_ASSIGN(const bool is_same, exists ? is_as_it_was(view.reader(), *job, start) : false);
     if (is_same) continue;
     const char* change = exists ? "edited" : "deleted";
-    (*steps)[id].get_object()["changed"] = change;
-    changes.push_back(boost::json::object{{"job", graph[id].job()}, {"change", change}});
+    (*steps)[id].field("changed", change);
+    add(graph[id].job(), change);
   }
   DK_ASSIGN(const auto counters, state::read_message<store::PipelineCounters>(
                                      view.reader(), state::kPipelineCountersKey));
-  if (run.graph_id() == counters.graph_edits() + 1) return changes;
+  if (run.graph_id() == counters.graph_edits() + 1) return changes.take();
   DK_ASSIGN(const auto current, state::read_current_graph(view.reader(), run.job()));
   for (const auto& step : current->row().steps()) {
-    if (changes.size() < kShownStepsLimit && !graph.find(step.job()) && view.is_shown(step.job()))
-      changes.push_back(boost::json::object{{"job", step.job()}, {"change", "added"}});
+    if (count < kShownStepsLimit && !graph.find(step.job()) && view.is_shown(step.job()))
+      add(step.job(), "added");
   }
-  return changes;
+  return changes.take();
 }
 
 // Sets `expected_end` and `finish_by` in the steps, and `expected_end` in the run.
-Result<void> add_expected_ends(const PipelineView& view, Instant now, boost::json::array* steps,
-                               boost::json::object* json) {
+Result<void> write_expected_ends(JsonWriter& json, const PipelineView& view, Instant now,
+                                 StepsJson* steps) {
   const store::PipelineRun& run = view.pipeline().run();
   if (!state::is_running(run)) return {};
   runner::DurationHistory history;
@@ -172,16 +172,16 @@ Result<void> add_expected_ends(const PipelineView& view, Instant now, boost::jso
     is_known = is_known && step.is_end_known;
     const auto& node = view.pipeline().graph()[id];
     if (id >= steps->size() || !view.is_shown(node.job())) continue;
-    boost::json::object& row = (*steps)[id].get_object();
-    if (step.is_end_known) row["expected_end"] = format_rfc3339(step.expected_end());
+    JsonWriter& row = (*steps)[id];
+    if (step.is_end_known) row.field("expected_end", step.expected_end());
     DK_ASSIGN(const auto* job, forecaster.find_job(node.uid()));
     if (!has_deadlines || job == nullptr || job->definition.finish_by().empty()) continue;
     DK_ASSIGN(const auto deadline,
               runner::locate_deadline(forecaster, job->definition, run.root().uid(),
                                       model::get_time(run.scheduled_at())));
-    row["finish_by"] = format_rfc3339(deadline.finish_by);
+    row.field("finish_by", deadline.finish_by);
   }
-  if (is_known && !last.is_zero()) (*json)["expected_end"] = format_rfc3339(last);
+  if (is_known) json.field_if_set("expected_end", last);
   return {};
 }
 
@@ -206,61 +206,61 @@ Result<bool> has_only_disabled_failures(const state::Pipeline& pipeline) {
   return true;
 }
 
-Result<void> add_possible_actions(const PipelineView& view, const store::PipelineRun& run,
-                                  Instant now, boost::json::object* json) {
+Result<void> write_possible_actions(JsonWriter& json, const PipelineView& view,
+                                    const store::PipelineRun& run, Instant now) {
   const state::Pipeline& pipeline = view.pipeline();
   state::ResumePlan plan;
   if (state::is_running(run) ? pipeline.first_failure().has_value()
                              : !state::has_succeeded(pipeline.run())) {
     DK_ASSIGN(plan, state::plan_resume(view.reader(), run, now));
   }
-  (*json)["resume_obstacles"] = boost::json::value_from(view.obstacles_in(plan));
+  json.field("resume_obstacles", view.obstacles_in(plan));
   if (plan.jobs.empty() && !plan.uncertain.empty()) {
     state::ResumeRequest request;
     request.set_include_may_have_run(true);
     DK_ASSIGN(plan, state::plan_resume(view.reader(), run, now, request));
   }
-  (*json)["can_resume"] = !plan.jobs.empty();
-  if (plan.is_at_limit) (*json)["can_resume_later"] = true;
+  json.field("can_resume", !plan.jobs.empty()).field_if_set("can_resume_later", plan.is_at_limit);
   DK_ASSIGN(const auto cluster, state::read_cluster(view.reader()));
-  (*json)["can_cancel"] = state::is_running(run) && pipeline.can_cancel() &&
-                          state::cluster_version_of(cluster) >= state::kPipelineGraphVersion;
+  json.field("can_cancel", state::is_running(run) && pipeline.can_cancel() &&
+                               state::cluster_version_of(cluster) >= state::kPipelineGraphVersion);
   return {};
 }
 
 }  // namespace
 
-Result<boost::json::object> pipeline_run_json(const store::Reader& reader,
-                                              const auth::Principal& caller,
-                                              const store::PipelineRun& run, PipelineDetail detail,
-                                              Instant now) {
+Result<std::string> pipeline_run_json(const store::Reader& reader, const auth::Principal& caller,
+                                      const store::PipelineRun& run, PipelineDetail detail,
+                                      Instant now) {
   const bool is_full = detail == PipelineDetail::Full;
   const std::size_t limit = is_full                            ? kShownStepsLimit
                             : detail == PipelineDetail::Listed ? kListedStepsLimit
                                                                : 0;
   DK_ASSIGN(const auto view, PipelineView::read(reader, caller, run, limit));
-  DK_ASSIGN(auto json, pipeline_summary_json(view));
-  if (detail == PipelineDetail::Summary) return json;
-  DK_TRY(add_possible_actions(view, run, now, &json));
-  json["resumes"] = run.resumes();
-  json["resumed_by"] = run.resumed_by();
-  json["cancelled_by"] = view.pipeline().run().canceled_by();
-  if (!run.from_step().empty()) json["from_step"] = view.name_of(run.from_step());
-  boost::json::array steps;
+  auto json = JsonWriter::object();
+  DK_TRY(write_pipeline_summary(json, view));
+  if (detail == PipelineDetail::Summary) return json.take();
+  DK_TRY(write_possible_actions(json, view, run, now));
+  json.field("resumes", run.resumes()).field("resumed_by", run.resumed_by());
+  json.field("cancelled_by", view.pipeline().run().canceled_by());
+  if (!run.from_step().empty()) json.field("from_step", view.name_of(run.from_step()));
+  StepsJson steps;
   for (state::StepId id = 0; id < view.steps().size(); ++id) {
     steps.push_back(pipeline_step_json(view, id, is_full));
     DK_ASSIGN(const auto cause, is_full ? view.cause_of(view.steps()[id]) : std::string());
-    if (!cause.empty()) steps.back().get_object()["cause"] = cause;
+    steps.back().field_if_set("cause", cause);
   }
   if (is_full) {
-    DK_ASSIGN(json["changes"], list_step_changes(view, &steps));
-    DK_TRY(add_expected_ends(view, now, &steps, &json));
+    DK_ASSIGN(const std::string changes, step_changes_json(view, &steps));
+    json.field("changes", RawJson{changes});
+    DK_TRY(write_expected_ends(json, view, now, &steps));
     DK_ASSIGN(const bool is_only_disabled, has_only_disabled_failures(view.pipeline()));
-    if (is_only_disabled) json["only_disabled_steps"] = true;
+    json.field_if_set("only_disabled_steps", is_only_disabled);
   }
-  json["omitted_steps"] = view.pipeline().graph().size() - steps.size();
-  json["steps"] = std::move(steps);
-  return json;
+  json.field("omitted_steps", view.pipeline().graph().size() - steps.size());
+  json.key("steps").begin_array();
+  for (JsonWriter& step : steps) json.value(RawJson{step.take()});
+  return json.take();
 }
 
 }  // namespace dkron::api

@@ -1,8 +1,8 @@
 // A pipeline run in the three sizes in which the API returns it. Worker threads only.
 #pragma once
 
-#include <boost/json/object.hpp>
 #include <cstdint>
+#include <string>
 
 #include "roles/api/history/pipeline_view.h"
 
@@ -14,9 +14,8 @@ enum class PipelineDetail : std::uint8_t {
   Full,     // Also with values, and with the changes to its jobs.
 };
 
-Result<boost::json::object> pipeline_run_json(const store::Reader& reader,
-                                              const auth::Principal& caller,
-                                              const store::PipelineRun& run, PipelineDetail detail,
-                                              Instant now);
+Result<std::string> pipeline_run_json(const store::Reader& reader, const auth::Principal& caller,
+                                      const store::PipelineRun& run, PipelineDetail detail,
+                                      Instant now);
 
 }  // namespace dkron::api

@@ -1,9 +1,9 @@
 // Lists all pipelines, and lists and shows the pipeline runs that include a job.
 #include <algorithm>
-#include <boost/json.hpp>
 
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/history/routes.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/jobs/load_wait.h"
@@ -32,58 +32,54 @@ Result<bool> was_stopped_by_hold(const store::Reader& reader, const store::Pipel
   return verdict.phase == state::StepPhase::Triggered;
 }
 
-Result<boost::json::array> read_pipeline_runs(const Services& services, const store::Reader& reader,
-                                              const Exchange& exchange) {
+Result<std::string> read_pipeline_runs(const Services& services, const store::Reader& reader,
+                                       const Exchange& exchange) {
   const bool wants_held = exchange.flag("held");
   DK_ASSIGN(const std::size_t limit, read_limit(exchange, wants_held ? SIZE_MAX : 20, 100));
   DK_ASSIGN(const auto job, state::require_job(reader, exchange.parameter(0)));
   DK_ASSIGN(const auto runs, list_pipeline_runs(reader, job.name));
-  boost::json::array list;
+  auto list = JsonWriter::array();
+  std::size_t count = 0;
   for (const store::PipelineRun& run : runs) {
     DK_ASSIGN(const bool matches, wants_held ? was_stopped_by_hold(reader, run, job.name) : true);
     if (!matches) continue;
-    DK_ASSIGN(auto json, pipeline_run_json(reader, exchange.grant().principal(), run,
-                                           PipelineDetail::Listed, services.clock.wall()));
-    list.push_back(std::move(json));
-    if (list.size() == limit) break;
+    DK_ASSIGN(const auto json, pipeline_run_json(reader, exchange.grant().principal(), run,
+                                                 PipelineDetail::Listed, services.clock.wall()));
+    list.value(RawJson{json});
+    if (++count == limit) break;
   }
-  return list;
+  return list.take();
 }
 
-Result<boost::json::object> read_pipeline_run(const Services& services, const store::Reader& reader,
-                                              const Exchange& exchange) {
+Result<std::string> read_pipeline_run(const Services& services, const store::Reader& reader,
+                                      const Exchange& exchange) {
   DK_ASSIGN(const auto run,
             require_pipeline_run(reader, exchange.parameter(0), exchange.parameter(1)));
   return pipeline_run_json(reader, exchange.grant().principal(), run, PipelineDetail::Full,
                            services.clock.wall());
 }
 
-Result<void> append_pipeline(const store::Reader& reader, const auth::Principal& caller,
-                             std::uint64_t uid, Instant now, boost::json::array* pipelines) {
-  DK_ASSIGN(const auto root, state::find_job(reader, uid));
-  if (!root) return {};
+Result<void> write_pipeline(JsonWriter& json, const store::Reader& reader,
+                            const auth::Principal& caller, const model::Job& root, Instant now) {
   DK_ASSIGN(const auto runs,
-            state::list_messages<store::PipelineRun>(reader, state::pipelines_of(uid)));
-  boost::json::array latest;
-  for (auto run = runs.rbegin(); run != runs.rend() && latest.size() < kLatestPipelineRuns; ++run) {
-    DK_ASSIGN(auto json, pipeline_run_json(reader, caller, *run, PipelineDetail::Summary, now));
-    latest.push_back(std::move(json));
-  }
+            state::list_messages<store::PipelineRun>(reader, state::pipelines_of(root.uid)));
   const auto active =
       std::ranges::count_if(runs, [](const auto& run) { return state::is_running(run); });
-  boost::json::object entry{{"job", root->name},
-                            {"schedule", root->schedule},
-                            {"active_runs", active},
-                            {"max_active_runs", root->max_active_runs},
-                            {"runs", std::move(latest)}};
-  if (!root->failed_pipeline_run.empty()) entry["failed_pipeline_run"] = root->failed_pipeline_run;
-  pipelines->push_back(std::move(entry));
+  json.begin_object().field("job", root.name).field("schedule", root.schedule);
+  json.field("active_runs", active).field("max_active_runs", root.max_active_runs);
+  json.key("runs").begin_array();
+  for (std::size_t age = 0; age < std::min(runs.size(), kLatestPipelineRuns); ++age) {
+    const store::PipelineRun& run = runs[runs.size() - 1 - age];
+    DK_ASSIGN(const auto summary,
+              pipeline_run_json(reader, caller, run, PipelineDetail::Summary, now));
+    json.value(RawJson{summary});
+  }
+  json.end().field_if_set("failed_pipeline_run", root.failed_pipeline_run).end();
   return {};
 }
 
-Result<boost::json::object> read_pipeline_page(const Services& services,
-                                               const store::Reader& reader,
-                                               const Exchange& exchange) {
+Result<std::string> read_pipeline_page(const Services& services, const store::Reader& reader,
+                                       const Exchange& exchange) {
   const auto faults =
       find_filter_faults(exchange, reader, {"limit", "cursor", "pretty", "consistent"});
   if (!faults.empty()) return invalid(faults.front());
@@ -95,24 +91,28 @@ Result<boost::json::object> read_pipeline_page(const Services& services,
                                           return job.has_children && !job.has_parent &&
                                                  job.name >= cursor;
                                         }));
-  boost::json::array pipelines;
+  auto json = JsonWriter::object();
+  json.key("pipelines").begin_array();
+  std::size_t count = 0;
   const Duration deadline = services.clock.steady() + kPipelinePageTime;
   auto next = roots.jobs.begin();
   while (next != roots.jobs.end()) {
-    DK_TRY(append_pipeline(reader, exchange.grant().principal(), next->uid, now, &pipelines));
+    DK_ASSIGN(const auto root, state::find_job(reader, next->uid));
+    if (root) {
+      DK_TRY(write_pipeline(json, reader, exchange.grant().principal(), *root, now));
+      ++count;
+    }
     ++next;
-    if (pipelines.size() == limit || services.clock.steady() > deadline) break;
+    if (count == limit || services.clock.steady() > deadline) break;
   }
-  boost::json::object page{{"pipelines", std::move(pipelines)}, {"next_cursor", nullptr}};
-  if (next != roots.jobs.end()) page["next_cursor"] = next->name;
-  return page;
+  json.end().key("next_cursor");
+  return json.value(next != roots.jobs.end() ? std::optional(next->name) : std::nullopt).take();
 }
 
 template <auto Read>
-void get_pipelines(const Services& services, const ExchangePtr& exchange) {
-  const auto body = Read(services, *services.store.snapshot(), *exchange);
-  if (!body) return exchange->error(body.error());
-  exchange->json(200, boost::json::serialize(*body));
+Reply get_pipelines(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto body, Read(services, *services.store.snapshot(), *exchange));
+  return Response::json(200, std::move(body));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "core/state/pools/pool_fields.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/cluster/body_fields.h"
 #include "roles/api/jobs/dry_run.h"
 #include "roles/api/routes.h"
@@ -38,73 +39,65 @@ Result<store::Pool> read_pool_request(const Exchange& exchange) {
   return state::parse_pool(exchange.parameter(0), exchange.request().body);
 }
 
-void get_pools(const Services& services, const ExchangePtr& exchange) {
-  const auto pools = state::list_pools(services.store.reader());
-  if (!pools) return exchange->error(pools.error());
-  auto usage = state::read_slot_usage(services.store.reader());
-  if (!usage) return exchange->error(usage.error());
+Reply get_pools(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto pools, state::list_pools(services.store.reader()));
+  DK_ASSIGN(auto usage, state::read_slot_usage(services.store.reader()));
   auto json = JsonWriter::array();
-  for (const store::Pool& pool : *pools) {
+  for (const store::Pool& pool : pools) {
     const auth::Action read{auth::kByPath, bit(auth::Verb::Read), "/v1/pools/" + pool.name()};
     if (!auth::authorize(exchange->grant().shared_principal(), read)) continue;
-    json.value(RawJson{pool_json(pool, usage->pools[pool.name()])});
+    json.value(RawJson{pool_json(pool, usage.pools[pool.name()])});
   }
-  exchange->json(200, json.take());
+  return Response::json(200, json.take());
 }
 
-void get_pool(const Services& services, const ExchangePtr& exchange) {
+Reply get_pool(const Services& services, const ExchangePtr& exchange) {
   const std::string& name = exchange->parameter(0);
-  const auto pool = state::find_pool(services.store.reader(), name);
-  if (!pool) return exchange->error(pool.error());
-  if (!*pool) return exchange->error(404, "pool " + name + " not found");
-  auto usage = state::read_slot_usage(services.store.reader());
-  if (!usage) return exchange->error(usage.error());
-  exchange->json(200, pool_json(**pool, usage->pools[name]));
+  DK_ASSIGN(const auto pool, state::find_pool(services.store.reader(), name));
+  if (!pool) return fail(ErrorCode::NotFound, "pool " + name + " not found");
+  DK_ASSIGN(auto usage, state::read_slot_usage(services.store.reader()));
+  return Response::json(200, pool_json(*pool, usage.pools[name]));
 }
 
-void put_pool(const Services& services, const ExchangePtr& exchange) {
-  auto pool = read_pool_request(*exchange);
-  if (!pool) return exchange->error(pool.error());
-  exchange->audit().detail = "max_running " + std::to_string(pool->max_running()) +
-                             ", max_starts_per_second " + state::start_rate_text(*pool) +
-                             ", max_wait " + format_duration(state::max_wait_of(*pool));
-  submit_and_respond<store::Pool>(
-      services, exchange, state::Kind::SetPool, *pool,
-      [&services, exchange](const auto&) { worker_handler(services, get_pool)(exchange); });
+Reply put_pool(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto pool, read_pool_request(*exchange));
+  exchange->audit().detail = "max_running " + std::to_string(pool.max_running()) +
+                             ", max_starts_per_second " + state::start_rate_text(pool) +
+                             ", max_wait " + format_duration(state::max_wait_of(pool));
+  return submit_and_respond<store::Pool>(
+      services, exchange, state::Kind::SetPool, pool,
+      [&services, exchange](const auto&) { return worker_handler(services, get_pool)(exchange); });
 }
 
-void try_put_pool(const Services& services, const ExchangePtr& exchange) {
-  if (!authorize_as(exchange, {auth::kByPath, bit(auth::Verb::Update),
-                               "/v1/pools/" + auth::as_one_segment(exchange->parameter(0))}))
-    return;
-  const auto pool = read_pool_request(*exchange);
-  if (!pool) return exchange->error(pool.error());
-  const state::Write write{state::Kind::SetPool, pool->SerializeAsString()};
-  answer_dry_run(services, exchange, state::requirement_of(write), {});
+Reply try_put_pool(const Services& services, const ExchangePtr& exchange) {
+  DK_TRY(authorize_as(exchange, {auth::kByPath, bit(auth::Verb::Update),
+                                 "/v1/pools/" + auth::as_one_segment(exchange->parameter(0))}));
+  DK_ASSIGN(const auto pool, read_pool_request(*exchange));
+  const state::Write write{state::Kind::SetPool, pool.SerializeAsString()};
+  return answer_dry_run(services, state::requirement_of(write), {});
 }
 
 template <bool kPaused>
-void set_pool_paused(const Services& services, const ExchangePtr& exchange) {
+Reply set_pool_paused(const Services& services, const ExchangePtr& exchange) {
   store::PausePoolCommand command;
   command.set_name(exchange->parameter(0));
   command.set_paused(kPaused);
-  if (!model::validate_name(command.name())) return exchange->error(404, "pool not found");
-  if (const auto fields = read_fields(*exchange, {}); !fields)
-    return exchange->error(fields.error());
-  submit_and_respond<store::Pool>(services, exchange, state::Kind::PausePool, command,
-                                  [&services, exchange](const store::Pool& changed) {
-                                    exchange->audit().set_changed(!changed.name().empty());
-                                    worker_handler(services, get_pool)(exchange);
-                                  });
+  if (!model::validate_name(command.name())) return fail(ErrorCode::NotFound, "pool not found");
+  DK_TRY(read_fields(*exchange, {}));
+  return submit_and_respond<store::Pool>(services, exchange, state::Kind::PausePool, command,
+                                         [&services, exchange](const store::Pool& changed) {
+                                           exchange->audit().set_changed(!changed.name().empty());
+                                           return worker_handler(services, get_pool)(exchange);
+                                         });
 }
 
-void delete_pool(const Services& services, const ExchangePtr& exchange) {
+Reply delete_pool(const Services& services, const ExchangePtr& exchange) {
   store::DeletePoolCommand command;
   command.set_name(exchange->parameter(0));
   // A name that is not UTF-8 cannot be put in a command.
-  if (!model::validate_name(command.name())) return exchange->error(404, "pool not found");
-  submit_and_respond<store::Pool>(services, exchange, state::Kind::DeletePool, command,
-                                  [exchange](const auto&) { exchange->json(200, "{}"); });
+  if (!model::validate_name(command.name())) return fail(ErrorCode::NotFound, "pool not found");
+  return submit_and_respond<store::Pool>(services, exchange, state::Kind::DeletePool, command,
+                                         [](const auto&) { return empty_object(); });
 }
 
 }  // namespace

@@ -1,6 +1,5 @@
 // GET /v1/waiting: the attempts that wait for a slot, by priority and then by age.
 #include <algorithm>
-#include <boost/json.hpp>
 #include <tuple>
 
 #include "core/state/changes.h"
@@ -8,6 +7,7 @@
 #include "core/state/runs/open_run.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/text/json_writer.h"
 #include "roles/api/paging.h"
 #include "roles/api/pools/wait_causes.h"
 #include "roles/api/routes.h"
@@ -80,31 +80,24 @@ Result<std::vector<WaitingAttempt>> list_waiting(const store::Reader& reader,
   return attempts;
 }
 
-void get_waiting(const Services& services, const ExchangePtr& exchange) {
+Reply get_waiting(const Services& services, const ExchangePtr& exchange) {
   const Page page = read_page(*exchange, kWaitingPageLength);
   if (page.length() > kWaitingPageLimit)
-    return exchange->error(400, "a page has at most 1000 attempts; use a smaller _end");
+    return invalid("a page has at most 1000 attempts; use a smaller _end");
   const auto reader = services.store.snapshot();
-  const auto attempts = list_waiting(*reader, *exchange);
-  if (!attempts) return exchange->error(attempts.error());
-  const auto causes = attempts->empty() ? WaitCauses() : WaitCauses::read(*reader);
-  if (!causes) return exchange->error(causes.error());
-  boost::json::array body;
-  for (std::uint64_t i = page.start; i < page.end && i < attempts->size(); ++i) {
-    const WaitingAttempt& one = (*attempts)[i];
-    boost::json::object row{{"job_name", one.job},
-                            {"group_id", std::to_string(one.group)},
-                            {"attempt", one.attempt},
-                            {"kind", run_kind_name(one.kind)},
-                            {"pool", one.pool},
-                            {"priority", one.priority},
-                            {"reason", state::reason_name(causes->reason(one.pool, one.obstacle))},
-                            {"waiting_since", format_rfc3339(one.since)}};
-    if (!one.scheduled_at.is_zero()) row["scheduled_at"] = format_rfc3339(one.scheduled_at);
-    body.push_back(std::move(row));
+  DK_ASSIGN(const auto attempts, list_waiting(*reader, *exchange));
+  DK_ASSIGN(const auto causes, attempts.empty() ? WaitCauses() : WaitCauses::read(*reader));
+  auto json = JsonWriter::array();
+  for (std::uint64_t i = page.start; i < page.end && i < attempts.size(); ++i) {
+    const WaitingAttempt& one = attempts[i];
+    json.begin_object().field("job_name", one.job).field("group_id", std::to_string(one.group));
+    json.field("attempt", one.attempt).field("kind", run_kind_name(one.kind));
+    json.field("pool", one.pool).field("priority", one.priority);
+    json.field("reason", state::reason_name(causes.reason(one.pool, one.obstacle)));
+    json.field("waiting_since", one.since).field_if_set("scheduled_at", one.scheduled_at).end();
   }
-  exchange->add_header("X-Total-Count", std::to_string(attempts->size()));
-  exchange->json(200, boost::json::serialize(body));
+  exchange->add_header("X-Total-Count", std::to_string(attempts.size()));
+  return Response::json(200, json.take());
 }
 
 }  // namespace

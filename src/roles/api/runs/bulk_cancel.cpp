@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/state/views.h"
+#include "lib/base/assert.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/jobs/job_query.h"
@@ -64,7 +65,7 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
   void advance() {
     while (!unsent_.empty() && pending_ < kWritesAtOnce && !error_)
       submit(unsent_.extract(unsent_.begin()).value());
-    if (pending_ == 0) respond();
+    if (pending_ == 0) exchange_->respond(report());
   }
 
  private:
@@ -85,6 +86,7 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
 
   // Runs that have finished in the meantime do not count.
   void record(const std::string& job, const Result<std::uint32_t>& count) {
+    DK_ASSERT(pending_ > 0);
     --pending_;
     const ErrorCode code = count ? ErrorCode::Ok : count.error().code;
     if (count) {
@@ -92,19 +94,20 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
       ++jobs_;
       exchange_->audit().names.push_back(job);
     } else if (code != ErrorCode::Conflict && code != ErrorCode::NotFound && !error_) {
-      error_ = Error{code, "job " + job + ": " + count.error().message};
+      error_ = Error{code, "job " + job + ": " + count.error().message, count.error().detail};
     }
   }
 
-  void respond() const {
+  Reply report() const {
     exchange_->audit().detail = fmt::format("runs canceled {}", runs_);
     exchange_->audit().set_changed(runs_ > 0);
     if (!error_)
-      return exchange_->json(
+      return Response::json(
           202, JsonWriter::object().field("cancelled", runs_).field("jobs", jobs_).take());
-    exchange_->error(
-        Error{error_->code, fmt::format("the runs of only {} of {} jobs were canceled; {}", jobs_,
-                                        matched_, error_->message)});
+    return fail(error_->code,
+                fmt::format("the runs of only {} of {} jobs were canceled; {}", jobs_, matched_,
+                            error_->message),
+                error_->detail);
   }
 
   const Services& services_;
@@ -116,13 +119,14 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
   std::optional<Error> error_;  // The first one.
 };
 
-void cancel_matching(const Services& services, const ExchangePtr& exchange) {
-  auto jobs = find_busy(*exchange, services.index, services.store.reader(), services.clock.wall());
-  if (!jobs) return exchange->error(jobs.error());
+Reply cancel_matching(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto jobs,
+            find_busy(*exchange, services.index, services.store.reader(), services.clock.wall()));
   add_warning_header(exchange, find_filter_faults(*exchange, services.store.reader(),
                                                   {"node", "all", "by", "pretty"}));
-  const auto cancel = std::make_shared<BulkCancel>(services, exchange, std::move(*jobs));
+  const auto cancel = std::make_shared<BulkCancel>(services, exchange, std::move(jobs));
   services.loop.post([cancel] { cancel->advance(); });
+  return Response::later();
 }
 
 }  // namespace
@@ -130,9 +134,8 @@ void cancel_matching(const Services& services, const ExchangePtr& exchange) {
 void add_bulk_cancel_route(Router& router, const Services& services) {
   // A server that lags would miss runs, and report success.
   const auto cancel = [&services](const ExchangePtr& exchange) {
-    services.status.catch_up([&services, exchange](const Result<void>& current) {
-      if (!current) return exchange->error(current.error());
-      worker_handler(services, cancel_matching)(exchange);
+    return after_catch_up(services, exchange, [&services, exchange] {
+      return worker_handler(services, cancel_matching)(exchange);
     });
   };
   add_route_across_jobs(router, services, net::Method::Post, "/v1/busy/cancel",

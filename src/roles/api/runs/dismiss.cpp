@@ -2,6 +2,7 @@
 #include <string>
 
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
@@ -18,7 +19,9 @@ Result<void> read_dismiss_bound(const JsonFields& fields, const std::string& nam
                                 store::Time* bound) {
   DK_ASSIGN(const auto text, string_field(fields, name));
   const auto time = parse_rfc3339(text);
-  if (!time) return invalid(name + " must be a time such as 2026-01-02T03:04:05Z");
+  if (!time)
+    return fail(ErrorCode::InvalidArgument, name + " must be a time such as 2026-01-02T03:04:05Z",
+                ErrorDetail::InvalidTime);
   model::set_time(bound, *time);
   return {};
 }
@@ -35,20 +38,19 @@ Result<store::DismissTimesCommand> read_dismissal(const net::Request& request) {
   return command;
 }
 
-void dismiss_times(const Services& services, const ExchangePtr& exchange) {
-  auto command = read_dismissal(exchange->request());
-  if (!command) return exchange->error(command.error());
-  command->set_name(exchange->parameter(0));
-  exchange->audit().detail = "from " + format_rfc3339(model::get_time(command->from())) + " to " +
-                             format_rfc3339(model::get_time(command->to()));
-  submit_and_respond<store::DismissTimesAnswer>(services, exchange, state::Kind::DismissTimes,
-                                                *command, [exchange](const auto& answer) {
-                                                  exchange->audit().set_changed(answer.count() > 0);
-                                                  auto json = JsonWriter::object();
-                                                  json.field("dismissed", answer.count());
-                                                  json.field("job", exchange->parameter(0));
-                                                  exchange->json(200, json.take());
-                                                });
+Reply dismiss_times(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto command, read_dismissal(exchange->request()));
+  command.set_name(exchange->parameter(0));
+  exchange->audit().detail = "from " + format_rfc3339(model::get_time(command.from())) + " to " +
+                             format_rfc3339(model::get_time(command.to()));
+  return submit_and_respond<store::DismissTimesAnswer>(
+      services, exchange, state::Kind::DismissTimes, command, [exchange](const auto& answer) {
+        exchange->audit().set_changed(answer.count() > 0);
+        auto json = JsonWriter::object();
+        json.field("dismissed", answer.count());
+        json.field("job", exchange->parameter(0));
+        return Response::json(200, json.take());
+      });
 }
 
 }  // namespace

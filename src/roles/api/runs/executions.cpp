@@ -8,6 +8,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
+#include "lib/base/try.h"
 #include "roles/api/paging.h"
 #include "roles/api/runs/routes.h"
 
@@ -74,7 +75,7 @@ ExpectedEnd make_busy_forecast(const Services& services) {
   };
 }
 
-void answer_busy(const ExchangePtr& exchange, Busy busy, const ExpectedEnd& forecast = nullptr) {
+Reply answer_busy(const ExchangePtr& exchange, Busy busy, const ExpectedEnd& forecast = nullptr) {
   constexpr std::size_t kForecastsLimit = 1'000;
   std::size_t forecasts = 0;
   std::erase_if(busy.executions, [&exchange](const Execution& run) {
@@ -95,7 +96,7 @@ void answer_busy(const ExchangePtr& exchange, Busy busy, const ExpectedEnd& fore
   if (!busy.partial_because.empty()) {
     exchange->add_header("X-Dkron-Partial", std::move(busy.partial_because));
   }
-  exchange->json(200, json.take());
+  return Response::json(200, json.take());
 }
 
 // On a worker thread. Runs continue without a leader, and the replica knows which had started.
@@ -110,67 +111,67 @@ void add_recorded_attempts(const store::Reader& reader, Busy* busy) {
 }
 
 // What the leader has written may not have come here yet.
-void answer_written_job(const Services& services, const ExchangePtr& exchange) {
+Reply answer_written_job(const Services& services, const ExchangePtr& exchange) {
   const auto answer = [&services, exchange] {
-    answer_job(services, exchange, 200, exchange->parameter(0));
+    return answer_job(services, exchange, 200, exchange->parameter(0));
   };
   if (services.control.is_leader()) return answer();
-  services.status.catch_up([exchange, answer](const Result<void>& caught_up) {
-    if (!caught_up) return exchange->error(caught_up.error());
-    answer();
-  });
+  return after_catch_up(services, exchange, answer);
 }
 
-void get_executions(const Services& services, const ExchangePtr& exchange) {
+Reply get_executions(const Services& services, const ExchangePtr& exchange) {
   const Less less = order_by(exchange->query("_sort"));
   if (less == nullptr)
-    return exchange->error(400,
-                           "cannot sort executions by " + std::string(exchange->query("_sort")));
-  const auto job = read_job(services, exchange, exchange->parameter(0));
-  if (!job) return;
+    return invalid("cannot sort executions by " + std::string(exchange->query("_sort")));
+  DK_ASSIGN(const auto job, state::require_job(services.store.reader(), exchange->parameter(0)));
   const std::uint32_t keep =
-      job->keep_executions == 0 ? state::kDefaultKeepExecutions : job->keep_executions;
+      job.keep_executions == 0 ? state::kDefaultKeepExecutions : job.keep_executions;
   const auto reader = services.store.snapshot();
-  auto executions = state::list_executions(*reader, *job, keep);
-  if (!executions) return exchange->error(executions.error());
+  DK_ASSIGN(auto executions, state::list_executions(*reader, job, keep));
   const bool descending = !exchange->has_query("_order") || exchange->query("_order") == "DESC";
   std::stable_sort(
-      executions->begin(), executions->end(),
+      executions.begin(), executions.end(),
       [&](const Execution& a, const Execution& b) { return descending ? less(b, a) : less(a, b); });
-  const std::uint64_t total = executions->size();
+  const std::uint64_t total = executions.size();
   const Page wanted = read_page(*exchange);
   std::vector<Execution> page;
   for (std::uint64_t i = wanted.start; i < std::min(total, wanted.end); ++i) {
-    page.push_back(std::move((*executions)[i]));
+    page.push_back(std::move(executions[i]));
   }
-  auto body = list_page(*reader, *job, std::move(page),
-                        read_output_limit(exchange->query("output_size_limit")));
-  if (!body) return exchange->error(body.error());
+  DK_ASSIGN(auto body, list_page(*reader, job, std::move(page),
+                                 read_output_limit(exchange->query("output_size_limit"))));
   exchange->add_header("X-Total-Count", std::to_string(total));
-  exchange->json(200, std::move(*body));
+  return Response::json(200, std::move(body));
 }
 
-void get_execution(const Services& services, const ExchangePtr& exchange) {
-  const auto job = read_job(services, exchange, exchange->parameter(0));
-  if (!job) return;
-  auto execution = state::find_execution(*services.store.snapshot(), *job, exchange->parameter(1));
-  if (!execution) {
-    exchange->error(execution.error());
-  } else if (!*execution) {
-    exchange->error(404, "execution " + exchange->parameter(1) + " not found");
-  } else {
-    exchange->json(200, model::to_json(**execution, TimeZone::utc()));
-  }
+Reply get_execution(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto job, state::require_job(services.store.reader(), exchange->parameter(0)));
+  DK_ASSIGN(const auto execution, require_execution(services, job, exchange->parameter(1)));
+  return Response::json(200, model::to_json(execution, TimeZone::utc()));
 }
 
-void delete_executions(const Services& services, const ExchangePtr& exchange) {
-  const auto options = read_write_options(*exchange);
-  if (!options) return exchange->error(options.error());
-  services.control.submit(state::DeleteExecutions{exchange->parameter(0), *options},
-                          [&services, exchange](const Result<void>& done) {
-                            if (!done) return exchange->error(done.error());
-                            answer_written_job(services, exchange);
-                          });
+Reply delete_executions(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto options, read_write_options(*exchange));
+  return submit_write(services, exchange, state::DeleteExecutions{exchange->parameter(0), options},
+                      [&services, exchange] { return answer_written_job(services, exchange); });
+}
+
+Reply get_busy(const Services& services, const ExchangePtr& exchange) {
+  services.runs.busy(on_result(exchange, [&services, exchange](Busy busy) {
+    const auto shared = std::make_shared<Busy>(std::move(busy));
+    if (!shared->only_node.empty() || exchange->flag("forecast")) {
+      return on_worker(services, exchange, [&services, shared](const ExchangePtr& e) {
+        if (!shared->only_node.empty())
+          add_recorded_attempts(services.store.reader(), shared.get());
+        return answer_busy(e, std::move(*shared),
+                           e->flag("forecast") ? make_busy_forecast(services) : nullptr);
+      });
+    }
+    return respond_about_jobs(services, exchange, shared->executions.size(), [exchange, shared] {
+      return answer_busy(exchange, std::move(*shared));
+    });
+  }));
+  return Response::later();
 }
 
 }  // namespace
@@ -182,23 +183,8 @@ void add_execution_routes(Router& router, const Services& services) {
              auth::on_job(auth::Capability::Logs), worker_handler(services, get_execution));
   router.add(net::Method::Delete, "/v1/jobs/:job/executions", auth::on_job(auth::Capability::Write),
              loop_handler(services, delete_executions));
-  router.add(
-      net::Method::Get, "/v1/busy", auth::on_some_jobs(auth::Capability::Read),
-      [&services](const ExchangePtr& exchange) {
-        services.runs.busy([&services, exchange](Busy busy) {
-          const auto shared = std::make_shared<Busy>(std::move(busy));
-          if (!shared->only_node.empty() || exchange->flag("forecast")) {
-            return on_worker(services, exchange, [&services, shared](const ExchangePtr& e) {
-              if (!shared->only_node.empty())
-                add_recorded_attempts(services.store.reader(), shared.get());
-              answer_busy(e, std::move(*shared),
-                          e->flag("forecast") ? make_busy_forecast(services) : nullptr);
-            });
-          }
-          respond_about_jobs(services, exchange, shared->executions.size(),
-                             [exchange, shared] { answer_busy(exchange, std::move(*shared)); });
-        });
-      });
+  router.add(net::Method::Get, "/v1/busy", auth::on_some_jobs(auth::Capability::Read),
+             loop_handler(services, get_busy));
 }
 
 }  // namespace dkron::api

@@ -4,9 +4,11 @@
 #include <string>
 
 #include "core/state/runs/run_history.h"
+#include "core/state/views.h"
 #include "domain/model/jobs/next_runs.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/json_writer.h"
+#include "lib/base/try.h"
 #include "roles/api/pools/wait_causes.h"
 #include "roles/api/runs/routes.h"
 
@@ -25,36 +27,33 @@ std::string next_times_json(const model::Job& job, Instant now, std::size_t coun
   return json.take();
 }
 
-void get_run_result(const Services& services, const ExchangePtr& exchange) {
+Reply get_run_result(const Services& services, const ExchangePtr& exchange) {
   const auto group = go::parse_int(exchange->parameter(1));
-  if (!group) return exchange->error(400, "a run is identified by its group_id");
-  on_worker(services, exchange, [&services, group = *group](const ExchangePtr& e) {
-    const auto job = read_job(services, e, e->parameter(0));
-    if (!job) return;
+  if (!group) return invalid("a run is identified by its group_id");
+  return on_worker(services, exchange, [&services, group = *group](const ExchangePtr& e) -> Reply {
+    DK_ASSIGN(const auto job, state::require_job(services.store.reader(), e->parameter(0)));
     const auto reader = services.store.snapshot();
-    const auto waiting = find_waiting_runs(*reader, job->uid);
-    if (!waiting) return e->error(waiting.error());
-    const auto runs = state::list_runs(*reader, job->uid);
-    if (!runs) return e->error(runs.error());
-    const auto run = std::ranges::find(*runs, group, &state::RunRecord::group);
+    DK_ASSIGN(const auto waiting, find_waiting_runs(*reader, job.uid));
+    DK_ASSIGN(const auto runs, state::list_runs(*reader, job.uid));
+    const auto run = std::ranges::find(runs, group, &state::RunRecord::group);
     auto json = JsonWriter::object();
     json.field("group_id", std::to_string(group));
     // Released clients take any result but "running" for the end of the run.
-    json.field("result", run == runs->end() ? std::nullopt : std::optional(run->result()));
-    e->json(200, json.field_if_set("waiting", waiting->contains(group)).take());
+    json.field("result", run == runs.end() ? std::nullopt : std::optional(run->result()));
+    return Response::json(200, json.field_if_set("waiting", waiting.contains(group)).take());
   });
 }
 
-void get_next_times(const Services& services, const ExchangePtr& exchange) {
+Reply get_next_times(const Services& services, const ExchangePtr& exchange) {
   const std::int64_t count =
       exchange->has_query("count") ? go::parse_int(exchange->query("count")).value_or(0) : 5;
   if (count < 1 || count > kNextTimesLimit) {
-    return exchange->error(400, "count must be between 1 and " + std::to_string(kNextTimesLimit));
+    return invalid("count must be between 1 and " + std::to_string(kNextTimesLimit));
   }
-  on_worker(services, exchange, [&services, count](const ExchangePtr& e) {
-    const auto job = read_job(services, e, e->parameter(0));
-    if (!job) return;
-    e->json(200, next_times_json(*job, services.clock.wall(), static_cast<std::size_t>(count)));
+  return on_worker(services, exchange, [&services, count](const ExchangePtr& e) -> Reply {
+    DK_ASSIGN(const auto job, state::require_job(services.store.reader(), e->parameter(0)));
+    return Response::json(
+        200, next_times_json(job, services.clock.wall(), static_cast<std::size_t>(count)));
   });
 }
 

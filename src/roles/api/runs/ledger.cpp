@@ -2,7 +2,6 @@
 //
 // Dkron differs: the original keeps no trace of an activation that did not run.
 #include <algorithm>
-#include <boost/json/serialize.hpp>
 #include <chrono>
 
 #include "core/scheduler/plan.h"
@@ -13,6 +12,7 @@
 #include "core/state/start/rivals.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/attention/outage_log.h"
@@ -117,7 +117,7 @@ void append_row(JsonWriter& json, const LedgerEntry& entry, const OutageLog& out
   append_need(json, row);
   if (const PastOutage* outage =
           outage_of(entry, outages, model::get_time(row.first()), model::get_time(row.last())))
-    json.field("outage", RawJson{boost::json::serialize(outage->to_json())});
+    json.field("outage", RawJson{outage->to_json()});
   if (entry.http_error != 0) json.field("http_error", entry.http_error);
   if (!entry.result.empty()) {
     json.field("result", entry.result);
@@ -338,37 +338,33 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
 }
 
 // Both routes combine several rows, so they read one snapshot of the store.
-void get_ledger(const Services& services, const ExchangePtr& exchange) {
+Reply get_ledger(const Services& services, const ExchangePtr& exchange) {
   const auto reader = services.store.snapshot();
-  const auto job = state::require_job(*reader, exchange->parameter(0));
-  if (!job) return exchange->error(job.error());
-  auto entries = list_ledger_entries(*reader, *job, services.clock.wall());
-  if (!entries) return exchange->error(entries.error());
-  const auto outages = OutageLog::read(*reader, services.clock.wall());
-  if (!outages) return exchange->error(outages.error());
+  DK_ASSIGN(const auto job, state::require_job(*reader, exchange->parameter(0)));
+  DK_ASSIGN(auto entries, list_ledger_entries(*reader, job, services.clock.wall()));
+  DK_ASSIGN(const auto outages, OutageLog::read(*reader, services.clock.wall()));
   const Page page = read_page(*exchange, kLedgerPageLength);
   auto json = JsonWriter::array();
-  for (std::uint64_t i = page.start; i < page.end && i < entries->size(); ++i) {
-    hide_blocker(exchange->grant().principal(), &(*entries)[i].row);
-    append_row(json, (*entries)[i], *outages);
+  for (std::uint64_t i = page.start; i < page.end && i < entries.size(); ++i) {
+    hide_blocker(exchange->grant().principal(), &entries[i].row);
+    append_row(json, entries[i], outages);
   }
-  exchange->add_header("X-Total-Count", std::to_string(entries->size()));
-  exchange->json(200, json.take());
+  exchange->add_header("X-Total-Count", std::to_string(entries.size()));
+  return Response::json(200, json.take());
 }
 
-void get_explanation(const Services& services, const ExchangePtr& exchange) {
+Reply get_explanation(const Services& services, const ExchangePtr& exchange) {
   const auto at = parse_rfc3339(exchange->query("at"));
   if (!at)
-    return exchange->error(400,
-                           "at must be a time such as 2026-01-02T03:04:05Z: " + at.error().message);
-  on_worker(services, exchange, [&services, at = *at](const ExchangePtr& e) {
+    return fail(ErrorCode::InvalidArgument,
+                "at must be a time such as 2026-01-02T03:04:05Z: " + at.error().message,
+                ErrorDetail::InvalidTime);
+  return on_worker(services, exchange, [&services, at = *at](const ExchangePtr& e) -> Reply {
     const auto reader = services.store.snapshot();
-    const auto job = state::require_job(*reader, e->parameter(0));
-    if (!job) return e->error(job.error());
-    auto body = explanation_json(services.jobs, *reader, e->grant().principal(), *job, at,
-                                 services.clock.wall());
-    if (!body) return e->error(body.error());
-    e->json(200, std::move(*body));
+    DK_ASSIGN(const auto job, state::require_job(*reader, e->parameter(0)));
+    DK_ASSIGN(auto body, explanation_json(services.jobs, *reader, e->grant().principal(), job, at,
+                                          services.clock.wall()));
+    return Response::json(200, std::move(body));
   });
 }
 

@@ -7,9 +7,11 @@
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/unicode.h"
+#include "lib/base/assert.h"
 #include "lib/base/run_on_worker.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
+#include "lib/base/try.h"
 #include "roles/api/event_stream.h"
 #include "roles/api/runs/routes.h"
 #include "storage/store/keys.h"
@@ -102,33 +104,45 @@ class Follower : public std::enable_shared_from_this<Follower> {
 // record when the node has no more.
 class OutputSender : public std::enable_shared_from_this<OutputSender> {
  public:
-  OutputSender(const Services& services, ExchangePtr exchange, const model::RunKey& key,
-               model::Execution run)
-      : services_(services), exchange_(std::move(exchange)), key_(key), run_(std::move(run)) {}
+  OutputSender(const Services& services, const model::RunKey& key, model::Execution run)
+      : services_(services), key_(key), run_(std::move(run)) {}
 
-  void next() {
-    const auto taken = [self = shared_from_this()](Result<model::OutputPart> part) {
-      self->take(std::move(part));
-    };
-    if (run_.finished_at.is_zero())
-      return read_characters(services_, run_.node_name, key_, offset_, taken);
-    services_.runs.read_output(run_.node_name, key_, offset_, 0, taken);
+  Reply start(const ExchangePtr& exchange) {
+    read(on_result(exchange, [self = shared_from_this()](Result<model::OutputPart> part) {
+      return self->begin(std::move(part));
+    }));
+    return Response::later();
   }
 
  private:
-  void take(Result<model::OutputPart> part) {
-    const bool has_more = part && !part->text.empty();
-    if (stream_ == nullptr) {
-      if (!part && run_.finished_at.is_zero()) return exchange_->error(part.error());
-      if (!has_more) {
-        const auto omitted = run_.output_bytes - std::min(run_.output_bytes, run_.output.size());
-        const std::string why =
-            part ? kOnlyEndKept : "cannot read them from the node: " + part.error().message;
-        return exchange_->text(200, missing(omitted, why) + run_.output);
-      }
-      begin();
+  void read(RunBackend::OnOutput done) {
+    if (run_.finished_at.is_zero())
+      return read_characters(services_, run_.node_name, key_, offset_, std::move(done));
+    services_.runs.read_output(run_.node_name, key_, offset_, 0, std::move(done));
+  }
+
+  Reply begin(Result<model::OutputPart> first) {
+    DK_ASSERT(stream_ == nullptr);
+    if (run_.finished_at.is_zero()) DK_TRY(first);
+    if (!first || first->text.empty()) {
+      const auto omitted = run_.output_bytes - std::min(run_.output_bytes, run_.output.size());
+      const std::string why =
+          first ? kOnlyEndKept : "cannot read them from the node: " + first.error().message;
+      return Response::text(200, missing(omitted, why) + run_.output);
     }
-    if (!has_more) {
+    stream_ = std::make_shared<net::BodyStream>();
+    return Response::stream(
+        {{"Content-Type", "text/plain; charset=utf-8"}}, stream_,
+        [self = shared_from_this(), first = std::move(first)] { self->take(first); });
+  }
+
+  void next() {
+    read([self = shared_from_this()](const Result<model::OutputPart>& part) { self->take(part); });
+  }
+
+  void take(const Result<model::OutputPart>& part) {
+    DK_ASSERT(stream_ != nullptr);
+    if (!part || part->text.empty()) {
       if (!part)
         stream_->write("\ndkron: cannot read the rest of the output: " + part.error().message +
                        "\n");
@@ -150,108 +164,99 @@ class OutputSender : public std::enable_shared_from_this<OutputSender> {
                             " omitted; " + why + "\n";
   }
 
-  void begin() {
-    stream_ = std::make_shared<net::BodyStream>();
-    net::Response response;
-    response.headers = {{"Content-Type", "text/plain; charset=utf-8"}};
-    response.stream = stream_;
-    exchange_->send(std::move(response));
-  }
-
   const Services& services_;
-  const ExchangePtr exchange_;
   const model::RunKey key_;
   const model::Execution run_;
   std::uint64_t offset_ = 0;
   std::shared_ptr<net::BodyStream> stream_;
 };
 
-void cancel_runs(const Services& services, const ExchangePtr& exchange, std::int64_t group,
-                 const std::string& node) {
+Reply cancel_runs(const Services& services, const ExchangePtr& exchange, std::int64_t group,
+                  const std::string& node) {
   const state::CancelRuns request{exchange->parameter(0), group, node, caller_options(*exchange)};
   const auto answer = [exchange](std::uint32_t count) {
     exchange->audit().detail = "runs canceled " + std::to_string(count);
-    exchange->json(202, JsonWriter::object().field("cancelled", count).take());
+    return Response::json(202, JsonWriter::object().field("cancelled", count).take());
   };
-  const bool is_whole_job = group == 0;
-  services.control.submit(request, [&services, exchange, answer, is_whole_job,
-                                    request](const Result<std::uint32_t>& count) {
+  const auto report = [&services, exchange, answer,
+                       request](const Result<std::uint32_t>& count) -> Reply {
     if (count) return answer(*count);
-    const Error error = count.error();
+    const Error& error = count.error();
     const bool has_none = error.code == ErrorCode::NotFound || error.code == ErrorCode::Conflict;
-    if (!has_none || !is_whole_job) return exchange->error(error);
+    const bool is_whole_job = request.group == 0;
+    if (!has_none || !is_whole_job) return fail(error);
     // While jobs are loading, one that cannot be read would count as deleted.
-    if (const auto loaded = services.index.check_loaded(); !loaded)
-      return exchange->error(loaded.error());
-    services.runs.cancel_jobless(request.name, request.options.by,
-                                 [exchange, answer, error](auto ended) {
-                                   if (!ended) return exchange->error(ended.error());
-                                   if (*ended == 0) return exchange->error(error);
-                                   answer(*ended);
-                                 });
-  });
+    DK_TRY(services.index.check_loaded());
+    services.runs.cancel_jobless(
+        request.name, request.options.by,
+        on_success(exchange, [answer, error](std::uint32_t ended) -> Reply {
+          if (ended == 0) return fail(error);
+          return answer(ended);
+        }));
+    return Response::later();
+  };
+  services.control.submit(request, on_result(exchange, report));
+  return Response::later();
 }
 
-void follow(const Services& services, const ExchangePtr& exchange, model::Job job,
-            const model::Execution& run) {
+Response follow(const Services& services, model::Job job, const model::Execution& run) {
   const auto follower = std::make_shared<Follower>(services, std::move(job), run);
-  answer_events(exchange, follower->stream());
-  follower->look();
+  return answer_events(follower->stream(), [follower] { follower->look(); });
 }
 
 // `id` is that of a run or of its pipeline run. A run that waits for a slot has no execution yet.
-void cancel_whole_run(const Services& services, const ExchangePtr& exchange, std::int64_t id) {
-  on_worker(services, exchange, [&services, id](const ExchangePtr& e) {
+Reply cancel_whole_run(const Services& services, const ExchangePtr& exchange, std::int64_t id) {
+  return on_worker(services, exchange, [&services, id](const ExchangePtr& e) -> Reply {
     std::int64_t group = 0;
     if (state::JobRef job; services.index.find(e->parameter(0), &job)) {
-      const auto scanned = state::scan_prefix<store::OpenGroup>(
+      DK_TRY(state::scan_prefix<store::OpenGroup>(
           services.store.reader(), store::keys::groups_of(job.uid),
           [&](std::string_view, const store::OpenGroup& run) {
             if (run.group() == id || run.root().group() == id) group = run.group();
             return group == 0;
-          });
-      if (!scanned) return e->error(scanned.error());
+          }));
     }
-    services.loop.post([&services, e, group] {
+    return on_loop(services, e, [&services, e, group] {
       if (group != 0) return cancel_runs(services, e, group, "");
-      find_run(
+      return find_run(
           services, e,
           [&services](const ExchangePtr& found, const model::Job&, const model::Execution& run) {
-            cancel_runs(services, found, run.group, "");
+            return cancel_runs(services, found, run.group, "");
           });
     });
   });
 }
 
-void cancel_execution(const Services& services, const ExchangePtr& exchange) {
+Reply cancel_execution(const Services& services, const ExchangePtr& exchange) {
   if (const auto id = whole_number<std::int64_t>(exchange->parameter(1)).value_or(0); id > 0)
     return cancel_whole_run(services, exchange, id);
-  find_run(services, exchange,
-           [&services](const ExchangePtr& e, const model::Job&, const model::Execution& run) {
-             if (!run.finished_at.is_zero() && run.retry_at.is_zero()) {
-               e->error(409, "execution " + run.id() + " has already finished");
-             } else {
-               cancel_runs(services, e, run.group, run.node_name);
-             }
-           });
+  return find_run(
+      services, exchange,
+      [&services](const ExchangePtr& e, const model::Job&, const model::Execution& run) -> Reply {
+        if (!run.finished_at.is_zero() && run.retry_at.is_zero())
+          return fail(ErrorCode::Conflict, "execution " + run.id() + " has already finished");
+        return cancel_runs(services, e, run.group, run.node_name);
+      });
 }
 
-void get_output(const Services& services, const ExchangePtr& exchange) {
-  find_run(services, exchange,
-           [&services](const ExchangePtr& e, model::Job job, const model::Execution& run) {
-             if (e->flag("follow")) return follow(services, e, std::move(job), run);
-             const model::RunKey key{job.uid, run.group, run.attempt};
-             if (!run.output_truncated && !run.finished_at.is_zero())
-               return e->text(200, run.output);
-             std::make_shared<OutputSender>(services, e, key, run)->next();
-           });
+Reply get_output(const Services& services, const ExchangePtr& exchange) {
+  return find_run(
+      services, exchange,
+      [&services](const ExchangePtr& e, model::Job job, const model::Execution& run) -> Reply {
+        if (e->flag("follow")) return follow(services, std::move(job), run);
+        const model::RunKey key{job.uid, run.group, run.attempt};
+        if (!run.output_truncated && !run.finished_at.is_zero())
+          return Response::text(200, run.output);
+        return std::make_shared<OutputSender>(services, key, run)->start(e);
+      });
 }
 
 }  // namespace
 
 void add_live_run_routes(Router& router, const Services& services) {
-  router.add(net::Method::Post, "/v1/jobs/:job/cancel", auth::on_job(auth::Capability::Cancel),
-             [&services](const ExchangePtr& exchange) { cancel_runs(services, exchange, 0, ""); });
+  router.add(
+      net::Method::Post, "/v1/jobs/:job/cancel", auth::on_job(auth::Capability::Cancel),
+      [&services](const ExchangePtr& exchange) { return cancel_runs(services, exchange, 0, ""); });
   router.add(net::Method::Post, "/v1/jobs/:job/executions/:execution/cancel",
              auth::on_job(auth::Capability::Cancel), loop_handler(services, cancel_execution));
   router.add(net::Method::Get, "/v1/jobs/:job/executions/:execution/output",

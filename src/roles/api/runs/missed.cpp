@@ -1,8 +1,8 @@
 // GET /v1/missed: what each job has missed. The counts come from the planning of a backfill, so
 // that they are what a catch-up would run.
 #include <algorithm>
-#include <boost/json.hpp>
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -18,6 +18,8 @@
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/attention/outage_log.h"
 #include "roles/api/jobs/job_query.h"
@@ -172,37 +174,31 @@ struct MissedSearch {
                                                                       : "";
   }
 
-  Result<void> append_unfinished(const state::JobSummary& root, boost::json::array* roots) const {
+  Result<void> append_unfinished(const state::JobSummary& root, JsonWriter* roots) const {
     if (!root.has_children || root.has_parent) return {};
     DK_ASSIGN(const auto runs, list_runs_to_resume(reader, root.uid, since, until));
-    if (!runs.empty())
-      roots->push_back(
-          boost::json::object{{"job", root.name}, {"runs", boost::json::value_from(runs)}});
+    if (!runs.empty()) roots->begin_object().field("job", root.name).field("runs", runs).end();
     return {};
   }
 
-  Result<void> append_job(const state::JobRef& ref, boost::json::array* jobs) const {
+  // False if the job has missed nothing.
+  Result<bool> append_job(const state::JobRef& ref, JsonWriter* jobs) const {
     DK_ASSIGN(const auto rows, read_rows(ref.uid));
-    if (rows.empty() && !is_paused) return {};
+    if (rows.empty() && !is_paused) return false;
     DK_ASSIGN(const auto job, state::find_job(reader, ref.uid));
-    if (!job || job->is_child()) return {};
+    if (!job || job->is_child()) return false;
     MissedTimes times = count_times(*job, rows);
     if (!rows.empty()) DK_TRY(add_undecided(*job, &times));
     DK_TRY(add_pending(*job, &times));
-    if (times.first.is_zero()) return {};
+    if (times.first.is_zero()) return false;
     DK_ASSIGN(const auto obstacle, find_obstacle(*job));
-    boost::json::object entry{{"job", job->name},
-                              {"count", times.count},
-                              {"may_have_run", times.may_have_run},
-                              {"undecided", times.undecided},
-                              {"pending", times.pending},
-                              {"first", format_rfc3339(times.first)},
-                              {"last", format_rfc3339(times.last)},
-                              {"last_missed", nullptr},
-                              {"reasons", boost::json::value_from(times.reasons)},
-                              {"has_dependents", !job->dependent_jobs.empty()},
-                              {"obstacle", obstacle.empty() ? times.obstacle : obstacle}};
-    if (times.count > 0) entry["last_missed"] = format_rfc3339(times.last_missed);
+    JsonWriter& json = jobs->begin_object();
+    json.field("job", job->name).field("count", times.count);
+    json.field("may_have_run", times.may_have_run).field("undecided", times.undecided);
+    json.field("pending", times.pending).field("first", times.first).field("last", times.last);
+    json.field("last_missed", times.count > 0 ? std::optional(times.last_missed) : std::nullopt);
+    json.field("reasons", times.reasons).field("has_dependents", !job->dependent_jobs.empty());
+    json.field("obstacle", obstacle.empty() ? times.obstacle : obstacle);
     const bool was_in_outage = std::ranges::any_of(rows, [&](const LedgerRow& row) {
       const Instant first = std::max(times.first, model::get_time(row.first()));
       const Instant last = std::min(times.last, model::get_time(row.last()));
@@ -210,9 +206,9 @@ struct MissedSearch {
     });
     if (was_in_outage ||
         (times.pending > 0 && outages.blame(job->next, times.last, LedgerRow::PAUSED) != nullptr))
-      entry["in_outage"] = true;
-    jobs->push_back(std::move(entry));
-    return {};
+      json.field("in_outage", true);
+    json.end();
+    return true;
   }
 };
 
@@ -220,7 +216,8 @@ Result<Instant> read_missed_bound(const Exchange& exchange, const std::string& n
                                   Instant otherwise) {
   if (exchange.query(name).empty()) return otherwise;
   if (const auto time = parse_rfc3339(exchange.query(name))) return *time;
-  return invalid(name + " must be a time such as 2026-01-02T03:04:05Z");
+  return fail(ErrorCode::InvalidArgument, name + " must be a time such as 2026-01-02T03:04:05Z",
+              ErrorDetail::InvalidTime);
 }
 
 Result<std::string> missed_page_json(const Services& services, const Exchange& exchange) {
@@ -241,30 +238,30 @@ Result<std::string> missed_page_json(const Services& services, const Exchange& e
       *reader,           exchange.grant().principal(), since, until, now, pause.has_value(),
       std::move(outages)};
 
-  boost::json::array jobs, unfinished;
+  auto json = JsonWriter::object();
+  json.field("since", since).field("until", until).field("paused", search.is_paused);
+  json.field("outages", RawJson{search.outages.to_json(since, until)}).key("jobs").begin_array();
+  auto unfinished = JsonWriter::array();
+  std::size_t listed = 0;
   const Duration deadline = services.clock.steady() + kMissedPageTime;
   auto next = std::ranges::lower_bound(page.jobs, std::string(exchange.query("cursor")), {},
                                        &state::JobRef::name);
   while (next != page.jobs.end()) {
-    DK_TRY(search.append_job(*next, &jobs));
+    DK_ASSIGN(const bool is_listed, search.append_job(*next, &json));
+    if (is_listed) ++listed;
     if (state::JobSummary job; services.index.find(next->uid, &job))
       DK_TRY(search.append_unfinished(job, &unfinished));
     ++next;
-    if (jobs.size() == kMissedPageJobs || services.clock.steady() > deadline) break;
+    if (listed == kMissedPageJobs || services.clock.steady() > deadline) break;
   }
-  boost::json::object body{
-      {"since", format_rfc3339(since)}, {"until", format_rfc3339(until)},
-      {"paused", search.is_paused},     {"outages", search.outages.to_json(since, until)},
-      {"jobs", std::move(jobs)},        {"unfinished_pipelines", std::move(unfinished)},
-      {"next_cursor", nullptr}};
-  if (next != page.jobs.end()) body["next_cursor"] = next->name;
-  return boost::json::serialize(body);
+  json.end().field("unfinished_pipelines", RawJson{unfinished.take()});
+  json.field("next_cursor", next != page.jobs.end() ? std::optional(next->name) : std::nullopt);
+  return json.take();
 }
 
-void get_missed(const Services& services, const ExchangePtr& exchange) {
-  auto body = missed_page_json(services, *exchange);
-  if (!body) return exchange->error(body.error());
-  exchange->json(200, std::move(*body));
+Reply get_missed(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto body, missed_page_json(services, *exchange));
+  return Response::json(200, std::move(body));
 }
 
 }  // namespace

@@ -1,8 +1,11 @@
 // GET /v1/recent-runs: the results of the last runs of several jobs in one request.
-#include <boost/json.hpp>
+#include <optional>
+#include <set>
+#include <string_view>
 
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/pools/wait_causes.h"
 #include "roles/api/runs/routes.h"
@@ -13,24 +16,24 @@ namespace {
 constexpr std::size_t kRecentRunsJobLimit = 100;
 constexpr std::size_t kRecentRunsPerJob = 10;
 
-Result<boost::json::array> list_recent_runs(const store::Reader& reader, std::uint64_t uid) {
+Result<void> write_recent_runs(JsonWriter& json, const store::Reader& reader, std::uint64_t uid) {
   DK_ASSIGN(const auto records, state::list_runs(reader, uid));
   DK_ASSIGN(const auto waiting, find_waiting_runs(reader, uid));
-  boost::json::array runs;
-  for (auto record = records.rbegin(); record != records.rend() && runs.size() < kRecentRunsPerJob;
-       ++record) {
+  json.begin_array();
+  std::size_t count = 0;
+  for (auto record = records.rbegin(); record != records.rend() && count < kRecentRunsPerJob;
+       ++record, ++count) {
     const Instant launched_at = Instant::from_unix_nanos(record->group);
-    boost::json::object run{
-        {"group", std::to_string(record->group)},
-        {"result", waiting.contains(record->group) ? "waiting" : record->result()},
-        {"launched_at", format_rfc3339(launched_at)},
-        {"finished_at", nullptr}};
-    if (!record->is_in_progress())
-      run["finished_at"] = format_rfc3339(launched_at + record->length);
-    if (record->http_error != 0) run["http_error"] = record->http_error;
-    runs.push_back(std::move(run));
+    json.begin_object().field("group", std::to_string(record->group));
+    json.field("result", waiting.contains(record->group) ? "waiting" : record->result());
+    json.field("launched_at", launched_at);
+    json.field("finished_at", record->is_in_progress()
+                                  ? std::nullopt
+                                  : std::optional(launched_at + record->length));
+    json.field_if_set("http_error", record->http_error).end();
   }
-  return runs;
+  json.end();
+  return {};
 }
 
 // A job that the caller may not see is left out like one that does not exist.
@@ -44,21 +47,21 @@ Result<std::string> read_recent_runs(const store::Reader& reader, const Exchange
                 "the request names " + std::to_string(names.size()) + " jobs; name 1 to " +
                     std::to_string(kRecentRunsJobLimit) + ", as in ?job=backup&job=report");
   }
-  boost::json::object jobs;
+  auto json = JsonWriter::object();
+  std::set<std::string_view> seen;
   for (const std::string& name : names) {
-    if (!exchange.grant().allows(auth::Capability::Read, name)) continue;
+    if (!seen.insert(name).second || !exchange.grant().allows(auth::Capability::Read, name))
+      continue;
     DK_ASSIGN(const auto job, state::find_job(reader, name));
     if (!job) continue;
-    DK_ASSIGN(auto runs, list_recent_runs(reader, job->uid));
-    jobs[name] = std::move(runs);
+    DK_TRY(write_recent_runs(json.key(name), reader, job->uid));
   }
-  return boost::json::serialize(jobs);
+  return json.take();
 }
 
-void get_recent_runs(const Services& services, const ExchangePtr& exchange) {
-  auto body = read_recent_runs(*services.store.snapshot(), *exchange);
-  if (!body) return exchange->error(body.error());
-  exchange->json(200, std::move(*body));
+Reply get_recent_runs(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(auto body, read_recent_runs(*services.store.snapshot(), *exchange));
+  return Response::json(200, std::move(body));
 }
 
 }  // namespace
