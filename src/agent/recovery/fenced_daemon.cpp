@@ -75,9 +75,10 @@ Result<void> FencedDaemon::open_calls() {
                                  {[this] { return is_stopping_; }, [] {},
                                   [this](Task closed) { http_->stop(std::move(closed)); }}),
                 first_fence_, own_, configuration_);
-  calls_.emplace(recover::WaitingCalls::Services{
-      own_.node_name, [this] { return describe(role_->fence()); },
-      std::bind_front(&recover::FencedRole::on_standing, &*role_), configuration_, configuration_});
+  calls_.emplace(
+      recover::WaitingCalls::Services{own_.node_name, [this] { return describe(role_->fence()); },
+                                      std::bind_front(&recover::FencedRole::on_standing, &*role_),
+                                      configuration_, configuration_, ErrorDetail::Fenced});
   Core::NetworkHooks hooks{&*calls_, &*calls_, nullptr, nullptr, nullptr};
   hooks.recovery = &role_->online().service();
   return core_.open_calls(std::move(hooks));

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/error_detail.h"
 
 namespace dkron::model {
 namespace {
@@ -66,7 +67,11 @@ Result<Instant> read_exported_time(const codec::JsonValue& value, std::string_vi
   if (text.empty() || text.starts_with("0000-12-31T") || text.starts_with("0001-01-01T"))
     return Instant();
   const auto time = parse_rfc3339(text);
-  if (!time) return invalid(std::string(name) + " must be a time such as 2026-01-31T08:00:00Z");
+  if (!time) {
+    return fail(ErrorCode::InvalidArgument,
+                std::string(name) + " must be a time such as 2026-01-31T08:00:00Z",
+                ErrorDetail::InvalidTime);
+  }
   return *time;
 }
 

@@ -27,6 +27,7 @@ class WaitingCalls final : public rpc::NodeService,
     std::function<rpc::Standing(const rpc::Standing& asker)> standing;
     std::vector<raft::Server> peers;  // Shown as the Raft configuration.
     std::vector<raft::Server> known;  // Peers that are not among these are shown as unknown.
+    ErrorDetail detail = ErrorDetail::NoLeader;  // Of each refusal.
   };
   explicit WaitingCalls(Services services) : services_(std::move(services)) {}
 
@@ -35,7 +36,7 @@ class WaitingCalls final : public rpc::NodeService,
   // Unavailable, with the reason.
   Result<void> refusal() const {
     return fail(ErrorCode::Unavailable, "no leader: " + services_.why_no_leader(),
-                ErrorDetail::NoLeader);
+                services_.detail);
   }
 
   // NodeService.

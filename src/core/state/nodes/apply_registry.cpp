@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "core/state/nodes/rules.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/saved_text.h"
 #include "storage/store/generations.h"
 
@@ -82,7 +83,8 @@ Result<Outcome> apply_create_join_token(Txn& txn, const store::JoinToken& token)
 Result<Outcome> apply_delete_join_token(Txn& txn, const store::DeleteJoinTokenCommand& command) {
   const std::string key = registry_key(kJoinTokenRows, command.id());
   DK_ASSIGN(const auto stored, txn.batch().get(key));
-  if (!stored) return refuse(ErrorCode::NotFound, "join token not found");
+  if (!stored)
+    return refuse(ErrorCode::NotFound, "join token not found", ErrorDetail::TokenNotFound);
   erase_registry_row(txn, key);
   return Outcome{};
 }

@@ -395,7 +395,8 @@ Result<Fields> known_fields_of(const JsonValue& job, IgnoredParts* ignored) {
     const std::string name = utf8(is_short ? ascii_lower(key.text())
                                            : std::string(key.raw().substr(1, kNameLimitBytes)));
     if (find_job_field(name) == nullptr) {
-      if (name != "id") ignored->add_unknown(name);  // The ID repeats the name.
+      // The ID repeats the name, and the API adds a job's troubles on request.
+      if (name != "id" && name != "troubles") ignored->add_unknown(name);
     } else if (!fields.insert_or_assign(name, entry).second) {
       ignored->add_repeated(name);
     }

@@ -132,12 +132,14 @@ Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
   } else {
     DK_TRY(authorize_resume(view, plan));
     // Version 9 cannot leave out the steps that may have run.
-    if (plan.jobs.empty() || (!has_graphs && !plan.uncertain.empty()))
-      return fail(ErrorCode::Conflict, !change.warnings.empty()
-                                           ? change.warnings.front()
+    if (plan.jobs.empty() || (!has_graphs && !plan.uncertain.empty())) {
+      return fail(ErrorCode::Conflict,
+                  !change.warnings.empty() ? change.warnings.front()
                                            : "pipeline run " + view.id() +
                                                  " has no failed step to resume from; `dkron "
-                                                 "pipeline list JOB` shows earlier runs");
+                                                 "pipeline list JOB` shows earlier runs",
+                  plan.uncertain.empty() ? ErrorDetail::None : ErrorDetail::StepMayBeRunning);
+    }
   }
   DK_ASSIGN(const auto root, state::find_job_definition(view.reader(), run.job()));
   if (root && root->is_child() && run.inherited().empty())
