@@ -85,7 +85,7 @@ test('the state of a job is the most urgent thing known about it', () => {
 
 test('a job with several troubles shows the one that the server ranks first', () => {
   const now = Date.parse('2026-01-01T00:00:00Z');
-  const late = { status: 'failed', next: '2025-12-31T23:59:00Z' };
+  const late = { status: 'failed', next: '2025-12-31T23:59:00Z' } as const;
   expect(jobState(job({ ...late, troubles: ['failing', 'late'] }), { now })).toBe('failed');
   expect(jobState(job({ ...late, troubles: ['deadline_missed', 'failing'] }), { now })).toBe('breached');
   expect(jobState(job({ status: 'success', troubles: ['http_error'] }), { now })).toBe('doubtful');
