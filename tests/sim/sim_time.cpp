@@ -6,25 +6,17 @@
 
 namespace dkron::sim {
 
-SimTime::Id SimTime::after(Duration delay, Task task) {
-  const Id id{now_ + delay, ++numbers_};
-  agenda_.emplace(id, std::move(task));
-  return id;
-}
-
 void SimTime::run_until(Duration end) {
-  while (!agenda_.empty() && agenda_.begin()->first.at <= end) {
-    auto next = agenda_.extract(agenda_.begin());
-    now_ = next.key().at;
-    count_task();
-    add_to_fingerprint(next.key());
-    next.mapped()();
+  for (auto next = loop_.next_timer(); next && next->at <= end; next = loop_.next_timer()) {
+    count_task(next->at);
+    add_to_fingerprint(*next);
+    loop_.run_next_timer();
   }
-  now_ = end;
+  clock_.advance(end - now());
 }
 
-void SimTime::count_task() {
-  const std::int64_t second = now_ / seconds(1);
+void SimTime::count_task(Duration at) {
+  const std::int64_t second = at / seconds(1);
   if (second != second_) {
     second_ = second;
     tasks_in_second_ = 0;

@@ -5,13 +5,12 @@
 // sees of it. A loop that was killed drops its tasks, as a process that dies does. One thread.
 #pragma once
 
-#include <compare>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <memory>
 #include <utility>
 
+#include "core/runner/engine/virtual_loop.h"
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
 #include "lib/base/task_loop.h"
@@ -20,32 +19,27 @@ namespace dkron::sim {
 
 class SimTime {
  public:
-  struct Id {
-    Duration at{0};
-    std::uint64_t number = 0;
-    friend auto operator<=>(const Id&, const Id&) = default;
-  };
+  using Id = runner::VirtualLoop::TimerId;
   // More tasks than this within one virtual second: something spins.
   static constexpr std::uint64_t kTasksPerSecond = 300'000;
 
-  Duration now() const { return now_; }
-  Id after(Duration delay, Task task);
-  void cancel(Id id) { agenda_.erase(id); }
+  Duration now() const { return clock_.steady(); }
+  Id after(Duration delay, Task task) { return loop_.schedule(delay, std::move(task)); }
+  void cancel(Id id) { loop_.cancel(id); }
   // Runs what is due up to `end`, which is then the present.
   void run_until(Duration end);
   // Of all that has run so far, and when: the same for the same history.
   std::uint64_t fingerprint() const { return fingerprint_; }
 
  private:
-  void count_task();
+  void count_task(Duration at);
   void add_to_fingerprint(const Id& id);
 
-  Duration now_{0};
-  std::uint64_t numbers_ = 0;
+  runner::VirtualClock clock_{Instant()};  // Only its steady time is used; see SimClock.
   std::int64_t second_ = 0;
   std::uint64_t tasks_in_second_ = 0;
   std::uint64_t fingerprint_ = 14695981039346656037U;
-  std::map<Id, Task> agenda_;
+  runner::VirtualLoop loop_{clock_};
 };
 
 // The thread of one process. Its timers may outlive it, they only do nothing then.

@@ -118,20 +118,17 @@ std::optional<GroupStep> next_step(const GroupView& view,
   return std::nullopt;
 }
 
-GroupKeeper::GroupKeeper(Services services)
-    : services_(std::move(services)), look_timer_(services_.loop.make_timer()) {}
+GroupKeeper::GroupKeeper(Services services) : services_(std::move(services)) {}
 
 void GroupKeeper::start() {
-  running_ = true;
+  term_.begin();
   look();
 }
 
 void GroupKeeper::stop() {
-  running_ = false;
+  term_.end();
   under_way_.clear();
-  ++tenure_;
   pauses_.clear();
-  look_timer_->cancel();
 }
 
 void GroupKeeper::look() {
@@ -141,7 +138,7 @@ void GroupKeeper::look() {
   note_removed(status, now);
   auto replaced = replacements_.update(count_voters(status, services_.peers, services_.own_name),
                                        status.configuration_index, now);
-  if (!running_) return;
+  if (!term_.is_active()) return;
   // A pending removal is not in the counts yet, and one new server must replace only one voter.
   if (!under_way_.empty()) replaced.clear();
   report_strangers();
@@ -186,14 +183,12 @@ void GroupKeeper::note_removed(const raft::Status& status, Duration now) {
 }
 
 void GroupKeeper::look_later(Duration delay) {
-  look_timer_->start(delay, [this] { look(); });
+  term_.after(delay, [this] { look(); });
 }
 
 void GroupKeeper::perform(const GroupStep& step) {
   under_way_.insert(step.server);
-  auto done = [this, step, tenure = tenure_](const Result<void>& result) {
-    if (tenure == tenure_) on_done(step, result);
-  };
+  auto done = term_.guard([this, step](const Result<void>& result) { on_done(step, result); });
   switch (step.kind) {
     case Kind::Remove: return remove(step, done);
     case Kind::RemoveEmpty: return remove_if_empty(step, done);
@@ -219,13 +214,12 @@ void GroupKeeper::remove(const GroupStep& step, const rpc::OnDone& done) {
 }
 
 void GroupKeeper::remove_if_empty(const GroupStep& step, const rpc::OnDone& done) {
-  services_.client.standing(
-      step.address, {}, [this, step, done, tenure = tenure_](const Result<rpc::Standing>& answer) {
-        if (tenure != tenure_) return;
-        if (!answer) return done(fail(answer.error()));
-        if (answer->cluster_id == 0) return remove(step, done);
-        done({});  // Its new tags are on their way.
-      });
+  services_.client.standing(step.address, {},
+                            term_.guard([this, step, done](const Result<rpc::Standing>& answer) {
+                              if (!answer) return done(fail(answer.error()));
+                              if (answer->cluster_id == 0) return remove(step, done);
+                              done({});  // Its new tags are on their way.
+                            }));
 }
 
 void GroupKeeper::on_done(const GroupStep& step, const Result<void>& done) {

@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -20,6 +19,7 @@
 #include "coordination/cluster/peer_table.h"
 #include "coordination/cluster/replacements.h"
 #include "coordination/rpc/client/client.h"
+#include "core/runner/engine/term.h"
 #include "lib/base/task_loop.h"
 #include "storage/raft/node.h"
 
@@ -97,8 +97,7 @@ class GroupKeeper {
   void report_strangers();
 
   Services services_;
-  bool running_ = false;
-  std::uint64_t tenure_ = 0;
+  runner::Term term_{services_.loop};
   std::set<std::string> under_way_;  // Servers with a step that is not done.
   // Kept by followers too, and for longer than gossip remembers a member.
   std::map<std::string, Duration> missed_since_;
@@ -107,7 +106,6 @@ class GroupKeeper {
   Replacements replacements_;
   std::map<std::string, Pause> pauses_;
   std::set<std::string> strangers_;  // Servers of the original, told once.
-  std::unique_ptr<Timer> look_timer_;
 };
 
 }  // namespace dkron::cluster

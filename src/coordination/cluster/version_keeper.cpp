@@ -8,17 +8,16 @@
 
 namespace dkron::cluster {
 
-VersionKeeper::VersionKeeper(Services services)
-    : services_(std::move(services)), timer_(services_.loop.make_timer()) {}
+VersionKeeper::VersionKeeper(Services services) : services_(std::move(services)) {}
 
 void VersionKeeper::start() {
+  round_.begin();
   check();
 }
 
 // The next leadership begins with a barrier, after which the fate of the proposal is known.
 void VersionKeeper::stop() {
-  ++round_;
-  timer_->cancel();
+  round_.end();
   proposed_ = state::kFirstClusterVersion;
 }
 
@@ -43,11 +42,10 @@ void VersionKeeper::check() {
     ++unconfirmed_;
     services_.client.standing(
         services_.peers.rpc_address(server.name), {},
-        [this, target, name = server.name, round = round_](const Result<rpc::Standing>& response) {
-          if (round != round_) return;
+        round_.guard([this, target, name = server.name](const Result<rpc::Standing>& response) {
           on_confirmation(target, response && response->node_name == name &&
                                       response->max_cluster_version >= target);
-        });
+        }));
   }
   on_confirmation(target, true);
 }
@@ -60,20 +58,19 @@ void VersionKeeper::on_confirmation(state::ClusterVersion target, bool is_confir
   store::SetClusterVersionCommand command;
   command.set_version(target);
   services_.propose(state::make_command(state::Kind::SetClusterVersion, command),
-                    [this, before, round = round_](const auto& outcomes) {
-                      if (round != round_) return;
+                    round_.guard([this, before](const auto& outcomes) {
                       if (!outcomes) {
                         if (outcomes.error().code != ErrorCode::OutcomeUnknown) proposed_ = before;
                         log::warning("dkron: Could not raise the cluster version; retrying",
                                      {{"error", outcomes.error()}});
                       }
                       check_later();
-                    });
+                    }));
 }
 
 void VersionKeeper::check_later() {
-  ++round_;
-  timer_->start(kCheckInterval, [this] { check(); });
+  round_.begin();
+  round_.after(kCheckInterval, [this] { check(); });
 }
 
 }  // namespace dkron::cluster

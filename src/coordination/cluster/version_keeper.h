@@ -6,13 +6,12 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
-#include <memory>
 #include <string>
 
 #include "coordination/cluster/version_gate.h"
 #include "coordination/rpc/client/client.h"
+#include "core/runner/engine/term.h"
 #include "lib/base/task_loop.h"
 
 namespace dkron::cluster {
@@ -45,8 +44,7 @@ class VersionKeeper {
   void check_later();
 
   Services services_;
-  std::unique_ptr<Timer> timer_;
-  std::uint64_t round_ = 0;  // Responses to an earlier round are ignored.
+  runner::Term round_{services_.loop};  // Each check has its own, to ignore earlier responses.
   std::size_t unconfirmed_ = 0;
   state::ClusterVersion proposed_ = state::kFirstClusterVersion;
 };

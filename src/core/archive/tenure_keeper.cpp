@@ -7,18 +7,18 @@
 
 namespace dkron::archive {
 
-TenureKeeper::TenureKeeper(Services services)
-    : services_(std::move(services)), timer_(services_.loop.make_timer()) {}
+TenureKeeper::TenureKeeper(Services services) : services_(std::move(services)) {}
 
 void TenureKeeper::start() {
   stop();
+  term_.begin();
   id_ = services_.random.below(UINT64_MAX) + 1;
   started_at_ = services_.clock.steady();
   tick();
 }
 
 void TenureKeeper::stop() {
-  timer_->cancel();
+  term_.end();
   id_ = 0;
   is_recording_ = false;
   recorded_generation_.reset();
@@ -27,7 +27,7 @@ void TenureKeeper::stop() {
 
 void TenureKeeper::tick() {
   DK_ASSERT(id_ != 0);
-  timer_->start(kTick, [this] { tick(); });
+  term_.after(kTick, [this] { tick(); });
   if (services_.cluster_version() < state::kBackupRecordsVersion) {
     if (services_.clock.steady() - started_at_ >= kVersionWait) report(0);
   } else if (!is_recording_ && recorded_generation_ != services_.describe().key_generation()) {
@@ -41,14 +41,16 @@ void TenureKeeper::commit_entry(Task done) {
   command.mutable_tenure()->set_id(id_);
   command.mutable_tenure()->set_began_at_ns(services_.clock.wall().unix_nanos());
   is_recording_ = true;
+  const auto on_outcome =
+      term_.guard([this, generation = command.key_generation()](bool is_committed) {
+        is_recording_ = false;
+        if (!is_committed) return;
+        recorded_generation_ = generation;
+        report(id_);
+      });
   services_.propose(state::make_command(state::Kind::RecordTenure, command),
-                    [this, id = id_, generation = command.key_generation(),
-                     done = std::move(done)](const auto& outcomes) {
-                      if (id == id_) is_recording_ = false;
-                      if (id == id_ && outcomes) {
-                        recorded_generation_ = generation;
-                        report(id);
-                      }
+                    [on_outcome, done = std::move(done)](const auto& outcomes) {
+                      on_outcome(outcomes.has_value());
                       done();
                     });
 }

@@ -6,10 +6,10 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 
 #include "backup.pb.h"
+#include "core/runner/engine/term.h"
 #include "core/state/features.h"
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
@@ -49,7 +49,7 @@ class TenureKeeper {
   void report(std::uint64_t tenure);
 
   Services services_;
-  std::unique_ptr<Timer> timer_;
+  runner::Term term_{services_.loop};
   std::uint64_t id_ = 0;  // 0 unless this server leads.
   Duration started_at_{0};
   bool is_recording_ = false;

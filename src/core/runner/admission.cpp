@@ -47,6 +47,11 @@ void Admission::unreserve(const Targets& targets) {
   all_reserved_ -= targets.size();
 }
 
+void Admission::unreserve_all() {
+  reserved_.clear();
+  all_reserved_ = 0;
+}
+
 void Admission::hold(const std::string& node, std::uint64_t ticket, std::uint64_t uid,
                      std::size_t targets) {
   queues_[node].emplace(ticket, Held{uid, targets});

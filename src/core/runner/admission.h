@@ -42,6 +42,7 @@ class Admission {
   // A launch has its places from its proposal until its outcome; by then the nodes count it.
   void reserve(const Targets& targets);
   void unreserve(const Targets& targets);
+  void unreserve_all();
 
   // `ticket`: its place in the line, which no other job has. `targets`: how many it had.
   void hold(const std::string& node, std::uint64_t ticket, std::uint64_t uid, std::size_t targets);

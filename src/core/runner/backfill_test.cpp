@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "core/runner/backfill_gap.h"
+#include "core/runner/backfiller.h"
 #include "core/runner/leader_fixture.h"
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"

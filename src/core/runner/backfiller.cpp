@@ -1,5 +1,6 @@
 #include "core/runner/backfiller.h"
 
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -36,52 +37,40 @@ struct Backfiller::Next {
   }
 };
 
-Backfiller::Backfiller(Services services, GroupIds& groups)
-    : services_(std::move(services)),
+Backfiller::Backfiller(const Services& services, GroupIds& groups, WatchPace pace)
+    : services_(services),
       groups_(groups),
-      find_timer_(services_.loop.make_timer()),
-      poll_timer_(services_.loop.make_timer()) {}
-
-void Backfiller::start() {
-  is_running_ = true;
+      poll_interval_(pace.is_virtual ? kVirtualPollInterval : kPollInterval) {
+  term_.begin();
   find_backfills();
-}
-
-void Backfiller::stop() {
-  is_running_ = false;
-  ++term_;
-  active_.clear();
-  find_timer_->cancel();
-  poll_timer_->cancel();
 }
 
 // Repeats until one attempt has succeeded.
 void Backfiller::find_backfills() {
-  find_timer_->start(seconds(1), [this] { find_backfills(); });
-  services_.workers.try_post(
-      [this, term = term_, reader = &services_.store.reader(), post = services_.loop.poster()] {
-        post([this, term, running = state::list_running_backfills(*reader)] {
-          if (term != term_) return;
-          if (!running)
-            return log::error("backfill: Cannot read backfills", {{"error", running.error()}});
-          find_timer_->cancel();
-          for (const store::Backfill& backfill : *running)
-            on_change(state::BackfillChanged{backfill.uid(), true});
-        });
-      });
+  term_.after(seconds(1), [this] { find_backfills(); });
+  const auto read = [&reader = services_.store.reader()] {
+    return state::list_running_backfills(reader);
+  };
+  const auto then = [this](const auto& running) {
+    if (!running)
+      return log::error("backfill: Cannot read backfills", {{"error", running.error()}});
+    term_.cancel_alarm();
+    for (const store::Backfill& backfill : *running)
+      on_change(state::BackfillChanged{backfill.uid(), true});
+  };
+  std::ignore = term_.read(read, then);
 }
 
 // Only a step removes a backfill, so that at most one step is in progress for each job.
 void Backfiller::on_change(const state::BackfillChanged& change) {
-  if (!is_running_) return;
   if (change.has_pending && active_.try_emplace(change.uid).second && active_.size() == 1)
-    poll_timer_->start(kPollInterval, [this] { poll(); });
+    poll_alarm_.after(poll_interval_, [this] { poll(); });
   step(change.uid);
 }
 
 void Backfiller::poll() {
   for (const auto& [uid, progress] : active_) step(uid);
-  if (!active_.empty()) poll_timer_->start(kPollInterval, [this] { poll(); });
+  if (!active_.empty()) poll_alarm_.after(poll_interval_, [this] { poll(); });
 }
 
 void Backfiller::step(std::uint64_t uid) {
@@ -90,13 +79,11 @@ void Backfiller::step(std::uint64_t uid) {
   Progress& progress = found->second;
   progress.has_changed = progress.is_stepping;
   if (progress.is_stepping) return;
-  progress.is_stepping = services_.workers.try_post(
-      [this, uid, term = term_, &store = services_.store, zone = services_.server_zone,
-       now = services_.clock.wall(), post = services_.loop.poster()] {
-        post([this, uid, term, next = read_next(*store.snapshot(), uid, zone, now)] {
-          if (term == term_) propose(uid, next);
-        });
-      });
+  progress.is_stepping = term_.read(
+      [uid, &store = services_.store, zone = services_.server_zone, now = services_.clock.wall()] {
+        return read_next(*store.snapshot(), uid, zone, now);
+      },
+      [this, uid](const Result<Next>& next) { propose(uid, next); });
 }
 
 Result<Backfiller::Next> Backfiller::read_next(const store::Reader& reader, std::uint64_t uid,
@@ -158,13 +145,10 @@ void Backfiller::propose(std::uint64_t uid, const Result<Next>& next) {
   }
   if (commands.empty()) return end_step(uid);
   proposed_runs_ += runs;
-  services_.propose(
-      std::move(commands),
-      [this, uid, runs, term = term_](const Result<std::vector<raft::Outcome>>&) {
-        proposed_runs_ -= runs;
-        if (term == term_) end_step(uid);
-      },
-      false);
+  term_.propose(std::move(commands), [this, uid, runs](const auto&) {
+    proposed_runs_ -= runs;
+    end_step(uid);
+  });
 }
 
 void Backfiller::end_step(std::uint64_t uid) {

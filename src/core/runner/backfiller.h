@@ -1,14 +1,15 @@
 // Backfiller: proposes the runs of all backfills that have pending times; the leader only.
 //
 // It keeps no progress of its own. Each step reads the backfill from the store, and the apply rule
-// refuses a step that is out of date. Main loop's thread.
+// refuses a step that is out of date. It exists for one leadership. Main loop's thread.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <memory>
 
+#include "core/runner/engine/term.h"
+#include "core/runner/engine/watch_pace.h"
 #include "core/runner/services.h"
 
 namespace dkron::runner {
@@ -17,13 +18,11 @@ class Backfiller {
  public:
   // For obstacles whose end is not a change of the job, such as a pause or a missing node.
   static constexpr Duration kPollInterval = milliseconds(250);
+  static constexpr Duration kVirtualPollInterval = minutes(1);
   // Backfills leave the rest of the admission capacity to regular runs.
   static constexpr std::size_t kWaitingRunsLimit = 128;
 
-  Backfiller(Services services, GroupIds& groups);
-
-  void start();
-  void stop();
+  Backfiller(const Services& services, GroupIds& groups, WatchPace pace);
 
   void on_change(const state::BackfillChanged& change);
   void on_change(const state::JobChanged& change) { step(change.summary.uid); }
@@ -44,14 +43,13 @@ class Backfiller {
   void propose(std::uint64_t uid, const Result<Next>& next);
   void end_step(std::uint64_t uid);
 
-  Services services_;
+  const Services& services_;
   GroupIds& groups_;
-  bool is_running_ = false;
-  std::uint64_t term_ = 0;                    // Grows with each stop().
+  const Duration poll_interval_;
   std::map<std::uint64_t, Progress> active_;  // By the job's uid.
   std::size_t proposed_runs_ = 0;             // Nodes::waiting() does not count them yet.
-  std::unique_ptr<Timer> find_timer_;
-  std::unique_ptr<Timer> poll_timer_;
+  Term term_{services_};
+  Term::Alarm poll_alarm_{term_};
 };
 
 }  // namespace dkron::runner

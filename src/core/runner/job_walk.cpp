@@ -11,31 +11,20 @@ JobWalk::JobWalk(Services services, std::string purpose, MakeCommand make, Durat
     : services_(std::move(services)),
       purpose_(std::move(purpose)),
       make_(std::move(make)),
-      page_pause_(page_pause),
-      timer_(services_.loop.make_timer()) {}
+      page_pause_(page_pause) {}
 
 void JobWalk::start() {
-  stop();
-  is_under_way_ = true;
+  term_.begin();
   delay_logged_ = false;
   from_.clear();
   read_page();
 }
 
-void JobWalk::stop() {
-  ++walk_;
-  is_under_way_ = false;
-  timer_->cancel();
-}
-
 void JobWalk::read_page() {
-  const bool accepted = services_.workers.try_post(
-      [this, walk = walk_, from = from_, make = make_, now = services_.clock.wall(),
-       reader = &services_.store.reader(), post = services_.loop.poster()] {
-        post([this, walk, page = read(*reader, from, make, now)]() mutable {
-          if (walk == walk_) propose(std::move(page));
-        });
-      });
+  const bool accepted =
+      term_.read([from = from_, make = make_, now = services_.clock.wall(),
+                  reader = &services_.store.reader()] { return read(*reader, from, make, now); },
+                 [this](Result<Page> page) { propose(std::move(page)); });
   if (!accepted) read_again_later(Error{ErrorCode::Overloaded, "all worker threads are busy"});
 }
 
@@ -74,10 +63,9 @@ void JobWalk::propose(Result<Page> page) {
     turn_to(page->next);
     return;
   }
-  services_.propose(
+  term_.propose(
       std::move(page->commands),
-      [this, walk = walk_, next = page->next](const Result<std::vector<raft::Outcome>>& outcomes) {
-        if (walk != walk_) return;
+      [this, next = page->next](const Result<std::vector<raft::Outcome>>& outcomes) {
         if (!outcomes) {
           read_again_later(outcomes.error());
           return;
@@ -90,16 +78,15 @@ void JobWalk::propose(Result<Page> page) {
         } else {
           read_again_later(Error{conflict->code, conflict->message});
         }
-      },
-      false);
+      });
 }
 
 void JobWalk::turn_to(const std::string& next) {
   from_ = next;
-  is_under_way_ = !next.empty();
-  if (is_under_way_ && page_pause_ > Duration::zero()) {
-    timer_->start(page_pause_, [this] { read_page(); });
-  } else if (is_under_way_) {
+  if (next.empty()) term_.end();
+  if (is_under_way() && page_pause_ > Duration::zero()) {
+    term_.after(page_pause_, [this] { read_page(); });
+  } else if (is_under_way()) {
     read_page();
   } else if (delay_logged_) {
     log::info("runner: Finished the delayed scan of all jobs", {{"purpose", purpose_}});
@@ -111,7 +98,7 @@ void JobWalk::read_again_later(const Error& error) {
     log::warning("runner: Cannot finish scanning all jobs; retrying",
                  {{"purpose", purpose_}, {"error", error}});
   }
-  timer_->start(kAgain, [this] { read_page(); });
+  term_.after(kAgain, [this] { read_page(); });
 }
 
 }  // namespace dkron::runner

@@ -7,13 +7,12 @@
 // loop's thread.
 #pragma once
 
-#include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 
 namespace dkron::runner {
@@ -34,8 +33,8 @@ class JobWalk {
 
   // From the first job on; a walk that is under way begins anew.
   void start();
-  void stop();
-  bool is_under_way() const { return is_under_way_; }
+  void stop() { term_.end(); }
+  bool is_under_way() const { return term_.is_active(); }
 
  private:
   struct Page {
@@ -53,10 +52,8 @@ class JobWalk {
   const std::string purpose_;
   const MakeCommand make_;
   const Duration page_pause_;
-  std::unique_ptr<Timer> timer_;
-  bool is_under_way_ = false;
+  Term term_{services_};  // One for each walk.
   bool delay_logged_ = false;
-  std::uint64_t walk_ = 0;  // Tells callbacks of an earlier walk.
   std::string from_;
 };
 

@@ -1,5 +1,6 @@
 #include "core/runner/job_walk.h"
 
+#include <optional>
 #include <set>
 
 #include "core/runner/ledger_cleaner.h"
@@ -119,8 +120,7 @@ TEST(LedgerCleaner, trims_the_ledgers_of_resting_jobs_once_a_day) {
   const std::int64_t days_31 = std::int64_t{31} * 24 * 3600;
   leader.bench.launch("works", days_31);
   leader.clock.wall_now = at(kStart + days_31);
-  LedgerCleaner cleaner(leader.services());
-  cleaner.start();
+  std::optional<LedgerCleaner> cleaner(std::in_place, leader.services());
   EXPECT_TRUE(leader.workers.tasks.empty());
   leader.loop.pass(LedgerCleaner::kFirstPause);
   leader.work();
@@ -138,7 +138,7 @@ TEST(LedgerCleaner, trims_the_ledgers_of_resting_jobs_once_a_day) {
   leader.work();
   leader.commit();
   EXPECT_EQ(leader.bench.ledger("works").size(), 0U);
-  cleaner.stop();
+  cleaner.reset();
   leader.loop.pass(LedgerCleaner::kPause);
   EXPECT_TRUE(leader.workers.tasks.empty());
 }
@@ -146,7 +146,6 @@ TEST(LedgerCleaner, trims_the_ledgers_of_resting_jobs_once_a_day) {
 TEST_F(JobWalkTest, the_ledger_cleaner_pauses_between_pages) {
   make_jobs(2 * kPageJobs + 1);
   LedgerCleaner cleaner(leader_.services());
-  cleaner.start();
   leader_.loop.pass(LedgerCleaner::kFirstPause);
   for (int page = 0; page < 3; ++page) {
     ASSERT_EQ(leader_.workers.tasks.size(), 1U);

@@ -58,18 +58,17 @@ Launcher::Launcher(Services services, GroupIds& groups, const LaunchOptions& opt
       due_(options.jobs_per_lane),
       backlog_(services_),
       admission_(services_.nodes),
-      replays_(services_.loop, services_.clock, options.catch_up_rate,
+      replays_(term_, services_.clock, options.catch_up_rate,
                [this](const auto& uids) { on_due(uids); }),
       renewal_(
           services_, "reschedule jobs after a backward clock step",
           [zone = services_.server_zone](const store::Reader&, const model::Job& job, Instant now) {
             return renew_activation(job, zone, now);
-          }),
-      turn_timer_(services_.loop.make_timer()),
-      room_timer_(services_.loop.make_timer()),
-      retry_timer_(services_.loop.make_timer()) {}
+          }) {}
 
 std::size_t Launcher::start(const Decided& decided) {
+  DK_ASSERT(!term_.is_active());
+  term_.begin();
   decided_.until = decided.until;
   add_decided(decided.jobs);
   backlog_.start(pauses_.backlog());
@@ -85,23 +84,22 @@ void Launcher::add_decided(const std::map<std::uint64_t, Instant>& jobs) {
 }
 
 void Launcher::stop() {
-  ++term_;
+  term_.end();
   decided_ = {};
   timetable_.stop();
-  read_ahead_.stop();
+  read_ahead_.clear();
   renewal_.stop();
   admission_.release_all();
+  admission_.unreserve_all();
+  open_proposals_ = 0;
   replays_.clear();
-  turn_timer_->cancel();
   catch_up_.clear();
   due_.clear();
   held_.clear();
   deferred_.clear();
   loading_.clear();
   is_overloaded_ = false;
-  room_timer_->cancel();
   uncommitted_.clear();
-  retry_timer_->cancel();
   cache_.clear();
 }
 
@@ -194,7 +192,7 @@ void Launcher::give_turns() {
 }
 
 void Launcher::expect_turns(Duration pause) {
-  if (due_.waiting() > 0) turn_timer_->start(pause, [this] { give_turns(); });
+  if (due_.waiting() > 0) turn_alarm_.after(pause, [this] { give_turns(); });
 }
 
 void Launcher::watch_backlog() {
@@ -272,7 +270,7 @@ void Launcher::hold_back(std::uint64_t uid, const std::string& node, std::size_t
   log::warning("scheduler: Delaying launches: too many runs are waiting to start or to be recorded",
                {{"node", node}});
   next_review_ = services_.clock.steady() + kReviewPause;
-  room_timer_->start(kRoomPause, [this] { look_for_room(); });
+  room_alarm_.after(kRoomPause, [this] { look_for_room(); });
 }
 
 void Launcher::look_for_room() {
@@ -282,7 +280,7 @@ void Launcher::look_for_room() {
     is_overloaded_ = false;
     return;
   }
-  room_timer_->start(kRoomPause, [this] { look_for_room(); });
+  room_alarm_.after(kRoomPause, [this] { look_for_room(); });
   const Duration now = services_.clock.steady();
   if (now < next_review_) return launch(admission_.release());
   launch(admission_.release_all());
@@ -335,7 +333,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     return hold_back(summary.uid, *node, targets.size());
   // What became late under this leader's eyes is no replay: admission sets its pace.
   const bool was_missed = last.is_launch && last.first < timetable_.awake_since();
-  if (was_missed && targets.empty() && now - timetable_.awake_since() < kNodesGrace)
+  if (was_missed && targets.empty() && may_nodes_return(now - timetable_.awake_since()))
     return put_off(summary.uid, now + kReviewPause);
   if (was_missed && services_.clock.steady() < reports_awaited_until_)
     return put_off(summary.uid, now + kRetryPause);
@@ -438,16 +436,14 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
 void Launcher::propose(std::vector<raft::Command> commands, std::vector<Pending> pending) {
   ++proposals_;
   if (open_proposals_++ == 0) awaiting_outcome_since_ = services_.clock.steady();
-  services_.propose(
-      std::move(commands),
-      [this, term = term_,
-       pending = std::move(pending)](const Result<std::vector<raft::Outcome>>& outcomes) {
-        for (const Pending& p : pending) admission_.unreserve(p.targets);
-        --open_proposals_;
-        awaiting_outcome_since_ = services_.clock.steady();
-        if (term == term_) on_outcome(pending, outcomes);
-      },
-      false);
+  term_.propose(std::move(commands), [this, pending = std::move(pending)](
+                                         const Result<std::vector<raft::Outcome>>& outcomes) {
+    for (const Pending& p : pending) admission_.unreserve(p.targets);
+    DK_ASSERT(open_proposals_ > 0);
+    --open_proposals_;
+    awaiting_outcome_since_ = services_.clock.steady();
+    on_outcome(pending, outcomes);
+  });
 }
 
 void Launcher::on_outcome(const std::vector<Pending>& pending,
@@ -458,7 +454,7 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
       log::warning("scheduler: Failed to commit launches; retrying",
                    {{"error", outcomes.error()}, {"count", pending.size()}});
     }
-    if (uncommitted_.empty()) retry_timer_->start(kRetryPause, [this] { try_again(); });
+    if (uncommitted_.empty()) retry_alarm_.after(kRetryPause, [this] { try_again(); });
     for (const Pending& p : pending) {
       if (uncommitted_.empty() || uncommitted_.back() != p.uid) uncommitted_.push_back(p.uid);
     }
@@ -481,7 +477,7 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
       put_off(p.uid, services_.clock.wall() + kNodePollInterval);
     }
   }
-  retry_timer_->cancel();
+  retry_alarm_.cancel();
   for (const std::uint64_t uid : std::exchange(uncommitted_, {})) arm(uid);
   expect_turns(Duration(0));
 }
@@ -495,7 +491,7 @@ void Launcher::try_again() {
     uncommitted_.pop_front();
     launch({uid});
   }
-  if (!uncommitted_.empty()) retry_timer_->start(kRetryPause, [this] { try_again(); });
+  if (!uncommitted_.empty()) retry_alarm_.after(kRetryPause, [this] { try_again(); });
 }
 
 void Launcher::load(std::vector<std::uint64_t> uids) {
@@ -506,13 +502,11 @@ void Launcher::load(std::vector<std::uint64_t> uids) {
     if (!services_.index.find(uid, &jobs.emplace_back())) jobs.pop_back();
     if (deferred_.contains(uid)) deferred.insert(uid);
   }
-  const bool accepted = services_.workers.try_post(
-      [this, uids, term = term_, jobs = std::move(jobs), reader = PlanReader(services_),
-       deferred = std::move(deferred), post = services_.loop.poster()] {
-        post([this, uids, term, loaded = reader.read_with_facts(jobs, deferred)]() mutable {
-          if (term == term_) on_loaded(uids, std::move(loaded));
-        });
-      });
+  const bool accepted = term_.read(
+      [jobs = std::move(jobs), reader = PlanReader(services_), deferred = std::move(deferred)] {
+        return reader.read_with_facts(jobs, deferred);
+      },
+      [this, uids](Loaded loaded) { on_loaded(uids, std::move(loaded)); });
   if (accepted) return;
   const Instant again = services_.clock.wall() + kRetryPause;
   for (const std::uint64_t uid : uids) {

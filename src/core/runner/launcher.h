@@ -12,7 +12,6 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -23,6 +22,7 @@
 #include "core/runner/due/due_queue.h"
 #include "core/runner/due/read_ahead.h"
 #include "core/runner/due/timetable.h"
+#include "core/runner/engine/term.h"
 #include "core/runner/job_walk.h"
 #include "core/runner/planned_jobs.h"
 #include "core/runner/replay_pace.h"
@@ -60,9 +60,6 @@ class Launcher {
   static constexpr std::size_t kBatchJobs = 256;
   // That are being read or proposed, so that a burst leaves room in the workers' and Raft's queues.
   static constexpr std::size_t kJobsInFlight = 2'048;
-  // Behind an outage nodes come back later than the leader. For so long an instant that was missed
-  // waits for one that matches.
-  static constexpr Duration kNodesGrace = seconds(30);
   static constexpr Duration kRetryPause = milliseconds(100);
 
   Launcher(Services services, GroupIds& groups, const LaunchOptions& options = {});
@@ -137,6 +134,7 @@ class Launcher {
 
   Services services_;
   GroupIds& groups_;
+  Term term_{services_};
   Timetable timetable_;
   DueQueue due_;
   BacklogWatch backlog_;
@@ -149,12 +147,11 @@ class Launcher {
   // Were held back since their last outcome; with their tickets.
   boost::unordered_flat_map<std::uint64_t, std::uint64_t> held_;
   std::uint64_t tickets_ = 0;
-  std::uint64_t term_ = 0;  // Counts stop(). A read from before it may have missed an edit.
   PlannedJobs cache_;
-  ReadAhead read_ahead_{services_, cache_};
-  bool is_overloaded_ = false;  // And room_timer_ runs.
+  ReadAhead read_ahead_{services_, term_, cache_};
+  bool is_overloaded_ = false;  // And room_alarm_ runs.
   Duration next_review_{0};
-  std::deque<std::uint64_t> uncommitted_;  // Taken, and their proposal failed; retry_timer_ runs.
+  std::deque<std::uint64_t> uncommitted_;  // Taken, and their proposal failed; retry_alarm_ runs.
   std::uint64_t proposals_ = 0;
   std::size_t open_proposals_ = 0;
   Duration awaiting_outcome_since_{0};  // Steady time.
@@ -163,9 +160,9 @@ class Launcher {
   Duration reports_awaited_until_{0};  // Steady time.
   store::SchedulerState pauses_;
   JobWalk renewal_;  // After the wall clock went far back.
-  std::unique_ptr<Timer> turn_timer_;
-  std::unique_ptr<Timer> room_timer_;
-  std::unique_ptr<Timer> retry_timer_;
+  Term::Alarm turn_alarm_{term_};
+  Term::Alarm room_alarm_{term_};
+  Term::Alarm retry_alarm_{term_};
 };
 
 }  // namespace dkron::runner

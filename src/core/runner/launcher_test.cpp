@@ -1,5 +1,6 @@
 #include "core/runner/launcher.h"
 
+#include "core/runner/node_waits.h"
 #include "core/runner/test_support.h"
 
 namespace dkron::runner {
@@ -337,7 +338,7 @@ TEST_F(Backlogs, what_a_late_node_has_already_run_is_not_launched_again) {
 TEST_F(Backlogs, but_not_for_ever) {
   leader_.nodes.dead = {"n1"};
   start(1, "@every 1h", kStart - 1);
-  pass(Launcher::kNodesGrace);
+  pass(kNodesGrace);
   EXPECT_EQ(leader_.bench.ledger("job0").at(0).reason(), store::LedgerRow::NO_TARGET);
 }
 

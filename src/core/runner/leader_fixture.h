@@ -1,21 +1,17 @@
-// A test fixture: the leader's parts on a manual clock, connected as leader::Leader connects them.
+// A test fixture: the leader's engine on a manual clock.
 #pragma once
 
 #include <gtest/gtest.h>
 #include <cstddef>
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include "core/runner/backfiller.h"
-#include "core/runner/deadlines/deadline_watch.h"
-#include "core/runner/expiry/job_expiry.h"
-#include "core/runner/launcher.h"
-#include "core/runner/runner.h"
-#include "core/runner/success_watch.h"
+#include "core/runner/engine/engine.h"
 #include "core/runner/test_support.h"
 #include "core/state/reasons.h"
 
@@ -25,33 +21,28 @@ class LeaderFixture : public testing::Test {
  protected:
   using Texts = std::vector<std::string>;
 
-  void become_leader(const Decided& decided = {}) {
+  // `meanwhile` happens after the engine has read the open runs, and before it takes them over.
+  void become_leader(const Decided& decided = {}, const Task& meanwhile = nullptr) {
     ASSERT_TRUE(state::load_index(bench_.store.reader(), &leader_.index));
-    launcher_.on_change(state::SchedulerChanged{*state::read_scheduler(bench_.store.reader())});
-    runner_.start();
-    launcher_.start(decided);
-    backfiller_.start();
-    success_watch_.start();
-    deadline_watch_.start();
-    job_expiry_.start();
+    start_engine(decided, meanwhile);
   }
-  void step_down() {
-    runner_.stop();
-    launcher_.stop();
-    backfiller_.stop();
-    success_watch_.stop();
-    deadline_watch_.stop();
-    job_expiry_.stop();
+  // No timer runs meanwhile, so nothing is launched yet.
+  void start_engine(const Decided& decided = {}, const Task& meanwhile = nullptr) {
+    const auto is_started = std::make_shared<bool>(false);
+    engine_.start(decided, [is_started](const auto& result) { *is_started = result.has_value(); });
+    for (bool is_first = true; !*is_started; is_first = false) {
+      ASSERT_FALSE(leader_.workers.tasks.empty());
+      for (const Task& read : std::exchange(leader_.workers.tasks, {})) read();
+      const auto results = leader_.loop.take_tasks();
+      if (is_first && meanwhile) meanwhile();
+      for (const Task& result : results) result();
+    }
   }
+  void step_down() { engine_.stop(); }
   void publish() {
     for (const state::Change& change : std::exchange(bench_.changes, {})) {
       if (const auto* job = std::get_if<state::JobChanged>(&change)) leader_.index.apply(*job);
-      state::notify(launcher_, change);
-      state::notify(runner_, change);
-      state::notify(backfiller_, change);
-      state::notify(success_watch_, change);
-      state::notify(deadline_watch_, change);
-      state::notify(job_expiry_, change);
+      engine_.on_change(change);
       published_.push_back(change);
     }
   }
@@ -121,13 +112,10 @@ class LeaderFixture : public testing::Test {
 
   Leader leader_;
   Bench& bench_ = leader_.bench;
-  GroupIds groups_{leader_.clock};
-  Launcher launcher_{leader_.services(), groups_};
-  Runner runner_{leader_.services(), groups_};
-  Backfiller backfiller_{leader_.services(), groups_};
-  SuccessWatch success_watch_{leader_.services()};
-  DeadlineWatch deadline_watch_{leader_.services()};
-  JobExpiry job_expiry_{leader_.services()};
+  Engine engine_{leader_.services()};
+  GroupIds& groups_ = engine_.groups();
+  Launcher& launcher_ = engine_.launcher();
+  Runner& runner_ = engine_.runner();
   std::vector<state::Change> published_;
   int steps_limit_ = 100;  // Of settle(). More steps are taken for an endless loop.
 };

@@ -22,21 +22,14 @@ Result<std::optional<raft::Command>> trim_if_old(const store::Reader& reader, co
 }  // namespace
 
 LedgerCleaner::LedgerCleaner(const Services& services)
-    : walk_(services, "delete old ledger rows", trim_if_old, kPagePause),
-      timer_(services.loop.make_timer()) {}
-
-void LedgerCleaner::start() {
-  timer_->start(kFirstPause, [this] { clean(); });
-}
-
-void LedgerCleaner::stop() {
-  timer_->cancel();
-  walk_.stop();
+    : walk_(services, "delete old ledger rows", trim_if_old, kPagePause), term_(services) {
+  term_.begin();
+  term_.after(kFirstPause, [this] { clean(); });
 }
 
 void LedgerCleaner::clean() {
   walk_.start();
-  timer_->start(kPause, [this] { clean(); });
+  term_.after(kPause, [this] { clean(); });
 }
 
 }  // namespace dkron::runner

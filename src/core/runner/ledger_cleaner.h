@@ -3,11 +3,10 @@
 //
 // A job's ledger is trimmed as rows are added (state/apply_ledger.cpp); one that rests would keep
 // its rows for ever. So once a day all jobs are looked at, and those with rows beyond the age limit
-// are trimmed through the log. Main loop's thread.
+// are trimmed through the log. It exists for one leadership. Main loop's thread.
 #pragma once
 
-#include <memory>
-
+#include "core/runner/engine/term.h"
 #include "core/runner/job_walk.h"
 
 namespace dkron::runner {
@@ -23,14 +22,11 @@ class LedgerCleaner {
 
   explicit LedgerCleaner(const Services& services);
 
-  void start();
-  void stop();
-
  private:
   void clean();
 
   JobWalk walk_;
-  std::unique_ptr<Timer> timer_;
+  Term term_;
 };
 
 }  // namespace dkron::runner

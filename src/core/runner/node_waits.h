@@ -1,4 +1,4 @@
-// The plan for the due times of a job with `wait_for_node`.
+// Waiting for nodes: after an election, and in the plan for a job with `wait_for_node`.
 //
 // Nothing is recorded while a time waits, and the plan depends only on its arguments. A new leader
 // therefore finds the time due and waits for the rest of the period. Pure, thread-safe.
@@ -12,6 +12,13 @@
 namespace dkron::runner {
 
 inline constexpr Duration kNodePollInterval = milliseconds(500);
+
+// After an outage, nodes return later than the leader. For this long, work that was already due
+// waits for a matching node instead of failing.
+inline constexpr Duration kNodesGrace = seconds(30);
+constexpr bool may_nodes_return(Duration leading_for) {
+  return leading_for < kNodesGrace;
+}
 
 // The wait does not count against the missed-run window. The policy still decides whether all of
 // the times that have waited run, or only the latest.

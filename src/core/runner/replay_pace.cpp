@@ -5,11 +5,8 @@
 
 namespace dkron::runner {
 
-ReplayPace::ReplayPace(TaskLoop& loop, const Clock& clock, std::uint32_t per_second, OnTurn on_turn)
-    : clock_(clock),
-      on_turn_(std::move(on_turn)),
-      per_second_(per_second),
-      timer_(loop.make_timer()) {}
+ReplayPace::ReplayPace(Term& term, const Clock& clock, std::uint32_t per_second, OnTurn on_turn)
+    : clock_(clock), on_turn_(std::move(on_turn)), per_second_(per_second), alarm_(term) {}
 
 bool ReplayPace::take(std::uint64_t uid) {
   if (per_second_ == 0) return true;
@@ -18,7 +15,7 @@ bool ReplayPace::take(std::uint64_t uid) {
     tokens_ -= 1;
     return true;
   }
-  if (line_.empty()) timer_->start(kCallEvery, [this] { call_up(); });
+  if (line_.empty()) alarm_.after(kCallEvery, [this] { call_up(); });
   if (in_line_.insert(uid).second) line_.push_back(uid);
   return false;
 }
@@ -26,7 +23,6 @@ bool ReplayPace::take(std::uint64_t uid) {
 void ReplayPace::clear() {
   line_.clear();
   in_line_.clear();
-  timer_->cancel();
 }
 
 void ReplayPace::refill() {
@@ -43,7 +39,7 @@ void ReplayPace::call_up() {
     in_line_.erase(line_.front());
     line_.pop_front();
   }
-  if (!line_.empty()) timer_->start(kCallEvery, [this] { call_up(); });
+  if (!line_.empty()) alarm_.after(kCallEvery, [this] { call_up(); });
   on_turn_(uids);
 }
 

@@ -8,12 +8,11 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <memory>
 #include <unordered_set>
 #include <vector>
 
+#include "core/runner/engine/term.h"
 #include "lib/base/clock.h"
-#include "lib/base/task_loop.h"
 
 namespace dkron::runner {
 
@@ -24,7 +23,7 @@ class ReplayPace {
   // Calls up jobs that were refused, in their order; they ask again if they still need to.
   using OnTurn = std::function<void(const std::vector<std::uint64_t>& uids)>;
   // `per_second` is also the largest burst; 0: no limit.
-  ReplayPace(TaskLoop& loop, const Clock& clock, std::uint32_t per_second, OnTurn on_turn);
+  ReplayPace(Term& term, const Clock& clock, std::uint32_t per_second, OnTurn on_turn);
 
   // Whether the job may launch one instant now; else it stands in line.
   bool take(std::uint64_t uid);
@@ -42,7 +41,7 @@ class ReplayPace {
   Duration filled_at_{0};
   std::deque<std::uint64_t> line_;
   std::unordered_set<std::uint64_t> in_line_;
-  std::unique_ptr<Timer> timer_;
+  Term::Alarm alarm_;
 };
 
 }  // namespace dkron::runner

@@ -28,7 +28,6 @@ class RulesFixture : public LeaderFixture {
   void fail_over() {
     step_down();
     become_leader();
-    runner_.take_over(state::list_open_work(bench_.store.reader()).value(), [](const auto&) {});
     settle();
   }
   // Applies a command without letting the leader react.

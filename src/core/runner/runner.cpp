@@ -1,6 +1,7 @@
 #include "core/runner/runner.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "core/runner/node_choice.h"
@@ -11,6 +12,7 @@
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
 #include "domain/model/twin_messages.h"
+#include "lib/base/assert.h"
 #include "lib/base/try.h"
 
 namespace dkron::runner {
@@ -46,38 +48,37 @@ raft::Command tell_too_long(const TimeLimits::Key& run, Duration, Instant) {
 Runner::Runner(Services services, GroupIds& groups)
     : services_(std::move(services)),
       groups_(groups),
-      allowed_times_(services_, &model::Job::max_run_time, cancel),
-      expected_times_(services_, &model::Job::too_long_after, tell_too_long),
-      retry_timer_(services_.loop.make_timer()) {}
+      allowed_times_(services_, term_, &model::Job::max_run_time, cancel),
+      expected_times_(services_, term_, &model::Job::too_long_after, tell_too_long) {}
 
 void Runner::start() {
-  running_ = true;
+  DK_ASSERT(!term_.is_active());
+  term_.begin();
   slots_ = std::make_unique<SlotQueue>(services_, [this] { return awaits_reports(); });
   triggers_ = std::make_unique<Triggers>(services_, groups_, [this] { return awaits_reports(); });
   needs_ = std::make_unique<NeedsWatch>(services_, [this] { return awaits_reports(); });
 }
 
 std::map<std::string, state::PoolUsage> Runner::pool_usage() const {
-  if (!running_) return {};
+  if (!term_.is_active()) return {};
   return slots_->usage();
 }
 
 struct Runner::TakeOver {
-  std::uint64_t term = 0;
   state::OpenWork work;
   std::size_t next = 0;  // Of its groups.
-  OnTakenOver done;
 };
 
 void Runner::take_over(state::OpenWork work, OnTakenOver done) {
+  DK_ASSERT(on_taken_over_ == nullptr);
   on_change(state::SchedulerChanged{work.scheduler});
+  if (!term_.is_active()) return done({});
   for (const store::DeletedRun& run : work.deleted_runs.list()) dispatch(run);
-  if (running_) slots_->load(work);
+  slots_->load(work);
   for (const std::uint64_t uid : work.jobs_awaiting_needs) on_change(state::NeedsAwaited{uid});
   auto take_over = std::make_shared<TakeOver>();
-  take_over->term = term_;
   take_over->work = std::move(work);
-  take_over->done = std::move(done);
+  on_taken_over_ = std::move(done);
   take_over_page(take_over);
 }
 
@@ -105,38 +106,37 @@ Result<Jobs> read_jobs(const store::Reader& reader, const std::vector<std::uint6
 }  // namespace
 
 void Runner::take_over_page(const std::shared_ptr<TakeOver>& take_over) {
+  if (!term_.is_active()) return;
   const auto& groups = take_over->work.groups;
   const std::size_t first = take_over->next;
-  if (take_over->term != term_ || first == groups.size()) {
-    if (take_over->term == term_ && running_)
-      triggers_->start(take_over->work.follow_ups, slots_->open());
-    take_over->done({});
-    return;
+  if (first == groups.size()) {
+    triggers_->start(take_over->work.follow_ups, slots_->open());
+    return end_take_over({});
   }
   take_over->next = std::min(groups.size(), first + kPageRuns);
   std::vector<std::uint64_t> uids;
   for (std::size_t i = first; i < take_over->next; ++i) uids.push_back(groups[i].uid());
-  const bool accepted =
-      services_.workers.try_post([this, take_over, first, uids, reader = &services_.store.reader(),
-                                  post = services_.loop.poster()] {
-        post([this, take_over, first, jobs = read_jobs(*reader, uids)] {
-          if (!jobs) {
-            take_over->done(fail(jobs.error()));
-            return;
-          }
-          for (std::size_t i = 0; take_over->term == term_ && i < jobs->size(); ++i) {
-            const auto& [job, facts] = (*jobs)[i];
-            if (job != nullptr) reopen(take_over->work.groups[first + i], job, facts);
-          }
-          take_over_page(take_over);
-        });
-      });
-  if (!accepted) take_over->done(fail(ErrorCode::Overloaded, "all worker threads are busy"));
+  const auto read = [uids, &reader = services_.store.reader()] { return read_jobs(reader, uids); };
+  const auto then = [this, take_over, first](const Result<Jobs>& jobs) {
+    if (!jobs) return end_take_over(fail(jobs.error()));
+    for (std::size_t i = 0; i < jobs->size(); ++i) {
+      const auto& [job, facts] = (*jobs)[i];
+      if (job != nullptr) reopen(take_over->work.groups[first + i], job, facts);
+    }
+    take_over_page(take_over);
+  };
+  if (!term_.read(read, then))
+    end_take_over(fail(ErrorCode::Overloaded, "all worker threads are busy"));
+}
+
+void Runner::end_take_over(const Result<void>& result) {
+  DK_ASSERT(on_taken_over_ != nullptr);
+  std::exchange(on_taken_over_, nullptr)(result);
 }
 
 void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job,
                     const state::JobFacts& facts) {
-  if (!running_) return;
+  if (!term_.is_active()) return;
   for (const state::AttemptWaiting& attempt : state::waiting_attempts(job, facts, group))
     slots_->load(attempt);
   for (int index = 0; index < group.targets_size(); ++index) {
@@ -161,12 +161,12 @@ void Runner::reopen(const store::OpenGroup& group, const std::shared_ptr<const m
 }
 
 void Runner::stop() {
-  running_ = false;
+  term_.end();
+  if (on_taken_over_ != nullptr)
+    services_.loop.post([done = std::exchange(on_taken_over_, nullptr)] { done({}); });
   needs_.reset();
   triggers_.reset();
   slots_.reset();
-  ++term_;
-  retry_timer_->cancel();
   retries_.clear();
   allowed_times_.clear();
   expected_times_.clear();
@@ -174,7 +174,7 @@ void Runner::stop() {
 
 void Runner::on_change(const state::AttemptOpened& change) {
   update_slots(change);
-  if (running_) dispatch(change);
+  if (term_.is_active()) dispatch(change);
 }
 
 void Runner::dispatch(const state::AttemptOpened& attempt) {
@@ -185,7 +185,7 @@ void Runner::dispatch(const state::AttemptOpened& attempt) {
 void Runner::on_change(const state::AttemptWaiting& change) {
   update_slots(change);
   const store::Target& target = change.run->targets(change.index);
-  if (running_ && target.has_admitted_at())
+  if (term_.is_active() && target.has_admitted_at())
     begin_limits(*change.job, {change.job->uid, change.run->group(), target.node()},
                  get_time(target.admitted_at()));
 }
@@ -216,7 +216,7 @@ void Runner::on_change(const state::AttemptMoved& change) {
 // The attempt is followed to its end like any other. It is dispatched without an executor, so a
 // node that never received the real dispatch fails it instead of starting anything.
 void Runner::dispatch(const store::DeletedRun& run) {
-  if (!running_) return;
+  if (!term_.is_active()) return;
   auto job = std::make_shared<model::Job>();
   job->uid = run.uid();
   job->name = run.job_name();
@@ -230,13 +230,13 @@ void Runner::on_change(const state::DeletedRunChanged& change) {
 }
 
 void Runner::on_change(const state::CancelOrdered& change) {
-  if (running_ && !slots_->is_waiting({change.uid, change.group, change.node}))
+  if (term_.is_active() && !slots_->is_waiting({change.uid, change.group, change.node}))
     services_.nodes.cancel(change);
   update_slots(change);
 }
 
 void Runner::on_change(const state::RetryScheduled& change) {
-  if (!running_) return;
+  if (!term_.is_active()) return;
   // `due` is of a wall clock that may have been stepped since.
   const Duration pause =
       std::clamp<Duration>(change.due - services_.clock.wall(), Duration(0), change.pause);
@@ -254,7 +254,7 @@ bool Runner::are_retries_paused() const {
 void Runner::arm_retries() {
   if (retries_.empty() || are_retries_paused()) return;
   const Duration delay = retries_.begin()->first - services_.clock.steady();
-  retry_timer_->start(std::max(delay, Duration(0)), [this] { propose_due_retries(); });
+  term_.after(std::max(delay, Duration(0)), [this] { propose_due_retries(); });
 }
 
 void Runner::propose_due_retries() {
@@ -273,20 +273,24 @@ void Runner::propose_retry(const Retry& retry) {
   const Nodes& nodes = services_.nodes;
   if (!retry.elsewhere && nodes.is_alive(retry.node) && !nodes.is_drained(retry.node))
     return propose_retry(retry, {});
-  const bool accepted = services_.workers.try_post(
-      [this, retry, reader = &services_.store.reader(), post = services_.loop.poster()] {
-        auto job = state::find_job(*reader, retry.uid);
-        const auto run = state::read_message<store::OpenGroup>(
-            *reader, store::keys::group(retry.uid, retry.group));
-        if (!job || !run) return post([this, retry] { propose_retry_later(retry); });
-        auto needs = *job ? needs::of_run(**job, needs::traits_of(*run)) : needs::Needs();
-        post([this, retry, job = std::move(*job), needs = std::move(needs)] {
-          // Without its job the retry is refused, whatever is proposed.
-          propose_retry(retry, job ? other_nodes(services_.nodes, services_.random, *job, needs)
-                                   : std::vector<state::RunTarget>());
-        });
-      });
-  if (!accepted) propose_retry_later(retry);
+  struct Needed {
+    std::optional<model::Job> job;
+    needs::Needs needs{};
+  };
+  const auto read = [retry, &reader = services_.store.reader()]() -> Result<Needed> {
+    DK_ASSIGN(auto job, state::find_job(reader, retry.uid));
+    DK_ASSIGN(const auto run, state::read_message<store::OpenGroup>(
+                                  reader, store::keys::group(retry.uid, retry.group)));
+    auto needs = job ? needs::of_run(*job, needs::traits_of(run)) : needs::Needs();
+    return Needed{std::move(job), std::move(needs)};
+  };
+  const auto then = [this, retry](const Result<Needed>& found) {
+    if (!found) return propose_retry_later(retry);
+    // Without its job the retry is refused, whatever is proposed.
+    if (!found->job) return propose_retry(retry, {});
+    propose_retry(retry, other_nodes(services_.nodes, services_.random, *found->job, found->needs));
+  };
+  if (!term_.read(read, then)) propose_retry_later(retry);
 }
 
 store::RetryCommand Runner::retry_command(const Retry& retry,
@@ -308,10 +312,12 @@ void Runner::move(const state::AttemptOpened& attempt, Task stays) {
   const std::vector<state::RunTarget> others =
       other_nodes(services_.nodes, services_.random, *attempt.job,
                   needs::of_run(*attempt.job, needs::traits_of(attempt)));
-  if (!running_ || awaits_reports() || are_retries_paused() || others.empty()) return stays();
+  if (!term_.is_active() || awaits_reports() || are_retries_paused() || others.empty())
+    return stays();
   auto command =
       retry_command({attempt.job->uid, attempt.group, attempt.node, attempt.attempt}, others);
   command.set_is_move(true);
+  // The caller waits for `stays`, so the end of the term must not cancel it.
   services_.propose(
       {state::make_command(state::Kind::Retry, command)},
       [stays = std::move(stays)](const Result<std::vector<raft::Outcome>>& outcomes) {
@@ -322,40 +328,38 @@ void Runner::move(const state::AttemptOpened& attempt, Task stays) {
 }
 
 void Runner::propose_retry(const Retry& retry, const std::vector<state::RunTarget>& others) {
-  if (!running_ || awaits_reports() || are_retries_paused()) return propose_retry_later(retry);
+  if (awaits_reports() || are_retries_paused()) return propose_retry_later(retry);
   const store::RetryCommand command = retry_command(retry, others);
-  services_.propose(
-      {state::make_command(state::Kind::Retry, command)},
-      [this, retry](const Result<std::vector<raft::Outcome>>& outcomes) {
-        if (!outcomes || outcomes->front().code == ErrorCode::Unavailable)
-          return propose_retry_later(retry);
-        if (outcomes->front().code == ErrorCode::Ok) services_.counters.retries.add();
-      },
-      false);
+  term_.propose({state::make_command(state::Kind::Retry, command)},
+                [this, retry](const Result<std::vector<raft::Outcome>>& outcomes) {
+                  if (!outcomes || outcomes->front().code == ErrorCode::Unavailable)
+                    return propose_retry_later(retry);
+                  if (outcomes->front().code == ErrorCode::Ok) services_.counters.retries.add();
+                });
 }
 
 void Runner::propose_retry_later(const Retry& retry) {
-  if (!running_) return;
+  DK_ASSERT(term_.is_active());
   retries_.emplace(services_.clock.steady() + kAgain, retry);
   arm_retries();
 }
 
 // The run that is triggered may outrank those that wait for the slot of the run that has ended.
 void Runner::on_change(const state::FollowUpOpened& change) {
-  if (running_) triggers_->start({change.follow_up}, slots_->keep_freed_slot());
+  if (term_.is_active()) triggers_->start({change.follow_up}, slots_->keep_freed_slot());
 }
 
 void Runner::on_change(const state::PipelineChanged& change) {
-  if (running_) triggers_->on_change(change);
+  if (term_.is_active()) triggers_->on_change(change);
 }
 
 void Runner::on_change(const state::NeedsAwaited& change) {
-  if (running_) needs_->on_change(change);
+  if (term_.is_active()) needs_->on_change(change);
 }
 
 void Runner::on_change(const state::JobChanged& change) {
-  if (running_) triggers_->on_change(change);
-  if (running_) needs_->on_change(change);
+  if (term_.is_active()) triggers_->on_change(change);
+  if (term_.is_active()) needs_->on_change(change);
 }
 
 void Runner::on_change(const state::SchedulerChanged& change) {
@@ -363,8 +367,8 @@ void Runner::on_change(const state::SchedulerChanged& change) {
   if (change.state.revision() < pauses_.revision()) return;  // One entry can have several.
   pauses_ = change.state;
   arm_retries();
-  if (running_) triggers_->on_change(change);
-  if (running_) needs_->on_change(change);
+  if (term_.is_active()) triggers_->on_change(change);
+  if (term_.is_active()) needs_->on_change(change);
 }
 
 }  // namespace dkron::runner

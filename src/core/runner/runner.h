@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/runner/due/needs_watch.h"
+#include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 #include "core/runner/slots/slot_queue.h"
 #include "core/runner/time_limits.h"
@@ -34,7 +35,7 @@ class Runner {
   void start();
   // Goes on with `work`. Jobs are read on the workers, in pages; `done` is called when every run of
   // it was handed to its node, or with the error that came in between: then take over anew, since
-  // doing a part twice is harmless. After stop() the rest is left out.
+  // doing a part twice is harmless. After stop() the rest is left out, but `done` is still called.
   using OnTakenOver = std::function<void(const Result<void>&)>;
   void take_over(state::OpenWork work, OnTakenOver done);
   void stop();
@@ -91,21 +92,21 @@ class Runner {
   void propose_retry_later(const Retry& retry);
   struct TakeOver;
   void take_over_page(const std::shared_ptr<TakeOver>& take_over);
+  void end_take_over(const Result<void>& result);
   void reopen(const store::OpenGroup& group, const std::shared_ptr<const model::Job>& job,
               const state::JobFacts& facts);
 
   Services services_;
   GroupIds& groups_;
-  bool running_ = false;
+  Term term_{services_};
+  OnTakenOver on_taken_over_;         // Null unless a takeover is in progress.
   std::unique_ptr<SlotQueue> slots_;  // These three are null unless it is running.
   std::unique_ptr<Triggers> triggers_;
   std::unique_ptr<NeedsWatch> needs_;
-  std::uint64_t term_ = 0;     // Grows with each stop().
   TimeLimits allowed_times_;   // Behind which runs are ended,
   TimeLimits expected_times_;  // and told.
   std::multimap<Duration, Retry>
       retries_;  // By monotonic time: steps of the wall clock delay none.
-  std::unique_ptr<Timer> retry_timer_;
   store::SchedulerState pauses_;
   Duration reports_awaited_until_{0};  // Steady time.
 };

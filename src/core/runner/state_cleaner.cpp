@@ -8,36 +8,21 @@
 
 namespace dkron::runner {
 
-StateCleaner::StateCleaner(Services services)
-    : services_(std::move(services)), timer_(services_.loop.make_timer()) {}
-
-void StateCleaner::start() {
-  stop();
+StateCleaner::StateCleaner(Services services) : services_(std::move(services)) {
+  term_.begin();
   look_later(kAgain);
 }
 
-void StateCleaner::stop() {
-  ++term_;
-  watched_id_ = 0;
-  timer_->cancel();
-}
-
 void StateCleaner::look_later(Duration pause) {
-  timer_->start(pause, [this] { look(); });
+  term_.after(pause, [this] { look(); });
 }
 
 void StateCleaner::look() {
-  const bool accepted = services_.workers.try_post(
-      [this, term = term_, reader = &services_.store.reader(), post = services_.loop.poster()] {
-        post([this, term, restore = state::read_restore(*reader)] {
-          if (term != term_) return;
-          if (restore) {
-            on_found(*restore);
-          } else {
-            look_later(kPause);
-          }
-        });
-      });
+  const bool accepted =
+      term_.read([&reader = services_.store.reader()] { return state::read_restore(reader); },
+                 [this](const Result<store::RestoreState>& restore) {
+                   restore ? on_found(*restore) : look_later(kPause);
+                 });
   if (!accepted) look_later(kPause);
 }
 
@@ -54,10 +39,9 @@ void StateCleaner::erase(std::uint32_t generation, std::string from) {
   store::EraseRowsCommand command;
   command.set_generation(generation);
   command.set_from(std::move(from));
-  services_.propose(
+  term_.propose(
       {state::make_command(state::Kind::EraseRows, command)},
-      [this, term = term_, generation](const Result<std::vector<raft::Outcome>>& outcomes) {
-        if (term != term_) return;
+      [this, generation](const Result<std::vector<raft::Outcome>>& outcomes) {
         store::ProgressAnswer answer;
         if (!outcomes || outcomes->front().code != ErrorCode::Ok ||
             !answer.ParseFromString(outcomes->front().payload) || answer.is_done()) {
@@ -81,7 +65,7 @@ void StateCleaner::watch(const store::RestoreState& restore) {
   log::warning("runner: Aborting stalled snapshot restore", {{"pages", restore.pages()}});
   store::GiveUpRestoreCommand command;
   command.set_id(restore.id());
-  services_.propose(
+  term_.propose(
       {state::make_command(state::Kind::GiveUpRestore, command)},
       [](const Result<std::vector<raft::Outcome>>&) {}, true);
 }

@@ -2,13 +2,13 @@
 //
 // A state that was replaced, and one that was given up before it counted, lie beside the present
 // one until their rows are erased through the log, a few thousand at a time. A restore of which
-// nothing was heard for kIdleLimit is given up. Main loop's thread.
+// nothing was heard for kIdleLimit is given up. It exists for one leadership. Main loop's thread.
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 
 namespace dkron::runner {
@@ -21,9 +21,6 @@ class StateCleaner {
 
   explicit StateCleaner(Services services);
 
-  void start();
-  void stop();
-
  private:
   void look_later(Duration pause);
   void look();
@@ -32,8 +29,7 @@ class StateCleaner {
   void watch(const store::RestoreState& restore);
 
   Services services_;
-  std::unique_ptr<Timer> timer_;
-  std::uint64_t term_ = 0;  // Tells callbacks of an earlier one.
+  Term term_{services_};
   // The restore under way, as it was when it last moved.
   std::uint64_t watched_id_ = 0;
   std::uint64_t watched_pages_ = 0;

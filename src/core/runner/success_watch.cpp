@@ -24,28 +24,18 @@ raft::Command make_hold_expiry(const state::JobSummary& job) {
 
 }  // namespace
 
-SuccessWatch::SuccessWatch(Services services)
-    : services_(std::move(services)), timer_(services_.loop.make_timer()) {}
-
-void SuccessWatch::start() {
-  is_running_ = true;
+SuccessWatch::SuccessWatch(const Services& services, WatchPace pace)
+    : services_(services), pace_(pace) {
+  term_.begin();
   services_.index.visit(
       [this](const state::JobSummary& job) { set_deadline(job.uid, first_deadline_of(job)); });
 }
 
-void SuccessWatch::stop() {
-  is_running_ = false;
-  deadlines_.clear();
-  by_time_.clear();
-  timer_->cancel();
-}
-
 void SuccessWatch::on_change(const state::JobChanged& change) {
-  if (is_running_) set_deadline(change.summary.uid, first_deadline_of(change.summary));
+  set_deadline(change.summary.uid, first_deadline_of(change.summary));
 }
 
 void SuccessWatch::set_deadline(std::uint64_t uid, std::int64_t deadline_ns) {
-  if (deadlines_.empty() && deadline_ns != 0) timer_->start(kCheckInterval, [this] { check(); });
   if (const auto known = deadlines_.find(uid); known != deadlines_.end()) {
     by_time_.erase({known->second, uid});
     deadlines_.erase(known);
@@ -53,12 +43,24 @@ void SuccessWatch::set_deadline(std::uint64_t uid, std::int64_t deadline_ns) {
   if (deadline_ns == 0) return;
   deadlines_.emplace(uid, deadline_ns);
   by_time_.emplace(deadline_ns, uid);
+  if (by_time_.begin()->second == uid) schedule_check();
+}
+
+// It never postpones a check.
+void SuccessWatch::schedule_check() {
+  if (is_busy_ || by_time_.empty()) return;
+  const Instant due = Instant::from_unix_nanos(by_time_.begin()->first);
+  const Duration pause = pace_.delay_for(due - services_.clock.wall());
+  const Duration time = services_.clock.steady() + pause;
+  if (time >= wakes_at_) return;
+  wakes_at_ = time;
+  term_.after(pause, [this] { check(); });
 }
 
 // A deadline stays listed until the change that its report causes removes it.
 void SuccessWatch::check() {
-  if (!deadlines_.empty()) timer_->start(kCheckInterval, [this] { check(); });
-  if (is_proposing_) return;
+  is_busy_ = false;
+  wakes_at_ = Duration::max();
   const std::int64_t now = services_.clock.wall().unix_nanos();
   std::vector<raft::Command> commands;
   for (const auto& [deadline_ns, uid] : by_time_) {
@@ -72,11 +74,15 @@ void SuccessWatch::check() {
     model::set_time(command.mutable_deadline(), Instant::from_unix_nanos(deadline_ns));
     commands.push_back(state::make_command(state::Kind::SuccessOverdue, command));
   }
-  if (commands.empty()) return;
-  is_proposing_ = true;
-  services_.propose(
-      std::move(commands),
-      [this](const Result<std::vector<raft::Outcome>>&) { is_proposing_ = false; }, false);
+  if (commands.empty()) return schedule_check();
+  is_busy_ = true;
+  term_.propose(std::move(commands), [this](const Result<std::vector<raft::Outcome>>& outcomes) {
+    const auto is_ok = [](const raft::Outcome& outcome) { return outcome.code == ErrorCode::Ok; };
+    if (!outcomes || !std::ranges::all_of(*outcomes, is_ok))
+      return term_.after(kRetryPause, [this] { check(); });
+    is_busy_ = false;
+    schedule_check();
+  });
 }
 
 }  // namespace dkron::runner

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/runner/engine/virtual_loop.h"
 #include "core/runner/services.h"
 #include "core/state/test_support.h"
 
@@ -23,70 +24,10 @@ using state::testing_support::Bench;
 using state::testing_support::job_named;
 using state::testing_support::kStart;
 
-class ManualClock final : public Clock {
- public:
-  Instant wall() const override { return wall_now; }
-  Duration steady() const override { return steady_now; }
-  Instant wall_now = at(kStart);
-  Duration steady_now{0};
+struct ManualClock final : VirtualClock {
+  ManualClock() : VirtualClock(at(kStart)) {}
 };
-
-// Runs its tasks and due timers when it is told to.
-class ManualLoop final : public TaskLoop {
- public:
-  explicit ManualLoop(ManualClock& clock) : clock_(clock) {}
-  void post(Task task) override { tasks_.push_back(std::move(task)); }
-  Post poster() override {
-    return [this](Task task) { post(std::move(task)); };
-  }
-  std::unique_ptr<Timer> make_timer() override { return std::make_unique<ManualTimer>(*this); }
-
-  // Removes the posted tasks, so that a test can deliver them later.
-  std::deque<Task> take_tasks() { return std::exchange(tasks_, {}); }
-  void run() {
-    for (;;) {
-      if (!tasks_.empty()) {
-        Task task = std::move(tasks_.front());
-        tasks_.pop_front();
-        task();
-        continue;
-      }
-      if (timers_.empty() || timers_.begin()->first.first > clock_.steady_now) return;
-      Task task = std::move(timers_.begin()->second);
-      timers_.erase(timers_.begin());
-      task();
-    }
-  }
-  // Lets time pass on both clocks, then runs what is due.
-  void pass(Duration time) {
-    clock_.steady_now += time;
-    clock_.wall_now = clock_.wall_now + time;
-    run();
-  }
-
- private:
-  using Id = std::pair<Duration, std::uint64_t>;
-  class ManualTimer final : public Timer {
-   public:
-    explicit ManualTimer(ManualLoop& loop) : loop_(loop) {}
-    ~ManualTimer() override { cancel(); }
-    void start(Duration delay, Task callback) override {
-      cancel();
-      id_ = {loop_.clock_.steady_now + delay, ++loop_.numbers_};
-      loop_.timers_.emplace(id_, std::move(callback));
-    }
-    void cancel() override { loop_.timers_.erase(id_); }
-
-   private:
-    ManualLoop& loop_;
-    Id id_{};
-  };
-
-  ManualClock& clock_;
-  std::deque<Task> tasks_;
-  std::map<Id, Task> timers_;
-  std::uint64_t numbers_ = 0;
-};
+using ManualLoop = VirtualLoop;
 
 class ManualWorkers final : public Workers {
  public:

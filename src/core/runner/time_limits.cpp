@@ -28,7 +28,6 @@ void TimeLimits::end(const Key& key) {
 void TimeLimits::clear() {
   limits_.clear();
   by_time_.clear();
-  timer_->cancel();
 }
 
 void TimeLimits::set(const Key& key, Limit limit) {
@@ -42,7 +41,7 @@ void TimeLimits::set(const Key& key, Limit limit) {
 void TimeLimits::arm() {
   if (by_time_.empty()) return;
   const Duration wait = by_time_.begin()->first - services_.clock.steady();
-  timer_->start(std::max(wait, Duration(0)), [this] { look(); });
+  alarm_.after(std::max(wait, Duration(0)), [this] { look(); });
 }
 
 void TimeLimits::look() {
@@ -58,13 +57,11 @@ void TimeLimits::look() {
 }
 
 void TimeLimits::propose(const Key& key, Duration length) {
-  services_.propose(
-      {make_command_(key, length, services_.clock.wall())},
-      [this, key, length](const Result<std::vector<raft::Outcome>>& outcomes) {
-        // Refused: it is over, or was done before.
-        if (!outcomes) set(key, {services_.clock.steady() + kAgain, length});
-      },
-      false);
+  term_.propose({make_command_(key, length, services_.clock.wall())},
+                [this, key, length](const Result<std::vector<raft::Outcome>>& outcomes) {
+                  // Refused: it is over, or was done before.
+                  if (!outcomes) set(key, {services_.clock.steady() + kAgain, length});
+                });
 }
 
 }  // namespace dkron::runner

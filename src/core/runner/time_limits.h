@@ -8,12 +8,12 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <tuple>
 #include <utility>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 
 namespace dkron::runner {
@@ -26,11 +26,9 @@ class TimeLimits {
   using Key = std::tuple<std::uint64_t, std::int64_t, std::string>;
   using MakeCommand = raft::Command (*)(const Key&, Duration length, Instant now);
 
-  TimeLimits(const Services& services, Duration model::Job::*length, MakeCommand make_command)
-      : services_(services),
-        length_(length),
-        make_command_(make_command),
-        timer_(services.loop.make_timer()) {}
+  TimeLimits(const Services& services, Term& term, Duration model::Job::*length,
+             MakeCommand make_command)
+      : services_(services), term_(term), length_(length), make_command_(make_command) {}
 
   // Also behind an attempt that failed, while the next one waits.
   void begin(const model::Job& job, const Key& run, Instant since);
@@ -49,11 +47,12 @@ class TimeLimits {
   void propose(const Key& key, Duration length);
 
   const Services& services_;
+  Term& term_;
   Duration model::Job::*const length_;
   const MakeCommand make_command_;
   std::map<Key, Limit> limits_;
   std::set<std::pair<Duration, Key>> by_time_;
-  std::unique_ptr<Timer> timer_;
+  Term::Alarm alarm_{term_};
 };
 
 }  // namespace dkron::runner

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <set>
 
-#include "core/runner/launcher.h"
 #include "core/runner/node_choice.h"
+#include "core/runner/node_waits.h"
 #include "core/state/commands.h"
 #include "core/state/pipelines/trigger.h"
 #include "domain/model/rows.h"
@@ -62,9 +62,10 @@ Triggers::Triggers(const Services& services, GroupIds& groups, std::function<boo
       groups_(groups),
       awaits_reports_(std::move(awaits_reports)),
       elected_at_(services.clock.wall()),
-      nodes_expected_until_(services.clock.steady() + Launcher::kNodesGrace),
-      awake_since_(services.clock.steady()),
-      timer_(services.loop.make_timer()) {}
+      leading_since_(services.clock.steady()),
+      awake_since_(services.clock.steady()) {
+  term_.begin();
+}
 
 void Triggers::start(const std::vector<store::FollowUp>& follow_ups, Task done) {
   std::vector<Pending> triggers;
@@ -129,25 +130,23 @@ void Triggers::start_round(std::vector<Pending> triggers, Task done) {
   if (triggers.empty()) return done();
   const auto round = std::make_shared<Round>(Round{std::move(done), scheduler_changes_});
   const auto shared = std::make_shared<std::vector<Pending>>(std::move(triggers));
-  const auto launch_all = [this, round, shared, alive = std::weak_ptr(alive_)] {
-    if (alive.expired()) return;
-    for (const Pending& trigger : *shared) launch(round, trigger);
+  const auto read_all = [shared = shared, &reader = services_.store.reader(),
+                         now = services_.clock.wall()] {
+    for (Pending& trigger : *shared) {
+      if (const auto result = read(reader, now, &trigger); !result)
+        log::error("runner: Cannot read dependent job",
+                   {{"job", trigger.follow_up.children(0)}, {"error", result.error()}});
+    }
+    return shared;
+  };
+  const auto launch_all = [this, round](const std::shared_ptr<std::vector<Pending>>& all) {
+    for (const Pending& trigger : *all) launch(round, trigger);
     round->answer();
   };
-  const bool is_accepted =
-      services_.workers.try_post([shared, launch_all, reader = &services_.store.reader(),
-                                  now = services_.clock.wall(), post = services_.loop.poster()] {
-        for (Pending& trigger : *shared) {
-          if (const auto result = read(*reader, now, &trigger); !result)
-            log::error("runner: Cannot read dependent job",
-                       {{"job", trigger.follow_up.children(0)}, {"error", result.error()}});
-        }
-        post(launch_all);
-      });
-  if (is_accepted) return;
+  if (term_.read(read_all, launch_all)) return;
   log::warning("runner: Cannot start dependent jobs now: all worker threads are busy",
                {{"job", shared->front().follow_up.job_name()}});
-  launch_all();
+  launch_all(shared);
 }
 
 void Triggers::launch(const std::shared_ptr<Round>& round, const Pending& trigger) {
@@ -184,7 +183,8 @@ bool Triggers::lacks_node(const Pending& trigger) const {
 // After an outage, nodes return later than the leader. Work that was due before the election waits
 // for them, as a catch-up run does.
 bool Triggers::expects_nodes(const Pending& trigger) const {
-  return trigger.due_at < elected_at_ && services_.clock.steady() < nodes_expected_until_;
+  return trigger.due_at < elected_at_ &&
+         may_nodes_return(services_.clock.steady() - leading_since_);
 }
 
 bool Triggers::waits_for_node(const Pending& trigger) {
@@ -204,7 +204,7 @@ bool Triggers::waits_for_node(const Pending& trigger) {
   // Nor may a turn keep the job's next time from its outcome once that has waited in full.
   const bool delays_next_time = !job.next.is_zero() && is_turn &&
                                 services_.clock.wall() - job.next >= job.wait_for_node &&
-                                now - awake_since_ >= Launcher::kNodesGrace;
+                                !may_nodes_return(now - awake_since_);
   const bool has_no_node = lacks_node(trigger);
   const bool is_within_wait = waits.size() <= kNodeWaitsLimit && now - since < job.wait_for_node &&
                               !has_waited_in_line && !delays_next_time;
@@ -251,22 +251,20 @@ void Triggers::propose_ready() {
   for (; !ready_.empty() && proposed_weight_ < kProposedWeightLimit; ready_.pop_front()) {
     const Pending& trigger = ready_.front().second;
     proposed_weight_ += trigger.weight;
-    const auto on_outcome = [this, round = ready_.front().first, follow_up = trigger.follow_up,
-                             weight = trigger.weight,
-                             lock = trigger.job ? lock_of(*trigger.job) : "",
-                             alive = std::weak_ptr(alive_)](const auto& outcomes) {
-      if (alive.expired()) return;
-      proposed_weight_ -= weight;
-      // Unavailable: an obstacle or a drain was committed first.
-      if (!outcomes || outcomes->front().code == ErrorCode::Unavailable) {
-        defer({follow_up, false, lock});
-      } else {
-        wake_rivals(lock);
-      }
-      round->answer();
-      propose_ready();
-    };
-    services_.propose({command_for(trigger)}, on_outcome, false);
+    const auto on_outcome =
+        [this, round = ready_.front().first, follow_up = trigger.follow_up, weight = trigger.weight,
+         lock = trigger.job ? lock_of(*trigger.job) : ""](const auto& outcomes) {
+          proposed_weight_ -= weight;
+          // Unavailable: an obstacle or a drain was committed first.
+          if (!outcomes || outcomes->front().code == ErrorCode::Unavailable) {
+            defer({follow_up, false, lock});
+          } else {
+            wake_rivals(lock);
+          }
+          round->answer();
+          propose_ready();
+        };
+    term_.propose({command_for(trigger)}, on_outcome);
   }
   is_proposing_ = false;
 }
@@ -277,7 +275,7 @@ void Triggers::defer(Deferred trigger) {
   const bool is_polled = !trigger.awaits_resume;
   deferred_.push_back(std::move(trigger));
   if (!is_polled || std::exchange(is_polling_, true)) return;
-  timer_->start(kPollInterval, [this] {
+  term_.after(kPollInterval, [this] {
     is_polling_ = false;
     wake([](const Deferred& deferred) { return !deferred.awaits_resume; });
   });

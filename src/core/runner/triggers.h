@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 #include "core/state/start/policy.h"
 
@@ -87,17 +88,16 @@ class Triggers {
   std::uint64_t scheduler_changes_ = 0;
   std::uint64_t scheduler_revision_ = 0;
   const Instant elected_at_;
-  const Duration nodes_expected_until_;
+  const Duration leading_since_;  // Steady time.
   Duration awake_since_;  // Steady time of the takeover, or of the latest pause or resume.
   bool is_polling_ = false;
-  std::unique_ptr<Timer> timer_;
   // Since when a trigger has had no node, by steady time. The keys are the uid of its job, and the
   // uid and group of its follow-up.
   using NodeWaits = std::map<std::pair<std::uint64_t, std::int64_t>, Duration>;
   std::map<std::uint64_t, NodeWaits> without_node_since_;
   std::map<std::uint64_t, Duration>
       failed_turns_;  // By uid: when a turn last ended without a node.
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  Term term_{services_};
 };
 
 }  // namespace dkron::runner

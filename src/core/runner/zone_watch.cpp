@@ -32,21 +32,24 @@ ZoneWatch::ZoneWatch(const Services& services)
           [zone = services.server_zone](const store::Reader&, const model::Job& job, Instant now) {
             return follow_new_rules(job, zone, now);
           }),
-      timer_(services.loop.make_timer()) {}
+      term_(services) {}
 
 void ZoneWatch::start() {
-  timer_->start(kInterval, [this] {
-    const std::uint64_t changes = TimeZone::refresh();
-    if (std::exchange(known_changes_, changes) != changes) {
-      log::info("scheduler: Time zone rules have changed; rescheduling jobs");
-      walk_.start();
-    }
-    start();
-  });
+  term_.begin();
+  term_.after(kInterval, [this] { check(); });
+}
+
+void ZoneWatch::check() {
+  const std::uint64_t changes = TimeZone::refresh();
+  if (std::exchange(known_changes_, changes) != changes) {
+    log::info("scheduler: Time zone rules have changed; rescheduling jobs");
+    walk_.start();
+  }
+  term_.after(kInterval, [this] { check(); });
 }
 
 void ZoneWatch::stop() {
-  timer_->cancel();
+  term_.end();
   if (walk_.is_under_way()) known_changes_ = 0;
   walk_.stop();
 }

@@ -3,8 +3,8 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/job_walk.h"
 
 namespace dkron::runner {
@@ -19,8 +19,10 @@ class ZoneWatch {
   void stop();
 
  private:
+  void check();
+
   JobWalk walk_;
-  std::unique_ptr<Timer> timer_;
+  Term term_;
   std::uint64_t known_changes_ = 0;
 };
 

@@ -1,6 +1,7 @@
 #include "roles/leader/calendar_extender.h"
 
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "lib/base/log.h"
@@ -30,14 +31,23 @@ std::vector<state::CalendarChange> plan_extensions(const store::Reader& reader, 
 }
 
 void CalendarExtender::start() {
-  timer_->start(kInterval, [this] { start(); });
-  services_.workers.try_post([&control = control_, &store = services_.store,
-                              now = services_.clock.wall(), post = services_.loop.poster()] {
-    for (const state::CalendarChange& change : plan_extensions(store.reader(), now)) {
-      post([&control, name = change.name, write = state::to_write(change)] {
-        control.submit(write, [name](const Result<std::string>& done) {
-          if (!done) log_failed_extension(name, done.error());
-        });
+  term_.begin();
+  extend();
+}
+
+void CalendarExtender::extend() {
+  term_.after(kInterval, [this] { extend(); });
+  using Writes = std::vector<std::pair<std::string, state::Write>>;  // With the calendars' names.
+  const auto plan = [&store = services_.store, now = services_.clock.wall()] {
+    Writes writes;
+    for (const state::CalendarChange& change : plan_extensions(store.reader(), now))
+      writes.emplace_back(change.name, state::to_write(change));
+    return writes;
+  };
+  std::ignore = term_.read(plan, [this](const Writes& writes) {
+    for (const auto& write : writes) {
+      control_.submit(write.second, [name = write.first](const Result<std::string>& done) {
+        if (!done) log_failed_extension(name, done.error());
       });
     }
   });

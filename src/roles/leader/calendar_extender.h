@@ -2,9 +2,9 @@
 // on the main loop's thread.
 #pragma once
 
-#include <memory>
 #include <vector>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/control.h"
@@ -20,15 +20,17 @@ class CalendarExtender {
   static constexpr Duration kInterval = hours(1);
 
   CalendarExtender(const runner::Services& services, state::Control& control)
-      : services_(services), control_(control), timer_(services.loop.make_timer()) {}
+      : services_(services), control_(control) {}
 
   void start();
-  void stop() { timer_->cancel(); }
+  void stop() { term_.end(); }
 
  private:
+  void extend();
+
   const runner::Services& services_;
   state::Control& control_;
-  std::unique_ptr<Timer> timer_;
+  runner::Term term_{services_};
 };
 
 }  // namespace dkron::leader

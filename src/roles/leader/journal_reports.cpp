@@ -8,33 +8,29 @@
 #include "core/state/reports/journal_report.h"
 #include "core/state/views.h"
 #include "lib/base/log.h"
-#include "lib/base/run_on_worker.h"
 #include "lib/base/try.h"
 
 namespace dkron::leader {
 
-JournalReports::JournalReports(Services services)
-    : services_(std::move(services)), retry_timer_(services_.runner.loop.make_timer()) {}
+JournalReports::JournalReports(Services services) : services_(std::move(services)) {}
 
 void JournalReports::start() {
   stop();
-  is_running_ = true;
+  term_.begin();
   on_peer_change(services_.own.node.node);
   for (const auto& [name, peer] : services_.peers.all()) on_peer_change(name);
 }
 
 void JournalReports::stop() {
-  ++term_;
-  is_running_ = false;
+  term_.end();
   node_.clear();
   pages_ = {};
   pending_.clear();
   postponed_.clear();
-  retry_timer_->cancel();
 }
 
 void JournalReports::on_peer_change(const std::string& name) {
-  if (!is_running_) return;
+  if (!term_.is_active()) return;
   const Instant recovered_at = services_.own.recovered_at();
   if (recovered_at.is_zero() ||
       services_.runner.clock.wall() - recovered_at > state::kLedgerAgeLimit)
@@ -45,11 +41,9 @@ void JournalReports::on_peer_change(const std::string& name) {
 
 template <class Read, class Then>
 void JournalReports::read_state(Read read, Then then) {
-  const bool is_accepted = run_on_worker(
-      services_.runner.workers, services_.runner.loop,
+  const bool is_accepted = term_.read(
       [read = std::move(read), &store = services_.runner.store] { return read(*store.snapshot()); },
-      [this, term = term_, then = std::move(then)](auto value) {
-        if (term != term_) return;
+      [this, then = std::move(then)](auto value) {
         if (!value) return postpone_node(kRetryPause);
         then(std::move(*value));
       });
@@ -79,10 +73,9 @@ void JournalReports::ask() {
   const cluster::Peer* peer = services_.peers.find(node_);
   if (peer == nullptr || !peer->is_alive() || !peer->has_journal() || peer->rpc_address.empty())
     return finish_node();
-  services_.client.list_runs(peer->rpc_address, since,
-                             [this, term = term_](Result<std::vector<model::KnownRun>> runs) {
-                               if (term == term_) on_runs(std::move(runs));
-                             });
+  services_.client.list_runs(
+      peer->rpc_address, since,
+      term_.guard([this](Result<std::vector<model::KnownRun>> runs) { on_runs(std::move(runs)); }));
 }
 
 void JournalReports::on_runs(Result<std::vector<model::KnownRun>> runs) {
@@ -110,12 +103,9 @@ void JournalReports::propose_next() {
     return pages_.is_complete ? finish_node() : postpone_node(kUnfinishedPause);
   std::vector page{std::move(pages_.commands.front())};
   pages_.commands.pop_front();
-  services_.runner.propose(
-      std::move(page),
-      [this, term = term_](const Result<std::vector<raft::Outcome>>& outcomes) {
-        if (term == term_) outcomes ? propose_next() : postpone_node(kRetryPause);
-      },
-      false);
+  term_.propose(std::move(page), [this](const Result<std::vector<raft::Outcome>>& outcomes) {
+    outcomes ? propose_next() : postpone_node(kRetryPause);
+  });
 }
 
 void JournalReports::finish_node() {
@@ -127,7 +117,7 @@ void JournalReports::postpone_node(Duration pause) {
   const Duration now = services_.runner.clock.steady();
   if (retry_at_ <= now || now + pause < retry_at_) retry_at_ = now + pause;
   postponed_.insert(node_);
-  retry_timer_->start(retry_at_ - now, [this] {
+  term_.after(retry_at_ - now, [this] {
     for (const std::string& name : std::exchange(postponed_, {})) on_peer_change(name);
   });
   finish_node();

@@ -5,13 +5,12 @@
 // who has reported. It handles one node at a time. Main loop's thread.
 #pragma once
 
-#include <cstdint>
 #include <deque>
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "core/runner/engine/term.h"
 #include "roles/leader/run_recall.h"
 
 namespace dkron::leader {
@@ -35,7 +34,7 @@ class JournalReports {
   void stop();
   void on_peer_change(const std::string& name);
   void on_change(const state::ClusterVersionRaised&) {
-    if (is_running_) start();
+    if (term_.is_active()) start();
   }
 
  private:
@@ -55,14 +54,12 @@ class JournalReports {
   void postpone_node(Duration pause);
 
   Services services_;
-  bool is_running_ = false;
-  std::uint64_t term_ = 0;  // Distinguishes the responses to an earlier start().
+  runner::Term term_{services_.runner};
   std::string node_;        // That is being handled; empty: none.
   Pages pages_;
   std::set<std::string> pending_;
   std::set<std::string> postponed_;
   Duration retry_at_{0};  // Steady time.
-  std::unique_ptr<Timer> retry_timer_;
 };
 
 }  // namespace dkron::leader

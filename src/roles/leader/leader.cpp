@@ -26,23 +26,16 @@ Leader::Leader(Services services)
                        services_.counters,
                        services_.definitions,
                        [this] { return is_outage_unrecorded_ && is_outage_unrecorded_(); }},
-      groups_(services_.clock),
-      launcher_(runner_services_, groups_, services_.launch_options),
-      runner_(runner_services_, groups_),
-      backfiller_(runner_services_, groups_),
-      success_watch_(runner_services_),
-      deadline_watch_(runner_services_),
-      job_expiry_(runner_services_),
-      recall_({runner_services_, services_.own_server, services_.peers, services_.client, launcher_,
-               runner_}),
+      engine_(runner_services_, {.launch = services_.launch_options}),
+      recall_({runner_services_, services_.own_server, services_.peers, services_.client,
+               engine_.launcher(), engine_.runner()}),
       journals_(
           {runner_services_, services_.own_server, services_.peers, services_.client, recall_}),
       lost_runs_(runner_services_, services_.peers, services_.client),
-      office_({services_.raft, runner_services_, launcher_, runner_, backfiller_, success_watch_,
-               deadline_watch_, job_expiry_, [this] { start_duties(); }, [this] { stop_duties(); },
-               &services_.timings, std::bind_front(&RunRecall::start, &recall_),
-               services_.on_elected}),
-      control_({runner_services_, groups_, services_.executors, services_.peers,
+      office_({services_.raft, runner_services_, engine_, [this] { start_duties(); },
+               [this] { stop_duties(); }, &services_.timings,
+               std::bind_front(&RunRecall::start, &recall_), services_.on_elected}),
+      control_({runner_services_, engine_.groups(), services_.executors, services_.peers,
                 [this] { return is_established() && !services_.is_stalled(); },
                 [this] { return services_.raft.status().leader_name; }, services_.check_processor,
                 services_.check_workers}),
@@ -63,7 +56,8 @@ RemoteRuns::Services Leader::remote_services() {
                 services_.deliver_result({std::move(execution), uid},
                                          rpc::ignore_response(std::move(done)));
               },
-          .on_unbegun = std::bind_front(&runner::Runner::move, &runner_),
+          .on_unbegun = [this](const state::AttemptOpened& attempt,
+                               Task stays) { engine_.runner().move(attempt, std::move(stays)); },
           .offers = services_.dispatch_retries,
           .needs =
               [this](const state::AttemptOpened& attempt) {
@@ -138,25 +132,18 @@ void Leader::on_raft_change() {
 }
 
 void Leader::on_applied(const state::Change& change) {
-  state::notify(launcher_, change);
-  state::notify(control_, change);
-  state::notify(remote_, change);
-  state::notify(lost_runs_, change);
-  state::notify(journals_, change);
-  state::notify(runner_, change);
-  state::notify(backfiller_, change);
-  state::notify(success_watch_, change);
-  state::notify(deadline_watch_, change);
-  state::notify(job_expiry_, change);
+  engine_.on_change(change, [this, &change] {
+    state::notify(control_, change);
+    state::notify(remote_, change);
+    state::notify(lost_runs_, change);
+    state::notify(journals_, change);
+  });
   if (std::holds_alternative<state::StateReplaced>(change)) office_.on_state_replaced();
   if (is_established()) log_change(change);
 }
 
 void Leader::on_job_loaded(const state::JobChanged& job) {
-  launcher_.on_change(job);
-  success_watch_.on_change(job);
-  deadline_watch_.on_change(job);
-  job_expiry_.on_change(job);
+  engine_.on_job_loaded(job);
 }
 
 void Leader::on_run_began(std::uint64_t uid, const model::Execution& execution) {

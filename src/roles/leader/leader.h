@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "core/runner/engine/engine.h"
 #include "roles/leader/control.h"
 #include "roles/leader/journal_reports.h"
 #include "roles/leader/lost_runs.h"
@@ -119,10 +120,12 @@ class Leader {
   LeaderControl& control() { return control_; }
   ResultRecorder& results() { return results_; }
   RemoteRuns& remote_runs() { return remote_; }
-  runner::Launcher& launcher() { return launcher_; }
+  runner::Launcher& launcher() { return engine_.launcher(); }
   const runner::Services& runner_services() const { return runner_services_; }
   // Empty unless this server leads.
-  std::map<std::string, state::PoolUsage> pool_usage() const { return runner_.pool_usage(); }
+  std::map<std::string, state::PoolUsage> pool_usage() const {
+    return engine_.runner().pool_usage();
+  }
 
  private:
   RemoteRuns::Services remote_services();
@@ -136,13 +139,7 @@ class Leader {
   std::unique_ptr<runner::Nodes> nodes_;
   std::function<bool()> is_outage_unrecorded_;
   runner::Services runner_services_;
-  runner::GroupIds groups_;
-  runner::Launcher launcher_;
-  runner::Runner runner_;
-  runner::Backfiller backfiller_;
-  runner::SuccessWatch success_watch_;
-  runner::DeadlineWatch deadline_watch_;
-  runner::JobExpiry job_expiry_;
+  runner::Engine engine_;
   RunRecall recall_;
   JournalReports journals_;
   LostRuns lost_runs_;

@@ -51,29 +51,19 @@ model::Execution never_started_result(const store::LostAttempt& attempt, Instant
 
 }  // namespace
 
-struct LostRuns::Round {
-  Instant started_at;
-  std::size_t open_steps = 1;  // Reading the attempts is the first.
-  bool has_failed = false;
-};
-
 LostRuns::LostRuns(runner::Services services, const cluster::PeerTable& peers,
                    rpc::RunClient& client)
-    : services_(std::move(services)),
-      peers_(peers),
-      client_(client),
-      timer_(services_.loop.make_timer()) {}
+    : services_(std::move(services)), peers_(peers), client_(client) {}
 
 void LostRuns::start() {
-  is_running_ = true;
+  term_.begin();
   start_round_soon();
 }
 
 void LostRuns::stop() {
-  is_running_ = false;
+  term_.end();
   is_due_ = false;
-  round_.reset();
-  timer_->cancel();
+  round_ = {};
 }
 
 void LostRuns::on_change(const state::AttemptFinished& change) {
@@ -92,57 +82,55 @@ bool LostRuns::can_ask(const std::string& node) const {
 }
 
 void LostRuns::start_round_soon() {
-  if (is_running_ && !std::exchange(is_due_, true) && round_ == nullptr)
+  if (term_.is_active() && !std::exchange(is_due_, true) && round_.open_steps == 0)
     schedule_round(kShortPause);
 }
 
 void LostRuns::schedule_round(Duration pause) {
-  timer_->start(pause, [this] { start_round(); });
+  term_.after(pause, [this] { start_round(); });
 }
 
 void LostRuns::start_round() {
-  DK_ASSERT(is_running_ && round_ == nullptr);
+  DK_ASSERT(term_.is_active() && round_.open_steps == 0);
   is_due_ = false;
-  round_ = std::make_shared<Round>(Round{services_.clock.wall()});
+  round_ = {.started_at = services_.clock.wall(), .open_steps = 1};
   std::set<std::string> nodes;
   for (const auto& [name, peer] : peers_.all()) {
     if (can_ask(name)) nodes.insert(name);
   }
-  const bool is_posted = services_.workers.try_post(
-      [this, round = round_, now = round_->started_at, nodes = std::move(nodes),
-       reader = &services_.store.reader(), post = services_.loop.poster()] {
-        post([this, round, attempts = select_lost_attempts(*reader, nodes, now)] {
-          if (attempts && round == round_) ask_nodes(round, *attempts);
-          end_step(round, !attempts);
-        });
+  const bool is_posted = term_.read(
+      [now = round_.started_at, nodes = std::move(nodes), reader = &services_.store.reader()] {
+        return select_lost_attempts(*reader, nodes, now);
+      },
+      [this](const Result<std::vector<store::LostAttempt>>& attempts) {
+        if (attempts) ask_nodes(*attempts);
+        end_step(!attempts);
       });
-  if (!is_posted) end_step(RoundPtr(round_), true);
+  if (!is_posted) end_step(true);
 }
 
-void LostRuns::ask_nodes(const RoundPtr& round, const std::vector<store::LostAttempt>& attempts) {
+void LostRuns::ask_nodes(const std::vector<store::LostAttempt>& attempts) {
   is_due_ |= !attempts.empty();
-  round->open_steps += attempts.size();
+  round_.open_steps += attempts.size();
   for (const store::LostAttempt& attempt : attempts) {
-    if (round->started_at - model::get_time(attempt.lost_at()) > kMaxAge) {
-      settle(round, attempt, false);
+    if (round_.started_at - model::get_time(attempt.lost_at()) > kMaxAge) {
+      settle(attempt, false);
     } else if (!can_ask(attempt.node())) {
-      end_step(round, true);
+      end_step(true);
     } else {
       const model::RunKey run{attempt.uid(), attempt.group(), attempt.attempt()};
       client_.stop_run(peers_.find(attempt.node())->rpc_address,
                        {attempt.node(), run, kLostBeforeStart, attempt.journal(), true},
-                       [this, round, attempt](const Result<bool>& never_started) {
-                         if (!never_started) return end_step(round, true);
-                         settle(round, attempt, *never_started);
-                       });
+                       term_.guard([this, attempt](const Result<bool>& never_started) {
+                         if (!never_started) return end_step(true);
+                         settle(attempt, *never_started);
+                       }));
     }
   }
 }
 
 // The result alone would leave the row of a job that has been deleted.
-void LostRuns::settle(const RoundPtr& round, const store::LostAttempt& attempt,
-                      bool never_started) {
-  if (round != round_) return;
+void LostRuns::settle(const store::LostAttempt& attempt, bool never_started) {
   std::vector<raft::Command> commands;
   if (never_started) {
     const Instant now = services_.clock.wall();
@@ -152,21 +140,19 @@ void LostRuns::settle(const RoundPtr& round, const store::LostAttempt& attempt,
   store::ForgetLostAttemptsCommand forget;
   *forget.add_attempts() = attempt;
   commands.push_back(state::make_command(state::Kind::ForgetLostAttempts, forget));
-  services_.propose(
+  term_.propose(
       std::move(commands),
-      [this, round](const Result<std::vector<raft::Outcome>>& outcomes) {
-        end_step(round, !outcomes || outcomes->back().code != ErrorCode::Ok);
+      [this](const Result<std::vector<raft::Outcome>>& outcomes) {
+        end_step(!outcomes || outcomes->back().code != ErrorCode::Ok);
       },
       true);
 }
 
-void LostRuns::end_step(const RoundPtr& round, bool has_failed) {
-  if (round != round_) return;
-  DK_ASSERT(round->open_steps > 0);
-  round->has_failed |= has_failed;
-  if (--round->open_steps > 0) return;
-  round_.reset();
-  if (round->has_failed) return schedule_round(kErrorPause);
+void LostRuns::end_step(bool has_failed) {
+  DK_ASSERT(round_.open_steps > 0);
+  round_.has_failed |= has_failed;
+  if (--round_.open_steps > 0) return;
+  if (round_.has_failed) return schedule_round(kErrorPause);
   schedule_round(is_due_ ? kShortPause : kIdlePause);
 }
 

@@ -7,13 +7,12 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include "coordination/cluster/peer_table.h"
 #include "coordination/rpc/client/client.h"
+#include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 
 namespace dkron::leader {
@@ -39,24 +38,26 @@ class LostRuns {
   void on_peer_change(const std::string& name);
 
  private:
-  struct Round;
-  using RoundPtr = std::shared_ptr<Round>;
+  struct Round {
+    Instant started_at;
+    std::size_t open_steps = 0;  // Zero between rounds. Reading the attempts is the first.
+    bool has_failed = false;
+  };
 
   bool can_ask(const std::string& node) const;
   void start_round_soon();
   void schedule_round(Duration pause);
   void start_round();
-  void ask_nodes(const RoundPtr& round, const std::vector<store::LostAttempt>& attempts);
-  void settle(const RoundPtr& round, const store::LostAttempt& attempt, bool never_started);
-  void end_step(const RoundPtr& round, bool has_failed);
+  void ask_nodes(const std::vector<store::LostAttempt>& attempts);
+  void settle(const store::LostAttempt& attempt, bool never_started);
+  void end_step(bool has_failed);
 
   runner::Services services_;
   const cluster::PeerTable& peers_;
   rpc::RunClient& client_;
-  bool is_running_ = false;
   bool is_due_ = false;  // Something has changed since the last round began.
-  RoundPtr round_;       // Null between rounds. Callbacks of any other round are ignored.
-  std::unique_ptr<Timer> timer_;
+  Round round_;
+  runner::Term term_{services_};
 };
 
 }  // namespace dkron::leader

@@ -9,17 +9,13 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <optional>
 #include <utility>
 
-#include "core/runner/backfiller.h"
-#include "core/runner/deadlines/deadline_watch.h"
-#include "core/runner/expiry/job_expiry.h"
-#include "core/runner/launcher.h"
+#include "core/runner/engine/engine.h"
+#include "core/runner/engine/term.h"
 #include "core/runner/ledger_cleaner.h"
-#include "core/runner/runner.h"
 #include "core/runner/state_cleaner.h"
-#include "core/runner/success_watch.h"
 #include "lib/telemetry/timings.h"
 #include "storage/raft/node.h"
 
@@ -30,12 +26,7 @@ class Office {
   struct Services {
     raft::Node& raft;
     runner::Services runner;
-    runner::Launcher& launcher;
-    runner::Runner& runs;
-    runner::Backfiller& backfiller;
-    runner::SuccessWatch& success_watch;
-    runner::DeadlineWatch& deadline_watch;
-    runner::JobExpiry& job_expiry;
+    runner::Engine& engine;
     std::function<void()> on_taken;
     std::function<void()> on_lost;  // After on_taken only, and when taking it ended early.
     const telemetry::Timings* timings = nullptr;  // Null: nobody measures.
@@ -43,10 +34,7 @@ class Office {
     std::function<void(std::function<void(runner::Decided)>)> recall{};
     Task on_elected{};  // Before the new leader proposes anything.
   };
-  explicit Office(Services services)
-      : services_(std::move(services)),
-        ledger_cleaner_(services_.runner),
-        state_cleaner_(services_.runner) {}
+  explicit Office(Services services) : services_(std::move(services)) {}
 
   // Looks at the raft role and acts; to be called after each change of it.
   void on_role_change();
@@ -60,25 +48,20 @@ class Office {
  private:
   void take();
   void initialise_cluster();
-  void read_open_work();
-  void take_over(Result<state::OpenWork> work);
-  void enter(std::size_t open_runs);
+  void enter(const runner::Engine::Started& started);
   void lay_down();
-  void stop_proposers();
+  void stop_cleaners();
   void observe(telemetry::Timer telemetry::Timings::*timer, Duration since) const;
   void try_again_later(const char* step, const Error& error);
 
   Services services_;
-  runner::LedgerCleaner ledger_cleaner_;
-  runner::StateCleaner state_cleaner_;
+  std::optional<runner::LedgerCleaner> ledger_cleaner_;
+  std::optional<runner::StateCleaner> state_cleaner_;
   bool is_leader_ = false;
   bool is_held_ = false;
-  bool may_launch_ = true;
   std::uint64_t term_ = 0;  // In which it leads.
   Duration elected_at_{0};
-  runner::Decided decided_;
-  std::uint64_t tenure_ = 0;  // Tells callbacks of an earlier leadership.
-  std::unique_ptr<Timer> again_timer_;
+  runner::Term tenure_{services_.runner};  // Begins again when the state is replaced.
 };
 
 }  // namespace dkron::leader

@@ -7,7 +7,6 @@
 #include "domain/model/rows.h"
 #include "lib/base/checksum.h"
 #include "lib/base/log.h"
-#include "lib/base/run_on_worker.h"
 
 namespace dkron::leader {
 namespace {
@@ -17,11 +16,7 @@ constexpr Duration kMargin = minutes(1);
 
 }  // namespace
 
-RunRecall::RunRecall(Services services)
-    : services_(std::move(services)),
-      retry_timer_(services_.runner.loop.make_timer()),
-      turn_timer_(services_.runner.loop.make_timer()),
-      patience_timer_(services_.runner.loop.make_timer()) {}
+RunRecall::RunRecall(Services services) : services_(std::move(services)) {}
 
 bool RunRecall::is_recent() const {
   const Instant recovered_at = services_.own.recovered_at();
@@ -30,10 +25,11 @@ bool RunRecall::is_recent() const {
 
 void RunRecall::start(OnDone done) {
   stop();
+  term_.begin();
   if (!is_recent()) return done({});
   // Which runs to ask for depends on all jobs.
   if (services_.runner.index.is_loading())
-    return retry_timer_->start(kRetryPause, [this, done] { start(done); });
+    return term_.after(kRetryPause, [this, done] { start(done); });
   is_asking_ = true;
   is_collecting_ = true;
   done_ = std::move(done);
@@ -48,7 +44,7 @@ void RunRecall::start(OnDone done) {
     std::erase_if(unanswered_,
                   [this](const auto& name) { return services_.peers.is_standby(name); });
   if (unanswered_.empty()) return record();
-  patience_timer_->start(kPatience, [this] {
+  patience_alarm_.after(kPatience, [this] {
     log::warning(
         "dkron: Some nodes did not report their runs after the recovery; those runs may be "
         "launched again",
@@ -58,7 +54,7 @@ void RunRecall::start(OnDone done) {
 }
 
 void RunRecall::stop() {
-  ++turn_;
+  term_.end();
   is_asking_ = false;
   done_ = nullptr;
   since_ = {};
@@ -66,11 +62,8 @@ void RunRecall::stop() {
   asked_.clear();
   unanswered_.clear();
   batch_.clear();
-  retry_timer_->cancel();
   decided_ = {};
   found_.clear();
-  turn_timer_->cancel();
-  patience_timer_->cancel();
 }
 
 void RunRecall::on_peer_change(const std::string& name) {
@@ -81,7 +74,7 @@ void RunRecall::on_peer_change(const std::string& name) {
   unanswered_.insert(name);
   if (!is_collecting_) hold_launches(kPatience);
   to_ask_.push_back(name);
-  turn_timer_->start(Duration(0), [this] { ask_next(); });
+  turn_alarm_.after(Duration(0), [this] { ask_next(); });
 }
 
 void RunRecall::hold_launches(Duration timeout) {
@@ -100,7 +93,7 @@ void RunRecall::ask_next() {
       unanswered_.erase(name);
     }
   }
-  if (!to_ask_.empty()) turn_timer_->start(Duration(0), [this] { ask_next(); });
+  if (!to_ask_.empty()) turn_alarm_.after(Duration(0), [this] { ask_next(); });
 }
 
 void RunRecall::ask(const cluster::Peer& peer) {
@@ -108,10 +101,10 @@ void RunRecall::ask(const cluster::Peer& peer) {
   const Instant since =
       is_collecting_ ? since_ : std::min(since_, services_.own.recovered_at() - kAskFor);
   services_.client.list_runs(peer.rpc_address, since,
-                             [this, turn = turn_, name = peer.name, journal = peer.journal](
-                                 const Result<std::vector<model::KnownRun>>& runs) {
-                               if (turn == turn_) on_answer(name, journal, runs);
-                             });
+                             term_.guard([this, name = peer.name, journal = peer.journal](
+                                             const Result<std::vector<model::KnownRun>>& runs) {
+                               on_answer(name, journal, runs);
+                             }));
 }
 
 void RunRecall::on_answer(const std::string& node, std::uint64_t journal,
@@ -121,7 +114,7 @@ void RunRecall::on_answer(const std::string& node, std::uint64_t journal,
   } else if (runs.error().code != ErrorCode::Unsupported && is_recent()) {
     log::debug("dkron: Could not list a node's runs", {{"node", node}, {"error", runs.error()}});
     to_ask_.push_back(node);
-    if (to_ask_.size() == 1) turn_timer_->start(kRetryPause, [this] { ask_next(); });
+    if (to_ask_.size() == 1) turn_alarm_.after(kRetryPause, [this] { ask_next(); });
     return;
   }
   unanswered_.erase(node);
@@ -160,7 +153,7 @@ void RunRecall::take(const state::RunTarget& node, const std::vector<model::Know
 
 void RunRecall::record() {
   is_collecting_ = false;
-  patience_timer_->cancel();
+  patience_alarm_.cancel();
   if (!batch_.empty()) return;
   while (!found_.empty() && batch_.size() < kRunsPerProposal) {
     batch_.push_back(std::move(found_.extract(found_.begin()).mapped()));
@@ -174,25 +167,20 @@ void RunRecall::record() {
 
 void RunRecall::record_batch() {
   if (done_ == nullptr) hold_launches(kPatience);
-  const bool is_accepted = run_on_worker(
-      services_.runner.workers, services_.runner.loop,
+  const bool is_accepted = term_.read(
       [runs = batch_, &store = services_.runner.store] {
         return state::plan_recall(*store.snapshot(), runs);
       },
-      [this, turn = turn_](auto commands) {
-        if (turn == turn_) propose(std::move(commands));
-      });
+      [this](auto commands) { propose(std::move(commands)); });
   if (!is_accepted) propose(fail(ErrorCode::Overloaded, "all worker threads are busy"));
 }
 
 void RunRecall::propose(Result<std::vector<raft::Command>> commands) {
-  const auto on_outcomes = [this,
-                            turn = turn_](const Result<std::vector<raft::Outcome>>& outcomes) {
-    if (turn != turn_) return;
+  const auto on_outcomes = [this](const Result<std::vector<raft::Outcome>>& outcomes) {
     if (!outcomes) {
       log::warning("dkron: Could not record the runs that nodes reported; retrying",
                    {{"error", outcomes.error()}});
-      return retry_timer_->start(kRetryPause, [this] { record_batch(); });
+      return term_.after(kRetryPause, [this] { record_batch(); });
     }
     batch_.clear();
     record();
@@ -201,7 +189,7 @@ void RunRecall::propose(Result<std::vector<raft::Command>> commands) {
   if (commands->empty()) return on_outcomes({});
   log::warning("dkron: Recovered executions from nodes; only the lost servers had recorded them",
                {{"runs", commands->size()}});
-  services_.runner.propose(std::move(*commands), on_outcomes, false);
+  term_.propose(std::move(*commands), on_outcomes);
 }
 
 }  // namespace dkron::leader

@@ -10,7 +10,6 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -18,6 +17,7 @@
 
 #include "coordination/cluster/peer_table.h"
 #include "coordination/rpc/client/client.h"
+#include "core/runner/engine/term.h"
 #include "core/runner/launcher.h"
 #include "core/runner/runner.h"
 #include "domain/model/known_run.h"
@@ -76,8 +76,7 @@ class RunRecall {
   void propose(Result<std::vector<raft::Command>> commands);
 
   Services services_;
-  OnDone done_;             // Null: nobody waits.
-  std::uint64_t turn_ = 0;  // Tells answers to an earlier start().
+  OnDone done_;  // Null: nobody waits.
   bool is_asking_ = false;
   Instant since_;
   std::deque<std::string> to_ask_;
@@ -87,9 +86,9 @@ class RunRecall {
   runner::Decided decided_;
   std::map<Run, store::RecallRunCommand> found_;
   std::vector<store::RecallRunCommand> batch_;  // Being committed.
-  std::unique_ptr<Timer> retry_timer_;
-  std::unique_ptr<Timer> turn_timer_;
-  std::unique_ptr<Timer> patience_timer_;
+  runner::Term term_{services_.runner};         // Its own alarm is for retries.
+  runner::Term::Alarm turn_alarm_{term_};
+  runner::Term::Alarm patience_alarm_{term_};
 };
 
 }  // namespace dkron::leader

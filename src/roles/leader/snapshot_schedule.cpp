@@ -6,7 +6,6 @@
 
 #include "core/archive/snapshot_inventory.h"
 #include "lib/base/log.h"
-#include "lib/base/run_on_worker.h"
 #include "lib/base/try.h"
 #include "lib/process/capture.h"
 
@@ -78,7 +77,6 @@ SnapshotSchedule::SnapshotSchedule(Services services, config::Snapshots settings
     : services_(std::move(services)),
       settings_(std::move(settings)),
       data_directory_(std::move(data_directory)),
-      timer_(services_.loop.make_timer()),
       age_(services_.metrics.gauge(
           "dkron.snapshot_age_seconds",
           "Age of the newest automatic snapshot on this server, or -1 if there is none.")),
@@ -97,6 +95,7 @@ SnapshotSchedule::~SnapshotSchedule() {
 void SnapshotSchedule::start() {
   stop();
   if (settings_.interval == Duration(0)) return;
+  term_.begin();
   work_ = std::make_shared<Work>(services_, settings_, data_directory_);
   look_at_files();
 }
@@ -108,13 +107,12 @@ void SnapshotSchedule::stop() {
   failed_deletions_ = 0;
   facts_ = {};
   save_at_.reset();
-  timer_->cancel();
+  term_.end();
 }
 
 // The server may have led before, or share its directory with others.
 void SnapshotSchedule::look_at_files() {
-  const auto on_listed = [this, work = work_](const Result<archive::SnapshotInventory>& files) {
-    if (work != work_) return;
+  const auto on_listed = [this](const Result<archive::SnapshotInventory>& files) {
     const Instant now = services_.clock.wall();
     const bool was_alone = facts_.other_writers.empty();
     if (files) facts_.other_writers = files->other_writers(now, settings_.interval);
@@ -128,8 +126,7 @@ void SnapshotSchedule::look_at_files() {
     save_in(settings_.interval - (now - newest_at_));
   };
   const auto list = [work = work_] { return work->list(); };
-  if (!run_on_worker(services_.workers, services_.loop, list, on_listed))
-    timer_->start(seconds(1), [this] { look_at_files(); });
+  if (!term_.read(list, on_listed)) term_.after(seconds(1), [this] { look_at_files(); });
 }
 
 void SnapshotSchedule::save_in(Duration pause) {
@@ -141,19 +138,14 @@ void SnapshotSchedule::save_in(Duration pause) {
 void SnapshotSchedule::wait() {
   const Duration left = *save_at_ - services_.clock.steady();
   if (left > Duration(0))
-    return timer_->start(std::min(left, kWatchInterval), [this] { look_at_files(); });
-  services_.commit_entry([this, work = work_] {
-    if (work == work_) save();
-  });
+    return term_.after(std::min(left, kWatchInterval), [this] { look_at_files(); });
+  services_.commit_entry(term_.guard([this] { save(); }));
 }
 
 void SnapshotSchedule::save() {
-  const bool accepted = run_on_worker(
-      services_.workers, services_.loop,
-      [work = work_, meta = services_.describe_state()] { return work->save(meta); },
-      [this, work = work_](const Result<Saved>& saved) {
-        if (work == work_) on_saved(saved);
-      });
+  const bool accepted =
+      term_.read([work = work_, meta = services_.describe_state()] { return work->save(meta); },
+                 [this](const Result<Saved>& saved) { on_saved(saved); });
   if (!accepted) save_in(kAgain);
 }
 

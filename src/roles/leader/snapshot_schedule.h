@@ -14,6 +14,7 @@
 
 #include "core/archive/archive.h"
 #include "core/archive/ownership.h"
+#include "core/runner/engine/term.h"
 #include "domain/config/config.h"
 #include "domain/config/s3_location.h"
 #include "lib/base/clock.h"
@@ -75,7 +76,7 @@ class SnapshotSchedule {
   const config::Snapshots settings_;
   const Path data_directory_;
   std::shared_ptr<Work> work_;  // Each leadership has its own.
-  std::unique_ptr<Timer> timer_;
+  runner::Term term_{services_.loop, &services_.workers};
   std::optional<Duration> save_at_;  // Steady time. Unknown until the files have been listed.
   archive::LocationFacts facts_;
   int failed_deletions_ = 0;

@@ -1,5 +1,5 @@
-// What a simulated cluster keeps so that `needs` can be judged, although it has no ledger and no
-// past. One thread.
+// What a simulated cluster keeps so that `needs` and `delete_after` can be judged, although it has
+// no ledger and no past. One thread.
 #pragma once
 
 #include "lib/base/time_zone.h"

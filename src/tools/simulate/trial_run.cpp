@@ -4,16 +4,16 @@
 #include <unordered_map>
 #include <utility>
 
-#include "core/runner/launcher.h"
+#include "core/runner/engine/engine.h"
+#include "core/runner/engine/virtual_loop.h"
 #include "core/runner/report.h"
-#include "core/runner/runner.h"
 #include "core/state/invariants.h"
 #include "core/state/machine.h"
 #include "core/state/views.h"
 #include "lib/base/assert.h"
 #include "lib/base/try.h"
 #include "lib/telemetry/metrics.h"
-#include "tools/simulate/virtual_loop.h"
+#include "tools/simulate/virtual_engine.h"
 #include "tools/simulate/virtual_nodes.h"
 
 namespace dkron::simulate {
@@ -23,10 +23,17 @@ constexpr std::size_t kTrialTimes = 100'000;
 constexpr std::size_t kTrialTimesPerJob = 1'500;  // A day of a job that runs every minute.
 constexpr Duration kTrialRunLength = milliseconds(100);
 
+// The times that are left out of a frequent job still have deadlines, so reviews need a bound too.
+runner::EngineOptions trial_options() {
+  runner::EngineOptions options = kVirtualEngine;
+  options.deadlines.least_rest = minutes(10);
+  return options;
+}
+
 class TrialRun {
  public:
   TrialRun(store::Store& store, Instant from, Instant to, TimeZone zone)
-      : store_(store), to_(to), zone_(std::move(zone)), loop_(from) {}
+      : store_(store), to_(to), zone_(std::move(zone)), clock_(from) {}
 
   Result<TrialReport> run() {
     DK_ASSIGN(machine_, state::Machine::open(store_, [this](const state::Changes& changes, auto) {
@@ -36,7 +43,10 @@ class TrialRun {
     index_.visit([this](const state::JobSummary& job) { jobs_[job.uid].next = job.next; });
     report_.times_per_job =
         std::clamp<std::size_t>(kTrialTimes / (jobs_.size() + 1), 2, kTrialTimesPerJob);
-    DK_TRY(take_over());
+    engine_.start({}, [this](const Result<runner::Engine::Started>& started) {
+      if (!started) status_ = fail(started.error());
+    });
+    loop_.run_tasks();
     while (status_ && loop_.run_next_timer(to_)) continue;
     DK_TRY(status_);
     DK_TRY(check_result());
@@ -55,7 +65,7 @@ class TrialRun {
     const auto on_proposal = [this](auto commands, auto done, bool) {
       propose(std::move(commands), std::move(done));
     };
-    return {lane_,  loop_,       lane_, store_,  index_,
+    return {lane_,  clock_,      lane_, store_,  index_,
             nodes_, on_proposal, zone_, random_, {unread, unread, unread}};
   }
 
@@ -67,23 +77,8 @@ class TrialRun {
             },
             [](std::uint64_t, const model::Execution&) {},
             [this](std::uint64_t uid, const model::Execution& run) {
-              propose({runner::done_command(uid, run, loop_.wall(), random_)}, [](const auto&) {});
+              propose({runner::done_command(uid, run, clock_.wall(), random_)}, [](const auto&) {});
             }};
-  }
-
-  // The steps of a new leader; see leader::Office.
-  Result<void> take_over() {
-    DK_ASSIGN(auto work, state::list_open_work(store_.reader()));
-    runner::Decided decided;
-    decided.until = work.decided_until;
-    launcher_.on_change(state::SchedulerChanged{work.scheduler});
-    runner_.start();
-    runner_.take_over(std::move(work), [this, decided](const Result<void>& taken) {
-      if (!taken) status_ = taken;
-      launcher_.start(decided);
-    });
-    loop_.run_tasks();
-    return {};
   }
 
   void propose(std::vector<raft::Command> commands, raft::ProposeCallback done) {
@@ -106,8 +101,7 @@ class TrialRun {
     } else if (const auto* deleted = std::get_if<state::JobDeleted>(&change)) {
       index_.apply(*deleted);
     }
-    state::notify(launcher_, change);
-    state::notify(runner_, change);
+    engine_.on_change(change);
   }
 
   void count_time(const state::JobSummary& summary) {
@@ -115,7 +109,7 @@ class TrialRun {
     if (std::exchange(job.next, summary.next) == summary.next) return;
     if (++job.times < report_.times_per_job || job.next.is_zero() || job.next >= to_) return;
     ++report_.shortened_jobs;
-    propose({runner::set_next_command(summary.uid, summary.schedule_revision, to_, loop_.wall())},
+    propose({runner::set_next_command(summary.uid, summary.schedule_revision, to_, clock_.wall())},
             [](const auto&) {});
   }
 
@@ -139,18 +133,16 @@ class TrialRun {
   TrialReport report_;
   std::unordered_map<std::uint64_t, Job> jobs_;
 
-  VirtualLoop loop_;
-  VirtualLoop::Lane lane_{loop_, VirtualLoop::Rank::Runner};
+  runner::VirtualClock clock_;
+  runner::VirtualLoop loop_{clock_};
+  runner::VirtualLoop::Lane lane_{loop_, runner::VirtualLoop::Rank::Runner};
   SeededRandom random_{0};
   telemetry::Metrics metrics_;
   std::unique_ptr<state::Machine> machine_;
   state::JobIndex index_;
   const SimulatedNodes one_node_for_all_;
-  VirtualNodes nodes_{lane_, loop_, one_node_for_all_, random_, node_callbacks()};
-  runner::GroupIds group_ids_{loop_};
-  runner::Launcher launcher_{
-      services(), group_ids_, {.recheck = kRangeLimit, .reads_ahead = false}};
-  runner::Runner runner_{services(), group_ids_};
+  VirtualNodes nodes_{lane_, clock_, one_node_for_all_, random_, node_callbacks()};
+  runner::Engine engine_{services(), trial_options()};
 };
 
 }  // namespace

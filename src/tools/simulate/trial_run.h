@@ -1,4 +1,4 @@
-// A trial run: the scheduler of a new leader on a stored state, under a virtual clock.
+// A trial run: the engine of a new leader on a stored state, under a virtual clock.
 //
 // Unlike a simulation, it starts from the rows that a restore has left, and changes them. Its nodes
 // execute nothing. Blocks; runs on the caller's thread.

@@ -32,5 +32,26 @@ TEST(Trial, catches_up_through_a_limited_pipeline_with_a_finally_step) {
   EXPECT_EQ(bench.state("tidy").success_count(), 10U);
 }
 
+TEST(Trial, ends_a_hold_whose_time_is_over) {
+  using state::testing_support::at;
+  using state::testing_support::kStart;
+  state::testing_support::Bench bench;
+  bench.raise_version(state::kMaxClusterVersion);
+  bench.set_job(state::testing_support::job_named("a"));
+  bench.aim_at("a", 1);
+  store::HoldJobCommand hold;
+  hold.set_name("a");
+  model::set_time(hold.mutable_now(), at(kStart));
+  model::set_time(hold.mutable_hold()->mutable_since(), at(kStart));
+  model::set_time(hold.mutable_hold()->mutable_until(), at(kStart + 5));
+  bench.apply(state::Kind::HoldJob, hold);
+
+  const auto report = run_trial(bench.store, at(kStart), at(kStart + 10), TimeZone::utc());
+
+  ASSERT_TRUE(report) << report.error().message;
+  EXPECT_EQ(report->runs, 5U);
+  EXPECT_FALSE(bench.state("a").has_hold());
+}
+
 }  // namespace
 }  // namespace dkron::simulate

@@ -19,6 +19,7 @@
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
 #include "tools/simulate/needed_times.h"
+#include "tools/simulate/virtual_engine.h"
 
 namespace dkron::simulate {
 namespace {
@@ -32,6 +33,7 @@ model::Job without_payload(model::Job job) {
   job.metadata.reset();
   job.processors.clear();
   job.keep_executions = 1;
+  job.expect_success_within = Duration(0);
   return job;
 }
 
@@ -72,11 +74,10 @@ VirtualCluster::VirtualCluster(const Surroundings& surroundings, const JobGroup&
                                Events& events)
     : surroundings_(surroundings),
       events_(events),
-      loop_(surroundings.scenario.from - nanoseconds(1)),
-      nodes_(node_lane_, loop_, surroundings.scenario.nodes, surroundings.random, node_callbacks()),
-      launcher_(services_on(launcher_lane_), group_ids_,
-                {.recheck = kRangeLimit, .reads_ahead = false}),
-      runner_(services_on(runner_lane_), group_ids_),
+      clock_(surroundings.scenario.from - nanoseconds(1)),
+      nodes_(node_lane_, clock_, surroundings.scenario.nodes, surroundings.random,
+             node_callbacks()),
+      engine_(services_on(runner_lane_), services_on(launcher_lane_), kVirtualEngine),
       outage_timer_(outage_lane_.make_timer()) {
   status_ = create_jobs(group);
   if (!status_) return;
@@ -92,7 +93,7 @@ VirtualCluster::VirtualCluster(const Surroundings& surroundings, const JobGroup&
 
 runner::Services VirtualCluster::services_on(VirtualLoop::Lane& lane) {
   return {.loop = lane,
-          .clock = loop_,
+          .clock = clock_,
           .workers = lane,
           .store = store_,
           .index = index_,
@@ -201,26 +202,13 @@ Result<void> VirtualCluster::create_job(JobNumber number) {
     DK_TRY(store_.commit());
   }
   if (is_held_at(job, now())) DK_TRY(hold_job(job));
-  if (!job.finish_by.empty() && !deadlines_) {
-    // Only misses are listed, so it needs no regular forecasts. Results arrive without delay.
-    deadlines_ = std::make_unique<runner::DeadlineWatch>(
-        services_on(runner_lane_), runner::DeadlinePace{kRangeLimit, kRangeLimit, Duration(0)});
-  }
-  if (job.delete_after == Duration(0)) return {};
-  if (!expiry_) expiry_ = std::make_unique<VirtualExpiry>(services_on(runner_lane_));
-  return expiry_->watch(jobs_.size(), job);
+  if (job.delete_after > Duration(0)) has_delete_after_ = true;
+  return {};
 }
 
 Result<void> VirtualCluster::hold_job(const model::Job& job) {
   store::HoldJobCommand command;
   command.set_name(job.name);
-  if (!job.held_until.is_zero() && job.held_until < surroundings_.scenario.to) {
-    model::set_time(command.mutable_now(), job.held_until);
-    release_timers_.push_back(runner_lane_.make_timer());
-    release_timers_.back()->start(job.held_until - now(), [this, release = command] {
-      propose({state::make_command(state::Kind::HoldJob, release)}, [](const auto&) {});
-    });
-  }
   model::set_time(command.mutable_now(), now());
   model::set_time(command.mutable_hold()->mutable_since(), job.held_since);
   if (!job.held_until.is_zero())
@@ -233,10 +221,7 @@ void VirtualCluster::await_outage() {
   const Outage outage = surroundings_.outages[past_outages_++];
   outage_timer_->start(outage.from - now(), [this, outage] {
     has_leader_ = false;
-    runner_.stop();
-    launcher_.stop();
-    if (expiry_) expiry_->set_leading(false);
-    if (deadlines_) deadlines_->stop();
+    engine_.stop();
     nodes_.lose_leader();
     outage_timer_->start(outage.to - now(), [this] {
       nodes_.find_leader();
@@ -245,19 +230,9 @@ void VirtualCluster::await_outage() {
   });
 }
 
-// The steps of a new leader; see leader::Office.
 void VirtualCluster::take_over() {
-  auto work = state::list_open_work(store_.reader());
-  if (!work) {
-    status_ = fail(work.error());
-    return;
-  }
-  runner_.start();
-  runner_.take_over(std::move(*work), [this](const Result<void>& taken) {
-    if (!taken) status_ = taken;
-    launcher_.start();
-    if (expiry_) expiry_->set_leading(true);
-    if (deadlines_) deadlines_->start();
+  engine_.start({}, [this](const Result<runner::Engine::Started>& started) {
+    if (!started) status_ = fail(started.error());
     if (start_interval_ > Duration(0)) last_start_ = now();
     has_leader_ = true;
     await_outage();
@@ -359,13 +334,29 @@ Result<void> VirtualCluster::take_ledger_rows() {
       continue;
     if (outcome_of(row) == Outcome::Waiting) continue;
     record_row(key, row);
-    if (has_needs_) {
-      batch.put(key, state::to_row_bytes(time_marker(row.first(), row.last())));
+    if (const bool is_last = starts_deletion_period(key, row); is_last || has_needs_) {
+      store::LedgerRow marker = time_marker(row.first(), row.last());
+      if (is_last) model::set_time(marker.mutable_recorded_at(), now());
+      batch.put(key, state::to_row_bytes(marker));
     } else {
       batch.erase(key);
     }
   }
   return {};
+}
+
+// If a job's last time does not run, delete_after counts from when that outcome was recorded.
+bool VirtualCluster::starts_deletion_period(std::string_view key,
+                                            const store::LedgerRow& row) const {
+  if (!has_delete_after_ || is_time_marker(row)) return false;
+  if (outcome_of(row) != Outcome::Skipped && outcome_of(row) != Outcome::Missed) return false;
+  const ClusterJob& job = jobs_[store::keys::read_u64(key.substr(kLedgerPrefix.size())) - 1];
+  if (!job.schedule) return false;
+  const auto is_expired = [expires_at = job.job.expires_at](Instant time) {
+    return !expires_at.is_zero() && time > expires_at;
+  };
+  const Instant next = scheduler::following(*job.schedule, model::get_time(row.last()));
+  return !is_expired(model::get_time(row.first())) && (next.is_zero() || is_expired(next));
 }
 
 void VirtualCluster::record_row(std::string_view key, const store::LedgerRow& stored) {
@@ -377,8 +368,6 @@ void VirtualCluster::record_row(std::string_view key, const store::LedgerRow& st
   row.last = model::get_time(stored.last());
   row.count = stored.count_is_minimum() ? count_times(*jobs_[uid - 1].schedule, row.first, row.last)
                                         : stored.count();
-  const Instant expires_at = jobs_[uid - 1].job.expires_at;
-  if (expiry_ && (expires_at.is_zero() || row.first <= expires_at)) expiry_->on_outcome(uid);
   row.outcome = outcome_of(stored);
   row.reason = stored.reason();
   row.group = stored.group();
@@ -428,7 +417,6 @@ void VirtualCluster::record_wait(std::uint64_t uid, Duration length) {
 void VirtualCluster::publish(const state::Change& change) {
   if (const auto* changed = std::get_if<state::JobChanged>(&change)) {
     index_.apply(*changed);
-    if (expiry_) expiry_->on_job_changed(changed->summary.uid);
     ClusterJob& job = jobs_[changed->summary.uid - 1];
     job.next = changed->summary.next;
     if (changed->definition_changed) ++generation_;
@@ -442,9 +430,7 @@ void VirtualCluster::publish(const state::Change& change) {
     ++generation_;
     record(Event::Kind::Stopped, deleted->uid);
   }
-  state::notify(launcher_, change);
-  state::notify(runner_, change);
-  if (deadlines_) state::notify(*deadlines_, change);
+  engine_.on_change(change);
 }
 
 void VirtualCluster::record(Event::Kind kind, std::uint64_t uid) {

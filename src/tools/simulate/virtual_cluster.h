@@ -1,7 +1,7 @@
 // VirtualCluster: a leader for one group of jobs, on a virtual clock.
 //
-// The launcher with its scheduler, the runner and the apply rules are those of a real server. Raft
-// is replaced by applying each proposal at once to a store in memory. One thread.
+// The engine and the apply rules are those of a real server. Raft is replaced by applying each
+// proposal at once to a store in memory. One thread.
 #pragma once
 
 #include <algorithm>
@@ -14,15 +14,12 @@
 #include <string_view>
 #include <vector>
 
-#include "core/runner/deadlines/deadline_watch.h"
-#include "core/runner/launcher.h"
-#include "core/runner/runner.h"
+#include "core/runner/engine/engine.h"
+#include "core/runner/engine/virtual_loop.h"
 #include "core/state/definitions/definition_cache.h"
 #include "storage/store/memory_store.h"
 #include "tools/simulate/event.h"
 #include "tools/simulate/job_groups.h"
-#include "tools/simulate/virtual_expiry.h"
-#include "tools/simulate/virtual_loop.h"
 #include "tools/simulate/virtual_nodes.h"
 
 namespace dkron::simulate {
@@ -55,7 +52,7 @@ class VirtualCluster {
 
   // The first error, after which nothing more happens.
   const Result<void>& status() const { return status_; }
-  Instant now() const { return loop_.wall(); }
+  Instant now() const { return clock_.wall(); }
   // A job's uid is its position plus one.
   const std::vector<ClusterJob>& jobs() const { return jobs_; }
   const NodeReports& nodes() const { return nodes_.reports(); }
@@ -77,6 +74,8 @@ class VirtualCluster {
   void skip_to(std::size_t position, Instant next);
 
  private:
+  using VirtualLoop = runner::VirtualLoop;
+
   runner::Services services_on(VirtualLoop::Lane& lane);
   VirtualNodes::Callbacks node_callbacks();
   Result<void> create_jobs(const JobGroup& group);
@@ -92,6 +91,7 @@ class VirtualCluster {
   Result<void> submit(const raft::Command& command);
   Result<std::vector<raft::Outcome>> apply(std::span<const raft::Command> commands);
   Result<void> take_ledger_rows();
+  bool starts_deletion_period(std::string_view key, const store::LedgerRow& row) const;
   void record_row(std::string_view key, const store::LedgerRow& stored);
   void track_waits(const state::Changes& changes);
   void count_missed_deadlines(const std::string& update);
@@ -112,8 +112,10 @@ class VirtualCluster {
   std::size_t past_outages_ = 0;
   bool has_leader_ = false;
   bool has_needs_ = false;
+  bool has_delete_after_ = false;
 
-  VirtualLoop loop_;
+  runner::VirtualClock clock_;
+  VirtualLoop loop_{clock_};
   VirtualLoop::Lane outage_lane_{loop_, VirtualLoop::Rank::Outages};
   VirtualLoop::Lane node_lane_{loop_, VirtualLoop::Rank::Nodes};
   VirtualLoop::Lane runner_lane_{loop_, VirtualLoop::Rank::Runner};
@@ -122,13 +124,8 @@ class VirtualCluster {
   state::DefinitionCache definitions_;
   state::JobIndex index_;
   VirtualNodes nodes_;
-  runner::GroupIds group_ids_{loop_};
-  runner::Launcher launcher_;
-  runner::Runner runner_;
-  std::unique_ptr<VirtualExpiry> expiry_;             // Null unless a job has delete_after.
-  std::unique_ptr<runner::DeadlineWatch> deadlines_;  // Null unless a job has finish_by.
+  runner::Engine engine_;
   std::unique_ptr<Timer> outage_timer_;
-  std::vector<std::unique_ptr<Timer>> release_timers_;
 };
 
 }  // namespace dkron::simulate

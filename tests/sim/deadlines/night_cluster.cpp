@@ -14,7 +14,7 @@
 
 namespace dkron::sim {
 
-NightCluster::NightCluster(Instant start, Random& random) : random_(random), loop_(start) {
+NightCluster::NightCluster(Instant start, Random& random) : random_(random), clock_(start) {
   store::SetClusterVersionCommand version;
   version.set_version(state::kMaxClusterVersion);
   apply({state::make_command(state::Kind::SetClusterVersion, version)});
@@ -33,7 +33,7 @@ runner::Services NightCluster::services() {
     });
   };
   const telemetry::Counter unread = metrics_.counter("unread");
-  return {lane_, loop_,   lane_,           store_,  index_,
+  return {lane_, clock_,  lane_,           store_,  index_,
           *this, propose, TimeZone::utc(), random_, {unread, unread, unread}};
 }
 
@@ -63,23 +63,14 @@ void NightCluster::submit(const std::function<raft::Command()>& make) {
 
 void NightCluster::lose_leader(Duration length) {
   ++outages_;
-  runner_.stop();
-  launcher_.stop();
-  watch_.stop();
+  engine_.stop();
   at(now() + length, [this] {
     if (--outages_ == 0) elect();
   });
 }
 
 void NightCluster::elect() {
-  auto work = must(state::list_open_work(store_.reader()));
-  launcher_.on_change(state::SchedulerChanged{work.scheduler});
-  runner_.start();
-  runner_.take_over(std::move(work), [this](const Result<void>& taken) {
-    must(taken);
-    launcher_.start();
-    watch_.start();
-  });
+  engine_.start({}, [](const Result<runner::Engine::Started>& started) { must(started); });
 }
 
 std::vector<raft::Outcome> NightCluster::apply(const std::vector<raft::Command>& commands) {
@@ -94,9 +85,7 @@ std::vector<raft::Outcome> NightCluster::apply(const std::vector<raft::Command>&
   for (const state::Change& change : changes) {
     if (const auto* job = std::get_if<state::JobChanged>(&change)) index_.apply(*job);
     if (const auto* alert = std::get_if<state::Alert>(&change)) on_alert(*alert);
-    state::notify(launcher_, change);
-    state::notify(runner_, change);
-    state::notify(watch_, change);
+    engine_.on_change(change);
   }
   return outcomes;
 }

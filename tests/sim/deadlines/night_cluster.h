@@ -1,5 +1,5 @@
-// NightCluster: the launcher, the runner, the deadline watch and the apply rules, on a clock that
-// jumps, so that weeks take seconds. Its one node keeps running while there is no leader.
+// NightCluster: the engine and the apply rules, on a clock that jumps, so that weeks take seconds.
+// Its one node keeps running while there is no leader.
 #pragma once
 
 #include <cstdint>
@@ -10,11 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "core/runner/deadlines/deadline_watch.h"
-#include "core/runner/launcher.h"
-#include "core/runner/runner.h"
+#include "core/runner/engine/engine.h"
+#include "core/runner/engine/virtual_loop.h"
 #include "storage/store/memory_store.h"
-#include "tools/simulate/virtual_loop.h"
 
 namespace dkron::sim {
 
@@ -29,7 +27,7 @@ class NightCluster final : private runner::Nodes {
 
   NightCluster(Instant start, Random& random);
 
-  Instant now() const { return loop_.wall(); }
+  Instant now() const { return clock_.wall(); }
   void at(Instant time, Task task);
   void run_until(Instant end);
 
@@ -56,16 +54,17 @@ class NightCluster final : private runner::Nodes {
   runner::Backlog backlog(const std::string&) const override { return {}; }
 
   Random& random_;
-  simulate::VirtualLoop loop_;
-  simulate::VirtualLoop::Lane lane_{loop_, simulate::VirtualLoop::Rank::Runner};
+  runner::VirtualClock clock_;
+  runner::VirtualLoop loop_{clock_};
+  runner::VirtualLoop::Lane lane_{loop_, runner::VirtualLoop::Rank::Runner};
   telemetry::Metrics metrics_;
   store::MemoryStore store_;
   state::JobIndex index_;
-  runner::GroupIds groups_{loop_};
-  // The clock never steps here, so these two rarely need to read it.
-  runner::Launcher launcher_{services(), groups_, {.recheck = hours(1)}};
-  runner::DeadlineWatch watch_{services(), {.clock_check = minutes(1)}};
-  runner::Runner runner_{services(), groups_};
+  // The clock never steps here, so the engine rarely needs to read it.
+  runner::Engine engine_{services(),
+                         {.launch = {.recheck = hours(1)},
+                          .deadlines = {.clock_check = minutes(1)},
+                          .watches = {.is_virtual = true}}};
   std::vector<std::unique_ptr<Timer>> timers_;
   std::set<std::int64_t> started_;
   std::uint64_t log_index_ = 0;

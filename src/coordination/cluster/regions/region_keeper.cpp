@@ -76,27 +76,27 @@ std::optional<RegionStep> next_region_step(const store::Regions& regions,
   return RegionStep{next.node_name == status.leader_name ? Transfer : Demote, next.node_name};
 }
 
-RegionKeeper::RegionKeeper(Services services)
-    : services_(std::move(services)), timer_(services_.loop.make_timer()) {}
+RegionKeeper::RegionKeeper(Services services) : services_(std::move(services)) {}
 
 void RegionKeeper::start() {
-  term_ = std::make_shared<Term>();
+  term_.begin();
+  progress_ = {};
   // By then the standbys have responded to this leader.
-  term_->next_update_at = services_.clock.steady() + kRespondingWithin;
+  progress_.next_update_at = services_.clock.steady() + kRespondingWithin;
   tick();
 }
 
 void RegionKeeper::stop() {
-  timer_->cancel();
+  term_.end();
 }
 
 void RegionKeeper::tick() {
   const store::Regions& stored = services_.peers.regions();
   const bool has_standby = state::has_standby(stored);
-  timer_->start(has_standby ? kTick : kHeartbeat, [this] { tick(); });
+  term_.after(has_standby ? kTick : kHeartbeat, [this] { tick(); });
   const raft::Status status = services_.raft.status();
   if (status.role != raft::Status::Role::Leader) return;
-  auto& commits = term_->commits;
+  auto& commits = progress_.commits;
   if (!has_standby) commits.clear();
   commits[status.commit_index] = services_.clock.wall();
   if (commits.size() > kCommitSamplesLimit) commits.erase(commits.begin());
@@ -106,11 +106,11 @@ void RegionKeeper::tick() {
   if (stored.active().empty() && observed.servers_size() == std::ssize(status.configuration))
     return;
   const Duration now = services_.clock.steady();
-  if (now < term_->next_step_at) return;
-  const auto step = term_->is_changing ? std::nullopt : next_region_step(observed, status, now);
+  if (now < progress_.next_step_at) return;
+  const auto step = progress_.is_changing ? std::nullopt : next_region_step(observed, status, now);
   const bool completes = step && step->kind == RegionStep::Kind::Complete;
   if (completes || !have_same_servers(stored, observed) ||
-      (has_standby && now >= term_->next_update_at))
+      (has_standby && now >= progress_.next_update_at))
     update(observed, completes);
   if (step && !completes) perform(*step);
 }
@@ -128,9 +128,9 @@ store::Regions RegionKeeper::observe(const raft::Status& status) const {
     if (server.region().empty()) server.set_region(peers.own_region());
     const auto follower =
         std::ranges::find(status.followers, member.id, &raft::Status::Follower::id);
-    const auto lacking = term_->commits.upper_bound(
+    const auto lacking = progress_.commits.upper_bound(
         follower == status.followers.end() ? status.commit_index : follower->match_index);
-    if (lacking != term_->commits.begin())
+    if (lacking != progress_.commits.begin())
       model::set_time(server.mutable_synced_at(), std::prev(lacking)->second);
   }
   for (const Peer* peer : peers.alive_servers()) {
@@ -146,34 +146,34 @@ store::Regions RegionKeeper::observe(const raft::Status& status) const {
 }
 
 void RegionKeeper::update(const store::Regions& observed, bool completes_switch) {
-  if (std::exchange(term_->is_updating, true)) return;
-  term_->next_update_at = services_.clock.steady() + kHeartbeat;
+  if (std::exchange(progress_.is_updating, true)) return;
+  progress_.next_update_at = services_.clock.steady() + kHeartbeat;
   store::UpdateRegionsCommand command;
   *command.mutable_now() = observed.updated_at();
   *command.mutable_servers() = observed.servers();
   command.set_leader_region(services_.peers.own_region());
   command.set_completes_switch(completes_switch);
   services_.propose(state::make_command(state::Kind::UpdateRegions, command),
-                    [term = term_](const auto&) { term->is_updating = false; });
+                    term_.guard([this](const auto&) { progress_.is_updating = false; }));
 }
 
 // A promotion waits for its server, which may have failed, so it does not hold up other steps.
 void RegionKeeper::perform(const RegionStep& step) {
   const bool is_promotion = step.kind == RegionStep::Kind::Promote;
-  if (is_promotion && !term_->promoting.insert(step.server).second) return;
-  term_->is_changing = !is_promotion;
-  const auto done = [term = term_, &clock = services_.clock, server = step.server,
-                     is_promotion](const Result<void>& result) {
+  if (is_promotion && !progress_.promoting.insert(step.server).second) return;
+  progress_.is_changing = !is_promotion;
+  const auto done = term_.guard([this, server = step.server,
+                                 is_promotion](const Result<void>& result) {
     if (is_promotion) {
-      term->promoting.erase(server);
+      progress_.promoting.erase(server);
     } else {
-      term->is_changing = false;
+      progress_.is_changing = false;
     }
     if (result) return;
-    term->next_step_at = clock.steady() + kRegionStepRetry;
+    progress_.next_step_at = services_.clock.steady() + kRegionStepRetry;
     log::warning("region: A step failed, and will be retried",
                  {{"server", server}, {"error", result.error()}});
-  };
+  });
   if (step.kind == RegionStep::Kind::Transfer) return services_.transfer_leadership(done);
   log::info(is_promotion ? "region: Promoting a server" : "region: Demoting a server",
             {{"server", step.server}});

@@ -6,14 +6,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 
 #include "coordination/cluster/peer_table.h"
+#include "core/runner/engine/term.h"
 #include "core/state/cluster/regions.h"
-#include "lib/base/run_on_worker.h"
 #include "storage/raft/node.h"
 
 namespace dkron::cluster {
@@ -61,7 +60,7 @@ class RegionKeeper {
   void update(const store::Regions& observed, bool completes_switch);
   void perform(const RegionStep& step);
 
-  struct Term {
+  struct Progress {
     std::map<std::uint64_t, Instant> commits;  // When each index was last the commit index.
     std::set<std::string> promoting;
     bool is_changing = false;
@@ -71,8 +70,8 @@ class RegionKeeper {
   };
 
   const Services services_;
-  std::unique_ptr<Timer> timer_;
-  std::shared_ptr<Term> term_;  // Late callbacks change only the term that they belong to.
+  runner::Term term_{services_.loop};
+  Progress progress_;  // Of the current term.
 };
 
 }  // namespace dkron::cluster

@@ -8,8 +8,7 @@
 
 namespace dkron::cluster {
 
-LeaderSteering::LeaderSteering(Services services)
-    : services_(std::move(services)), timer_(services_.loop.make_timer()) {
+LeaderSteering::LeaderSteering(Services services) : services_(std::move(services)) {
   DK_ASSERT(services_.election_timeout > Duration(0));
   services_.hand_over.avoid([this] {
     observe(services_.raft.status());  // A server may have been promoted since the last tick.
@@ -18,13 +17,14 @@ LeaderSteering::LeaderSteering(Services services)
 }
 
 void LeaderSteering::start() {
+  term_.begin();
   // A server that is elected without the keys has lacked them for a while, so it need not wait.
   could_decrypt_at_ = services_.clock.steady() - kKeylessDelay;
   tick();
 }
 
 void LeaderSteering::stop() {
-  timer_->cancel();
+  term_.end();
   current_since_.clear();
   commits_.clear();
 }
@@ -32,7 +32,7 @@ void LeaderSteering::stop() {
 void LeaderSteering::tick() {
   const std::string& name = services_.own_name;
   const bool is_witness = services_.peers.is_witness(name);
-  timer_->start(is_witness ? kWitnessTick : kTick, [this] { tick(); });
+  term_.after(is_witness ? kWitnessTick : kTick, [this] { tick(); });
   observe(services_.raft.status());
   const Duration now = services_.clock.steady();
   if (can_decrypt(name)) could_decrypt_at_ = now;
@@ -134,6 +134,7 @@ void LeaderSteering::follow_priority() {
 void LeaderSteering::transfer(const std::string& successor) {
   DK_ASSERT(!is_transferring_);
   is_transferring_ = true;
+  // A transfer that succeeds ends the term, so the term must not cancel this callback.
   services_.hand_over.start(successor, [this, successor](const Result<void>& result) {
     is_transferring_ = false;
     tried_at_[successor] = services_.clock.steady();

@@ -8,13 +8,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <tuple>
 
 #include "coordination/cluster/hand_over.h"
+#include "core/runner/engine/term.h"
 
 namespace dkron::cluster {
 
@@ -69,7 +69,7 @@ class LeaderSteering {
 
   // All times are steady time.
   const Services services_;
-  std::unique_ptr<Timer> timer_;
+  runner::Term term_{services_.loop};
   std::map<std::string, Duration> current_since_;
   std::map<std::string, Duration> tried_at_;
   std::map<Duration, std::uint64_t> commits_;  // The commit index at recent ticks.

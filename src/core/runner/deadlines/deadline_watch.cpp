@@ -6,7 +6,6 @@
 #include "core/state/commands.h"
 #include "core/state/machine.h"
 #include "lib/base/log.h"
-#include "lib/base/run_on_worker.h"
 
 namespace dkron::runner {
 
@@ -51,34 +50,18 @@ struct DeadlineWatch::Batch {
   }
 };
 
-DeadlineWatch::DeadlineWatch(Services services, DeadlinePace pace)
-    : services_(std::move(services)), pace_(pace), timer_(services_.loop.make_timer()) {}
-
-void DeadlineWatch::start() {
-  stop();
-  history_ = std::make_shared<DurationHistory>();
+DeadlineWatch::DeadlineWatch(const Services& services, DeadlinePace pace)
+    : services_(services), pace_(pace), history_(std::make_shared<DurationHistory>()) {
+  term_.begin();
   settles_at_ = services_.clock.steady() + pace_.settle;
   review_all();
   rest(kDelay);
 }
 
-void DeadlineWatch::stop() {
-  history_.reset();
-  is_reviewing_ = false;
-  wakes_at_ = Duration::max();
-  review_times_.clear();
-  agenda_.clear();
-  roots_.clear();
-  watched_.clear();
-  changed_.clear();
-  timer_->cancel();
-}
-
 void DeadlineWatch::on_change(const state::JobChanged& change) {
   const state::JobSummary& job = change.summary;
   // The review in progress may find that this job is above a watched one.
-  if (history_ == nullptr ||
-      !(job.has_finish_by || roots_.contains(job.uid) || (is_reviewing_ && job.has_children)))
+  if (!(job.has_finish_by || roots_.contains(job.uid) || (is_reviewing_ && job.has_children)))
     return;
   changed_.insert(job.uid);
   if (job.has_finish_by) review_at(job.uid, services_.clock.wall());
@@ -125,12 +108,12 @@ void DeadlineWatch::wake_within(Duration delay) {
   const Duration time = std::max(now + delay, rests_until_);
   if (is_reviewing_ || time >= wakes_at_) return;
   wakes_at_ = time;
-  timer_->start(time - now, [this] { review_due(); });
+  term_.after(time - now, [this] { review_due(); });
 }
 
 void DeadlineWatch::rest(Duration pause) {
   is_reviewing_ = false;
-  rests_until_ = services_.clock.steady() + pause;
+  rests_until_ = services_.clock.steady() + std::max(pause, pace_.least_rest);
   if (!changed_.empty()) wake_within(kDelay);
   if (agenda_.empty()) return;
   // The delay lets a short run end first, so that one command opens and decides its deadline.
@@ -162,10 +145,8 @@ void DeadlineWatch::review_due() {
     batch.review(forecaster, settles_at, pace);
     return batch;
   };
-  const auto then = [this, tenure = history_](Batch batch) {
-    if (tenure == history_) commit(std::move(batch));
-  };
-  if (!run_on_worker(services_.workers, services_.loop, read, then)) return rest(kDelay);
+  const auto then = [this](Batch batch) { commit(std::move(batch)); };
+  if (!term_.read(read, then)) return rest(kDelay);
   is_reviewing_ = true;
   for (const Batch::Job& job : due.jobs) {
     agenda_.erase({job.next_review, job.uid});
@@ -187,18 +168,14 @@ void DeadlineWatch::commit(Batch batch) {
   const Duration pause = std::clamp<Duration>(services_.clock.steady() - batch.started_at,
                                               milliseconds(1), seconds(5));
   if (batch.commands.empty()) return rest(pause);
-  services_.propose(
-      std::move(batch.commands),
-      [this, tenure = history_, updated = std::move(batch.updated),
-       pause](const Result<std::vector<raft::Outcome>>& outcomes) {
-        if (tenure != history_) return;
-        for (std::size_t i = 0; i < updated.size(); ++i) {
-          if (!outcomes || (*outcomes)[i].code != ErrorCode::Ok)
-            review_at(updated[i], services_.clock.wall() + kDelay);
-        }
-        rest(outcomes ? pause : std::max(pause, kDelay));
-      },
-      false);
+  term_.propose(std::move(batch.commands), [this, updated = std::move(batch.updated), pause](
+                                               const Result<std::vector<raft::Outcome>>& outcomes) {
+    for (std::size_t i = 0; i < updated.size(); ++i) {
+      if (!outcomes || (*outcomes)[i].code != ErrorCode::Ok)
+        review_at(updated[i], services_.clock.wall() + kDelay);
+    }
+    rest(outcomes ? pause : std::max(pause, kDelay));
+  });
 }
 
 }  // namespace dkron::runner

@@ -3,7 +3,8 @@
 // A job is reviewed when one of its deadlines opens or passes, when a job of its pipeline changes,
 // and regularly while a deadline is open. Reviews run on one worker thread at a time, for at most
 // half of the time. All that matters is in the replicated state, so a new leader neither repeats
-// nor omits a report. Without such jobs it has no timer. Main loop's thread.
+// nor omits a report. Without such jobs it has no timer. It exists for one leadership. Main loop's
+// thread.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 
 namespace dkron::runner {
@@ -24,6 +26,7 @@ struct DeadlinePace {
   Duration forecast = minutes(3);     // The longest time between two forecasts of an open deadline.
   Duration clock_check = seconds(1);  // Bounds the delay after a step of the wall clock.
   Duration settle = seconds(30);      // For nodes to deliver their results to a new leader.
+  Duration least_rest{0};             // Between two batches of reviews.
 };
 
 class DeadlineWatch {
@@ -32,10 +35,7 @@ class DeadlineWatch {
   // Changes are collected for this long. Failed reads and proposals are repeated after it, too.
   static constexpr Duration kDelay = milliseconds(500);
 
-  explicit DeadlineWatch(Services services, DeadlinePace pace = {});
-
-  void start();
-  void stop();
+  DeadlineWatch(const Services& services, DeadlinePace pace);
 
   void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted& change);
@@ -51,9 +51,9 @@ class DeadlineWatch {
   void commit(Batch batch);
   void rest(Duration pause);
 
-  Services services_;
+  const Services& services_;
   const DeadlinePace pace_;
-  std::shared_ptr<DurationHistory> history_;  // One for each tenure; null while it is stopped.
+  const std::shared_ptr<DurationHistory> history_;  // A review in progress shares it.
   bool is_reviewing_ = false;
   Instant last_seen_;  // By the wall clock. The next three are steady times.
   Duration settles_at_{0};
@@ -66,7 +66,7 @@ class DeadlineWatch {
   std::map<std::uint64_t, std::set<std::uint64_t>> roots_;
   std::map<std::uint64_t, std::set<std::uint64_t>> watched_;
   std::set<std::uint64_t> changed_;
-  std::unique_ptr<Timer> timer_;
+  Term term_{services_};
 };
 
 }  // namespace dkron::runner

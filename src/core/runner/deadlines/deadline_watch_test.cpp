@@ -308,7 +308,9 @@ TEST_F(Deadlines, a_restore_reports_only_those_that_pass_after_it) {
   ASSERT_TRUE(bench_.store.commit());
   fail_over();
   pass_until(1'060);
-  EXPECT_THAT(reports(), ElementsAre(HasSubstr("a@1000 missed")));
+  // The time may have run before the restore, so it is not launched.
+  EXPECT_THAT(reports(), ElementsAre("a@1000 risk: it has no known result (restored)",
+                                     "a@1000 missed: it has no known result (restored)"));
   EXPECT_THAT(last_text(), testing::Not(HasSubstr("In total")));
 }
 

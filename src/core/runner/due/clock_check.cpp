@@ -12,7 +12,6 @@
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
-#include "lib/base/run_on_worker.h"
 #include "lib/base/try.h"
 
 namespace dkron::runner {
@@ -91,20 +90,19 @@ ClockCheck::ClockCheck(Services services, std::function<bool()> may_be_behind)
     : services_(std::move(services)),
       may_be_behind_(std::move(may_be_behind)),
       walk_(services_, "reschedule jobs that a wrong clock scheduled",
-            make_rescheduler(services_.server_zone)),
-      timer_(services_.loop.make_timer()) {
+            make_rescheduler(services_.server_zone)) {
   DK_ASSERT(may_be_behind_ != nullptr);
 }
 
 void ClockCheck::start() {
   stop();
+  term_.begin();
   sample();
 }
 
 void ClockCheck::stop() {
-  ++tenure_;
+  term_.end();
   walk_.stop();
-  timer_->cancel();
   recorded_at_ = Instant();
 }
 
@@ -115,23 +113,20 @@ std::optional<ClockCheck::Fault> ClockCheck::fault() const {
 }
 
 void ClockCheck::sample() {
-  if (services_.index.is_loading()) return timer_->start(kRecheck, [this] { sample(); });
+  if (services_.index.is_loading()) return term_.after(kRecheck, [this] { sample(); });
   const auto find = [&store = services_.store, &index = services_.index,
                      zone = services_.server_zone, now = services_.clock.wall()] {
     return find_future_record(store.reader(), index, zone, now);
   };
-  const auto then = [this, tenure = tenure_](const Result<Instant>& recorded_at) {
-    if (tenure == tenure_) on_sample(recorded_at);
-  };
-  if (!run_on_worker(services_.workers, services_.loop, find, then))
-    timer_->start(kRecheck, [this] { sample(); });
+  const auto then = [this](const Result<Instant>& recorded_at) { on_sample(recorded_at); };
+  if (!term_.read(find, then)) term_.after(kRecheck, [this] { sample(); });
 }
 
 void ClockCheck::on_sample(const Result<Instant>& recorded_at) {
   if (!recorded_at) {
     log::error("scheduler: Could not check whether jobs were scheduled by a wrong clock",
                {{"error", recorded_at.error()}});
-    return timer_->start(minutes(1), [this] { sample(); });
+    return term_.after(minutes(1), [this] { sample(); });
   }
   recorded_at_ = *recorded_at;
   correct();
@@ -143,7 +138,7 @@ void ClockCheck::correct() {
     recorded_at_ = Instant();
     return;
   }
-  if (may_be_behind_()) return timer_->start(kRecheck, [this] { correct(); });
+  if (may_be_behind_()) return term_.after(kRecheck, [this] { correct(); });
   log::warning("scheduler: Rescheduling jobs that were scheduled by a clock that was ahead",
                {{"recorded_at", recorded_at_}});
   corrected_from_ = std::exchange(recorded_at_, Instant());

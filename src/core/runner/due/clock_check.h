@@ -7,11 +7,10 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/job_walk.h"
 #include "core/runner/services.h"
 
@@ -44,8 +43,7 @@ class ClockCheck {
   Services services_;
   const std::function<bool()> may_be_behind_;
   JobWalk walk_;
-  std::unique_ptr<Timer> timer_;
-  std::uint64_t tenure_ = 0;  // Makes the callbacks from before a stop() void.
+  Term term_{services_};
   Instant recorded_at_;       // Zero unless the correction has yet to begin.
   Instant corrected_from_;    // What it was when the correction began.
 };

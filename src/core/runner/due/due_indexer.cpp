@@ -9,7 +9,6 @@
 #include "core/state/views.h"
 #include "due_index.pb.h"
 #include "lib/base/log.h"
-#include "lib/base/run_on_worker.h"
 
 namespace dkron::runner {
 namespace {
@@ -87,22 +86,17 @@ struct DueIndexer::Page {
 };
 
 DueIndexer::DueIndexer(Services services, std::size_t many_jobs)
-    : services_(std::move(services)), many_jobs_(many_jobs), timer_(services_.loop.make_timer()) {}
+    : services_(std::move(services)), many_jobs_(many_jobs) {}
 
 void DueIndexer::start() {
-  stop();
+  term_.begin();
   renews_at_ = services_.clock.steady();
   has_reported_ = false;
-  timer_->start(kInterval, [this] { check(); });
-}
-
-void DueIndexer::stop() {
-  ++tenure_;
-  timer_->cancel();
+  term_.after(kInterval, [this] { check(); });
 }
 
 void DueIndexer::check() {
-  timer_->start(kInterval, [this] { check(); });
+  term_.after(kInterval, [this] { check(); });
   if (services_.index.is_loading()) return;
   const Duration now = services_.clock.steady();
   const bool had_many_jobs = std::exchange(has_many_jobs_, services_.index.size() >= many_jobs_);
@@ -115,42 +109,41 @@ void DueIndexer::check() {
 }
 
 void DueIndexer::read_page() {
-  timer_->cancel();
+  term_.cancel_alarm();
   const auto read = [&store = services_.store, &index = services_.index, block = next_block_,
                      adds_rows = has_many_jobs_, now = services_.clock.wall()]() -> Result<Page> {
     Page page{block};
     DK_TRY(page.read(store.reader(), index, adds_rows, now));
     return page;
   };
-  const auto then = [this, tenure = tenure_](const Result<Page>& page) {
-    if (tenure != tenure_) return;
+  const auto then = [this](const Result<Page>& page) {
     if (page) return propose(*page);
     log::warning("scheduler: Could not check the index of due times", {{"error", page.error()}});
     retry();
   };
-  if (!run_on_worker(services_.workers, services_.loop, read, then)) retry();
+  if (!term_.read(read, then)) retry();
 }
 
 void DueIndexer::propose(const Page& page) {
   if (page.command.blocks().empty()) return turn(page);
-  services_.propose(
+  term_.propose(
       {state::make_command(state::Kind::IndexDueTimes, page.command)},
-      [this, tenure = tenure_, page](const Result<std::vector<raft::Outcome>>& outcomes) {
-        if (tenure == tenure_) outcomes ? turn(page) : retry();
+      [this, page](const Result<std::vector<raft::Outcome>>& outcomes) {
+        outcomes ? turn(page) : retry();
       },
       true);
 }
 
 void DueIndexer::turn(const Page& page) {
   next_block_ = page.block;
-  if (!page.is_last) return timer_->start(kDuePagePause, [this] { read_page(); });
+  if (!page.is_last) return term_.after(kDuePagePause, [this] { read_page(); });
   if (has_many_jobs_ && next_block_ > 0 && !std::exchange(has_reported_, true))
     log::info("scheduler: The index of due times is complete");
-  timer_->start(kInterval, [this] { check(); });
+  term_.after(kInterval, [this] { check(); });
 }
 
 void DueIndexer::retry() {
-  timer_->start(minutes(1), [this] { read_page(); });
+  term_.after(minutes(1), [this] { read_page(); });
 }
 
 }  // namespace dkron::runner

@@ -7,8 +7,8 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 
 namespace dkron::runner {
@@ -22,7 +22,7 @@ class DueIndexer {
   explicit DueIndexer(Services services, std::size_t many_jobs = kManyJobs);
 
   void start();
-  void stop();
+  void stop() { term_.end(); }
 
  private:
   struct Page;
@@ -35,8 +35,7 @@ class DueIndexer {
 
   const Services services_;
   const std::size_t many_jobs_;
-  const std::unique_ptr<Timer> timer_;
-  std::uint64_t tenure_ = 0;
+  Term term_{services_};
   std::uint64_t next_block_ = 0;
   Duration renews_at_{0};
   bool has_many_jobs_ = false;

@@ -23,7 +23,9 @@ struct NeedsWatch::Check {
 };
 
 NeedsWatch::NeedsWatch(const Services& services, std::function<bool()> awaits_reports)
-    : services_(services), awaits_reports_(std::move(awaits_reports)) {}
+    : services_(services), awaits_reports_(std::move(awaits_reports)) {
+  term_.begin();
+}
 
 void NeedsWatch::on_change(const state::NeedsAwaited& change) {
   if (!jobs_.contains(change.uid)) jobs_.emplace(change.uid, Job{services_.loop.make_timer()});
@@ -94,17 +96,15 @@ void NeedsWatch::wake(std::uint64_t uid) {
 void NeedsWatch::start_checks() {
   for (; !ready_.empty() && in_flight_ < kChecksInFlight; ready_.pop_front()) {
     const std::uint64_t uid = ready_.front();
-    const auto task = [this, uid, alive = std::weak_ptr(alive_), &store = services_.store,
-                       zone = services_.server_zone, now = services_.clock.wall(),
-                       awake = services_.clock.steady() - awake_since_,
-                       post = services_.loop.poster()] {
-      post([this, uid, alive, check = read(store.reader(), uid, zone, now, awake)]() mutable {
-        if (!alive.expired()) on_read(uid, std::move(check));
-      });
+    const auto work = [uid, &store = services_.store, zone = services_.server_zone,
+                       now = services_.clock.wall(),
+                       awake = services_.clock.steady() - awake_since_] {
+      return read(store.reader(), uid, zone, now, awake);
     };
+    const auto then = [this, uid](Result<Check> check) { on_read(uid, std::move(check)); };
     Job& job = jobs_.at(uid);
     job.has_changed = false;
-    job.is_checking = !awaits_reports_() && services_.workers.try_post(task);
+    job.is_checking = !awaits_reports_() && term_.read(work, then);
     if (job.is_checking) {
       ++in_flight_;
     } else {
@@ -122,12 +122,8 @@ void NeedsWatch::on_read(std::uint64_t uid, Result<Check> check) {
   jobs_.at(uid).not_before =
       services_.clock.steady() + kPausePerTime * (check->judged_times - kUnpacedTimes);
   if (check->commands.empty()) return end_check(uid, check->pause, check->is_waiting);
-  services_.propose(
-      std::move(check->commands),
-      [this, uid, alive = std::weak_ptr(alive_)](const auto&) {
-        if (!alive.expired()) end_check(uid, kRetryInterval);
-      },
-      false);
+  term_.propose(std::move(check->commands),
+                [this, uid](const auto&) { end_check(uid, kRetryInterval); });
 }
 
 void NeedsWatch::end_check(std::uint64_t uid, Duration pause, bool is_waiting) {

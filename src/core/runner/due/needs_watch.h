@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 
 namespace dkron::runner {
@@ -65,7 +66,7 @@ class NeedsWatch {
   std::size_t in_flight_ = 0;
   bool is_paused_ = false;
   Duration awake_since_ = services_.clock.steady();  // The election, or the last resume.
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  Term term_{services_};
 };
 
 }  // namespace dkron::runner

@@ -3,22 +3,21 @@
 #include <utility>
 
 #include "lib/base/assert.h"
-#include "lib/base/run_on_worker.h"
 
 namespace dkron::runner {
 
-ReadAhead::ReadAhead(Services services, PlannedJobs& cache)
-    : services_(std::move(services)), cache_(cache), timer_(services_.loop.make_timer()) {}
+ReadAhead::ReadAhead(Services services, Term& term, PlannedJobs& cache)
+    : services_(std::move(services)), term_(term), cache_(cache) {}
 
 void ReadAhead::prepare(const std::vector<scheduler::Due>& jobs) {
   queue_.assign(jobs.begin(), jobs.end());
   prepare_page();
 }
 
-void ReadAhead::stop() {
+void ReadAhead::clear() {
   queue_.clear();
   reading_.clear();
-  timer_->cancel();
+  is_reading_ = false;
 }
 
 bool ReadAhead::is_upcoming(const state::JobSummary& job) const {
@@ -40,14 +39,13 @@ void ReadAhead::prepare_page() {
     }
   }
   if (unread.empty()) {
-    if (!queue_.empty()) timer_->start(Duration(0), [this] { prepare_page(); });
+    if (!queue_.empty()) alarm_.after(Duration(0), [this] { prepare_page(); });
     return;
   }
-  is_reading_ = run_on_worker(
-      services_.workers, services_.loop,
+  is_reading_ = term_.read(
       [reader = PlanReader(services_), jobs = std::move(unread)] { return reader.read(jobs); },
       [this](std::vector<Planned> jobs) { on_read(std::move(jobs)); });
-  if (!is_reading_) stop();  // The launcher reads them when they are due.
+  if (!is_reading_) clear();  // The launcher reads them when they are due.
 }
 
 void ReadAhead::on_read(std::vector<Planned> jobs) {

@@ -56,8 +56,7 @@ class Restart : public LeaderFixture {
   void restart() {
     bench_.changes.clear();
     ASSERT_TRUE(loader_.start(leader_.clock.wall()));
-    runner_.start();
-    launcher_.start({});
+    start_engine();
   }
   void expect_exact_lookup(const std::string& name, std::uint64_t uid) const {
     state::JobRef ref;
@@ -84,7 +83,7 @@ class Restart : public LeaderFixture {
   Task load_rest_;
   state::JobLoader loader_{{leader_.loop, bench_.store, leader_.index,
                             [this](Task load) { load_rest_ = std::move(load); },
-                            [this](const state::JobChanged& job) { launcher_.on_change(job); },
+                            [this](const state::JobChanged& job) { engine_.on_job_loaded(job); },
                             [](const Error& error) { FAIL() << error.message; }, 100}};
 };
 

@@ -1,58 +1,77 @@
 #include "core/runner/expiry/job_expiry.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "core/runner/expiry/deletion_time.h"
 #include "core/state/author.h"
 #include "core/state/commands.h"
 #include "core/state/views.h"
+#include "lib/base/assert.h"
 #include "lib/base/log.h"
-#include "lib/base/run_on_worker.h"
 #include "lib/base/try.h"
 
 namespace dkron::runner {
 
-JobExpiry::JobExpiry(Services services)
-    : services_(std::move(services)), timer_(services_.loop.make_timer()) {}
+struct JobExpiry::Checked {
+  Checks finished;    // With their next times.
+  Checks unfinished;  // Only on a virtual clock.
+};
 
-void JobExpiry::start() {
-  leading_since_ = services_.clock.wall();
+JobExpiry::JobExpiry(const Services& services, WatchPace pace)
+    : services_(services), pace_(pace), leading_since_(services.clock.wall()) {
+  term_.begin();
   watch_all();
 }
 
 void JobExpiry::watch_all() {
-  stop();
-  is_running_ = true;
+  DK_ASSERT(!is_checking_);
+  checks_ = {};
+  unfinished_.clear();
   services_.index.visit([this](const state::JobSummary& job) { watch(job); });
 }
 
-void JobExpiry::stop() {
-  is_running_ = is_active_ = false;
-  ++tenure_;
-  checks_ = {};
-  timer_->cancel();
+void JobExpiry::on_change(const state::JobChanged& change) {
+  has_changed_ = true;
+  watch(change.summary);
+  if (unfinished_.empty()) return;
+  for (const Check& check : unfinished_) checks_.push(check);
+  unfinished_.clear();
+  if (!is_checking_) schedule_check();
 }
 
 void JobExpiry::watch(const state::JobSummary& job) {
-  if (!job.has_delete_after || !is_running_ || job.is_running) return;
+  if (!job.has_delete_after || job.is_running) return;
   if (!job.next.is_zero() && !job.has_expiry) return;
   checks_.push({0, job.uid, job.version});
-  if (!is_active_) continue_after(kCheckInterval);
+  if (!is_checking_) schedule_check();
 }
 
+void JobExpiry::schedule_check() {
+  if (checks_.empty()) return;
+  const Instant due = Instant::from_unix_nanos(checks_.top().due_ns);
+  continue_after(pace_.delay_for(due - services_.clock.wall()));
+}
+
+// It never postpones a check.
 void JobExpiry::continue_after(Duration pause) {
-  is_active_ = !checks_.empty();
+  is_checking_ = false;
+  const Duration time = services_.clock.steady() + pause;
+  if (checks_.empty() || time >= wakes_at_) return;
+  wakes_at_ = time;
   next_check_at_ = services_.clock.wall() + pause;
-  if (is_active_) timer_->start(pause, [this] { check_due(); });
+  term_.after(pause, [this] { check_due(); });
 }
 
 void JobExpiry::retry_later(const Checks& checks) {
   for (const Check& check : checks) checks_.push(check);
-  continue_after(kCheckInterval);
+  continue_after(kRetryPause);
 }
 
 void JobExpiry::check_due() {
+  DK_ASSERT(!is_checking_);
+  wakes_at_ = Duration::max();
   const Instant now = services_.clock.wall();
   if (now - next_check_at_ > kLateCheck) leading_since_ = now;
   leading_since_ = std::min(leading_since_, now);  // The clock may have stepped back.
@@ -70,35 +89,51 @@ void JobExpiry::check_due() {
     due.push_back(check);
     if (job.has_parent) taken += kChildWeight;
   }
-  if (due.empty()) return continue_after(taken == kJobsAtOnce ? milliseconds(1) : kCheckInterval);
+  if (!due.empty()) return read(due, now);
+  taken == kJobsAtOnce ? continue_after(pace_.batch_pause()) : schedule_check();
+}
 
-  const auto read = [&store = services_.store, zone = services_.server_zone, due,
-                     since = leading_since_, now]() -> Result<Checks> {
-    const auto reader = store.snapshot();
-    DK_ASSIGN(const auto pause, state::read_scheduler_pause(*reader));
+void JobExpiry::read(const Checks& due, Instant now) {
+  const auto work = [&store = services_.store, zone = services_.server_zone, due, now,
+                     since = leading_since_, is_virtual = pace_.is_virtual]() -> Result<Checked> {
+    // Nothing can change during a virtual read, and a snapshot in memory would copy every row.
+    const std::unique_ptr<store::Reader> snapshot = is_virtual ? nullptr : store.snapshot();
+    const store::Reader& reader = is_virtual ? store.reader() : *snapshot;
+    DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
     if (pause) return fail(ErrorCode::Unavailable, "the scheduler is paused");
-    Checks checked;
+    Checked checked;
     for (const Check& check : due) {
-      const auto time = find_deletion_time(*reader, check.uid, zone, since, now);
+      const auto time = find_deletion_time(reader, check.uid, zone, since, now);
       if (!time) log::error("job: Could not check delete_after", {{"error", time.error()}});
       // An expires_at can be too late for nanoseconds.
       const Instant next = std::min(time.value_or(now + minutes(1)), now + hours(24 * 366));
-      if (!next.is_zero())
-        checked.push_back({std::max(next, now).unix_nanos(), check.uid, check.version});
+      if (next.is_zero()) continue;
+      // The time of a job that can still run moves with the clock.
+      const bool is_unfinished =
+          is_virtual && time && *time > now &&
+          find_deletion_time(reader, check.uid, zone, since, now + nanoseconds(1))
+                  .value_or(*time) != *time;
+      (is_unfinished ? checked.unfinished : checked.finished)
+          .push_back({std::max(next, now).unix_nanos(), check.uid, check.version});
     }
     return checked;
   };
-  const auto then = [this, tenure = tenure_, due, now](const Result<Checks>& checked) {
-    if (tenure == tenure_) checked ? delete_due(*checked, now) : retry_later(due);
+  const auto then = [this, due, now](const Result<Checked>& checked) {
+    checked ? delete_due(*checked, now) : retry_later(due);
   };
-  if (!run_on_worker(services_.workers, services_.loop, read, then)) retry_later(due);
+  is_checking_ = true;
+  has_changed_ = false;
+  if (!term_.read(work, then)) retry_later(due);
 }
 
-void JobExpiry::delete_due(const Checks& checked, Instant now) {
+void JobExpiry::delete_due(const Checked& checked, Instant now) {
+  DK_ASSERT(is_checking_);
+  for (const Check& check : checked.unfinished)
+    has_changed_ ? checks_.push(check) : unfinished_.push_back(check);
   std::vector<raft::Command> commands;
   std::vector<std::string> names;
   state::JobSummary job;
-  for (Check check : checked) {
+  for (Check check : checked.finished) {
     if (check.due_ns <= now.unix_nanos() && services_.index.find(check.uid, &job)) {
       store::DeleteJobCommand command;
       command.set_name(job.name);
@@ -107,21 +142,19 @@ void JobExpiry::delete_due(const Checks& checked, Instant now) {
       commands.push_back(
           state::with_author(state::make_command(state::Kind::DeleteJob, command), "delete_after"));
       names.push_back(job.name);
-      check.due_ns = (now + kCheckInterval).unix_nanos();  // In case the deletion fails.
+      check.due_ns = (now + kRetryPause).unix_nanos();  // In case the deletion fails.
     }
     checks_.push(check);
   }
-  if (commands.empty()) return continue_after(milliseconds(1));
-  services_.propose(
-      std::move(commands),
-      [this, tenure = tenure_, names](const Result<std::vector<raft::Outcome>>& outcomes) {
+  if (commands.empty()) return continue_after(pace_.batch_pause());
+  term_.propose(
+      std::move(commands), [this, names](const Result<std::vector<raft::Outcome>>& outcomes) {
         for (std::size_t i = 0; outcomes && i < outcomes->size(); ++i) {
           if ((*outcomes)[i].code == ErrorCode::Ok)
             log::info("job: Deleted the job because of its delete_after", {{"job", names[i]}});
         }
-        if (tenure == tenure_) continue_after(outcomes ? milliseconds(1) : kCheckInterval);
-      },
-      false);
+        continue_after(outcomes ? pace_.batch_pause() : kRetryPause);
+      });
 }
 
 }  // namespace dkron::runner

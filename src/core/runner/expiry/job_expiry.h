@@ -2,7 +2,7 @@
 //
 // It keeps 24 bytes for each such job that may have finished, and nothing for other jobs. A job
 // that changes between the check and the deletion stays. Nothing is deleted during a scheduler
-// pause.
+// pause. It exists for one leadership.
 #pragma once
 
 #include <compare>
@@ -10,27 +10,25 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <memory>
 #include <queue>
 #include <vector>
 
+#include "core/runner/engine/term.h"
+#include "core/runner/engine/watch_pace.h"
 #include "core/runner/services.h"
 
 namespace dkron::runner {
 
 class JobExpiry {
  public:
-  static constexpr Duration kCheckInterval = seconds(1);
+  static constexpr Duration kRetryPause = seconds(1);
   static constexpr std::size_t kJobsAtOnce = 128;
   // A check that comes this late shows an outage: a suspended machine, or a clock step.
   static constexpr Duration kLateCheck = minutes(1);
 
-  explicit JobExpiry(Services services);
+  JobExpiry(const Services& services, WatchPace pace);
 
-  void start();
-  void stop();
-
-  void on_change(const state::JobChanged& change) { watch(change.summary); }
+  void on_change(const state::JobChanged& change);
 
  private:
   // It is void once the job has another version.
@@ -41,22 +39,28 @@ class JobExpiry {
     friend auto operator<=>(const Check&, const Check&) = default;
   };
   using Checks = std::vector<Check>;
+  struct Checked;
 
   void watch_all();
   void watch(const state::JobSummary& job);
   void check_due();
-  void delete_due(const Checks& checked, Instant now);
+  void read(const Checks& due, Instant now);
+  void delete_due(const Checked& checked, Instant now);
   void retry_later(const Checks& checks);
   void continue_after(Duration pause);
+  void schedule_check();
 
-  Services services_;
-  bool is_running_ = false;
-  bool is_active_ = false;    // The timer, a read or a proposal is pending.
-  std::uint64_t tenure_ = 0;  // Makes the callbacks from before a stop() void.
+  const Services& services_;
+  const WatchPace pace_;
+  bool is_checking_ = false;             // A read or a proposal is pending.
+  bool has_changed_ = false;             // Any job, since the latest read began.
+  Duration wakes_at_ = Duration::max();  // Steady time.
   Instant leading_since_;     // The end of the latest outage.
   Instant next_check_at_;
   std::priority_queue<Check, std::deque<Check>, std::greater<>> checks_;
-  std::unique_ptr<Timer> timer_;
+  // On a virtual clock, jobs that can still run are not polled. They wait here until a job changes.
+  Checks unfinished_;
+  Term term_{services_};
 };
 
 }  // namespace dkron::runner

@@ -1,4 +1,5 @@
 #include "backfill.pb.h"
+#include "core/runner/backfiller.h"
 #include "core/runner/leader_fixture.h"
 #include "core/state/command_table.h"
 
@@ -234,10 +235,10 @@ TEST_F(JobExpiryTest, waits_for_a_backfill) {
           ->prepare({bench_.store.reader(), leader_.clock.wall(), TimeZone::utc(), "ann"},
                     command.SerializeAsString());
   ASSERT_TRUE(prepared && command.ParseFromString(*prepared));
-  backfiller_.stop();
+  leader_.nodes.backlogs["n2"].waiting = Backfiller::kWaitingRunsLimit;
   bench_.apply(state::Kind::StartBackfill, command);
   EXPECT_EQ(jobs_at(60), 1U);
-  backfiller_.start();
+  leader_.nodes.backlogs.clear();
   pass_until(65);
   finish(1, true);
   expect_deletion_at(85);

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
+#include "core/runner/node_waits.h"
 #include "core/state/commands.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/open_run.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
-#include "lib/base/run_on_worker.h"
 
 namespace dkron::runner {
 namespace {
@@ -234,7 +234,8 @@ void SlotQueue::drop_expired() {
     const Instant cutoff = now - state::max_wait_of(pools_[name].limits);
     for (const Waiter* waiter : pool.by_age) {
       if (std::max(waiter->since, resumed_at) > cutoff || expired.size() == kSlotBatch) break;
-      if (waiter->since < now - leading && leading < std::min(kNodeGrace, now - cutoff)) break;
+      if (waiter->since < now - leading && may_nodes_return(leading) && leading < now - cutoff)
+        break;
       const bool was_held = waiter->run->kind() == store::OpenGroup::BACKFILL &&
                             waiter->job->facts.released_at > cutoff;
       if (!waiter->awaits_release && !was_held) expired.push_back(waiter);
@@ -256,11 +257,10 @@ void SlotQueue::read_outages() {
     state::StartFacts facts;
     return state::add_outages(reader, &facts).map([&facts] { return facts.standstills; });
   };
-  const auto judge = [this, alive = std::weak_ptr(alive_)](const auto& outages) {
-    if (!alive.expired() && outages) drop_missed_in_outages(*outages);
+  const auto judge = [this](const auto& outages) {
+    if (outages) drop_missed_in_outages(*outages);
   };
-  has_read_outages_ = std::ranges::none_of(waiting_.all(), is_concerned) ||
-                      run_on_worker(services_.workers, services_.loop, read, judge);
+  has_read_outages_ = std::ranges::none_of(waiting_.all(), is_concerned) || term_.read(read, judge);
 }
 
 // A run that can no longer start must not keep the later times of its job from running.
@@ -284,7 +284,7 @@ void SlotQueue::wake_after(Duration delay) {
   const Duration time = std::max(now + delay, rests_until_);
   if (wakes_at_ && *wakes_at_ <= time) return;
   wakes_at_ = time;
-  timer_->start(time - now, [this] { decide(); });
+  term_.after(time - now, [this] { decide(); });
 }
 
 void SlotQueue::decide() {
@@ -308,7 +308,7 @@ void SlotQueue::decide() {
     drops_.pop_front();
   }
   if (batch_.empty()) return wake_after(kSlotPoll);
-  timer_->cancel();
+  term_.cancel_alarm();
   wakes_at_.reset();
   propose();
 }
@@ -362,7 +362,7 @@ bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
   if (obstacle == store::LedgerRow::NO_TARGET) {
     const Duration since = line.without_node_since.emplace(line.without_node_since.value_or(now));
     if (std::min(now - since, services_.clock.wall() - waiter.since) <
-        std::max(kNodeGrace, waiter.job->wait_for_node))
+        std::max(kNodesGrace, waiter.job->wait_for_node))
       return false;
     drop(waiter, obstacle,
          "its node became unavailable while it waited, and no other could take it");
@@ -394,14 +394,13 @@ void SlotQueue::propose() {
     model::set_time(command.mutable_now(), now + nanoseconds(std::ssize(commands)));
     commands.push_back(state::make_command(state::Kind::EndWait, command));
   }
-  const auto on_outcome = [this, alive = std::weak_ptr(alive_)](const auto& outcomes) {
-    if (alive.expired()) return;
-    if (!outcomes) return timer_->start(kSlotPoll, [this] { propose(); });
+  const auto on_outcome = [this](const auto& outcomes) {
+    if (!outcomes) return term_.after(kSlotPoll, [this] { propose(); });
     for (const store::EndWaitCommand& command : std::exchange(batch_, {}))
       slots_.release({command.uid(), command.group(), command.chosen_node()}, SlotTable::kReserved);
     wake_after(Duration(0));
   };
-  services_.propose(std::move(commands), on_outcome, false);
+  term_.propose(std::move(commands), on_outcome);
 }
 
 }  // namespace dkron::runner

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/slots/placer.h"
 #include "core/state/pools/pools.h"
 #include "core/state/views.h"
@@ -24,13 +25,12 @@ class SlotQueue {
  public:
   static constexpr std::size_t kPoolWaitingLimit = 100'000;
   static constexpr std::size_t kWaitingLimit = 500'000;
-  static constexpr Duration kNodeGrace = seconds(30);  // Unless wait_for_node is longer.
 
   // `awaits_reports`: whether a node may still report that it has started a waiting attempt.
   SlotQueue(const Services& services, std::function<bool()> awaits_reports)
-      : services_(services),
-        awaits_reports_(std::move(awaits_reports)),
-        timer_(services.loop.make_timer()) {}
+      : services_(services), awaits_reports_(std::move(awaits_reports)) {
+    term_.begin();
+  }
 
   // A new leader loads its state, and then opens the queue. Changes may be newer than that state,
   // so they take effect only then.
@@ -116,8 +116,7 @@ class SlotQueue {
   std::uint64_t turns_ = 0;
   std::optional<Duration> wakes_at_;
   Duration rests_until_{0};
-  std::unique_ptr<Timer> timer_;
-  const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
+  Term term_{services_};
 };
 
 }  // namespace dkron::runner

@@ -20,10 +20,7 @@ class SlotQueueTest : public testing_support::LeaderFixture {
   // `meanwhile` happens after the new leader has read the open runs.
   void fail_over(const Task& meanwhile = [] {}) {
     step_down();
-    become_leader();
-    state::OpenWork work = state::list_open_work(bench_.store.reader()).value();
-    meanwhile();
-    runner_.take_over(std::move(work), [](const auto&) {});
+    become_leader({}, meanwhile);
     settle();
   }
   void set_pool(const std::string& name, std::uint32_t running, double rate = 0) {

@@ -11,6 +11,7 @@
 #include <set>
 #include <string>
 
+#include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 #include "roles/leader/notifications/delivery_queue.h"
 
@@ -23,16 +24,15 @@ class Courier {
       : services_(services), transport_(transport), lost_(lost) {}
 
   void start();
-  void stop() { term_.reset(); }
+  void stop();
   void on_settings_changed();
   void on_change(const state::OutboxChanged& change);
   void on_change(const state::ClusterVersionRaised& change);
 
  private:
   struct Stored;
-  struct Term {
+  struct Progress {
     DeliveryQueue queue;
-    std::unique_ptr<Timer> timer;
     std::optional<Duration> wakes_at;
     std::set<std::uint64_t> unread;
     bool is_loaded = false;
@@ -58,7 +58,8 @@ class Courier {
   const runner::Services& services_;
   Transport& transport_;
   const telemetry::Counter lost_;
-  std::shared_ptr<Term> term_;  // Null unless this server leads. Callbacks hold it weakly.
+  runner::Term term_{services_};
+  std::unique_ptr<Progress> progress_;  // Null between terms.
 };
 
 }  // namespace dkron::leader

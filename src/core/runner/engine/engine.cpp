@@ -1,0 +1,118 @@
+#include "core/runner/engine/engine.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "core/runner/backfiller.h"
+#include "core/runner/expiry/job_expiry.h"
+#include "core/runner/success_watch.h"
+#include "lib/base/assert.h"
+
+namespace dkron::runner {
+
+// Each starts its work when it is constructed, so they start in this order.
+struct Engine::Watches {
+  Watches(const Services& services, GroupIds& groups, const EngineOptions& options)
+      : backfiller(services, groups, options.watches),
+        success(services, options.watches),
+        deadlines(services, options.deadlines),
+        expiry(services, options.watches) {}
+
+  Backfiller backfiller;
+  SuccessWatch success;
+  DeadlineWatch deadlines;
+  JobExpiry expiry;
+};
+
+Engine::Engine(const Services& services, const EngineOptions& options)
+    : Engine(services, services, options) {}
+
+Engine::Engine(const Services& services, const Services& launcher_services,
+               const EngineOptions& options)
+    : services_(services),
+      options_(options),
+      launcher_(launcher_services, groups_, options.launch) {}
+
+Engine::~Engine() = default;
+
+void Engine::start(const Decided& decided, const OnStarted& done) {
+  DK_ASSERT(!term_.is_active() && watches_ == nullptr);
+  term_.begin();
+  // The runner acts on what changes during the read. It is harmless if the read has it too.
+  if (may_launch_) runner_.start();
+  const auto read = [&store = services_.store] { return state::list_open_work(*store.snapshot()); };
+  const auto then = [this, decided, done](Result<state::OpenWork> work) {
+    if (!work) return fail_start(work.error(), done);
+    take_over(std::move(*work), decided, done);
+  };
+  if (!term_.read(read, then)) fail_start({ErrorCode::Overloaded, "the workers are busy"}, done);
+}
+
+void Engine::take_over(state::OpenWork work, Decided decided, const OnStarted& done) {
+  decided.until = std::max(decided.until, work.decided_until);
+  launcher_.on_change(state::SchedulerChanged{work.scheduler});
+  const auto then = [this, decided = std::move(decided), done,
+                     open_runs = work.groups.size()](const Result<void>& taken) {
+    if (!taken) return fail_start(taken.error(), done);
+    DK_ASSERT(watches_ == nullptr);
+    Started started{open_runs};
+    if (may_launch_) {
+      started.overdue_jobs = launcher_.start(decided);
+      watches_ = std::make_unique<Watches>(services_, groups_, options_);
+    }
+    done(started);
+  };
+  runner_.take_over(std::move(work), term_.guard(then));
+}
+
+void Engine::fail_start(const Error& error, const OnStarted& done) {
+  stop();
+  done(fail(error));
+}
+
+void Engine::stop(const Task& after_runner) {
+  term_.end();
+  runner_.stop();
+  if (after_runner) after_runner();
+  stop_launcher_and_watches();
+}
+
+void Engine::stop_launching() {
+  may_launch_ = false;
+  stop_launcher_and_watches();
+  runner_.stop();
+}
+
+// A launcher that has not started keeps the decided times that nodes have reported meanwhile.
+void Engine::stop_launcher_and_watches() {
+  if (watches_ == nullptr) return;
+  launcher_.stop();
+  watches_.reset();
+}
+
+void Engine::notify_launcher(const state::Change& change) {
+  state::notify(launcher_, change);
+}
+
+void Engine::notify_runner_and_watches(const state::Change& change) {
+  const auto notify_all = [this](const auto& kind) {
+    state::notify(runner_, kind);
+    if (watches_ == nullptr) return;
+    state::notify(watches_->backfiller, kind);
+    state::notify(watches_->success, kind);
+    state::notify(watches_->deadlines, kind);
+    state::notify(watches_->expiry, kind);
+  };
+  std::visit(notify_all, change);
+}
+
+void Engine::on_job_loaded(const state::JobChanged& job) {
+  launcher_.on_change(job);
+  if (watches_ == nullptr) return;
+  watches_->success.on_change(job);
+  watches_->deadlines.on_change(job);
+  watches_->expiry.on_change(job);
+}
+
+}  // namespace dkron::runner

@@ -1,0 +1,66 @@
+#include "core/runner/engine/engine.h"
+
+#include <optional>
+
+#include "core/runner/leader_fixture.h"
+
+namespace dkron::runner {
+namespace {
+
+// The job "a" has an open run, and is due again.
+class EngineTest : public testing_support::LeaderFixture {
+ protected:
+  EngineTest() {
+    bench_.set_job(testing_support::job_named("a"));
+    bench_.launch("a", 1);
+    bench_.aim_at("a", 5);
+    bench_.changes.clear();
+    leader_.loop.pass(seconds(5));
+    EXPECT_TRUE(state::load_index(bench_.store.reader(), &leader_.index));
+  }
+  void start() {
+    engine_.start({}, [this](const Result<Engine::Started>& result) { result_ = result; });
+  }
+
+  std::optional<Result<Engine::Started>> result_;
+};
+
+TEST_F(EngineTest, dispatches_the_open_runs_before_it_launches) {
+  start();
+  leader_.work();
+  EXPECT_FALSE(launcher_.next_due());
+  settle();
+  EXPECT_EQ(result_.value().value().open_runs, 1U);
+  EXPECT_EQ(dispatched(), (std::vector<std::int64_t>{1, 5}));
+}
+
+TEST_F(EngineTest, a_start_that_is_stopped_does_not_complete) {
+  start();
+  leader_.work();
+  engine_.stop();
+  settle();
+  EXPECT_FALSE(result_);
+  EXPECT_TRUE(dispatched().empty());
+}
+
+TEST_F(EngineTest, a_start_completes_during_a_shutdown_but_launches_nothing) {
+  start();
+  leader_.work();
+  engine_.stop_launching();
+  settle();
+  EXPECT_TRUE(result_.value());
+  EXPECT_TRUE(dispatched().empty());
+}
+
+TEST_F(EngineTest, can_start_again_after_a_failed_start) {
+  leader_.workers.is_busy = true;
+  start();
+  EXPECT_EQ(result_.value().error().code, ErrorCode::Overloaded);
+  leader_.workers.is_busy = false;
+  start();
+  settle();
+  EXPECT_TRUE(result_.value());
+}
+
+}  // namespace
+}  // namespace dkron::runner
