@@ -1,14 +1,12 @@
 #include "roles/leader/run_news.h"
 
 #include <algorithm>
-#include <optional>
 #include <utility>
 
 #include "core/state/outbox/events.h"
 #include "core/state/views.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
-#include "lib/base/random.h"
 #include "lib/base/try.h"
 #include "roles/leader/notifications/reports.h"
 
@@ -34,61 +32,41 @@ Result<bool> complete(const store::Reader& reader, std::uint64_t uid, notify::Re
   return true;
 }
 
-// The pause after `tries` failed tries of a notification of this age. Nullopt: it is given up.
-std::optional<Duration> pause_after(const notify::SendError& error, std::size_t tries,
-                                    Duration age) {
-  const auto& pauses = RunNews::kPauses;
-  if (!error.is_temporary()) return std::nullopt;
-  if (!error.retry_after)
-    return tries > pauses.size() ? std::nullopt : std::optional(pauses[tries - 1]);
-  // The jitter spreads notifications that were throttled together.
-  const Duration backoff = pauses[std::min(tries, pauses.size() - 1) - 1];
-  const Duration jitter = milliseconds(system_random().below(backoff / milliseconds(1)));
-  const Duration pause = std::max(*error.retry_after, backoff) + jitter;
-  return age + *error.retry_after < RunNews::kThrottlingLimit ? std::optional(pause) : std::nullopt;
-}
-
 }  // namespace
 
-// A piece of work on its way through queues, which may drop it anywhere: when they are full, and
-// when the server ends.
-struct RunNews::Errand {
-  Errand(notify::Notification one, std::string about, const LostCounter& lost_counter)
-      : notification(std::move(one)), job_name(std::move(about)), lost(lost_counter) {}
-  Errand(const Errand&) = delete;
-  Errand& operator=(const Errand&) = delete;
-  ~Errand() {
-    if (is_over) return;
-    if (const LostCounter counter = lost.lock()) counter->add();
-    log::error("notifier: Dropped an unsent notification",
-               {{"notification", notification.what}, {"job_name", job_name}});
+// An event that waits to be read. Its lane drops it when it is full, and when the server ends.
+struct RunNews::PendingRead {
+  PendingRead(const notify::Report& report, const telemetry::Counter& lost_counter)
+      : news(report.news), job_name(report.execution.job_name), lost(lost_counter) {}
+  PendingRead(const PendingRead&) = delete;
+  PendingRead& operator=(const PendingRead&) = delete;
+  ~PendingRead() {
+    if (!is_over) report_dropped_notification(std::string(to_string(news)), job_name, lost);
   }
 
-  const notify::Notification notification;
+  const News news;
   const std::string job_name;
-  // A task in the loop's queue can hold this object after the metrics have been destroyed.
-  const LostCounter::weak_type lost;
-  const Duration created_at = system_clock().steady();
-  std::size_t tries = 0;
+  const telemetry::Counter& lost;
   bool is_over = false;
 };
 
 RunNews::RunNews(net::Loop& loop, const store::Store& store, const state::JobIndex& index,
                  telemetry::Metrics& metrics, std::string node_name, config::Notifications settings)
-    : loop_(loop),
-      post_(loop.poster()),
-      store_(store),
+    : store_(store),
       index_(index),
-      lost_(std::make_shared<telemetry::Counter>(
-          metrics.counter("dkron.notifications_lost_total",
-                          "Notifications that were dropped, or given up after failed tries."))),
-      node_name_(std::move(node_name)) {
+      lost_(metrics.counter("dkron.notifications_lost_total",
+                            "Notifications that were dropped, or given up after failed tries.")),
+      node_name_(std::move(node_name)),
+      courier_({loop, system_clock(),
+                [this](const std::string& destination, Task task) {
+                  lanes_.try_post(destination, std::move(task));
+                },
+                lost_}) {
   set(std::move(settings));
 }
 RunNews::~RunNews() {
-  *self_ = nullptr;
   lanes_.wait_idle(kPartingLimit);
-  is_given_up_ = true;
+  courier_.cancel();
 }
 
 void RunNews::set(config::Notifications settings) {
@@ -148,63 +126,23 @@ void RunNews::tell(std::uint64_t uid, notify::Report report) {
   report.base_url = notify::base_url_of(*settings_);
   report.reporting_node = node_name_;
   const std::size_t size_bytes = report.execution.output.size();
-  // Until it is known what there is to send.
-  const auto errand = std::make_shared<Errand>(
-      notify::Notification{std::string(to_string(report.news)), kReadingLane, size_bytes, {}},
-      report.execution.job_name, lost_);
+  const auto pending = std::make_shared<PendingRead>(report, lost_);
   lanes_.try_post(
       kReadingLane,
-      [this, errand, uid, snapshot, report = std::move(report), settings = settings_]() mutable {
+      [this, pending, uid, snapshot, report = std::move(report), settings = settings_]() mutable {
         const store::Reader& reader = snapshot != nullptr ? *snapshot : store_.reader();
         const Result<bool> is_there = complete(reader, uid, &report);
         if (!is_there)
           log::error("notifier: Could not read the run", {{"error", is_there.error()}});
-        errand->is_over = is_there.has_value();
+        pending->is_over = is_there.has_value();
         if (!is_there || !*is_there) return;
-        send_all(notify::tell(*settings, std::move(report)), errand->job_name);
+        send_all(notify::tell(*settings, std::move(report)), pending->job_name);
       },
       size_bytes);
 }
 
 void RunNews::send_all(std::vector<notify::Notification> all, const std::string& job_name) {
-  for (notify::Notification& one : all)
-    send(std::make_shared<Errand>(std::move(one), job_name, lost_));
-}
-
-void RunNews::send(const ErrandPtr& errand) {
-  const auto work = [this, errand] {
-    const notify::SendResult sent = errand->notification.send(is_given_up_);
-    ++errand->tries;
-    errand->is_over = sent.has_value();
-    if (sent || sent.error().code == ErrorCode::Canceled) return;
-    const auto pause =
-        pause_after(sent.error(), errand->tries, system_clock().steady() - errand->created_at);
-    log::error("notifier: error sending " + errand->notification.what,
-               {{"job_name", errand->job_name},
-                {"error", sent.error().message},
-                {"next_try", pause ? format_duration(*pause) : "none"}});
-    if (!pause) {
-      errand->is_over = true;
-      return lost_->add();
-    }
-    post_([self = self_, errand, pause] {
-      if (*self != nullptr) (*self)->send_later(errand, *pause);
-    });
-  };
-  lanes_.try_post(errand->notification.destination, work, errand->notification.size_bytes);
-}
-
-void RunNews::send_later(const ErrandPtr& errand, Duration pause) {
-  const std::size_t size_bytes = errand->notification.size_bytes;
-  if (timers_.size() >= kWaitingLimit || waiting_bytes_ + size_bytes > kWaitingBytes) return;
-  waiting_bytes_ += size_bytes;
-  const std::uint64_t id = ++last_timer_;
-  timers_[id] = loop_.make_timer();
-  timers_[id]->start(pause, [this, id, errand, size_bytes] {
-    const auto timer = timers_.extract(id);
-    waiting_bytes_ -= size_bytes;
-    send(errand);
-  });
+  for (notify::Notification& one : all) courier_.add(std::move(one), job_name);
 }
 
 }  // namespace dkron::leader

@@ -2,15 +2,11 @@
 // server without a leader, and all of them below cluster version 10.
 //
 // They exist only in memory, so a new leader repeats nothing. Each destination has its own lane. A
-// temporary error is retried for some minutes, and what is given up is logged and counted. At
-// shutdown it waits kPartingLimit for those in progress. Main loop's thread.
+// MemoryCourier delivers them. A shutdown waits kPartingLimit for those in progress. Main
+// loop's thread.
 #pragma once
 
-#include <array>
-#include <atomic>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -22,6 +18,7 @@
 #include "lib/net/lanes.h"
 #include "lib/net/loop.h"
 #include "lib/telemetry/metrics.h"
+#include "roles/leader/notifications/memory_courier.h"
 #include "storage/store/store.h"
 
 namespace dkron::leader {
@@ -30,14 +27,6 @@ class RunNews {
  public:
   // The store, and the mail server, the webhooks and Cronitor.
   static constexpr std::size_t kDestinations = 5;
-  // Before the second try, and so on.
-  static constexpr std::array<Duration, 4> kPauses = {seconds(2), seconds(10), minutes(1),
-                                                      minutes(6)};
-  // A throttled notification has no limit on its tries, but on the time since it was due.
-  static constexpr Duration kThrottlingLimit = minutes(15);
-  // What waits for another try.
-  static constexpr std::size_t kWaitingLimit = 10'000;
-  static constexpr std::size_t kWaitingBytes = std::size_t{64} << 20;
   static constexpr Duration kPartingLimit = seconds(3);
 
   RunNews(net::Loop& loop, const store::Store& store, const state::JobIndex& index,
@@ -53,34 +42,24 @@ class RunNews {
   void send_now(const state::Alert& alert, bool skips_webhook = false);
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::NotificationRaised& change);
-  const telemetry::Counter& lost_counter() const { return *lost_; }
+  const telemetry::Counter& lost_counter() const { return lost_; }
 
  private:
   using Settings = std::shared_ptr<const config::Notifications>;
-  using LostCounter = std::shared_ptr<const telemetry::Counter>;
-  struct Errand;
-  using ErrandPtr = std::shared_ptr<Errand>;
+  struct PendingRead;
   // If the report lacks its job, that and the output are read from the store.
   void tell(std::uint64_t uid, notify::Report report);
   bool has_recipient(std::uint64_t uid) const;
   // On any thread.
   void send_all(std::vector<notify::Notification> all, const std::string& job_name);
-  void send(const ErrandPtr& errand);
-  void send_later(const ErrandPtr& errand, Duration pause);
 
-  net::Loop& loop_;
-  const Post post_;
   const store::Store& store_;
   const state::JobIndex& index_;
-  const LostCounter lost_;
+  const telemetry::Counter lost_;
   const std::string node_name_;
   Settings settings_;
   bool is_silent_ = true;  // But for webhooks of single jobs.
-  std::shared_ptr<RunNews*> self_ = std::make_shared<RunNews*>(this);
-  std::map<std::uint64_t, std::unique_ptr<net::Timer>> timers_;  // Of further tries.
-  std::uint64_t last_timer_ = 0;
-  std::size_t waiting_bytes_ = 0;
-  std::atomic<bool> is_given_up_ = false;
+  MemoryCourier courier_;
   net::Lanes lanes_{kDestinations};  // Ends first.
 };
 

@@ -32,7 +32,7 @@ class Courier {
  private:
   struct Stored;
   struct Progress {
-    DeliveryQueue queue;
+    DeliveryQueue queue{kOutboxPolicy};
     std::optional<Duration> wakes_at;
     std::set<std::uint64_t> unread;
     bool is_loaded = false;

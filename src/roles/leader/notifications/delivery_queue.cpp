@@ -26,7 +26,8 @@ bool resolves_bad_news(const store::Notification& row) {
   return news && topic_of(*news) != *news;
 }
 
-void record_try(const DeliveryResult& result, Instant now, store::Delivery* delivery) {
+void record_try(const DeliveryPolicy& policy, const DeliveryResult& result, Instant now,
+                store::Delivery* delivery) {
   using enum DeliveryResult::Kind;
   delivery->set_tries(delivery->tries() + 1);
   model::set_time(delivery->mutable_last_try(), now);
@@ -34,9 +35,9 @@ void record_try(const DeliveryResult& result, Instant now, store::Delivery* deli
   delivery->set_response_body(result.body);
   if (!result.target.empty()) delivery->set_target(result.target);
   delivery->set_is_throttled(result.kind == Temporary && result.retry_after > Duration(0));
-  if (result.kind == Temporary)
+  if (policy.allows_retry(delivery->tries(), result))
     return model::set_time(delivery->mutable_next_try(),
-                           now + delivery_pause(delivery->tries(), result));
+                           now + policy.pause_after(delivery->tries(), result));
   delivery->clear_next_try();
   delivery->set_state(result.kind == Delivered ? store::Delivery::DONE : store::Delivery::FAILED);
 }
@@ -68,6 +69,7 @@ void DeliveryQueue::adopt(store::Notification row, Instant now, Duration digest_
     const Instant next_try = model::get_time(delivery.next_try());
     if (delivery.is_throttled() && !is_pause_over(next_try, now)) route.state.pause_until(next_try);
     if (!is_new) continue;
+    model::set_time(delivery.mutable_expires_at(), now + policy_.period);
     if (digest_window == Duration(0) || !delivery.can_merge()) {
       delivery.set_digest(kNoDigest);
       continue;
@@ -155,6 +157,7 @@ const DeliveryQueue::Item* DeliveryQueue::choose(const Route& route, Instant now
   bool is_behind_digest = false;  // Only a probe passes one.
   const Item* chosen = nullptr;
   for (const auto& [id, item] : route.pending) {
+    if (route.sending.contains(id)) continue;
     const bool is_behind = !open_topics.insert(item.row->topic()).second;
     if (item.delivery->can_merge() && is_behind_digest) continue;
     is_behind_digest |= item.delivery->digest() > kNoDigest && !route.state.is_probing_newest();
@@ -193,35 +196,40 @@ std::vector<OutgoingMessage> DeliveryQueue::take_due(Instant now,
   std::vector<OutgoingMessage> messages;
   auto [at, end] = only ? routes_.equal_range(*only) : std::pair(routes_.begin(), routes_.end());
   for (; at != end; ++at) {
-    Route& route = at->second;
-    if (route.is_sending || !route.unsaved.empty() || !route.state.is_ready(now)) continue;
-    const Item* first = choose(route, now);
-    if (first == nullptr) continue;
-    const std::uint64_t digest = first->delivery->digest();
-    if (digest == kUndecidedDigest) {
-      form_digest(route);
-      continue;
-    }
-    OutgoingMessage message{{}, *first->delivery, first->row->job_name(), route.state.has_failed()};
-    if (digest == kNoDigest) {
-      message.ids = {first->row->id()};
-    } else {
-      for (const auto& [id, item] : route.pending) {
-        if (item.delivery->digest() == digest) message.ids.push_back(id);
-      }
-      message.delivery = *route.pending.at(message.ids.front()).delivery;
-    }
-    route.is_sending = true;
-    messages.push_back(std::move(message));
+    while (auto message = take_next(at->second, now)) messages.push_back(std::move(*message));
   }
   return messages;
+}
+
+std::optional<OutgoingMessage> DeliveryQueue::take_next(Route& route, Instant now) {
+  const std::size_t limit = route.state.is_down() ? 1 : policy_.messages_at_once;
+  if (route.sending.size() >= limit || !route.unsaved.empty() || !route.state.is_ready(now))
+    return std::nullopt;
+  const Item* first = choose(route, now);
+  if (first == nullptr) return std::nullopt;
+  const std::uint64_t digest = first->delivery->digest();
+  if (digest == kUndecidedDigest) {
+    form_digest(route);
+    return std::nullopt;
+  }
+  OutgoingMessage message{{}, *first->delivery, first->row->job_name(), route.state.has_failed()};
+  if (digest == kNoDigest) {
+    message.ids = {first->row->id()};
+  } else {
+    for (const auto& [id, item] : route.pending) {
+      if (item.delivery->digest() == digest) message.ids.push_back(id);
+    }
+    message.delivery = *route.pending.at(message.ids.front()).delivery;
+  }
+  route.sending.insert(message.ids.front());
+  return message;
 }
 
 std::size_t DeliveryQueue::finish(const OutgoingMessage& message, const DeliveryResult& result,
                                   Instant now) {
   Route& route = routes_.at(message.delivery.destination());
-  DK_ASSERT(route.is_sending);
-  route.is_sending = false;
+  DK_ASSERT(route.sending.contains(message.ids.front()));
+  route.sending.erase(message.ids.front());
   const bool is_delivered = result.kind == DeliveryResult::Kind::Delivered;
   if (is_delivered && route.state.is_down()) hurry_route(route, now);
   route.state.record(message, result, now);
@@ -229,7 +237,7 @@ std::size_t DeliveryQueue::finish(const OutgoingMessage& message, const Delivery
   for (const std::uint64_t id : message.ids) {
     if (!route.pending.contains(id)) continue;
     const Item item = route.pending.at(id);
-    record_try(result, now, item.delivery);
+    record_try(policy_, result, now, item.delivery);
     if (id == message.ids.front() && item.delivery->state() == store::Delivery::PENDING)
       item.delivery->mutable_reached()->Add(result.reached.begin(), result.reached.end());
     given_up += item.delivery->state() == store::Delivery::FAILED ? 1U : 0U;
@@ -256,9 +264,13 @@ void DeliveryQueue::drop_outdated_resolutions(Route& route, const store::Notific
 // Only after a failed try, so that neither an outage of the cluster nor a wrong clock loses any.
 std::size_t DeliveryQueue::give_up_expired(Route& route, const DeliveryResult& result,
                                            Instant now) {
+  // Nobody can list or retry a message in memory, so it does not wait for a try that is too late.
+  const bool looks_ahead = !policy_.is_stored && result.retry_after.has_value();
+  const Instant limit = looks_ahead ? now + *result.retry_after : now;
   std::vector<Item> expired;
   for (const auto& [id, item] : route.pending) {
-    if (model::get_time(item.delivery->expires_at()) <= now) expired.push_back(item);
+    if (model::get_time(item.delivery->expires_at()) <= limit && !route.sending.contains(id))
+      expired.push_back(item);
   }
   for (const Item& item : expired) {
     item.delivery->set_state(store::Delivery::FAILED);
@@ -289,6 +301,7 @@ bool DeliveryQueue::has_room() const {
 
 // The destination with the longest queue loses its oldest, so that it cannot crowd out the others.
 void DeliveryQueue::trim(Instant now) {
+  DK_ASSERT(policy_.is_stored);
   const auto is_full = [this] {
     return rows_.size() > state::kOutboxLimit || size_bytes_ > state::kOutboxLimitBytes;
   };
@@ -298,9 +311,7 @@ void DeliveryQueue::trim(Instant now) {
     if (!is_old && !is_full()) break;
     remove(oldest, is_old ? Edit::Erase : Edit::Drop);
   }
-  std::erase_if(routes_, [](const auto& entry) {
-    return !entry.second.is_sending && entry.second.pending.empty() && entry.second.failed.empty();
-  });
+  std::erase_if(routes_, [](const auto& entry) { return entry.second.is_idle(); });
   if (!is_full()) return;
   std::priority_queue<std::pair<std::size_t, std::uint64_t>> longest;
   for (const auto& [destination, route] : routes_) {
@@ -322,6 +333,7 @@ void DeliveryQueue::trim(Instant now) {
 }
 
 store::UpdateOutboxCommand DeliveryQueue::begin_update() {
+  DK_ASSERT(policy_.is_stored);
   store::UpdateOutboxCommand command;
   for (std::size_t cost = 0; cost < kUpdateBytes && !edits_.empty();) {
     const auto [id, edit] = *edits_.begin();
@@ -345,6 +357,20 @@ void DeliveryQueue::end_update(const store::UpdateOutboxCommand& command, bool i
   if (is_committed) return;
   for (const std::uint64_t id : command.erased()) edits_[id] = Edit::Erase;
   for (const std::uint64_t id : command.dropped()) edits_[id] = Edit::Drop;
+}
+
+std::vector<std::uint64_t> DeliveryQueue::take_failed(std::uint64_t destination) {
+  DK_ASSERT(!policy_.is_stored);
+  std::vector<std::uint64_t> ids(failed_.begin(), failed_.end());
+  for (const std::uint64_t id : ids) forget(id);
+  edits_.clear();
+  forget_if_idle(destination);
+  return ids;
+}
+
+void DeliveryQueue::forget_if_idle(std::uint64_t destination) {
+  const auto route = routes_.find(destination);
+  if (route != routes_.end() && route->second.is_idle()) routes_.erase(route);
 }
 
 store::FailingDestinations DeliveryQueue::failing() const {

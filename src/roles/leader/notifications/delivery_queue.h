@@ -1,8 +1,9 @@
-// DeliveryQueue: the leader's copy of the outbox. It decides what is sent when, and collects what
-// has to be committed. It does no I/O.
+// DeliveryQueue: decides which notification is sent when. It does no I/O. For the outbox, it is the
+// leader's copy, and collects what has to be committed. Other notifications have one in memory.
 //
-// Each destination gets one message at a time, oldest first. A digest is committed before its first
-// try, so that a later leader repeats it with the same members and the same ID.
+// Each destination gets its messages oldest first, as many at a time as the policy allows. A digest
+// is committed before its first try, so that a later leader repeats it with the same members and
+// the same ID.
 #pragma once
 
 #include <cstddef>
@@ -13,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "roles/leader/notifications/delivery_policy.h"
 #include "roles/leader/notifications/destination_state.h"
 
 namespace dkron::leader {
@@ -22,6 +24,8 @@ class DeliveryQueue {
   static constexpr std::size_t kDigestLimit = 1'000;
   static constexpr Duration kFailedRetention = hours(7 * 24);
   static constexpr int kFailingDestinationsLimit = 100;
+
+  explicit DeliveryQueue(const DeliveryPolicy& policy) : policy_(policy) {}
 
   // Takes a routed row. Of a known notification, it takes only a user's retry.
   void adopt(store::Notification row, Instant now, Duration digest_window);
@@ -43,6 +47,11 @@ class DeliveryQueue {
   void end_update(const store::UpdateOutboxCommand& command, bool is_committed);
   store::FailingDestinations failing() const;
 
+  // For a queue in memory, in place of updates and trim(): to be called after each finish(). It
+  // forgets the notifications that have been given up, and returns their IDs.
+  std::vector<std::uint64_t> take_failed(std::uint64_t destination);
+  void forget_if_idle(std::uint64_t destination);
+
   std::size_t size() const { return rows_.size(); }
   bool has_pending() const { return rows_.size() > failed_.size(); }
   bool has_room() const;
@@ -58,7 +67,9 @@ class DeliveryQueue {
     std::set<std::uint64_t> failed;
     std::set<std::uint64_t> unsaved;  // Members of a digest that is not yet committed.
     Instant window_end;
-    bool is_sending = false;
+    std::set<std::uint64_t> sending;  // The first ID of each message that is being sent.
+
+    bool is_idle() const { return sending.empty() && pending.empty() && failed.empty(); }
   };
   enum class Edit : std::uint8_t { Update, Erase, Drop };
 
@@ -70,10 +81,12 @@ class DeliveryQueue {
   void on_changed(store::Notification& row);
   static const Item* choose(const Route& route, Instant now);
   void form_digest(Route& route);
+  std::optional<OutgoingMessage> take_next(Route& route, Instant now);
   static void hurry_route(Route& route, Instant now);
   void drop_outdated_resolutions(Route& route, const store::Notification& delivered);
   std::size_t give_up_expired(Route& route, const DeliveryResult& result, Instant now);
 
+  const DeliveryPolicy policy_;
   std::map<std::uint64_t, store::Notification> rows_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> by_topic_;  // With their IDs.
   std::size_t size_bytes_ = 0;

@@ -1,10 +1,8 @@
 #include "roles/leader/notifications/destination_state.h"
 
 #include <algorithm>
-#include <array>
 
 #include "domain/model/rows.h"
-#include "lib/base/assert.h"
 
 namespace dkron::leader {
 namespace {
@@ -14,14 +12,6 @@ constexpr std::uint32_t kFailuresUntilFinding = 3;
 constexpr Duration kTimeUntilFinding = seconds(30);
 
 }  // namespace
-
-Duration delivery_pause(std::uint32_t tries, const DeliveryResult& result) {
-  DK_ASSERT(tries > 0);
-  if (result.retry_after > Duration(0))
-    return std::clamp<Duration>(*result.retry_after, seconds(1), kLongestDeliveryPause);
-  constexpr std::array kSeconds{2, 4, 8, 16, 30, 60};
-  return seconds(kSeconds[std::min<std::size_t>(tries, kSeconds.size()) - 1]);
-}
 
 void DestinationState::record(const OutgoingMessage& message, const DeliveryResult& result,
                               Instant now) {
@@ -44,11 +34,12 @@ void DestinationState::record(const OutgoingMessage& message, const DeliveryResu
                              (is_refusing_ ? result.kind == Refused : has_lasted));
   temporary_failures_ = is_refusing_ ? 0 : temporary_failures_ + 1;
   if (is_refusing_) return;
-  if (result.retry_after) paused_until_ = now + delivery_pause(temporary_failures_, result);
+  if (result.retry_after)
+    paused_until_ = now + kOutboxPolicy.pause_after(temporary_failures_, result);
   if (is_down() && !result.retry_after)
-    paused_until_ =
-        now + std::min(kLongestProbePause,
-                       delivery_pause(temporary_failures_ - kFailuresUntilDown + 1, result));
+    paused_until_ = now + std::min(kLongestProbePause,
+                                   kOutboxPolicy.pause_after(
+                                       temporary_failures_ - kFailuresUntilDown + 1, result));
 }
 
 std::optional<DestinationState::Failing> DestinationState::failing() const {

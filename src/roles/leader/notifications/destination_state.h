@@ -5,18 +5,14 @@
 #include <optional>
 #include <string>
 
+#include "roles/leader/notifications/delivery_policy.h"
 #include "roles/leader/notifications/transport.h"
 
 namespace dkron::leader {
 
-// No pause is longer, so a later time comes from a clock that was wrong.
-inline constexpr Duration kLongestDeliveryPause = hours(1);
 inline bool is_pause_over(Instant end, Instant now) {
   return end <= now || end > now + kLongestDeliveryPause + minutes(1);
 }
-
-// The pause of a message that has just had its try with this number.
-Duration delivery_pause(std::uint32_t tries, const DeliveryResult& result);
 
 class DestinationState {
  public:

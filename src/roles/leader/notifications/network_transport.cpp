@@ -3,29 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "extensions/notify/messages/text.h"
 #include "lib/base/log.h"
+#include "roles/leader/notifications/delivery_policy.h"
 
 namespace dkron::leader {
-namespace {
-
-constexpr std::size_t kStoredResponseBytes = 300;
-
-DeliveryResult failed_result(const notify::SendError& error) {
-  using enum DeliveryResult::Kind;
-  const std::string_view text = error.message;
-  const std::size_t body_start = text.size() - error.body_bytes;
-  // A colon and a blank precede the body.
-  const std::string_view status = error.body_bytes == 0 ? text : text.substr(0, body_start - 2);
-  const bool is_temporary = error.is_temporary() || error.code == ErrorCode::Canceled;
-  return {is_temporary        ? Temporary
-          : error.is_redirect ? Redirected
-                              : Refused,
-          notify::shortened(status, kStoredResponseBytes),
-          notify::shortened(text.substr(body_start), kStoredResponseBytes), error.retry_after};
-}
-
-}  // namespace
 
 bool NetworkTransport::has_destinations() const {
   return notify::has_destinations(*services_.settings());
