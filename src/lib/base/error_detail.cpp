@@ -28,6 +28,11 @@ constexpr auto kDetailRows = std::to_array<DetailRow>({
     {ErrorDetail::UnknownServer, "unknown_server", "was not found in the Raft configuration"},
     {ErrorDetail::StepMayBeRunning, "step_may_be_running", "may still be running. Wait for"},
     {ErrorDetail::InvalidTime, "invalid_time", "must be a time such as"},
+    {ErrorDetail::CredentialsRefused, "credentials_refused", ""},
+    {ErrorDetail::PermissionDenied, "permission_denied", ""},
+    {ErrorDetail::OutcomeUnknown, "outcome_unknown", ""},
+    {ErrorDetail::Unreachable, "unreachable", ""},
+    {ErrorDetail::UnknownContext, "unknown_context", ""},
 });
 
 }  // namespace
