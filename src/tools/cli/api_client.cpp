@@ -1,6 +1,7 @@
 #include "tools/cli/api_client.h"
 
 #include "lib/base/clock.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/file.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/unknown_outcome.h"
@@ -13,7 +14,10 @@ namespace {
 
 using Response = Result<net::FetchResult>;
 
+constexpr const char* kErrorCodeHeader = "X-Dkron-Error-Code";
+constexpr const char* kErrorDetailHeader = "X-Dkron-Error-Detail";
 constexpr int kUnauthorized = 401;
+constexpr int kForbidden = 403;
 constexpr int kServiceUnavailable = 503;
 constexpr int kBadGateway = 502;
 constexpr int kGatewayTimeout = 504;
@@ -58,10 +62,17 @@ std::string tls_advice(const std::string& base_url, const ApiClient::TlsFiles& t
   return {};
 }
 
-// A server also responds with 503 to a write that may have been committed. The text of that
-// response never starts with these words.
+net::Headers error_headers(ErrorCode code, ErrorDetail detail) {
+  return {{kErrorCodeHeader, std::string(to_string(code))},
+          {kErrorDetailHeader, std::string(to_string(detail))}};
+}
+
+// A server also responds with 503 to a write that may have been committed. An earlier release never
+// starts the text of that response with these words.
 bool is_refused_without_effect(const net::FetchResult& response) {
-  return response.body.starts_with("no leader");
+  if (!ApiClient::names_its_error(response)) return response.body.starts_with("no leader");
+  const ErrorDetail detail = ApiClient::detail_of(response);
+  return detail == ErrorDetail::NoLeader || detail == ErrorDetail::Fenced;
 }
 
 }  // namespace
@@ -102,8 +113,12 @@ class ApiClient::Failover {
       if (attempt(server)) return std::move(outcome_);
     }
     const std::string text = "no server could handle the request:" + failures_;
-    if (was_refused_) return net::FetchResult{kServiceUnavailable, {}, text};
-    return fail(ErrorCode::Unavailable, text + "\n" + (advice.empty() ? client_.advice_ : advice));
+    if (refusal_) {
+      return net::FetchResult{kServiceUnavailable, error_headers(ErrorCode::Unavailable, *refusal_),
+                              text};
+    }
+    return fail(ErrorCode::Unavailable, text + "\n" + (advice.empty() ? client_.advice_ : advice),
+                ErrorDetail::Unreachable);
   }
 
  private:
@@ -126,7 +141,8 @@ class ApiClient::Failover {
         client_.current_ = server;
         return true;
       }
-      was_refused_ = true;
+      if (refusal_.value_or(ErrorDetail::None) == ErrorDetail::None)
+        refusal_ = detail_of(*outcome_);
       note(without_credentials(url) + " responded: " + error_text(*outcome_));
       return false;
     }
@@ -135,18 +151,19 @@ class ApiClient::Failover {
     const std::string what = has_delivered_body_
                                  ? "the response was interrupted:"
                                  : as_unknown_outcome("it was not sent to another server:");
-    outcome_ = fail(ErrorCode::Unavailable, what + failures_);
+    outcome_ = fail(ErrorCode::Unavailable, what + failures_,
+                    has_delivered_body_ ? ErrorDetail::Unreachable : ErrorDetail::OutcomeUnknown);
     return true;
   }
 
-  void note(const std::string& failure) { failures_ += "\n  " + failure; }
+  void note(const std::string& reason) { failures_ += "\n  " + reason; }
 
   const ApiClient& client_;
   net::FetchOptions request_;
   Response outcome_;
   std::string failures_;  // One line for each server that was tried.
   bool was_sent_ = false;
-  bool was_refused_ = false;
+  std::optional<ErrorDetail> refusal_;  // Set once a server has responded with 503.
   bool has_delivered_body_ = false;
 };
 
@@ -176,13 +193,13 @@ Result<std::string> ApiClient::call(const std::string& method, const std::string
                                     std::string body, Duration timeout) const {
   auto answer = ask(method, path, std::move(body), timeout);
   if (!answer) return fail(answer.error());
-  if (!is_success(*answer)) return fail(ErrorCode::Internal, error_text(*answer));
+  if (!is_success(*answer)) return failure(*answer);
   return std::move(answer->body);
 }
 
 Response ApiClient::get_list(const std::string& path) const {
   auto answer = ask_for_list("GET", path, {}, minutes(5));
-  if (answer && !is_success(*answer)) return fail(ErrorCode::Internal, error_text(*answer));
+  if (answer && !is_success(*answer)) return failure(*answer);
   return answer;
 }
 
@@ -209,7 +226,7 @@ Result<void> ApiClient::download(const std::string& path,
   request.on_body = std::move(on_body);
   const auto answer = send(std::move(request));
   if (!answer) return fail(answer.error());
-  if (!is_success(*answer)) return fail(ErrorCode::Internal, error_text(*answer));
+  if (!is_success(*answer)) return failure(*answer);
   return {};
 }
 
@@ -226,6 +243,21 @@ std::string ApiClient::error_text(const net::FetchResult& answer) {
   return std::string(go::trim_space(text)) + ". " + kCredentialsAdvice;
 }
 
+bool ApiClient::names_its_error(const net::FetchResult& answer) {
+  return !net::find_header(answer.headers, kErrorCodeHeader).empty();
+}
+
+ErrorDetail ApiClient::detail_of(const net::FetchResult& answer) {
+  const bool is_unknown = names_its_error(answer)
+                              ? net::find_header(answer.headers, kErrorCodeHeader) ==
+                                    to_string(ErrorCode::OutcomeUnknown)
+                              : says_outcome_unknown(answer.body);
+  if (is_unknown) return ErrorDetail::OutcomeUnknown;
+  if (answer.status == kUnauthorized) return ErrorDetail::CredentialsRefused;
+  if (answer.status == kForbidden) return ErrorDetail::PermissionDenied;
+  return read_error_detail(net::find_header(answer.headers, kErrorDetailHeader), answer.body);
+}
+
 Response ApiClient::send(net::FetchOptions request) const {
   if (request.method == "GET") return send_to_any(std::move(request));
   const std::size_t write = std::hash<std::string>()(request.method + request.url) ^
@@ -238,10 +270,16 @@ Response ApiClient::send(net::FetchOptions request) const {
   const std::string text = response ? response->body : response.error().message;
   const bool is_lost_by_proxy =
       response && (response->status == kBadGateway || response->status == kGatewayTimeout);
-  if (is_lost_by_proxy || says_outcome_unknown(text)) unknown_write_ = write;
+  const ErrorDetail detail = response ? detail_of(*response) : response.error().detail;
+  if (is_lost_by_proxy || detail == ErrorDetail::OutcomeUnknown) unknown_write_ = write;
   if (unknown_write_ != write) return response;
-  if (!response) return fail(response.error().code, as_unknown_outcome(text));
+  if (!response)
+    return fail(response.error().code, as_unknown_outcome(text), ErrorDetail::OutcomeUnknown);
   response->body = as_unknown_outcome(text.empty() ? error_text(*response) : text);
+  std::erase_if(response->headers, [](const auto& header) {
+    return net::is_same_header(header.first, kErrorCodeHeader);
+  });
+  response->headers.emplace_back(kErrorCodeHeader, to_string(ErrorCode::OutcomeUnknown));
   return response;
 }
 
@@ -258,7 +296,8 @@ Response ApiClient::send_to_any(net::FetchOptions request) const {
   const std::string advice = tls_advice(base_url(), tls_, response.error());
   const std::string text =
       describe_failure(base_url(), response.error()) + ". " + (advice.empty() ? advice_ : advice);
-  return fail(ErrorCode::Unavailable, may_have_effect ? as_unknown_outcome(text) : text);
+  if (!may_have_effect) return fail(ErrorCode::Unavailable, text, ErrorDetail::Unreachable);
+  return fail(ErrorCode::Unavailable, as_unknown_outcome(text), ErrorDetail::OutcomeUnknown);
 }
 
 Response ApiClient::send_to(std::size_t server, net::FetchOptions request) const {

@@ -82,6 +82,15 @@ class ApiClient {
     return answer.status >= 200 && answer.status < 300;
   }
   static std::string error_text(const net::FetchResult& answer);  // Of one that is no success.
+  // Also of one that is no success. Only a server of release 1.2.0 or earlier has its text read.
+  static ErrorDetail detail_of(const net::FetchResult& answer);
+  // False for such a server, and for a proxy.
+  static bool names_its_error(const net::FetchResult& answer);
+  // The error with that text and that detail.
+  static tl::unexpected<Error> failure(const net::FetchResult& answer,
+                                       ErrorCode code = ErrorCode::Internal) {
+    return fail(code, error_text(answer), detail_of(answer));
+  }
 
  private:
   class Failover;

@@ -1,4 +1,5 @@
 #include "tools/cli/api_client.h"
+#include "lib/base/error_detail.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -25,6 +26,7 @@ class ApiClientTest : public testing::Test {
     bool drops_connection = false;  // After it has received the request.
     int status = 200;
     std::string body = "ok";
+    net::Headers headers{};
   };
 
   ApiClient make_client(const std::string& addresses) {
@@ -41,7 +43,7 @@ class ApiClientTest : public testing::Test {
     receivers_ += name;
     if (request.on_body && server.status == 200) request.on_body(server.body);
     if (server.drops_connection) return fail(ErrorCode::Unavailable, "EOF");
-    return net::FetchResult{server.status, {}, server.body};
+    return net::FetchResult{server.status, server.headers, server.body};
   }
 
   std::map<char, Server> servers_;
@@ -113,6 +115,38 @@ TEST_F(ApiClientTest, the_error_names_every_address) {
   EXPECT_THAT(client_.call("POST", "/x").error().message,
               AllOf(HasSubstr("http://a:1: connection refused"),
                     HasSubstr("http://b:1 responded: no leader"), HasSubstr("http://c:1")));
+}
+
+TEST_F(ApiClientTest, only_the_headers_of_a_current_server_decide_whether_a_write_is_repeated) {
+  const auto refusal = [](const char* code, const char* detail, const char* text) {
+    return Server{.status = 503,
+                  .body = text,
+                  .headers = {{"X-Dkron-Error-Code", code}, {"X-Dkron-Error-Detail", detail}}};
+  };
+  servers_['a'] = refusal("unavailable", "no_leader", "reworded");
+  servers_['b'] = refusal("unavailable", "fenced", "reworded");
+  servers_['c'] = refusal("unavailable", "none", "no leader, the outcome is unknown");
+  EXPECT_EQ(client_.call("POST", "/x").error().detail, ErrorDetail::None);
+  EXPECT_EQ(receivers_, "abc");
+  servers_['c'] = refusal("outcome unknown", "no_leader", "reworded");
+  EXPECT_EQ(client_.call("POST", "/x").error().detail, ErrorDetail::OutcomeUnknown);
+  EXPECT_EQ(receivers_, "abcc");
+  servers_['c'].is_up = false;
+  EXPECT_EQ(client_.call("POST", "/y").error().detail, ErrorDetail::NoLeader);
+  EXPECT_EQ(client_.call("POST", "/x").error().detail, ErrorDetail::OutcomeUnknown);
+}
+
+TEST_F(ApiClientTest, errors_of_an_earlier_release_have_a_detail_too) {
+  const ApiClient client = make_client("a:1");
+  const auto detail_for = [&](const Server& server) {
+    servers_['a'] = server;
+    return client.call("GET", "/x").error().detail;
+  };
+  EXPECT_EQ(detail_for({.status = 404, .body = "token not found"}), ErrorDetail::TokenNotFound);
+  EXPECT_EQ(detail_for({.status = 401, .body = "token not found"}),
+            ErrorDetail::CredentialsRefused);
+  EXPECT_EQ(detail_for({.status = 403}), ErrorDetail::PermissionDenied);
+  EXPECT_EQ(detail_for({.is_up = false}), ErrorDetail::Unreachable);
 }
 
 TEST_F(ApiClientTest, a_pinned_client_does_not_move) {

@@ -5,6 +5,7 @@
 #include <cctype>
 #include <cstdlib>
 
+#include "lib/base/error_detail.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/try.h"
 #include "tools/cli/api_addresses.h"
@@ -33,7 +34,8 @@ std::string saved_context_name() {
 }
 
 tl::unexpected<Error> no_such_context(const std::string& name) {
-  return fail(ErrorCode::NotFound, "there is no context " + name + "; see `dkron context list`");
+  return fail(ErrorCode::NotFound, "there is no context " + name + "; see `dkron context list`",
+              ErrorDetail::UnknownContext);
 }
 
 }  // namespace

@@ -27,10 +27,6 @@ inline constexpr const char* kCredentialsAdvice =
     "Pass a valid token with --token or DKRON_TOKEN, set DKRON_USERNAME and DKRON_PASSWORD, or "
     "run `dkron login`";
 
-inline bool lacks_credentials(const Error& error) {
-  return error.message.find(kCredentialsAdvice) != std::string::npos;
-}
-
 struct ClientSettings {
   std::string certificate_file{};
   std::string key_file{};

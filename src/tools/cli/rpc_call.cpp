@@ -2,6 +2,7 @@
 
 #include "coordination/rpc/calls.h"
 #include "domain/config/address.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/file.h"
 #include "lib/base/log.h"
 #include "lib/base/text/unknown_outcome.h"
@@ -94,9 +95,15 @@ std::string plain_failure(const Error& error, const std::string& address) {
 }
 
 // Advice for an error that Dkron 4 also reports. Empty for any other error.
-std::string_view dkron4_hint(std::string_view message) {
-  if (message == rpc::kNotTheLeader) return "set --rpc-addr to the address of the leader";
-  return unknown_peer_hint(message);
+std::string_view dkron4_hint(ErrorDetail detail) {
+  if (detail == ErrorDetail::NotLeader) return "set --rpc-addr to the address of the leader";
+  return unknown_peer_hint(detail);
+}
+
+ErrorDetail detail_of_call(const Error& error) {
+  if (is_connection_failure(error)) return ErrorDetail::Unreachable;
+  if (error.code == ErrorCode::OutcomeUnknown) return ErrorDetail::OutcomeUnknown;
+  return error.code == ErrorCode::Forbidden ? ErrorDetail::PermissionDenied : error.detail;
 }
 
 // Logs the line that Dkron 4 logs and returns the text of the error. The log line repeats that
@@ -108,7 +115,7 @@ std::string log_dkron4_failure(const Error& error, const char* method, const std
     return error.message + " (hint: check that a node is running at " + address +
            ", or set another address with --rpc-addr" + rpc_tls_hint(error) + ")";
   }
-  const std::string_view hint = dkron4_hint(error.message);
+  const std::string_view hint = dkron4_hint(error.detail);
   if (hint.empty()) {
     log::error("grpc: Error calling gRPC method", {{"method", method}, {"server_addr", address}});
     return error.message;
@@ -123,9 +130,8 @@ std::string log_dkron4_failure(const Error& error, const char* method, const std
 
 }  // namespace
 
-std::string_view unknown_peer_hint(std::string_view message) {
-  const bool is_unknown = message.ends_with("was not found in the Raft configuration");
-  return is_unknown ? "use an ID that `dkron raft list-peers` shows" : "";
+std::string_view unknown_peer_hint(ErrorDetail detail) {
+  return detail == ErrorDetail::UnknownServer ? "use an ID that `dkron raft list-peers` shows" : "";
 }
 
 Result<rpc::Client::Options> node_call_options(const config::Flags& flags) {
@@ -166,11 +172,13 @@ Result<void> make_call(const config::Flags& flags, const char* method, const Sta
   if (called.error().code == ErrorCode::OutcomeUnknown && !is_read)
     called.error().message = as_unknown_outcome(called.error().message);
   if (called.error().code == ErrorCode::Unauthenticated)
-    return fail(called.error().code, called.error().message + ". " + kCredentialsAdvice);
+    return fail(called.error().code, called.error().message + ". " + kCredentialsAdvice,
+                ErrorDetail::CredentialsRefused);
   // The call itself may be wrong, but not the command line.
-  return fail(ErrorCode::Internal, method == kPlainErrors
-                                       ? plain_failure(called.error(), text)
-                                       : log_dkron4_failure(called.error(), method, text));
+  return fail(ErrorCode::Internal,
+              method == kPlainErrors ? plain_failure(called.error(), text)
+                                     : log_dkron4_failure(called.error(), method, text),
+              detail_of_call(called.error()));
 }
 
 }  // namespace dkron::cli

@@ -31,7 +31,7 @@ Result<rpc::Client::Options> node_call_options(const config::Flags& flags);
 bool has_rpc_address(const config::Flags& flags);
 
 // Advice for the error about a peer ID that does not exist. Empty for any other error.
-std::string_view unknown_peer_hint(std::string_view message);
+std::string_view unknown_peer_hint(ErrorDetail detail);
 
 using StartCall = std::function<void(rpc::Client&, const std::string& address,
                                      std::function<void(const Error*)> done)>;

@@ -100,7 +100,7 @@ Result<std::string> RestCluster::call(const std::string& method, const std::stri
   const bool is_unsupported = status == 405 || status == 501;
   const ErrorCode other = is_unsupported ? ErrorCode::Unsupported : ErrorCode::Internal;
   return fail(status == 404 ? ErrorCode::NotFound : other,
-              label_ + " refused " + method + " " + path + ": " + response->body);
+              label_ + " refused " + method + " " + path + ": " + response->body, response->detail);
 }
 
 // Each response bounds the offset: the cluster's clock showed its Date while the request was open.
@@ -151,7 +151,8 @@ Result<void> RestCluster::save_job(const model::Job& job) {
     if (saved) return {};
     const bool lacks_parent =
         saved.error().message.find("parent job not found") != std::string::npos;
-    return fail(lacks_parent ? ErrorCode::NotFound : saved.error().code, saved.error().message);
+    return fail(lacks_parent ? ErrorCode::NotFound : saved.error().code, saved.error().message,
+                saved.error().detail);
   };
   auto saved = post(job);
   if (saved || saved.error().code != ErrorCode::NotFound || job.is_child()) return saved;

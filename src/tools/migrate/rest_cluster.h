@@ -21,6 +21,7 @@ struct Response {
   int status = 0;
   std::string body{};  // For an error status, a text for the user.
   std::string date{};  // The Date header.
+  ErrorDetail detail{};
 };
 using Send = std::function<Result<Response>(const std::string& method, const std::string& path,
                                             std::string)>;

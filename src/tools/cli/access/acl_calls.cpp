@@ -8,6 +8,7 @@
 
 #include "domain/auth/token.h"
 #include "domain/model/wire.h"
+#include "lib/base/error_detail.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/default_addresses.h"
 #include "tools/cli/rpc_call.h"
@@ -182,7 +183,8 @@ Result<void> send_policy(const Flags& flags, const AclPolicy& policy) {
       .and_then([](const pro::ACLPolicyUpsertResponse& response) -> Result<void> {
         if (!response.ignored()) return {};
         return fail(ErrorCode::Unauthenticated,
-                    std::string("authentication required. ") + kCredentialsAdvice);
+                    std::string("authentication required. ") + kCredentialsAdvice,
+                    ErrorDetail::CredentialsRefused);
       });
 }
 

@@ -5,6 +5,7 @@
 #include "domain/auth/policy.h"
 #include "domain/model/wire.h"
 #include "lib/base/clock.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/cli/access/acl_calls.h"
 #include "tools/cli/api_command.h"
@@ -189,7 +190,7 @@ Result<int> delete_acl_token(const Flags& flags) {
   const auto accessor = acl_subject(flags, kAccessor);
   if (!accessor) return fail(accessor.error());
   if (auto done = request_token_deletion(flags, *accessor); !done) {
-    if (done.error().message.find("token not found") != std::string::npos)
+    if (done.error().detail == ErrorDetail::TokenNotFound)
       done.error().message += "; use an accessor ID from `dkron acl token list`";
     return fail(done.error());
   }

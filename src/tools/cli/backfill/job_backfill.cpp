@@ -7,6 +7,7 @@
 
 #include "domain/model/calendars/dates.h"
 #include "lib/base/clock.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/try.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
@@ -64,7 +65,7 @@ Result<json::object> start_backfill(const Flags& flags, const ApiClient& client,
                                     const std::string& name) {
   auto body = post_backfill(flags, client, name, true);
   // Release 1.0.0 accepts only times.
-  if (!body && body.error().message.find("must be a time such as") != std::string::npos)
+  if (!body && body.error().detail == ErrorDetail::InvalidTime)
     body = post_backfill(flags, client, name, false);
   auto response = object_from(body);
   if (!response) return response;
@@ -103,8 +104,7 @@ Result<json::object> wait_for_backfill(const ApiClient& client, const std::strin
     if (is_server_away(response) && system_clock().steady() - reached_at < kBackfillOutageLimit)
       continue;
     if (!response) return fail(response.error());
-    if (!ApiClient::is_success(*response))
-      return fail(ErrorCode::Io, ApiClient::error_text(*response));
+    if (!ApiClient::is_success(*response)) return ApiClient::failure(*response, ErrorCode::Io);
     reached_at = system_clock().steady();
     DK_ASSIGN(auto current, object_from(response->body));
     if (text_of(current, "id") != text_of(backfill, "id"))

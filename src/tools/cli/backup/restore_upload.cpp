@@ -48,8 +48,7 @@ class RestoreUpload {
       if (answer && ApiClient::is_success(*answer)) return answer->body;
       const bool may_pass = !answer || answer->status == 503;
       if (!may_pass || system_clock().steady() >= give_up_at) {
-        return answer ? fail(ErrorCode::Internal, ApiClient::error_text(*answer))
-                      : fail(answer.error());
+        return answer ? ApiClient::failure(*answer) : fail(answer.error());
       }
       ::poll(nullptr, 0, kBackoffMs);
     }
@@ -79,10 +78,11 @@ Result<void> send_restore_steps(RestoreUpload& upload, const archive::Selection&
     const auto answer =
         upload.request("POST", "/objects", json::serialize(body)).and_then(object_from);
     if (!answer) {
-      return fail(answer.error().code, answer.error().message + ". Restored " +
-                                           std::to_string(done) + " of " +
-                                           count_text(selection.keys.size(), "object") +
-                                           "; it is safe to run the command again");
+      return fail(answer.error().code,
+                  answer.error().message + ". Restored " + std::to_string(done) + " of " +
+                      count_text(selection.keys.size(), "object") +
+                      "; it is safe to run the command again",
+                  answer.error().detail);
     }
     for (const json::value& id : array_in(*answer, "skipped"))
       print_line(json::serialize(id) + " exists by now, and was left unchanged");

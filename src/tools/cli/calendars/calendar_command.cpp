@@ -46,7 +46,8 @@ Result<int> set_calendar(const Flags& flags) {
   const auto answer = client_of(flags).ask("PUT", calendar_path(name), *text);
   if (!answer) return fail(answer.error());
   if (!ApiClient::is_success(*answer))
-    return fail(ErrorCode::Io, flags.positional.back() + ": " + ApiClient::error_text(*answer));
+    return fail(ErrorCode::Io, flags.positional.back() + ": " + ApiClient::error_text(*answer),
+                ApiClient::detail_of(*answer));
   print_line("calendar " + name + " saved");
   const std::string_view warning = net::find_header(answer->headers, "X-Dkron-Warning");
   if (!warning.empty()) print_line("  warning: " + std::string(warning));

@@ -6,6 +6,7 @@
 #include <array>
 #include <boost/json.hpp>
 
+#include "lib/codec/json_fields.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/table.h"
@@ -76,8 +77,10 @@ Result<int> ask_keyring(const Flags& flags, const std::string& method, std::stri
   const auto answer = client_of(flags).ask(method, kKeysPath, std::move(body), kTimeout);
   if (!answer) return fail(answer.error());
   const bool is_report =
-      answer->status == 200 || (answer->status == 500 && answer->body.starts_with("{\"members\""));
-  if (!is_report) return fail(ErrorCode::Internal, ApiClient::error_text(*answer));
+      answer->status == 200 ||
+      (answer->status == 500 &&
+       codec::parse_object(answer->body).value_or(json::object()).contains("members"));
+  if (!is_report) return ApiClient::failure(*answer);
   return show_report(flags, answer->body, *as_json, is_list);
 }
 

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <string>
 
+#include "lib/base/error_detail.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
@@ -63,8 +64,7 @@ Result<int> list_registered_nodes(const Flags& flags) {
 // Only a cluster with managed credentials has a registry of its nodes.
 Result<int> list_cluster_nodes(const Flags& flags) {
   auto listed = list_registered_nodes(flags);
-  if (listed || listed.error().message.find("no managed credentials") == std::string::npos)
-    return listed;
+  if (listed || listed.error().detail != ErrorDetail::NoManagedCredentials) return listed;
   print_notes("note: ",
               {"this is `dkron members`, because `dkron init` did not set up this cluster"});
   return members_command().run(flags);

@@ -48,8 +48,9 @@ Result<void> send_cluster_change(const ApiClient& client, const std::string& met
                                             ". Upgrade it, or use --rpc-addr");
   }
   const std::string text = ApiClient::error_text(response);
-  const std::string hint(unknown_peer_hint(text));
-  return fail(ErrorCode::Internal, hint.empty() ? text : text + " (hint: " + hint + ")");
+  const ErrorDetail detail = ApiClient::detail_of(response);
+  const std::string hint(unknown_peer_hint(detail));
+  return fail(ErrorCode::Internal, hint.empty() ? text : text + " (hint: " + hint + ")", detail);
 }
 
 model::RaftServer read_raft_server(const json::object& row) {

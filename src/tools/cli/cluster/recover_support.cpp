@@ -126,7 +126,8 @@ Result<recover::Inspection> read_report(const std::string& where, const Flags& f
       return usage_error("a report describes one server: give a single address, not a list");
     text = client.call("GET", "/v1/recovery/report", {}, minutes(2));
   }
-  if (!text) return fail(text.error().code, where + ": " + text.error().message);
+  if (!text)
+    return fail(text.error().code, where + ": " + text.error().message, text.error().detail);
   auto report = recover::parse_report(*text);
   if (!report) return fail(report.error().code, where + ": " + report.error().message);
   return report;

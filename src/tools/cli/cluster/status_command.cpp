@@ -166,7 +166,7 @@ Result<int> print_cluster_status(const Flags& flags, bool as_json) {
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto response, client.ask("GET", "/v1/cluster/health?with_attention=true"));
   if (response.status == 403 && !as_json) print_own_attention(client);
-  if (!ApiClient::is_success(response)) return fail(ErrorCode::Io, ApiClient::error_text(response));
+  if (!ApiClient::is_success(response)) return ApiClient::failure(response, ErrorCode::Io);
   const std::string& body = response.body;
   DK_ASSIGN(const auto value, parse(body));
   const json::object* health = value.if_object();

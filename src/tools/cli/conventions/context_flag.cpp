@@ -36,7 +36,8 @@ Result<void> apply_context_flag(const Found& found, const config::Flags& flags) 
   const auto context = read_context(name);
   if (!context) {
     return fail(context.error().code,
-                with_suggestion(context.error().message, nearest_names(name, context_names())));
+                with_suggestion(context.error().message, nearest_names(name, context_names())),
+                context.error().detail);
   }
   if (flags.has("api-addr") && !context->covers(flags.get("api-addr", {})))
     return usage_error("--api-addr is not among the addresses of the context " + name);

@@ -6,12 +6,11 @@
 #include <utility>
 
 #include "lib/base/clock.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/edit_distance.h"
 #include "lib/base/text/lists.h"
-#include "lib/base/text/unknown_outcome.h"
 #include "tools/cli/conventions/operands.h"
 #include "tools/cli/conventions/spellings.h"
-#include "tools/cli/credentials.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 
@@ -127,12 +126,13 @@ Result<void> check_filter_names(const Found& found, const Flags& flags) {
 Error suggest_names(const Found& found, const Flags& flags, Error error) {
   // Another request would fail too, or count as another failed login.
   if (error.code == ErrorCode::InvalidArgument || error.code == ErrorCode::Unavailable ||
-      lacks_credentials(error) || says_outcome_unknown(error.message))
+      error.detail == ErrorDetail::CredentialsRefused ||
+      error.detail == ErrorDetail::OutcomeUnknown)
     return error;
   for (const GivenName& given : given_names(found, flags)) {
     const bool is_unnamed = given.operand.use == NameOperand::Use::Unnamed;
     // Only the list of jobs is likely to be allowed. Another would add a denial to the audit log.
-    if (error.message.starts_with("permission denied") && given.operand.kind != NameKind::Job)
+    if (error.detail == ErrorDetail::PermissionDenied && given.operand.kind != NameKind::Job)
       continue;
     if (given.operand.use == NameOperand::Use::Free || error.message.empty() ||
         !(is_unnamed || mentions_name(error.message, given.name)))

@@ -11,12 +11,12 @@
 #include <optional>
 
 #include "lib/base/clock.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/file.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "tools/cli/api_command.h"
-#include "tools/cli/credentials.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
@@ -89,7 +89,7 @@ Result<int> watch_command(const Found& found, const Flags& flags) {
   for (std::optional<WatchFrame> previous;;) {
     Result<int> status;
     DK_ASSIGN(WatchFrame frame, capture_frame([&] { status = found.command->run(flags); }));
-    if (!status && (!previous || lacks_credentials(status.error()))) {
+    if (!status && (!previous || status.error().detail == ErrorDetail::CredentialsRefused)) {
       append_frame(frame, "");
       return status;
     }

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <string_view>
 
+#include "lib/base/error_detail.h"
 #include "lib/base/file.h"
 #include "lib/base/text/manual.h"
 #include "roles/api/pages/help_link.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/api_command.h"
-#include "tools/cli/credentials.h"
 #include "tools/cli/default_addresses.h"
 
 namespace dkron::cli {
@@ -115,15 +115,18 @@ constexpr SectionRow kCommandSections[] = {
     {"version", "docs/operations/upgrade.md#checking-the-version"},
     {"", "docs/index.md"}};
 
-// By a part of the message, which is the same over REST and gRPC.
-constexpr SectionRow kErrorSections[] = {
-    {kCredentialsAdvice, "docs/operations/access-control.md#tokens"},
-    {"permission denied: ", "docs/operations/access-control.md#policies"},
-    {"cluster version", "docs/operations/upgrade.md#the-cluster-version"},
-    {"no managed credentials", "docs/operations/credentials.md#adopting-managed-credentials"},
-    {"there is no context", "docs/operations/install.md#connecting-to-the-cluster"},
-    {"the HTTP API at", "docs/operations/install.md#connecting-to-the-cluster"},
-    {"cannot reach the node", "docs/operations/install.md#connecting-to-the-cluster"}};
+std::string_view section_of_detail(ErrorDetail detail, std::string_view otherwise) {
+  switch (detail) {
+    case ErrorDetail::CredentialsRefused: return "docs/operations/access-control.md#tokens";
+    case ErrorDetail::PermissionDenied: return "docs/operations/access-control.md#policies";
+    case ErrorDetail::ClusterVersionTooLow: return "docs/operations/upgrade.md#the-cluster-version";
+    case ErrorDetail::NoManagedCredentials:
+      return "docs/operations/credentials.md#adopting-managed-credentials";
+    case ErrorDetail::UnknownContext:
+    case ErrorDetail::Unreachable: return "docs/operations/install.md#connecting-to-the-cluster";
+    default: return api::help_section_of_outage(detail, otherwise);
+  }
+}
 
 // Empty if the program was not installed with its manual.
 std::string installed_link(std::string_view section) {
@@ -160,14 +163,9 @@ std::string help_link(const Found& found, const config::Flags& flags) {
 }
 
 std::string error_link(const Found& found, const config::Flags& flags, const Error& error) {
-  const SectionRow* row = std::ranges::find_if(kErrorSections, [&error](const SectionRow& one) {
-    return error.message.find(one.key) != std::string::npos;
-  });
-  const std::string section(api::help_section_of_outage(
-      error.message,
-      row == std::end(kErrorSections) ? manual_section_of(found) : std::string(row->section)));
+  const std::string section(section_of_detail(error.detail, manual_section_of(found)));
   const bool has_server = error.code != ErrorCode::Unavailable && !flags.has("rpc-addr") &&
-                          !error.message.starts_with("cannot reach");
+                          error.detail != ErrorDetail::Unreachable;
   if (has_server) {
     if (!found.has_option("api-addr") || linked_addresses(flags).find(',') == std::string::npos)
       return section_link(section, flags);

@@ -27,10 +27,10 @@ Result<json::object> poll_pipeline_run(const ApiClient& client, const PipelineRu
   for (;; let_pass(kPipelinePollInterval)) {
     const auto response = client.ask_for_list("GET", run.path() + "?consistent=true", {});
     if (is_server_away(response) && system_clock().steady() < deadline) continue;
-    if (!response) return fail(ErrorCode::Io, response.error().message);
+    if (!response) return fail(ErrorCode::Io, response.error().message, response.error().detail);
     if (ApiClient::is_success(*response)) return object_from(response->body);
-    return fail(response->status == 404 ? ErrorCode::NotFound : ErrorCode::Io,
-                ApiClient::error_text(*response));
+    return ApiClient::failure(*response,
+                              response->status == 404 ? ErrorCode::NotFound : ErrorCode::Io);
   }
 }
 
@@ -107,7 +107,7 @@ Result<json::object> change_pipeline_run(const ApiClient& client, const Pipeline
                                          const std::string& action, const json::object& request) {
   DK_ASSIGN(const auto response,
             client.ask("POST", run.path() + "/" + action, json::serialize(request)));
-  if (!ApiClient::is_success(response)) return fail(ErrorCode::Io, ApiClient::error_text(response));
+  if (!ApiClient::is_success(response)) return ApiClient::failure(response, ErrorCode::Io);
   print_warning_of(response);
   return object_from(response.body);
 }
@@ -119,7 +119,9 @@ Result<json::object> await_pipeline_run(const ApiClient& client, PipelineRunRef 
   for (bool is_first = true;; is_first = false) {
     const Duration asked_at = system_clock().steady();
     auto current = poll_pipeline_run(client, run);
-    if (!current) return is_first ? current : fail(ErrorCode::Io, current.error().message);
+    if (!current)
+      return is_first ? current
+                      : fail(ErrorCode::Io, current.error().message, current.error().detail);
     run.id = text_of(*current, "id");
     if (!is_quiet) print_step_changes(*current, &shown);
     if (text_of(*current, "status") != "running") return current;

@@ -18,6 +18,8 @@ namespace {
 constexpr std::size_t kNamedStepsLimit = 20;
 // Deeper steps name their parents instead, so that a long chain stays readable.
 constexpr std::size_t kTreeIndentLimit = 48;
+constexpr std::string_view kOwnFailures[] = {"failed",  "partially_failed", "cancelled",
+                                             "skipped", "missed",           "unknown"};
 
 std::string step_duration(const json::object& step) {
   return text_of(step, "started_at").empty() ? "-"
@@ -126,6 +128,19 @@ std::string pipeline_notes(const json::object& run) {
   return text;
 }
 
+// The step that the run's cause names: the first that was unsuccessful, and at best not blocked.
+const json::object* find_first_failure(const json::object& run) {
+  if (!text_of(run, "cancelled_by").empty()) return nullptr;
+  const json::object* blocked = nullptr;
+  for (const json::value& value : array_in(run, "steps")) {
+    const json::object* step = value.if_object();
+    const std::string outcome = step == nullptr ? "" : text_of(*step, "outcome");
+    if (std::ranges::count(kOwnFailures, outcome) > 0) return step;
+    if (outcome == "blocked" && blocked == nullptr) blocked = step;
+  }
+  return blocked;
+}
+
 }  // namespace
 
 std::vector<std::string> strings_in(const json::object& object, std::string_view field) {
@@ -192,17 +207,15 @@ std::vector<std::string> resume_advice(const json::object& run, const std::strin
   std::vector<std::string> lines = strings_in(run, "resume_obstacles");
   for (std::string& line : lines) line.insert(0, "Note: ");
   const std::string id = text_of(run, "id");
-  bool has_doubt = false;
-  for (const json::value& value : array_in(run, "steps")) {
-    if (!value.is_object()) continue;
-    const json::object& step = value.get_object();
-    has_doubt |= is_true(step, "may_have_run");
-    if (text_of(step, "changed") == "deleted" &&
-        text_of(run, "cause").starts_with("step " + text_of(step, "job") + " "))
-      lines.push_back(fmt::format(
-          "To go on without it: dkron pipeline mark {} {} --pipeline {} --done --reason deleted",
-          text_of(step, "job"), id, job));
+  const json::object* failure = find_first_failure(run);
+  if (failure != nullptr && text_of(*failure, "changed") == "deleted") {
+    lines.push_back(fmt::format(
+        "To go on without it: dkron pipeline mark {} {} --pipeline {} --done --reason deleted",
+        text_of(*failure, "job"), id, job));
   }
+  const bool has_doubt = std::ranges::any_of(array_in(run, "steps"), [](const json::value& step) {
+    return step.is_object() && is_true(step.get_object(), "may_have_run");
+  });
   const std::string resume = "dkron pipeline resume " + job + " " + id;
   if (is_true(run, "can_resume"))
     lines.push_back(has_doubt ? "If it is safe to repeat what may have run: " + resume +

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <thread>
 
+#include "lib/base/error_detail.h"
 #include "lib/base/try.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/jobs/import_source.h"
@@ -63,7 +64,7 @@ bool import_histories(ImportSource& source, const migrate::JobList& list,
     // An older cluster lacks the route or the cluster version, and gets the definitions only.
     const ErrorCode code = sent.error().code;
     if (code == ErrorCode::NotFound) continue;
-    if (sent.error().message.find("cluster version") != std::string::npos) break;
+    if (sent.error().detail == ErrorDetail::ClusterVersionTooLow) break;
     is_complete = false;
     if (code == ErrorCode::Unavailable) break;
   }

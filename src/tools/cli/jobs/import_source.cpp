@@ -1,5 +1,6 @@
 #include "tools/cli/jobs/import_source.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdlib>
 #include <functional>
@@ -7,6 +8,7 @@
 #include <utility>
 
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/file.h"
 #include "lib/base/text/json_writer.h"
 #include "tools/cli/api_addresses.h"
@@ -86,10 +88,11 @@ Result<ApiClient> find_source_leader(const ApiClient& client) {
 
 Result<migrate::Response> to_response(Result<net::FetchResult> answer) {
   if (!answer) return fail(answer.error());
-  return migrate::Response{
-      answer->status,
-      ApiClient::is_success(*answer) ? std::move(answer->body) : ApiClient::error_text(*answer),
-      std::string(net::find_header(answer->headers, "Date"))};
+  std::string date(net::find_header(answer->headers, "Date"));
+  if (ApiClient::is_success(*answer))
+    return migrate::Response{answer->status, std::move(answer->body), std::move(date)};
+  return migrate::Response{answer->status, ApiClient::error_text(*answer), std::move(date),
+                           ApiClient::detail_of(*answer)};
 }
 
 // Sends each request to whichever server leads the source, because the others read stale jobs. All
@@ -154,13 +157,12 @@ class SourceLeader {
 Result<std::string> list_source_jobs(const ApiClient& client) {
   auto list = client.get_list("/v1/jobs");
   if (list) return std::move(list->body);
-  // The usual advice names the credentials for this cluster.
+  if (list.error().detail != ErrorDetail::CredentialsRefused) return fail(list.error());
+  // The usual advice, which ends the message, names the credentials for this cluster.
   std::string why = list.error().message;
-  if (const std::size_t advice = why.find(kCredentialsAdvice); advice != std::string::npos) {
-    why.resize(advice);
-    why += "Set DKRON_SOURCE_TOKEN, or put USER:PASSWORD@ into the address";
-  }
-  return fail(list.error().code, why);
+  why.resize(std::min(why.size(), why.rfind(kCredentialsAdvice)));
+  return fail(list.error().code,
+              why + "Set DKRON_SOURCE_TOKEN, or put USER:PASSWORD@ into the address");
 }
 
 Result<ImportSource> open_api(const std::string& address, bool needs_leader) {

@@ -181,7 +181,8 @@ Result<void> apply_step(const JobStore& store, std::string_view noun, const Step
     return fail(ErrorCode::Io,
                 fmt::format("{}: {}\nStopped. The changes listed so far were made; the remaining "
                             "ones were not sent",
-                            label, warning.error().message));
+                            label, warning.error().message),
+                warning.error().detail);
   }
   print_line(fmt::format("{} {}", label, kOutcomes[static_cast<std::size_t>(step.action)]));
   if (!warning->empty()) print_line("  warning: " + *warning);

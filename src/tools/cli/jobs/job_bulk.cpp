@@ -36,8 +36,8 @@ Result<json::object> post_bulk(const ApiClient& client, const std::string& path,
     return fail(ErrorCode::Unsupported, "the server is too old to select jobs by filter");
   // Conflict: the server has refused the request as a whole.
   if (!ApiClient::is_success(response))
-    return fail(response.status < 500 ? ErrorCode::Conflict : ErrorCode::Io,
-                ApiClient::error_text(response));
+    return ApiClient::failure(response,
+                              response.status < 500 ? ErrorCode::Conflict : ErrorCode::Io);
   if (path.ends_with("&dry_run=true")) print_warning_of(response);
   return object_from(response.body);
 }
@@ -58,10 +58,12 @@ Result<int> send_bulk_requests(const ApiClient& client, const std::string& actio
                                const std::string& path, std::string cursor, std::string condition) {
   std::uint64_t succeeded = 0, unchanged = 0, failed = 0, unknown = 0;
   std::string stopped;
+  ErrorDetail detail{};
   do {
     const auto part = post_bulk(client, path + std::exchange(condition, ""), cursor);
     if (!part) {
       stopped = part.error().message;
+      detail = part.error().detail;
       if (part.error().code != ErrorCode::Conflict)
         stopped +=
             "\nThe last request may have reached up to 1000 jobs that are not counted above.";
@@ -87,8 +89,10 @@ Result<int> send_bulk_requests(const ApiClient& client, const std::string& actio
   if (stopped.empty()) return failed + unknown == 0 ? 0 : 1;
   // The other actions are harmless to repeat from the start, which also covers the failed jobs.
   const bool needs_cursor = action == "run" && !cursor.empty();
-  return fail(ErrorCode::Io, stopped + "\nTo continue, run the command again" +
-                                 (needs_cursor ? " with --cursor " + cursor : ""));
+  return fail(ErrorCode::Io,
+              stopped + "\nTo continue, run the command again" +
+                  (needs_cursor ? " with --cursor " + cursor : ""),
+              detail);
 }
 
 Result<int> change_jobs_by_filter(const Flags& flags, const std::string& action) {

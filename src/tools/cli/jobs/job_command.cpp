@@ -31,8 +31,7 @@ Result<int> toggle_jobs(const Flags& flags, bool disable) {
   const std::string action = disable ? "/toggle?disabled=true" : "/toggle?disabled=false";
   for (const std::string& name : flags.positional) {
     DK_ASSIGN(const auto answer, client.ask("POST", job_path(name) + action));
-    if (!ApiClient::is_success(answer))
-      return fail(ErrorCode::Internal, ApiClient::error_text(answer));
+    if (!ApiClient::is_success(answer)) return ApiClient::failure(answer);
     print_warning_of(answer);
     print_line("job " + name + (disable ? " disabled" : " enabled"));
   }

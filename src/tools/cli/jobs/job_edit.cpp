@@ -134,7 +134,8 @@ Result<int> edit_job(const Flags& flags) {
   return fail(ErrorCode::Conflict,
               fmt::format("{}\nYour edit is kept in {}\nCompare it with `dkron job diff FILE`, and "
                           "save it with `dkron job apply FILE`",
-                          saved.error().message, edit.file));
+                          saved.error().message, edit.file),
+              saved.error().detail);
 }
 
 }  // namespace

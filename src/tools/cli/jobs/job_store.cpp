@@ -53,8 +53,7 @@ Result<jobfile::Stored<T>> to_stored(const Result<net::FetchResult>& response, R
   if (response->status == 404 || response->status == 403)
     return jobfile::Stored<T>{.is_unknown = response->status == 403,
                               .is_denied = response->status == 403};
-  if (!ApiClient::is_success(*response))
-    return fail(ErrorCode::Io, ApiClient::error_text(*response));
+  if (!ApiClient::is_success(*response)) return ApiClient::failure(*response, ErrorCode::Io);
   return read(response->body).map([](T&& value) { return jobfile::Stored<T>{std::move(value)}; });
 }
 
@@ -80,21 +79,22 @@ Result<std::vector<T>> fetch_each(const ApiClient& client, const std::string& pa
 Result<std::string> warning_of_write(const Result<net::FetchResult>& response) {
   if (!response) return fail(response.error());
   if (response->status == 412) return fail(ErrorCode::Conflict, kChangedSincePlan);
-  if (!ApiClient::is_success(*response))
-    return fail(ErrorCode::Io, ApiClient::error_text(*response));
+  if (!ApiClient::is_success(*response)) return ApiClient::failure(*response, ErrorCode::Io);
   return std::string(net::find_header(response->headers, "X-Dkron-Warning"));
 }
 
 Result<std::vector<std::string>> warnings_of_dry_run(const Result<net::FetchResult>& response) {
-  if (!response) return fail(ErrorCode::Unavailable, response.error().message);
-  // A missing pool is also reported with status 404.
-  if ((response->status == 404 && !ApiClient::error_text(*response).starts_with("pool ")) ||
-      response->status == 405) {
+  if (!response)
+    return fail(ErrorCode::Unavailable, response.error().message, response.error().detail);
+  // A missing pool is also reported with status 404. A server that names its errors has the route.
+  const bool lacks_route =
+      response->status == 405 ||
+      (response->status == 404 && !ApiClient::error_text(*response).starts_with("pool "));
+  if (lacks_route && !ApiClient::names_its_error(*response)) {
     return fail(ErrorCode::Unsupported,
                 "the server is too old to check permissions, secrets and the cluster version");
   }
-  if (!ApiClient::is_success(*response))
-    return fail(ErrorCode::Io, ApiClient::error_text(*response));
+  if (!ApiClient::is_success(*response)) return ApiClient::failure(*response, ErrorCode::Io);
   DK_ASSIGN(const auto body, view_response(response->body, codec::ValueKind::Map));
   std::vector<std::string> warnings;
   for (const auto& entry : json_field(body, "warnings")) warnings.push_back(entry.value.text());

@@ -110,9 +110,10 @@ Result<std::optional<Duration>> observe_duration(const ApiClient& client, const 
       client, job_path(job) + "/executions?_sort=finished_at&_order=DESC&output_size_limit=0" +
                   "&_start=0&_end=" + std::to_string(kObservedExecutions));
   if (!executions) {
-    return fail(ErrorCode::Io, "cannot read the executions of job " + job + ": " +
-                                   executions.error().message +
-                                   ". With --duration for that job, they are not needed");
+    return fail(ErrorCode::Io,
+                "cannot read the executions of job " + job + ": " + executions.error().message +
+                    ". With --duration for that job, they are not needed",
+                executions.error().detail);
   }
   std::vector<Duration> durations;
   for (const json::value& value : *executions) {

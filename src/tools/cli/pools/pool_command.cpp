@@ -79,7 +79,7 @@ Result<int> show_waiting(const Flags& flags) {
   std::string path = "/v1/waiting?_end=" + std::to_string(limit);
   if (!flags.positional.empty()) {
     DK_ASSIGN(const auto pool, client_of(flags).ask("GET", pool_path(flags.positional.front())));
-    if (pool.status == 404) return fail(ErrorCode::NotFound, ApiClient::error_text(pool));
+    if (pool.status == 404) return ApiClient::failure(pool, ErrorCode::NotFound);
     path += "&pool=" + net::encode_query(flags.positional.front());
   }
   return print_list(flags, kPoolWaitingOptions, path, waiting_table);
@@ -131,7 +131,7 @@ Result<int> apply_pool(const Flags& flags) {
   const bool is_new = stored.status == 404;
   json::object before;
   if (!is_new) {
-    if (!ApiClient::is_success(stored)) return fail(ErrorCode::Io, ApiClient::error_text(stored));
+    if (!ApiClient::is_success(stored)) return ApiClient::failure(stored, ErrorCode::Io);
     DK_ASSIGN(before, object_from(stored.body));
     pool.insert(before.begin(), before.end());
   }

@@ -100,8 +100,8 @@ class SwitchFollower {
     DK_ASSIGN(const auto response,
               client_.ask(method, path, std::move(body), kSwitchRequestTimeout));
     if (ApiClient::is_success(response)) return object_from(response.body);
-    return fail(response.status >= 500 ? ErrorCode::Unavailable : ErrorCode::Internal,
-                ApiClient::error_text(response));
+    return ApiClient::failure(
+        response, response.status >= 500 ? ErrorCode::Unavailable : ErrorCode::Internal);
   }
 
   // The health report is cheaper, but it has the regions only while there is a standby.
@@ -130,7 +130,8 @@ Result<void> complete_switch(SwitchFollower follower, Duration timeout) {
           ErrorCode::Unavailable,
           "gave up waiting for the switch: " + outcome.error().message +
               (follower.has_started() ? "\nIt continues" : "\nIf it started, it continues") +
-              " by itself. See `dkron region status`");
+              " by itself. See `dkron region status`",
+          outcome.error().detail);
     }
     let_pass(kSwitchPollInterval);
     follower.choose_server_again();

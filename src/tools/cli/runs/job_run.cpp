@@ -107,8 +107,7 @@ Result<int> report_end(const ApiClient& client, const std::string& name, const s
     print_line("job " + name + (is_ephemeral ? ": success" : ": deleted while running"));
     return is_ephemeral ? 0 : 1;
   }
-  if (!ApiClient::is_success(*answer))
-    return fail(ErrorCode::Internal, ApiClient::error_text(*answer));
+  if (!ApiClient::is_success(*answer)) return ApiClient::failure(*answer);
   const auto executions = parse(answer->body);
   if (!executions || !executions->is_array())
     return fail(ErrorCode::Corrupt, "the server's response is not a list");
@@ -207,8 +206,7 @@ Result<void> stream_run(const ApiClient& client, const std::string& name,
     if (is_server_away(response) && system_clock().steady() - reached_at < kAwayLimit) continue;
     if (!response) return fail(response.error());
     if (response->status == 404) return {};  // The job has been deleted.
-    if (!ApiClient::is_success(*response))
-      return fail(ErrorCode::Internal, ApiClient::error_text(*response));
+    if (!ApiClient::is_success(*response)) return ApiClient::failure(*response);
     const auto run = object_from(response->body);
     if (!run) return fail(run.error());
     if (is_true(*run, "waiting") && reached_at >= note_at) {
@@ -309,8 +307,7 @@ Result<int> start_run(const Flags& flags, const std::string& name, const std::st
   const auto answer =
       waits ? run_to_the_end(client, path, body) : client.ask("POST", path, std::move(body));
   if (!answer) return fail(answer.error());
-  if (!ApiClient::is_success(*answer))
-    return fail(ErrorCode::Internal, ApiClient::error_text(*answer));
+  if (!ApiClient::is_success(*answer)) return ApiClient::failure(*answer);
   print_warning_of(*answer);
   const std::string group(net::find_header(answer->headers, "X-Dkron-Group"));
   print_line("job " + name + " started, group " + (group.empty() ? "unknown" : group));

@@ -46,7 +46,7 @@ Result<int> set_secret(const Flags& flags) {
     return fail(ErrorCode::TooLarge, "the secret's value is larger than 64 KiB");
   const auto answer = client_of(flags).ask("PUT", "/v1/secrets/" + name, std::move(*value));
   if (!answer) return fail(answer.error());
-  if (!ApiClient::is_success(*answer)) return fail(ErrorCode::Io, ApiClient::error_text(*answer));
+  if (!ApiClient::is_success(*answer)) return ApiClient::failure(*answer, ErrorCode::Io);
   print_line("secret " + name + " saved");
   const std::string_view warning = net::find_header(answer->headers, "X-Dkron-Warning");
   if (!warning.empty()) print_line("  warning: " + std::string(warning));

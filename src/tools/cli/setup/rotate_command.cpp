@@ -39,8 +39,8 @@ class CredentialsClient {
   Result<json::object> call(const std::string& method, const std::string& path = "") {
     DK_ASSIGN(const auto response, client_.ask(method, "/v1/credentials" + path));
     if (!ApiClient::is_success(response)) {
-      return fail(response.status >= 500 ? ErrorCode::Unavailable : ErrorCode::Internal,
-                  ApiClient::error_text(response));
+      return ApiClient::failure(
+          response, response.status >= 500 ? ErrorCode::Unavailable : ErrorCode::Internal);
     }
     DK_ASSIGN(auto status, object_from(response.body));
     if (!status.contains("keys"))
@@ -117,7 +117,8 @@ Result<json::object> await_rotation(CredentialsClient& client, const std::string
     if (system_clock().steady() - start >= timeout) {
       return fail(ErrorCode::Unavailable,
                   "the rotation has not finished: " + obstacle +
-                      ". It continues by itself; see `dkron rotate status`");
+                      ". It continues by itself; see `dkron rotate status`",
+                  status ? ErrorDetail() : status.error().detail);
     }
     ::poll(nullptr, 0, kRotationPollMs);
   }
