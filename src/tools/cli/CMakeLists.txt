@@ -41,4 +41,4 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_
 endif()
 dkron_take_headers(dkron dkron_common_headers)
 set_target_properties(dkron PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-dkron_test(cli DEPS dkron_cli)
+dkron_test(cli DEPS dkron_cli DATA roles/api/openapi.json)

@@ -2,6 +2,7 @@
 
 #include "agent/agent.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/settings.h"
 
@@ -23,7 +24,8 @@ Command part_command(const std::string& name) {
   command.name = name;
   command.is_hidden = true;
   command.takes = Command::Arguments::Raw;
-  command.run = [name](const config::Flags&) -> Result<int> {
+  command.output = no_data_because("it only fails");
+  command.run = [name](const config::Flags&) -> Result<Reply> {
     return fail(
         ErrorCode::Unsupported,
         "the " + name + " executor is built into `dkron agent` and cannot be started separately");
@@ -53,8 +55,9 @@ Command agent_command(std::vector<std::string> command_line) {
   command.error_status = agent::invalid_settings_status();
   // Refusing a stray argument would keep an installed service from starting after an upgrade.
   command.takes = Command::Arguments::Any;
+  command.output = no_data_because("it runs a node, and each of its flags is a setting");
   command.run = [command_line =
-                     std::move(command_line)](const config::Flags& flags) -> Result<int> {
+                     std::move(command_line)](const config::Flags& flags) -> Result<Reply> {
     for (const std::string& argument : flags.positional) {
       std::fprintf(stderr,
                    "warning: ignoring argument %s: `dkron agent` takes no arguments. To give a "
@@ -64,9 +67,10 @@ Command agent_command(std::vector<std::string> command_line) {
     auto sources = process_settings();
     if (!sources) return fail(sources.error());
     sources->flags = flags;
-    if (flags.get("check-config", config::agent_options()) == "true")
-      return check_sources(*sources);
-    return agent::run_agent(*sources, command_line);
+    const bool only_checks = flags.get("check-config", config::agent_options()) == "true";
+    DK_ASSIGN(const int status,
+              only_checks ? check_sources(*sources) : agent::run_agent(*sources, command_line));
+    return Reply{.status = status};
   };
   return command;
 }

@@ -14,10 +14,9 @@
 #include "lib/codec/json_fields.h"
 #include "tools/cli/contexts.h"
 #include "tools/cli/credentials.h"
-#include "tools/cli/jobs/job_files.h"
 #include "tools/cli/default_addresses.h"
+#include "tools/cli/jobs/job_files.h"
 #include "tools/cli/time_text.h"
-#include "tools/jobfile/tree.h"
 
 namespace dkron::cli {
 namespace {
@@ -88,28 +87,29 @@ ApiClient client_for(const std::string& address, const Flags& flags) {
   return client;
 }
 
-Result<bool> wants_json(const Flags& flags, std::span<const Option> options) {
-  const std::string format = flags.get("format", options);
-  if (format == "json" || format == "yaml") return true;
-  const auto option = std::ranges::find(options, kFormat.name, &Option::name);
-  if (option->standard != kFormat.standard) return usage_error("--format must be json or yaml");
-  if (format != "table") return usage_error("--format must be table, json or yaml");
-  return false;
+Result<Reply> fetch_document(const Flags& flags, const std::string& path) {
+  DK_ASSIGN(std::string body, client_of(flags).call("GET", path + "?pretty"));
+  return Reply{.body = std::move(body)};
 }
 
-std::string formatted(const Flags& flags, const std::string& json_text) {
-  if (flags.get("format", std::array{kFormat}) != "yaml") return json_text;
-  // Text that is not JSON is printed as it is.
-  return jobfile::json_to_yaml(json_text).value_or(json_text);
-}
-
-Result<int> print_document(const Flags& flags, const std::string& path) {
-  if (auto format = wants_json(flags, std::array{kDocumentFormat}); !format)
-    return fail(format.error());
-  const auto body = client_of(flags).call("GET", path + "?pretty");
-  if (!body) return fail(body.error());
-  print_line(formatted(flags, *body));
-  return 0;
+Result<Reply> fetch_list(const Flags& flags, const std::string& path, std::string_view end_field) {
+  std::optional<Instant> since;
+  if (!end_field.empty() && flags.has(kSince.name)) {
+    DK_ASSIGN(since, read_time_argument(flags.get(kSince.name, {})));
+  }
+  DK_ASSIGN(auto list, client_of(flags).get_list(path));
+  Reply reply;
+  DK_ASSIGN(reply.data, parse(list.body));
+  json::array* entries = reply.data.if_array();
+  if (entries == nullptr) return fail(ErrorCode::Corrupt, "the server's response is not a list");
+  if (since && drop_ended_before(*since, end_field, entries)) return reply;
+  reply.body = std::move(list.body);
+  const std::int64_t total = config::read_int(net::find_header(list.headers, "X-Total-Count"));
+  if (std::ssize(*entries) < total) {
+    reply.notes.push_back("note: showing " + std::to_string(entries->size()) + " of " +
+                          std::to_string(total) + "; raise --limit to see more");
+  }
+  return reply;
 }
 
 Result<json::value> parse(const std::string& text) {
@@ -199,37 +199,6 @@ void print(const std::string& text) {
 void print_line(std::string text) {
   if (!text.ends_with('\n')) text += '\n';
   print(escape_control_characters_in_lines(text));
-}
-
-Result<int> print_list(const Flags& flags, std::span<const Option> options, const std::string& path,
-                       const std::function<std::string(const json::array&)>& to_table,
- std::string_view end_field) {
-  const auto as_json = wants_json(flags, options);
-  if (!as_json) return fail(as_json.error());
-  std::optional<Instant> since;
-  if (!end_field.empty() && flags.has(kSince.name)) {
-    DK_ASSIGN(since, read_time_argument(flags.get(kSince.name, options)));
-  }
-  const auto list = client_of(flags).get_list(path);
-  if (!list) return fail(list.error());
-  auto value = parse(list->body);
-  if (!value) return fail(value.error());
-  if (!value->is_array()) return fail(ErrorCode::Corrupt, "the server's response is not a list");
-  const bool is_cut = since && drop_ended_before(*since, end_field, &value->get_array());
-  if (*as_json) {
-    print_line(formatted(flags, is_cut ? json::serialize(*value) : list->body));
-  } else {
-    print(to_table(value->as_array()));
-  }
-  const auto shown = static_cast<std::int64_t>(value->as_array().size());
-  const std::int64_t total = config::read_int(net::find_header(list->headers, "X-Total-Count"));
-  if (shown < total && !is_cut) {
-    std::fflush(stdout);
-    const std::string note = "note: showing " + std::to_string(shown) + " of " +
-                             std::to_string(total) + "; raise --limit to see more\n";
-    std::fputs(note.c_str(), stderr);
-  }
-  return 0;
 }
 
 }  // namespace dkron::cli

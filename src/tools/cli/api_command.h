@@ -7,8 +7,6 @@
 #include <array>
 #include <boost/json/fwd.hpp>
 #include <cstdint>
-#include <functional>
-#include <span>
 #include <string>
 #include <string_view>
 
@@ -25,26 +23,23 @@ using config::Type;
 inline constexpr Option kApiAddr{"api-addr", Type::String, "http://127.0.0.1:8080",
                                  "Address of a server's HTTP API, or up to 16 separated by commas\n"
                                  "(environment: DKRON_API_ADDR)"};
-inline constexpr Option kFormat{"format", Type::String, "table",
-                                "Output format: table, json or yaml"};
 inline constexpr Option kDocumentFormat{"format", Type::String, "json",
                                         "Output format: json or yaml"};
 inline constexpr Option kSince{"since", Type::String, "",
  "Omit what ended before this time, such as 2h, yesterday or a date"};
 inline constexpr std::array kPlainOptions{kApiAddr};
-inline constexpr std::array kDocumentOptions{kApiAddr, kDocumentFormat};
 
 // The address is that of the flag, the environment, --config or the context, or else the default.
 ApiClient client_of(const Flags& flags);
 // With the certificates and credentials of credentials.h, or else those of a context that has the
 // address.
 ApiClient client_for(const std::string& address, const Flags& flags);
-// Whether --format asks for data (JSON or YAML) instead of a table; `options` are the command's.
-Result<bool> wants_json(const Flags& flags, std::span<const Option> options);
-// The JSON text, converted to YAML if --format asks for that.
-std::string formatted(const Flags& flags, const std::string& json_text);
-// For a command with kDocumentFormat: prints what a GET of `path` returns.
-Result<int> print_document(const Flags& flags, const std::string& path);
+// For a document: what a GET of `path` returns.
+Result<Reply> fetch_document(const Flags& flags, const std::string& path);
+// For a list: what a GET of `path` returns, with a note if that is only a part. For a command with
+// kSince, the list is newest first, and `end_field` has the end of each entry.
+Result<Reply> fetch_list(const Flags& flags, const std::string& path,
+                         std::string_view end_field = {});
 
 Result<json::value> parse(const std::string& text);                      // An answer of the server.
 std::string text_of(const json::object& object, std::string_view name);  // "" when absent.
@@ -66,10 +61,5 @@ Result<std::string> read_input(const std::string& file);  // "-": standard input
 std::string count_text(std::uint64_t count, std::string_view noun);
 void print(const std::string& text);
 void print_line(std::string text);  // Ends with one line break; escapes control characters.
-// What a GET of `path` lists: by `to_table`, or as it came, as --format says. Gives 0. For a
-// command with kSince, the list is newest first, and `end_field` has the end of each entry.
-Result<int> print_list(const Flags& flags, std::span<const Option> options, const std::string& path,
-                       const std::function<std::string(const json::array&)>& to_table,
- std::string_view end_field = {});
 
 }  // namespace dkron::cli

@@ -17,6 +17,7 @@
 #include "tools/cli/conventions/watch.h"
 #include "tools/cli/default_addresses.h"
 #include "tools/cli/help/manual_links.h"
+#include "tools/cli/output/printing.h"
 #include "tools/cli/usage.h"
 
 namespace dkron::cli {
@@ -71,7 +72,7 @@ void expand_short_flags(const Found& found, std::vector<std::string>* arguments)
   for (std::size_t i = 0; i < arguments->size() && (*arguments)[i] != "--"; ++i) {
     std::string& word = (*arguments)[i];
     if (word.size() > 1 && word[0] == '-' && word[1] >= '0' && word[1] <= '9' &&
-        command.arguments.find("TIME") != std::string::npos)
+        command.operands.usage.find("TIME") != std::string::npos)
       word.insert(0, "now");
     if (const auto flag = short_flags.find(word.substr(0, 2)); flag != short_flags.end()) {
       if (word.size() > 2 && word[2] != '=') word.insert(2, "=");
@@ -82,18 +83,6 @@ void expand_short_flags(const Found& found, std::vector<std::string>* arguments)
     });
     if (word.starts_with("--") && word.find('=') == std::string::npos && !is_boolean) ++i;
   }
-}
-
-Result<void> check_argument_count(const Found& found, const config::Flags& flags) {
-  const Command& command = *found.command;
-  const std::string& names = command.arguments;
-  if (command.takes != Command::Arguments::Declared || names.find("...") != names.npos) return {};
-  const std::size_t limit =
-      names.empty() ? 0 : static_cast<std::size_t>(std::ranges::count(names, ' ')) + 1;
-  if (flags.positional.size() <= limit) return {};
-  return usage_error("unexpected argument " + go::quote(flags.positional[limit]) + ": `" +
-                     found.path + "` takes " + (names.empty() ? "no arguments" : "only " + names) +
-                     (command.argument_advice.empty() ? "" : ". " + command.argument_advice));
 }
 
 Result<void> check_flag_rules(const Found& found, const config::Flags& flags) {
@@ -162,18 +151,20 @@ void drop_list_word(const Found& found, config::Flags* flags) {
 Result<void> prepare_flags(const Found& found, config::Flags* flags) {
   DK_TRY(apply_context_flag(found, *flags));
   drop_list_word(found, flags);
-  DK_TRY(check_argument_count(found, *flags));
+  DK_TRY(check_extra_operands(found, *flags));
   DK_TRY(rename_range_flags(found, flags));
   sign_time_offsets(found, flags);
   if (found.command->takes_api_variable) DK_TRY(add_api_variable(*found.command, flags));
   DK_TRY(check_flag_rules(found, *flags));
-  return check_targets(found, *flags);
+  DK_TRY(check_targets(found, *flags));
+  DK_TRY(check_required_operands(found, *flags));
+  return check_format(*found.command, *flags);
 }
 
 Result<int> run_prepared(const Found& found, const config::Flags& flags) {
   DK_TRY(check_filter_names(found, flags));
   if (is_view(found) && flags.is_on(kWatchOption.name)) return watch_command(found, flags);
-  return found.command->run(flags);
+  return run_and_print(*found.command, flags);
 }
 
 int run_command(const Found& found, std::vector<std::string> arguments) {

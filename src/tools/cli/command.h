@@ -3,8 +3,8 @@
 // The tree is built in main.cpp; dispatch() finds the command, reads its flags and runs it, or
 // prints help. Layout and words follow the reference's (spec cli 1, 2); an error is printed once,
 // on stderr, with the usage text only when the flags were wrong; commands that the reference does
-// not have name their --help instead. What all commands have in common is in conventions/, and
-// their examples and links to the manual are in help/.
+// not have name their --help instead. What all commands have in common is in conventions/, how
+// they print is in output/, and their examples and links to the manual are in help/.
 #pragma once
 
 #include <functional>
@@ -12,10 +12,12 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "domain/config/flags.h"
 #include "lib/base/error.h"
+#include "tools/cli/output/output.h"
 
 namespace dkron::cli {
 
@@ -28,21 +30,49 @@ struct FlagRule {
   std::string other;
 };
 
+// The arguments of a command that are not flags. dispatch() checks them, so the command can rely on
+// those that are required: they are there, and not empty.
+struct Operands {
+  // Without an error for missing operands, none is required.
+  Operands(const char* words = "", const char* error = "") : usage(words), if_missing(error) {}
+
+  Operands unless(std::vector<std::string> flags) && {
+    alternatives = std::move(flags);
+    return std::move(*this);
+  }
+  Operands refusing_empty(const char* error) && {
+    if_empty = error;
+    return std::move(*this);
+  }
+  Operands never_quoted() && {
+    may_be_secret = true;
+    return std::move(*this);
+  }
+
+  // As the help shows them: "NAME [EXECUTION]" or "FILE...". Those before the first bracket are
+  // required, and at least one if there is an `if_missing`.
+  std::string usage;
+  std::string if_missing;
+  std::vector<std::string> alternatives{};  // With one of these flags, none is required.
+  std::string if_empty{};                   // If set, no operand at all may be empty.
+  bool may_be_secret = false;               // One too many is reported with `if_missing`.
+};
+
 struct Command {
   std::string name;
   std::string summary;      // One line for the list of commands.
   std::string description;  // Head of the help text; empty: the summary.
-  std::string arguments;    // Shown behind the name: "NAME", "[flags]" is added.
+  Operands operands;
   std::span<const config::Option> options;
-  // Gives the exit status. An Error becomes "Error: ..." and status 1; one without a text was told
-  // already.
-  std::function<Result<int>(const config::Flags&)> run;  // Null for a group.
-  std::vector<Command> commands;
+  // An Error becomes "Error: ..." and status 1; one without a text was told already.
+  std::function<Result<Reply>(const config::Flags&)> run;  // Null for a group.
+  Output output{};
+  std::vector<Command> commands{};
   std::span<const config::Option> shared{};  // Flags of this command and of all below it.
   bool is_ours = false;    // The reference has no such command; counts for those below, too.
   bool is_hidden = false;  // Not in lists.
   enum class Arguments {
-    Declared,  // At most those that `arguments` names. The command reports missing ones itself.
+    Declared,  // Those that `operands` declares.
     Any,       // The command handles any number.
     None,      // An argument is reported as an unknown command.
     Raw        // Flags are passed as arguments too.

@@ -8,6 +8,9 @@
 
 namespace dkron::cli {
 
+// Fills in `root`, which must stay where it is. `arguments` is the command line.
+void build_command_tree(const std::vector<std::string>& arguments, Command* root);
+
 // `root`: the whole tree, which outlives the command.
 Command acl_command();
 Command agent_command(std::vector<std::string> command_line);

@@ -10,6 +10,7 @@
 #include "tools/cli/conventions/context_flag.h"
 #include "tools/cli/conventions/operands.h"
 #include "tools/cli/conventions/spellings.h"
+#include "tools/cli/output/printing.h"
 
 namespace dkron::cli {
 namespace {
@@ -64,8 +65,7 @@ int offer_flags(const std::vector<Option>& options, const Candidates& candidates
 int offer_values(const Found& found, const Flags& before, const std::string& word,
                  const Candidates& candidates) {
   if (word == "--format") {
-    if (Flags().get("format", found.options()) == "table") candidates.offer("table", "");
-    for (const char* format : {"json", "yaml"}) candidates.offer(format, "");
+    for (const auto format : formats_of(*found.command)) candidates.offer(std::string(format), "");
     return kNoFiles;
   }
   const auto operand = find_name_operand(found, word);
@@ -133,14 +133,15 @@ Command script_command(const ShellScript& script) {
       "Generates the completion script for " + command.name + ".\n" + script.how_to_load;
   command.options = kCompletionOptions;
   command.takes = Command::Arguments::None;
+  command.output = no_data_because("it prints a script for a shell");
   command.reads_config = false;
-  command.run = [&script](const config::Flags& flags) -> Result<int> {
+  command.run = [&script](const config::Flags& flags) -> Result<Reply> {
     const bool is_short = config::read_bool(flags.get("no-descriptions", kCompletionOptions));
     const std::string mark = "%ask%";
     std::string text = script.text;
     text.replace(text.find(mark), mark.size(), is_short ? "__completeNoDesc" : "__complete");
     std::fputs(text.c_str(), stdout);
-    return 0;
+    return Reply{};
   };
   return command;
 }
@@ -161,9 +162,10 @@ Command complete_command(const Command& root, bool with_texts) {
   command.name = with_texts ? "__complete" : "__completeNoDesc";
   command.is_hidden = true;
   command.takes = Command::Arguments::Raw;
-  command.run = [&root, with_texts](const config::Flags& flags) -> Result<int> {
+  command.output = no_data_because("the completion scripts read its lines");
+  command.run = [&root, with_texts](const config::Flags& flags) -> Result<Reply> {
     std::printf(":%d\n", complete(root, flags.positional, with_texts));
-    return 0;
+    return Reply{};
   };
   return command;
 }

@@ -82,7 +82,7 @@ Command doc_command(const Command& root) {
       "generators.";
   command.options = kDocOptions;
   command.reads_config = false;
-  command.run = [&root](const config::Flags& flags) -> Result<int> {
+  command.run = [&root](const config::Flags& flags) -> Result<Reply> {
     const std::string directory = flags.get("dir", kDocOptions);
     std::error_code error;
     if (!std::filesystem::exists(directory, error)) {
@@ -92,8 +92,7 @@ Command doc_command(const Command& root) {
     std::printf("Generating Dkron command-line documentation in %s ...\n", directory.c_str());
     if (auto written = write_pages(root, {}, nullptr, directory); !written)
       return fail(written.error());
-    std::printf("Done.\n");
-    return 0;
+    return Reply{.data = boost::json::object{{"directory", directory}}, .text = "Done."};
   };
   return command;
 }

@@ -11,10 +11,11 @@ Command help_command(const Command& root) {
   command.name = "help";
   command.summary = "Show help for a command";
   command.description = "Shows the usage and flags of a command.";
-  command.arguments = "[command]";
+  command.operands = "[command]";
   command.takes = Command::Arguments::Any;
   command.reads_config = false;
-  command.run = [&root](const config::Flags& flags) -> Result<int> {
+  command.output = no_data_because("it prints the same as --help");
+  command.run = [&root](const config::Flags& flags) -> Result<Reply> {
     std::vector<std::string> words = flags.positional;
     const Found found = find_command(root, &words);
     if (!words.empty() && found.command != &root)
@@ -25,7 +26,7 @@ Command help_command(const Command& root) {
         is_unknown ? "Unknown help topic [`" + words.front() + "`]\n" + usage_text(found)
                    : help_text(found, flags);
     std::fwrite(text.data(), 1, text.size(), is_unknown ? stderr : stdout);
-    return is_unknown ? 1 : 0;
+    return Reply{.status = is_unknown ? 1 : 0};
   };
   return command;
 }

@@ -12,6 +12,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/text/saved_text.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -78,7 +79,7 @@ std::string progress_line(std::string_view label, double fraction, Duration elap
   // An estimate from less than this is mostly noise.
   if (fraction >= 0.01 && elapsed >= seconds(1)) {
     const double left = std::ceil(to_seconds(elapsed) * (1 - fraction) / fraction);
-    line += ", " + format_duration(seconds(static_cast<std::int64_t>(left))) + " left";
+    line += ", " + readable_duration(seconds(static_cast<std::int64_t>(left))) + " left";
   }
   return line.substr(0, columns);
 }

@@ -29,6 +29,25 @@ std::string with_date_for_day(const std::string& text, Instant now, const TimeZo
   return text;
 }
 
+// `text` is RFC 3339.
+std::string with_spaced_parts(const std::string& text) {
+  return text.substr(0, 10) + " " + text.substr(11, 8) + " " +
+         (text.ends_with('Z') ? "UTC" : text.substr(text.size() - 6));
+}
+
+std::string time_in_zone(Instant time, const TimeZone& zone) {
+  return with_spaced_parts(
+      format_rfc3339(time.floor_seconds(), zone.to_civil(time).utc_offset_seconds));
+}
+
+// Whether the word after `before` is to be copied, so that it must stay one word.
+bool precedes_argument(std::string_view before) {
+  if (std::ranges::count(before.substr(before.rfind('\n') + 1), '`') % 2 == 1) return true;
+  before.remove_suffix(before.ends_with(' ') ? 1 : 0);
+  const std::string_view word = before.substr(before.find_last_of(" \n\"") + 1);
+  return word.starts_with("--") || word == "@at";
+}
+
 }  // namespace
 
 bool prints_to_terminal() {
@@ -37,11 +56,47 @@ bool prints_to_terminal() {
 }
 
 std::string readable_time(Instant time) {
-  if (!prints_to_terminal()) return format_rfc3339(time.floor_seconds());
-  const std::string text =
-      format_rfc3339(time.floor_seconds(), TimeZone::local().to_civil(time).utc_offset_seconds);
-  return text.substr(0, 10) + " " + text.substr(11, 8) + " " +
-         (text.ends_with('Z') ? "UTC" : text.substr(19));
+  return prints_to_terminal() ? time_in_zone(time, TimeZone::local())
+                              : format_rfc3339(time.floor_seconds());
+}
+
+std::string exact_time(Instant time) {
+  return prints_to_terminal() ? readable_time(time) : format_rfc3339(time);
+}
+
+std::string shown_duration(Duration length, const std::string& for_programs) {
+  return prints_to_terminal() ? readable_duration(length) : for_programs;
+}
+
+std::string zoned_time(const std::string& rfc3339) {
+  return prints_to_terminal() && parse_rfc3339(rfc3339) ? with_spaced_parts(rfc3339) : rfc3339;
+}
+
+std::string with_shown_times(const std::string& sentences) {
+  return prints_to_terminal() ? with_local_times(sentences, TimeZone::local()) : sentences;
+}
+
+std::string with_local_times(std::string_view sentences, const TimeZone& zone) {
+  constexpr std::string_view kTimeCharacters = "0123456789-:.+TZ";
+  std::string text;
+  for (std::size_t at = 0; at < sentences.size();) {
+    std::string_view word =
+        sentences.substr(at, sentences.find_first_not_of(kTimeCharacters, at) - at);
+    word = word.substr(0, word.find_last_not_of(":.") + 1);
+    if (word.empty()) word = sentences.substr(at, 1);
+    const bool starts_word =
+        at == 0 || std::string_view(" \n(").find(sentences[at - 1]) != word.npos;
+    const Instant time = starts_word && go::is_digit(word.front())
+                             ? parse_rfc3339(word).value_or(Instant())
+                             : Instant();
+    if (time.is_zero() || precedes_argument(sentences.substr(0, at))) {
+      text += word;
+    } else {
+      text += time_in_zone(time, zone);
+    }
+    at += word.size();
+  }
+  return text;
 }
 
 std::string readable_duration(Duration length) {

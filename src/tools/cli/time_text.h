@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "lib/base/time.h"
 #include "lib/base/time_zone.h"
@@ -17,6 +18,17 @@ bool prints_to_terminal();
 std::string readable_time(Instant time);
 // At most two units: "120ms", "4.2s", "3m10s", "2h5m", "3d4h".
 std::string readable_duration(Duration length);
+
+// Where a program gets another form than the two above, and must keep it. A terminal gets those.
+std::string exact_time(Instant time);  // Otherwise RFC 3339, with any fraction of a second.
+std::string shown_duration(Duration length, const std::string& for_programs);
+// An RFC 3339 time whose offset matters, such as that of a job's time zone. A terminal keeps it.
+std::string zoned_time(const std::string& rfc3339);
+// For sentences that a server or a library has written. Otherwise they are unchanged.
+std::string with_shown_times(const std::string& sentences);
+// What that gives on a terminal. Times in `commands`, after a flag and in a schedule stay.
+std::string with_local_times(std::string_view sentences, const TimeZone& zone);
+
 // "in 3m10s" or "2h5m ago"; "-" for the zero time.
 std::string relative_time(Instant time, Instant now);
 

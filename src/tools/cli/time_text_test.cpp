@@ -17,6 +17,21 @@ TEST(TimeText, durations_have_at_most_two_units) {
   EXPECT_EQ(relative_time(Instant(), now), "-");
 }
 
+TEST(TimeText, sentences_get_local_times_except_where_they_are_copied) {
+  const auto shown = [](const char* text) {
+    return with_local_times(text, TimeZone::fixed(hours(2)));
+  };
+  EXPECT_EQ(shown("2026-03-01T05:00:00.25Z: it ran (2026-03-01T05:00:00+01:00)."),
+            "2026-03-01 07:00:00 +02:00: it ran (2026-03-01 06:00:00 +02:00).");
+  EXPECT_EQ(shown("See `a`. Until 2026-03-01T05:00:00Z."),
+            "See `a`. Until 2026-03-01 07:00:00 +02:00.");
+  for (const char* kept :
+       {"", "on 2026-03-01, 1.5 times: T...", "@at 2026-03-01T05:00:00Z",
+        "add --until 2026-03-01T05:00:00Z", "`dkron job explain a 2026-03-01T05:00:00Z`",
+        "backups/2026-03-01T05:00:00Z"})
+    EXPECT_EQ(shown(kept), kept);
+}
+
 TEST(TimeText, arguments_are_times_dates_or_offsets) {
   const Instant now = *parse_rfc3339("2026-03-10T12:00:00Z");
   const auto read = [now](const std::string& text) {

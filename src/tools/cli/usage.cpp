@@ -80,7 +80,8 @@ std::string commands_and_flags(const Found& found) {
 std::string usage_line(const Found& found) {
   const Command& command = *found.command;
   if (!command.commands.empty()) return found.path + " [command]";
-  return found.path + (command.arguments.empty() ? "" : " " + command.arguments) + " [flags]";
+  return found.path + (command.operands.usage.empty() ? "" : " " + command.operands.usage) +
+         " [flags]";
 }
 
 std::string usage_text(const Found& found) {

@@ -121,6 +121,7 @@ std::string list_runs(const model::Job& job, const DiffContext& context) {
   std::vector<std::string> times;
   for (const Instant run : model::next_runs(job, context.server_zone, context.now, kRunsShown))
     times.push_back(format_rfc3339(run, schedule->zone().to_civil(run).utc_offset_seconds));
+  if (context.show_time != nullptr) std::ranges::transform(times, times.begin(), context.show_time);
   return times.empty() ? "none" : fmt::format("{}", fmt::join(times, "  "));
 }
 

@@ -17,6 +17,7 @@ struct DiffContext {
   const executor::Registry& executors;
   TimeZone server_zone;  // For jobs without a time zone.
   Instant now;
+  std::string (*show_time)(const std::string& rfc3339) = nullptr;  // Null: as it is.
 };
 
 // Lines of text. Empty if nothing changes.

@@ -6,12 +6,15 @@
 #include "domain/model/wire.h"
 #include "lib/base/clock.h"
 #include "lib/base/error_detail.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
+#include "lib/base/try.h"
 #include "tools/cli/access/acl_calls.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/history/pipeline_text.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/rpc_call.h"
-#include "tools/cli/table.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
@@ -23,13 +26,12 @@ constexpr std::array kAclOptions{
                             "(environment: DKRON_API_ADDR)"}};
 constexpr Option kPolicyName{"name", Type::String, "", "Name of the policy"};
 constexpr Option kAccessor{"accessor", Type::String, "", "Accessor ID of the token"};
-constexpr std::array kAclFormatOptions{kFormat};
 constexpr std::array kPolicyApplyOptions{
     kPolicyName,
     Option{"rules-file", Type::String, "", "JSON file with the rules, or - for standard input"}};
-constexpr std::array kPolicyInfoOptions{kPolicyName, kFormat};
+constexpr std::array kPolicyInfoOptions{kPolicyName};
 constexpr std::array kPolicyDeleteOptions{kPolicyName};
-constexpr std::array kTokenInfoOptions{kAccessor, kFormat};
+constexpr std::array kTokenInfoOptions{kAccessor};
 constexpr std::array kTokenDeleteOptions{kAccessor};
 constexpr std::array kTokenCreateOptions{
     Option{"name", Type::String, "", "Name of the token, for job history and the audit log"},
@@ -37,15 +39,14 @@ constexpr std::array kTokenCreateOptions{
     Option{"policy", Type::Strings, "default", "Policy of a client token. Can be repeated."},
     Option{"ttl", Type::String, "", "How long the token is valid, such as 30m or 720h"},
     Option{"expires", Type::String, "",
-           "When the token expires, such as 30d or 2030-01-02T03:04:05Z"},
-    kFormat};
+           "When the token expires, such as 30d or 2030-01-02T03:04:05Z"}};
 
 // The argument, or the flag that can replace it.
 Result<std::string> acl_subject(const Flags& flags, const Option& flag) {
   const std::string name(flag.name);
   if (flags.has(name) && !flags.positional.empty())
     return usage_error("give the " + name + " either as an argument or with --" + name);
-  std::string subject = flags.positional.empty() ? flags.get(name, {}) : flags.positional.front();
+  std::string subject = flags.has(name) ? flags.get(name, {}) : flags.positional.front();
   if (subject.empty()) return usage_error("the " + name + " is required");
   return subject;
 }
@@ -54,20 +55,14 @@ const char* token_type_name(const AclToken& token) {
   return token.type() == types::v1::TOKEN_TYPE_MANAGEMENT ? "management" : "client";
 }
 
-std::string token_policy_names(const AclToken& token) {
-  std::string names;
-  for (const std::string& name : token.policies())
-    names.append(names.empty() ? "" : ",").append(name);
-  return names;
-}
-
 std::string token_time(const google::protobuf::Timestamp& time, const char* if_absent) {
   const Instant instant = model::get_wire_time(time);
   return instant.is_zero() ? if_absent : format_rfc3339(instant);
 }
 
-// "2024-10-06 11:03:36.605368 +0000 UTC", as Dkron Pro prints it.
+// For a program, "2024-10-06 11:03:36.605368 +0000 UTC", as Dkron Pro prints it.
 std::string token_time_as_in_go(const google::protobuf::Timestamp& time) {
+  if (prints_to_terminal()) return readable_time(model::get_wire_time(time));
   std::string text = token_time(time, "");
   if (text.empty()) return text;
   text[text.find('T')] = ' ';
@@ -90,43 +85,41 @@ json::object policy_to_json(const AclPolicy& policy) {
   return {{"Name", policy.name()}, {"Rules", policy.rules()}, {"Builtin", policy.builtin()}};
 }
 
-// The format is checked before the request, so that a new secret cannot get lost.
-Result<int> show_token(const Flags& flags, const std::function<Result<AclToken>()>& request) {
-  const auto as_json = wants_json(flags, kAclFormatOptions);
-  const auto token = as_json ? request() : fail(as_json.error());
-  if (!token) return fail(token.error());
-  if (*as_json) {
-    print_line(formatted(flags, json::serialize(token_to_json(*token))));
-    return 0;
-  }
-  print_line("Accessor ID: " + token->accessor());
-  print_line("Secret: " + (token->secret().empty() ? "<hidden>" : token->secret()));
-  print_line("Name: " + escape_control_characters(token->name()));
-  print_line(std::string("Type: ") + token_type_name(*token));
-  if (token->has_create_time())
-    print_line("CreateTime: " + token_time_as_in_go(token->create_time()));
-  if (token->has_expire_time())
-    print_line("ExpireTime: " + token_time_as_in_go(token->expire_time()));
-  print_line("Policies: " + token_policy_names(*token));
-  return 0;
+Reply show_token(const AclToken& token) {
+  std::string text = "Accessor ID: " + token.accessor() +
+                     "\nSecret: " + (token.secret().empty() ? "<hidden>" : token.secret()) +
+                     "\nName: " + escape_control_characters(token.name()) +
+                     "\nType: " + token_type_name(token);
+  if (token.has_create_time()) text += "\nCreateTime: " + token_time_as_in_go(token.create_time());
+  if (token.has_expire_time()) text += "\nExpireTime: " + token_time_as_in_go(token.expire_time());
+  return {.data = token_to_json(token),
+          .text = text + "\nPolicies: " + joined(token.policies(), ",")};
 }
 
-template <class Item, class ToRow>
-Result<int> show_acl_list(const Flags& flags, Result<std::vector<Item>> (*fetch)(const Flags&),
-                          json::object (*to_object)(const Item&),
-                          const std::vector<std::string>& head, ToRow to_row) {
-  const auto as_json = wants_json(flags, kAclFormatOptions);
-  const auto items = as_json ? fetch(flags) : fail(as_json.error());
+std::string policy_names_cell(const json::object& token, std::string_view field) {
+  return joined(strings_in(token, field), ",");
+}
+
+std::string expiry_cell(const json::object& token, std::string_view field) {
+  return text_of(token, field).empty() ? "never" : exact_time_of(token, field);
+}
+
+constexpr Column kTokenColumns[] = {{"Accessor ID", "accessor"},
+                                    {"Name", "name"},
+                                    {"Type", "type"},
+                                    {"Policies", "policies", policy_names_cell},
+                                    {"Expires", "expire_time", expiry_cell}};
+constexpr Table kTokenTable{"Token", kTokenColumns, "accessor"};
+constexpr Column kPolicyColumns[] = {{"Name", "Name"}, {"Built-in", "Builtin"}};
+constexpr Table kPolicyTable{"Policy", kPolicyColumns, "Name"};
+
+template <class Item>
+Result<Reply> show_acl_list(const Result<std::vector<Item>>& items,
+                            json::object (*to_object)(const Item&)) {
   if (!items) return fail(items.error());
   json::array objects;
-  std::vector<std::vector<std::string>> rows;
-  for (const Item& item : *items) {
-    if (*as_json) objects.push_back(to_object(item));
-    if (!*as_json) rows.push_back(to_row(item));
-  }
-  *as_json ? print_line(formatted(flags, json::serialize(objects)))
-           : print(format_table(head, rows));
-  return 0;
+  for (const Item& item : *items) objects.push_back(to_object(item));
+  return Reply{.data = std::move(objects)};
 }
 
 Result<Instant> read_expiry_flags(const Flags& flags) {
@@ -143,7 +136,7 @@ Result<Instant> read_expiry_flags(const Flags& flags) {
   return system_clock().wall() + *length;
 }
 
-Result<int> create_acl_token(const Flags& flags) {
+Result<Reply> create_acl_token(const Flags& flags) {
   const std::string type = flags.get("type", kTokenCreateOptions);
   if (type != "client" && type != "management")
     return usage_error("--type must be client or management");
@@ -168,25 +161,19 @@ Result<int> create_acl_token(const Flags& flags) {
     if (auto valid = auth::check_policy_name(name); !valid) return fail(valid.error());
     token.add_policies(name);
   }
-  return show_token(flags, [&] { return request_token(flags, token); });
+  return request_token(flags, token).map(show_token);
 }
 
-Result<int> list_acl_tokens(const Flags& flags) {
-  return show_acl_list(
-      flags, fetch_tokens, token_to_json, {"Accessor ID", "Name", "Type", "Policies", "Expires"},
-      [](const AclToken& token) -> std::vector<std::string> {
-        return {token.accessor(), token.name(), token_type_name(token), token_policy_names(token),
-                token_time(token.expire_time(), "never")};
-      });
+Result<Reply> list_acl_tokens(const Flags& flags) {
+  return show_acl_list(fetch_tokens(flags), token_to_json);
 }
 
-Result<int> show_acl_token(const Flags& flags) {
-  return show_token(flags, [&flags] {
-    return acl_subject(flags, kAccessor).and_then(std::bind_front(fetch_token, flags));
-  });
+Result<Reply> show_acl_token(const Flags& flags) {
+  DK_ASSIGN(const std::string accessor, acl_subject(flags, kAccessor));
+  return fetch_token(flags, accessor).map(show_token);
 }
 
-Result<int> delete_acl_token(const Flags& flags) {
+Result<Reply> delete_acl_token(const Flags& flags) {
   const auto accessor = acl_subject(flags, kAccessor);
   if (!accessor) return fail(accessor.error());
   if (auto done = request_token_deletion(flags, *accessor); !done) {
@@ -194,11 +181,11 @@ Result<int> delete_acl_token(const Flags& flags) {
       done.error().message += "; use an accessor ID from `dkron acl token list`";
     return fail(done.error());
   }
-  print_line("Deleted token " + *accessor);
-  return 0;
+  return Reply{.data = change_of("token", *accessor, "deleted"),
+               .text = "Deleted token " + *accessor};
 }
 
-Result<int> apply_acl_policy(const Flags& flags) {
+Result<Reply> apply_acl_policy(const Flags& flags) {
   const auto name = acl_subject(flags, kPolicyName);
   if (!name) return fail(name.error());
   if (auto valid = auth::check_policy_name(*name); !valid) return fail(valid.error());
@@ -214,44 +201,34 @@ Result<int> apply_acl_policy(const Flags& flags) {
   policy.set_name(*name);
   policy.set_rules(*rules);
   if (auto sent = send_policy(flags, policy); !sent) return fail(sent.error());
-  print_line("Applied policy " + *name);
-  return 0;
+  return Reply{.data = change_of("policy", *name, "saved"), .text = "Applied policy " + *name};
 }
 
-Result<int> list_acl_policies(const Flags& flags) {
-  return show_acl_list(flags, fetch_policies, policy_to_json, {"Name", "Built-in"},
-                       [](const AclPolicy& policy) -> std::vector<std::string> {
-                         return {policy.name(), policy.builtin() ? "true" : "false"};
-                       });
+Result<Reply> list_acl_policies(const Flags& flags) {
+  return show_acl_list(fetch_policies(flags), policy_to_json);
 }
 
-Result<int> show_acl_policy(const Flags& flags) {
-  const auto as_json = wants_json(flags, kAclFormatOptions);
-  if (!as_json) return fail(as_json.error());
-  auto policy = acl_subject(flags, kPolicyName).and_then(std::bind_front(fetch_policy, flags));
-  if (!policy) return fail(policy.error());
-  if (*as_json) {
-    print_line(formatted(flags, json::serialize(policy_to_json(*policy))));
-  } else {
-    std::erase(*policy->mutable_rules(), '\r');
-    print_line("Name: " + policy->name() + "\nRules:\n" + policy->rules());
-  }
-  return 0;
+Result<Reply> show_acl_policy(const Flags& flags) {
+  DK_ASSIGN(const std::string name, acl_subject(flags, kPolicyName));
+  DK_ASSIGN(const AclPolicy policy, fetch_policy(flags, name));
+  std::string rules = policy.rules();
+  std::erase(rules, '\r');
+  return Reply{.data = policy_to_json(policy),
+               .text = "Name: " + policy.name() + "\nRules:\n" + rules};
 }
 
-Result<int> delete_acl_policy(const Flags& flags) {
+Result<Reply> delete_acl_policy(const Flags& flags) {
   const auto name = acl_subject(flags, kPolicyName);
   if (!name) return fail(name.error());
   if (auto done = request_policy_deletion(flags, *name); !done) return fail(done.error());
-  print_line("Deleted policy " + *name);
-  return 0;
+  return Reply{.data = change_of("policy", *name, "deleted"), .text = "Deleted policy " + *name};
 }
 
-Command acl_subcommand(std::string name, std::string summary, std::string arguments,
+Command acl_subcommand(std::string name, std::string summary, Operands operands,
                        std::span<const Option> options,
-                       std::function<Result<int>(const Flags&)> run) {
-  Command command{std::move(name), std::move(summary), "", std::move(arguments),
-                  options,         std::move(run),     {}};
+                       std::function<Result<Reply>(const Flags&)> run, Output output = {}) {
+  Command command{std::move(name), std::move(summary), "", std::move(operands), options,
+                  std::move(run),  std::move(output)};
   command.rules = {{"api-addr", FlagRule::Kind::Excludes, "rpc-addr"},
                    {"ttl", FlagRule::Kind::Excludes, "expires"}};
   command.target_flags = {"name", "accessor", "rules-file", "type"};
@@ -267,32 +244,33 @@ Command acl_subcommand(std::string name, std::string summary, std::string argume
 
 Command acl_command() {
   Command bootstrap =
-      acl_subcommand("bootstrap", "Create the first management token", "", kAclFormatOptions,
-                     [](const Flags& flags) {
-                       return show_token(flags, [&flags] { return request_bootstrap(flags); });
-                     });
+      acl_subcommand("bootstrap", "Create the first management token", "", {},
+                     [](const Flags& flags) { return request_bootstrap(flags).map(show_token); });
   bootstrap.description =
       "Creates the first management token and prints its secret. This works once. If you lose\n"
       "all management tokens, create the file acl-bootstrap-reset in a server's data directory\n"
       "and send the command to that server.";
+  const auto name = [](const char* usage) {
+    return Operands(usage, "the name is required").unless({"name"});
+  };
+  const Operands accessor = Operands("ACCESSOR", "the accessor is required").unless({"accessor"});
   Command policy{"policy", "Manage ACL policies", "", "", {}, nullptr, {}};
   policy.commands = {
-      acl_subcommand("apply", "Create or replace a policy", "[NAME]", kPolicyApplyOptions,
+      acl_subcommand("apply", "Create or replace a policy", name("[NAME]"), kPolicyApplyOptions,
                      apply_acl_policy),
-      acl_subcommand("delete", "Delete a policy", "NAME", kPolicyDeleteOptions, delete_acl_policy),
-      acl_subcommand("info", "Show a policy", "NAME", kPolicyInfoOptions, show_acl_policy),
-      acl_subcommand("list", "List policies", "", kAclFormatOptions, list_acl_policies)};
+      acl_subcommand("delete", "Delete a policy", name("NAME"), kPolicyDeleteOptions,
+                     delete_acl_policy),
+      acl_subcommand("info", "Show a policy", name("NAME"), kPolicyInfoOptions, show_acl_policy),
+      acl_subcommand("list", "List policies", "", {}, list_acl_policies, list_of(kPolicyTable))};
   Command token{"token", "Manage ACL tokens", "", "", {}, nullptr, {}};
   token.commands = {
       acl_subcommand("create", "Create a token and print its secret", "", kTokenCreateOptions,
                      create_acl_token),
-      acl_subcommand("delete", "Revoke a token", "ACCESSOR", kTokenDeleteOptions, delete_acl_token),
-      acl_subcommand("info", "Show a token", "ACCESSOR", kTokenInfoOptions, show_acl_token),
-      acl_subcommand("list", "List tokens", "", kAclFormatOptions, list_acl_tokens),
-      acl_subcommand("self", "Show the token in use", "", kAclFormatOptions,
-                     [](const Flags& flags) {
-                       return show_token(flags, [&flags] { return fetch_token(flags, ""); });
-                     })};
+      acl_subcommand("delete", "Revoke a token", accessor, kTokenDeleteOptions, delete_acl_token),
+      acl_subcommand("info", "Show a token", accessor, kTokenInfoOptions, show_acl_token),
+      acl_subcommand("list", "List tokens", "", {}, list_acl_tokens, list_of(kTokenTable)),
+      acl_subcommand("self", "Show the token in use", "", {},
+                     [](const Flags& flags) { return fetch_token(flags, "").map(show_token); })};
   Command group{"acl", "Manage ACL tokens and policies", "", "", {}, nullptr, {}};
   group.commands = {std::move(bootstrap), std::move(policy), std::move(token)};
   group.shared = kAclOptions;

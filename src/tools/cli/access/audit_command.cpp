@@ -7,7 +7,7 @@
 #include "lib/base/try.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
@@ -28,29 +28,23 @@ constexpr std::array kAuditFilters{
 
 const std::vector<Option>& audit_options() {
   static const std::vector<Option> kAll = [] {
-    std::vector<Option> all{kApiAddr, kFormat};
+    std::vector<Option> all{kApiAddr};
     all.insert(all.end(), kAuditFilters.begin(), kAuditFilters.end());
     return all;
   }();
   return kAll;
 }
 
-std::string audit_table(const json::array& records) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : records) {
-    const json::object* record = value.if_object();
-    if (record == nullptr) continue;
-    std::vector<std::string>& row = rows.emplace_back(1, time_of(*record, "time"));
-    for (const char* field : {"caller", "address", "action", "target", "result"}) {
-      const std::string text = text_of(*record, field);
-      row.push_back(text.empty() ? "-" : text);
-    }
-    row.push_back(text_of(*record, "detail"));
-  }
-  return format_table({"TIME", "CALLER", "FROM", "ACTION", "TARGET", "RESULT", "DETAIL"}, rows);
-}
+constexpr Column kAuditColumns[] = {{"TIME", "time", time_of},
+                                    {"CALLER", "caller", text_or_dash},
+                                    {"FROM", "address", text_or_dash},
+                                    {"ACTION", "action", text_or_dash},
+                                    {"TARGET", "target", text_or_dash},
+                                    {"RESULT", "result", text_or_dash},
+                                    {"DETAIL", "detail"}};
+constexpr Table kAuditTable{"AuditRecord", kAuditColumns, "target"};
 
-Result<int> run_audit(const Flags& flags) {
+Result<Reply> run_audit(const Flags& flags) {
   std::string path = "/v1/audit";
   for (const Option& filter : kAuditFilters) {
     std::string value = flags.get(filter.name, audit_options());
@@ -62,7 +56,7 @@ Result<int> run_audit(const Flags& flags) {
     path += path.find('?') == std::string::npos ? '?' : '&';
     path.append(filter.name).append("=").append(net::encode_query(value));
   }
-  return print_list(flags, audit_options(), path, audit_table);
+  return fetch_list(flags, path);
 }
 
 }  // namespace
@@ -76,6 +70,7 @@ Command audit_command() {
       "recoveries and denied requests. It needs a management token or a path rule for /v1/audit.";
   command.options = audit_options();
   command.run = run_audit;
+  command.output = list_of(kAuditTable);
   command.is_ours = true;
   return command;
 }

@@ -18,6 +18,7 @@
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/credentials.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/saved_token.h"
 
 namespace dkron::cli {
@@ -130,7 +131,7 @@ class BrowserLogin {
       fail(ErrorCode::Timeout, "the login was not completed within 10 minutes");
 };
 
-Result<int> run_login(const Flags& flags) {
+Result<Reply> run_login(const Flags& flags) {
   const ApiClient client = client_of(flags);
   const auto port = config::read_int(flags.get("callback-port", kLoginOptions));
   if (port != 0 && port < 1024) return usage_error("--callback-port must be at least 1024");
@@ -141,13 +142,14 @@ Result<int> run_login(const Flags& flags) {
     if (auto saved = save_token(url, text_of(*session, "secret")); !saved)
       return fail(saved.error());
   }
-  print_line("Logged in as " + text_of(*session, "name") + " until " +
-             text_of(*session, "expire_time"));
+  Reply reply{.data = json::object{{"name", text_of(*session, "name")},
+                                   {"expire_time", text_of(*session, "expire_time")}},
+              .text = "Logged in as " + text_of(*session, "name") + " until " +
+                      exact_time_of(*session, "expire_time")};
   if (const auto other = read_client_settings(flags);
       other && !(other->token.empty() && other->username.empty()))
-    std::fputs("warning: a token or password is set, and takes precedence over this login\n",
-               stderr);
-  return 0;
+    reply.notes = {"warning: a token or password is set, and takes precedence over this login"};
+  return reply;
 }
 
 // Any one of the servers can do it.
@@ -164,7 +166,7 @@ Result<void> revoke_session(const ApiClient& client, const std::string& secret,
 }
 
 // The token stays on disk if it cannot be revoked, so that the command can be repeated.
-Result<int> run_logout(const Flags& flags) {
+Result<Reply> run_logout(const Flags& flags) {
   if (flags.has("token"))
     return usage_error("--token is not supported; revoke a token with `dkron acl token delete`");
   const ApiClient client = client_of(flags);
@@ -181,9 +183,10 @@ Result<int> run_logout(const Flags& flags) {
     }
   }
   const bool was_logged_in = !urls_by_secret.empty();
-  print_line(was_logged_in ? "Logged out"
-                           : "Not logged in to " + without_credentials(client.base_url()));
-  return 0;
+  return Reply{.data = json::object{{"was_logged_in", was_logged_in}},
+               .text = was_logged_in
+                           ? "Logged out"
+                           : "Not logged in to " + without_credentials(client.base_url())};
 }
 
 }  // namespace

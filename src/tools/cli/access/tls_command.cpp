@@ -43,6 +43,10 @@ struct PairFiles {
         key((directory / (stem + "-key.pem")).lexically_normal()) {}
   Path certificate;
   Path key;
+
+  json::object to_json() const {
+    return {{"cert_file", certificate.string()}, {"key_file", key.string()}};
+  }
 };
 
 Result<void> create_new_file(const Path& path, const std::string& content, unsigned mode) {
@@ -72,15 +76,16 @@ Result<void> save_key_pair(const PairFiles& files, const net::KeyPair& pair) {
   return {};
 }
 
-Result<int> create_tls_authority(const Flags& flags) {
+Result<Reply> create_tls_authority(const Flags& flags) {
   const auto pair = net::create_authority(config::read_int(flags.get("days", kAuthorityOptions)));
   if (!pair) return fail(pair.error());
   const PairFiles files(flags.get("dir", kAuthorityOptions), "dkron-ca");
   if (auto saved = save_key_pair(files, *pair); !saved) return fail(saved.error());
-  print_line(
-      "Keep the key away from the nodes: whoever has it can create a server's certificate.\n"
-      "Next, run `dkron tls cert create --server --node-name NAME` for each server.");
-  return 0;
+  return Reply{
+      .data = files.to_json(),
+      .text =
+          "Keep the key away from the nodes: whoever has it can create a server's certificate.\n"
+          "Next, run `dkron tls cert create --server --node-name NAME` for each server."};
 }
 
 Result<net::CertificateRequest> read_certificate_request(const Flags& flags) {
@@ -143,7 +148,7 @@ void print_tls_settings(const net::CertificateHolder& holder, const PairFiles& f
   setting("  trusted-ca-file: ", authority);
 }
 
-Result<int> create_tls_certificate(const Flags& flags) {
+Result<Reply> create_tls_certificate(const Flags& flags) {
   const auto request = read_certificate_request(flags);
   if (!request) return fail(request.error());
   const Path directory = flags.get("dir", kCertificateOptions);
@@ -156,11 +161,12 @@ Result<int> create_tls_certificate(const Flags& flags) {
   const PairFiles files(directory, std::string(to_string(holder.role)) + "-" + holder.name);
   if (auto saved = save_key_pair(files, *pair); !saved) return fail(saved.error());
   print_tls_settings(holder, files, authority.certificate);
-  return 0;
+  json::object created = files.to_json();
+  created["trusted_ca_file"] = authority.certificate.string();
+  return Reply{.data = std::move(created)};
 }
 
-Result<int> revoke_tls_certificate(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("the certificate's file is required");
+Result<Reply> revoke_tls_certificate(const Flags& flags) {
   const Path directory = flags.get("dir", kRevokeOptions);
   const Path file = (directory / "dkron-crl.pem").lexically_normal();
   const auto signer = read_authority(authority_files(flags, directory));
@@ -172,9 +178,10 @@ Result<int> revoke_tls_certificate(const Flags& flags) {
   const auto list = net::revoke_certificate(*signer, previous.value_or(""), *certificate);
   if (!list) return fail(list.error());
   if (auto written = write_file_durably(file, *list, 0644); !written) return fail(written.error());
-  print_line("Added the certificate to " + file.string() +
-             "\nCopy that file to every node, set client-crl-file to it, and restart the nodes.");
-  return 0;
+  return Reply{
+      .data = json::object{{"crl_file", file.string()}},
+      .text = "Added the certificate to " + file.string() +
+              "\nCopy that file to every node, set client-crl-file to it, and restart the nodes."};
 }
 
 }  // namespace
@@ -208,7 +215,7 @@ Command tls_command() {
   Command revoke{"revoke",
                  "Revoke a certificate",
                  "Adds the certificate in FILE to dkron-crl.pem, the file for client-crl-file.",
-                 "FILE",
+                 {"FILE", "the certificate's file is required"},
                  kRevokeOptions,
                  revoke_tls_certificate,
                  {}};
@@ -217,8 +224,9 @@ Command tls_command() {
   group.description =
       "Creates certificates for mutual TLS. Run `dkron tls ca create` once, and then\n"
       "`dkron tls cert create` for each node.";
-  group.commands = {{"ca", "Manage the certificate authority", "", "", {}, nullptr, {authority}},
-                    {"cert", "Manage certificates", "", "", {}, nullptr, {certificate, revoke}}};
+  group.commands = {
+      {"ca", "Manage the certificate authority", "", "", {}, nullptr, {}, {authority}},
+      {"cert", "Manage certificates", "", "", {}, nullptr, {}, {certificate, revoke}}};
   group.is_ours = true;
   return group;
 }

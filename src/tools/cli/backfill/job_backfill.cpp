@@ -12,13 +12,13 @@
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/progress_bar.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
 
 constexpr std::array kBackfillOptions{
     kApiAddr,
-    kFormat,
     Option{"from", Type::String, "",
            "First time of the range: an RFC 3339 time, a date, or -DURATION from now"},
     Option{"to", Type::String, "", "Last time of the range, in the same forms, or now"},
@@ -81,7 +81,7 @@ std::string backfill_preview_text(json::object preview) {
   std::string text;
   if (const json::array* times = preview["times"].if_array()) {
     for (const json::value& time : *times) {
-      if (time.is_string()) text.append(time.get_string()).append("\n");
+      if (time.is_string()) text += zoned_time(std::string(time.get_string())) + "\n";
     }
   }
   return text + "job " + text_of(preview, "job") + ": a backfill would run " +
@@ -114,29 +114,26 @@ Result<json::object> wait_for_backfill(const ApiClient& client, const std::strin
   return backfill;
 }
 
-Result<int> backfill_job(const Flags& flags) {
-  const auto name = single_name(flags);
-  DK_ASSIGN(const auto as_json, name ? wants_json(flags, kBackfillOptions) : fail(name.error()));
+Result<Reply> backfill_job(const Flags& flags) {
+  const std::string& name = flags.positional.front();
   const ApiClient client = client_of(flags);
   auto backfill = flags.has("from")
-                      ? start_backfill(flags, client, *name)
+                      ? start_backfill(flags, client, name)
                       : object_from(client.call(flags.is_on("cancel") ? "DELETE" : "GET",
-                                                job_path(*name) + "/backfill"));
+                                                job_path(name) + "/backfill"));
   const bool waits = flags.is_on("wait");
-  if (backfill && waits) backfill = wait_for_backfill(client, *name, std::move(*backfill));
+  if (backfill && waits) backfill = wait_for_backfill(client, name, std::move(*backfill));
   if (!backfill) return fail(backfill.error());
-  if (as_json) {
-    print_line(formatted(flags, json::serialize(*backfill)));
-  } else if (flags.is_on("dry-run")) {
-    print_line(backfill_preview_text(*backfill));
-  } else {
-    print_line("job " + *name + ": backfill " + backfill_summary(*backfill));
-    if (flags.has("from") && !waits)
-      print_line("To follow it, run `dkron job backfill " + *name + " --wait`.");
-  }
+  std::string text = flags.is_on("dry-run")
+                         ? backfill_preview_text(*backfill)
+                         : "job " + name + ": backfill " + backfill_summary(*backfill);
+  if (flags.has("from") && !waits && !flags.is_on("dry-run"))
+    text += "\nTo follow it, run `dkron job backfill " + name + " --wait`.";
   const bool is_complete =
       backfill_count(*backfill, "succeeded") == backfill_count(*backfill, "total");
-  return waits && !is_complete && !flags.is_on("cancel") ? 1 : 0;
+  return Reply{.data = *backfill,
+               .text = text,
+               .status = waits && !is_complete && !flags.is_on("cancel") ? 1 : 0};
 }
 
 }  // namespace
@@ -157,7 +154,7 @@ std::string backfill_summary(const json::object& backfill) {
   if (backfill_count(backfill, "pending") > 0)
     text += ", " + text_of(backfill, "pending") + (status == "running" ? " pending" : " not run");
   const std::string waits_for = text_of(backfill, "waiting_for");
-  if (!waits_for.empty()) text += "; waiting for " + waits_for;
+  if (!waits_for.empty()) text += "; waiting for " + with_shown_times(waits_for);
   if (waits_for.starts_with("a gap"))
     text += ". If the schedule has no such gap, disable the job until the backfill ends";
   return text;
@@ -173,7 +170,7 @@ Command job_backfill_command() {
               "10,000 times. A date is that whole day in the job's time zone, or else in the "
               "leader's.\n"
               "Without a range, shows the job's running or most recent backfill.",
-          .arguments = "NAME",
+          .operands = one_job_name(),
           .options = kBackfillOptions,
           .run = backfill_job,
           .commands = {},

@@ -32,7 +32,6 @@ constexpr std::array kDrillOptions{
     Option{"background", Type::Bool, "",
            "Use the lowest CPU and disk priority, and end with the parent process"},
     Option{"credentials-dir", Type::String, "", "Use the keys in this credentials-dir of a server"},
-    kFormat,
     Option{"memory-limit-mib", Type::Int, "0", "Fail rather than use more memory. 0: no limit."},
     Option{"recovery-kit", Type::String, "",
            "Use only this recovery kit, and check that it is current"},
@@ -64,8 +63,6 @@ Result<void> limit_drill_process(const Flags& flags) {
 }
 
 Result<std::string> find_drill_location(const Flags& flags) {
-  if (!flags.positional.empty() && flags.positional[0].empty())
-    return usage_error("the location must not be empty");
   if (!flags.positional.empty()) return flags.positional[0];
   DK_ASSIGN(const auto sources, local_node_settings(flags));
   DK_ASSIGN(const auto values, config::load_values(sources, kDrillSettings));
@@ -128,8 +125,8 @@ json::object drill_json(const std::string& location, const DrillReport& report, 
   return object;
 }
 
-Result<int> run_drill_command(const Flags& flags) {
-  DK_ASSIGN(const bool as_json, wants_json(flags, kDrillOptions));
+Result<Reply> run_drill_command(const Flags& flags) {
+  const bool as_json = !shows_text(flags);
   DK_TRY(limit_drill_process(flags));
   DK_ASSIGN(const std::string location, find_drill_location(flags));
   // The scheduler's messages about virtual runs would read like those about real ones.
@@ -141,18 +138,20 @@ Result<int> run_drill_command(const Flags& flags) {
       [as_json](const DrillStep& step) {
         if (as_json) return;
         print_line(fmt::format("{:<8}  {:<6}  {:>6}  {}", step.name, step.result ? "ok" : "FAILED",
-                               readable_duration(step.length), drill_step_text(step)));
+                               readable_duration(step.length),
+                               with_shown_times(drill_step_text(step))));
         std::fflush(stdout);
       });
   const Duration length = system_clock().steady() - began;
-  if (as_json) print_line(formatted(flags, json::serialize(drill_json(location, report, length))));
-  if (!report.failure.empty())
-    return fail(ErrorCode::Corrupt, "the drill failed: " + report.failure);
-  if (as_json) return 0;
+  Reply reply{.data = drill_json(location, report, length)};
+  if (!report.failure.empty()) {
+    reply.error = Error{ErrorCode::Corrupt, "the drill failed: " + report.failure};
+    return reply;
+  }
   const Duration age = std::max(system_clock().wall() - report.state->time, Duration(0));
-  print_line(fmt::format("Restore proven in {}. The state is {} old.", readable_duration(length),
-                         readable_duration(age)));
-  return 0;
+  reply.text = fmt::format("Restore proven in {}. The state is {} old.", readable_duration(length),
+                           readable_duration(age));
+  return reply;
 }
 
 }  // namespace
@@ -170,7 +169,7 @@ Command drill_command() {
       "LOCATION is a directory, s3://BUCKET/PREFIX or a snapshot file. On a server, it defaults "
       "to\n"
       "snapshot-dir, and the keys then default to that server's.";
-  command.arguments = "[LOCATION]";
+  command.operands = Operands("[LOCATION]").refusing_empty("the location must not be empty");
   command.options = kDrillOptions;
   command.rules = {{"recovery-kit", FlagRule::Kind::Excludes, "secrets-key-file"},
                    {"recovery-kit", FlagRule::Kind::Excludes, "credentials-dir"}};

@@ -21,7 +21,8 @@
 #include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/backup/snapshot_support.h"
 #include "tools/cli/commands.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -31,10 +32,8 @@ constexpr std::array kSaveOptions{
     Option{"stale", Type::Bool, "",
            "Save without contacting the leader. The latest changes may be missing."},
     Option{"data-dir", Type::String, "", "Save from this data directory of a stopped server"}};
-constexpr std::array kSnapshotJobsOptions{kDocumentFormat};
-constexpr std::array kSnapshotListOptions{kFormat};
 constexpr std::array kSnapshotInspectOptions{
-    kFormat, Option{"jobs", Type::Bool, "", "Also list the jobs"},
+    Option{"jobs", Type::Bool, "", "Also list the jobs"},
     Option{"objects", Type::Bool, "",
            "Also list every job, calendar, pool, policy, token and secret by name"}};
 constexpr std::array kSnapshotVerifyOptions{kSecretsKeyFile, kTimeline};
@@ -65,7 +64,7 @@ std::string tell_left_out(const std::vector<ToldEntry>& entries, std::uint64_t s
          lines;
 }
 
-Result<int> save_stopped(const Path& data_directory, const SnapshotLocation& location) {
+Result<Reply> save_stopped(const Path& data_directory, const SnapshotLocation& location) {
   std::string problem;
   const auto contents = save_state_of(data_directory, location.file(), &problem);
   if (!contents) return fail(contents.error());
@@ -74,11 +73,11 @@ Result<int> save_stopped(const Path& data_directory, const SnapshotLocation& loc
   if (!problem.empty()) print_line("warning: the latest changes may be missing: " + problem);
   if (const auto found = recover::inspect(data_directory))
     print(tell_left_out(found->uncertain, 0));
-  return 0;
+  return Reply{.data = snapshot_summary_json(location.name(), *contents)};
 }
 
-Result<int> save(const Flags& flags) {
-  const auto file = single_file(flags).and_then(SnapshotLocation::of);
+Result<Reply> save(const Flags& flags) {
+  const auto file = SnapshotLocation::of(flags.positional.front());
   if (!file) return fail(file.error());
   if (flags.has("data-dir")) return save_stopped(flags.get("data-dir", kSaveOptions), *file);
   const bool is_stale = config::read_bool(flags.get("stale", kSaveOptions));
@@ -95,7 +94,7 @@ Result<int> save(const Flags& flags) {
   } else {
     print(tell_left_out(*uncertain, contents->meta.index));
   }
-  return 0;
+  return Reply{.data = snapshot_summary_json(file->name(), *contents)};
 }
 
 // ---- inspect
@@ -109,7 +108,7 @@ std::string to_text(const archive::Contents& contents) {
     text += name + value + "\n";
   };
   line("Cluster", std::to_string(meta.cluster_id));
-  line("Taken at", to_seconds_text(meta.time) + " by dkron " + meta.version);
+  line("Taken at", readable_time(meta.time) + " by dkron " + meta.version);
   if (!meta.written_by.empty()) line("Leader", meta.written_by);
   line("Last entry", "term " + std::to_string(meta.term) + ", index " + std::to_string(meta.index));
   for (const raft::Server& server : meta.servers) {
@@ -187,10 +186,9 @@ Result<std::string> list_snapshot_objects(const Path& file, bool as_json) {
   return as_json ? json::serialize(objects) : text;
 }
 
-Result<int> inspect_snapshot(const Flags& flags) {
-  const auto as_json = wants_json(flags, kSnapshotInspectOptions);
-  if (!as_json) return fail(as_json.error());
-  const auto file = single_file(flags).and_then(SnapshotLocation::fetch);
+Result<Reply> inspect_snapshot(const Flags& flags) {
+  const bool as_json = !shows_text(flags);
+  const auto file = SnapshotLocation::fetch(flags.positional.front());
   if (!file) return fail(file.error());
   const auto contents = archive::decode(file->file());
   if (!contents) return fail(contents.error());
@@ -199,23 +197,20 @@ Result<int> inspect_snapshot(const Flags& flags) {
   for (const auto& [name, read] :
        {std::pair("jobs", &list_snapshot_jobs), std::pair("objects", &list_snapshot_objects)}) {
     if (!config::read_bool(flags.get(name, kSnapshotInspectOptions))) continue;
-    DK_ASSIGN(const auto list, read(file->file(), *as_json));
-    if (*as_json) {
+    DK_ASSIGN(const auto list, read(file->file(), as_json));
+    if (as_json) {
       out.field(name, RawJson{list});
     } else {
       text += list;
     }
   }
-  print_line(*as_json ? formatted(flags, out.take() + "\n") : text);
-  return 0;
+  return Reply{.body = out.take(), .text = std::move(text)};
 }
 
 // ---- jobs
 
 // For `dkron job apply`, so that single jobs can be taken from a backup.
-Result<int> extract_jobs(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("expected a snapshot file");
-  if (auto format = wants_json(flags, kSnapshotJobsOptions); !format) return fail(format.error());
+Result<Reply> extract_jobs(const Flags& flags) {
   std::set<std::string> missing(flags.positional.begin() + 1, flags.positional.end());
   const bool takes_all = missing.empty();
   auto list = JsonWriter::array();
@@ -230,14 +225,11 @@ Result<int> extract_jobs(const Flags& flags) {
   if (!read) return fail(read.error());
   if (!missing.empty())
     return fail(ErrorCode::NotFound, "job \"" + *missing.begin() + "\" is not in the snapshot");
-  print_line(formatted(flags, model::pretty(list.take())));
-  return 0;
+  return Reply{.body = model::pretty(list.take())};
 }
 
 // For `dkron calendar set`.
-Result<int> extract_calendar(const Flags& flags) {
-  if (flags.positional.size() != 2)
-    return usage_error("expected a snapshot file and a calendar name");
+Result<Reply> extract_calendar(const Flags& flags) {
   const std::string& name = flags.positional[1];
   DK_ASSIGN(const auto file, SnapshotLocation::fetch(flags.positional[0]));
   JsonWriter out;
@@ -249,8 +241,7 @@ Result<int> extract_calendar(const Flags& flags) {
   }));
   if (out.size_bytes() == 0)
     return fail(ErrorCode::NotFound, "calendar \"" + name + "\" is not in the snapshot");
-  print_line(model::pretty(out.take()));
-  return 0;
+  return Reply{.body = model::pretty(out.take())};
 }
 
 // ---- list
@@ -264,10 +255,13 @@ Result<std::vector<archive::SnapshotFile>> list_snapshot_location(const std::str
   return archive::list_objects(*client, *prefix);
 }
 
-Result<int> list_snapshots(const Flags& flags) {
-  const auto as_json = wants_json(flags, kSnapshotListOptions);
-  if (!as_json) return fail(as_json.error());
-  if (flags.positional.size() != 1) return usage_error("expected one directory or s3:// prefix");
+constexpr Column kSnapshotColumns[] = {{"FILE", "file"},
+                                       {"WRITTEN", "written_at", exact_time_of},
+                                       {"BYTES", "bytes"},
+                                       {"WRITER", "written_by", text_or_dash}};
+constexpr Table kSnapshotTable{kOwnRows, kSnapshotColumns, "file"};
+
+Result<Reply> list_snapshots(const Flags& flags) {
   const auto files = list_snapshot_location(flags.positional.front());
   if (!files) return fail(files.error());
   DK_ASSIGN(const auto automatic,
@@ -275,44 +269,42 @@ Result<int> list_snapshots(const Flags& flags) {
   std::map<Path, std::string> writers;
   for (const auto& [file, meta] : automatic) writers[file.path] = meta ? meta->written_by : "";
   json::array objects;
-  std::vector<std::vector<std::string>> rows;
   for (const archive::SnapshotFile& file : *files) {
-    const std::string time = to_seconds_text(file.written_at);
-    const std::string& writer = writers[file.path];
-    rows.push_back(
-        {file.path.string(), time, std::to_string(file.size_bytes), writer.empty() ? "-" : writer});
     objects.emplace_back(json::object{{"file", file.path.string()},
-                                      {"written_at", time},
+                                      {"written_at", to_seconds_text(file.written_at)},
                                       {"bytes", file.size_bytes},
-                                      {"written_by", writer}});
+                                      {"written_by", writers[file.path]}});
   }
-  DK_ASSIGN(std::string text, list_continuous_backup(flags.positional.front(), &objects));
-  if (text.empty() || !rows.empty())
-    text = format_table({"FILE", "WRITTEN", "BYTES", "WRITER"}, rows) +
-           (text.empty() ? "" : "\n" + text);
-  print_line(*as_json ? formatted(flags, json::serialize(objects)) : text);
-  return 0;
+  Reply reply{.rows = objects};
+  DK_ASSIGN(reply.text, list_continuous_backup(flags.positional.front(), &objects));
+  reply.data = std::move(objects);
+  reply.omits_table = files->empty() && !reply.text.empty();
+  if (!files->empty() && !reply.text.empty()) reply.text.insert(0, "\n");
+  return reply;
 }
 
 // ---- verify
 
-Result<int> verify_location(const Flags& flags) {
+Result<Reply> verify_location(const Flags& flags) {
   DK_ASSIGN(const auto keys, read_key_file(flags));
   DK_ASSIGN(const auto scratch, Scratch::make());
   const Path latest = keys ? scratch->path() / "snapshot" : Path();
-  DK_TRY(verify_continuous_backup(flags, latest));
-  if (!keys) return 0;
+  DK_ASSIGN(const json::array ranges, verify_continuous_backup(flags, latest));
+  Reply reply{.data = json::object{{"location", flags.positional.front()},
+                                   {"ranges", ranges},
+                                   {"secrets_checked", keys.has_value()}}};
+  if (!keys) return reply;
   DK_ASSIGN(const auto problem, check_secrets(latest, *keys));
   if (!problem.empty()) return fail(ErrorCode::Conflict, problem);
-  print_line("the key file decrypts all secrets of the latest state");
-  return 0;
+  reply.text = "the key file decrypts all secrets of the latest state";
+  return reply;
 }
 
-Result<int> verify(const Flags& flags) {
-  DK_ASSIGN(const auto name, single_file(flags));
+Result<Reply> verify(const Flags& flags) {
+  const std::string& name = flags.positional.front();
   if (flags.has("timeline") || is_backup_location(name)) return verify_location(flags);
   DK_ASSIGN(const auto keys, read_key_file(flags));
-  const auto file = single_file(flags).and_then(SnapshotLocation::fetch);
+  const auto file = SnapshotLocation::fetch(flags.positional.front());
   if (!file) return fail(file.error());
   const auto verified = archive::verify(file->file(), {}, archive::Depth::Invariants);
   if (!verified) return fail(verified.error());
@@ -336,29 +328,26 @@ Result<int> verify(const Flags& flags) {
     print_line(keys ? "the key file decrypts all of its secrets"
                     : "to check that its secrets can be decrypted, add --secrets-key-file");
   }
-  return 0;
+  json::object data = snapshot_summary_json(file->name(), verified->contents);
+  data["warnings"] = json::value_from(verified->report.warnings);
+  data["secrets_checked"] = keys.has_value();
+  return Reply{.data = std::move(data)};
 }
 
 }  // namespace
 
 Command snapshot_subcommand(std::string name, std::string summary, std::string description,
                             std::span<const Option> options,
-                            std::function<Result<int>(const Flags&)> run) {
+                            std::function<Result<Reply>(const Flags&)> run) {
   Command command;
   command.name = std::move(name);
   command.summary = std::move(summary);
   command.description = std::move(description);
-  command.arguments = "FILE";
+  command.operands = {"FILE", "expected exactly one snapshot file"};
   command.options = options;
   command.reads_config = std::ranges::count(options, kApiAddr.name, &Option::name) > 0;
   command.run = std::move(run);
   return command;
-}
-
-Result<std::string> single_file(const Flags& flags) {
-  if (flags.positional.size() == 1 && !flags.positional.front().empty())
-    return flags.positional.front();
-  return usage_error("expected exactly one snapshot file");
 }
 
 std::string to_seconds_text(Instant time) {
@@ -373,20 +362,23 @@ Command snapshot_command() {
       "jobs", "Print the jobs in a snapshot",
       "Prints the definitions of the named jobs, or of all jobs, in the format that `dkron job\n"
       "apply` accepts. Needs no running server.",
-      kSnapshotJobsOptions, extract_jobs);
-  jobs.arguments = "FILE [NAME...]";
+      {}, extract_jobs);
+  jobs.operands = {"FILE [NAME...]", "expected a snapshot file"};
+  jobs.output = document_output();
   Command calendar = snapshot_subcommand(
       "calendar", "Print a calendar in a snapshot",
       "Prints a calendar in the format that `dkron calendar set` accepts. Needs no running server.",
       {}, extract_calendar);
-  calendar.arguments = "FILE NAME";
+  calendar.operands = {"FILE NAME", "expected a snapshot file and a calendar name"};
+  calendar.output = document_output();
   Command listing = snapshot_subcommand(
       "list", "List the files in a snapshot directory or S3 prefix",
       "Lists the files in a directory or under s3://BUCKET/PREFIX, and who wrote them. Needs no\n"
       "running server. The other snapshot commands accept these names as FILE. Also shows the\n"
       "restorable ranges and the gaps of a continuous backup.",
-      kSnapshotListOptions, list_snapshots);
-  listing.arguments = "LOCATION";
+      {}, list_snapshots);
+  listing.operands = {"LOCATION", "expected one directory or s3:// prefix"};
+  listing.output = list_of(kSnapshotTable);
   Command saving =
       snapshot_subcommand("save", "Save a snapshot of the cluster state to a file",
                           "Saves a point-in-time snapshot of the jobs, calendars, executions and "
@@ -402,7 +394,7 @@ Command snapshot_command() {
       "the current state next to FILE, shows what will change, and asks for confirmation.\n"
       "With --only or --deleted, it restores chosen objects and changes nothing else.",
       restore_options(), restore_snapshot);
-  restoring.arguments = "FILE [NAME...]";
+  restoring.operands.usage = "FILE [NAME...]";
   restoring.rules = {{"data-dir", FlagRule::Kind::Requires, "as-new-cluster"},
                      {"disable-jobs", FlagRule::Kind::Requires, "as-new-cluster"},
                      {"paused", FlagRule::Kind::Requires, "as-new-cluster"},

@@ -15,6 +15,7 @@
 #include "lib/base/try.h"
 #include "tools/cli/backup/snapshot_location.h"
 #include "tools/cli/backup/snapshot_support.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/table.h"
 #include "tools/cli/time_text.h"
 
@@ -30,13 +31,11 @@ constexpr std::array kSnapshotBuildOptions{
     kTimeline, Option{"until", Type::String, "",
                       "Last moment to include: an index, a time, a date, or an age such as 15m"}};
 constexpr std::array kSnapshotLogOptions{
-    kFormat,
     Option{"limit", Type::Int, "1000", "Show only this many of the latest changes"},
     Option{"match", Type::String, "",
            "Only changes whose WHO or WHAT contains this text (case-sensitive)"},
     Option{"since", Type::String, "", "First moment to include, in the same form as --until"},
-    kTimeline,
-    kSnapshotBuildOptions[1]};
+    kTimeline, kSnapshotBuildOptions[1]};
 
 Result<archive::Moment> read_backup_moment(const Flags& flags, const std::string& name,
                                            archive::Moment otherwise = {}) {
@@ -70,18 +69,19 @@ Result<std::vector<archive::Timeline>> open_timelines(archive::Repository& repos
   return archive::select_timelines(repository, flags.get("timeline", kSnapshotLogOptions));
 }
 
-Result<void> print_replay_report(const archive::ReplayReport& report) {
-  for (const std::string& warning : report.warnings) print_backup_note("warning: " + warning);
-  for (const std::string& problem : report.problems) print_backup_note("problem: " + problem);
+Result<void> note_replay_report(const archive::ReplayReport& report,
+                                std::vector<std::string>* notes) {
+  for (const std::string& warning : report.warnings)
+    notes->push_back("warning: " + escape_control_characters(warning));
+  for (const std::string& problem : report.problems)
+    notes->push_back("problem: " + escape_control_characters(problem));
   if (report.problems.empty()) return {};
   return fail(ErrorCode::Corrupt,
               "a part of the continuous backup cannot be restored. Save a snapshot now, and move "
               "any damaged file away; the leader then starts a new chain within an hour");
 }
 
-Result<int> build_snapshot(const Flags& flags) {
-  if (flags.positional.size() != 2 || flags.positional[0].empty() || flags.positional[1].empty())
-    return usage_error("expected a directory or s3:// prefix, and the snapshot file to write");
+Result<Reply> build_snapshot(const Flags& flags) {
   DK_ASSIGN(const auto until, read_backup_moment(flags, "until"));
   DK_ASSIGN(const auto file, SnapshotLocation::of(flags.positional[1]));
   std::error_code error;
@@ -92,9 +92,9 @@ Result<int> build_snapshot(const Flags& flags) {
   DK_ASSIGN(const auto timeline, open_timeline(repository, flags, until));
   DK_ASSIGN(const auto contents, save_backup_moment(repository, timeline, until, file.file()));
   DK_TRY(file.store());
-  print_line(fmt::format("built {} as of {}: {}", file.name(), format_rfc3339(contents.meta.time),
-                         summary_of(contents)));
-  return 0;
+  return Reply{.data = snapshot_summary_json(file.name(), contents),
+               .text = fmt::format("built {} as of {}: {}", file.name(),
+                                   exact_time(contents.meta.time), summary_of(contents))};
 }
 
 struct TimelineChange {
@@ -102,30 +102,26 @@ struct TimelineChange {
   archive::UserChange change;
 };
 
-void print_user_changes(const Flags& flags, bool as_json, bool shows_timeline,
-                        const std::deque<TimelineChange>& changes) {
+constexpr Column kChangeColumns[] = {{"TIMELINE", "timeline", text_of, Column::Shown::OnRequest},
+                                     {"INDEX", "index"},
+                                     {"TIME", "time", exact_time_of},
+                                     {"WHO", "who", text_or_dash},
+                                     {"WHAT", "what"}};
+constexpr Table kChangeTable{kOwnRows, kChangeColumns, "index"};
+
+json::array user_changes_json(const std::deque<TimelineChange>& changes) {
   json::array objects;
-  std::vector<std::string> header{"INDEX", "TIME", "WHO", "WHAT"};
-  if (shows_timeline) header.insert(header.begin(), "TIMELINE");
-  std::vector<std::vector<std::string>> rows;
   for (const auto& [timeline, change] : changes) {
-    const auto& [at, request_id, who, what] = change;
-    const std::string time = format_rfc3339(at.time);
-    rows.push_back({std::to_string(at.index), time, who.empty() ? "-" : who, what});
-    if (shows_timeline) rows.back().insert(rows.back().begin(), timeline);
     objects.push_back({{"timeline", timeline},
-                       {"index", at.index},
-                       {"time", time},
-                       {"who", who},
-                       {"what", what}});
+                       {"index", change.position.index},
+                       {"time", format_rfc3339(change.position.time)},
+                       {"who", change.who},
+                       {"what", change.what}});
   }
-  print_line(as_json ? formatted(flags, json::serialize(objects)) : format_table(header, rows));
+  return objects;
 }
 
-Result<int> show_backup_log(const Flags& flags) {
-  DK_ASSIGN(const bool as_json, wants_json(flags, kSnapshotLogOptions));
-  if (flags.positional.size() != 1 || flags.positional[0].empty())
-    return usage_error("expected one directory or s3:// prefix");
+Result<Reply> show_backup_log(const Flags& flags) {
   DK_ASSIGN(const auto since, read_backup_moment(flags, "since", {.index = 0}));
   DK_ASSIGN(const auto until, read_backup_moment(flags, "until"));
   if ((since.index && until.index && *since.index > *until.index) ||
@@ -160,14 +156,16 @@ Result<int> show_backup_log(const Flags& flags) {
     report.problems.insert(report.problems.end(), part.problems.begin(), part.problems.end());
     report.warnings.insert(report.warnings.end(), part.warnings.begin(), part.warnings.end());
   }
-  print_user_changes(flags, as_json, timelines.size() > 1, changes);
+  Reply reply{.data = user_changes_json(changes)};
+  if (timelines.size() > 1) reply.extra_columns = {"TIMELINE"};
   if (omitted > 0)
-    print_backup_note("Omitted " + count_text(omitted, "earlier change") + "; see --limit");
+    reply.notes.push_back("Omitted " + count_text(omitted, "earlier change") + "; see --limit");
   const archive::LogPosition end = timelines.back().end();
-  print_backup_note(
-      fmt::format("The backup ends with index {} at {}", end.index, format_rfc3339(end.time)));
-  DK_TRY(print_replay_report(report));
-  return 0;
+  reply.notes.push_back(
+      fmt::format("The backup ends with index {} at {}", end.index, exact_time(end.time)));
+  if (const auto replayed = note_replay_report(report, &reply.notes); !replayed)
+    reply.error = replayed.error();
+  return reply;
 }
 
 // Adds the table's rows, and returns the same as JSON.
@@ -180,15 +178,14 @@ json::object describe_timeline(const archive::Timeline& timeline,
   std::optional<Instant> gap_until;
   if (ranges.empty()) rows->push_back({name, "no base", "-", "-", "-", writer});
   for (auto range = ranges.begin(); range != ranges.end(); ++range) {
-    const std::string until = format_rfc3339(range->until);
-    rows->push_back({name, range->is_checked ? "restorable" : "unchecked",
-                     format_rfc3339(range->from), until,
-                     fmt::format("{}-{}", range->first_index, range->last_index), writer});
+    const std::string until = exact_time(range->until);
+    rows->push_back({name, range->is_checked ? "restorable" : "unchecked", exact_time(range->from),
+                     until, fmt::format("{}-{}", range->first_index, range->last_index), writer});
     if (range->last_index >= end.index) break;
     const auto next = std::next(range);
     if (next == ranges.end()) gap_until = end.time;
     rows->push_back(
-        {name, "gap", until, format_rfc3339(gap_until ? *gap_until : next->from), "-", "-"});
+        {name, "gap", until, exact_time(gap_until ? *gap_until : next->from), "-", "-"});
   }
   json::object object{{"timeline", name}, {"written_by", timeline.written_by()}};
   archive::add_ranges_json(ranges, gap_until, &object);
@@ -223,7 +220,7 @@ Result<archive::Contents> save_backup_moment(archive::Repository& repository,
     print_backup_note(fmt::format(
         "warning: the backup has no change from {} until the requested time. If a server crashed "
         "then, its last changes have the time of its restart; see `dkron snapshot log --since {}`",
-        format_rfc3339(time), past->index() + 1));
+        exact_time(time), past->index() + 1));
   }
   return save_rows(past->rows(), timeline.id.cluster_id, time, file);
 }
@@ -253,13 +250,17 @@ bool is_backup_location(const std::string& name) {
   return ids && !ids->empty();
 }
 
-Result<void> verify_continuous_backup(const Flags& flags, const Path& file) {
+Result<json::array> verify_continuous_backup(const Flags& flags, const Path& file) {
   archive::Repository repository(flags.positional[0]);
   DK_ASSIGN(const auto timelines, open_timelines(repository, flags));
   Result<void> verdict;
+  json::array valid;
   for (const archive::Timeline& timeline : timelines) {
     const auto report = archive::replay_chains(repository, timeline, {.index = 0}, {});
-    if (const auto replayed = print_replay_report(report); !replayed) {
+    std::vector<std::string> notes;
+    const auto replayed = note_replay_report(report, &notes);
+    std::ranges::for_each(notes, print_backup_note);
+    if (!replayed) {
       verdict = replayed;
       continue;
     }
@@ -267,15 +268,20 @@ Result<void> verify_continuous_backup(const Flags& flags, const Path& file) {
         timelines.size() > 1 ? "timeline " + timeline.name() : flags.positional[0];
     for (const archive::RestorableRange& range : timeline.ranges()) {
       print_line(fmt::format("{} is valid from {} to {}, indexes {}-{}", name,
-                             format_rfc3339(range.from), format_rfc3339(range.until),
-                             range.first_index, range.last_index));
+                             exact_time(range.from), exact_time(range.until), range.first_index,
+                             range.last_index));
+      valid.push_back({{"timeline", timeline.name()},
+                       {"from", format_rfc3339(range.from)},
+                       {"until", format_rfc3339(range.until)},
+                       {"first_index", range.first_index},
+                       {"last_index", range.last_index}});
     }
   }
   DK_TRY(verdict);
-  if (file.empty()) return {};
+  if (file.empty()) return valid;
   DK_ASSIGN(const auto latest, archive::choose_timeline(timelines, {}));
   DK_TRY(save_backup_moment(repository, latest, {}, file));
-  return {};
+  return valid;
 }
 
 Command snapshot_build_command() {
@@ -284,7 +290,8 @@ Command snapshot_build_command() {
       "Replays the continuous backup in a directory or under s3://BUCKET/PREFIX, and writes an\n"
       "ordinary snapshot of one moment, by default the latest. Needs no running server.",
       kSnapshotBuildOptions, build_snapshot);
-  command.arguments = "LOCATION FILE";
+  command.operands = {"LOCATION FILE",
+                      "expected a directory or s3:// prefix, and the snapshot file to write"};
   return command;
 }
 
@@ -294,7 +301,8 @@ Command snapshot_log_command() {
       "Lists the changes that users made, oldest first. For the state before a change, pass its\n"
       "index minus 1 to `dkron snapshot build --until`. Needs no running server.",
       kSnapshotLogOptions, show_backup_log);
-  command.arguments = "LOCATION";
+  command.operands = {"LOCATION", "expected one directory or s3:// prefix"};
+  command.output = list_of(kChangeTable);
   return command;
 }
 

@@ -31,7 +31,8 @@ Result<std::string> list_continuous_backup(const std::string& location,
                                            boost::json::array* objects);
 // Whether the name stands for a directory or prefix rather than for a snapshot file.
 bool is_backup_location(const std::string& name);
-// Replays the backup, and writes its latest state to `file` if that is not empty.
-Result<void> verify_continuous_backup(const Flags& flags, const Path& file);
+// Replays the backup, and writes its latest state to `file` if that is not empty. Returns the
+// valid ranges.
+Result<json::array> verify_continuous_backup(const Flags& flags, const Path& file);
 
 }  // namespace dkron::cli

@@ -28,6 +28,7 @@
 #include "tools/cli/backup/snapshot_support.h"
 #include "tools/cli/setup/node_keys.h"
 #include "tools/cli/setup/service.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -125,7 +126,7 @@ Result<void> show_difference(const Path& before, const Path& after,
   DK_ASSIGN(const auto reader, archive::Reader::open(after));
   const archive::Meta& meta = reader->meta();
   print_line("The cluster state (" + count_text(present.meta.jobs, "job") +
-             ") will be replaced with the snapshot from " + to_seconds_text(meta.time) + " (" +
+             ") will be replaced with the snapshot from " + readable_time(meta.time) + " (" +
              count_text(meta.jobs, "job") + "):");
   print_differences(difference, meta.cluster_id != present.meta.cluster_id);
   print_line(
@@ -163,7 +164,7 @@ Result<RestorePlan> plan_restore(const Path& file, const archive::Contents& cont
   DK_ASSIGN(plan.contents, archive::decode(plan.file));
   DK_ASSIGN(const auto differences, archive::compare(current, plan.file, &plan.selection->keys));
   print_line("Only these objects will be restored from the snapshot from " +
-             to_seconds_text(contents.meta.time) + ":");
+             readable_time(contents.meta.time) + ":");
   print_differences(differences, contents.meta.cluster_id != present.meta.cluster_id);
   if (plan.contents.meta.jobs > 0) {
     print_line("The snapshot has " + count_text(plan.contents.meta.executions, "execution") +
@@ -182,13 +183,13 @@ Result<std::string> file_to_restore(const Flags& flags) {
   const bool has_names = flags.positional.size() > 1;
   if (flags.is_on("deleted") && has_names)
     return usage_error("--deleted selects the objects itself; give either names or --deleted");
-  if (flags.is_on("deleted")) return single_file(flags);
+  if (flags.is_on("deleted")) return flags.positional.front();
   if (flags.is_on("only") && !has_names) return usage_error("expected FILE --only NAME...");
   if (!flags.is_on("only") && has_names) {
     return usage_error("unexpected argument " + go::quote(flags.positional[1]) +
                        ": to restore chosen objects, add --only");
   }
-  return has_names ? flags.positional.front() : single_file(flags);
+  return flags.positional.front();
 }
 
 // `server` is null for a new cluster.
@@ -238,7 +239,7 @@ Result<std::uint64_t> fill_directory(const Path& file, const Path& data,
   return cluster;
 }
 
-Result<int> make_new_cluster(const Path& file, const Flags& flags) {
+Result<Reply> make_new_cluster(const Path& file, const Flags& flags) {
   const std::string directory = flags.get("data-dir", kRestoreOptions);
   const std::string node_name = flags.get("node-name", kRestoreOptions);
   if (directory.empty() || node_name.empty())
@@ -276,7 +277,9 @@ Result<int> make_new_cluster(const Path& file, const Flags& flags) {
         "jobs are scheduled as soon as it starts; to prevent that, restore with --paused or "
         "--disable-jobs");
   }
-  return 0;
+  return Reply{.data = json::object{{"data_dir", directory},
+                                    {"node_name", node_name},
+                                    {"cluster_id", std::to_string(cluster)}}};
 }
 
 }  // namespace
@@ -285,7 +288,7 @@ std::span<const Option> restore_options() {
   return kRestoreOptions;
 }
 
-Result<int> restore_snapshot(const Flags& flags) {
+Result<Reply> restore_snapshot(const Flags& flags) {
   DK_ASSIGN(const auto source, file_to_restore(flags).and_then(SnapshotLocation::fetch));
   const Path& file = source.file();
   if (config::read_bool(flags.get("as-new-cluster", kRestoreOptions)))
@@ -306,18 +309,18 @@ Result<int> restore_snapshot(const Flags& flags) {
   const std::string target = "cluster " + std::to_string(present->meta.cluster_id) + " at " +
                              without_credentials(client.base_url());
   std::fprintf(stderr, "Target: %s\n", target.c_str());
+  json::object result{{"file", source.name()}, {"restored", false}};
   const auto plan = plan_restore(file, contents, safety, *present, flags);
   if (!plan || (plan->selection && plan->selection->steps.empty())) {
     std::filesystem::remove(safety, ignored);
-    return plan.map([](const RestorePlan&) { return 0; });
+    return plan.map([&result](const RestorePlan&) { return Reply{.data = result}; });
   }
   DK_TRY(warn_about_secrets(plan->file, plan->contents, keys, &client));
   const auto confirmed = is_confirmed(flags);
   if (!confirmed || !*confirmed) {
     std::filesystem::remove(safety, ignored);
     if (!confirmed) return fail(confirmed.error());
-    print_line("nothing was changed");
-    return 1;
+    return Reply{.data = result, .text = "nothing was changed", .status = 1};
   }
   // Anew: while the question stood, the cluster went on.
   DK_TRY(save_snapshot(client, safety, false));
@@ -325,17 +328,19 @@ Result<int> restore_snapshot(const Flags& flags) {
     return fail(stored.error().code, stored.error().message + "; nothing was changed");
   print_line("saved the current state to " + reserved.name());
   std::fflush(stdout);  // What follows takes its time.
+  result["restored"] = true;
+  result["previous_state"] = reserved.name();
   if (plan->selection) {
     DK_TRY(upload_selection(client, plan->file, *plan->selection));
-    print_line("restored " + count_text(plan->selection->keys.size(), "object") + " from " +
-               source.name());
-    return 0;
+    const std::size_t count = plan->selection->keys.size();
+    result["objects"] = count;
+    return Reply{.data = result,
+                 .text = "restored " + count_text(count, "object") + " from " + source.name()};
   }
   DK_TRY(upload_whole_snapshot(client, file));
-  print_line("restored " + source.name());
-  std::fflush(stdout);
-  std::fprintf(stderr, "Replaced the state of %s\n", target.c_str());
-  return 0;
+  return Reply{.data = result,
+               .text = "restored " + source.name(),
+               .notes = {"Replaced the state of " + target}};
 }
 
 }  // namespace dkron::cli

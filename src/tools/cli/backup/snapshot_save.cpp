@@ -105,6 +105,15 @@ Result<archive::Contents> save_rows(const store::Reader& rows, std::uint64_t clu
       file, [&](const Path& part) { return write_snapshot_rows(rows, cluster_id, time, part); });
 }
 
+json::object snapshot_summary_json(const std::string& name, const archive::Contents& contents) {
+  return {{"file", name},
+          {"time", format_rfc3339(contents.meta.time)},
+          {"index", contents.meta.index},
+          {"jobs", contents.meta.jobs},
+          {"executions", contents.meta.executions},
+          {"bytes", contents.file_bytes}};
+}
+
 std::string summary_of(const archive::Contents& contents) {
   return "index " + std::to_string(contents.meta.index) + ", " +
          count_text(contents.meta.jobs, "job") + ", " +

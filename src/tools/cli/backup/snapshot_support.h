@@ -14,9 +14,7 @@ namespace dkron::cli {
 
 Command snapshot_subcommand(std::string name, std::string summary, std::string description,
                             std::span<const Option> options,
-                            std::function<Result<int>(const Flags&)> run);
-
-Result<std::string> single_file(const Flags& flags);  // The one positional argument.
+                            std::function<Result<Reply>(const Flags&)> run);
 
 std::string to_seconds_text(Instant time);
 
@@ -36,8 +34,11 @@ Result<archive::Contents> save_rows(const store::Reader& rows, std::uint64_t clu
 // "index 42, 3 jobs, 10 executions, 1234 bytes".
 std::string summary_of(const archive::Contents& contents);
 
+// The same as data.
+json::object snapshot_summary_json(const std::string& name, const archive::Contents& contents);
+
 // snapshot_restore.cpp
-Result<int> restore_snapshot(const Flags& flags);
+Result<Reply> restore_snapshot(const Flags& flags);
 std::span<const Option> restore_options();
 
 }  // namespace dkron::cli

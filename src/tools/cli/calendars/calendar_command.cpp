@@ -5,41 +5,31 @@
 #include "lib/net/http/http.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 
 namespace dkron::cli {
 namespace {
-
-constexpr std::array kCalendarListOptions{kApiAddr, kFormat};
 
 std::string calendar_path(const std::string& name) {
   return "/v1/calendars/" + net::encode_segment(name);
 }
 
-std::string calendar_table(const json::array& calendars) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : calendars) {
-    const json::object* calendar = value.if_object();
-    if (calendar == nullptr) continue;
-    const json::value* dates = calendar->if_contains("dates");
-    const std::size_t count = dates != nullptr && dates->is_array() ? dates->as_array().size() : 0;
-    rows.push_back({text_of(*calendar, "name"), std::to_string(count), text_of(*calendar, "jobs"),
-                    time_of(*calendar, "changed_at"), text_of(*calendar, "changed_by")});
-  }
-  return format_table({"NAME", "DATES", "JOBS", "CHANGED", "BY"}, rows);
+constexpr Column kCalendarColumns[] = {{"NAME", "name"},
+                                       {"DATES", "dates", length_of},
+                                       {"JOBS", "jobs"},
+                                       {"CHANGED", "changed_at", time_of},
+                                       {"BY", "changed_by"}};
+constexpr Table kCalendarTable{"Calendar", kCalendarColumns, "name"};
+
+Result<Reply> list_calendars(const Flags& flags) {
+  return fetch_list(flags, "/v1/calendars");
 }
 
-Result<int> list_calendars(const Flags& flags) {
-  return print_list(flags, kCalendarListOptions, "/v1/calendars", calendar_table);
+Result<Reply> get_calendar(const Flags& flags) {
+  return fetch_document(flags, calendar_path(flags.positional.front()));
 }
 
-Result<int> get_calendar(const Flags& flags) {
-  if (flags.positional.size() != 1) return usage_error("expected exactly one calendar name");
-  return print_document(flags, calendar_path(flags.positional.front()));
-}
-
-Result<int> set_calendar(const Flags& flags) {
-  if (flags.positional.size() != 2) return usage_error("expected a calendar name and a file");
+Result<Reply> set_calendar(const Flags& flags) {
   const std::string& name = flags.positional.front();
   const auto text = read_input(flags.positional.back());
   if (!text) return fail(text.error());
@@ -51,17 +41,18 @@ Result<int> set_calendar(const Flags& flags) {
   print_line("calendar " + name + " saved");
   const std::string_view warning = net::find_header(answer->headers, "X-Dkron-Warning");
   if (!warning.empty()) print_line("  warning: " + std::string(warning));
-  return 0;
+  return Reply{.data = change_of("calendar", name, "saved")};
 }
 
-Result<int> delete_calendars(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("expected at least one calendar name");
+Result<Reply> delete_calendars(const Flags& flags) {
+  json::array changes;
   for (const std::string& name : flags.positional) {
     if (auto answer = client_of(flags).call("DELETE", calendar_path(name)); !answer)
       return fail(answer.error());
     print_line("calendar " + name + " deleted");
+    changes.push_back(change_of("calendar", name, "deleted"));
   }
-  return 0;
+  return Reply{.data = std::move(changes)};
 }
 
 }  // namespace
@@ -72,14 +63,26 @@ Command calendar_command() {
   group.summary = "Manage calendars of days that jobs include or exclude";
   group.is_ours = true;
   group.commands = {
-      {"delete", "Delete calendars", "", "NAME...", kPlainOptions, delete_calendars, {}},
-      {"get", "Show a calendar", "", "NAME", kDocumentOptions, get_calendar, {}},
-      {"list", "List calendars", "", "", kCalendarListOptions, list_calendars, {}},
+      {"delete",
+       "Delete calendars",
+       "",
+       {"NAME...", "expected at least one calendar name"},
+       kPlainOptions,
+       delete_calendars,
+       {}},
+      {"get",
+       "Show a calendar",
+       "",
+       {"NAME", "expected exactly one calendar name"},
+       kPlainOptions,
+       get_calendar,
+       document_output()},
+      {"list", "List calendars", "", "", kPlainOptions, list_calendars, list_of(kCalendarTable)},
       {"set",
        "Create or replace a calendar from a file",
        "Creates or replaces a calendar. FILE is an iCalendar (.ics) file, a list of dates,\n"
        "or JSON such as {\"dates\": [\"2026-12-25\", ...]}. Use - to read standard input.",
-       "NAME FILE",
+       {"NAME FILE", "expected a calendar name and a file"},
        kPlainOptions,
        set_calendar,
        {}},

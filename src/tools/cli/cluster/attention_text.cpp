@@ -24,7 +24,11 @@ std::string attention_entries_text(const json::array& entries, const std::string
     std::string line = is_job                                     ? "Job " + text_of(*entry, "job")
                        : text_of(*entry, "severity") == "warning" ? "Warning"
                                                                   : "Issue";
-    add(line.append(": ").append(text_of(*entry, "cause")).append(" [").append(code).append("]"));
+    add(line.append(": ")
+            .append(with_shown_times(text_of(*entry, "cause")))
+            .append(" [")
+            .append(code)
+            .append("]"));
     for (const std::string& job : strings_in(*entry, "jobs")) add("  Job: " + job);
     add("  Next step: " + text_of(*entry, "next_step"));
     if (!is_job && !server_url.empty())

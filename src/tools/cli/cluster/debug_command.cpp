@@ -12,6 +12,7 @@
 #include "tools/cli/api_command.h"
 #include "tools/cli/cluster/debug_collector.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -61,7 +62,7 @@ class SupportArchive {
 
   void add_index_line(const std::string& line) {
     index_ += line + "\n";
-    print_line(line);
+    print_line(with_shown_times(line));
     std::fflush(stdout);
   }
 
@@ -100,7 +101,7 @@ Result<UniqueFd> create_debug_file(const std::string& path) {
               path + " already exists: remove it, or choose another name with --output");
 }
 
-Result<int> run_debug(const Flags& flags) {
+Result<Reply> run_debug(const Flags& flags) {
   const ApiClient client = client_of(flags);
   if (auto checked = check_api_addresses(client.base_urls()); !checked)
     return fail(checked.error());
@@ -115,13 +116,16 @@ Result<int> run_debug(const Flags& flags) {
     std::filesystem::remove(path, ignored);
     return fail(has_response.error());
   }
-  print_line("Saved " + path +
-             ". Secrets are masked or left out; names, addresses, tags and schedules are not.");
-  if (*has_response) return 0;
-  std::fflush(stdout);
-  return fail(ErrorCode::Unavailable,
-              "no server responded, so the archive holds only the errors. Check that the servers "
-              "are running, or set their addresses with --api-addr or DKRON_API_ADDR");
+  Reply reply{
+      .data = json::object{{"file", path}, {"has_response", *has_response}},
+      .text = "Saved " + path +
+              ". Secrets are masked or left out; names, addresses, tags and schedules are not."};
+  if (*has_response) return reply;
+  reply.error =
+      Error{ErrorCode::Unavailable,
+            "no server responded, so the archive holds only the errors. Check that the servers "
+            "are running, or set their addresses with --api-addr or DKRON_API_ADDR"};
+  return reply;
 }
 
 }  // namespace

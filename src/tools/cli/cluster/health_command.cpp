@@ -11,12 +11,12 @@ Command health_command() {
   command.is_hidden = true;
   command.is_ours = true;
   command.options = kPlainOptions;
-  command.run = [](const Flags& flags) -> Result<int> {
+  command.run = [](const Flags& flags) -> Result<Reply> {
     const auto body = client_of(flags).call("GET", "/health/live", {}, seconds(3));
     if (!body) return fail(body.error());
-    print_line(*body);
-    return 0;
+    return Reply{.body = *body};
   };
+  command.output = document_output();
   return command;
 }
 

@@ -1,5 +1,3 @@
-#include <cstdio>
-
 #include "lib/base/random.h"
 #include "lib/base/text/base64.h"
 #include "tools/cli/commands.h"
@@ -20,9 +18,9 @@ Command keygen_command() {
       "Generates a random key of 32 bytes and prints it in Base64, for use with\n"
       "--encrypt or in a --secrets-key-file. Use a different key for each.";
   command.reads_config = false;
-  command.run = [](const config::Flags&) -> Result<int> {
-    std::printf("%s\n", encode_base64(random_bytes(kKeyBytes)).c_str());
-    return 0;
+  command.run = [](const config::Flags&) -> Result<Reply> {
+    const std::string key = encode_base64(random_bytes(kKeyBytes));
+    return Reply{.data = boost::json::object{{"key", key}}, .text = key};
   };
   return command;
 }

@@ -13,12 +13,10 @@
 #include "tools/cli/conventions/names.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 
 namespace dkron::cli {
 namespace {
-
-constexpr std::array kNodeOptions{kApiAddr, kFormat};
 
 std::string drain_report(const std::string& name, const json::object& response) {
   const bool changed = is_true(response, "changed");
@@ -31,11 +29,7 @@ std::string drain_report(const std::string& name, const json::object& response) 
                         : " " + runs + " runs are still active there.");
 }
 
-Result<int> change_drain(const Flags& flags, const std::string& action) {
-  if (flags.positional.size() != 1 || flags.positional.front().empty())
-    return usage_error("expected exactly one node name");
-  const auto as_json = wants_json(flags, kNodeOptions);
-  if (!as_json) return fail(as_json.error());
+Result<Reply> change_drain(const Flags& flags, const std::string& action) {
   const std::string& name = flags.positional.front();
   const auto body =
       client_of(flags).call("POST", "/v1/nodes/" + net::encode_segment(name) + "/" + action);
@@ -44,60 +38,45 @@ Result<int> change_drain(const Flags& flags, const std::string& action) {
   if (!value) return fail(value.error());
   if (!value->is_object() || !value->as_object().contains("drained"))
     return fail(ErrorCode::Corrupt, "the server's response has no drain state");
-  print_line(*as_json ? formatted(flags, *body) : drain_report(name, value->as_object()));
-  return 0;
+  return Reply{.body = *body, .text = drain_report(name, value->as_object())};
 }
 
-Result<int> list_registered_nodes(const Flags& flags) {
-  return print_list(flags, kNodeOptions, "/v1/nodes", [](const json::array& nodes) {
-    std::vector<std::vector<std::string>> rows;
-    for (const json::value& item : nodes) {
-      if (!item.is_object()) continue;
-      const json::object& node = item.get_object();
-      rows.push_back({text_of(node, "name"), text_of(node, "role"), time_of(node, "joined_at"),
-                      time_of(node, "certificate_expires_at"), pairs_or_dash(node, "tags")});
-    }
-    return format_table({"NAME", "ROLE", "JOINED", "EXPIRES", "TAGS"}, rows);
-  });
-}
+constexpr Column kNodeColumns[] = {{"NAME", "name"},
+                                   {"ROLE", "role"},
+                                   {"JOINED", "joined_at", time_of},
+                                   {"EXPIRES", "certificate_expires_at", time_of},
+                                   {"TAGS", "tags", pairs_or_dash}};
+constexpr Table kNodeTable{"RegisteredNode", kNodeColumns, "name"};
 
 // Only a cluster with managed credentials has a registry of its nodes.
-Result<int> list_cluster_nodes(const Flags& flags) {
-  auto listed = list_registered_nodes(flags);
+Result<Reply> list_cluster_nodes(const Flags& flags) {
+  auto listed = fetch_list(flags, "/v1/nodes");
   if (listed || listed.error().detail != ErrorDetail::NoManagedCredentials) return listed;
   print_notes("note: ",
               {"this is `dkron members`, because `dkron init` did not set up this cluster"});
   return members_command().run(flags);
 }
 
-Result<int> remove_registered_node(const Flags& flags) {
-  if (flags.positional.size() != 1 || flags.positional.front().empty())
-    return usage_error("expected exactly one node name");
-  DK_ASSIGN(const bool as_json, wants_json(flags, kNodeOptions));
+Result<Reply> remove_registered_node(const Flags& flags) {
   const std::string& name = flags.positional.front();
   DK_ASSIGN(const auto node,
             object_from(client_of(flags).call("DELETE", "/v1/nodes/" + net::encode_segment(name))));
   const std::string warning = escape_control_characters(text_of(node, "warning"));
   if (!warning.empty()) std::fprintf(stderr, "warning: %s\n", warning.c_str());
-  if (as_json) {
-    print_line(formatted(flags, json::serialize(node)));
-    return 0;
-  }
-  print_line((warning.empty() ? "Removed node " : "Started to remove node ") + name + ".");
+  std::string text = (warning.empty() ? "Removed node " : "Started to remove node ") + name + ".\n";
   if (text_of(node, "role") == "witness") {
-    print_line(
+    text +=
         "It still has the gossip key and a copy of the data. If you no longer trust the machine,\n"
-        "see \"Trusting a witness\" in docs/operations/sites.md.");
-    return 0;
+        "see \"Trusting a witness\" in docs/operations/sites.md.";
+    return Reply{.data = node, .text = text};
   }
-  print_line(
-      text_of(node, "role") == "server"
-          ? "It still has all of the cluster's keys. If you no longer trust the machine, run\n"
-            "  dkron rotate ca\n  dkron rotate gossip-key\n  dkron rotate secrets-key\n"
-            "Then check `dkron node list`, and change the secrets."
-          : "It still has the gossip key. If you no longer trust the machine, run\n"
-            "  dkron rotate gossip-key\nThen change the secrets that its jobs used.");
-  return 0;
+  text += text_of(node, "role") == "server"
+              ? "It still has all of the cluster's keys. If you no longer trust the machine, run\n"
+                "  dkron rotate ca\n  dkron rotate gossip-key\n  dkron rotate secrets-key\n"
+                "Then check `dkron node list`, and change the secrets."
+              : "It still has the gossip key. If you no longer trust the machine, run\n"
+                "  dkron rotate gossip-key\nThen change the secrets that its jobs used.";
+  return Reply{.data = node, .text = text};
 }
 
 }  // namespace
@@ -107,38 +86,36 @@ Command node_command() {
   group.name = "node";
   group.summary = "List, drain and remove nodes";
   group.is_ours = true;
+  const Operands name("NAME", "expected exactly one node name");
   group.commands = {
       {"drain",
        "Stop sending new runs to a node",
        "Stops sending new runs to a node until `dkron node undrain`, also across restarts.\n"
        "Its running jobs finish, and a server keeps its vote. Repeat the command to see how\n"
        "many runs are still active.",
-       "NAME",
-       kNodeOptions,
+       name,
+       kPlainOptions,
        [](const Flags& flags) { return change_drain(flags, "drain"); },
        {}},
       get_entry_command(NameKind::Node, "Show the address, status and tags of a node"),
-      {"list",
-       "List the nodes that have joined, and when their certificates expire",
+      {"list", "List the nodes that have joined, and when their certificates expire",
        "Lists the nodes that have joined, and when their certificates expire. Without managed\n"
        "credentials, it is the same as `dkron members`.",
-       "",
-       kNodeOptions,
-       list_cluster_nodes,
-       {}},
+       "", kPlainOptions, list_cluster_nodes,
+       list_of(kNodeTable, *members_command().output.tables.front())},
       {"remove",
        "Remove a node and revoke its certificate",
        "Revokes a node's key everywhere and closes its connections. A server also leaves the Raft\n"
        "configuration. To let its running jobs finish, drain the node first.",
-       "NAME",
-       kNodeOptions,
+       name,
+       kPlainOptions,
        remove_registered_node,
        {}},
       {"undrain",
        "Send runs to a drained node again",
        "",
-       "NAME",
-       kNodeOptions,
+       name,
+       kPlainOptions,
        [](const Flags& flags) { return change_drain(flags, "undrain"); },
        {}},
   };

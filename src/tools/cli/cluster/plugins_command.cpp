@@ -7,29 +7,23 @@
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/conventions/names.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kPluginsOptions{kApiAddr, kFormat};
-
-std::string plugin_table(const json::array& plugins) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : plugins) {
-    if (!value.is_object()) continue;
-    const json::object& plugin = value.get_object();
-    const std::string state = text_of(plugin, "state");
-    rows.push_back({text_of(plugin, "name"), text_of(plugin, "kind"),
-                    state == "overridden" ? "overridden by built-in" : state,
-                    text_of(plugin, "failures"), text_of(plugin, "path"),
-                    text_of(plugin, "last_error")});
-  }
-  return format_table({"NAME", "KIND", "STATE", "FAILURES", "PATH", "LAST ERROR"}, rows);
+std::string plugin_state_cell(const json::object& plugin, std::string_view field) {
+  const std::string state = text_of(plugin, field);
+  return state == "overridden" ? "overridden by built-in" : state;
 }
 
-Result<int> list_plugins(const Flags& flags) {
-  return print_list(flags, kPluginsOptions, "/v1/plugins", plugin_table);
+constexpr Column kPluginColumns[] = {
+    {"NAME", "name"},         {"KIND", "kind"}, {"STATE", "state", plugin_state_cell},
+    {"FAILURES", "failures"}, {"PATH", "path"}, {"LAST ERROR", "last_error"}};
+constexpr Table kPluginTable{"Plugin", kPluginColumns, "name"};
+
+Result<Reply> list_plugins(const Flags& flags) {
+  return fetch_list(flags, "/v1/plugins");
 }
 
 }  // namespace
@@ -41,14 +35,10 @@ Command plugins_command() {
   group.is_ours = true;
   group.commands = {
       get_entry_command(NameKind::Plugin, "Show a plugin"),
-      {"list",
-       "List the plugins of a server",
+      {"list", "List the plugins of a server",
        "Lists the plugin files that the server found when it started, and their state.\n"
        "A plugin is idle until a job uses it.",
-       "",
-       kPluginsOptions,
-       list_plugins,
-       {}},
+       "", kPlainOptions, list_plugins, list_of(kPluginTable)},
   };
   return group;
 }

@@ -5,11 +5,13 @@
 
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/log.h"
+#include "lib/base/try.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/cluster/raft_calls.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/rpc_call.h"
-#include "tools/cli/table.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -31,7 +33,6 @@ constexpr std::array kRaftOptions{kCallOptions[0], kCallOptions[1], kCallOptions
 constexpr std::array kLeaveOptions{kCallOptions[0], kCallOptions[1], kCallOptions[2],
                                    kCallOptions[3], kRaftApiAddr,    kNode,
                                    kForceRemoval};
-constexpr std::array kPeerListOptions{kFormat};
 constexpr std::array kRemoveOptions{kPeerId, kForceRemoval};
 constexpr std::array kTransferOptions{kTo};
 
@@ -58,61 +59,47 @@ std::string tell_gone(const std::vector<rpc::RaftServer>& servers) {
 
 // The layout of the reference; what we have beyond it goes to stderr, so that scripts go on to read
 // the table.
-void print_peers(const rpc::RaftConfiguration& configuration) {
-  std::vector<std::vector<std::string>> rows;
-  for (const rpc::RaftServer& server : configuration.servers) {
-    rows.push_back({server.node_name, server.id, server.address,
-                    server.is_leader ? "leader" : "follower", server.is_voter ? "true" : "false"});
-  }
-  print(format_table({"Node", "ID", "Address", "State", "Voter"}, rows));
-  std::fflush(stdout);
-  if (!configuration.why_no_leader.empty()) {
-    std::fprintf(stderr, "%s\n", configuration.why_no_leader.c_str());
-  } else if (const std::string gone = tell_gone(configuration.servers); !gone.empty()) {
-    std::fprintf(stderr, "%s\n", gone.c_str());
-  }
-  for (const std::string& recovery : configuration.recoveries) {
-    std::fprintf(stderr, "%s\n", recovery.c_str());
-  }
+constexpr Column kPeerColumns[] = {
+    {"Node", "node"}, {"ID", "id"}, {"Address", "address"}, {"State", "state"}, {"Voter", "voter"}};
+constexpr Table kPeerTable{"Peers", kPeerColumns, "id", "servers"};
+
+Result<Reply> list_peers(const Flags& flags) {
+  DK_ASSIGN(const auto configuration, fetch_raft_configuration(flags));
+  Reply reply{.body = to_json(configuration)};
+  DK_ASSIGN(reply.data, parse(*reply.body));
+  if (!shows_text(flags)) return reply;
+  const std::string trouble = configuration.why_no_leader.empty() ? tell_gone(configuration.servers)
+                                                                  : configuration.why_no_leader;
+  if (!trouble.empty()) reply.notes.push_back(trouble);
+  for (const std::string& recovery : configuration.recoveries)
+    reply.notes.push_back(with_shown_times(recovery));
+  return reply;
 }
 
-Result<int> list_peers(const Flags& flags) {
-  auto as_json = wants_json(flags, kPeerListOptions);
-  if (!as_json) return fail(as_json.error());
-  const auto configuration = fetch_raft_configuration(flags);
-  if (!configuration) return fail(configuration.error());
-  if (*as_json) {
-    print_line(formatted(flags, to_json(*configuration)));
-  } else {
-    print_peers(*configuration);
-  }
-  return 0;
-}
-
-Result<int> remove_peer(const Flags& flags) {
+Result<Reply> remove_peer(const Flags& flags) {
   const std::string id = flags.get("peer-id", kRemoveOptions);
   if (id.empty())
     return usage_error("--peer-id is required: set it to the name of the server to remove");
   const bool force = config::read_bool(flags.get("force", kRemoveOptions));
   if (auto removed = request_peer_removal(flags, id, force); !removed) return fail(removed.error());
   log::info("Peer removed", {{"peer", id}});
-  return 0;
+  return Reply{.data = change_of("server", id, "removed")};
 }
 
-Result<int> transfer_leadership(const Flags& flags) {
+Result<Reply> transfer_leadership(const Flags& flags) {
   const auto done = request_leadership_transfer(flags, flags.get("to", kTransferOptions));
   if (!done) return fail(done.error());
   log::info("Leadership transferred");
-  return 0;
+  return Reply{.data = json::object{{"transferred", true}}};
 }
 
-Result<int> leave(const Flags& flags) {
+Result<Reply> leave(const Flags& flags) {
   const bool force = config::read_bool(flags.get("force", kLeaveOptions));
   if (!flags.has("node")) {
     const auto address = request_leave(flags, force);
     if (!address) return fail(address.error());
     log::info("Left the cluster successfully", {{"server_addr", *address}});
-    return 0;
+    return Reply{.data = json::object{{"address", *address}, {"leaving", true}}};
   }
   const std::string node = flags.get("node", kLeaveOptions);
   if (node.empty())
@@ -120,11 +107,11 @@ Result<int> leave(const Flags& flags) {
   if (auto removed = request_node_removal(flags, node, force); !removed)
     return fail(removed.error());
   log::info("Removed failed node " + node);
-  return 0;
+  return Reply{.data = change_of("node", node, "removed")};
 }
 
 Command raft_subcommand(std::string name, std::string summary, std::span<const Option> options,
-                        std::function<Result<int>(const Flags&)> run) {
+                        std::function<Result<Reply>(const Flags&)> run) {
   Command command;
   command.name = std::move(name);
   command.summary = std::move(summary);
@@ -159,12 +146,13 @@ Command raft_command() {
   group.name = "raft";
   group.summary = "Manage the Raft configuration and leadership";
   group.shared = kRaftOptions;
-  group.commands = {raft_subcommand("list-peers", "List the servers in the Raft configuration",
-                                    kPeerListOptions, list_peers),
-                    raft_subcommand("remove-peer", "Remove a server from the Raft configuration",
-                                    kRemoveOptions, remove_peer),
-                    raft_subcommand("transfer-leadership", "Transfer leadership to another server",
-                                    kTransferOptions, transfer_leadership)};
+  group.commands = {
+      raft_subcommand("list-peers", "List the servers in the Raft configuration", {}, list_peers),
+      raft_subcommand("remove-peer", "Remove a server from the Raft configuration", kRemoveOptions,
+                      remove_peer),
+      raft_subcommand("transfer-leadership", "Transfer leadership to another server",
+                      kTransferOptions, transfer_leadership)};
+  group.commands.front().output = list_of(kPeerTable);
   group.commands[1].argument_advice = "Name the server with --peer-id";
   group.commands.back().argument_advice = "Name the new leader with --to";
   group.commands.back().is_ours = true;

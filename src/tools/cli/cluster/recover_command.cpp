@@ -10,6 +10,7 @@
 #include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/cluster/recover_support.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -19,8 +20,8 @@ constexpr Option kEntries{"entries", Type::String, "",
 constexpr Option kInspectedBackup{
     "backup", Type::String, "",
     "Directory or S3 prefix of the continuous backup. Defaults to the one that the server used."};
-constexpr std::array kInspectOptions{kDataDir, kApiAddr,         kFormat,
-                                     kEntries, kInspectedBackup, kSecretsKeyFile};
+constexpr std::array kInspectOptions{kDataDir, kApiAddr, kEntries, kInspectedBackup,
+                                     kSecretsKeyFile};
 
 Result<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::string& text) {
   const auto dots = text.find("..");
@@ -36,26 +37,21 @@ Result<std::pair<std::uint64_t, std::uint64_t>> parse_range(const std::string& t
   return std::pair(first, last);
 }
 
-Result<int> show_entries(const Flags& flags) {
+Result<Reply> show_entries(const Flags& flags) {
   auto range = parse_range(flags.get("entries", kInspectOptions));
   if (!range) return fail(range.error());
-  auto as_json = wants_json(flags, kInspectOptions);
-  if (!as_json) return fail(as_json.error());
   const auto data = data_directory(flags);
   if (!data) return fail(data.error());
   auto entries = recover::tell_entries(*data, range->first, range->second);
   if (!entries) return failed(entries.error());
-  if (*as_json) {
-    print_line(formatted(flags, recover::to_json(*entries)));
-    return 0;
-  }
+  Reply reply{.body = recover::to_json(*entries)};
   for (const recover::ToldEntry& entry : *entries) {
     const std::string place =
         "index " + std::to_string(entry.index) + ", term " + std::to_string(entry.term) + ": ";
-    if (entry.commands.empty()) print_line(place + "(internal Raft entry)");
-    for (const std::string& command : entry.commands) print_line(place + command);
+    if (entry.commands.empty()) reply.text += place + "(internal Raft entry)\n";
+    for (const std::string& command : entry.commands) reply.text += place + command + "\n";
   }
-  return 0;
+  return reply;
 }
 
 Result<recover::Inspection> inspect_directory(const Flags& flags) {
@@ -71,17 +67,16 @@ Result<recover::Inspection> inspect_directory(const Flags& flags) {
   return report_on(data, flags, &backup);
 }
 
-Result<int> inspect(const Flags& flags) {
+Result<Reply> inspect(const Flags& flags) {
   if (flags.has("entries")) return show_entries(flags);
-  auto as_json = wants_json(flags, kInspectOptions);
-  if (!as_json) return fail(as_json.error());
   auto found = flags.has("api-addr") ? read_report(flags.get("api-addr", kInspectOptions), flags)
                                      : inspect_directory(flags);
   if (!found) return failed(found.error());
   DK_ASSIGN(const auto keys, read_key_file(flags));
   if (keys) found->secret_keys = keys->ids();
-  print_line(*as_json ? formatted(flags, recover::to_json(*found)) : describe(*found));
-  return found->damage.empty() && found->state_problem.empty() ? 0 : 1;
+  return Reply{.body = recover::to_json(*found),
+               .text = with_shown_times(describe(*found)),
+               .status = found->damage.empty() && found->state_problem.empty() ? 0 : 1};
 }
 
 }  // namespace
@@ -110,7 +105,7 @@ Command recover_command() {
       "the output of `dkron recover inspect --format json`, a data directory, or the address of\n"
       "a server's HTTP API. The default is the addresses in DKRON_API_ADDR or the context.\n"
       "The command does not change any server.";
-  plan.arguments = "REPORT...";
+  plan.operands = "REPORT...";
   plan.options = plan_options();
   plan.run = plan_recovery;
   Command apply;

@@ -12,7 +12,7 @@
 #include "tools/cli/cluster/recover_support.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 
 namespace dkron::cli {
 namespace {
@@ -24,13 +24,14 @@ constexpr Option kFencedServer{
 constexpr Option kStoppedDirectory{"data-dir", Type::String, "",
                                    "Reset a stopped server that has this data directory"};
 constexpr Option kRejoinYes{"yes", Type::Bool, "", "Do not ask for confirmation on a terminal"};
-constexpr std::array kDiffOptions{kApiAddr, kFormat, kFencedServer};
+constexpr std::array kDiffOptions{kApiAddr, kFencedServer};
 constexpr std::array kMergeOptions{kApiAddr, kFencedServer};
 constexpr std::array kRejoinOptions{kApiAddr, kStoppedDirectory, kRejoinYes};
 // Both sides send all of their objects.
 constexpr Duration kCompareTimeout = minutes(2);
 
-using DiffRows = std::vector<std::vector<std::string>>;
+constexpr Column kDiffColumns[] = {{"NAME", "name"}, {"DIFFERENCE", "difference"}};
+constexpr Table kDiffTable{kOwnRows, kDiffColumns, "name"};
 
 std::string difference_text(const json::object& object, const std::string& server) {
   const auto summary = [&object](const char* side) {
@@ -49,15 +50,15 @@ std::string difference_text(const json::object& object, const std::string& serve
 }
 
 // Names the objects as `merge` expects them.
-DiffRows diff_rows(const json::object& diff, bool only_of_fenced) {
-  DiffRows rows;
+json::array diff_rows(const json::object& diff, bool only_of_fenced) {
+  json::array rows;
   for (const char* list : {"jobs", "objects"}) {
     for (const json::value& value : array_in(diff, list)) {
       const json::object* object = value.if_object();
       if (object == nullptr || (only_of_fenced && !object->contains("fenced"))) continue;
       const std::string kind = text_of(*object, "kind");
-      rows.push_back({(kind.empty() ? "" : kind + "/") + text_of(*object, "name"),
-                      difference_text(*object, text_of(diff, "server"))});
+      rows.push_back({{"name", (kind.empty() ? "" : kind + "/") + text_of(*object, "name")},
+                      {"difference", difference_text(*object, text_of(diff, "server"))}});
     }
   }
   return rows;
@@ -82,16 +83,16 @@ std::string diff_gaps(const json::object& diff) {
          "calendars, pools, secrets, tokens and policies before you let the server rejoin.\n";
 }
 
-std::string diff_text(const json::object& diff) {
+// What follows the table.
+std::string diff_text(const json::object& diff, const json::array& rows) {
   const std::string server = text_of(diff, "server");
-  const DiffRows rows = diff_rows(diff, false);
   const std::string rejoin = "`dkron recover rejoin " + server + "`";
   if (rows.empty()) {
     return "The fenced server " + server + " and the cluster have the same jobs" +
            (diff.contains("objects") ? " and other objects. Run " + rejoin : "") + ".\n" +
            diff_gaps(diff);
   }
-  return format_table({"NAME", "DIFFERENCE"}, rows) + diff_gaps(diff) +
+  return diff_gaps(diff) +
          "\nWhat only one side has may have been deleted or revoked on the other side on purpose.\n"
          "Copy what you need with `dkron recover merge NAME...`, and then run " +
          rejoin + ".";
@@ -105,29 +106,27 @@ Result<std::string> request_diff(const ApiClient& client, const std::string& ser
 std::string discarded_text(const ApiClient& client, const std::string& server) {
   const auto diff = request_diff(client, server).and_then(object_from);
   if (!diff) return "Cannot list what a rejoin discards: " + diff.error().message;
-  const DiffRows rows = diff_rows(*diff, true);
+  const json::array rows = diff_rows(*diff, true);
   std::string text =
       "A rejoin discards the audit records and unreported executions that only " + server + " has";
-  text +=
-      rows.empty() ? ".\n" : ", and its copy of:\n" + format_table({"NAME", "DIFFERENCE"}, rows);
+  text += rows.empty() ? ".\n" : ", and its copy of:\n" + table_text(kDiffTable, rows);
   if (diff_rows(*diff, false).size() > rows.size())
     text += "What only the cluster has stays, even if " + server +
             " deleted it. See `dkron recover diff`.\n";
   return text + diff_gaps(*diff);
 }
 
-Result<int> run_diff(const Flags& flags) {
-  DK_ASSIGN(const auto as_json, wants_json(flags, kDiffOptions));
+Result<Reply> run_diff(const Flags& flags) {
   const auto body = request_diff(client_of(flags), flags.get("server", kDiffOptions));
   const auto diff = body.and_then(object_from);
   if (!diff) return failed(diff.error());
-  print_line(as_json ? formatted(flags, *body) : diff_text(*diff));
-  return 0;
+  const json::array rows = diff_rows(*diff, false);
+  return Reply{
+      .body = *body, .text = diff_text(*diff, rows), .rows = rows, .omits_table = rows.empty()};
 }
 
-Result<int> run_merge(const Flags& flags) {
+Result<Reply> run_merge(const Flags& flags) {
   const std::vector<std::string>& names = flags.positional;
-  if (names.empty()) return usage_error("expected the names that `dkron recover diff` lists");
   const auto is_job = [](const std::string& name) { return name.find('/') == std::string::npos; };
   json::array jobs, objects;
   for (const std::string& name : names) (is_job(name) ? jobs : objects).emplace_back(name);
@@ -142,7 +141,7 @@ Result<int> run_merge(const Flags& flags) {
   for (const std::string& name : names)
     print_line((is_job(name) ? "Copied job " : "Copied ") + name + " from " +
                text_of(*merged, "server") + " to the cluster.");
-  return 0;
+  return Reply{.data = *merged};
 }
 
 bool is_rejoin_confirmed(const std::string& server, const Flags& flags) {
@@ -152,7 +151,7 @@ bool is_rejoin_confirmed(const std::string& server, const Flags& flags) {
                   " to a backup directory? What you have not merged will not be in the cluster.");
 }
 
-Result<int> rejoin_stopped(const Flags& flags) {
+Result<Reply> rejoin_stopped(const Flags& flags) {
   if (!flags.positional.empty()) return usage_error("give either SERVER or --data-dir, not both");
   DK_ASSIGN(const auto data, data_directory(flags));
   const auto fence = recover::read_fence(data);
@@ -177,19 +176,18 @@ Result<int> rejoin_stopped(const Flags& flags) {
       "A rejoin discards the data of this server" + (held.empty() ? "" : " (" + held + ")") +
       ",\nincluding the runs and token revocations that it has not reported. A fenced server "
       "sends them\nwhile it runs, and `dkron recover diff` then lists what only it has.");
-  if (!is_rejoin_confirmed("this server", flags)) return 1;
+  if (!is_rejoin_confirmed("this server", flags)) return Reply{.status = 1};
   const auto backup = recover::reset(data, {}, fence && *fence ? (*fence)->epoch : 0);
   if (!backup) return failed(backup.error());
-  print_line("This server was reset. The previous data is kept in " + backup->string() +
-             "\nStart the server now.");
-  return 0;
+  return Reply{.data = json::object{{"data_dir", data.string()}, {"backup", backup->string()}},
+               .text = "This server was reset. The previous data is kept in " + backup->string() +
+                       "\nStart the server now."};
 }
 
 // A misspelled name must not leave the command half done. A fenced server has no such list.
 Result<void> check_rejoining(const std::vector<std::string>& servers, const json::object& status) {
   const json::array listed = array_in(status, "fenced_servers");
   for (const std::string& server : servers) {
-    if (server.empty()) return usage_error("a server name must not be empty");
     if (std::ranges::count(servers, server) > 1) return usage_error(server + " is named twice");
     const auto is_it = [&server](const json::value& entry) {
       return entry.is_object() && text_of(entry.get_object(), "name") == server;
@@ -202,22 +200,22 @@ Result<void> check_rejoining(const std::vector<std::string>& servers, const json
 }
 
 // `is_addressed`: it is the server at --api-addr.
-Result<int> rejoin_server(const ApiClient& client, const std::string& server, bool is_addressed) {
+Result<void> rejoin_server(const ApiClient& client, const std::string& server, bool is_addressed) {
   const auto accepted =
       client.call("POST", "/v1/recovery/rejoin", json::serialize(json::object{{"server", server}}));
   if (!accepted) return failed(accepted.error());
   print_line("Moving the data of " + server + " to recovery.backup-<time>/ in its data directory.");
   if (!is_addressed) {
     print_line(server + " is rejoining the cluster. Follow its progress with `dkron status`.");
-    return 0;
+    return {};
   }
   const auto leader = wait_for_leader(client.pinned_to(client.base_url()));
   if (!leader) return failed(leader.error());
   print_line(server + " has rejoined the cluster as a voter. The leader is " + *leader + ".");
-  return 0;
+  return {};
 }
 
-Result<int> run_rejoin(const Flags& flags) {
+Result<Reply> run_rejoin(const Flags& flags) {
   if (flags.has("data-dir")) return rejoin_stopped(flags);
   const ApiClient client = client_of(flags);
   if (flags.positional.empty() && client.base_urls().size() > 1)
@@ -233,26 +231,28 @@ Result<int> run_rejoin(const Flags& flags) {
   // The server at --api-addr passes on the other requests, so it rejoins last.
   std::ranges::stable_partition(servers, [&node](const auto& server) { return server != node; });
   for (const std::string& server : servers) print_line(discarded_text(client, server));
-  if (!is_rejoin_confirmed(joined(servers), flags)) return 1;
+  if (!is_rejoin_confirmed(joined(servers), flags)) return Reply{.status = 1};
+  json::array changes;
   int exit_status = 0;
   for (const std::string& server : servers) {
-    auto done = rejoin_server(client, server, server == node && is_true(*status, "fenced"));
-    if (servers.size() == 1) return done;
-    if (!done) print_notes("error: ", {server + ": " + done.error().message});
-    exit_status |= done.value_or(1);
+    const auto done = rejoin_server(client, server, server == node && is_true(*status, "fenced"));
+    changes.push_back(change_of("server", server, done ? "rejoining" : "failed"));
+    if (done) continue;
+    if (servers.size() == 1) return fail(done.error());
+    print_notes("error: ", {server + ": " + done.error().message});
+    exit_status = 1;
   }
-  return exit_status;
+  return Reply{.data = std::move(changes), .status = exit_status};
 }
 
-Result<int> run_forget(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("expected the name of a fenced server");
+Result<Reply> run_forget(const Flags& flags) {
   const std::string& server = flags.positional.front();
   const auto done =
       client_of(flags).call("DELETE", "/v1/recovery/fenced/" + net::encode_segment(server));
   if (!done) return failed(done.error());
-  print_line("Removed the warning about " + server +
-             ". It returns if that server is still running, or starts again.");
-  return 0;
+  return Reply{.data = change_of("server", server, "forgotten"),
+               .text = "Removed the warning about " + server +
+                       ". It returns if that server is still running, or starts again."};
 }
 
 }  // namespace
@@ -268,6 +268,7 @@ std::vector<Command> fenced_server_commands() {
       "each job.";
   diff.options = kDiffOptions;
   diff.run = run_diff;
+  diff.output = list_of(kDiffTable);
   Command merge;
   merge.name = "merge";
   merge.summary = "Copy jobs and other objects from a fenced server to the cluster";
@@ -276,7 +277,7 @@ std::vector<Command> fenced_server_commands() {
       "or\n"
       "KIND/NAME as `dkron recover diff` lists it. The jobs are copied last, all of them or none.\n"
       "Executions are not copied. Only for jobs may --api-addr name a fenced server.";
-  merge.arguments = "NAME...";
+  merge.operands = {"NAME...", "expected the names that `dkron recover diff` lists"};
   merge.options = kMergeOptions;
   merge.run = run_merge;
   Command rejoin;
@@ -287,14 +288,14 @@ std::vector<Command> fenced_server_commands() {
       "server then joins the recovered cluster and copies the state from the leader, without a\n"
       "restart. Without SERVER, it is the server at --api-addr. The command first lists what\n"
       "the rejoin discards. If one of several servers fails, it continues and exits with 1.";
-  rejoin.arguments = "[SERVER...]";
+  rejoin.operands = Operands("[SERVER...]").refusing_empty("a server name must not be empty");
   rejoin.options = kRejoinOptions;
   rejoin.rules = {{"data-dir", FlagRule::Kind::Excludes, "api-addr"}};
   rejoin.run = run_rejoin;
   Command forget;
   forget.name = "forget";
   forget.summary = "Remove the warning about a fenced server or a region that is gone";
-  forget.arguments = "SERVER|REGION";
+  forget.operands = {"SERVER|REGION", "expected the name of a fenced server"};
   forget.options = kPlainOptions;
   forget.run = run_forget;
   return {std::move(diff), std::move(forget), std::move(merge), std::move(rejoin)};

@@ -7,6 +7,7 @@
 #include "lib/base/file.h"
 #include "lib/base/text/ascii.h"
 #include "tools/cli/cluster/recover_support.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -55,7 +56,7 @@ Result<recover::Plan> choose(const std::vector<recover::Inspection>& reports,
   options.ignore_backup = flags.is_on("ignore-backup");
   auto plan = recover::make_plan(reports, options, system_clock().wall());
   if (!plan) return plan;
-  print_line("\n" + describe(*plan, file, directories));
+  print_line("\n" + with_shown_times(describe(*plan, file, directories)));
   if (auto lost = check_lost(*plan, plan->overruled_epoch, flags); !lost) return fail(lost.error());
   if (plan->forced.empty() ||
       !says_yes("Discard the entries that are not known to be committed?")) {
@@ -63,21 +64,21 @@ Result<recover::Plan> choose(const std::vector<recover::Inspection>& reports,
   }
   options.drop_uncertain = true;
   plan = recover::make_plan(reports, options, system_clock().wall());
-  if (plan) print_line("\n" + describe(*plan, file, directories));
+  if (plan) print_line("\n" + with_shown_times(describe(*plan, file, directories)));
   return plan;
 }
 
-Result<int> carry_out(const recover::Plan& plan, const Path& data, recover::ApplyOptions options) {
+Result<Reply> carry_out(const recover::Plan& plan, const Path& data,
+                        recover::ApplyOptions options) {
   options.is_trial = true;
   const auto tried = recover::apply(plan, data, options, system_clock());
   if (!tried) return failed(tried.error());
   print_line(describe(*tried, plan));
-  if (!says_yes("Apply the plan to this server now (step 1)?")) return 1;
+  if (!says_yes("Apply the plan to this server now (step 1)?")) return Reply{.status = 1};
   options.is_trial = false;
   const auto applied = recover::apply(plan, data, options, system_clock());
   if (!applied) return failed(applied.error());
-  print_line("\n" + describe(*applied, plan));
-  return 0;
+  return Reply{.data = applied_json(*applied), .text = "\n" + describe(*applied, plan)};
 }
 
 }  // namespace
@@ -91,8 +92,7 @@ bool says_yes(const std::string& question) {
   return false;
 }
 
-Result<int> guide_recovery(const Flags& flags) {
-  if (!flags.positional.empty()) return usage_error("this command takes no arguments");
+Result<Reply> guide_recovery(const Flags& flags) {
   if (::isatty(STDIN_FILENO) == 0) {
     return usage_error(
         "interactive recovery requires a terminal: use --api-addr with --yes for running servers, "
@@ -103,8 +103,8 @@ Result<int> guide_recovery(const Flags& flags) {
   const Path& data = *directory;
   auto own = report_on(data, flags);
   if (!own) return failed({own.error().code, own.error().message + " (see --data-dir)"});
-  print_line("Server data in " + data.string() + ":\n\n" + describe(*own));
-  if (!is_usable(*own)) return 1;
+  print_line("Server data in " + data.string() + ":\n\n" + with_shown_times(describe(*own)));
+  if (!is_usable(*own)) return Reply{.status = 1};
   // If root created this file, the server could not open it.
   const bool has_lock = ::access((data / "LOCK").c_str(), F_OK) == 0;
   if (const auto lock = has_lock ? lock_file(data / "LOCK", Duration(0)) : UniqueFd(); !lock)
@@ -131,7 +131,7 @@ Result<int> guide_recovery(const Flags& flags) {
                (!options.is_paused   ? ""
                 : *options.is_paused ? " --paused"
                                      : " --paused=false"));
-    return 0;
+    return Reply{.data = json::object{{"applied", false}, {"plan_file", file}}};
   }
   return carry_out(*plan, data, options);
 }

@@ -5,7 +5,9 @@
 #include <boost/json.hpp>
 #include <thread>
 
+#include "lib/base/try.h"
 #include "tools/cli/cluster/recover_support.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -53,8 +55,8 @@ bool is_takeover(const json::object& plan) {
   return outlook != nullptr && outlook->is_object() && outlook->get_object().contains("takeover");
 }
 
-Result<int> apply_online(const ApiClient& client, const json::object& plan, bool is_paused,
-                         const Flags& flags) {
+Result<void> apply_online(const ApiClient& client, const json::object& plan, bool is_paused,
+                          const Flags& flags) {
   const std::string chosen = text_of(plan.at("chosen").get_object(), "node");
   const auto accepted =
       client.call("POST", "/v1/recovery/apply?by=" + net::encode_query(recover::operator_name()),
@@ -70,7 +72,7 @@ Result<int> apply_online(const ApiClient& client, const json::object& plan, bool
   }
   if (has_only_witnesses) {
     print_line("Recovered the data on " + chosen + ". Nothing runs yet; see the warning above.");
-    return 0;
+    return {};
   }
   print_line("Recovered the cluster from " + chosen + ". The leader is " + *leader + ".");
   if (is_paused) print_line("The scheduler is paused. Start it with `dkron scheduler resume`.");
@@ -80,7 +82,7 @@ Result<int> apply_online(const ApiClient& client, const json::object& plan, bool
                  ? "When the lost region returns, it is fenced. `dkron recover rejoin` makes it "
                    "the standby."
                  : "Next, replace the lost servers with ones that have empty data directories.");
-  return 0;
+  return {};
 }
 
 }  // namespace
@@ -115,7 +117,7 @@ Result<std::string> wait_for_leader(const ApiClient& client, bool accepts_witnes
               "the server is not ready after " + format_duration(kLeaderTimeout) + ": " + reason);
 }
 
-Result<int> recover_online(const Flags& flags) {
+Result<Reply> recover_online(const Flags& flags) {
   const ApiClient servers = client_of(flags);
   const auto plan = request_plan(servers, flags);
   if (!plan) return fail(plan.error());
@@ -126,24 +128,24 @@ Result<int> recover_online(const Flags& flags) {
                    "addresses of the side that you want to recover, and only one if it is fenced"});
   }
   const ApiClient client = servers.pinned_to(servers.base_url());
-  print_line(text_of(*plan, "text"));
+  print_line(with_shown_times(text_of(*plan, "text")));
+  json::object result{{"applied", false}, {"plan", *plan}};
   const bool is_paused = paused_flag(flags).value_or(is_takeover(*plan));
   if (is_paused && !is_takeover(*plan))
     print_line("With --paused, none of these runs starts until you resume the scheduler.");
-  if (config::read_bool(flags.get("dry-run", kOnlineOptions))) {
-    print_line("\nThis was a dry run. Nothing was changed.");
-    return 0;
-  }
+  if (config::read_bool(flags.get("dry-run", kOnlineOptions)))
+    return Reply{.data = result, .text = "\nThis was a dry run. Nothing was changed."};
   print_line(
       "\nThe recovery is final. Lost servers that come back with their old data are fenced.");
-  if (config::read_bool(flags.get("yes", kOnlineOptions)))
-    return apply_online(client, *plan, is_paused, flags);
-  if (::isatty(STDIN_FILENO) == 0)
+  const bool has_yes = config::read_bool(flags.get("yes", kOnlineOptions));
+  if (!has_yes && ::isatty(STDIN_FILENO) == 0)
     return failed(
         {ErrorCode::Canceled, "no terminal to confirm on: add --yes. Nothing was changed"});
-  if (says_yes("Recover the cluster now?")) return apply_online(client, *plan, is_paused, flags);
-  print_line("Nothing was changed.");
-  return 1;
+  if (!has_yes && !says_yes("Recover the cluster now?"))
+    return Reply{.data = result, .text = "Nothing was changed.", .status = 1};
+  DK_TRY(apply_online(client, *plan, is_paused, flags));
+  result["applied"] = true;
+  return Reply{.data = result};
 }
 
 }  // namespace dkron::cli

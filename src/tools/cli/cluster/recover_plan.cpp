@@ -8,6 +8,7 @@
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/cluster/recover_support.h"
 #include "tools/cli/default_addresses.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -24,7 +25,7 @@ constexpr Option kAddress{"address", Type::String, "",
 constexpr Option kDryRun{"dry-run", Type::Bool, "",
                          "Apply the plan in a temporary directory and show the result"};
 
-constexpr std::array kPlanOptions{kOut, kFormat, kUpTo, kDropUncertain, kIgnoreBackup, kForcePlan};
+constexpr std::array kPlanOptions{kOut, kUpTo, kDropUncertain, kIgnoreBackup, kForcePlan};
 constexpr Option kDespite{"force", Type::Bool, "",
                           "Apply the plan even if a lost server is reachable"};
 constexpr std::array kApplyOptions{kPlan, kDataDir, kAddress, kDryRun, kDespite, kRecoverPaused};
@@ -51,7 +52,7 @@ std::span<const Option> apply_options() {
   return kApplyOptions;
 }
 
-Result<int> plan_recovery(const Flags& flags) {
+Result<Reply> plan_recovery(const Flags& flags) {
   std::vector<std::string> sources = flags.positional;
   if (sources.empty()) {
     const auto selected = selected_api_address(flags);
@@ -61,8 +62,6 @@ Result<int> plan_recovery(const Flags& flags) {
   if (sources.empty()) {
     return usage_error("expected one report for each surviving server");
   }
-  auto as_json = wants_json(flags, kPlanOptions);
-  if (!as_json) return fail(as_json.error());
   auto options = read_plan_options(flags);
   if (!options) return fail(options.error());
   std::vector<recover::Inspection> reports;
@@ -75,22 +74,22 @@ Result<int> plan_recovery(const Flags& flags) {
       directories[report->node_name] = std::filesystem::absolute(where, error).string();
     reports.push_back(std::move(*report));
   }
-  const std::string histories = *as_json ? "" : recover::describe_histories(reports);
-  if (!histories.empty()) print_line(histories);
+  const std::string histories = shows_text(flags) ? recover::describe_histories(reports) : "";
+  if (!histories.empty()) print_line(with_shown_times(histories));
   const auto plan = recover::make_plan(reports, *options, system_clock().wall());
   // Each of them may be able to lead by itself: then the choice is all that is left to do.
-  if (!plan && !histories.empty() && plan.error().code == ErrorCode::Conflict) return 0;
+  if (!plan && !histories.empty() && plan.error().code == ErrorCode::Conflict) return Reply{};
   if (!plan) return failed(plan.error());
   if (const auto lost = check_lost(*plan, plan->overruled_epoch, flags); !lost)
     std::fprintf(stderr, "warning: %s\n", lost.error().message.c_str());
   const std::string file = flags.get("out", kPlanOptions);
   const std::string text = recover::to_json(*plan);
-  print_line(*as_json ? formatted(flags, text) : describe(*plan, file, directories));
-  if (auto written = write_file_durably(file, text + "\n"); !written) return fail(written.error());
-  return 0;
+  Reply reply{.body = text, .text = with_shown_times(describe(*plan, file, directories))};
+  if (auto written = write_file_durably(file, text + "\n"); !written) reply.error = written.error();
+  return reply;
 }
 
-Result<int> apply_recovery(const Flags& flags) {
+Result<Reply> apply_recovery(const Flags& flags) {
   const std::string file = flags.get("plan", kApplyOptions);
   auto text = read_file(file, recover::kReportLimitBytes);
   if (!text) return fail(text.error());
@@ -112,8 +111,7 @@ Result<int> apply_recovery(const Flags& flags) {
   if (auto owned = become_owner(data); !owned) return fail(owned.error());
   const auto applied = recover::apply(*plan, data, options, system_clock());
   if (!applied) return failed(applied.error());
-  print_line(describe(*applied, *plan));
-  return 0;
+  return Reply{.data = applied_json(*applied), .text = describe(*applied, *plan)};
 }
 
 }  // namespace dkron::cli

@@ -14,6 +14,7 @@
 #include "lib/net/worker_pool.h"
 #include "tools/cli/rpc_call.h"
 #include "tools/cli/setup/node_keys.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -174,6 +175,12 @@ std::string describe(const recover::Inspection& found) {
   return text + "Not known to be committed:\n" + recover::lines_of(found.uncertain);
 }
 
+json::object applied_json(const recover::Applied& applied) {
+  return {{"applied", !applied.backup.empty()},
+          {"leads", applied.leads},
+          {"backup", applied.backup.string()}};
+}
+
 std::string describe(const recover::Applied& applied, const recover::Plan& plan) {
   const bool is_trial = applied.backup.empty();
   std::string text;
@@ -190,7 +197,7 @@ std::string describe(const recover::Applied& applied, const recover::Plan& plan)
   }
   if (is_trial) return text + "This was a dry run. Nothing was changed.\n";
   if (!applied.start_by.is_zero()) {
-    text += "If it starts after " + format_rfc3339(applied.start_by) +
+    text += "If it starts after " + exact_time(applied.start_by) +
             ", runs that the plan promised may be missed.\n";
   }
   return text + "The previous data is kept in " + applied.backup.string() +

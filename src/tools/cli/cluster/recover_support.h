@@ -46,12 +46,15 @@ std::string describe(const recover::Inspection& found);
 // What became of this server, and what to do next.
 std::string describe(const recover::Applied& applied, const recover::Plan& plan);
 
-Result<int> plan_recovery(const Flags& flags);
-Result<int> apply_recovery(const Flags& flags);
+// The same as data.
+json::object applied_json(const recover::Applied& applied);
+
+Result<Reply> plan_recovery(const Flags& flags);
+Result<Reply> apply_recovery(const Flags& flags);
 // The three steps with questions, on a terminal.
-Result<int> guide_recovery(const Flags& flags);
+Result<Reply> guide_recovery(const Flags& flags);
 // With --api-addr: plans and applies a recovery of running servers.
-Result<int> recover_online(const Flags& flags);
+Result<Reply> recover_online(const Flags& flags);
 // `diff`, `forget`, `merge` and `rejoin`.
 std::vector<Command> fenced_server_commands();
 

@@ -10,13 +10,14 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/history/deadlines_command.h"
 #include "tools/cli/jobs/job_support.h"
+#include "tools/cli/output/columns.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kSchedulerOptions{kApiAddr, kFormat};
 constexpr std::array kResumeOptions{
-    kApiAddr, kFormat,
+    kApiAddr,
     Option{"dry-run", Type::Bool, "", "Show what would run, and leave the scheduler paused"},
     Option{
         "missed", Type::String, "policy",
@@ -55,7 +56,7 @@ std::string due_jobs_report(json::object& response, const std::string& heading) 
                     is_true(*job, "one_off"), text_of(*job, "needs")});
   }
   if (jobs.empty()) return "No job is due.\n";
-  std::string text = heading + "\n" + runner::due_jobs_text(jobs);
+  std::string text = heading + "\n" + with_shown_times(runner::due_jobs_text(jobs));
   if (is_true(response, "may_have_run"))
     text +=
         "These times may have run: the old servers have not reported their runs. After the\n"
@@ -66,8 +67,7 @@ std::string due_jobs_report(json::object& response, const std::string& heading) 
 std::string pause_origin(const json::object& response) {
   const auto since = parse_rfc3339(text_of(response, "since"));
   const std::string by = text_of(response, "by");
-  return "since " + format_rfc3339(since.value_or(Instant()).floor_seconds()) +
-         (by.empty() ? "" : " by " + by);
+  return "since " + readable_time(since.value_or(Instant())) + (by.empty() ? "" : " by " + by);
 }
 
 std::string scheduler_report(json::object& response, const std::string& missed) {
@@ -76,32 +76,23 @@ std::string scheduler_report(json::object& response, const std::string& missed) 
          due_jobs_report(response, "If it is resumed now with --missed=" + missed + ":");
 }
 
-Result<int> show_scheduler(const Flags& flags) {
-  const auto as_json = wants_json(flags, kSchedulerOptions);
-  if (!as_json) return fail(as_json.error());
+Result<Reply> show_scheduler(const Flags& flags) {
   auto response = call_scheduler(flags, "GET", "");
   if (!response) return fail(response.error());
-  print_line(*as_json ? formatted(flags, json::serialize(*response))
-                      : scheduler_report(*response, "policy"));
-  return 0;
+  return Reply{.data = *response, .text = scheduler_report(*response, "policy")};
 }
 
-Result<int> pause_scheduler(const Flags& flags) {
-  const auto as_json = wants_json(flags, kSchedulerOptions);
-  if (!as_json) return fail(as_json.error());
+Result<Reply> pause_scheduler(const Flags& flags) {
   const auto response = call_scheduler(flags, "POST", "/pause");
   if (!response) return fail(response.error());
-  if (*as_json) {
-    print_line(formatted(flags, json::serialize(*response)));
-  } else if (is_true(*response, "changed")) {
-    print_line("Paused the scheduler. No scheduled runs start until `dkron scheduler resume`.");
-  } else {
-    print_line("The scheduler has already been paused " + pause_origin(*response) + ".");
-  }
-  return 0;
+  return Reply{
+      .data = *response,
+      .text = is_true(*response, "changed")
+                  ? "Paused the scheduler. No scheduled runs start until `dkron scheduler resume`."
+                  : "The scheduler has already been paused " + pause_origin(*response) + "."};
 }
 
-Result<int> preview_resume(const Flags& flags, const std::string& missed, bool as_json) {
+Result<Reply> preview_resume(const Flags& flags, const std::string& missed) {
   auto response = call_scheduler(flags, "GET", "?consistent=true");
   if (!response) return fail(response.error());
   if (missed == "skip") {
@@ -116,31 +107,23 @@ Result<int> preview_resume(const Flags& flags, const std::string& missed, bool a
     deadlines = found.value_or(json::array());
   }
   if (!deadlines.empty()) (*response)["deadlines"] = deadlines;
-  print_line(as_json ? formatted(flags, json::serialize(*response))
-                     : scheduler_report(*response, missed));
-  if (!as_json && !deadlines.empty())
-    print_line("Deadlines in danger:\n" + deadlines_table(deadlines));
-  if (!as_json) print_line("Dry run: nothing was changed.");
-  return 0;
+  std::string text = scheduler_report(*response, missed);
+  if (!text.ends_with('\n')) text += '\n';
+  if (!deadlines.empty()) text += "Deadlines in danger:\n" + table_text(kDeadlineTable, deadlines);
+  return Reply{.data = *response, .text = text + "Dry run: nothing was changed."};
 }
 
-Result<int> resume_scheduler(const Flags& flags) {
-  const auto as_json = wants_json(flags, kResumeOptions);
-  if (!as_json) return fail(as_json.error());
+Result<Reply> resume_scheduler(const Flags& flags) {
   const std::string missed = flags.get("missed", kResumeOptions);
   if (missed != "policy" && missed != "skip") return usage_error("--missed must be policy or skip");
-  if (config::read_bool(flags.get("dry-run", kResumeOptions)))
-    return preview_resume(flags, missed, *as_json);
+  if (config::read_bool(flags.get("dry-run", kResumeOptions))) return preview_resume(flags, missed);
   auto response = call_scheduler(flags, "POST", "/resume?missed=" + missed);
   if (!response) return fail(response.error());
-  if (*as_json) {
-    print_line(formatted(flags, json::serialize(*response)));
-  } else if (is_true(*response, "changed")) {
-    print("Resumed the scheduler.\n" + due_jobs_report(*response, "Jobs that came due:"));
-  } else {
-    print_line("The scheduler is already running; nothing was changed.");
-  }
-  return 0;
+  return Reply{
+      .data = *response,
+      .text = is_true(*response, "changed")
+                  ? "Resumed the scheduler.\n" + due_jobs_report(*response, "Jobs that came due:")
+                  : "The scheduler is already running; nothing was changed."};
 }
 
 }  // namespace
@@ -156,22 +139,18 @@ Command scheduler_command() {
        "Stops launching scheduled runs in the whole cluster until `dkron scheduler resume`.\n"
        "Running jobs, their retries and dependent jobs, and manual runs continue.",
        "",
-       kSchedulerOptions,
+       kPlainOptions,
        pause_scheduler,
        {}},
-      {"resume",
-       "Launch scheduled runs again",
+      {"resume", "Launch scheduled runs again",
        "Resumes the scheduler and lists the jobs that came due during the pause. Use --dry-run\n"
        "to see the list first.",
-       "",
-       kResumeOptions,
-       resume_scheduler,
-       {}},
+       "", kResumeOptions, resume_scheduler, summary_with(kDeadlineTable)},
       {"status",
        "Show whether the scheduler is paused, and which jobs are due",
        "",
        "",
-       kSchedulerOptions,
+       kPlainOptions,
        show_scheduler,
        {}},
   };

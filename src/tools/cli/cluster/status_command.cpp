@@ -5,7 +5,6 @@
 #include <boost/json.hpp>
 #include <cstdio>
 #include <map>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,32 +20,26 @@
 #include "tools/cli/cluster/attention_text.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/jobs/job_support.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/regions/region_text.h"
-#include "tools/cli/table.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kStatusOptions{kApiAddr, kFormat};
 constexpr int kExitDegraded = 1;
 constexpr int kExitUnavailable = 2;
 
-using StatusRows = std::vector<std::vector<std::string>>;
-
-// Of the columns from `first_optional` on, it shows only those in which the rows differ.
-std::string table_with_optional_columns(std::vector<std::string> header, StatusRows rows,
-                                        std::ptrdiff_t first_optional) {
-  for (auto column = std::ssize(header) - 1; column >= first_optional; --column) {
-    std::set<std::string> values;
-    for (const auto& row : rows) values.insert(row.begin()[column]);
-    values.erase("-");
-    if (values.size() > 1) continue;
-    header.erase(header.begin() + column);
-    for (auto& row : rows) row.erase(row.begin() + column);
-  }
-  return format_table(header, rows);
-}
+constexpr auto kIfDifferent = Column::Shown::IfDifferent;
+constexpr Column kServerColumns[] = {{"SERVER", "name"},
+                                     {"STATUS", "status"},
+                                     {"VOTER", "voter"},
+                                     {"LAG", "lag_entries", text_or_dash},
+                                     {"VERSION", "version", text_or_dash},
+                                     {"SITE", "datacenter", text_or_dash, kIfDifferent},
+                                     {"PRIORITY", "leader_priority", text_or_dash, kIfDifferent},
+                                     {"WITNESS", "witness", text_or_dash, kIfDifferent}};
+constexpr Table kServerTable{"ClusterHealth", kServerColumns, "name", "servers"};
 
 std::string status_sites(const json::array& sites) {
   if (sites.size() < 2) return "";
@@ -117,15 +110,6 @@ std::string status_drill(const json::object& health) {
 }
 
 std::string status_report(const json::object& health, const std::string& server_url) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : array_in(health, "servers")) {
-    const json::object* server = value.if_object();
-    if (server == nullptr) continue;
-    rows.push_back({text_of(*server, "name"), text_of(*server, "status"), text_of(*server, "voter"),
-                    text_or_dash(*server, "lag_entries"), text_or_dash(*server, "version"),
-                    text_or_dash(*server, "datacenter"), text_or_dash(*server, "leader_priority"),
-                    text_or_dash(*server, "witness")});
-  }
   std::string text = "Status:             " + text_of(health, "status") + "\n";
   const json::object* attention = codec::find_object(&health, "attention");
   if (attention != nullptr) text += "Attention:          " + text_of(*attention, "headline") + "\n";
@@ -143,12 +127,11 @@ std::string status_report(const json::object& health, const std::string& server_
     if (system_clock().wall() - instant_of(*outage, "until") < hours(24))
       text += "                    `dkron catch-up` lists any times that are still missed\n";
   }
-  if (!rows.empty())
-    text += "\n" + table_with_optional_columns({"SERVER", "STATUS", "VOTER", "LAG", "VERSION",
-                                                "SITE", "PRIORITY", "WITNESS"},
-                                               rows, 5);
+  if (const json::array& servers = array_in(health, "servers"); !servers.empty())
+    text += "\n" + table_text(kServerTable, servers);
   if (const json::object* federation = codec::find_object(&health, "federation"))
-    text += "\n" + regions_table(*federation);
+    text += "\n" + table_text(kRegionTable, array_in(*federation, "regions")) +
+            switch_note(*federation);
   const std::string notes = status_findings(health, server_url);
   return notes.empty() ? text : text + "\n" + notes;
 }
@@ -162,82 +145,86 @@ void print_own_attention(const ApiClient& client) {
   std::fflush(stdout);
 }
 
-Result<int> print_cluster_status(const Flags& flags, bool as_json) {
+Result<Reply> fetch_cluster_status(const Flags& flags) {
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto response, client.ask("GET", "/v1/cluster/health?with_attention=true"));
-  if (response.status == 403 && !as_json) print_own_attention(client);
+  if (response.status == 403 && shows_text(flags)) print_own_attention(client);
   if (!ApiClient::is_success(response)) return ApiClient::failure(response, ErrorCode::Io);
   const std::string& body = response.body;
   DK_ASSIGN(const auto value, parse(body));
   const json::object* health = value.if_object();
   if (health == nullptr || !health->contains("status"))
     return fail(ErrorCode::Corrupt, "the server's response has no status");
-  print_line(as_json ? formatted(flags, body)
-                     : status_report(*health, without_credentials(client.base_url())));
+  Reply reply{.body = body, .text = status_report(*health, without_credentials(client.base_url()))};
   const std::string status = text_of(*health, "status");
-  if (status == "healthy") return 0;
-  return status == "degraded" ? kExitDegraded : kExitUnavailable;
+  if (status != "healthy") reply.status = status == "degraded" ? kExitDegraded : kExitUnavailable;
+  return reply;
 }
 
-Result<int> run_status(const Flags& flags) {
-  DK_ASSIGN(const auto as_json, wants_json(flags, kStatusOptions));
-  const auto exit_status = print_cluster_status(flags, as_json);
-  if (exit_status) return *exit_status;
+Result<Reply> run_status(const Flags& flags) {
+  auto reply = fetch_cluster_status(flags);
+  if (reply) return reply;
   // Returning the error would exit with 1, which means "degraded".
-  std::fprintf(stderr, "Error: %s\n",
-               escape_control_characters_in_lines(exit_status.error().message).c_str());
-  return kExitUnavailable;
+  return Reply{.status = kExitUnavailable, .notes = {"Error: " + reply.error().message}};
 }
 
-void add_load_cells(const json::object& node, std::vector<std::string>* row) {
-  const auto limit = codec::find_count(node, "max_running_jobs").value_or(0);
-  const auto load = codec::find_number(&node, "load");
-  const auto bytes = codec::find_count(node, "free_memory_bytes");
-  row->insert(row->end(),
-              {text_or_dash(node, "running_jobs"), limit == 0 ? "-" : std::to_string(limit),
-               load ? fmt::format("{:.2f}", *load) : "-",
-               bytes ? std::to_string(*bytes >> 20) + "MiB" : "-"});
+std::string member_address_cell(const json::object& member) {
+  const std::string host = text_of(member, "Addr");
+  if (host.empty()) return "-";
+  const bool is_ipv6 = host.find(':') != std::string::npos;
+  return (is_ipv6 ? "[" + host + "]" : host) + ":" + text_of(member, "Port");
 }
 
-const char* member_type(const json::object& tags) {
-  if (!is_true(tags, "server")) return "agent";
-  return tags.contains("dkron:witness") ? "witness" : "server";
+std::string member_type_cell(const json::object& member) {
+  const json::object* tags = codec::find_object(&member, "Tags");
+  if (tags == nullptr || !is_true(*tags, "server")) return "agent";
+  return tags->contains("dkron:witness") ? "witness" : "server";
 }
 
-std::string members_table(const ApiClient& client, const json::array& members) {
+std::string job_limit_cell(const json::object& node, std::string_view field) {
+  const auto limit = codec::find_count(node, field).value_or(0);
+  return limit == 0 ? "-" : std::to_string(limit);
+}
+
+std::string load_cell(const json::object& node, std::string_view field) {
+  const auto load = codec::find_number(&node, field);
+  return load ? fmt::format("{:.2f}", *load) : "-";
+}
+
+std::string mebibytes_cell(const json::object& node, std::string_view field) {
+  const auto bytes = codec::find_count(node, field);
+  return bytes ? std::to_string(*bytes >> 20) + "MiB" : "-";
+}
+
+constexpr Column kMemberColumns[] = {{"NAME", "Name"},
+                                     {"ADDRESS", "Addr Port", member_address_cell},
+                                     {"STATUS", "statusText"},
+                                     {"TYPE", "Tags/server Tags/dkron:witness", member_type_cell},
+                                     {"VERSION", "Tags/version", text_or_dash},
+                                     {"DRAINED", "drained", yes_or_no},
+                                     {"RUNNING", "@NodeLoad/running_jobs", text_or_dash},
+                                     {"LIMIT", "@NodeLoad/max_running_jobs", job_limit_cell},
+                                     {"LOAD", "@NodeLoad/load", load_cell},
+                                     {"FREE MEMORY", "@NodeLoad/free_memory_bytes", mebibytes_cell},
+                                     {"REGION", "Tags/region", text_or_dash, kIfDifferent},
+                                     {"SITE", "Tags/dc", text_or_dash, kIfDifferent}};
+constexpr Table kMemberTable{"Member", kMemberColumns, "Name"};
+
+Result<Reply> run_members(const Flags& flags) {
+  DK_ASSIGN(Reply reply, fetch_list(flags, "/v1/members"));
+  reply.table = &kMemberTable;  // It may stand in for `node list`.
+  if (!shows_text(flags)) return reply;
   // An older server lacks the route, and a token may lack the permission.
   std::map<std::string, json::object> loads;
   for (const json::value& node :
-       array_from(client.call("GET", "/v1/nodes/load")).value_or(json::array())) {
+       array_from(client_of(flags).call("GET", "/v1/nodes/load")).value_or(json::array())) {
     if (node.is_object()) loads[text_of(node.as_object(), "name")] = node.as_object();
   }
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : members) {
-    const json::object* member = value.if_object();
-    if (member == nullptr) continue;
-    const json::value* found = member->if_contains("Tags");
-    const json::object tags =
-        found != nullptr && found->is_object() ? found->as_object() : json::object();
-    const std::string host = text_of(*member, "Addr");
-    const bool is_ipv6 = host.find(':') != std::string::npos;
-    const std::string address =
-        (is_ipv6 ? "[" + host + "]" : host) + ":" + text_of(*member, "Port");
-    rows.push_back({text_of(*member, "Name"), host.empty() ? "-" : address,
-                    text_of(*member, "statusText"), member_type(tags),
-                    text_or_dash(tags, "version"), is_true(*member, "drained") ? "yes" : "no"});
-    add_load_cells(loads[text_of(*member, "Name")], &rows.back());
-    rows.back().push_back(text_or_dash(tags, "region"));
-    rows.back().push_back(text_or_dash(tags, "dc"));
+  for (json::value& value : reply.data.get_array()) {
+    if (json::object* member = value.if_object())
+      member->emplace("@NodeLoad", loads[text_of(*member, "Name")]);
   }
-  return table_with_optional_columns({"NAME", "ADDRESS", "STATUS", "TYPE", "VERSION", "DRAINED",
-                                      "RUNNING", "LIMIT", "LOAD", "FREE MEMORY", "REGION", "SITE"},
-                                     rows, 10);
-}
-
-Result<int> run_members(const Flags& flags) {
-  return print_list(flags, kStatusOptions, "/v1/members", [&flags](const json::array& members) {
-    return members_table(client_of(flags), members);
-  });
+  return reply;
 }
 
 }  // namespace
@@ -251,8 +238,9 @@ Command status_command() {
       "the worst first. Exits with 0 if the cluster is healthy, 1 if it is degraded, and 2 if it\n"
       "has no leader or the API is unreachable. Warnings and failed runs do not change the exit\n"
       "status, but an enabled job that no live node can run makes the cluster degraded.";
-  command.options = kStatusOptions;
+  command.options = kPlainOptions;
   command.run = run_status;
+  command.output = summary_with(kServerTable, kRegionTable);
   command.is_ours = true;
   return command;
 }
@@ -261,8 +249,9 @@ Command members_command() {
   Command command;
   command.name = "members";
   command.summary = "List the servers and agents of the cluster";
-  command.options = kStatusOptions;
+  command.options = kPlainOptions;
   command.run = run_members;
+  command.output = list_of(kMemberTable);
   command.is_ours = true;
   return command;
 }

@@ -136,21 +136,20 @@ Result<bool> name_exists(const Found& found, const Flags& flags, NameKind kind,
   return std::ranges::count(names, name, &KnownName::name) > 0;
 }
 
-Command get_entry_command(NameKind kind, std::string summary, std::string argument) {
-  const auto run = [kind](const Flags& flags) -> Result<int> {
+Command get_entry_command(NameKind kind, std::string summary, const char* operand) {
+  const auto run = [kind](const Flags& flags) -> Result<Reply> {
     const NameSource& source = name_source(kind);
-    if (flags.positional.empty()) return usage_error("expected exactly one " + noun_of(kind));
-    DK_TRY(wants_json(flags, kDocumentOptions));
     const std::string& name = flags.positional.front();
     DK_ASSIGN(const auto entries, fetch_named_entries(flags, source, "", seconds(30)));
     for (const json::value& entry : entries) {
       if (!entry.is_object() || text_of(entry.get_object(), source.name_field) != name) continue;
-      print_line(formatted(flags, model::pretty(json::serialize(entry))));
-      return 0;
+      return Reply{.body = model::pretty(json::serialize(entry))};
     }
     return fail(ErrorCode::NotFound, noun_of(kind) + " " + name + " not found");
   };
-  return {"get", std::move(summary), "", std::move(argument), kDocumentOptions, run, {}};
+  const std::string if_missing = "expected exactly one " + noun_of(kind);
+  return {"get", std::move(summary), "", {operand, if_missing.c_str()}, kPlainOptions,
+          run,   document_output()};
 }
 
 }  // namespace dkron::cli

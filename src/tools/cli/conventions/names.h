@@ -47,6 +47,6 @@ Result<bool> name_exists(const Found& found, const config::Flags& flags, NameKin
                          const std::string& name);
 
 // `get NAME`, for a kind that the REST API lists. It prints the entry of that list.
-Command get_entry_command(NameKind kind, std::string summary, std::string argument = "NAME");
+Command get_entry_command(NameKind kind, std::string summary, const char* operand = "NAME");
 
 }  // namespace dkron::cli

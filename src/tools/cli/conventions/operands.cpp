@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include <span>
 
+#include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
 
 namespace dkron::cli {
@@ -111,8 +113,37 @@ bool is_unsigned_offset(std::string_view text) {
 
 }  // namespace
 
+Result<void> check_extra_operands(const Found& found, const config::Flags& flags) {
+  const Command& command = *found.command;
+  const std::string& usage = command.operands.usage;
+  if (command.takes != Command::Arguments::Declared || usage.find("...") != usage.npos) return {};
+  const std::size_t limit = split_nonempty(usage, ' ').size();
+  if (flags.positional.size() <= limit) return {};
+  if (command.operands.may_be_secret) return usage_error(command.operands.if_missing);
+  return usage_error("unexpected argument " + go::quote(flags.positional[limit]) + ": `" +
+                     found.path + "` takes " + (usage.empty() ? "no arguments" : "only " + usage) +
+                     (command.argument_advice.empty() ? "" : ". " + command.argument_advice));
+}
+
+Result<void> check_required_operands(const Found& found, const config::Flags& flags) {
+  const Operands& declared = found.command->operands;
+  const std::vector<std::string>& given = flags.positional;
+  if (!declared.if_empty.empty() && std::ranges::any_of(given, &std::string::empty))
+    return usage_error(declared.if_empty);
+  const auto is_set = [&](const std::string& flag) { return found.is_set(flags, flag); };
+  if (declared.if_missing.empty() ||
+      (given.empty() && std::ranges::any_of(declared.alternatives, is_set)))
+    return {};
+  const std::string before_bracket = declared.usage.substr(0, declared.usage.find('['));
+  const std::size_t required = std::max<std::size_t>(split_nonempty(before_bracket, ' ').size(), 1);
+  if (given.size() < required ||
+      std::ranges::any_of(std::span(given).first(required), &std::string::empty))
+    return usage_error(declared.if_missing);
+  return {};
+}
+
 std::string argument_word(const Command& command, std::size_t position) {
-  const std::vector<std::string> words = split_nonempty(command.arguments, ' ');
+  const std::vector<std::string> words = split_nonempty(command.operands.usage, ' ');
   if (words.empty() || (position >= words.size() && words.back().find("...") == std::string::npos))
     return "";
   std::string word = words[std::min(position, words.size() - 1)];

@@ -1,4 +1,5 @@
-// Operands: which arguments and flags of a command hold a name or a time.
+// Operands: whether a command has those that it declares, and which arguments and flags hold a name
+// or a time.
 //
 // One table answers for all commands, so completion, suggestions and the forms of a time need no
 // code in a command. It goes by the words of the usage line: JOB and --job name a job everywhere,
@@ -31,6 +32,10 @@ struct GivenName {
   NameOperand operand;
   std::string name;
 };
+
+// Both apply the command's Operands, and fail with a usage error.
+Result<void> check_extra_operands(const Found& found, const config::Flags& flags);
+Result<void> check_required_operands(const Found& found, const config::Flags& flags);
 
 // The word of the usage line for the argument at `position`, such as "NAME". Empty if there is
 // none.

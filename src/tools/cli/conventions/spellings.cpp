@@ -8,6 +8,7 @@
 #include "tools/cli/conventions/operands.h"
 #include "tools/cli/conventions/watch.h"
 #include "tools/cli/credentials.h"
+#include "tools/cli/output/printing.h"
 
 namespace dkron::cli {
 namespace {
@@ -49,6 +50,7 @@ bool is_view(const Found& found) {
 }
 
 void add_conventional_flags(Found* found) {
+  if (const auto format = format_option_of(*found->command)) found->added.push_back(*format);
   if (is_view(*found)) found->added.push_back(kWatchOption);
   if (is_time_operand(*found, "--from")) {
     for (const auto& flag : kRangeFlags) found->added.push_back(flag.first);

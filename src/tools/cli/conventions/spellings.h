@@ -1,5 +1,5 @@
 // The words and flags that work in every command of their kind, whatever it was first called:
-// `ls`, `get`, `delete`, --since and --until, --watch and --context. Pure functions.
+// `ls`, `get`, `delete`, --since and --until, --format, --watch and --context. Pure functions.
 #pragma once
 
 #include <string>

@@ -17,6 +17,7 @@
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "tools/cli/api_command.h"
+#include "tools/cli/output/printing.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
@@ -88,7 +89,8 @@ Result<int> watch_command(const Found& found, const Flags& flags) {
                        (terminal == nullptr || std::string_view(terminal) != "dumb");
   for (std::optional<WatchFrame> previous;;) {
     Result<int> status;
-    DK_ASSIGN(WatchFrame frame, capture_frame([&] { status = found.command->run(flags); }));
+    DK_ASSIGN(WatchFrame frame,
+              capture_frame([&] { status = run_and_print(*found.command, flags); }));
     if (!status && (!previous || status.error().detail == ErrorDetail::CredentialsRefused)) {
       append_frame(frame, "");
       return status;

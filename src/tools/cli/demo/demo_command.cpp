@@ -151,7 +151,7 @@ void run_demo_prompt(DemoCluster& cluster) {
   }
 }
 
-Result<int> run_demo(const Flags& flags) {
+Result<Reply> run_demo(const Flags& flags) {
   std::optional<int> port;
   if (flags.has("port")) port = static_cast<int>(config::read_int(flags.get("port", kDemoOptions)));
   DK_ASSIGN(DemoPorts ports, DemoPorts::reserve(flags.get("address", kDemoOptions), port));
@@ -174,7 +174,7 @@ Result<int> run_demo(const Flags& flags) {
   }
   run_demo_prompt(cluster);
   print_line("Stopping the nodes and deleting their data.");
-  return 0;
+  return Reply{};
 }
 
 }  // namespace
@@ -183,7 +183,8 @@ void restrict_at_demo_prompt(Command* root) {
   if (std::getenv(DemoCluster::kPromptVariable) == nullptr) return;
   for (Command& command : root->commands) {
     if (std::ranges::count(kMachineCommands, command.name) == 0) continue;
-    command.run = [name = command.name](const Flags&) -> Result<int> {
+    command.operands.if_missing.clear();
+    command.run = [name = command.name](const Flags&) -> Result<Reply> {
       return invalid("`dkron " + name + "` acts on this machine, so run it outside the demo");
     };
   }
@@ -200,6 +201,7 @@ Command demo_command() {
       "It has no authentication, so other users of this machine can run jobs as you.";
   command.options = kDemoOptions;
   command.run = run_demo;
+  command.output = no_data_because("it is an interactive prompt");
   command.is_ours = true;
   command.reads_config = false;
   return command;

@@ -9,40 +9,52 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/history/pipeline_text.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
 
 constexpr std::array kDeadlinesOptions{
-    kApiAddr, kFormat,
-    Option{"in-danger", Type::Bool, "", "Show only deadlines that are missed or at risk"},
+    kApiAddr, Option{"in-danger", Type::Bool, "", "Show only deadlines that are missed or at risk"},
     Option{"limit", Type::Int, "100", "Maximum number of jobs to show, up to 10000"}};
 
 std::string deadline_note(const json::object& deadline) {
   if (!instant_of(deadline, "finished_at").is_zero())
     return "finished at " + time_of(deadline, "finished_at");
-  const std::string cause = text_of(deadline, "cause");
+  const std::string cause = with_shown_times(text_of(deadline, "cause"));
   const std::vector<std::string> path = strings_in(deadline, "critical_path");
   return cause.empty() || path.size() < 2 ? cause : cause + " (" + joined(path, " -> ") + ")";
 }
 
-Result<int> show_deadlines(const Flags& flags) {
-  DK_ASSIGN(const bool as_json, wants_json(flags, kDeadlinesOptions));
+std::string deadline_note_cell(const json::object& deadline) {
+  const std::string note = deadline_note(deadline);
+  return note.empty() ? "-" : note;
+}
+
+constexpr Column kDeadlineColumns[] = {
+    {"JOB", "job"},
+    {"STATUS", "status"},
+    {"SCHEDULED", "scheduled_at", time_of},
+    {"FINISH-BY", "finish_by", time_of},
+    {"EXPECTED-END", "expected_end", time_of},
+    {"NOTE", "finished_at cause critical_path", deadline_note_cell}};
+
+Result<Reply> show_deadlines(const Flags& flags) {
   if (!flags.positional.empty()) {
-    DK_ASSIGN(const std::string name, single_name(flags));
     if (flags.has("in-danger") || flags.has("limit"))
       return usage_error("--in-danger and --limit apply only to the list of all jobs");
-    return print_list(flags, kDeadlinesOptions, job_path(name) + "/deadlines", deadlines_table);
+    return fetch_list(flags, job_path(flags.positional.front()) + "/deadlines");
   }
   std::string query = "limit=" + net::encode_query(flags.get("limit", kDeadlinesOptions));
   if (config::read_bool(flags.get("in-danger", kDeadlinesOptions))) query += "&in_danger=true";
-  DK_ASSIGN(const auto deadlines, fetch_deadlines(client_of(flags), query));
-  print_line(as_json ? formatted(flags, json::serialize(deadlines)) : deadlines_table(deadlines));
-  return 0;
+  DK_ASSIGN(auto deadlines, fetch_deadlines(client_of(flags), query));
+  return Reply{.data = std::move(deadlines)};
 }
 
 }  // namespace
+
+const Table kDeadlineTable{"Deadline", kDeadlineColumns, "job"};
 
 Command deadlines_command() {
   Command command{
@@ -50,10 +62,10 @@ Command deadlines_command() {
       "List the deadlines of jobs, with their expected ends",
       "Lists the most urgent deadline of each job that has finish_by. With a job, lists "
       "its\nlast, open and next deadlines.",
-      "[JOB]",
+      Operands("[JOB]").refusing_empty(kNoJobName),
       kDeadlinesOptions,
       show_deadlines,
-      {}};
+      list_of(kDeadlineTable)};
   command.is_ours = true;
   return command;
 }
@@ -65,19 +77,6 @@ Result<json::array> fetch_deadlines(const ApiClient& client, const std::string& 
   if (config::read_int(total) > std::ssize(deadlines))
     print_notes("note: ", {"there are " + total + " deadlines; see `dkron deadlines --limit`"});
   return deadlines;
-}
-
-std::string deadlines_table(const json::array& deadlines) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : deadlines) {
-    const json::object* deadline = value.if_object();
-    if (deadline == nullptr) continue;
-    const std::string note = deadline_note(*deadline);
-    rows.push_back({text_of(*deadline, "job"), text_of(*deadline, "status"),
-                    time_of(*deadline, "scheduled_at"), time_of(*deadline, "finish_by"),
-                    time_of(*deadline, "expected_end"), note.empty() ? "-" : note});
-  }
-  return format_table({"JOB", "STATUS", "SCHEDULED", "FINISH-BY", "EXPECTED-END", "NOTE"}, rows);
 }
 
 std::string deadline_summary(const json::object& deadline) {

@@ -10,7 +10,7 @@ namespace dkron::cli {
 
 // `query` is that of GET /v1/deadlines. It prints a note if there are more than it returns.
 Result<json::array> fetch_deadlines(const ApiClient& client, const std::string& query);
-std::string deadlines_table(const json::array& deadlines);
+extern const Table kDeadlineTable;
 // One line, without the job's name.
 std::string deadline_summary(const json::object& deadline);
 

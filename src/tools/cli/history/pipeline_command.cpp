@@ -2,6 +2,7 @@
 #include <array>
 #include <boost/json.hpp>
 
+#include "lib/base/assert.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/commands.h"
@@ -18,9 +19,9 @@ constexpr Option kPipelineWait{
 constexpr Option kPipelineDryRun{"dry-run", Type::Bool, "",
                                  "List the steps that would start, and run nothing"};
 constexpr std::array kPipelineListOptions{
-    kApiAddr, kFormat, kWhere, kSince,
+    kApiAddr, kWhere, kSince,
     Option{"limit", Type::Int, "20", "With JOB, the maximum number of runs, up to 100"}};
-constexpr std::array kPipelineShowOptions{kApiAddr, kFormat, kPipelineWait};
+constexpr std::array kPipelineShowOptions{kApiAddr, kPipelineWait};
 constexpr std::array kPipelineResumeOptions{
     kApiAddr, kPipelineDryRun, kPipelineWait,
     Option{"from", Type::String, "", "Repeat this step and those below it, even if they succeeded"},
@@ -39,16 +40,24 @@ constexpr std::array kPipelineCancelOptions{
     kApiAddr,
     Option{"dry-run", Type::Bool, "", "List the steps that would end, and cancel nothing"}};
 
-Result<PipelineRunRef> named_pipeline_run(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("expected a job name and an optional run ID");
-  return PipelineRunRef{flags.positional[0],
-                        flags.positional.size() > 1 ? flags.positional[1] : "latest"};
+PipelineRunRef named_pipeline_run(const Flags& flags) {
+  DK_ASSERT(!flags.positional.empty());
+  return {flags.positional[0], flags.positional.size() > 1 ? flags.positional[1] : "latest"};
 }
 
-Result<int> list_all_pipelines(const Flags& flags) {
+// `change` is the server's response. With --wait, the data also says whether the run succeeded.
+Result<Reply> finish_pipeline_change(const Flags& flags, const ApiClient& client,
+                                     const PipelineRunRef& run, json::object change) {
+  change["dry_run"] = flags.is_on("dry-run");
+  if (!flags.is_on("wait")) return Reply{.data = std::move(change)};
+  DK_ASSIGN(const int status, follow_pipeline_run(client, run, false));
+  change["success"] = status == 0;
+  return Reply{.data = std::move(change), .status = status};
+}
+
+Result<Reply> list_all_pipelines(const Flags& flags) {
   if (flags.has("since")) return usage_error("--since needs a job name");
   if (flags.has("limit")) return usage_error("--limit needs a job name");
-  DK_ASSIGN(const bool as_json, wants_json(flags, kPipelineListOptions));
   DK_ASSIGN(const std::string filters, where_query(flags));
   const ApiClient client = client_of(flags);
   const std::string path = "/v1/pipelines?limit=500" + filters + "&cursor=";
@@ -59,39 +68,36 @@ Result<int> list_all_pipelines(const Flags& flags) {
     if (!page["next_cursor"].is_string()) break;
     cursor = text_of(page, "next_cursor");
   }
-  print_line(as_json ? formatted(flags, json::serialize(pipelines)) : pipelines_table(pipelines));
-  return 0;
+  return Reply{.data = std::move(pipelines)};
 }
 
-Result<int> list_pipelines(const Flags& flags) {
+Result<Reply> list_pipelines(const Flags& flags) {
   if (flags.positional.empty()) return list_all_pipelines(flags);
   if (flags.has("where")) return usage_error("--where cannot be used with a job name");
-  DK_ASSIGN(const auto name, single_name(flags));
-  return print_list(
-      flags, kPipelineListOptions,
-      job_path(name) + "/pipeline-runs?limit=" + flags.get("limit", kPipelineListOptions),
-      pipeline_runs_table, "finished_at");
+  const std::string path = job_path(flags.positional.front()) +
+                           "/pipeline-runs?limit=" + flags.get("limit", kPipelineListOptions);
+  DK_ASSIGN(Reply reply, fetch_list(flags, path, "finished_at"));
+  reply.table = &kPipelineRunTable;
+  return reply;
 }
 
-Result<int> show_pipeline(const Flags& flags) {
-  DK_ASSIGN(const bool as_json, wants_json(flags, kPipelineShowOptions));
-  DK_ASSIGN(const auto named, named_pipeline_run(flags));
+Result<Reply> show_pipeline(const Flags& flags) {
+  const PipelineRunRef named = named_pipeline_run(flags);
   const ApiClient client = client_of(flags);
   DK_ASSIGN(auto run, object_from(client.get_list(named.path()).map(&net::FetchResult::body)));
   if (flags.is_on("wait")) {
     DK_ASSIGN(run, await_pipeline_run(client, named, text_of(run, "status") != "running"));
   }
-  print_line(as_json ? formatted(flags, json::serialize(run)) : pipeline_text(run, named.job));
-  return flags.is_on("wait") && text_of(run, "status") != "success" ? 1 : 0;
+  return Reply{.data = run,
+               .text = shows_text(flags) ? pipeline_text(run, named.job) : "",
+               .status = flags.is_on("wait") && text_of(run, "status") != "success" ? 1 : 0};
 }
 
-Result<int> resume_pipeline(const Flags& flags) {
+Result<Reply> resume_pipeline(const Flags& flags) {
   const std::string from = flags.get("from", kPipelineResumeOptions);
   if (flags.has("from") && from.empty()) return usage_error("--from needs the name of a step");
-  PipelineRunRef named{from, "latest"};
-  if (from.empty() || !flags.positional.empty()) {
-    DK_ASSIGN(named, named_pipeline_run(flags));
-  }
+  PipelineRunRef named =
+      flags.positional.empty() ? PipelineRunRef{from, "latest"} : named_pipeline_run(flags);
   json::object request{{"dry_run", flags.is_on("dry-run")},
                        {"include_may_have_run", flags.is_on("include-may-have-run")}};
   if (!from.empty()) request["from"] = from;
@@ -101,11 +107,11 @@ Result<int> resume_pipeline(const Flags& flags) {
   print_line("pipeline run " + named.id +
              (flags.is_on("dry-run") ? " would resume from " : " resumed from ") +
              step_names_text(strings_in(run, "steps")));
-  return flags.is_on("wait") ? follow_pipeline_run(client, named, false) : 0;
+  return finish_pipeline_change(flags, client, named, run);
 }
 
-Result<int> mark_pipeline_step(const Flags& flags) {
-  DK_ASSIGN(auto named, named_pipeline_run(flags));
+Result<Reply> mark_pipeline_step(const Flags& flags) {
+  PipelineRunRef named = named_pipeline_run(flags);
   if (!flags.is_on("done")) return usage_error("--done is required");
   if (!flags.has("reason")) return usage_error("--reason is required");
   DK_ASSIGN(const auto values, read_pairs_flag(flags, "value"));
@@ -123,23 +129,25 @@ Result<int> mark_pipeline_step(const Flags& flags) {
   print_line("pipeline run " + named.id + ": step " + step +
              (is_dry_run ? " would be marked as done" : " marked as done") +
              (next.empty() ? "" : "; next: " + next));
-  return flags.is_on("wait") ? follow_pipeline_run(client, named, false) : 0;
+  return finish_pipeline_change(flags, client, named, run);
 }
 
-Result<int> cancel_pipeline(const Flags& flags) {
-  DK_ASSIGN(const auto named, named_pipeline_run(flags));
+Result<Reply> cancel_pipeline(const Flags& flags) {
+  const PipelineRunRef named = named_pipeline_run(flags);
   json::object request;
   request["dry_run"] = flags.is_on("dry-run");
-  DK_ASSIGN(const auto run, change_pipeline_run(client_of(flags), named, "cancel", request));
+  const ApiClient client = client_of(flags);
+  DK_ASSIGN(const auto run, change_pipeline_run(client, named, "cancel", request));
   print_line("pipeline run " + text_of(run, "id") +
              (flags.is_on("dry-run") ? ": would cancel " : ": canceling ") +
              step_names_text(strings_in(run, "steps")));
-  return 0;
+  return finish_pipeline_change(flags, client, named, run);
 }
 
 }  // namespace
 
 Command pipeline_command() {
+  const char* no_job = "expected a job name and an optional run ID";
   const FlagRule dry_run_cannot_wait{"dry-run", FlagRule::Kind::Excludes, "wait"};
   Command group;
   group.name = "pipeline";
@@ -150,22 +158,18 @@ Command pipeline_command() {
        "Cancel a pipeline run",
        "Ends the running and waiting steps of a pipeline run, by default of the latest one.\n"
        "Steps with `on_parent: finally` still run.",
-       "JOB [RUN]",
+       {"JOB [RUN]", no_job},
        kPipelineCancelOptions,
        cancel_pipeline,
        {}},
-      {"list",
-       "List all pipelines, or the pipeline runs that include a job",
-       "",
-       "[JOB]",
-       kPipelineListOptions,
-       list_pipelines,
-       {}},
+      {"list", "List all pipelines, or the pipeline runs that include a job", "",
+       Operands("[JOB]").refusing_empty(kNoJobName), kPipelineListOptions, list_pipelines,
+       list_of(kPipelineTable, kPipelineRunTable)},
       {.name = "mark",
        .summary = "Accept a step whose work was done by hand",
        .description = "Counts an unsuccessful step as a success, by default in its latest pipeline "
                       "run.\nThe steps below it continue.",
-       .arguments = "STEP [RUN]",
+       .operands = {"STEP [RUN]", no_job},
        .options = kPipelineMarkOptions,
        .run = mark_pipeline_step,
        .commands = {},
@@ -175,7 +179,7 @@ Command pipeline_command() {
        .description =
            "Starts the failed steps of a pipeline run again, by default of the latest one. The\n"
            "scheduled time and the steps that succeeded are kept. With --from, JOB is optional.",
-       .arguments = "JOB [RUN]",
+       .operands = Operands("JOB [RUN]", no_job).unless({"from"}),
        .options = kPipelineResumeOptions,
        .run = resume_pipeline,
        .commands = {},
@@ -184,10 +188,10 @@ Command pipeline_command() {
       {"show",
        "Show the outcome of every step of a pipeline run",
        "Shows a pipeline run as a tree, by default the latest one. JOB is any of its jobs.",
-       "JOB [RUN]",
+       {"JOB [RUN]", no_job},
        kPipelineShowOptions,
        show_pipeline,
-       {}},
+       summary_with(kStepTable)},
   };
   return group;
 }

@@ -7,10 +7,9 @@
 #include <map>
 #include <utility>
 
-#include "lib/base/clock.h"
 #include "lib/base/text/lists.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 
 namespace dkron::cli {
 namespace {
@@ -20,11 +19,6 @@ constexpr std::size_t kNamedStepsLimit = 20;
 constexpr std::size_t kTreeIndentLimit = 48;
 constexpr std::string_view kOwnFailures[] = {"failed",  "partially_failed", "cancelled",
                                              "skipped", "missed",           "unknown"};
-
-std::string step_duration(const json::object& step) {
-  return text_of(step, "started_at").empty() ? "-"
-                                             : execution_duration(step, system_clock().wall());
-}
 
 std::string step_counts_text(const json::object& run) {
   std::map<std::string, std::int64_t> counts;
@@ -39,6 +33,48 @@ std::string step_counts_text(const json::object& run) {
   return joined(counts, ", ",
                 [](const auto& count) { return std::to_string(count.second) + " " + count.first; });
 }
+
+std::string active_runs_cell(const json::object& root) {
+  const std::string limit = text_of(root, "max_active_runs");
+  return text_of(root, "active_runs") + (limit == "0" ? "" : "/" + limit);
+}
+
+json::object latest_run_of(const json::object& root) {
+  const json::array& runs = array_in(root, "runs");
+  return !runs.empty() && runs[0].is_object() ? runs[0].get_object() : json::object();
+}
+
+std::string latest_steps_cell(const json::object& root) {
+  const json::object run = latest_run_of(root);
+  return run.empty() ? "-" : step_counts_text(run);
+}
+
+std::string pipeline_note_cell(const json::object& root) {
+  std::string cause = text_of(latest_run_of(root), "cause");
+  if (!cause.empty()) return cause;
+  const std::string failed = text_of(root, "failed_pipeline_run");
+  return failed.empty() ? "-" : "run " + failed + " needs attention";
+}
+
+constexpr Column kPipelineColumns[] = {
+    {"ROOT", "job"},
+    {"ACTIVE", "active_runs max_active_runs", active_runs_cell},
+    {"LATEST-RUN", "runs/0/id", text_or_dash},
+    {"STARTED", "runs/0/started_at", time_of},
+    {"STATUS", "runs/0/status", text_or_dash},
+    {"STEPS", "runs/0/counts", latest_steps_cell},
+    {"NOTE", "runs/0/cause failed_pipeline_run", pipeline_note_cell}};
+constexpr Column kPipelineRunColumns[] = {{"RUN", "id"},
+                                          {"ROOT", "job"},
+                                          {"SCHEDULED", "scheduled_at", time_of},
+                                          {"STARTED", "started_at", time_of},
+                                          {"STATUS", "status"},
+                                          {"STEPS", "counts steps/0/outcome", step_counts_text}};
+constexpr Column kStepColumns[] = {{"STEP", "+label"},
+                                   {"OUTCOME", "text"},
+                                   {"DURATION", "started_at finished_at", elapsed_text},
+                                   {"RUN", "run_id", text_or_dash},
+                                   {"VALUES", "values", pairs_or_dash}};
 
 // A step with several parents is drawn once, below the last of them to be drawn.
 class StepTree {
@@ -56,9 +92,7 @@ class StepTree {
     while (!stack_.empty()) draw_next();
   }
 
-  std::string text() const {
-    return format_table({"STEP", "OUTCOME", "DURATION", "RUN", "VALUES"}, rows_);
-  }
+  std::string text() const { return table_text(kStepTable, rows_); }
 
  private:
   struct Branch {
@@ -88,15 +122,14 @@ class StepTree {
     if (!others.empty())
       label += (is_deep ? " (after " : " (also after ") +
                (others.size() > 2 ? count_text(others.size(), "job") : joined(others)) + ")";
-    rows_.push_back({label, text_of(*step, "text"), step_duration(*step),
-                     text_or_dash(*step, "run_id"), pairs_or_dash(*step, "values")});
+    rows_.emplace_back(*step).get_object()["+label"] = label;
     push_children(job, parent.empty() || is_deep ? indent : indent + (is_last ? "   " : "|  "));
   }
 
   std::map<std::string, std::vector<const json::object*>> children_;
   std::map<const json::object*, std::size_t> undrawn_parents_;
   std::vector<Branch> stack_;
-  std::vector<std::vector<std::string>> rows_;
+  json::array rows_;
 };
 
 std::string step_deadline_text(const json::object& step) {
@@ -143,6 +176,10 @@ const json::object* find_first_failure(const json::object& run) {
 
 }  // namespace
 
+const Table kPipelineTable{"Pipeline", kPipelineColumns, "job"};
+const Table kPipelineRunTable{"PipelineRun", kPipelineRunColumns, "id"};
+const Table kStepTable{"PipelineStep", kStepColumns};
+
 std::vector<std::string> strings_in(const json::object& object, std::string_view field) {
   std::vector<std::string> strings;
   for (const json::value& value : array_in(object, field)) {
@@ -155,37 +192,6 @@ std::string step_names_text(const std::vector<std::string>& names) {
   if (names.size() <= kNamedStepsLimit) return joined(names);
   return joined(std::span(names).first(kNamedStepsLimit)) + " and " +
          std::to_string(names.size() - kNamedStepsLimit) + " more";
-}
-
-std::string pipelines_table(const json::array& pipelines) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : pipelines) {
-    const json::object* root = value.if_object();
-    if (root == nullptr) continue;
-    const json::array& runs = array_in(*root, "runs");
-    const json::object run =
-        !runs.empty() && runs[0].is_object() ? runs[0].get_object() : json::object();
-    const std::string limit = text_of(*root, "max_active_runs");
-    const std::string failed = text_of(*root, "failed_pipeline_run");
-    std::string note = text_of(run, "cause");
-    if (note.empty()) note = failed.empty() ? "-" : "run " + failed + " needs attention";
-    rows.push_back({text_of(*root, "job"),
-                    text_of(*root, "active_runs") + (limit == "0" ? "" : "/" + limit),
-                    text_or_dash(run, "id"), time_of(run, "started_at"),
-                    text_or_dash(run, "status"), run.empty() ? "-" : step_counts_text(run), note});
-  }
-  return format_table({"ROOT", "ACTIVE", "LATEST-RUN", "STARTED", "STATUS", "STEPS", "NOTE"}, rows);
-}
-
-std::string pipeline_runs_table(const json::array& runs) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : runs) {
-    const json::object* run = value.if_object();
-    if (run == nullptr) continue;
-    rows.push_back({text_of(*run, "id"), text_of(*run, "job"), time_of(*run, "scheduled_at"),
-                    time_of(*run, "started_at"), text_of(*run, "status"), step_counts_text(*run)});
-  }
-  return format_table({"RUN", "ROOT", "SCHEDULED", "STARTED", "STATUS", "STEPS"}, rows);
 }
 
 std::string pipeline_text(const json::object& run, const std::string& job) {

@@ -14,8 +14,9 @@ std::vector<std::string> strings_in(const json::object& object, std::string_view
 // "a, b and 12 more".
 std::string step_names_text(const std::vector<std::string>& names);
 
-std::string pipelines_table(const json::array& pipelines);
-std::string pipeline_runs_table(const json::array& runs);
+extern const Table kPipelineTable;
+extern const Table kPipelineRunTable;
+extern const Table kStepTable;
 // The tree of steps, and what to do next. Commands in it name `job`, which the user may read.
 std::string pipeline_text(const json::object& run, const std::string& job);
 // Lines that say how to continue the run, or why that is not possible.

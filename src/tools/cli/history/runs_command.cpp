@@ -4,15 +4,13 @@
 #include <set>
 #include <utility>
 
-#include "lib/base/clock.h"
 #include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/cluster/attention_text.h"
 #include "tools/cli/commands.h"
-#include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
@@ -20,7 +18,6 @@ namespace {
 
 constexpr std::array kRunsOptions{
     kApiAddr,
-    kFormat,
     kWhere,
     Option{"since", Type::String, "", "Start of the range: a time, a date, yesterday or 2h"},
     Option{"until", Type::String, "",
@@ -56,7 +53,7 @@ std::string run_note(const json::object& run) {
   if (run.contains("blocked_by"))
     note = (note == "blocked" ? "by " : note + ": ") + text_of(run, "blocked_by");
   const bool is_waiting = text_of(run, "outcome") == "waiting";
-  std::string cause = text_of(run, "cause");
+  std::string cause = with_shown_times(text_of(run, "cause"));
   if (is_waiting && !cause.empty()) {
     note = std::exchange(cause, "");
   } else if (const json::object* outage = codec::find_object(&run, "outage")) {
@@ -83,25 +80,30 @@ std::string run_note(const json::object& run) {
   return note.empty() ? "-" : note;
 }
 
-std::string runs_table(const json::array& runs) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : runs) {
-    const json::object* run = value.if_object();
-    if (run == nullptr) continue;
-    const json::array& nodes = array_in(*run, "nodes");
-    const bool has_one = nodes.size() == 1 && nodes[0].is_string();
-    rows.push_back({time_of(*run, "time"), text_of(*run, "job"), text_of(*run, "outcome"),
-                    nodes.empty() ? "-" : execution_duration(*run, system_clock().wall()),
-                    has_one         ? std::string(nodes[0].get_string())
-                    : nodes.empty() ? "-"
-                                    : count_text(nodes.size(), "node"),
-                    text_or_dash(*run, "run_id"), run_note(*run)});
-  }
-  return format_table({"TIME", "JOB", "OUTCOME", "DURATION", "NODE", "RUN", "NOTE"}, rows);
+std::string run_duration_cell(const json::object& run) {
+  return array_in(run, "nodes").empty() ? "-" : elapsed_text(run);
 }
 
-Result<int> list_all_runs(const Flags& flags) {
-  DK_ASSIGN(const bool as_json, wants_json(flags, kRunsOptions));
+std::string run_nodes_cell(const json::object& run, std::string_view field) {
+  const json::array& nodes = array_in(run, field);
+  if (nodes.size() == 1 && nodes[0].is_string()) return std::string(nodes[0].get_string());
+  return nodes.empty() ? "-" : count_text(nodes.size(), "node");
+}
+
+constexpr Column kRunColumns[] = {
+    {"TIME", "time", time_of},
+    {"JOB", "job"},
+    {"OUTCOME", "outcome"},
+    {"DURATION", "nodes started_at finished_at", run_duration_cell},
+    {"NODE", "nodes", run_nodes_cell},
+    {"RUN", "run_id", text_or_dash},
+    {"NOTE",
+     "reason blocked_by outcome cause outage/since outage/until time until run_id kind "
+     "may_have_run marked_by scheduled_at count count_is_minimum attempts",
+     run_note}};
+constexpr Table kRunTable{"RunSummary", kRunColumns, "run_id"};
+
+Result<Reply> list_all_runs(const Flags& flags) {
   DK_ASSIGN(const auto query, runs_query(flags));
   const std::int64_t limit = config::read_int(flags.get("limit", kRunsOptions));
   if (limit < 1 || limit > 100'000) return usage_error("--limit must be between 1 and 100000");
@@ -118,7 +120,6 @@ Result<int> list_all_runs(const Flags& flags) {
     for (const json::value& pause : array_in(page, "interruptions"))
       is_paused |= pause.is_object() && text_of(pause.get_object(), "until").empty();
   } while (!text_of(page, "next_cursor").empty() && std::ssize(runs) < limit);
-  print_line(as_json ? formatted(flags, json::serialize(runs)) : runs_table(runs));
   std::set<std::string> outages;
   for (const json::value& run : runs) {
     if (const json::object* outage = codec::find_object(run.if_object(), "outage"))
@@ -133,8 +134,8 @@ Result<int> list_all_runs(const Flags& flags) {
   if (is_paused)
     notes.emplace_back(
         "the scheduler is paused; the times that are due get their outcome when it resumes");
-  print_notes("note: ", notes);
-  return 0;
+  for (std::string& note : notes) note.insert(0, "note: ");
+  return Reply{.data = std::move(runs), .notes = std::move(notes)};
 }
 
 }  // namespace
@@ -147,7 +148,7 @@ Command runs_command() {
                   "[JOB...]",
                   kRunsOptions,
                   list_all_runs,
-                  {}};
+                  list_of(kRunTable)};
   command.is_ours = true;
   return command;
 }

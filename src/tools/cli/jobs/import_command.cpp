@@ -10,6 +10,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/jobs/import_source.h"
 #include "tools/cli/jobs/job_upload.h"
+#include "tools/cli/time_text.h"
 #include "tools/migrate/check.h"
 #include "tools/migrate/handover.h"
 #include "tools/migrate/history.h"
@@ -40,7 +41,7 @@ constexpr const char* kKeyAdvice =
 volatile std::sig_atomic_t is_import_interrupted = 0;
 
 void print_about_job(const std::string& job, const std::string& text) {
-  print_line("job " + job + ": " + text);
+  print_line("job " + job + ": " + with_shown_times(text));
   std::fflush(stdout);
 }
 
@@ -72,8 +73,8 @@ bool import_histories(ImportSource& source, const migrate::JobList& list,
   return is_complete;
 }
 
-Result<int> copy_jobs(const Flags& flags, ImportSource& source, const migrate::JobList& list,
-                      migrate::RestCluster& target) {
+Result<Reply> copy_jobs(const Flags& flags, ImportSource& source, const migrate::JobList& list,
+                        migrate::RestCluster& target) {
   // A file or a data directory may be all that is left, so it is refused only if it would do harm.
   const auto has_moved = [&](const model::Job& job) {
     if (migrate::mark_of(job).stage == migrate::Stage::None) return false;
@@ -95,37 +96,42 @@ Result<int> copy_jobs(const Flags& flags, ImportSource& source, const migrate::J
   JobUpload upload(client_of(flags), std::move(edits));
   if (const auto added = upload.add_file(source.label, source.jobs); !added)
     return fail(ErrorCode::Corrupt, source.label + ": " + added.error().message);
-  auto status = upload.send_all();
-  if (!status) return status;
+  DK_ASSIGN(int status, upload.send_all());
   for (const auto& [job, notes] : list.notes) {
     for (const std::string& note : notes) print_about_job(job, "warning: " + note);
   }
   if (!import_histories(source, list, upload.stored_names(), target)) status = 1;
   if (!upload.is_empty()) std::fputs(kKeyAdvice, stderr);
-  return status;
+  return Reply{.data = json::object{{"imported", json::value_from(upload.stored_names())},
+                                    {"complete", status == 0}},
+               .status = status};
 }
 
 void print_finding(const migrate::Finding& finding) {
   const char* if_it_runs = finding.notes.empty() ? "will run" : "will run, with differences";
   print_about_job(finding.job, finding.runs ? if_it_runs : "will not run");
-  for (const std::string& note : finding.notes) print_line("  " + note);
+  for (const std::string& note : finding.notes) print_line("  " + with_shown_times(note));
 }
 
-Result<int> check_jobs(const migrate::Forest& forest, migrate::RestCluster& target) {
+Result<Reply> check_jobs(const migrate::Forest& forest, migrate::RestCluster& target) {
   auto trees = migrate::check_trees(forest, target);
   if (!trees) return fail(trees.error());
   for (const migrate::Problem& problem : forest.problems)
     trees->push_back({{problem.job, false, {problem.why}}});
   std::size_t running = 0;
   std::size_t failing = 0;
+  json::array jobs;
   for (const auto& findings : *trees) {
     for (const migrate::Finding& finding : findings) {
       print_finding(finding);
       ++(finding.runs ? running : failing);
+      jobs.push_back({{"job", finding.job},
+                      {"runs", finding.runs},
+                      {"notes", json::value_from(finding.notes)}});
     }
   }
   print_line(count_text(running, "job") + " will run, " + std::to_string(failing) + " will not");
-  return failing == 0 ? 0 : 1;
+  return Reply{.data = std::move(jobs), .status = failing == 0 ? 0 : 1};
 }
 
 // Removes the trees that must stay on the source, and returns their number.
@@ -189,8 +195,8 @@ Result<std::size_t> prepare_cutover(migrate::Forest* forest, migrate::RestCluste
   return hold_back_failing(forest, target);
 }
 
-Result<int> move_jobs(const Flags& flags, Duration timeout, migrate::Forest forest,
-                      migrate::RestCluster& source, migrate::RestCluster& target) {
+Result<Reply> move_jobs(const Flags& flags, Duration timeout, migrate::Forest forest,
+                        migrate::RestCluster& source, migrate::RestCluster& target) {
   const bool is_rollback = flags.is_on(kRollback.name);
   const bool has_target = !flags.is_on(kSourceOnly.name);
   if (has_target) DK_TRY(migrate::check_distinct(source, target));
@@ -217,15 +223,13 @@ Result<int> move_jobs(const Flags& flags, Duration timeout, migrate::Forest fore
              (left > 0 ? "; run the command again to continue" : ""));
   if (!has_target && summary.moved > 0)
     print_line("Keep the other cluster stopped: if it returns, these jobs run in both.");
-  return left == 0 ? 0 : 1;
+  return Reply{.data = json::object{{"moved", summary.moved},
+                                    {"unchanged", summary.unchanged},
+                                    {"unfinished", left}},
+               .status = left == 0 ? 0 : 1};
 }
 
-Result<int> import_jobs(const Flags& flags) {
-  if (flags.positional.size() != 1) {
-    return usage_error(
-        "expected exactly one source: the address of a cluster's HTTP API, a file or a data "
-        "directory");
-  }
+Result<Reply> import_jobs(const Flags& flags) {
   const auto is_set = [&flags](const Option& option) { return flags.is_on(option.name); };
   if (std::ranges::count_if(std::array{kDisabled, kImportCheck, kCutover, kRollback}, is_set) > 1)
     return usage_error("use only one of --disabled, --check, --cutover and --rollback");
@@ -271,7 +275,9 @@ Command import_command() {
       "If the new cluster is lost, add --source-only to enable the moved jobs on the source.\n\n"
       "Give the new cluster a different encrypt key than the Dkron 4 cluster. Otherwise a node\n"
       "that you move can merge the two gossip pools.";
-  command.arguments = "SOURCE";
+  command.operands = {"SOURCE",
+                      "expected exactly one source: the address of a cluster's HTTP API, a file or "
+                      "a data directory"};
   command.options = kImportOptions;
   command.run = import_jobs;
   command.is_ours = true;

@@ -14,6 +14,7 @@
 #include "tools/cli/cluster/recover_support.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_store.h"
+#include "tools/cli/time_text.h"
 #include "tools/jobfile/diff.h"
 
 namespace dkron::cli {
@@ -34,8 +35,8 @@ constexpr Option kPruneOption{"prune", Type::Bool, "",
                               "Delete the jobs of the set that are not in the files"};
 constexpr Option kAllowEmptyOption{"allow-empty", Type::Bool, "",
                                    "Let --prune delete the whole set if the files define no job"};
-constexpr std::array kJobDiffOptions{kApiAddr,     kJobFileOption,    kJobSetOption,
-                                     kPruneOption, kAllowEmptyOption, kFormat};
+constexpr std::array kJobDiffOptions{kApiAddr, kJobFileOption, kJobSetOption, kPruneOption,
+                                     kAllowEmptyOption};
 constexpr std::array kJobApplyOptions{
     kApiAddr,
     kJobFileOption,
@@ -45,14 +46,12 @@ constexpr std::array kJobApplyOptions{
     Option{"dry-run", Type::Bool, "", "Show what would change or be refused, and change nothing"},
     Option{"yes", Type::Bool, "", "Prune without asking"}};
 constexpr std::array kJobValidateOptions{
-    kJobFileOption, Option{"strict", Type::Bool, "", "Also fail if there is a warning"}, kFormat};
+    kJobFileOption, Option{"strict", Type::Bool, "", "Also fail if there is a warning"}};
 
 Result<jobfile::Definitions> read_job_arguments(const Flags& flags, Instant now) {
   std::vector<std::string> paths;
   if (flags.has("file")) paths = flags.given.find("file")->second;
   paths.insert(paths.end(), flags.positional.begin(), flags.positional.end());
-  if (paths.empty())
-    return usage_error("expected a JSON or YAML file, a directory, or - for standard input");
   auto definitions = jobfile::read_definitions(paths, now, [] { return read_input("-"); });
   print_notes("warning: ", definitions.warnings);
   print_notes("error: ", definitions.errors);
@@ -96,18 +95,46 @@ std::vector<std::string> take_unreadable_steps(jobfile::Plan* plan) {
   return notes;
 }
 
-// Returns whether anything would change.
-bool show_job_plan(const jobfile::Plan& plan, const JobStore& store, Instant now) {
+json::array job_plan_json(const jobfile::Plan& plan, const JobStore& store, Instant now) {
+  const jobfile::DiffContext context{executors_for_checks(), store.guess_server_zone(), now};
+  json::array changes;
+  const auto add = [&changes](const char* kind, const auto& step, const std::string& text) {
+    if (text.empty()) return;
+    const char* action = step.action == Action::Create   ? "create"
+                         : step.action == Action::Update ? "update"
+                         : step.action == Action::Delete ? "delete"
+                                                         : "reschedule";
+    changes.push_back(json::object{{"kind", kind},
+                                   {"name", step.name},
+                                   {"action", action},
+                                   {"file", step.file},
+                                   {"text", text}});
+  };
+  for (const jobfile::PoolStep& step : plan.pools) add("pool", step, jobfile::describe_step(step));
+  for (const jobfile::CalendarStep& step : plan.calendars)
+    add("calendar", step, jobfile::describe_step(step));
+  for (const jobfile::JobStep& step : plan.jobs)
+    add("job", step, jobfile::describe_step(step, context));
+  return changes;
+}
+
+// The status is 1 if anything would change. Text is printed at once, as the server is asked next.
+Reply show_job_plan(const Flags& flags, const jobfile::Plan& plan, const JobStore& store,
+                    Instant now) {
   print_notes("warning: ", plan.warnings);
-  const std::string changes =
-      jobfile::describe_plan(plan, {executors_for_checks(), store.guess_server_zone(), now});
+  if (!shows_text(flags)) {
+    const json::array data = job_plan_json(plan, store, now);
+    return {.data = data, .status = data.empty() ? 0 : 1};
+  }
+  const std::string changes = jobfile::describe_plan(
+      plan, {executors_for_checks(), store.guess_server_zone(), now, zoned_time});
   print(changes);
   const std::size_t deletions = plan.count(Action::Delete);
   print_line(fmt::format("{} to create, {} to update, {}{} unchanged", plan.count(Action::Create),
                          plan.count(Action::Update),
                          deletions == 0 ? "" : fmt::format("{} to delete, ", deletions),
                          plan.count(Action::Keep)));
-  return !changes.empty();
+  return {.status = changes.empty() ? 0 : 1};
 }
 
 bool is_prune_confirmed(const jobfile::Plan& plan) {
@@ -159,20 +186,21 @@ Result<std::size_t> count_refusals(const jobfile::Plan& plan, const JobStore& st
   return pools + calendars + jobs;
 }
 
-Result<int> try_job_plan(const jobfile::Plan& plan, const JobStore& store) {
+Result<void> try_job_plan(const jobfile::Plan& plan, const JobStore& store) {
   std::fflush(stdout);
   const auto refused = count_refusals(plan, store);
   if (!refused && refused.error().code == ErrorCode::Unsupported) {
     print_notes("warning: ", {refused.error().message});
-    return 0;
+    return {};
   }
   if (!refused) return fail(refused.error());
-  if (*refused == 0) return 0;
+  if (*refused == 0) return {};
   return fail(ErrorCode::Conflict, "the server would refuse " + count_text(*refused, "change"));
 }
 
 template <class Step>
-Result<void> apply_step(const JobStore& store, std::string_view noun, const Step& step) {
+Result<void> apply_step(const JobStore& store, std::string_view noun, const Step& step,
+                        json::array* changes) {
   static constexpr std::string_view kOutcomes[] = {"created", "updated", "unchanged", "deleted"};
   const std::string label = step_label(noun, step);
   const auto warning = step.action == Action::Keep ? std::string() : store.carry_out(step);
@@ -184,23 +212,26 @@ Result<void> apply_step(const JobStore& store, std::string_view noun, const Step
                             label, warning.error().message),
                 warning.error().detail);
   }
-  print_line(fmt::format("{} {}", label, kOutcomes[static_cast<std::size_t>(step.action)]));
+  const std::string_view outcome = kOutcomes[static_cast<std::size_t>(step.action)];
+  print_line(fmt::format("{} {}", label, outcome));
+  changes->push_back(change_of(noun, step.name, outcome));
   if (!warning->empty()) print_line("  warning: " + *warning);
   return {};
 }
 
-Result<int> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
+Result<Reply> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
+  json::array applied;
   for (const jobfile::PoolStep& step : plan.pools) {
-    DK_TRY(apply_step(store, "pool", step));
+    DK_TRY(apply_step(store, "pool", step, &applied));
     // The file may have undone a limit that an operator set during an incident.
     const std::string changes = jobfile::describe_step(step);
     if (step.action == Action::Update) print(changes.substr(changes.find('\n') + 1));
   }
   for (const jobfile::CalendarStep& step : plan.calendars) {
-    if (auto done = apply_step(store, "calendar", step); !done) return fail(done.error());
+    if (auto done = apply_step(store, "calendar", step, &applied); !done) return fail(done.error());
   }
   for (const jobfile::JobStep& step : plan.jobs) {
-    if (auto done = apply_step(store, "job", step); !done) return fail(done.error());
+    if (auto done = apply_step(store, "job", step, &applied); !done) return fail(done.error());
     if (step.stays_disabled)
       print_line(
           "  note: it stays disabled because of its failures; use `dkron job enable`, or set "
@@ -212,16 +243,17 @@ Result<int> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
                        "disabled to true in the file");
     }
   }
-  if (plan.pools.size() + plan.calendars.size() + plan.jobs.size() == 1) return 0;
+  if (plan.pools.size() + plan.calendars.size() + plan.jobs.size() == 1)
+    return Reply{.data = std::move(applied)};
   const std::size_t deletions = plan.count(Action::Delete);
   print_line(fmt::format("{} created, {} updated, {}{} unchanged", plan.count(Action::Create),
                          plan.count(Action::Update),
                          deletions == 0 ? "" : fmt::format("{} deleted, ", deletions),
                          plan.count(Action::Keep)));
-  return 0;
+  return Reply{.data = std::move(applied)};
 }
 
-Result<int> apply_job_files(const Flags& flags) {
+Result<Reply> apply_job_files(const Flags& flags) {
   const bool is_dry_run = flags.is_on("dry-run");
   const bool must_ask = flags.is_on("prune") && !flags.is_on("yes") && !is_dry_run;
   if (must_ask && ::isatty(STDIN_FILENO) == 0)
@@ -234,57 +266,26 @@ Result<int> apply_job_files(const Flags& flags) {
   if (is_dry_run) {
     jobfile::Plan compared = *plan;
     print_notes("warning: not compared: ", take_unreadable_steps(&compared));
-    show_job_plan(compared, store, now);
-    return try_job_plan(*plan, store);
+    Reply reply{.data = show_job_plan(flags, compared, store, now).data};
+    if (const auto tried = try_job_plan(*plan, store); !tried) reply.error = tried.error();
+    return reply;
   }
   if (must_ask && !is_prune_confirmed(*plan))
     return fail(ErrorCode::Canceled, "not confirmed; nothing was changed");
-  auto status = apply_job_plan(*plan, store);
+  auto reply = apply_job_plan(*plan, store);
   print_notes("notice: ", store.further_notices());
-  return status;
+  return reply;
 }
 
-// Returns whether anything would change.
-bool print_job_plan_data(const Flags& flags, const jobfile::Plan& plan,
-                         const jobfile::DiffContext& context) {
-  json::array changes;
-  const auto add = [&changes](const char* kind, const auto& step, const std::string& text) {
-    if (text.empty()) return;
-    const char* action = step.action == Action::Create   ? "create"
-                         : step.action == Action::Update ? "update"
-                         : step.action == Action::Delete ? "delete"
-                                                         : "reschedule";
-    changes.push_back(json::object{{"kind", kind},
-                                   {"name", step.name},
-                                   {"action", action},
-                                   {"file", step.file},
-                                   {"text", text}});
-  };
-  for (const jobfile::PoolStep& step : plan.pools) add("pool", step, jobfile::describe_step(step));
-  for (const jobfile::CalendarStep& step : plan.calendars)
-    add("calendar", step, jobfile::describe_step(step));
-  for (const jobfile::JobStep& step : plan.jobs)
-    add("job", step, jobfile::describe_step(step, context));
-  print_notes("warning: ", plan.warnings);
-  print_line(formatted(flags, json::serialize(changes)));
-  return !changes.empty();
-}
-
-Result<int> diff_job_files(const Flags& flags) {
-  const auto as_json = wants_json(flags, kJobDiffOptions);
-  if (!as_json) return fail(as_json.error());
+Result<Reply> diff_job_files(const Flags& flags) {
   const Instant now = system_clock().wall();
   JobStore store(client_of(flags), now);
-  return plan_from_flags(flags, store, now).map([&](jobfile::Plan plan) {
-    const std::vector<std::string> unreadable = take_unreadable_steps(&plan);
-    const bool differs =
-        *as_json ? print_job_plan_data(flags, plan,
-                                       {executors_for_checks(), store.guess_server_zone(), now})
-                 : show_job_plan(plan, store, now);
-    print_notes("error: not compared: ", unreadable);
-    if (!unreadable.empty()) return kDiffErrorStatus;
-    return differs ? 1 : 0;
-  });
+  DK_ASSIGN(jobfile::Plan plan, plan_from_flags(flags, store, now));
+  const std::vector<std::string> unreadable = take_unreadable_steps(&plan);
+  Reply reply = show_job_plan(flags, plan, store, now);
+  print_notes("error: not compared: ", unreadable);
+  if (!unreadable.empty()) reply.status = kDiffErrorStatus;
+  return reply;
 }
 
 json::array notes_of(const std::vector<std::string>& first,
@@ -294,9 +295,7 @@ json::array notes_of(const std::vector<std::string>& first,
   return notes;
 }
 
-Result<int> validate_job_files(const Flags& flags) {
-  const auto as_json = wants_json(flags, kJobValidateOptions);
-  if (!as_json) return fail(as_json.error());
+Result<Reply> validate_job_files(const Flags& flags) {
   const Instant now = system_clock().wall();
   const auto definitions = read_job_arguments(flags, now);
   if (!definitions) return fail(definitions.error());
@@ -312,14 +311,14 @@ Result<int> validate_job_files(const Flags& flags) {
                             {"notices", notes_of(plan.notices(), {})},
                             {"errors", notes_of(definitions->errors, plan.errors)},
                             {"warnings", notes_of(definitions->warnings, plan.warnings)}};
-  print_line(*as_json ? formatted(flags, json::serialize(report))
-                      : fmt::format("{}, {}{}: {}, {}", count_text(definitions->jobs.size(), "job"),
-                                    count_text(definitions->calendars.size(), "calendar"),
-                                    definitions->pools.empty()
-                                        ? ""
-                                        : ", " + count_text(definitions->pools.size(), "pool"),
-                                    count_text(errors, "error"), count_text(warnings, "warning")));
-  return errors > 0 || (warnings > 0 && flags.is_on("strict")) ? 1 : 0;
+  return Reply{
+      .data = report,
+      .text = fmt::format(
+          "{}, {}{}: {}, {}", count_text(definitions->jobs.size(), "job"),
+          count_text(definitions->calendars.size(), "calendar"),
+          definitions->pools.empty() ? "" : ", " + count_text(definitions->pools.size(), "pool"),
+          count_text(errors, "error"), count_text(warnings, "warning")),
+      .status = errors > 0 || (warnings > 0 && flags.is_on("strict")) ? 1 : 0};
 }
 
 }  // namespace
@@ -327,6 +326,9 @@ Result<int> validate_job_files(const Flags& flags) {
 std::vector<Command> job_apply_commands() {
   const FlagRule prune_needs_set{"prune", FlagRule::Kind::Requires, "set"};
   const FlagRule empty_needs_prune{"allow-empty", FlagRule::Kind::Requires, "prune"};
+  const Operands files =
+      Operands("[FILE...]", "expected a JSON or YAML file, a directory, or - for standard input")
+          .unless({"file"});
   std::vector<Command> commands{
       {.name = "apply",
        .summary = "Create or update jobs, calendars and pools from files",
@@ -335,7 +337,7 @@ std::vector<Command> job_apply_commands() {
            "like each -f, is a file, a directory, or - for standard input. All files are checked\n"
            "first, and nothing is changed if one has an error. Omitted fields return to their\n"
            "defaults.",
-       .arguments = "[FILE...]",
+       .operands = files,
        .options = kJobApplyOptions,
        .run = apply_job_files,
        .commands = {},
@@ -346,7 +348,7 @@ std::vector<Command> job_apply_commands() {
        .description =
            "Shows the fields that `dkron job apply` would change, and how the next runs would\n"
            "move. The exit status is 0 if nothing differs, 1 if something does, and 2 on an error.",
-       .arguments = "[FILE...]",
+       .operands = files,
        .options = kJobDiffOptions,
        .run = diff_job_files,
        .commands = {},
@@ -356,7 +358,7 @@ std::vector<Command> job_apply_commands() {
       {.name = "validate",
        .summary = "Check job files without a server",
        .description = "",
-       .arguments = "[FILE...]",
+       .operands = files,
        .options = kJobValidateOptions,
        .run = validate_job_files,
        .commands = {},

@@ -54,8 +54,9 @@ void print_bulk_selection(const json::object& preview) {
 }
 
 // `condition` applies to the first request.
-Result<int> send_bulk_requests(const ApiClient& client, const std::string& action,
-                               const std::string& path, std::string cursor, std::string condition) {
+Result<Reply> send_bulk_requests(const ApiClient& client, const std::string& action,
+                                 const std::string& path, std::string cursor,
+                                 std::string condition) {
   std::uint64_t succeeded = 0, unchanged = 0, failed = 0, unknown = 0;
   std::string stopped;
   ErrorDetail detail{};
@@ -86,16 +87,23 @@ Result<int> send_bulk_requests(const ApiClient& client, const std::string& actio
   print_line(fmt::format("{} {}, {} unchanged, {} failed{}", count_text(succeeded, "job"),
                          action == "run" ? "started" : action + "d", unchanged, failed,
                          unknown == 0 ? "" : fmt::format(", {} with an unknown outcome", unknown)));
-  if (stopped.empty()) return failed + unknown == 0 ? 0 : 1;
+  Reply reply{.data = json::object{{"succeeded", succeeded},
+                                   {"unchanged", unchanged},
+                                   {"failed", failed},
+                                   {"unknown", unknown},
+                                   {"cursor", cursor}},
+              .status = failed + unknown == 0 ? 0 : 1};
+  if (stopped.empty()) return reply;
   // The other actions are harmless to repeat from the start, which also covers the failed jobs.
   const bool needs_cursor = action == "run" && !cursor.empty();
-  return fail(ErrorCode::Io,
-              stopped + "\nTo continue, run the command again" +
-                  (needs_cursor ? " with --cursor " + cursor : ""),
-              detail);
+  reply.error = Error{ErrorCode::Io,
+                      stopped + "\nTo continue, run the command again" +
+                          (needs_cursor ? " with --cursor " + cursor : ""),
+                      detail};
+  return reply;
 }
 
-Result<int> change_jobs_by_filter(const Flags& flags, const std::string& action) {
+Result<Reply> change_jobs_by_filter(const Flags& flags, const std::string& action) {
   for (const char* name : {"env", "wait", "job-only", "quiet"}) {
     if (flags.has(name)) return usage_error(fmt::format("--{} needs a job name", name));
   }
@@ -108,7 +116,7 @@ Result<int> change_jobs_by_filter(const Flags& flags, const std::string& action)
   DK_ASSIGN(const auto preview, post_bulk(client, path + "&dry_run=true", cursor));
   print_bulk_selection(preview);
   const std::uint64_t matched = bulk_count(preview, "matched");
-  if (matched == 0 || flags.is_on("dry-run")) return 0;
+  if (matched == 0 || flags.is_on("dry-run")) return Reply{.data = preview};
   if (flags.is_on("yes")) return send_bulk_requests(client, action, path, cursor, "");
   DK_TRY(confirm_bulk(action + " " + count_text(matched, "job")));
   return send_bulk_requests(client, action, path, cursor, "&expect=" + std::to_string(matched));
@@ -132,13 +140,13 @@ Command with_job_filters(Command command) {
   command.description = command.summary +
                         ". With --where or --all instead of NAME, shows how many jobs match,\n"
                         "and asks for confirmation.";
+  command.operands.alternatives = {"where", "all"};
   command.rules.push_back({"all", FlagRule::Kind::Excludes, "where"});
   command.run = [options, action = command.name,
-                 by_name = std::move(command.run)](const Flags& flags) -> Result<int> {
-    if (flags.positional.empty() && (flags.has("where") || flags.is_on("all")))
-      return change_jobs_by_filter(flags, action);
+                 by_name = std::move(command.run)](const Flags& flags) -> Result<Reply> {
+    if (flags.positional.empty()) return change_jobs_by_filter(flags, action);
     for (const Option& option : kBulkOptions) {
-      if (flags.has(option.name) && !flags.positional.empty())
+      if (flags.has(option.name))
         return usage_error(fmt::format("--{} cannot be used with a job name", option.name));
     }
     return by_name(flags);

@@ -8,25 +8,23 @@
 namespace dkron::cli {
 namespace {
 
-Result<int> get_job(const Flags& flags) {
-  const auto name = single_name(flags);
-  if (!name) return fail(name.error());
-  return print_document(flags, job_path(*name));
+Result<Reply> get_job(const Flags& flags) {
+  return fetch_document(flags, job_path(flags.positional.front()));
 }
 
-Result<int> delete_jobs(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("expected at least one job name");
+Result<Reply> delete_jobs(const Flags& flags) {
+  json::array changes;
   const ApiClient client = client_of(flags);
   for (const std::string& name : flags.positional) {
-    if (name.empty()) return usage_error("a job name must not be empty");
     if (auto answer = client.call("DELETE", job_path(name)); !answer) return fail(answer.error());
     print_line("job " + name + " deleted");
+    changes.push_back(change_of("job", name, "deleted"));
   }
-  return 0;
+  return Reply{.data = std::move(changes)};
 }
 
-Result<int> toggle_jobs(const Flags& flags, bool disable) {
-  if (flags.positional.empty()) return usage_error("expected at least one job name");
+Result<Reply> toggle_jobs(const Flags& flags, bool disable) {
+  json::array changes;
   const ApiClient client = client_of(flags);
   const std::string action = disable ? "/toggle?disabled=true" : "/toggle?disabled=false";
   for (const std::string& name : flags.positional) {
@@ -34,15 +32,16 @@ Result<int> toggle_jobs(const Flags& flags, bool disable) {
     if (!ApiClient::is_success(answer)) return ApiClient::failure(answer);
     print_warning_of(answer);
     print_line("job " + name + (disable ? " disabled" : " enabled"));
+    changes.push_back(change_of("job", name, disable ? "disabled" : "enabled"));
   }
-  return 0;
+  return Reply{.data = std::move(changes)};
 }
 
-Result<int> disable_jobs(const Flags& flags) {
+Result<Reply> disable_jobs(const Flags& flags) {
   return toggle_jobs(flags, true);
 }
 
-Result<int> enable_jobs(const Flags& flags) {
+Result<Reply> enable_jobs(const Flags& flags) {
   return toggle_jobs(flags, false);
 }
 
@@ -60,29 +59,42 @@ Command job_command() {
       "Cancels one execution of a job, or all of its runs if EXECUTION is omitted. Without\n"
       "NAME, cancels the runs that --all, --node or --where selects.\n"
       "EXECUTION may also be the ID of a run or a pipeline run.";
-  cancel.arguments = "[NAME [EXECUTION]]";
+  cancel.operands = Operands("[NAME [EXECUTION]]", "expected a job name, --where, --node or --all")
+                        .unless({"where", "node", "all"});
   cancel.options = cancel_options();
   cancel.run = cancel_runs;
   cancel.rules = {{"all", FlagRule::Kind::Excludes, "where"}};
   group.commands = {
       std::move(cancel),
-      with_job_filters({"delete", "Delete jobs", "", "[NAME...]", kPlainOptions, delete_jobs, {}}),
       with_job_filters(
-          {"disable", "Disable scheduled runs", "", "[NAME...]", kPlainOptions, disable_jobs, {}}),
-      with_job_filters(
-          {"enable", "Enable scheduled runs", "", "[NAME...]", kPlainOptions, enable_jobs, {}}),
-      {"get", "Show a job", "", "NAME", kDocumentOptions, get_job, {}},
+          {"delete", "Delete jobs", "", job_names("[NAME...]"), kPlainOptions, delete_jobs, {}}),
+      with_job_filters({"disable",
+                        "Disable scheduled runs",
+                        "",
+                        job_names("[NAME...]"),
+                        kPlainOptions,
+                        disable_jobs,
+                        {}}),
+      with_job_filters({"enable",
+                        "Enable scheduled runs",
+                        "",
+                        job_names("[NAME...]"),
+                        kPlainOptions,
+                        enable_jobs,
+                        {}}),
+      {"get", "Show a job", "", one_job_name(), kPlainOptions, get_job, document_output()},
       job_backfill_command(),
       job_logs_command(),
       {"replay",
        "Replay an earlier execution",
        "Starts a run with the inputs and the scheduled time of an earlier execution. The run\n"
        "uses the job's current definition. EXECUTION may also be the ID of a run.",
-       "NAME EXECUTION",
+       {"NAME EXECUTION", "expected a job name and an execution ID"},
        replay_options(),
        replay_run,
        {}},
-      with_job_filters({"run", "Run a job now", "", "[NAME]", run_options(), run_job, {}}),
+      with_job_filters(
+          {"run", "Run a job now", "", {"[NAME]", kNoJobName}, run_options(), run_job, {}}),
   };
   for (const auto& more :
        {job_list_commands(), job_status_commands(), job_ledger_commands(), job_hold_commands()})

@@ -47,11 +47,9 @@ Result<jobfile::ConvertOptions> read_convert_options(const Flags& flags, const s
   return options;
 }
 
-Result<int> convert_job_files(const Flags& flags) {
+Result<Reply> convert_job_files(const Flags& flags) {
   const std::string from = flags.get("from", kJobConvertOptions);
   DK_ASSIGN(const auto options, read_convert_options(flags, from));
-  DK_ASSIGN(const auto as_json, wants_json_file(flags));
-  if (flags.positional.empty()) return usage_error("expected a file, or - for standard input");
   std::vector<jobfile::InputFile> files;
   for (const std::string& name : flags.positional) {
     DK_ASSIGN(auto bytes, read_input(name));
@@ -67,9 +65,8 @@ Result<int> convert_job_files(const Flags& flags) {
   print_notes("warning: ", conversion.warnings());
   print_notes("error: ", conversion.errors());
   if (conversion.job_count() == 0) return fail(ErrorCode::NotFound, "no job was converted");
-  return print_job_file(jobfile::write_job_file(conversion.entries(), as_json)).map([&](int) {
-    return conversion.errors().empty() ? 0 : 1;
-  });
+  DK_TRY(print_job_file(jobfile::write_job_file(conversion.entries(), wants_json_file(flags))));
+  return Reply{.status = conversion.errors().empty() ? 0 : 1};
 }
 
 }  // namespace
@@ -81,10 +78,10 @@ Command job_convert_command() {
               "Prints a job file made from crontabs, systemd timers or Kubernetes CronJob\n"
               "manifests. Each job runs on one node. What cannot be converted is reported with\n"
               "its line, and the exit status is 1 if a job is missing. Use - for standard input.",
-          .arguments = "FILE...",
+          .operands = {"FILE...", "expected a file, or - for standard input"},
           .options = kJobConvertOptions,
           .run = convert_job_files,
-          .commands = {},
+          .output = file_output(),
           .target_flags = {"from"},
           .reads_config = false};
 }

@@ -11,6 +11,7 @@
 #include "lib/base/try.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_store.h"
+#include "tools/cli/time_text.h"
 #include "tools/jobfile/canonical.h"
 #include "tools/jobfile/check.h"
 #include "tools/jobfile/convert/conversion.h"
@@ -83,7 +84,6 @@ Result<Duration> read_positive_duration(const Flags& flags, const std::string& n
 
 Result<model::Job> read_created_job(const Flags& flags, Instant now) {
   const auto text = [&flags](const char* name) { return flags.get(name, kJobCreateOptions); };
-  if (flags.positional.empty()) return usage_error("expected a job name");
   if (text("schedule").empty())
     return usage_error("--schedule is required, such as @daily, \"@every 5m\" or @manually");
   DK_TRY(check_create_encoding(flags));
@@ -130,8 +130,9 @@ void print_created_job(const model::Job& job, const TimeZone& server_zone, Insta
   row("Runs on:", describe_created_nodes(*job.tags));
   row("Succeeds on:", job.executor == "http" ? "status 2xx" : "exit code 0");
   if (job.missed_runs) {
+    const Duration window = job.missed_runs->window;
     row("If missed:", "runs the latest time, up to " +
-                          jobfile::short_duration(format_duration(job.missed_runs->window)) +
+                          shown_duration(window, jobfile::short_duration(format_duration(window))) +
                           " late");
   }
   row("Notifies:",
@@ -143,7 +144,7 @@ void print_created_job(const model::Job& job, const TimeZone& server_zone, Insta
   if (runs.empty()) row(label, "none; start it with `dkron job run " + job.name + "`");
   for (const Instant run : runs) {
     row(std::exchange(label, ""),
-        format_rfc3339(run, schedule->zone().to_civil(run).utc_offset_seconds));
+        zoned_time(format_rfc3339(run, schedule->zone().to_civil(run).utc_offset_seconds)));
   }
 }
 
@@ -164,10 +165,10 @@ Result<std::vector<std::string>> send_created_job(JobStore& store, const model::
   return warning->empty() ? std::vector<std::string>() : std::vector{*warning};
 }
 
-Result<int> create_job(const Flags& flags) {
+Result<Reply> create_job(const Flags& flags) {
   const Instant now = system_clock().wall();
   const bool is_dry_run = flags.is_on("dry-run");
-  DK_ASSIGN(const bool as_json, wants_json_file(flags));
+  const bool as_json = wants_json_file(flags);
   DK_ASSIGN(model::Job job, read_created_job(flags, now));
   const std::string file = jobfile::write_job_file({{jobfile::canonical_job(job)}}, as_json);
   if (is_dry_run && flags.has("format")) {
@@ -186,7 +187,7 @@ Result<int> create_job(const Flags& flags) {
     print_created_job(job, store.guess_server_zone(), now);
   }
   print_notes("warning: ", warnings);
-  return 0;
+  return Reply{};
 }
 
 }  // namespace
@@ -199,10 +200,10 @@ Command job_create_command() {
           "Creates a job that runs on one node, makes up for a recently missed run, and notifies\n"
           "of failed and missed runs. A request succeeds only with a 2xx status. The arguments\n"
           "after -- reach the program unchanged. An existing job is never replaced.",
-      .arguments = "NAME [-- COMMAND...]",
+      .operands = {"NAME [-- COMMAND...]", "expected a job name"},
       .options = kJobCreateOptions,
       .run = create_job,
-      .commands = {},
+      .output = file_output(),
       .rules = {{"method", FlagRule::Kind::Requires, "url"},
                 {"shell", FlagRule::Kind::Excludes, "url"}},
       .target_flags = {"schedule", "url"}};

@@ -14,6 +14,7 @@
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_store.h"
 #include "tools/cli/jobs/job_support.h"
+#include "tools/cli/time_text.h"
 #include "tools/jobfile/canonical.h"
 #include "tools/jobfile/convert/conversion.h"
 #include "tools/jobfile/diff.h"
@@ -68,8 +69,8 @@ Result<jobfile::Definitions> parse_edit(const JobEdit& edit, const std::string& 
   return edited;
 }
 
-// Conflict if someone else has changed the job.
-Result<void> save_edit(JobStore& store, const JobEdit& edit, const std::string& text) {
+// Returns whether that changed the job. Conflict if someone else has changed it.
+Result<bool> save_edit(JobStore& store, const JobEdit& edit, const std::string& text) {
   const Instant now = system_clock().wall();
   const std::string& name = edit.original.name;
   DK_ASSIGN(const auto edited, parse_edit(edit, text, now));
@@ -78,7 +79,7 @@ Result<void> save_edit(JobStore& store, const JobEdit& edit, const std::string& 
   jobfile::JobStep& step = plan.jobs.front();
   if (step.action == jobfile::Action::Keep) {
     print_line("job " + name + " unchanged");
-    return {};
+    return false;
   }
   if (!step.before || !jobfile::is_same_job(*step.before, edit.original)) {
     return fail(ErrorCode::Conflict, fmt::format("job {} was {} while you were editing it", name,
@@ -86,7 +87,8 @@ Result<void> save_edit(JobStore& store, const JobEdit& edit, const std::string& 
   }
   DK_ASSIGN(const std::string warning, store.carry_out(step));
   step.file.clear();
-  print(jobfile::describe_step(step, {executors_for_checks(), store.guess_server_zone(), now}));
+  print(jobfile::describe_step(
+      step, {executors_for_checks(), store.guess_server_zone(), now, zoned_time}));
   print_line("job " + name + " updated");
   if (!warning.empty()) plan.file_warnings.push_back(warning);
   if (const std::string set = jobfile::set_of(*step.after); !set.empty())
@@ -95,16 +97,16 @@ Result<void> save_edit(JobStore& store, const JobEdit& edit, const std::string& 
   print_notes("warning: ", plan.file_warnings);
   print_notes("notice: ", plan.notices());
   print_notes("notice: ", store.further_notices());
-  return {};
+  return true;
 }
 
-Result<void> edit_until_saved(JobStore& store, const JobEdit& edit) {
+Result<bool> edit_until_saved(JobStore& store, const JobEdit& edit) {
   for (;;) {
     DK_TRY(run_editor(edit.file));
     DK_ASSIGN(const std::string text, read_input(edit.file));
     if (text == edit.original_text || go::trim_space(text).empty()) {
       print_line("job " + edit.original.name + " unchanged");
-      return {};
+      return false;
     }
     auto saved = save_edit(store, edit, text);
     if (saved || saved.error().code == ErrorCode::Conflict || ::isatty(STDIN_FILENO) == 0)
@@ -115,8 +117,8 @@ Result<void> edit_until_saved(JobStore& store, const JobEdit& edit) {
   }
 }
 
-Result<int> edit_job(const Flags& flags) {
-  DK_ASSIGN(const auto name, single_name(flags));
+Result<Reply> edit_job(const Flags& flags) {
+  const std::string& name = flags.positional.front();
   JobStore store(client_of(flags), system_clock().wall());
   JobEdit edit;
   DK_ASSIGN(edit.original, require_stored(store.find_job(name), "job", name));
@@ -129,7 +131,8 @@ Result<int> edit_job(const Flags& flags) {
   const auto saved = edit_until_saved(store, edit);
   if (saved || read_input(edit.file).value_or("") == edit.original_text) {
     ::unlink(edit.file.c_str());
-    return saved.map([] { return 0; });
+    if (!saved) return fail(saved.error());
+    return Reply{.data = change_of("job", name, *saved ? "updated" : "unchanged")};
   }
   return fail(ErrorCode::Conflict,
               fmt::format("{}\nYour edit is kept in {}\nCompare it with `dkron job diff FILE`, and "
@@ -147,7 +150,7 @@ Command job_edit_command() {
       .description =
           "Opens the job as YAML in the editor that VISUAL or EDITOR names, and saves the result.\n"
           "If that is invalid, or someone else has changed the job, your edit is kept in a file.",
-      .arguments = "NAME",
+      .operands = one_job_name(),
       .options = kPlainOptions,
       .run = edit_job,
       .commands = {}};

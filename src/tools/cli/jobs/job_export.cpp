@@ -11,6 +11,8 @@
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_store.h"
 #include "tools/cli/jobs/job_support.h"
+#include "tools/cli/output/printing.h"
+#include "tools/cli/time_text.h"
 #include "tools/jobfile/canonical.h"
 #include "tools/jobfile/diff.h"
 
@@ -21,6 +23,7 @@ constexpr std::array kJobExportOptions{
     kApiAddr, kJobFileFormat,
     Option{"pools", Type::Bool, "", "Include the pools, whose limits an apply then also sets"},
     Option{"set", Type::String, "", "Export only the jobs that were applied under this set"}};
+constexpr std::array kJobSchemaOptions{kDocumentFormat};
 constexpr std::array kJobRollbackOptions{
     kApiAddr, Option{"to", Type::String, "", "The revision to return to, from the job's history"},
     Option{"dry-run", Type::Bool, "", "Show what would change, and change nothing"}};
@@ -54,15 +57,13 @@ Result<std::vector<model::Job>> select_exported_jobs(const Flags& flags, JobStor
   }
   std::vector<model::Job> jobs;
   for (const std::string& name : std::set(flags.positional.begin(), flags.positional.end())) {
-    if (name.empty()) return usage_error("a job name must not be empty");
     DK_ASSIGN(auto job, require_stored(store.find_job(name), "job", name));
     jobs.push_back(std::move(job));
   }
   return jobs;
 }
 
-Result<int> export_jobs(const Flags& flags) {
-  DK_ASSIGN(const auto as_json, wants_json_file(flags));
+Result<Reply> export_jobs(const Flags& flags) {
   const Instant now = system_clock().wall();
   JobStore store(client_of(flags), now);
   DK_ASSIGN(auto jobs, select_exported_jobs(flags, store));
@@ -93,7 +94,7 @@ Result<int> export_jobs(const Flags& flags) {
     if (!job.disabled_reason.empty()) job.disabled = false;
     entries.push_back({jobfile::canonical_job(job)});
   }
-  return print_job_file(jobfile::write_job_file(std::move(entries), as_json));
+  return print_job_file(jobfile::write_job_file(std::move(entries), wants_json_file(flags)));
 }
 
 Result<model::Job> find_revision(const JobStore& store, const std::string& name,
@@ -108,8 +109,8 @@ Result<model::Job> find_revision(const JobStore& store, const std::string& name,
                                  name, fmt::join(numbers, ", ")));
 }
 
-Result<int> roll_back_job(const Flags& flags) {
-  DK_ASSIGN(const auto name, single_name(flags));
+Result<Reply> roll_back_job(const Flags& flags) {
+  const std::string& name = flags.positional.front();
   const Instant now = system_clock().wall();
   JobStore store(client_of(flags), now);
   const std::string number = flags.get("to", kJobRollbackOptions);
@@ -120,7 +121,8 @@ Result<int> roll_back_job(const Flags& flags) {
   if (!plan.errors.empty())
     return fail(ErrorCode::Conflict, "the revision cannot be restored; nothing was changed");
   const jobfile::JobStep& step = plan.jobs.front();
-  print(jobfile::describe_step(step, {executors_for_checks(), store.guess_server_zone(), now}));
+  print(jobfile::describe_step(
+      step, {executors_for_checks(), store.guess_server_zone(), now, zoned_time}));
   if (step.action == jobfile::Action::Keep) {
     print_line(fmt::format("job {} is already as in revision {}", name, number));
   } else if (!config::read_bool(flags.get("dry-run", kJobRollbackOptions))) {
@@ -135,11 +137,14 @@ Result<int> roll_back_job(const Flags& flags) {
     print_line(step.after->disabled ? "  note: it stays disabled; use `dkron job enable`"
                                     : "  note: it stays enabled; use `dkron job disable`");
   }
-  return 0;
+  json::object change =
+      change_of("job", name, step.action == jobfile::Action::Keep ? "unchanged" : "updated");
+  change["dry_run"] = flags.is_on("dry-run");
+  return Reply{.data = std::move(change)};
 }
 
-Result<int> print_job_schema(const Flags&) {
-  return print_job_file(std::string(jobfile::job_file_schema()));
+Result<Reply> print_job_schema(const Flags& flags) {
+  return print_job_file(formatted(flags, std::string(jobfile::job_file_schema())));
 }
 
 }  // namespace
@@ -150,17 +155,17 @@ std::vector<Command> job_export_commands() {
        .summary = "Print jobs, calendars and pools as a job file",
        .description = "Prints the named jobs and the calendars that they use, without results or\n"
                       "default values. Without NAME or --set, prints all jobs and calendars.",
-       .arguments = "[NAME...]",
+       .operands = Operands("[NAME...]").refusing_empty(kEmptyJobName),
        .options = kJobExportOptions,
        .run = export_jobs,
-       .commands = {},
+       .output = file_output(),
        .target_flags = {"set"}},
       {.name = "rollback",
        .summary = "Restore an earlier definition of a job",
        .description =
            "Saves an earlier definition of a job as its newest revision. The job stays enabled or\n"
            "disabled, and stays in its set. Without --to, the error lists the revisions.",
-       .arguments = "NAME",
+       .operands = one_job_name(),
        .options = kJobRollbackOptions,
        .run = roll_back_job,
        .commands = {},
@@ -168,10 +173,10 @@ std::vector<Command> job_export_commands() {
       {.name = "schema",
        .summary = "Print the JSON Schema of job files",
        .description = "",
-       .arguments = "",
-       .options = {},
+       .operands = "",
+       .options = kJobSchemaOptions,
        .run = print_job_schema,
-       .commands = {},
+       .output = file_output(),
        .reads_config = false}};
 }
 

@@ -37,10 +37,8 @@ void add_job_file_commands(Command* group) {
   std::ranges::sort(group->commands, {}, &Command::name);
 }
 
-Result<bool> wants_json_file(const Flags& flags) {
-  const std::string format = flags.get("format", std::array{kJobFileFormat});
-  if (format != "yaml" && format != "json") return usage_error("--format must be yaml or json");
-  return format == "json";
+bool wants_json_file(const Flags& flags) {
+  return flags.get("format", {}) == "json";
 }
 
 Result<model::StringMap> read_one_node_tags(const Flags& flags) {
@@ -66,11 +64,11 @@ void print_notes(const std::string& prefix, const std::vector<std::string>& note
     std::fprintf(stderr, "%s%s\n", prefix.c_str(), escape_control_characters(note).c_str());
 }
 
-Result<int> print_job_file(const std::string& text) {
+Result<Reply> print_job_file(const std::string& text) {
   print(text);
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
     return fail_errno("cannot write to standard output", errno);
-  return 0;
+  return Reply{};
 }
 
 }  // namespace dkron::cli

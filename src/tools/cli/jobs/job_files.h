@@ -23,7 +23,7 @@ Command job_edit_command();                  // job_edit.cpp
 
 inline constexpr Option kJobFileFormat{"format", Type::String, "yaml",
                                        "Output format: yaml or json"};
-Result<bool> wants_json_file(const Flags& flags);
+bool wants_json_file(const Flags& flags);
 // The tags of --tag, with the count 1 unless they have one. By default, any one node.
 Result<model::StringMap> read_one_node_tags(const Flags& flags);
 
@@ -33,6 +33,6 @@ const executor::Registry& executors_for_checks();
 // On standard error, each on its own line after `prefix`.
 void print_notes(const std::string& prefix, const std::vector<std::string>& notes);
 // Unlike print(), it reports a full disk, which would leave a job file with only some of its jobs.
-Result<int> print_job_file(const std::string& text);
+Result<Reply> print_job_file(const std::string& text);
 
 }  // namespace dkron::cli

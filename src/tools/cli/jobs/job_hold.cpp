@@ -17,9 +17,9 @@ constexpr std::array kReleaseOptions{
     kApiAddr, Option{"resume", Type::Bool, "",
                      "Resume the pipeline runs that the hold blocked, without asking"}};
 
-Result<int> hold_jobs(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("expected at least one job name");
+Result<Reply> hold_jobs(const Flags& flags) {
   if (!flags.has("reason")) return usage_error("--reason is required");
+  json::array changes;
   const ApiClient client = client_of(flags);
   for (const std::string& name : flags.positional) {
     json::object request{{"reason", flags.get("reason", kHoldOptions)}};
@@ -30,23 +30,26 @@ Result<int> hold_jobs(const Flags& flags) {
     DK_TRY(client.call("PUT", job_path(name) + "/hold", json::serialize(request)));
     print_line("job " + name + " is on hold until " +
                (flags.has("until") ? time_of(request, "until") : "it is released"));
+    changes.push_back(change_of("job", name, "held"));
   }
-  return 0;
+  return Reply{.data = std::move(changes)};
 }
 
-Result<int> release_jobs(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("expected at least one job name");
+Result<Reply> release_jobs(const Flags& flags) {
+  json::array changes;
   const ApiClient client = client_of(flags);
   std::vector<std::string> steps;
   for (const std::string& name : flags.positional) {
     DK_ASSIGN(const auto job, object_from(client.call("DELETE", job_path(name) + "/hold")));
     print_line("job " + name + " released" + (is_true(job, "disabled") ? ", but disabled" : ""));
+    changes.push_back(change_of("job", name, "released"));
     if (flags.is_on("resume") || !text_of(job, "parent_job").empty() ||
         !array_in(job, "parents").empty())
       steps.push_back(name);
   }
-  return offer_to_resume(client, steps,
-                         flags.has("resume") ? std::optional(flags.is_on("resume")) : std::nullopt);
+  const auto choice = flags.has("resume") ? std::optional(flags.is_on("resume")) : std::nullopt;
+  DK_ASSIGN(const int status, offer_to_resume(client, steps, choice));
+  return Reply{.data = std::move(changes), .status = status};
 }
 
 }  // namespace
@@ -64,7 +67,7 @@ std::vector<Command> job_hold_commands() {
        "Stop jobs without changing their definitions",
        "Puts jobs on hold: their scheduled and dependent runs are skipped, and manual runs are\n"
        "refused. Runs in progress continue. `dkron job apply` does not end a hold.",
-       "NAME...",
+       job_names("NAME..."),
        kHoldOptions,
        hold_jobs,
        {}},
@@ -72,7 +75,7 @@ std::vector<Command> job_hold_commands() {
        "End the hold of jobs",
        "Ends the hold of jobs, and offers to resume the pipeline runs that it blocked.\n"
        "`dkron catch-up` can run the scheduled times that were skipped.",
-       "NAME...",
+       job_names("NAME..."),
        kReleaseOptions,
        release_jobs,
        {}}};

@@ -8,15 +8,17 @@
 #include <utility>
 
 #include "extensions/notify/messages/text.h"
+#include "lib/base/assert.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
+#include "lib/codec/json_fields.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/history/deadlines_command.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
@@ -24,7 +26,6 @@ namespace {
 
 constexpr std::array kJobListOptions{
     kApiAddr,
-    kFormat,
     kWhere,
     Option{"pool", Type::String, "", "Show only the jobs of this pool"},
     Option{"filter", Type::String, "",
@@ -36,8 +37,7 @@ constexpr std::array kJobListOptions{
            "deadline_missed, late, missed or http_error, or one of these words, or held."},
     Option{"limit", Type::Int, "", "Maximum number of jobs to show. By default, all are shown."}};
 constexpr std::array kExecutionsOptions{
-    kApiAddr, kFormat, kSince,
-    Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
+    kApiAddr, kSince, Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
     Option{"output", Type::Bool, "", "Also show the output of each execution"}};
 
 using JobNames = std::set<std::string>;
@@ -67,20 +67,55 @@ JobNames find_waiting_jobs(const Flags& flags) {
   return names;
 }
 
-// Only if a job has a description. It comes last, so that scripts find the other columns.
-void add_description_column(const json::array& jobs, std::vector<std::string>* head,
-                            std::vector<std::vector<std::string>>* rows) {
+std::string description_cell(const json::object& job, std::string_view field) {
   constexpr std::size_t kShownBytes = 60;
-  std::vector<std::string> cells;
-  for (const json::value& job : jobs) {
-    if (!job.is_object()) continue;
-    const auto lines = split_trimmed(text_of(job.get_object(), "description"), '\n');
-    cells.push_back(lines.empty() ? "-" : notify::shortened(lines.front(), kShownBytes));
-  }
-  if (std::ranges::count(cells, "-") == std::ssize(cells)) return;
-  head->emplace_back("DESCRIPTION");
-  for (std::size_t i = 0; i < cells.size(); ++i) rows->at(i).push_back(std::move(cells[i]));
+  const auto lines = split_trimmed(text_of(job, field), '\n');
+  return lines.empty() ? "-" : notify::shortened(lines.front(), kShownBytes);
 }
+
+std::string job_state_cell(const json::object& job) {
+  if (job.contains("+activity")) return text_of(job, "+activity");
+  if (is_true(job, "disabled")) return "disabled";
+  return job.contains("held_since") ? "held" : text_or_dash(job, "status");
+}
+
+std::string last_run_cell(const json::object& job) {
+  return relative_time(std::max(instant_of(job, "last_success"), instant_of(job, "last_error")),
+                       system_clock().wall());
+}
+
+std::string attention_cell(const json::object& job) {
+  std::string text = job_attention(job);
+  if (text.empty()) text = codec::find_text(codec::find_object(&job, "@AttentionEntry"), "code");
+  if (job.contains("held_since")) {
+    text += (text.empty() ? "held by " : ", held by ") + text_of(job, "held_by") + ": " +
+            text_of(job, "held_reason");
+  }
+  return text.empty() ? "-" : text;
+}
+
+std::string cause_cell(const json::object& entry, std::string_view field) {
+  return with_shown_times(text_or_dash(entry, field));
+}
+
+// The columns that are not always there come last, so that scripts find the others.
+constexpr Column kJobColumns[] = {
+    {"NAME", "name"},
+    {"SCHEDULE", "name schedule schedules timezone parent_job parents", job_trigger},
+    {"STATUS", "+activity disabled held_since status", job_state_cell},
+    {"NEXT", "next", time_of},
+    {"OK", "success_count"},
+    {"FAILED", "error_count"},
+    {"LAST", "last_success last_error", last_run_cell},
+    {"EXPECTED-END", "+expected_end", time_of, Column::Shown::OnRequest},
+    {"ATTENTION",
+     "troubles name status disabled disabled_reason deadline_status failed_pipeline_step "
+     "blocked_by success_overdue last_missed last_success ignored_http_status held_since held_by "
+     "held_reason @AttentionEntry/code",
+     attention_cell, Column::Shown::IfAny},
+    {"CAUSE", "@AttentionEntry/cause", cause_cell, Column::Shown::OnRequest},
+    {"DESCRIPTION", "description", description_cell, Column::Shown::IfAny}};
+constexpr Table kJobTable{"Job", kJobColumns, "name"};
 
 // The entries of the attention list by job. An older server lacks the route.
 using JobCauses = std::map<std::string, json::object>;
@@ -95,44 +130,29 @@ JobCauses find_job_causes(const Flags& flags, const std::string& filters) {
   return causes;
 }
 
-std::string job_table(const json::array& jobs, const JobNames& running,
-                      const JobNames& waiting = {}, const ExpectedEnds& ends = {},
-                      const JobCauses& causes = {}) {
-  const Instant now = system_clock().wall();
-  std::vector<std::vector<std::string>> rows;
-  bool has_attention = false;
-  for (const json::value& value : jobs) {
-    const json::object* job = value.if_object();
-    if (job == nullptr) continue;
-    const std::string name = text_of(*job, "name");
-    const std::string status = running.contains(name)        ? "running"
-                               : waiting.contains(name)      ? "waiting"
-                               : is_true(*job, "disabled")   ? "disabled"
-                               : job->contains("held_since") ? "held"
-                                                             : text_of(*job, "status");
-    const Instant last = std::max(instant_of(*job, "last_success"), instant_of(*job, "last_error"));
-    std::string attention = job_attention(*job);
-    const json::object entry = causes.contains(name) ? causes.at(name) : json::object();
-    if (attention.empty()) attention = text_of(entry, "code");
-    if (job->contains("held_since"))
-      attention += (attention.empty() ? "held by " : ", held by ") + text_of(*job, "held_by") +
-                   ": " + text_of(*job, "held_reason");
-    has_attention |= !attention.empty();
-    rows.push_back({name, job_trigger(*job), status.empty() ? "-" : status, time_of(*job, "next"),
-                    text_of(*job, "success_count"), text_of(*job, "error_count"),
-                    relative_time(last, now)});
-    if (!ends.empty())
-      rows.back().push_back(ends.contains(name) ? readable_time(ends.at(name)) : "-");
-    rows.back().push_back(attention.empty() ? "-" : attention);
-    rows.back().push_back(text_or_dash(entry, "cause"));
+// What the table shows of jobs, apart from their own fields.
+struct JobActivity {
+  JobNames running;
+  JobNames waiting{};
+  ExpectedEnds ends{};
+  JobCauses causes{};
+};
+
+void add_job_activity(const JobActivity& activity, Reply* reply) {
+  DK_ASSERT(reply->data.is_array());
+  bool shows_causes = false;
+  for (json::value& value : reply->data.get_array()) {
+    if (!value.is_object()) continue;
+    json::object& job = value.get_object();
+    const std::string name = text_of(job, "name");
+    if (activity.waiting.contains(name)) job["+activity"] = "waiting";
+    if (activity.running.contains(name)) job["+activity"] = "running";
+    if (activity.ends.contains(name)) job["+expected_end"] = format_rfc3339(activity.ends.at(name));
+    if (activity.causes.contains(name)) job["@AttentionEntry"] = activity.causes.at(name);
+    shows_causes = shows_causes || (!activity.causes.empty() && attention_cell(job) != "-");
   }
-  std::vector<std::string> head{"NAME", "SCHEDULE", "STATUS", "NEXT", "OK", "FAILED", "LAST"};
-  if (!ends.empty()) head.emplace_back("EXPECTED-END");
-  if (has_attention) head.emplace_back("ATTENTION");
-  if (has_attention && !causes.empty()) head.emplace_back("CAUSE");
-  for (std::vector<std::string>& row : rows) row.resize(head.size());
-  add_description_column(jobs, &head, &rows);
-  return format_table(head, rows);
+  if (!activity.ends.empty()) reply->extra_columns.emplace_back("EXPECTED-END");
+  if (shows_causes) reply->extra_columns.emplace_back("CAUSE");
 }
 
 Result<std::string> status_query(const std::string& status) {
@@ -154,8 +174,7 @@ Result<std::string> status_query(const std::string& status) {
 }
 
 // The server cannot filter by the running state.
-Result<int> list_running_jobs(const Flags& flags, const std::string& path) {
-  DK_ASSIGN(const auto as_json, wants_json(flags, kJobListOptions));
+Result<Reply> list_running_jobs(const Flags& flags, const std::string& path) {
   DK_ASSIGN(const auto running, find_running_jobs(flags));
   DK_ASSIGN(auto all, array_from(client_of(flags).get_list(path).map(&net::FetchResult::body)));
   const std::int64_t limit =
@@ -166,12 +185,13 @@ Result<int> list_running_jobs(const Flags& flags, const std::string& path) {
         std::ssize(jobs) < limit)
       jobs.push_back(std::move(job));
   }
-  print_line(as_json ? formatted(flags, json::serialize(jobs))
-                     : job_table(jobs, running, {}, fetch_expected_ends(client_of(flags))));
-  return 0;
+  Reply reply{.data = std::move(jobs)};
+  if (shows_text(flags))
+    add_job_activity({running, {}, fetch_expected_ends(client_of(flags))}, &reply);
+  return reply;
 }
 
-Result<int> list_jobs(const Flags& flags) {
+Result<Reply> list_jobs(const Flags& flags) {
   DK_ASSIGN(const std::string filters, where_query(flags));
   std::string path = "/v1/jobs?_start=0" + filters;
   if (flags.has("pool")) path += "&pool=" + net::encode_query(flags.get("pool", kJobListOptions));
@@ -187,17 +207,22 @@ Result<int> list_jobs(const Flags& flags) {
   }
   if (flags.has("filter"))
     path += "&q=" + net::encode_segment(flags.get("filter", kJobListOptions));
-  if (status == "running") return list_running_jobs(flags, path);
+  const std::string troubles = shows_text(flags) ? std::string("&") + kWithTroubles : "";
+  if (status == "running") return list_running_jobs(flags, path + troubles);
   const bool wants_causes = path.find("&attention=") != path.npos || status.ends_with("failed");
   const std::string query = wants_causes ? path.substr(path.find('&')) : "";
   if (flags.has("limit")) path += "&_end=" + flags.get("limit", kJobListOptions);
-  return print_list(flags, kJobListOptions, path, [&](const json::array& jobs) {
-    const auto running = find_running_jobs(flags);
-    if (!running)
-      print_notes("warning: ", {"cannot tell which jobs are running: " + running.error().message});
-    return job_table(jobs, running.value_or(JobNames()), find_waiting_jobs(flags), {},
-                     wants_causes ? find_job_causes(flags, query) : JobCauses());
-  });
+  DK_ASSIGN(Reply reply, fetch_list(flags, path + troubles));
+  if (!shows_text(flags)) return reply;
+  const auto running = find_running_jobs(flags);
+  if (!running)
+    print_notes("warning: ", {"cannot tell which jobs are running: " + running.error().message});
+  add_job_activity({running.value_or(JobNames()),
+                    find_waiting_jobs(flags),
+                    {},
+                    wants_causes ? find_job_causes(flags, query) : JobCauses()},
+                   &reply);
+  return reply;
 }
 
 // The line above an output; one of which only the end is there says so.
@@ -209,50 +234,37 @@ std::string output_title(const json::object& execution) {
                                 : " (truncated: showing the end of " + bytes + " bytes)\n");
 }
 
-std::string execution_table(const json::array& executions, bool with_output) {
-  const Instant now = system_clock().wall();
-  std::vector<std::vector<std::string>> rows;
-  std::string outputs;
-  bool has_cause = false;
-  for (const json::value& value : executions) {
-    const json::object* e = value.if_object();
-    if (e == nullptr) continue;
-    rows.push_back({text_of(*e, "id"), time_of(*e, "started_at"), time_of(*e, "finished_at"),
-                    text_of(*e, "node_name"), text_of(*e, "attempt"), execution_result(*e),
-                    execution_duration(*e, now),
-                    e->contains("exit_code") ? text_of(*e, "exit_code") : "-",
-                    text_or_dash(*e, "cause")});
-    has_cause |= e->contains("cause");
-    if (with_output) outputs.append(output_title(*e)).append(text_of(*e, "output")).append("\n");
-  }
-  std::vector<std::string> head{"ID",      "STARTED", "FINISHED", "NODE",
-                                "ATTEMPT", "RESULT",  "DURATION", "EXIT"};
-  if (has_cause) head.emplace_back("CAUSE");
-  for (std::vector<std::string>& row : rows) row.resize(head.size());
-  return format_table(head, rows) + outputs;
-}
+constexpr Column kExecutionColumns[] = {
+    {"ID", "id"},
+    {"STARTED", "started_at", time_of},
+    {"FINISHED", "finished_at", time_of},
+    {"NODE", "node_name"},
+    {"ATTEMPT", "attempt"},
+    {"RESULT", "finished_at success status lost", execution_result},
+    {"DURATION", "started_at finished_at", elapsed_text},
+    {"EXIT", "exit_code", text_or_dash},
+    {"CAUSE", "cause", text_or_dash, Column::Shown::IfAny}};
+constexpr Table kExecutionTable{"ListedExecution", kExecutionColumns, "id"};
 
-Result<int> list_executions(const Flags& flags) {
-  DK_ASSIGN(const auto name, single_name(flags));
-  const bool with_output = config::read_bool(flags.get("output", kExecutionsOptions));
-  return print_list(
-      flags, kExecutionsOptions,
-      job_path(name) + "/executions?_start=0&_end=" + flags.get("limit", kExecutionsOptions),
-      [with_output](const json::array& found) { return execution_table(found, with_output); },
-      "finished_at");
+Result<Reply> list_executions(const Flags& flags) {
+  const std::string path = job_path(flags.positional.front()) +
+                           "/executions?_start=0&_end=" + flags.get("limit", kExecutionsOptions);
+  DK_ASSIGN(Reply reply, fetch_list(flags, path, "finished_at"));
+  if (!flags.is_on("output")) return reply;
+  reply.is_verbatim = true;
+  for (const json::value& value : reply.data.get_array()) {
+    if (const json::object* execution = value.if_object())
+      reply.text += output_title(*execution) + text_of(*execution, "output") + "\n";
+  }
+  return reply;
 }
 
 }  // namespace
 
 std::vector<Command> job_list_commands() {
-  return {{"executions",
-           "List the recent executions of a job",
-           "",
-           "NAME",
-           kExecutionsOptions,
-           list_executions,
-           {}},
-          {"list", "List jobs", "", "", kJobListOptions, list_jobs, {}}};
+  return {{"executions", "List the recent executions of a job", "", one_job_name(),
+           kExecutionsOptions, list_executions, list_of(kExecutionTable)},
+          {"list", "List jobs", "", "", kJobListOptions, list_jobs, list_of(kJobTable)}};
 }
 
 }  // namespace dkron::cli

@@ -12,15 +12,14 @@
 #include "tools/cli/history/deadlines_command.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kJobStatusOptions{kApiAddr, kFormat};
 constexpr std::array kJobNextOptions{
-    kApiAddr, kFormat, Option{"count", Type::Int, "10", "Number of times to show, up to 1000"}};
+    kApiAddr, Option{"count", Type::Int, "10", "Number of times to show, up to 1000"}};
 constexpr std::size_t kStatusLabelColumns = 15;
 
 void add_status_line(std::string* text, std::string label, const std::string& value) {
@@ -82,7 +81,7 @@ std::string job_status_text(const json::object& status, Instant now) {
   add_status_line(&text, "Placement:", text_of(job, "placement"));
   if (const std::string tags = pairs_or_dash(job, "prefer_tags"); tags != "-")
     add_status_line(&text, "Prefers:", tags);
-  add_status_line(&text, "Delete after:", text_of(job, "delete_after"));
+  add_status_line(&text, "Delete after:", duration_of(job, "delete_after"));
   const bool skips_next =
       job.contains("held_since") &&
       (!job.contains("held_until") || instant_of(job, "next") < instant_of(job, "held_until"));
@@ -106,7 +105,7 @@ std::string job_status_text(const json::object& status, Instant now) {
       text_of(job, "success_count") + " succeeded, " + text_of(job, "error_count") + " failed");
   if (is_true(job, "success_overdue"))
     add_status_line(&text,
-                    "Warning:", "no success within " + text_of(job, "expect_success_within"));
+                    "Warning:", "no success within " + duration_of(job, "expect_success_within"));
   if (const json::object* backfill = status.at("backfill").if_object())
     add_status_line(&text, "Backfill:", backfill_summary(*backfill));
   return text;
@@ -118,13 +117,13 @@ bool is_waiting_for_node(const ApiClient& client, const std::string& name) {
          text_of(rows->front().get_object(), "outcome") == "waiting";
 }
 
-Result<int> show_job_status(const Flags& flags) {
-  const auto name = single_name(flags);
-  DK_ASSIGN(const auto as_json, name ? wants_json(flags, kJobStatusOptions) : fail(name.error()));
+Result<Reply> show_job_status(const Flags& flags) {
+  const std::string& name = flags.positional.front();
+  const std::string query = shows_text(flags) ? std::string("?") + kWithTroubles : "";
   const ApiClient client = client_of(flags);
-  DK_ASSIGN(const auto job, object_from(client.call("GET", job_path(*name))));
+  DK_ASSIGN(const auto job, object_from(client.call("GET", job_path(name) + query)));
   const auto executions =
-      array_from(client.get_list(job_path(*name) + "/executions?output_size_limit=0")
+      array_from(client.get_list(job_path(name) + "/executions?output_size_limit=0")
                      .map(&net::FetchResult::body));
   if (!executions)
     print_notes("warning: ", {"executions are not shown: " + executions.error().message});
@@ -138,19 +137,18 @@ Result<int> show_job_status(const Flags& flags) {
       last = execution;
     }
   }
-  const auto backfill = object_from(client.call("GET", job_path(*name) + "/backfill"));
-  const auto queue =
-      client.get_list("/v1/waiting?_start=0&_end=10&job=" + net::encode_query(*name));
+  const auto backfill = object_from(client.call("GET", job_path(name) + "/backfill"));
+  const auto queue = client.get_list("/v1/waiting?_start=0&_end=10&job=" + net::encode_query(name));
   const json::array waiting =
       array_from(queue.map(&net::FetchResult::body)).value_or(json::array());
   const std::uint64_t waiting_count =
       queue ? whole_number(net::find_header(queue->headers, "X-Total-Count")).value_or(0) : 0;
-  const char* state = !running.empty()                     ? "running"
-                      : !waiting.empty()                   ? "waiting"
-                      : is_true(job, "disabled")           ? "disabled"
-                      : job.contains("held_since")         ? "held"
-                      : is_waiting_for_node(client, *name) ? "waiting"
-                                                           : "idle";
+  const char* state = !running.empty()                    ? "running"
+                      : !waiting.empty()                  ? "waiting"
+                      : is_true(job, "disabled")          ? "disabled"
+                      : job.contains("held_since")        ? "held"
+                      : is_waiting_for_node(client, name) ? "waiting"
+                                                          : "idle";
   const ExpectedEnds ends = running.empty() ? ExpectedEnds() : fetch_expected_ends(client);
   json::object status{{"state", state},
                       {"job", job},
@@ -159,13 +157,11 @@ Result<int> show_job_status(const Flags& flags) {
                       {"waiting_count", waiting_count},
                       {"last_execution", std::move(last)},
                       {"backfill", backfill ? json::value(*backfill) : json::value()}};
-  if (ends.contains(*name)) status["expected_end"] = format_rfc3339(ends.at(*name));
+  if (ends.contains(name)) status["expected_end"] = format_rfc3339(ends.at(name));
   if (job.contains("finish_by")) {
-    DK_ASSIGN(status["deadlines"], array_from(client.call("GET", job_path(*name) + "/deadlines")));
+    DK_ASSIGN(status["deadlines"], array_from(client.call("GET", job_path(name) + "/deadlines")));
   }
-  print_line(as_json ? formatted(flags, json::serialize(status))
-                     : job_status_text(status, system_clock().wall()));
-  return 0;
+  return Reply{.data = status, .text = job_status_text(status, system_clock().wall())};
 }
 
 // Objects with the fields job and time.
@@ -188,24 +184,30 @@ Result<json::array> find_next_times(const Flags& flags, const std::string& count
   return times;
 }
 
-Result<int> show_next_times(const Flags& flags) {
-  DK_ASSIGN(const auto as_json, wants_json(flags, kJobNextOptions));
+std::string zoned_time_cell(const json::object& entry, std::string_view field) {
+  return zoned_time(text_of(entry, field));
+}
+
+std::string time_left_cell(const json::object& entry, std::string_view field) {
+  return relative_time(instant_of(entry, field), system_clock().wall());
+}
+
+constexpr Column kNextJobColumns[] = {
+    {"JOB", "job"}, {"TIME", "time", time_of}, {"WHEN", "time", time_left_cell}};
+constexpr Table kNextJobTable{kOwnRows, kNextJobColumns, "job"};
+// The server gives the times of one job in its own time zone.
+constexpr Column kNextTimeColumns[] = {
+    {"JOB", "job"}, {"TIME", "time", zoned_time_cell}, {"WHEN", "time", time_left_cell}};
+constexpr Table kNextTimeTable{kOwnRows, kNextTimeColumns, "time"};
+
+Result<Reply> show_next_times(const Flags& flags) {
   const std::int64_t count = config::read_int(flags.get("count", kJobNextOptions));
   if (count < 1 || count > 1'000) return usage_error("--count must be between 1 and 1000");
   DK_ASSIGN(const auto times, find_next_times(flags, std::to_string(count)));
-  const Instant now = system_clock().wall();
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : times) {
-    const json::object& entry = value.get_object();
-    // The server gives the times of one job in its own time zone.
-    rows.push_back({text_of(entry, "job"),
-                    flags.positional.empty() ? time_of(entry, "time") : text_of(entry, "time"),
-                    relative_time(instant_of(entry, "time"), now)});
-  }
-  print_line(as_json        ? formatted(flags, json::serialize(times))
-             : rows.empty() ? "No runs are scheduled."
-                            : format_table({"JOB", "TIME", "WHEN"}, rows));
-  return 0;
+  return Reply{.data = times,
+               .text = times.empty() ? "No runs are scheduled." : "",
+               .table = flags.positional.empty() ? &kNextJobTable : &kNextTimeTable,
+               .omits_table = times.empty()};
 }
 
 }  // namespace
@@ -214,17 +216,13 @@ std::vector<Command> job_status_commands() {
   return {{"status",
            "Show what a job is doing, and how its last run ended",
            "",
-           "NAME",
-           kJobStatusOptions,
+           one_job_name(),
+           kPlainOptions,
            show_job_status,
            {}},
-          {"next",
-           "Show the next scheduled times",
+          {"next", "Show the next scheduled times",
            "Shows the next scheduled times of a job. Without NAME, shows the jobs that run next.",
-           "[NAME]",
-           kJobNextOptions,
-           show_next_times,
-           {}}};
+           "[NAME]", kJobNextOptions, show_next_times, list_of(kNextJobTable, kNextTimeTable)}};
 }
 
 }  // namespace dkron::cli

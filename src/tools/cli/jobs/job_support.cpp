@@ -1,14 +1,17 @@
 #include "tools/cli/jobs/job_support.h"
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <utility>
 
-#include "lib/base/text/saved_text.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/lists.h"
+#include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "lib/net/loop.h"
+#include "roles/api/jobs/job_troubles.h"
+#include "tools/cli/history/pipeline_text.h"
 #include "tools/cli/jobs/job_store.h"
 #include "tools/cli/time_text.h"
 
@@ -26,17 +29,61 @@ model::Job schedule_fields_of(const json::object& stored) {
   return job;
 }
 
+// For releases up to 1.2.0, which do not list a job's troubles.
+bool shows_trouble(const json::object& job, api::Trouble trouble) {
+  using enum api::Trouble;
+  const bool is_enabled = !is_true(job, "disabled");
+  const std::string deadline = text_of(job, "deadline_status");
+  switch (trouble) {
+    case AutoDisabled: return job.contains("disabled_reason");
+    case DeadlineMissed: return deadline == "missed";
+    case DeadlineAtRisk: return !deadline.empty() && deadline != "missed";
+    case Failing: return is_enabled && text_of(job, "status").ends_with("failed");
+    case PipelineFailed: return is_enabled && !text_of(job, "failed_pipeline_step").empty();
+    case Blocked: return is_enabled && job.contains("blocked_by");
+    case Overdue: return is_true(job, "success_overdue");
+    case Late: return false;  // That takes the server's clock.
+    case Missed:
+      return is_enabled && instant_of(job, "last_missed") > instant_of(job, "last_success");
+    case HttpError: return is_enabled && job.contains("ignored_http_status");
+  }
+  return false;
+}
+
+std::vector<std::string> trouble_codes(const json::object& job) {
+  if (job.contains("troubles")) return strings_in(job, "troubles");
+  std::vector<std::string> codes;
+  for (const api::TroubleKind& kind : api::kTroubleKinds) {
+    if (shows_trouble(job, kind.trouble)) codes.emplace_back(kind.code);
+  }
+  return codes;
+}
+
+// Any other code reads as words, including those of later releases.
+std::string trouble_text(const json::object& job, std::string code) {
+  const std::string step = text_of(job, "failed_pipeline_step");
+  if (code == "auto_disabled") return "auto-disabled";
+  if (code == "pipeline_failed" && !step.empty()) return "pipeline failed at " + step;
+  if (code == "blocked" && job.contains("blocked_by"))
+    return "blocked by " + text_of(job, "blocked_by");
+  if (code == "http_error")
+    return "HTTP " + text_of(job, "ignored_http_status") + " counted as a success";
+  std::ranges::replace(code, '_', ' ');
+  return code;
+}
+
 }  // namespace
 
 std::string job_path(const std::string& name) {
   return "/v1/jobs/" + net::encode_segment(name);
 }
 
-Result<std::string> single_name(const Flags& flags) {
-  if (flags.positional.size() != 1 || flags.positional.front().empty()) {
-    return usage_error("expected exactly one job name");
-  }
-  return flags.positional.front();
+Operands one_job_name() {
+  return {"NAME", kNoJobName};
+}
+
+Operands job_names(const char* usage) {
+  return Operands(usage, "expected at least one job name").refusing_empty(kEmptyJobName);
 }
 
 Result<std::string> where_query(const Flags& flags) {
@@ -70,30 +117,22 @@ std::string execution_duration(const json::object& execution, Instant now) {
                            : readable_duration((finished.is_zero() ? now : finished) - started);
 }
 
+std::string elapsed_text(const json::object& execution) {
+  return execution_duration(execution, system_clock().wall());
+}
+
 std::string job_trigger(const json::object& job) {
   const std::string parent = job.contains("parents") ? "several" : text_of(job, "parent_job");
   return parent.empty() ? model::schedule_text(schedule_fields_of(job)) : "after " + parent;
 }
 
 std::string job_attention(const json::object& job) {
-  std::vector<std::string> reasons;
-  const bool is_enabled = !is_true(job, "disabled");
-  if (job.contains("disabled_reason")) reasons.emplace_back("auto-disabled");
-  const bool is_failing = text_of(job, "status").ends_with("failed");
-  if (is_enabled && is_failing) reasons.emplace_back("failing");
-  const std::string step = text_of(job, "failed_pipeline_step");
-  if (is_enabled && !step.empty() && !(is_failing && step == text_of(job, "name")))
-    reasons.push_back("pipeline failed at " + step);
-  if (is_enabled && job.contains("blocked_by"))
-    reasons.push_back("blocked by " + text_of(job, "blocked_by"));
-  if (is_true(job, "success_overdue")) reasons.emplace_back("overdue");
-  if (const std::string status = text_of(job, "deadline_status"); !status.empty())
-    reasons.emplace_back(status == "missed" ? "deadline missed" : "deadline at risk");
-  if (is_enabled && instant_of(job, "last_missed") > instant_of(job, "last_success"))
-    reasons.emplace_back("missed");
-  if (is_enabled && job.contains("ignored_http_status"))
-    reasons.push_back("HTTP " + text_of(job, "ignored_http_status") + " counted as a success");
-  return joined(reasons);
+  std::vector<std::string> codes = trouble_codes(job);
+  // A root whose own run has failed the pipeline has only one problem.
+  if (std::ranges::count(codes, "failing") > 0 &&
+      text_of(job, "failed_pipeline_step") == text_of(job, "name"))
+    std::erase(codes, "pipeline_failed");
+  return joined(codes, ", ", [&job](const std::string& code) { return trouble_text(job, code); });
 }
 
 Result<json::object> object_from(const Result<std::string>& body) {

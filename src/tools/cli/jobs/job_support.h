@@ -20,16 +20,22 @@ Command with_job_filters(Command command);
 Result<void> confirm_bulk(const std::string& what);
 
 std::string job_path(const std::string& name);
-Result<std::string> single_name(const Flags& flags);  // The one positional argument.
+inline constexpr const char* kNoJobName = "expected exactly one job name";
+inline constexpr const char* kEmptyJobName = "a job name must not be empty";
+Operands one_job_name();
+Operands job_names(const char* usage);  // At least one.
 // "running", "success", "cancelled", "lost" or "failed".
 std::string execution_result(const json::object& execution);
 // " (timed out after 30s)", or empty if it has no `cause`.
 std::string cause_suffix(const json::object& object);
 // Up to `now` while it is running.
 std::string execution_duration(const json::object& execution, Instant now);
+std::string elapsed_text(const json::object& execution);  // The same, up to the current time.
 // Its schedule, or its parents.
 std::string job_trigger(const json::object& job);
-// "failing, overdue", by the rules of the filter `attention`. Empty if it needs none.
+// Makes the server add a job's troubles. Not for a job whose JSON is printed, saved or edited.
+inline constexpr const char* kWithTroubles = "with_troubles=true";
+// "failing, overdue", the worst first. Empty if it needs none.
 std::string job_attention(const json::object& job);
 // "by alice since TIME: REASON", or empty; job_hold.cpp.
 std::string hold_summary(const json::object& job);
@@ -62,11 +68,11 @@ Command job_logs_command();
 Result<void> print_output_until_end(const ApiClient& client, const std::string& path);
 
 // job_live.cpp, job_run.cpp
-Result<int> run_job(const Flags& flags);
+Result<Reply> run_job(const Flags& flags);
 std::span<const Option> run_options();
-Result<int> replay_run(const Flags& flags);
+Result<Reply> replay_run(const Flags& flags);
 std::span<const Option> replay_options();
-Result<int> cancel_runs(const Flags& flags);
+Result<Reply> cancel_runs(const Flags& flags);
 std::span<const Option> cancel_options();
 
 }  // namespace dkron::cli

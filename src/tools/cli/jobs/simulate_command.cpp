@@ -1,7 +1,6 @@
 // `dkron simulate`: what would run in a range of time, without running anything.
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <cstdlib>
 #include <map>
 #include <optional>
@@ -56,9 +55,7 @@ constexpr std::array kSimulateOptions{
     Option{"ledger", Type::Strings, "",
            "Show the outcome of each scheduled time of this job, or of all with *\n(repeatable)"},
     Option{"server-timezone", Type::String, "Local",
-           "Time zone of the servers, for dates and for jobs without a timezone"},
-    kFormat,
-};
+           "Time zone of the servers, for dates and for jobs without a timezone"}};
 
 using GivenDurations = std::map<std::string, Duration>;
 
@@ -191,9 +188,7 @@ Result<simulate::Report> simulate_with_progress(const simulate::Scenario& scenar
   return simulate::simulate(scenario, [&progress](double done) { progress.update(done); });
 }
 
-Result<int> run_simulation(const Flags& flags) {
-  const auto as_json = wants_json(flags, kSimulateOptions);
-  if (!as_json) return fail(as_json.error());
+Result<Reply> run_simulation(const Flags& flags) {
   const auto checks = read_checks(flags);
   if (!checks) return fail(checks.error());
   SimulationResult result;
@@ -205,11 +200,15 @@ Result<int> run_simulation(const Flags& flags) {
     if (auto failure = check.find_failure(result.scenario, result.report))
       result.failed_checks.push_back(std::move(*failure));
   }
-  print(*as_json ? formatted(flags, simulation_json(result) + "\n") : simulation_text(result));
-  std::fflush(stdout);
+  Reply reply{.status = result.failed_checks.empty() ? 0 : 1};
+  if (shows_text(flags)) {
+    reply.text = simulation_text(result);
+  } else {
+    reply.body = simulation_json(result);
+  }
   for (const std::string& failure : result.failed_checks)
-    std::fprintf(stderr, "Check failed: %s\n", failure.c_str());
-  return result.failed_checks.empty() ? 0 : 1;
+    reply.notes.push_back("Check failed: " + with_shown_times(failure));
+  return reply;
 }
 
 }  // namespace

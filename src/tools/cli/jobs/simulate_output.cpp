@@ -7,6 +7,7 @@
 #include "core/state/reasons.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/table.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -36,14 +37,18 @@ std::string describe_effect(const simulate::ClockChange& change) {
          std::string(change.is_chosen ? " (set by dst_policy)" : "");
 }
 
+std::string simulated_length(Duration length) {
+  return shown_duration(length, format_duration(length));
+}
+
 std::string simulation_summary(const SimulationResult& result) {
   const simulate::Scenario& scenario = result.scenario;
   const simulate::Report& report = result.report;
   std::string text = "Simulated " + count_text(scenario.jobs.size(), "job") + " from " +
-                     format_rfc3339(scenario.from) + " to " + format_rfc3339(scenario.to) +
+                     exact_time(scenario.from) + " to " + exact_time(scenario.to) +
                      "\nRuns: " + std::to_string(report.total.runs) +
                      "\nPeak concurrency: " + std::to_string(report.peak.runs);
-  if (report.peak.runs > 0) text += ", first at " + format_rfc3339(report.peak.at);
+  if (report.peak.runs > 0) text += ", first at " + exact_time(report.peak.at);
   text += "\nSkipped by overlap: " + std::to_string(report.total.overlaps) + "\n";
   if (!scenario.outages.empty())
     text += "Missed in outages: " + std::to_string(report.total.missed) + "\n";
@@ -56,7 +61,7 @@ std::vector<std::string> simulated_job_row(const SimulationResult& result, std::
   const simulate::Counts& counts = found.counts;
   std::vector<std::string> row{
       job.job.name,
-      format_duration(job.duration) + " (" + std::string(result.duration_sources[number]) + ")"};
+      simulated_length(job.duration) + " (" + std::string(result.duration_sources[number]) + ")"};
   for (const std::uint64_t count : {counts.runs, std::uint64_t{found.peak.runs}, counts.overlaps,
                                     counts.late, counts.missed, counts.skipped, counts.cancelled})
     row.push_back(std::to_string(count));
@@ -70,8 +75,8 @@ std::vector<std::string> simulated_ledger_row(const simulate::Scenario& scenario
   if (row.blocked_by_job != simulate::kNoJob)
     reason += " (job " + scenario.jobs[row.blocked_by_job].job.name + ")";
   return {job,
-          format_rfc3339(row.first),
-          row.count > 1 ? format_rfc3339(row.last) : "-",
+          exact_time(row.first),
+          row.count > 1 ? exact_time(row.last) : "-",
           std::to_string(row.count),
           name_of_outcome(row.outcome),
           reason};
@@ -182,16 +187,16 @@ std::string simulation_text(const SimulationResult& result) {
     if (const simulate::Counts& counts = found.counts; counts.waited + counts.dropped > 0) {
       const std::string& pool = result.scenario.jobs[number].job.pool;
       waits.push_back({name, pool.empty() ? "-" : pool, std::to_string(counts.waited),
-                       format_duration(std::chrono::ceil<milliseconds>(counts.longest_wait)),
+                       simulated_length(std::chrono::ceil<milliseconds>(counts.longest_wait)),
                        std::to_string(counts.dropped)});
     }
     if (const simulate::MissedDeadlines& missed = found.missed_deadlines; missed.count > 0) {
       deadlines.push_back({name, result.scenario.jobs[number].job.finish_by,
-                           std::to_string(missed.count), format_rfc3339(missed.scheduled_at),
-                           missed.cause});
+                           std::to_string(missed.count), exact_time(missed.scheduled_at),
+                           with_shown_times(missed.cause)});
     }
-    if (found.idleness) idle.push_back({name, found.idleness->text});
-    if (!found.stopped_at.is_zero()) stopped.push_back({name, format_rfc3339(found.stopped_at)});
+    if (found.idleness) idle.push_back({name, with_shown_times(found.idleness->text)});
+    if (!found.stopped_at.is_zero()) stopped.push_back({name, exact_time(found.stopped_at)});
     for (const simulate::LedgerRow& row : found.ledger)
       ledger.push_back(simulated_ledger_row(result.scenario, name, row));
   }

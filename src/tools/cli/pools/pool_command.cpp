@@ -11,14 +11,13 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kPoolListOptions{kApiAddr, kFormat};
 constexpr std::array kPoolWaitingOptions{
-    kApiAddr, kFormat, Option{"limit", Type::Int, "100", "Maximum number of rows, up to 1000"}};
+    kApiAddr, Option{"limit", Type::Int, "100", "Maximum number of rows, up to 1000"}};
 constexpr std::array kPoolApplyOptions{
     kApiAddr, Option{"max-running", Type::Int, "", "Attempts that may run at once; 0 for no limit"},
     Option{"max-starts-per-second", Type::String, "",
@@ -37,43 +36,35 @@ std::string pool_limit_text(const json::object& pool, std::string_view field) {
   return (std::ostringstream() << value->get_double()).str();
 }
 
-std::string pool_table(const json::array& pools) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : pools) {
-    const json::object* pool = value.if_object();
-    if (pool == nullptr) continue;
-    rows.push_back({text_of(*pool, "name"), text_of(*pool, "jobs"), text_of(*pool, "running"),
-                    text_of(*pool, "waiting"), pool_limit_text(*pool, "max_running"),
-                    pool_limit_text(*pool, "max_starts_per_second"), text_of(*pool, "max_wait"),
-                    pool->contains("pause") ? "paused" : "active"});
-  }
-  return format_table(
-      {"NAME", "JOBS", "RUNNING", "WAITING", "MAX RUNNING", "MAX STARTS/S", "MAX WAIT", "STATE"},
-      rows);
+std::string pool_state_cell(const json::object& pool, std::string_view field) {
+  return pool.contains(field) ? "paused" : "active";
 }
 
-std::string waiting_table(const json::array& attempts) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : attempts) {
-    const json::object* row = value.if_object();
-    if (row == nullptr) continue;
-    rows.push_back({text_of(*row, "job_name"), text_of(*row, "group_id"), text_of(*row, "attempt"),
-                    text_or_dash(*row, "pool"), text_of(*row, "priority"),
-                    time_of(*row, "waiting_since"), text_of(*row, "reason")});
-  }
-  return format_table({"JOB", "RUN", "ATTEMPT", "POOL", "PRIORITY", "SINCE", "REASON"}, rows);
+constexpr Column kPoolColumns[] = {{"NAME", "name"},
+                                   {"JOBS", "jobs"},
+                                   {"RUNNING", "running"},
+                                   {"WAITING", "waiting"},
+                                   {"MAX RUNNING", "max_running", pool_limit_text},
+                                   {"MAX STARTS/S", "max_starts_per_second", pool_limit_text},
+                                   {"MAX WAIT", "max_wait", duration_of},
+                                   {"STATE", "pause", pool_state_cell}};
+constexpr Table kPoolTable{"Pool", kPoolColumns, "name"};
+
+constexpr Column kWaitingColumns[] = {{"JOB", "job_name"},      {"RUN", "group_id"},
+                                      {"ATTEMPT", "attempt"},   {"POOL", "pool", text_or_dash},
+                                      {"PRIORITY", "priority"}, {"SINCE", "waiting_since", time_of},
+                                      {"REASON", "reason"}};
+constexpr Table kWaitingTable{"WaitingAttempt", kWaitingColumns, "job_name"};
+
+Result<Reply> show_pools(const Flags& flags) {
+  return fetch_list(flags, "/v1/pools");
 }
 
-Result<int> show_pools(const Flags& flags) {
-  return print_list(flags, kPoolListOptions, "/v1/pools", pool_table);
+Result<Reply> show_pool(const Flags& flags) {
+  return fetch_document(flags, pool_path(flags.positional.front()));
 }
 
-Result<int> show_pool(const Flags& flags) {
-  if (flags.positional.size() != 1) return usage_error("expected exactly one pool name");
-  return print_document(flags, pool_path(flags.positional.front()));
-}
-
-Result<int> show_waiting(const Flags& flags) {
+Result<Reply> show_waiting(const Flags& flags) {
   const std::int64_t limit = config::read_int(flags.get("limit", kPoolWaitingOptions));
   if (limit < 1 || limit > 1'000) return usage_error("--limit must be between 1 and 1000");
   std::string path = "/v1/waiting?_end=" + std::to_string(limit);
@@ -82,7 +73,7 @@ Result<int> show_waiting(const Flags& flags) {
     if (pool.status == 404) return ApiClient::failure(pool, ErrorCode::NotFound);
     path += "&pool=" + net::encode_query(flags.positional.front());
   }
-  return print_list(flags, kPoolWaitingOptions, path, waiting_table);
+  return fetch_list(flags, path);
 }
 
 bool has_pool_limit(const json::object& pool, std::string_view field) {
@@ -109,8 +100,7 @@ void explain_zero_limits(const Flags& flags, const json::object& before,
     print_notes("note: ", {"the pool stays paused until you run `dkron pool resume " + name + "`"});
 }
 
-Result<int> apply_pool(const Flags& flags) {
-  if (flags.positional.size() != 1) return usage_error("expected exactly one pool name");
+Result<Reply> apply_pool(const Flags& flags) {
   const std::string& name = flags.positional.front();
   json::object pool;
   if (flags.has("max-running"))
@@ -139,28 +129,30 @@ Result<int> apply_pool(const Flags& flags) {
             object_from(client.call("PUT", pool_path(name), json::serialize(pool))));
   print_line("pool " + name + (is_new ? " created" : " updated"));
   explain_zero_limits(flags, before, after);
-  return 0;
+  return Reply{.data = change_of("pool", name, is_new ? "created" : "updated")};
 }
 
-Result<int> set_pools_paused(const Flags& flags, const std::string& action) {
-  if (flags.positional.empty()) return usage_error("expected at least one pool name");
+Result<Reply> set_pools_paused(const Flags& flags, const std::string& action) {
+  json::array changes;
   for (const std::string& name : flags.positional) {
     DK_ASSIGN(const auto pool,
               object_from(client_of(flags).call("POST", pool_path(name) + "/" + action)));
     std::string line = "pool " + name;
     line.append(" ").append(action).append("d: ").append(text_of(pool, "running"));
     print_line(line.append(" running, ").append(text_of(pool, "waiting")).append(" waiting"));
+    changes.push_back(change_of("pool", name, action + "d"));
   }
-  return 0;
+  return Reply{.data = std::move(changes)};
 }
 
-Result<int> delete_pools(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("expected at least one pool name");
+Result<Reply> delete_pools(const Flags& flags) {
+  json::array changes;
   for (const std::string& name : flags.positional) {
     DK_TRY(client_of(flags).call("DELETE", pool_path(name)));
     print_line("pool " + name + " deleted");
+    changes.push_back(change_of("pool", name, "deleted"));
   }
-  return 0;
+  return Reply{.data = std::move(changes)};
 }
 
 }  // namespace
@@ -170,40 +162,38 @@ Command pool_command() {
   group.name = "pool";
   group.summary = "Manage pools, which limit the runs of several jobs together";
   group.is_ours = true;
+  const Operands name("NAME", "expected exactly one pool name");
+  const Operands names("NAME...", "expected at least one pool name");
   group.commands = {
       {"apply",
        "Create a pool or change its limits",
        "Creates a pool or changes its limits. A limit that you do not give keeps its value.\n"
        "A limit of 0 means no limit; to stop runs from starting, use `dkron pool pause`.",
-       "NAME",
+       name,
        kPoolApplyOptions,
        apply_pool,
        {}},
-      {"delete", "Delete pools that no job uses", "", "NAME...", kPlainOptions, delete_pools, {}},
-      {"get", "Show a pool", "", "NAME", kDocumentOptions, show_pool, {}},
-      {"list", "List pools and their usage", "", "", kPoolListOptions, show_pools, {}},
+      {"delete", "Delete pools that no job uses", "", names, kPlainOptions, delete_pools, {}},
+      {"get", "Show a pool", "", name, kPlainOptions, show_pool, document_output()},
+      {"list", "List pools and their usage", "", "", kPlainOptions, show_pools,
+       list_of(kPoolTable)},
       {"pause",
        "Stop runs from starting in pools",
        "Pauses pools. No attempt starts in them, including retries and manual runs. Running\n"
        "attempts continue, and the others wait until `dkron pool resume`.",
-       "NAME...",
+       names,
        kPlainOptions,
        [](const Flags& flags) { return set_pools_paused(flags, "pause"); },
        {}},
       {"resume",
        "Let runs start in paused pools",
        "",
-       "NAME...",
+       names,
        kPlainOptions,
        [](const Flags& flags) { return set_pools_paused(flags, "resume"); },
        {}},
-      {"waiting",
-       "List the runs that wait for a slot",
-       "",
-       "[NAME]",
-       kPoolWaitingOptions,
-       show_waiting,
-       {}},
+      {"waiting", "List the runs that wait for a slot", "", "[NAME]", kPoolWaitingOptions,
+       show_waiting, list_of(kWaitingTable)},
   };
   return group;
 }

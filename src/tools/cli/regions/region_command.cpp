@@ -21,14 +21,12 @@ constexpr Duration kSwitchPollInterval = milliseconds(200);
 constexpr Duration kSwitchRequestTimeout = seconds(5);
 constexpr Duration kSwitchReplicationLimit = seconds(20);
 constexpr const char* kSwitchPath = "/v1/regions/switch";
-constexpr std::array kRegionStatusOptions{kApiAddr, kFormat};
 constexpr std::array kRegionSwitchOptions{
     kApiAddr, Option{"dry-run", Type::Bool, "", "Show the plan, and change nothing"},
     Option{"timeout", Type::Duration, "2m", "How long to wait. The switch continues afterwards."},
     Option{"yes", Type::Bool, "", "Do not ask for confirmation"}};
 
-Result<int> show_regions(const Flags& flags) {
-  DK_ASSIGN(const bool as_json, wants_json(flags, kRegionStatusOptions));
+Result<Reply> show_regions(const Flags& flags) {
   const auto body = client_of(flags).call("GET", "/v1/regions");
   DK_ASSIGN(const auto federation, object_from(body));
   if (!federation.contains("regions"))
@@ -40,9 +38,11 @@ Result<int> show_regions(const Flags& flags) {
     has_standby = true;
     are_ready = are_ready && is_true(region.get_object(), "failover_ready");
   }
-  print_line(as_json ? formatted(flags, *body) : regions_report(federation));
-  if (!as_json && !has_standby) print_line("\nThere is no standby region to fail over to.");
-  return has_standby && are_ready ? 0 : 1;
+  return Reply{.data = federation,
+               .body = *body,
+               .text = regions_report(federation) +
+                       (has_standby ? "" : "\nThere is no standby region to fail over to."),
+               .status = has_standby && are_ready ? 0 : 1};
 }
 
 std::string switch_request(const std::string& region, bool is_dry_run) {
@@ -138,31 +138,27 @@ Result<void> complete_switch(SwitchFollower follower, Duration timeout) {
   }
 }
 
-Result<int> switch_region(const Flags& flags) {
-  if (flags.positional.size() != 1 || flags.positional.front().empty())
-    return usage_error("expected exactly one region name");
+Result<Reply> switch_region(const Flags& flags) {
   DK_ASSIGN(const Duration timeout,
             config::read_duration(flags.get("timeout", kRegionSwitchOptions)));
   if (timeout <= Duration(0)) return usage_error("--timeout must be positive");
   const std::string& region = flags.positional.front();
   const ApiClient client = client_of(flags);
-  DK_ASSIGN(const auto plan,
-            object_from(client.call("POST", kSwitchPath, switch_request(region, true))));
+  DK_ASSIGN(auto plan, object_from(client.call("POST", kSwitchPath, switch_request(region, true))));
   if (!plan.contains("changed"))
     return fail(ErrorCode::Corrupt, "the server's response has no plan");
   print_line(switch_plan_text(plan));
   std::fflush(stdout);
-  if (!is_true(plan, "changed")) return 0;
-  if (flags.is_on("dry-run")) {
-    print_line("\nThis was a dry run, so nothing was changed.");
-    return 0;
-  }
+  plan["dry_run"] = flags.is_on("dry-run");
+  if (!is_true(plan, "changed")) return Reply{.data = plan};
+  if (flags.is_on("dry-run"))
+    return Reply{.data = plan, .text = "\nThis was a dry run, so nothing was changed."};
   DK_TRY(confirm_switch(flags));
   print_line("\nSwitching to " + region + "...");
   std::fflush(stdout);
   DK_TRY(complete_switch(SwitchFollower(client, region), timeout));
-  print_line("The switch is complete. The active region is " + region + ".");
-  return 0;
+  return Reply{.data = plan,
+               .text = "The switch is complete. The active region is " + region + "."};
 }
 
 }  // namespace
@@ -174,8 +170,9 @@ Command region_command() {
   status.description =
       "Shows the regions, their servers and their lag. Exits with 0 if every standby region is\n"
       "ready for a failover, 1 if one is not or there is none, and 2 after an error.";
-  status.options = kRegionStatusOptions;
+  status.options = kPlainOptions;
   status.run = show_regions;
+  status.output = list_of(kRegionTable, kRegionServerTable);
   status.error_status = 2;
   Command group;
   group.name = "region";
@@ -189,7 +186,7 @@ Command region_command() {
        "It shows the plan, asks for confirmation, and waits until the switch is complete.\n"
        "Name the active region to reverse an unfinished switch. If the active region is lost,\n"
        "use `dkron recover` instead.",
-       "NAME",
+       {"NAME", "expected exactly one region name"},
        kRegionSwitchOptions,
        switch_region,
        {}}};

@@ -2,21 +2,23 @@
 
 #include <array>
 #include <boost/json.hpp>
+#include <cmath>
 #include <cstdio>
 
 #include "lib/base/text/saved_text.h"
 #include "lib/codec/json_fields.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
 
-std::string region_lag(const json::object& object) {
-  const auto lag = codec::find_number(&object, "lag_seconds");
+std::string region_lag(const json::object& object, std::string_view field) {
+  const auto lag = codec::find_number(&object, field);
   if (!lag) return "-";
   std::array<char, 32> text{};
   std::snprintf(text.data(), text.size(), "%.1fs", *lag);
-  return text.data();
+  return shown_duration(milliseconds(std::llround(*lag * 1000)), text.data());
 }
 
 std::string yes_no_or_dash(const json::object& object, std::string_view name) {
@@ -43,43 +45,44 @@ std::string region_problems(const json::object& region) {
   return labeled_lines(label, array_in(region, "problems")) + jobs_without_node_text(region);
 }
 
+constexpr Column kRegionColumns[] = {{"REGION", "name"},
+                                     {"ROLE", "role"},
+                                     {"SERVERS", "servers", length_of},
+                                     {"NODES", "live_nodes"},
+                                     {"LAG", "lag_seconds", region_lag},
+                                     {"READY", "failover_ready", yes_no_or_dash}};
+constexpr Column kRegionServerColumns[] = {{"SERVER", "name"},
+                                           {"REGION", "+region"},
+                                           {"STATUS", "status"},
+                                           {"VOTER", "voter", yes_no_or_dash},
+                                           {"LAG", "lag_seconds", region_lag},
+                                           {"DECRYPTS", "can_decrypt", yes_no_or_dash}};
+
 }  // namespace
 
-std::string regions_table(const json::object& federation) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : array_in(federation, "regions")) {
-    const json::object* region = value.if_object();
-    if (region == nullptr) continue;
-    rows.push_back({text_of(*region, "name"), text_of(*region, "role"),
-                    std::to_string(array_in(*region, "servers").size()),
-                    text_of(*region, "live_nodes"), region_lag(*region),
-                    yes_no_or_dash(*region, "failover_ready")});
-  }
-  std::string text = format_table({"REGION", "ROLE", "SERVERS", "NODES", "LAG", "READY"}, rows);
-  if (const json::object* change = codec::find_object(&federation, "switch")) {
-    text += "Switching to " + escape_control_characters(text_of(*change, "to")) + " since " +
-            time_of(*change, "since") + ".\n";
-  }
-  return text;
+const Table kRegionTable{"Regions", kRegionColumns, "name", "regions"};
+const Table kRegionServerTable{"RegionServer", kRegionServerColumns};
+
+std::string switch_note(const json::object& federation) {
+  const json::object* change = codec::find_object(&federation, "switch");
+  if (change == nullptr) return "";
+  return "Switching to " + escape_control_characters(text_of(*change, "to")) + " since " +
+         time_of(*change, "since") + ".\n";
 }
 
 std::string regions_report(const json::object& federation) {
-  std::vector<std::vector<std::string>> rows;
+  json::array servers;
   std::string problems;
   for (const json::value& value : array_in(federation, "regions")) {
     const json::object* region = value.if_object();
     if (region == nullptr) continue;
     problems += region_problems(*region);
     for (const json::value& item : array_in(*region, "servers")) {
-      const json::object* server = item.if_object();
-      if (server == nullptr) continue;
-      rows.push_back({text_of(*server, "name"), text_of(*region, "name"),
-                      text_of(*server, "status"), yes_no_or_dash(*server, "voter"),
-                      region_lag(*server), yes_no_or_dash(*server, "can_decrypt")});
+      if (item.is_object())
+        servers.emplace_back(item).get_object()["+region"] = text_of(*region, "name");
     }
   }
-  return regions_table(federation) + "\n" +
-         format_table({"SERVER", "REGION", "STATUS", "VOTER", "LAG", "DECRYPTS"}, rows) +
+  return switch_note(federation) + "\n" + table_text(kRegionServerTable, servers) +
          (problems.empty() ? "" : "\n" + problems);
 }
 

@@ -7,9 +7,11 @@
 
 namespace dkron::cli {
 
-// One row for each region, and a line about a switch in progress.
-std::string regions_table(const json::object& federation);
-// The same, followed by the servers and by what would make a failover fail.
+extern const Table kRegionTable;
+extern const Table kRegionServerTable;
+// A line about a switch in progress, or nothing.
+std::string switch_note(const json::object& federation);
+// What follows the table of regions: that note, the servers, and what would make a failover fail.
 std::string regions_report(const json::object& federation);
 std::string switch_plan_text(const json::object& plan);
 

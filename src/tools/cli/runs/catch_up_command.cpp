@@ -15,7 +15,7 @@
 #include "tools/cli/history/pipeline_text.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
@@ -23,7 +23,6 @@ namespace {
 
 constexpr std::array kCatchUpOptions{
     kApiAddr,
-    kFormat,
     kWhere,
     Option{"all", Type::Bool, "", "Catch up all jobs"},
     Option{"since", Type::String, "",
@@ -52,7 +51,6 @@ std::uint64_t times_to_catch_up(const Flags& flags, const json::object& job) {
 Result<json::object> fetch_missed(const Flags& flags, const ApiClient& client) {
   DK_ASSIGN(std::string query, where_query(flags));
   for (const std::string& name : flags.positional) {
-    if (name.empty()) return usage_error("a job name must not be empty");
     DK_TRY(client.call("GET", job_path(name)));
     query += "&id=" + net::encode_query(name);
   }
@@ -81,32 +79,44 @@ Result<json::object> fetch_missed(const Flags& flags, const ApiClient& client) {
   }
 }
 
+std::uint64_t unknown_times(const json::object& job) {
+  return std::max(missed_number(job, "may_have_run"), missed_number(job, "undecided"));
+}
+
+std::string unknown_times_cell(const json::object& job) {
+  return std::to_string(unknown_times(job));
+}
+
+std::string missed_reasons_cell(const json::object& job) {
+  std::vector<std::string> reasons = strings_in(job, "reasons");
+  if (is_true(job, "in_outage")) reasons.insert(reasons.begin(), "outage");
+  const std::string obstacle = with_shown_times(text_of(job, "obstacle"));
+  return joined(reasons) + (obstacle.empty() ? "" : " (left out: " + obstacle + ")");
+}
+
+constexpr Column kMissedColumns[] = {{"JOB", "job"},
+                                     {"MISSED", "count"},
+                                     {"UNKNOWN", "may_have_run undecided", unknown_times_cell},
+                                     {"PENDING", "pending"},
+                                     {"TO-RUN", "+to_run"},
+                                     {"FIRST", "first", time_of},
+                                     {"LAST", "last", time_of},
+                                     {"REASON", "in_outage reasons obstacle", missed_reasons_cell}};
+constexpr Table kMissedTable{"MissedPage", kMissedColumns, "job", "jobs"};
+
 std::string catch_up_preview(const Flags& flags, const json::object& missed) {
-  std::vector<std::vector<std::string>> rows;
+  json::array rows = array_in(missed, "jobs");
   bool has_uncertain = false, has_dependents = false;
-  for (const json::value& value : array_in(missed, "jobs")) {
-    const json::object& job = value.get_object();
-    std::vector<std::string> reasons;
-    if (is_true(job, "in_outage")) reasons.emplace_back("outage");
-    for (const json::value& reason : array_in(job, "reasons")) {
-      if (reason.is_string()) reasons.emplace_back(reason.get_string());
-    }
-    const std::string obstacle = flags.is_on("dismiss") ? "" : text_of(job, "obstacle");
-    const auto unknown =
-        std::max(missed_number(job, "may_have_run"), missed_number(job, "undecided"));
-    rows.push_back({text_of(job, "job"), text_of(job, "count"), std::to_string(unknown),
-                    text_of(job, "pending"), text_of(job, "to_run"), time_of(job, "first"),
-                    time_of(job, "last"),
-                    joined(reasons) + (obstacle.empty() ? "" : " (left out: " + obstacle + ")")});
-    has_uncertain |= unknown > 0;
+  for (json::value& value : rows) {
+    json::object& job = value.get_object();
+    job["+to_run"] = missed_number(job, "to_run");
+    if (flags.is_on("dismiss")) job.erase("obstacle");
+    has_uncertain |= unknown_times(job) > 0;
     has_dependents |= is_true(job, "has_dependents");
   }
   const std::string range = "from " + time_of(missed, "since") + " to " + time_of(missed, "until");
   if (rows.empty()) return "Nothing to catch up " + range + ".";
-  std::string text =
-      "Missed " + range + ":\n" +
-      format_table({"JOB", "MISSED", "UNKNOWN", "PENDING", "TO-RUN", "FIRST", "LAST", "REASON"},
-                   rows);
+  std::string text = "Missed " + range + ":\n" + table_text(kMissedTable, rows);
   for (const json::value& outage : array_in(missed, "outages")) {
     const auto is_affected = [&outage](const json::value& job) {
       return is_true(job.get_object(), "in_outage") &&
@@ -223,7 +233,7 @@ Result<int> dismiss_missed(const Flags& flags, const ApiClient& client, bool is_
   return status;
 }
 
-Result<int> catch_up_jobs(const Flags& flags) {
+Result<Reply> catch_up_jobs(const Flags& flags) {
   const bool has_choice = !flags.positional.empty() || flags.has("where") || flags.is_on("all");
   if (flags.is_on("all") && !flags.positional.empty())
     return usage_error("--all cannot be used with a job name");
@@ -231,7 +241,7 @@ Result<int> catch_up_jobs(const Flags& flags) {
     return usage_error("--dismiss needs job names, --where or --all");
   if (flags.is_on("yes") && !has_choice)
     return usage_error("--yes needs job names, --where or --all");
-  DK_ASSIGN(const bool as_json, wants_json(flags, kCatchUpOptions));
+  const bool as_json = !shows_text(flags);
   const ApiClient client = client_of(flags);
   DK_ASSIGN(auto missed, fetch_missed(flags, client));
   json::array& jobs = missed["jobs"].get_array();
@@ -252,8 +262,8 @@ Result<int> catch_up_jobs(const Flags& flags) {
   } else if (has_choice && !flags.is_on("dry-run")) {
     status |= report_jobs_over_limit(jobs);
   }
-  if (as_json) print_line(formatted(flags, json::serialize(missed)));
-  return status;
+  // The preview had to come before the question.
+  return Reply{.data = std::move(missed), .status = status, .omits_table = true};
 }
 
 }  // namespace
@@ -265,10 +275,10 @@ Command catch_up_command() {
               "Lists the scheduled times that jobs have missed, for example in an outage, a pause\n"
               "or a hold. With job names, --where or --all, it then asks for confirmation and\n"
               "starts a backfill of each job. `dkron job backfill NAME` shows its progress.",
-          .arguments = "[NAME...]",
+          .operands = Operands("[NAME...]").refusing_empty(kEmptyJobName),
           .options = kCatchUpOptions,
           .run = catch_up_jobs,
-          .commands = {},
+          .output = list_of(kMissedTable),
           .is_ours = true,
           .rules = {{"all", FlagRule::Kind::Excludes, "where"},
                     {"dismiss", FlagRule::Kind::Excludes, "latest"},

@@ -7,25 +7,30 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/try.h"
+#include "lib/codec/json_fields.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
 
 constexpr std::array kJobLedgerOptions{
-    kApiAddr, kFormat, kSince, Option{"limit", Type::Int, "20", "Maximum number of rows to show"}};
+    kApiAddr, kSince, Option{"limit", Type::Int, "20", "Maximum number of rows to show"}};
 constexpr std::array kJobExplainOptions{
-    kApiAddr, kFormat, Option{"at", Type::String, "", "The same as the argument TIME"}};
-constexpr std::array kJobHistoryOptions{kApiAddr, kFormat};
+    kApiAddr, Option{"at", Type::String, "", "The same as the argument TIME"}};
+
+std::string ledger_length(Duration length) {
+  return shown_duration(length, format_duration(length));
+}
 
 std::string ledger_reason(const json::object& row) {
   const json::value* field = row.if_contains("wait");
   const json::object* wait = field != nullptr ? field->if_object() : nullptr;
   const json::value* late = row.if_contains("late_seconds");
   if (wait == nullptr && late != nullptr && late->is_double()) {
-    const std::string delay = format_duration(seconds(std::llround(late->get_double()))) + " late";
+    const std::string delay = ledger_length(seconds(std::llround(late->get_double()))) + " late";
     return text_of(row, "reason").empty() ? delay : text_of(row, "reason") + " (" + delay + ")";
   }
   if (wait == nullptr) return text_or_dash(row, "reason");
@@ -33,35 +38,45 @@ std::string ledger_reason(const json::object& row) {
   const json::value* length = wait->if_contains("seconds");
   if (length == nullptr || !length->is_double()) return reason;
   return reason + " (waited " +
-         format_duration(milliseconds(std::llround(length->get_double() * 1000))) + ")";
+         ledger_length(milliseconds(std::llround(length->get_double() * 1000))) + ")";
 }
 
-std::string ledger_table(const json::array& ledger) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : ledger) {
-    const json::object* row = value.if_object();
-    if (row == nullptr) continue;
-    const bool is_range = text_of(*row, "until") != text_of(*row, "scheduled_at");
-    rows.push_back(
-        {time_of(*row, "scheduled_at"), is_range ? time_of(*row, "until") : "-",
-         text_of(*row, "count") + (is_true(*row, "count_is_minimum") ? "+" : ""),
-         row->contains("dismissed_by")   ? "dismissed"
-         : is_true(*row, "may_have_run") ? "may have run"
-                                         : text_of(*row, "outcome"),
-         text_or_dash(*row, "result") +
-             (row->contains("http_error") ? " (HTTP " + text_of(*row, "http_error") + ")" : ""),
-         text_or_dash(*row, "group"),
-         ledger_reason(*row) + (row->contains("outage") ? ", in an outage" : "")});
-  }
-  return format_table({"SCHEDULED", "UNTIL", "COUNT", "OUTCOME", "RESULT", "RUN", "REASON"}, rows);
+std::string ledger_until_cell(const json::object& row) {
+  return text_of(row, "until") != text_of(row, "scheduled_at") ? time_of(row, "until") : "-";
 }
 
-Result<int> show_ledger(const Flags& flags) {
-  DK_ASSIGN(const auto name, single_name(flags));
-  return print_list(
-      flags, kJobLedgerOptions,
-      job_path(name) + "/ledger?_start=0&_end=" + flags.get("limit", kJobLedgerOptions),
-      ledger_table, "until");
+std::string ledger_count_cell(const json::object& row) {
+  return text_of(row, "count") + (is_true(row, "count_is_minimum") ? "+" : "");
+}
+
+std::string ledger_outcome_cell(const json::object& row) {
+  if (row.contains("dismissed_by")) return "dismissed";
+  return is_true(row, "may_have_run") ? "may have run" : text_of(row, "outcome");
+}
+
+std::string ledger_result_cell(const json::object& row) {
+  return text_or_dash(row, "result") +
+         (row.contains("http_error") ? " (HTTP " + text_of(row, "http_error") + ")" : "");
+}
+
+std::string ledger_reason_cell(const json::object& row) {
+  return ledger_reason(row) + (row.contains("outage") ? ", in an outage" : "");
+}
+
+constexpr Column kLedgerColumns[] = {
+    {"SCHEDULED", "scheduled_at", time_of},
+    {"UNTIL", "until scheduled_at", ledger_until_cell},
+    {"COUNT", "count count_is_minimum", ledger_count_cell},
+    {"OUTCOME", "outcome dismissed_by may_have_run", ledger_outcome_cell},
+    {"RESULT", "result http_error", ledger_result_cell},
+    {"RUN", "group", text_or_dash},
+    {"REASON", "reason late_seconds wait/reason wait/seconds outage", ledger_reason_cell}};
+constexpr Table kLedgerTable{"LedgerRow", kLedgerColumns, "scheduled_at"};
+
+Result<Reply> show_ledger(const Flags& flags) {
+  const std::string path = job_path(flags.positional.front()) +
+                           "/ledger?_start=0&_end=" + flags.get("limit", kJobLedgerOptions);
+  return fetch_list(flags, path, "until");
 }
 
 // Of a day, and without any time, it is the latest one that the ledger has, or that the job's
@@ -134,26 +149,23 @@ std::string explanation_text(const json::object& explanation) {
   return text;
 }
 
-Result<int> explain_time(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("expected a job name and an optional time");
-  DK_ASSIGN(const auto as_json, wants_json(flags, kJobExplainOptions));
+Result<Reply> explain_time(const Flags& flags) {
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto at, time_to_explain(flags, client));
   const std::string path = job_path(flags.positional.front()) + "/explain?at=";
   const auto body = client.call("GET", path + net::encode_query(format_rfc3339(at)));
   DK_ASSIGN(const auto explanation, object_from(body));
+  if (!shows_text(flags)) return Reply{.body = *body};
   std::string text = explanation_text(explanation);
-  if (!as_json && explanation.contains("nearest")) {
+  if (explanation.contains("nearest")) {
     DK_ASSIGN(
         const auto nearest,
         object_from(client.call("GET", path + net::encode_query(text_of(explanation, "nearest")))));
     text += "\nThe nearest scheduled time was " + explanation_text(nearest);
   }
-  if (!as_json && flags.positional.size() == 1 && !flags.has("at"))
+  if (flags.positional.size() == 1 && !flags.has("at"))
     text += present_trouble_note(client, flags.positional.front(), explanation);
-  print_line(as_json ? formatted(flags, *body)
-                     : text + disabled_note(client, flags.positional.front()));
-  return 0;
+  return Reply{.text = with_shown_times(text + disabled_note(client, flags.positional.front()))};
 }
 
 std::string changed_fields(const json::object& before, const json::object& after) {
@@ -171,59 +183,50 @@ std::string changed_fields(const json::object& before, const json::object& after
   return text.empty() ? "-" : text;
 }
 
-const json::object* job_of_version(const json::array& versions, std::size_t number) {
-  const json::object* version = number < versions.size() ? versions[number].if_object() : nullptr;
-  const json::value* job = version != nullptr ? version->if_contains("job") : nullptr;
-  return job != nullptr ? job->if_object() : nullptr;
+std::string changed_fields_cell(const json::object& version) {
+  const json::object* before = codec::find_object(&version, "+previous_job");
+  const json::object* after = codec::find_object(&version, "job");
+  if (before == nullptr) return "(oldest revision)";
+  return after == nullptr ? "-" : changed_fields(*before, *after);
 }
 
-std::string history_table(const json::array& versions) {
-  std::vector<std::vector<std::string>> rows;
-  for (std::size_t i = 0; i < versions.size(); ++i) {
-    const json::object* job = job_of_version(versions, i);
-    if (job == nullptr) continue;
-    const json::object* before = job_of_version(versions, i + 1);
-    const json::object& version = versions[i].get_object();
-    rows.push_back({text_of(version, "revision"), time_of(version, "changed_at"),
-                    text_or_dash(version, "changed_by"),
-                    before != nullptr ? changed_fields(*before, *job) : "(oldest revision)"});
+constexpr Column kRevisionColumns[] = {{"REVISION", "revision"},
+                                       {"CHANGED", "changed_at", time_of},
+                                       {"BY", "changed_by", text_or_dash},
+                                       {"FIELDS", "job +previous_job", changed_fields_cell}};
+constexpr Table kRevisionTable{"JobVersion", kRevisionColumns, "revision"};
+
+Result<Reply> show_history(const Flags& flags) {
+  DK_ASSIGN(Reply reply, fetch_list(flags, job_path(flags.positional.front()) + "/history"));
+  if (!shows_text(flags)) return reply;
+  json::array& versions = reply.data.get_array();  // Newest first.
+  for (std::size_t i = 0; i + 1 < versions.size(); ++i) {
+    const json::object* previous = codec::find_object(versions[i + 1].if_object(), "job");
+    if (previous != nullptr && versions[i].is_object())
+      versions[i].get_object()["+previous_job"] = *previous;
   }
-  return format_table({"REVISION", "CHANGED", "BY", "FIELDS"}, rows);
-}
-
-Result<int> show_history(const Flags& flags) {
-  DK_ASSIGN(const auto name, single_name(flags));
-  return print_list(flags, kJobHistoryOptions, job_path(name) + "/history", history_table);
+  return reply;
 }
 
 }  // namespace
 
 std::vector<Command> job_ledger_commands() {
   return {
-      {"ledger",
-       "List the outcome of each scheduled time of a job",
-       "",
-       "NAME",
-       kJobLedgerOptions,
-       show_ledger,
-       {}},
+      {"ledger", "List the outcome of each scheduled time of a job", "", one_job_name(),
+       kJobLedgerOptions, show_ledger, list_of(kLedgerTable)},
       {"explain",
        "Explain why a job did or did not run",
        "Explains why a job did or did not run at TIME, such as -2h, yesterday or a date.\n"
        "For a day it takes that day's last scheduled time, and by default the latest one.\n"
        "If TIME is not a scheduled time, it also explains the nearest one.",
-       "NAME [TIME]",
+       {"NAME [TIME]", "expected a job name and an optional time"},
        kJobExplainOptions,
        explain_time,
        {}},
-      {"history",
-       "List the revisions of a job's definition",
+      {"history", "List the revisions of a job's definition",
        "Lists who changed the job, when, and which fields. `dkron job rollback` returns to one\n"
        "of these revisions.",
-       "NAME",
-       kJobHistoryOptions,
-       show_history,
-       {}}};
+       one_job_name(), kPlainOptions, show_history, list_of(kRevisionTable)}};
 }
 
 }  // namespace dkron::cli

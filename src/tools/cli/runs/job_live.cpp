@@ -4,6 +4,7 @@
 #include <array>
 #include <boost/json.hpp>
 
+#include "lib/base/assert.h"
 #include "lib/base/try.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/jobs/job_support.h"
@@ -33,11 +34,11 @@ std::string count_in(const json::object& response, std::string_view field, std::
   return count + " " + std::string(noun) + (count == "1" ? "" : "s");
 }
 
-Result<int> cancel_selected(const Flags& flags) {
+Result<Reply> cancel_selected(const Flags& flags) {
   DK_ASSIGN(std::string filters, where_query(flags));
   if (flags.has("all")) filters += "&all=" + flags.get("all", kCancelOptions);
   if (flags.has("node")) filters += "&node=" + net::encode_query(flags.get("node", kCancelOptions));
-  if (filters.empty()) return usage_error("expected a job name, --where, --node or --all");
+  DK_ASSERT(!filters.empty());
   // Scripts have always canceled without --yes.
   if (flags.is_on("all") && !flags.is_on("yes") && ::isatty(STDIN_FILENO) == 1 &&
       ::isatty(STDERR_FILENO) == 1) {
@@ -47,9 +48,9 @@ Result<int> cancel_selected(const Flags& flags) {
   }
   const auto answer = post_cancel(flags, "/v1/busy/cancel", filters);
   if (!answer) return fail(answer.error());
-  print_line("canceling " + count_in(*answer, "cancelled", "run") + " of " +
-             count_in(*answer, "jobs", "job"));
-  return 0;
+  return Reply{.data = *answer,
+               .text = "canceling " + count_in(*answer, "cancelled", "run") + " of " +
+                       count_in(*answer, "jobs", "job")};
 }
 
 }  // namespace
@@ -58,10 +59,8 @@ std::span<const Option> cancel_options() {
   return kCancelOptions;
 }
 
-Result<int> cancel_runs(const Flags& flags) {
+Result<Reply> cancel_runs(const Flags& flags) {
   if (flags.positional.empty()) return cancel_selected(flags);
-  if (flags.positional.size() > 2)
-    return usage_error("expected a job name and an optional execution ID");
   for (const char* name : {"all", "node", "where"}) {
     if (flags.has(name))
       return usage_error(std::string("--") + name + " cannot be used with a job name");
@@ -71,9 +70,9 @@ Result<int> cancel_runs(const Flags& flags) {
     path += "/executions/" + net::encode_segment(flags.positional[1]);
   const auto answer = post_cancel(flags, path + "/cancel", "");
   if (!answer) return fail(answer.error());
-  print_line("canceling " + count_in(*answer, "cancelled", "run") + " of job " +
-             flags.positional[0]);
-  return 0;
+  return Reply{.data = *answer,
+               .text = "canceling " + count_in(*answer, "cancelled", "run") + " of job " +
+                       flags.positional[0]};
 }
 
 }  // namespace dkron::cli

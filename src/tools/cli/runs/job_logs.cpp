@@ -4,9 +4,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
+#include <functional>
 #include <optional>
 #include <utility>
 
+#include "domain/model/unicode.h"
 #include "lib/base/try.h"
 #include "tools/cli/jobs/job_support.h"
 
@@ -25,8 +27,6 @@ constexpr std::size_t kRememberedBytes = 256;
 
 // The path of the execution that was named behind the job, else of the newest one.
 Result<std::string> execution_path(const ApiClient& client, const Flags& flags) {
-  if (flags.positional.empty() || flags.positional.size() > 2)
-    return usage_error("expected a job name and an optional execution ID");
   const std::string path = job_path(flags.positional[0]) + "/executions";
   if (flags.positional.size() == 2) return path + "/" + net::encode_segment(flags.positional[1]);
   const std::string newest = path + "?_start=0&_end=1&output_size_limit=0";
@@ -55,10 +55,17 @@ struct Tail {
   std::size_t existing_bytes = 0;
 };
 
-// Prints the output that arrives in server-sent events.
+using OutputSink = std::function<void(const std::string&)>;
+
+void print_at_once(const std::string& text) {
+  print(text);
+  std::fflush(stdout);  // The reader of a pipe is waiting for it.
+}
+
+// Passes on the output that arrives in server-sent events.
 class OutputFollower {
  public:
-  explicit OutputFollower(std::optional<Tail> tail) : tail_(tail) {}
+  OutputFollower(std::optional<Tail> tail, OutputSink sink) : tail_(tail), sink_(std::move(sink)) {}
 
   Result<bool> follow(const ApiClient& client, const std::string& path) {
     DK_TRY(client.download(path + "/output?follow=true", [this](std::string_view bytes) {
@@ -101,11 +108,11 @@ class OutputFollower {
       unprinted_.replace(0, existing.size(), last_lines(existing, tail_->lines));
       tail_.reset();
     }
-    print(std::exchange(unprinted_, {}));
-    std::fflush(stdout);  // The reader of a pipe is waiting for it.
+    sink_(std::exchange(unprinted_, {}));
   }
 
   std::optional<Tail> tail_;
+  OutputSink sink_;
   std::string rest_;
   std::string event_;
   std::string last_;
@@ -113,35 +120,43 @@ class OutputFollower {
   std::optional<bool> success_;  // Set at the end.
 };
 
-Result<int> show_logs(const Flags& flags) {
+Result<Reply> show_logs(const Flags& flags) {
   const std::int64_t lines = config::read_int(flags.get("tail", kLogsOptions));
   if (lines < 0) return usage_error("--tail must not be negative");
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto path, execution_path(client, flags));
   const bool follows = config::read_bool(flags.get("follow", kLogsOptions));
   const bool has_tail = flags.has("tail");
+  std::string collected;
+  OutputSink sink = print_at_once;
+  if (!shows_text(flags)) sink = [&collected](const std::string& text) { collected += text; };
   std::string existing;
   if (has_tail || !follows) {
     DK_TRY(client.download(path + "/output", [&](std::string_view bytes) {
       existing += bytes;
-      if (!has_tail) print(std::exchange(existing, {}));
+      if (!has_tail) sink(std::exchange(existing, {}));
       return true;
     }));
   }
-  if (!follows) {
-    print(last_lines(existing, lines));
-    return 0;
+  json::object data{{"job", flags.positional.front()}};
+  bool has_failed = false;
+  if (follows) {
+    OutputFollower follower(has_tail ? std::optional(Tail{lines, existing.size()}) : std::nullopt,
+                            sink);
+    DK_ASSIGN(const bool success, follower.follow(client, path));
+    data["success"] = success;
+    has_failed = !success;
+  } else {
+    sink(last_lines(existing, lines));
   }
-  DK_ASSIGN(const auto success,
-            OutputFollower(has_tail ? std::optional(Tail{lines, existing.size()}) : std::nullopt)
-                .follow(client, path));
-  return success ? 0 : 1;
+  data["output"] = model::to_valid_utf8(collected);
+  return Reply{.data = std::move(data), .status = has_failed ? 1 : 0};
 }
 
 }  // namespace
 
 Result<void> print_output_until_end(const ApiClient& client, const std::string& path) {
-  OutputFollower follower(std::nullopt);
+  OutputFollower follower(std::nullopt, print_at_once);
   const auto followed = follower.follow(client, path);
   if (follower.is_within_line()) print("\n");
   return followed.map([](bool) {});
@@ -154,7 +169,7 @@ Command job_logs_command() {
       .description =
           "Shows the output of an execution. If EXECUTION is omitted, shows the latest one.\n"
           "With the ID of a run or a pipeline run, it shows the job's last attempt in that run.",
-      .arguments = "NAME [EXECUTION]",
+      .operands = {"NAME [EXECUTION]", "expected a job name and an optional execution ID"},
       .options = kLogsOptions,
       .run = show_logs,
       .commands = {},

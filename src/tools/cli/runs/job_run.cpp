@@ -236,20 +236,22 @@ Result<int> await_job(const ApiClient& client, const std::string& name,
   return report_end(client, name, group, job->get_object());
 }
 
-// The cause of a pipeline run names one step. If that is disabled, it hides the one that counts.
-std::vector<std::string> find_failure_beside_disabled_step(const json::object& ended) {
-  const json::value* steps = ended.if_contains("steps");
-  if (steps == nullptr || !steps->is_array()) return {};
+// The server's cause names the first unsuccessful step. If a step is merely disabled, which does
+// not count here, this gives the first that failed or was held. Otherwise it is empty.
+std::string find_failure_beside_disabled_step(const json::object& ended) {
+  if (!text_of(ended, "cancelled_by").empty()) return "";
   bool has_disabled_step = false;
-  std::vector<std::string> failure;
-  for (const json::value& entry : steps->get_array()) {
+  for (const json::value& entry : array_in(ended, "steps")) {
     const json::object* step = entry.if_object();
     if (step == nullptr) continue;
-    has_disabled_step |= text_of(*step, "reason") == "disabled";
-    if (failure.empty() && text_of(*step, "outcome") == "failed")
-      failure.push_back("step " + text_of(*step, "job") + " " + text_of(*step, "text"));
+    const std::string reason = text_of(*step, "reason");
+    has_disabled_step |= reason == "disabled";
+    if (!text_of(*step, "outcome").ends_with("failed") && reason != "held") continue;
+    if (!has_disabled_step) return "";
+    return "step " + text_of(*step, "job") + (reason == "held" ? " was " : " ") +
+           text_of(*step, "text");
   }
-  return has_disabled_step ? failure : std::vector<std::string>();
+  return "";
 }
 
 // It writes only to standard error, because scripts read the job's output and its last line.
@@ -263,17 +265,16 @@ Result<int> await_dependents(const ApiClient& client, const PipelineRunRef& run,
   if (!is_quiet)
     print_notes("note: ",
                 {"waiting for the jobs below " + run.job + "; --job-only turns this off"});
-  const auto ended = await_pipeline_run(client, run, is_quiet);
+  auto ended = await_pipeline_run(client, run, is_quiet);
   if (!ended) {
     if (ended.error().code != ErrorCode::NotFound) return fail(ended.error());
     print_notes("warning: this is the result of " + run.job + " alone: ", {ended.error().message});
     return job_status;
   }
+  if (const std::string cause = find_failure_beside_disabled_step(*ended); !cause.empty())
+    (*ended)["cause"] = cause;
   const int status = report_pipeline_result(*ended, run.job);
-  if (!is_true(*ended, "only_disabled_steps")) {
-    print_notes("note: ", find_failure_beside_disabled_step(*ended));
-    return status;
-  }
+  if (!is_true(*ended, "only_disabled_steps")) return status;
   print_notes("note: ", {"steps that are disabled, or blocked by a disabled step, do not count "
                          "for the exit status"});
   return job_status;
@@ -290,8 +291,8 @@ Result<bool> waits_for_job_only(const Flags& flags) {
   return flags.has("job-only") ? flags.is_on("job-only") : scope == "job";
 }
 
-Result<int> start_run(const Flags& flags, const std::string& name, const std::string& action,
-                      std::string body) {
+Result<Reply> start_run(const Flags& flags, const std::string& name, const std::string& action,
+                        std::string body) {
   const bool waits = config::read_bool(flags.get("wait", kReplayOptions));
   const bool respects = config::read_bool(flags.get("respect-concurrency", kReplayOptions));
   const bool is_quiet = config::read_bool(flags.get("quiet", kReplayOptions));
@@ -311,20 +312,26 @@ Result<int> start_run(const Flags& flags, const std::string& name, const std::st
   print_warning_of(*answer);
   const std::string group(net::find_header(answer->headers, "X-Dkron-Group"));
   print_line("job " + name + " started, group " + (group.empty() ? "unknown" : group));
+  const PipelineRunRef pipeline{
+      name, std::string(net::find_header(answer->headers, "X-Dkron-Pipeline-Run"))};
+  json::object started{{"job", name}, {"run_id", group}};
+  if (!pipeline.id.empty()) started["pipeline_run"] = pipeline.id;
   if (!waits) {
     // A refused request would be audited as a denial.
     if (has_capability(client, name, "logs")) await_record(client, name, group);
-    return 0;
+    return Reply{.data = std::move(started)};
   }
-  DK_ASSIGN(const int status, await_job(client, name, *answer, streams));
-  const PipelineRunRef pipeline{
-      name, std::string(net::find_header(answer->headers, "X-Dkron-Pipeline-Run"))};
-  if (pipeline.id.empty() || is_job_only) return status;
+  DK_ASSIGN(int status, await_job(client, name, *answer, streams));
   std::fflush(stdout);
-  if (action == "/run") return await_dependents(client, pipeline, status, is_quiet);
-  print_notes("note: ", {"to wait for the whole pipeline run: dkron pipeline show " + name + " " +
-                         pipeline.id + " --wait"});
-  return status;
+  const bool has_steps = !pipeline.id.empty() && !is_job_only;
+  if (has_steps && may_follow) {
+    DK_ASSIGN(status, await_dependents(client, pipeline, status, is_quiet));
+  } else if (has_steps) {
+    print_notes("note: ", {"to wait for the whole pipeline run: dkron pipeline show " + name + " " +
+                           pipeline.id + " --wait"});
+  }
+  started["success"] = status == 0;
+  return Reply{.data = std::move(started), .status = status};
 }
 
 // The body of a request that gives a run its variables; "" without any.
@@ -344,16 +351,13 @@ std::span<const Option> replay_options() {
   return kReplayOptions;
 }
 
-Result<int> run_job(const Flags& flags) {
-  const auto name = single_name(flags);
-  if (!name) return fail(name.error());
+Result<Reply> run_job(const Flags& flags) {
   auto body = read_env(flags);
   if (!body) return fail(body.error());
-  return start_run(flags, *name, "/run", std::move(*body));
+  return start_run(flags, flags.positional.front(), "/run", std::move(*body));
 }
 
-Result<int> replay_run(const Flags& flags) {
-  if (flags.positional.size() != 2) return usage_error("expected a job name and an execution ID");
+Result<Reply> replay_run(const Flags& flags) {
   const std::string action = "/executions/" + net::encode_segment(flags.positional[1]) + "/replay";
   return start_run(flags, flags.positional[0], action, {});
 }

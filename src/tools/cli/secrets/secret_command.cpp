@@ -7,35 +7,27 @@
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/conventions/names.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/secrets/secret_input.h"
-#include "tools/cli/table.h"
 
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kSecretListOptions{kApiAddr, kFormat};
 constexpr std::array kSecretSetOptions{
     kApiAddr, Option{"raw", Type::Bool, "", "Store the input byte for byte"}};
 
-std::string secret_table(const json::array& secrets) {
-  std::vector<std::vector<std::string>> rows;
-  for (const json::value& value : secrets) {
-    const json::object* secret = value.if_object();
-    if (secret == nullptr) continue;
-    rows.push_back({text_of(*secret, "name"), text_of(*secret, "key_id"),
-                    is_true(*secret, "decryptable") ? "yes" : "no", time_of(*secret, "changed_at"),
-                    text_of(*secret, "changed_by")});
-  }
-  return format_table({"NAME", "KEY", "DECRYPTABLE", "CHANGED", "BY"}, rows);
+constexpr Column kSecretColumns[] = {{"NAME", "name"},
+                                     {"KEY", "key_id"},
+                                     {"DECRYPTABLE", "decryptable", yes_or_no},
+                                     {"CHANGED", "changed_at", time_of},
+                                     {"BY", "changed_by"}};
+constexpr Table kSecretTable{"Secret", kSecretColumns, "name"};
+
+Result<Reply> list_secrets(const Flags& flags) {
+  return fetch_list(flags, "/v1/secrets");
 }
 
-Result<int> list_secrets(const Flags& flags) {
-  return print_list(flags, kSecretListOptions, "/v1/secrets", secret_table);
-}
-
-Result<int> set_secret(const Flags& flags) {
-  if (flags.positional.size() != 1)
-    return usage_error("expected exactly one secret name; the value is read from standard input");
+Result<Reply> set_secret(const Flags& flags) {
   const std::string& name = flags.positional.front();
   if (auto valid = model::check_secret_name(name); !valid) return fail(valid.error());
   auto value = read_secret_input(name);
@@ -50,11 +42,11 @@ Result<int> set_secret(const Flags& flags) {
   print_line("secret " + name + " saved");
   const std::string_view warning = net::find_header(answer->headers, "X-Dkron-Warning");
   if (!warning.empty()) print_line("  warning: " + std::string(warning));
-  return 0;
+  return Reply{.data = change_of("secret", name, "saved")};
 }
 
-Result<int> delete_secrets(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("expected at least one secret name");
+Result<Reply> delete_secrets(const Flags& flags) {
+  json::array changes;
   for (const std::string& name : flags.positional) {
     if (auto valid = model::check_secret_name(name); !valid) return fail(valid.error());
   }
@@ -63,11 +55,12 @@ Result<int> delete_secrets(const Flags& flags) {
     if (auto answer = client.call("DELETE", "/v1/secrets/" + name); !answer)
       return fail(answer.error());
     print_line("secret " + name + " deleted");
+    changes.push_back(change_of("secret", name, "deleted"));
   }
-  return 0;
+  return Reply{.data = std::move(changes)};
 }
 
-Result<int> rotate_secrets(const Flags& flags) {
+Result<Reply> rotate_secrets(const Flags& flags) {
   const auto answer =
       client_of(flags).call("POST", "/v1/secrets-key/rotate", {}, minutes(5)).and_then(parse);
   if (!answer) return fail(answer.error());
@@ -75,36 +68,47 @@ Result<int> rotate_secrets(const Flags& flags) {
   const json::value* skipped = result != nullptr ? result->if_contains("undecryptable") : nullptr;
   if (skipped == nullptr || !skipped->is_array())
     return fail(ErrorCode::Corrupt, "the server's response is not the result of a rotation");
-  print_line("secrets re-encrypted with key " + text_of(*result, "key_id") + ": " +
-             text_of(*result, "rotated"));
-  if (skipped->get_array().empty()) return 0;
-  return fail(ErrorCode::Conflict,
-              "the server cannot decrypt " + count_text(skipped->get_array().size(), "secret") +
-                  "; see `dkron secret list`, then add the missing key or set the values again");
+  Reply reply{.data = *answer,
+              .text = "secrets re-encrypted with key " + text_of(*result, "key_id") + ": " +
+                      text_of(*result, "rotated")};
+  if (skipped->get_array().empty()) return reply;
+  reply.error =
+      Error{ErrorCode::Conflict,
+            "the server cannot decrypt " + count_text(skipped->get_array().size(), "secret") +
+                "; see `dkron secret list`, then add the missing key or set the values again"};
+  return reply;
 }
 
 }  // namespace
 
 Command secret_command() {
-  Command set{"set",
-              "Create or replace a secret from standard input",
-              "Creates or replaces a secret. The value is read from standard input; a terminal\n"
-              "does not show it. The line end of a single line is removed. A value with several\n"
-              "lines is stored as it is.",
-              "NAME",
-              kSecretSetOptions,
-              set_secret,
-              {}};
-  // The usual error would quote an extra argument, which is probably the value.
-  set.takes = Command::Arguments::Any;
+  Command set{
+      "set",
+      "Create or replace a secret from standard input",
+      "Creates or replaces a secret. The value is read from standard input; a terminal\n"
+      "does not show it. The line end of a single line is removed. A value with several\n"
+      "lines is stored as it is.",
+      // An extra argument is probably the value.
+      Operands("NAME", "expected exactly one secret name; the value is read from standard input")
+          .never_quoted(),
+      kSecretSetOptions,
+      set_secret,
+      {}};
   Command group;
   group.name = "secret";
   group.summary = "Manage the secrets that jobs refer to";
   group.is_ours = true;
   group.commands = {
-      {"delete", "Delete secrets", "", "NAME...", kPlainOptions, delete_secrets, {}},
+      {"delete",
+       "Delete secrets",
+       "",
+       {"NAME...", "expected at least one secret name"},
+       kPlainOptions,
+       delete_secrets,
+       {}},
       get_entry_command(NameKind::Secret, "Show a secret, without its value"),
-      {"list", "List secrets, without their values", "", "", kSecretListOptions, list_secrets, {}},
+      {"list", "List secrets, without their values", "", "", kPlainOptions, list_secrets,
+       list_of(kSecretTable)},
       {"rotate",
        "Encrypt every secret with the first key",
        "Encrypts every secret with the first key in the server's secrets-key-file. Every\n"

@@ -12,14 +12,12 @@
 #include "tools/cli/contexts.h"
 #include "tools/cli/credentials.h"
 #include "tools/cli/default_addresses.h"
+#include "tools/cli/output/columns.h"
 #include "tools/cli/setup/node_files.h"
-#include "tools/cli/table.h"
 
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kContextGetOptions{kDocumentFormat};
-constexpr std::array kContextListOptions{kFormat};
 constexpr std::array kContextAddOptions{
     Option{"api-addr", Type::String, "", kApiAddr.usage},
     Option{
@@ -27,11 +25,6 @@ constexpr std::array kContextAddOptions{
         "Secret of an ACL token, or - to read it from standard input\n(environment: DKRON_TOKEN)"},
     Option{"trusted-ca-file", Type::String, "", "CA certificates (PEM) to copy into the context"},
     Option{"update", Type::Bool, "", "Change only the given flags of an existing context"}};
-
-Result<std::string> context_argument(const Flags& flags) {
-  if (flags.positional.empty()) return usage_error("expected the name of a context");
-  return flags.positional.front();
-}
 
 Result<Path> copy_context_authorities(const std::string& name, const std::string& file) {
   DK_ASSIGN(const std::string text, read_input(file).and_then(decode_saved_text));
@@ -43,11 +36,11 @@ Result<Path> copy_context_authorities(const std::string& name, const std::string
   return copy;
 }
 
-Result<int> add_context(const Flags& flags) {
+Result<Reply> add_context(const Flags& flags) {
   if (flags.has("cert-file") || flags.has("key-file"))
     return usage_error(
         "a context holds no client certificate; set DKRON_CERT_FILE and DKRON_KEY_FILE");
-  DK_ASSIGN(const std::string name, context_argument(flags));
+  const std::string& name = flags.positional.front();
   DK_ASSIGN(const Path file, context_file(name));
   const bool is_new = !flags.is_on("update");
   if (is_new && is_present(file))
@@ -83,7 +76,7 @@ Result<int> add_context(const Flags& flags) {
              (current_context_name() == name
                   ? ". It is the current one."
                   : ". Select it with `dkron context use " + name + "`."));
-  return 0;
+  return Reply{.data = change_of("context", name, "saved")};
 }
 
 // Without its token, and without the passwords in its addresses.
@@ -94,48 +87,44 @@ json::object shown_context(const ClusterContext& context) {
           {"trusted_ca_file", context.trusted_file}};
 }
 
-Result<int> show_context(const Flags& flags) {
-  DK_TRY(wants_json(flags, kContextGetOptions));
-  DK_ASSIGN(const auto context, context_argument(flags).and_then(read_context));
-  print_line(formatted(flags, json::serialize(shown_context(context))));
-  return 0;
+Result<Reply> show_context(const Flags& flags) {
+  DK_ASSIGN(const auto context, read_context(flags.positional.front()));
+  return Reply{.data = shown_context(context)};
 }
 
-Result<int> list_contexts(const Flags& flags) {
-  DK_ASSIGN(const bool as_json, wants_json(flags, kContextListOptions));
+constexpr Column kContextColumns[] = {
+    {"NAME", "name"}, {"CURRENT", "current", yes_or_no}, {"ADDRESSES", "api_addr"}};
+constexpr Table kContextTable{kOwnRows, kContextColumns, "name"};
+
+Result<Reply> list_contexts(const Flags&) {
   json::array items;
-  std::vector<std::vector<std::string>> rows;
   for (const std::string& name : context_names()) {
     const auto context = read_context(name);
     if (!context) {
       std::fprintf(stderr, "warning: %s\n", context.error().message.c_str());
       continue;
     }
-    const json::object item = shown_context(*context);
-    items.push_back(item);
-    rows.push_back({name, is_true(item, "current") ? "yes" : "no", text_of(item, "api_addr")});
+    items.push_back(shown_context(*context));
   }
-  print_line(as_json ? formatted(flags, json::serialize(items))
-                     : format_table({"NAME", "CURRENT", "ADDRESSES"}, rows));
-  return 0;
+  return Reply{.data = std::move(items)};
 }
 
-Result<int> select_context(const Flags& flags) {
-  DK_ASSIGN(const std::string name, context_argument(flags));
+Result<Reply> select_context(const Flags& flags) {
+  const std::string& name = flags.positional.front();
   DK_TRY(use_context(name));
   print_line("The current context is " + name + ".");
   for (const char* variable : {"DKRON_CONTEXT", "DKRON_API_ADDR", "DKRON_CONFIG", "DKRON_TOKEN"}) {
     if (const char* value = std::getenv(variable); value != nullptr && *value != '\0')
       std::fprintf(stderr, "warning: %s is set, and takes precedence\n", variable);
   }
-  return 0;
+  return Reply{.data = change_of("context", name, "selected")};
 }
 
-Result<int> remove_context(const Flags& flags) {
-  DK_ASSIGN(const std::string name, context_argument(flags));
+Result<Reply> remove_context(const Flags& flags) {
+  const std::string& name = flags.positional.front();
   DK_TRY(delete_context(name));
-  print_line("Deleted context " + name + ".");
-  return 0;
+  return Reply{.data = change_of("context", name, "deleted"),
+               .text = "Deleted context " + name + "."};
 }
 
 }  // namespace
@@ -149,23 +138,13 @@ Command context_command() {
       "variables and --config take precedence. A context's token and CA are used only for its\n"
       "own addresses. --context selects one for a single command, and overrides the environment.";
   group.is_ours = true;
-  group.commands = {{"add", "Save a context", "", "NAME", kContextAddOptions, add_context, {}},
-                    {"delete",
-                     "Delete a context, without revoking its token",
-                     "",
-                     "NAME",
-                     {},
-                     remove_context,
-                     {}},
-                    {"get",
-                     "Show a context, without its token",
-                     "",
-                     "NAME",
-                     kContextGetOptions,
-                     show_context,
-                     {}},
-                    {"list", "List the contexts", "", "", kContextListOptions, list_contexts, {}},
-                    {"use", "Select the current context", "", "NAME", {}, select_context, {}}};
+  const Operands name("NAME", "expected the name of a context");
+  group.commands = {
+      {"add", "Save a context", "", name, kContextAddOptions, add_context, {}},
+      {"delete", "Delete a context, without revoking its token", "", name, {}, remove_context, {}},
+      {"get", "Show a context, without its token", "", name, {}, show_context, document_output()},
+      {"list", "List the contexts", "", "", {}, list_contexts, list_of(kContextTable)},
+      {"use", "Select the current context", "", name, {}, select_context, {}}};
   for (Command& command : group.commands) {
     command.reads_config = false;
     command.takes_context = false;

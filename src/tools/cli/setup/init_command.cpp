@@ -90,7 +90,7 @@ class ClusterInit {
         kit_file_(flags_.has("recovery-kit") ? Path(given_value(flags_, "recovery-kit"))
                                              : files_.config_dir / "recovery-kit") {}
 
-  Result<int> run() {
+  Result<Reply> run() {
     if (given_value(flags_, "federation-mode") == "passive")
       return usage_error("a standby cannot start a cluster. Add it with `dkron join`");
     if (flags_.has("restore")) {
@@ -233,7 +233,7 @@ class ClusterInit {
                                          recover::preparation(files_.data_dir), system_clock());
   }
 
-  Result<int> report() const {
+  Result<Reply> report() const {
     print_line(std::string(source_ ? "Restored the" : "Created a secured") +
                " cluster with the server " + name_ + ".");
     print_line("  Configuration:     " + files_.config_file().string());
@@ -267,7 +267,12 @@ class ClusterInit {
         "  dkron join-token create --server --uses 2\n"
         "  dkron join-token create --agent");
     if (is_started) DK_TRY(wait_for_service(context_));
-    return 0;
+    return Reply{.data = json::object{{"node_name", name_},
+                                      {"config_file", files_.config_file().string()},
+                                      {"api_addr", context_.addresses},
+                                      {"context", context_.name},
+                                      {"recovery_kit", kit_file_.string()},
+                                      {"started", is_started}}};
   }
 
   Flags flags_;
@@ -311,7 +316,7 @@ Command init_command() {
   command.rules = {{"restore", FlagRule::Kind::Requires, "recovery-kit"},
                    {"paused", FlagRule::Kind::Requires, "restore"}};
   command.target_flags = {"config-dir", "data-dir", "job-dir", "restore", "recovery-kit"};
-  command.run = [](const Flags& flags) -> Result<int> {
+  command.run = [](const Flags& flags) -> Result<Reply> {
     DK_ASSIGN(NodeFiles files, NodeFiles::from(flags));
     return ClusterInit(flags, std::move(files)).run();
   };

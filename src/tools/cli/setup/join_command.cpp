@@ -156,10 +156,7 @@ Result<void> join_first(const NodeFiles& files, const Flags& flags, const trust:
   return {};
 }
 
-Result<int> join_cluster(const Flags& flags) {
-  if (flags.positional.size() != 1)
-    return usage_error(
-        "expected one token from `dkron join-token create`, or - for standard input");
+Result<Reply> join_cluster(const Flags& flags) {
   const std::string& argument = flags.positional.front();
   DK_ASSIGN(std::string text, argument == "-" ? read_input(argument) : argument);
   DK_ASSIGN(auto token, trust::parse_join_token(std::move(text)));
@@ -168,8 +165,9 @@ Result<int> join_cluster(const Flags& flags) {
   if (flags.is_on("witness")) DK_TRY(token.restrict_to_witness());
   DK_ASSIGN(const NodeFiles files, NodeFiles::from(flags));
   DK_TRY(files.has_config() ? join_again(files, flags, token) : join_first(files, flags, token));
-  DK_TRY(files.start(flags));
-  return 0;
+  DK_ASSIGN(const bool is_started, files.start(flags));
+  return Reply{
+      .data = json::object{{"config_file", files.config_file().string()}, {"started", is_started}}};
 }
 
 }  // namespace
@@ -188,8 +186,10 @@ Command join_command() {
       "Without --region, the node joins the active region.\n\n"
       "A node that has already joined gets a new certificate and the token's tags. It keeps its\n"
       "name, configuration and data. If the command is interrupted, run it again.";
-  command.arguments = "TOKEN";
-  command.takes = Command::Arguments::Any;  // The usual error would quote a token.
+  command.operands =
+      Operands("TOKEN",
+               "expected one token from `dkron join-token create`, or - for standard input")
+          .never_quoted();
   command.options = kOptions;
   command.is_ours = true;
   command.target_flags = {"config-dir", "data-dir", "job-dir"};

@@ -9,12 +9,12 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/conventions/names.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 
 namespace dkron::cli {
 namespace {
 
-constexpr std::array kJoinTokenListOptions{kApiAddr, kFormat};
+constexpr const char* kNoTokenId = "expected an ID that `dkron join-token list` shows";
 constexpr std::array kJoinTokenOptions{
     kApiAddr,
     Option{"address", Type::Strings, "",
@@ -27,7 +27,7 @@ constexpr std::array kJoinTokenOptions{
     Option{"uses", Type::Int, "1", "Number of nodes that can join with the token"},
     Option{"witness", Type::Bool, "", "The token adds witnesses, which vote but get no keys"}};
 
-Result<int> create_join_token(const Flags& flags) {
+Result<Reply> create_join_token(const Flags& flags) {
   std::vector<std::string> roles{"server", "witness", "agent"};
   std::erase_if(roles, [&flags](const std::string& role) { return !flags.is_on(role); });
   if (roles.size() != 1) return usage_error("set exactly one of --server, --witness and --agent");
@@ -52,33 +52,34 @@ Result<int> create_join_token(const Flags& flags) {
   const std::string note = "Token " + text_of(created, "id") + " is valid until " +
                            time_of(created, "expires_at") + ". Use it with `dkron join TOKEN`.";
   std::fprintf(stderr, "%s\n", escape_control_characters(note).c_str());
-  print_line(text_of(created, "token"));
-  return 0;
+  return Reply{.data = created, .text = text_of(created, "token")};
 }
 
-Result<int> list_join_tokens(const Flags& flags) {
-  return print_list(flags, kJoinTokenListOptions, "/v1/join-tokens", [](const json::array& tokens) {
-    std::vector<std::vector<std::string>> rows;
-    for (const json::value& item : tokens) {
-      if (!item.is_object()) continue;
-      const json::object& token = item.get_object();
-      rows.push_back({text_of(token, "id"), text_of(token, "role"), text_of(token, "state"),
-                      text_of(token, "used") + "/" + text_of(token, "uses"),
-                      time_of(token, "expires_at"), pairs_or_dash(token, "tags"),
-                      text_or_dash(token, "created_by")});
-    }
-    return format_table({"ID", "ROLE", "STATE", "USED", "EXPIRES", "TAGS", "CREATOR"}, rows);
-  });
+std::string token_uses_cell(const json::object& token) {
+  return text_of(token, "used") + "/" + text_of(token, "uses");
 }
 
-Result<int> revoke_join_token(const Flags& flags) {
+constexpr Column kJoinTokenColumns[] = {{"ID", "id"},
+                                        {"ROLE", "role"},
+                                        {"STATE", "state"},
+                                        {"USED", "used uses", token_uses_cell},
+                                        {"EXPIRES", "expires_at", time_of},
+                                        {"TAGS", "tags", pairs_or_dash},
+                                        {"CREATOR", "created_by", text_or_dash}};
+constexpr Table kJoinTokenTable{"JoinToken", kJoinTokenColumns, "id"};
+
+Result<Reply> list_join_tokens(const Flags& flags) {
+  return fetch_list(flags, "/v1/join-tokens");
+}
+
+Result<Reply> revoke_join_token(const Flags& flags) {
   // A whole token must not end up in a URL, and so in logs.
-  const std::string id = flags.positional.empty() ? "" : flags.positional.front();
-  if (id.empty() || id.find('.') != id.npos)
-    return usage_error("expected an ID that `dkron join-token list` shows");
+  const std::string& id = flags.positional.front();
+  if (id.find('.') != id.npos) return usage_error(kNoTokenId);
   DK_TRY(client_of(flags).call("DELETE", "/v1/join-tokens/" + net::encode_segment(id)));
-  print_line("Revoked join token " + id + ". Nodes that joined with it stay in the cluster.");
-  return 0;
+  return Reply{
+      .data = change_of("join_token", id, "revoked"),
+      .text = "Revoked join token " + id + ". Nodes that joined with it stay in the cluster."};
 }
 
 }  // namespace
@@ -98,8 +99,15 @@ Command join_token_command() {
        create_join_token,
        {}},
       get_entry_command(NameKind::JoinToken, "Show a join token, without its secret", "ID"),
-      {"list", "List the join tokens", "", "", kJoinTokenListOptions, list_join_tokens, {}},
-      {"revoke", "Revoke a join token", "", "ID", kPlainOptions, revoke_join_token, {}}};
+      {"list", "List the join tokens", "", "", kPlainOptions, list_join_tokens,
+       list_of(kJoinTokenTable)},
+      {"revoke",
+       "Revoke a join token",
+       "",
+       {"ID", kNoTokenId},
+       kPlainOptions,
+       revoke_join_token,
+       {}}};
   return group;
 }
 

@@ -21,9 +21,7 @@ constexpr std::array kKitSaveOptions{
     Option{"secrets-key-file", Type::String, "",
            "The server's secrets-key-file, if it is outside that directory"}};
 
-Result<int> save_recovery_kit(const Flags& flags) {
-  if (flags.positional.empty() || flags.positional.front().empty())
-    return usage_error("expected a file name, or - for standard output");
+Result<Reply> save_recovery_kit(const Flags& flags) {
   DK_ASSIGN(const auto sources, local_node_settings(flags));
   DK_ASSIGN(const auto values, config::load_values(sources, kKitSaveOptions));
   const Path directory = credentials_directory(sources);
@@ -33,13 +31,14 @@ Result<int> save_recovery_kit(const Flags& flags) {
   const trust::CredentialStore store(directory, values.at("secrets-key-file"));
   DK_ASSIGN(const std::string kit, store.load().and_then(trust::format_kit));
   const std::string& file = flags.positional.front();
-  DK_TRY(file == "-" ? write_all(STDOUT_FILENO, kit, "standard output")
-                     : write_kit_file(file, kit));
-  if (file != "-") {
-    print_line("Saved the recovery kit to " + file +
-               ". Move it off the cluster, and run `dkron recovery-kit confirm`.");
+  if (file == "-") {
+    if (shows_text(flags)) DK_TRY(write_all(STDOUT_FILENO, kit, "standard output"));
+    return Reply{.data = json::object{{"kit", kit}}};
   }
-  return 0;
+  DK_TRY(write_kit_file(file, kit));
+  return Reply{.data = json::object{{"file", file}},
+               .text = "Saved the recovery kit to " + file +
+                       ". Move it off the cluster, and run `dkron recovery-kit confirm`."};
 }
 
 Result<std::string> kit_to_confirm(const Flags& flags, const ApiClient& client) {
@@ -54,14 +53,14 @@ Result<std::string> kit_to_confirm(const Flags& flags, const ApiClient& client) 
   return text_of(*kit, "id");
 }
 
-Result<int> confirm_recovery_kit(const Flags& flags) {
+Result<Reply> confirm_recovery_kit(const Flags& flags) {
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const std::string id, kit_to_confirm(flags, client));
   DK_TRY(client.call("POST", "/v1/credentials/recovery-kit",
                      json::serialize(json::object{{"id", id}})));
   print_line("Confirmed recovery kit " + id + "." +
              (flags.positional.empty() ? " The first line of your copy must have this ID." : ""));
-  return 0;
+  return Reply{.data = change_of("recovery_kit", id, "confirmed")};
 }
 
 }  // namespace
@@ -84,7 +83,7 @@ Command recovery_kit_command() {
        "Write the recovery kit to a file",
        "Writes the cluster's keys, unencrypted, to a new file, or with - to standard output.\n"
        "Run it on a server, which need not be running.",
-       "FILE",
+       {"FILE", "expected a file name, or - for standard output"},
        kKitSaveOptions,
        save_recovery_kit,
        {}}};

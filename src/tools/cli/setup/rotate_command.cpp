@@ -15,13 +15,12 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/contexts.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/table.h"
+#include "tools/cli/output/columns.h"
 
 namespace dkron::cli {
 namespace {
 
 constexpr int kRotationPollMs = 250;
-constexpr std::array kRotationStatusOptions{kApiAddr, kFormat};
 constexpr std::array kRotationOptions{
     kApiAddr,
     Option{"prepare", Type::Bool, "",
@@ -87,10 +86,10 @@ std::string awaited_nodes(const json::object& status) {
   });
 }
 
-void remind_of_kit(const json::object& status) {
+std::string kit_reminder(const json::object& status) {
   const json::object* kit = codec::find_object(&status, "recovery_kit");
-  if (kit != nullptr && !is_true(*kit, "confirmed"))
-    print_line("Save the current recovery kit: run `dkron recovery-kit save FILE` on a server.");
+  if (kit == nullptr || is_true(*kit, "confirmed")) return "";
+  return "Save the current recovery kit: run `dkron recovery-kit save FILE` on a server.";
 }
 
 Result<json::object> await_rotation(CredentialsClient& client, const std::string& kind,
@@ -124,7 +123,7 @@ Result<json::object> await_rotation(CredentialsClient& client, const std::string
   }
 }
 
-Result<int> rotate_cluster_key(const Flags& flags, const std::string& kind) {
+Result<Reply> rotate_cluster_key(const Flags& flags, const std::string& kind) {
   DK_ASSIGN(const Duration timeout, config::read_duration(flags.get("timeout", kRotationOptions)));
   if (timeout <= Duration(0)) return usage_error("--timeout must be positive");
   CredentialsClient client(flags);
@@ -145,26 +144,24 @@ Result<int> rotate_cluster_key(const Flags& flags, const std::string& kind) {
   if (kind == "ca")
     print_line(
         "Clients with their own copy of the CA need the new ca.pem from a node's credentials-dir.");
-  remind_of_kit(status);
-  return 0;
+  return Reply{.data = status, .text = kit_reminder(status)};
 }
 
-Result<int> show_rotations(const Flags& flags) {
-  DK_ASSIGN(const bool as_json, wants_json(flags, kRotationStatusOptions));
+constexpr Column kRotationColumns[] = {{"KEY", "+kind"}, {"STAGE", "stage"}, {"ID", "id"}};
+constexpr Table kRotationTable{"KeyRotation", kRotationColumns};
+
+Result<Reply> show_rotations(const Flags& flags) {
   DK_ASSIGN(const auto status, CredentialsClient(flags).call("GET"));
-  if (as_json) {
-    print_line(formatted(flags, json::serialize(status)));
-    return 0;
+  json::array rows;
+  for (const char* kind : trust::kKindNames) {
+    const json::object* key = codec::find_object(codec::find_object(&status, "keys"), kind);
+    rows.emplace_back(key != nullptr ? *key : json::object()).get_object()["+kind"] = kind;
   }
-  std::vector<std::vector<std::string>> rows;
-  rows.reserve(trust::kKindNames.size());
-  for (const char* kind : trust::kKindNames)
-    rows.push_back({kind, key_field(status, kind, "stage"), key_field(status, kind, "id")});
-  print(format_table({"KEY", "STAGE", "ID"}, rows));
-  if (const std::string nodes = awaited_nodes(status); !nodes.empty())
-    print_line("Waiting for " + nodes + ".");
-  remind_of_kit(status);
-  return 0;
+  const std::string nodes = awaited_nodes(status);
+  return Reply{.data = status,
+               .text = (nodes.empty() ? "" : "Waiting for " + nodes + ".\n") + kit_reminder(status),
+               .table = &kRotationTable,
+               .rows = std::move(rows)};
 }
 
 Command rotation_of(const std::string& kind, const std::string& summary) {
@@ -188,13 +185,8 @@ Command rotate_command() {
       rotation_of("ca", "Replace the CA and every node's certificate"),
       rotation_of("gossip-key", "Replace the gossip key"),
       rotation_of("secrets-key", "Replace the secrets key and encrypt the secrets again"),
-      {"status",
-       "Show the stage of each key, and update the context's CA",
-       "",
-       "",
-       kRotationStatusOptions,
-       show_rotations,
-       {}}};
+      {"status", "Show the stage of each key, and update the context's CA", "", "", kPlainOptions,
+       show_rotations, summary_with(kRotationTable)}};
   return group;
 }
 

@@ -6,6 +6,7 @@
 namespace dkron::cli {
 
 Command stop_jobs_command() {
+  static constexpr const char* kNoUnit = "name the node's systemd unit, such as dkron.service";
   Command command;
   command.name = "stop-jobs";
   command.summary = "End the shell jobs that a stopped service has left running";
@@ -14,14 +15,14 @@ Command stop_jobs_command() {
       "machine, such as dkron.service, and waits until their results are stored. Each\n"
       "job gets SIGTERM, and SIGKILL after its kill_grace. The runs fail as interrupted\n"
       "by a shutdown. The packages run this command when the host shuts down.";
-  command.arguments = "UNIT";
+  command.operands = {"UNIT", kNoUnit};
+  command.output = no_data_because("it prints nothing");
   command.is_ours = true;
   command.reads_config = false;
-  command.run = [](const config::Flags& flags) -> Result<int> {
-    if (flags.positional.empty() || !flags.positional.front().ends_with(".service"))
-      return usage_error("name the node's systemd unit, such as dkron.service");
+  command.run = [](const config::Flags& flags) -> Result<Reply> {
+    if (!flags.positional.front().ends_with(".service")) return usage_error(kNoUnit);
     DK_TRY(process::stop_jobs_of_unit(flags.positional.front()));
-    return 0;
+    return Reply{};
   };
   return command;
 }

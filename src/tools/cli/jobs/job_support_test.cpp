@@ -1,0 +1,25 @@
+#include "tools/cli/jobs/job_support.h"
+
+#include <gtest/gtest.h>
+
+#include <boost/json.hpp>
+
+namespace dkron::cli {
+namespace {
+
+TEST(JobAttention, shows_the_servers_list_and_computes_it_only_without_one) {
+  json::object job{{"name", "a"},
+                   {"status", "failed"},
+                   {"deadline_status", "missed"},
+                   {"failed_pipeline_step", "b"}};
+  EXPECT_EQ(job_attention(job), "deadline missed, failing, pipeline failed at b");
+  job["failed_pipeline_step"] = "a";
+  EXPECT_EQ(job_attention(job), "deadline missed, failing");
+  job["troubles"] = json::array();
+  EXPECT_EQ(job_attention(job), "");
+  job["troubles"] = json::parse(R"(["auto_disabled", "late", "of_a_later_release"])");
+  EXPECT_EQ(job_attention(job), "auto-disabled, late, of a later release");
+}
+
+}  // namespace
+}  // namespace dkron::cli
