@@ -159,6 +159,7 @@ dkron_integration_test(cloud_join TIMEOUT 180 CORES 0.3 SECONDS 10 SOURCES exten
 dkron_integration_test(original_settings TIMEOUT 120 CORES 0.3 SECONDS 10 SOURCES domain/config agent)
 dkron_integration_test(completion TIMEOUT 60 CORES 0.3 SECONDS 5 SOURCES tools/cli)
 dkron_integration_test(conventions TIMEOUT 300 CORES 0.7 SECONDS 25 SOURCES tools/cli docs README.md tests/docs/links.py)
+dkron_integration_test(output TIMEOUT 180 CORES 0.5 SECONDS 15 SOURCES tools/cli)
 dkron_integration_test(help_examples TIMEOUT 400 CORES 0.5 SECONDS 50
   SOURCES tools/cli/help tools/cli/conventions tools/cli/demo)
 dkron_integration_test(golden_cli TIMEOUT 180 CORES 0.5 SECONDS 20 SOURCES tools/cli domain/config tests/golden/cli)
