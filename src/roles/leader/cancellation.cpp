@@ -9,6 +9,7 @@
 #include "core/state/machine.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/assert.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/run_on_worker.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
@@ -83,7 +84,8 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
           ErrorCode::Unsupported,
           fmt::format("canceled only {} of {} runs, because canceling more at once requires "
                       "cluster version {}; repeat the request when the canceled runs have ended",
-                      canceled_, canceled_ + runs.count, state::kBatchedCancelVersion)));
+                      canceled_, canceled_ + runs.count, state::kBatchedCancelVersion),
+          ErrorDetail::ClusterVersionTooLow));
     }
     // Without an end, a job that keeps launching could keep the request going.
     command_.set_until_group(runs.last_group);

@@ -4,12 +4,15 @@
 #include <unordered_map>
 #include <utility>
 
+#include "backfill.pb.h"
 #include "core/runner/engine/engine.h"
 #include "core/runner/engine/virtual_loop.h"
 #include "core/runner/report.h"
+#include "core/state/commands.h"
 #include "core/state/invariants.h"
 #include "core/state/machine.h"
 #include "core/state/views.h"
+#include "domain/model/rows.h"
 #include "lib/base/assert.h"
 #include "lib/base/try.h"
 #include "lib/telemetry/metrics.h"
@@ -40,7 +43,10 @@ class TrialRun {
                 for (const state::Change& change : changes) publish(change);
               }));
     DK_TRY(state::load_index(store_.reader(), &index_));
-    index_.visit([this](const state::JobSummary& job) { jobs_[job.uid].next = job.next; });
+    index_.visit([this](const state::JobSummary& job) {
+      jobs_[job.uid].name = job.name;
+      jobs_[job.uid].next = job.next;
+    });
     report_.times_per_job =
         std::clamp<std::size_t>(kTrialTimes / (jobs_.size() + 1), 2, kTrialTimesPerJob);
     engine_.start({}, [this](const Result<runner::Engine::Started>& started) {
@@ -55,8 +61,10 @@ class TrialRun {
 
  private:
   struct Job {
+    std::string name;
     Instant next;
     std::size_t times = 0;  // That have passed.
+    std::size_t backfill_steps = 0;
     bool has_run = false;
   };
 
@@ -100,6 +108,8 @@ class TrialRun {
       count_time(changed->summary);
     } else if (const auto* deleted = std::get_if<state::JobDeleted>(&change)) {
       index_.apply(*deleted);
+    } else if (const auto* backfill = std::get_if<state::BackfillChanged>(&change)) {
+      count_backfill_step(*backfill);
     }
     engine_.on_change(change);
   }
@@ -111,6 +121,16 @@ class TrialRun {
     ++report_.shortened_jobs;
     propose({runner::set_next_command(summary.uid, summary.schedule_revision, to_, clock_.wall())},
             [](const auto&) {});
+  }
+
+  // A backfill gets no more work than a schedule. The store is a scratch copy.
+  void count_backfill_step(const state::BackfillChanged& change) {
+    if (!change.has_pending || ++jobs_[change.uid].backfill_steps != report_.times_per_job) return;
+    store::CancelBackfillCommand command;
+    command.set_name(jobs_[change.uid].name);
+    command.set_by("drill");
+    model::set_time(command.mutable_now(), clock_.wall());
+    propose({state::make_command(state::Kind::CancelBackfill, command)}, [](const auto&) {});
   }
 
   Result<void> check_result() {

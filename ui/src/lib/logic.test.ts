@@ -89,6 +89,7 @@ test('a job with several troubles shows the one that the server ranks first', ()
   expect(jobState(job({ ...late, troubles: ['failing', 'late'] }), { now })).toBe('failed');
   expect(jobState(job({ ...late, troubles: ['deadline_missed', 'failing'] }), { now })).toBe('breached');
   expect(jobState(job({ status: 'success', troubles: ['http_error'] }), { now })).toBe('doubtful');
+  expect(jobState(job({ status: 'success', blocked_by: 'a' }), { now })).toBe('blocked');
 });
 
 test('a run is as good as the last attempt of each node', () => {

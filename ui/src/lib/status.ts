@@ -106,6 +106,18 @@ const TROUBLE_STATES: Record<Trouble, State> = {
   http_error: 'doubtful',
 };
 
+/** For a job without `troubles`, as an older server or the response to a save gives it. */
+function guessTrouble(job: Job): Trouble | undefined {
+  if (job.deadline_status) return job.deadline_status === 'missed' ? 'deadline_missed' : 'deadline_at_risk';
+  if (job.status?.endsWith('failed')) return 'failing';
+  if (job.failed_pipeline_run) return 'pipeline_failed';
+  if (job.blocked_by) return 'blocked';
+  if (job.success_overdue) return 'overdue';
+  const lastSuccess = isTime(job.last_success) ? Date.parse(job.last_success) : -Infinity;
+  if (isTime(job.last_missed) && Date.parse(job.last_missed) > lastSuccess) return 'missed';
+  return job.ignored_http_status ? 'http_error' : undefined;
+}
+
 /** The clock and the newest row of the ledger can say more than these. */
 const MILD_TROUBLES: Trouble[] = ['missed', 'http_error'];
 
@@ -116,7 +128,7 @@ export function jobState(job: Job, facts: Facts): State {
   if (facts.last?.retry_at) return 'retrying';
   if (job.disabled) return job.disabled_reason ? 'stopped' : 'disabled';
   if (job.held_since) return 'held';
-  const [worst] = job.troubles ?? [];
+  const worst = job.troubles ? job.troubles[0] : guessTrouble(job);
   if (worst && worst !== 'failing' && !MILD_TROUBLES.includes(worst)) return TROUBLE_STATES[worst];
   if (job.status === 'partially_failed') return 'partial';
   if (job.status === 'failed') {

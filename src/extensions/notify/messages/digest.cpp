@@ -27,13 +27,15 @@ struct CauseGroup {
   const Report* latest = nullptr;
 
   std::string headline() const {
-    if (jobs.size() == 1) {
-      const std::size_t count = jobs.begin()->second;
-      return title_of(*latest) + (count > 1 ? fmt::format(" ({} times)", count) : "");
-    }
+    // It can become the subject of a mail, so it does not quote the output as a title does.
+    const auto& [first_job, count] = *jobs.begin();
+    const std::string who = jobs.size() > 1     ? fmt::format("{} jobs", jobs.size())
+                            : first_job.empty() ? "The cluster"
+                                                : first_job;
     const std::string cause = cause_of(*latest);
-    return fmt::format("{} jobs {}{}{}", jobs.size(), event_phrase(latest->news),
-                       cause.empty() ? "" : ": ", cause);
+    return fmt::format("{} {}{}{}{}", who, event_phrase(latest->news), cause.empty() ? "" : ": ",
+                       cause,
+                       jobs.size() == 1 && count > 1 ? fmt::format(" ({} times)", count) : "");
   }
 
   std::string job_list() const {

@@ -57,6 +57,8 @@ TEST(Digest, a_title_gives_the_cause_that_lists_give_and_a_group_its_beginning) 
   EXPECT_THAT(make_digest(reports).execution.output,
               testing::StartsWith("2 jobs failed: exit code 2\n"
                                   "c failed: exceeded its memory limit\n"));
+  EXPECT_EQ(title_of(make_digest(std::vector{reports[0], reports[0]})),
+            "a failed: exit code 2 (2 times)");
 }
 
 TEST(Chat, messages_have_the_first_line_of_the_description) {

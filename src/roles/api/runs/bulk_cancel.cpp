@@ -94,7 +94,7 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
       ++jobs_;
       exchange_->audit().names.push_back(job);
     } else if (code != ErrorCode::Conflict && code != ErrorCode::NotFound && !error_) {
-      error_ = Error{code, "job " + job + ": " + count.error().message, count.error().detail};
+      error_ = Error{code, "job " + job + ": " + count.error().message};
     }
   }
 
@@ -104,10 +104,9 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
     if (!error_)
       return Response::json(
           202, JsonWriter::object().field("cancelled", runs_).field("jobs", jobs_).take());
-    return fail(error_->code,
-                fmt::format("the runs of only {} of {} jobs were canceled; {}", jobs_, matched_,
-                            error_->message),
-                error_->detail);
+    // Without the detail: a client would take `no_leader` to mean that it can send this again.
+    return fail(error_->code, fmt::format("the runs of only {} of {} jobs were canceled; {}", jobs_,
+                                          matched_, error_->message));
   }
 
   const Services& services_;

@@ -116,7 +116,12 @@ Reply answer_written_job(const Services& services, const ExchangePtr& exchange) 
     return answer_job(services, exchange, 200, exchange->parameter(0));
   };
   if (services.control.is_leader()) return answer();
-  return after_catch_up(services, exchange, answer);
+  // The write is committed, so an error must not have a detail that invites sending it again.
+  services.status.catch_up(on_result(exchange, [answer](const Result<void>& caught_up) -> Reply {
+    if (!caught_up) return fail(caught_up.error().code, caught_up.error().message);
+    return answer();
+  }));
+  return Response::later();
 }
 
 Reply get_executions(const Services& services, const ExchangePtr& exchange) {

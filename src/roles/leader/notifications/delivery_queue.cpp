@@ -232,7 +232,12 @@ std::size_t DeliveryQueue::finish(const OutgoingMessage& message, const Delivery
   route.sending.erase(message.ids.front());
   const bool is_delivered = result.kind == DeliveryResult::Kind::Delivered;
   if (is_delivered && route.state.is_down()) hurry_route(route, now);
-  route.state.record(message, result, now);
+  // Probes would use up the few tries of messages in memory, so those only obey Retry-After.
+  if (policy_.is_stored) {
+    route.state.record(message, result, now);
+  } else if (result.retry_after) {
+    route.state.pause_until(now + *result.retry_after);
+  }
   std::size_t given_up = 0;
   for (const std::uint64_t id : message.ids) {
     if (!route.pending.contains(id)) continue;
@@ -269,6 +274,7 @@ std::size_t DeliveryQueue::give_up_expired(Route& route, const DeliveryResult& r
   const Instant limit = looks_ahead ? now + *result.retry_after : now;
   std::vector<Item> expired;
   for (const auto& [id, item] : route.pending) {
+    if (!policy_.is_stored && !looks_ahead && item.delivery->tries() == 0) continue;
     if (model::get_time(item.delivery->expires_at()) <= limit && !route.sending.contains(id))
       expired.push_back(item);
   }

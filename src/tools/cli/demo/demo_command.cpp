@@ -184,6 +184,7 @@ void restrict_at_demo_prompt(Command* root) {
   for (Command& command : root->commands) {
     if (std::ranges::count(kMachineCommands, command.name) == 0) continue;
     command.operands.if_missing.clear();
+    command.takes = Command::Arguments::Any;
     command.run = [name = command.name](const Flags&) -> Result<Reply> {
       return invalid("`dkron " + name + "` acts on this machine, so run it outside the demo");
     };

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <unistd.h>
+#include <cerrno>
 
 #include <algorithm>
 #include <cstdio>
@@ -117,6 +118,9 @@ Result<int> run_and_print(const Command& command, const Flags& flags) {
   DK_ASSIGN(const Reply reply,
             keeps_output ? command.run(flags) : run_on_standard_error(command, flags));
   print(output_text(command.output, flags, reply));
+  if (!keeps_output && !reply.error && (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) &&
+      errno != EPIPE)
+    return fail_errno("cannot write to standard output", errno);
   if (!reply.notes.empty() || reply.error) std::fflush(stdout);
   for (const std::string& note : reply.notes) std::fputs(as_printable_lines(note).c_str(), stderr);
   if (reply.error) return fail(*reply.error);
