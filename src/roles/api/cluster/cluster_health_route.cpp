@@ -106,7 +106,7 @@ Result<std::string> cluster_health_json(const Services& services, const Exchange
   if (facts.regions && (facts.regions->regions.size() > 1 || facts.regions->unfinished_switch))
     json.field("federation", RawJson{regions_json(*facts.regions, caller)});
   if (facts.backup) write_backup_status(json, *facts.backup);
-  json.field_if_set("last_snapshot_at", facts.last_snapshot);
+  if (facts.last_snapshot) json.field("last_snapshot_at", *facts.last_snapshot);
   write_drills(json, services.store.reader());
   if (!exchange.flag("with_attention")) return json.take();
   // The findings matter most on a server that cannot read its jobs.

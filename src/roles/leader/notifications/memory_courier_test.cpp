@@ -50,6 +50,17 @@ TEST_F(MemoryCourierTest, tries_five_times_within_about_seven_minutes) {
   EXPECT_THAT(tried_at_, testing::ElementsAre(0, 2, 12, 72, 432));
 }
 
+TEST_F(MemoryCourierTest, failing_messages_neither_delay_a_new_one_nor_lose_tries_by_it) {
+  fail_with(ErrorCode::Unavailable);
+  for (int i = 0; i < 20; ++i) add();
+  pass(seconds(20));
+  error_.reset();
+  tried_at_.clear();
+  add();
+  pass(seconds(20));
+  EXPECT_THAT(tried_at_, testing::ElementsAre(20));
+}
+
 TEST_F(MemoryCourierTest, does_not_repeat_a_refused_message) {
   fail_with(ErrorCode::NotFound);
   add();
