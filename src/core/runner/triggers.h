@@ -89,7 +89,7 @@ class Triggers {
   std::uint64_t scheduler_revision_ = 0;
   const Instant elected_at_;
   const Duration leading_since_;  // Steady time.
-  Duration awake_since_;  // Steady time of the takeover, or of the latest pause or resume.
+  Duration awake_since_;          // Steady time of the takeover, or of the latest pause or resume.
   bool is_polling_ = false;
   // Since when a trigger has had no node, by steady time. The keys are the uid of its job, and the
   // uid and group of its follow-up.

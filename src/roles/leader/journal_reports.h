@@ -55,7 +55,7 @@ class JournalReports {
 
   Services services_;
   runner::Term term_{services_.runner};
-  std::string node_;        // That is being handled; empty: none.
+  std::string node_;  // That is being handled; empty: none.
   Pages pages_;
   std::set<std::string> pending_;
   std::set<std::string> postponed_;

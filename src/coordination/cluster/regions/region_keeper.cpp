@@ -162,18 +162,18 @@ void RegionKeeper::perform(const RegionStep& step) {
   const bool is_promotion = step.kind == RegionStep::Kind::Promote;
   if (is_promotion && !progress_.promoting.insert(step.server).second) return;
   progress_.is_changing = !is_promotion;
-  const auto done = term_.guard([this, server = step.server,
-                                 is_promotion](const Result<void>& result) {
-    if (is_promotion) {
-      progress_.promoting.erase(server);
-    } else {
-      progress_.is_changing = false;
-    }
-    if (result) return;
-    progress_.next_step_at = services_.clock.steady() + kRegionStepRetry;
-    log::warning("region: A step failed, and will be retried",
-                 {{"server", server}, {"error", result.error()}});
-  });
+  const auto done =
+      term_.guard([this, server = step.server, is_promotion](const Result<void>& result) {
+        if (is_promotion) {
+          progress_.promoting.erase(server);
+        } else {
+          progress_.is_changing = false;
+        }
+        if (result) return;
+        progress_.next_step_at = services_.clock.steady() + kRegionStepRetry;
+        log::warning("region: A step failed, and will be retried",
+                     {{"server", server}, {"error", result.error()}});
+      });
   if (step.kind == RegionStep::Kind::Transfer) return services_.transfer_leadership(done);
   log::info(is_promotion ? "region: Promoting a server" : "region: Demoting a server",
             {{"server", step.server}});

@@ -186,22 +186,21 @@ void Handlers::delete_token(const CallPtr& call, const grpc::ByteBuffer& bytes) 
 void Handlers::get_token(const CallPtr& call, const grpc::ByteBuffer& bytes) const {
   const auto request = parse<pro::ACLTokenInfoRequest>(call, bytes);
   if (!request) return;
-  on_acl(call,
-         [call, wanted = request->accessor()](auto&, const auth::Authenticator& authenticator) {
-           const std::string& own = call->grant().principal().accessor;
-           const std::string& accessor = wanted.empty() ? own : wanted;
-           if (accessor != own && !require_admin(call)) return;
-           const auth::Token* token = authenticator.table().find_token(accessor);
-           if (token == nullptr) {
-             if (accessor.empty())
-               return call->fail({ErrorCode::NotFound, "the caller did not use a stored token"});
-             return call->fail(
-                 {ErrorCode::NotFound, "token not found", ErrorDetail::TokenNotFound});
-           }
-           pro::ACLTokenInfoResponse response;
-           set_token(*token, response.mutable_token());
-           call->reply(response);
-         });
+  on_acl(
+      call, [call, wanted = request->accessor()](auto&, const auth::Authenticator& authenticator) {
+        const std::string& own = call->grant().principal().accessor;
+        const std::string& accessor = wanted.empty() ? own : wanted;
+        if (accessor != own && !require_admin(call)) return;
+        const auth::Token* token = authenticator.table().find_token(accessor);
+        if (token == nullptr) {
+          if (accessor.empty())
+            return call->fail({ErrorCode::NotFound, "the caller did not use a stored token"});
+          return call->fail({ErrorCode::NotFound, "token not found", ErrorDetail::TokenNotFound});
+        }
+        pro::ACLTokenInfoResponse response;
+        set_token(*token, response.mutable_token());
+        call->reply(response);
+      });
 }
 
 void Handlers::list_tokens(const CallPtr& call, const grpc::ByteBuffer&) const {

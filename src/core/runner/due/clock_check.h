@@ -44,8 +44,8 @@ class ClockCheck {
   const std::function<bool()> may_be_behind_;
   JobWalk walk_;
   Term term_{services_};
-  Instant recorded_at_;       // Zero unless the correction has yet to begin.
-  Instant corrected_from_;    // What it was when the correction began.
+  Instant recorded_at_;     // Zero unless the correction has yet to begin.
+  Instant corrected_from_;  // What it was when the correction began.
 };
 
 }  // namespace dkron::runner

@@ -77,6 +77,7 @@ class Term {
 
   // See raft::Node::propose.
   template <class Then>
+  // NOLINTNEXTLINE(performance-unnecessary-value-param): the commands are moved.
   void propose(std::vector<raft::Command> commands, Then then, bool may_linger = false) {
     DK_ASSERT(propose_ != nullptr && !commands.empty());
     if (is_active()) propose_(std::move(commands), guard(std::move(then)), may_linger);

@@ -55,7 +55,7 @@ class JobExpiry {
   bool is_checking_ = false;             // A read or a proposal is pending.
   bool has_changed_ = false;             // Any job, since the latest read began.
   Duration wakes_at_ = Duration::max();  // Steady time.
-  Instant leading_since_;     // The end of the latest outage.
+  Instant leading_since_;                // The end of the latest outage.
   Instant next_check_at_;
   std::priority_queue<Check, std::deque<Check>, std::greater<>> checks_;
   // On a virtual clock, jobs that can still run are not polled. They wait here until a job changes.

@@ -23,7 +23,7 @@ struct ResumePlan {
   std::vector<std::string> uncertain{};  // Those of them that need include_may_have_run.
   // Set if the request is refused as a whole. Completes "The run cannot be changed, because ...".
   std::string refusal{};
-  bool is_at_limit = false;  // Only max_active_runs is the reason for that.
+  bool is_at_limit = false;    // Only max_active_runs is the reason for that.
   bool needs_consent = false;  // The refusal goes away with include_may_have_run.
 };
 
