@@ -22,10 +22,13 @@ beforeAll(async () => {
   await lost.start(survivor);
   await Promise.all([survivor.leader(), lost.leader()]);
   await survivor.set('report', 'true', { owner: '<img src=x>' });
-  await survivor.set('failing', 'echo no luck; exit 1', { schedule: '* * * * * *' });
+  await survivor.set('failing', 'echo no luck; exit 1');
   await survivor.set('tick', 'true', { schedule: '* * * * * *' });
   await survivor.run('failing');
-  await survivor.set('once', 'true', { schedule: `@at ${new Date(Date.now() + 5_000).toISOString()}` });
+  // Both are first due after the loss, so that neither has a run in progress then.
+  const soon = new Date(Date.now() + 5_000).toISOString();
+  await survivor.set('failing', 'echo no luck; exit 1', { schedule: '* * * * * *', starts_at: soon });
+  await survivor.set('once', 'true', { schedule: `@at ${soon}` });
   await lost.call('GET', '/v1/jobs/once?consistent=true');
   await lost.kill();
 });
@@ -38,7 +41,12 @@ test('without a leader a phone shows what works, and disables the rest', async (
   const seen = await open(survivor, '/', PHONE);
   const { page } = seen;
   const attention = page.locator('.troubles');
-  // The failing job has the same schedule as this one, so both are late.
+  // The failing job is late as well, and is still listed only once.
+  await attention.getByRole('link', { name: 'tick' }).waitFor();
+  await expect
+    .poll(() => survivor.call('GET', '/v1/jobs/failing?with_troubles=true'), { timeout: 30_000 })
+    .toMatchObject({ troubles: ['failing', 'late'] });
+  await page.reload();
   await attention.getByRole('link', { name: 'tick' }).waitFor();
   expect(await attention.getByRole('link', { name: 'failing' }).count()).toBe(1);
   for (const [route, ...names] of [
