@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "lib/base/clock.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/base64.h"
 #include "lib/base/try.h"
 #include "lib/cloud/aws_credentials.h"
@@ -41,7 +42,8 @@ std::optional<Error> find_s3_error(const net::FetchResult& response) {
   const std::string text = error ? fmt::format("{}: {}", code, error.child_value("Message"))
                                  : fmt::format("status {}", response.status);
   return Error{is_temporary ? ErrorCode::Unavailable : ErrorCode::InvalidArgument,
-               text.substr(0, kS3MessageLimitBytes)};
+               text.substr(0, kS3MessageLimitBytes),
+               code == "NoSuchKey" ? ErrorDetail::NoSuchObject : ErrorDetail::None};
 }
 
 // A bucket with Object Lock refuses uploads without it. A system in FIPS mode has no MD5.

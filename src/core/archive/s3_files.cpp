@@ -103,8 +103,8 @@ Result<void> upload_and_check(S3Client& client, const Path& file, const std::str
 
 tl::unexpected<Error> s3_failure(std::string_view action, const config::S3Location& location,
                                  const Error& error) {
-  return fail(ErrorCode::Io,
-              fmt::format("cannot {} {}: {}", action, location.url(), error.message));
+  return fail(ErrorCode::Io, fmt::format("cannot {} {}: {}", action, location.url(), error.message),
+              error.detail);
 }
 
 Result<void> visit_listing(S3Client& client, const config::S3Location& prefix,

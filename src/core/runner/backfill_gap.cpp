@@ -58,16 +58,16 @@ Duration default_gap(const model::Job& job, const TimeZone& server_zone) {
 
 }  // namespace
 
-Result<std::string> find_backfill_obstacle(const store::Reader& reader, const model::Job& job,
-                                           const TimeZone& server_zone, Instant now) {
+Result<BackfillObstacle> find_backfill_obstacle(const store::Reader& reader, const model::Job& job,
+                                                const TimeZone& server_zone, Instant now) {
   DK_ASSIGN(const auto rows, state::find_job_rows(reader, job.uid));
-  if (!rows) return "";
+  if (!rows) return BackfillObstacle{};
   const state::StartRequest request{state::RunKind::Backfill, now, now};
   DK_ASSIGN(const auto facts,
             state::read_start_facts(reader, rows->definition, rows->state, request));
   const state::Verdict verdict = state::may_start(facts, request);
-  if (!verdict.starts()) return std::string(verdict.awaited);
-  if (facts.job.concurrency == state::Concurrency::Allow) return "";
+  if (!verdict.starts()) return BackfillObstacle{std::string(verdict.awaited)};
+  if (facts.job.concurrency == state::Concurrency::Allow) return BackfillObstacle{};
   DK_ASSIGN(const auto blocked, read_blocked_jobs(reader, job));
   DK_ASSIGN(const auto length, estimate_run_length(reader, job));
   for (const model::Job& one : blocked) {
@@ -76,10 +76,12 @@ Result<std::string> find_backfill_obstacle(const store::Reader& reader, const mo
     if (one.next - now >= needed) continue;
     const Duration shown =
         needed < seconds(10) ? needed - needed % milliseconds(10) : needed - needed % seconds(1);
-    return "a gap of " + format_duration(shown) + " between regular runs; the next one is at " +
-           format_rfc3339(one.next);
+    return BackfillObstacle{"a gap of " + format_duration(shown) +
+                                " between regular runs; the next one is at " +
+                                format_rfc3339(one.next),
+                            true};
   }
-  return "";
+  return BackfillObstacle{};
 }
 
 }  // namespace dkron::runner

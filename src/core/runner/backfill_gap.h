@@ -13,8 +13,12 @@
 
 namespace dkron::runner {
 
-// What the backfill waits for, as it is shown to users. Empty: a run may start.
-Result<std::string> find_backfill_obstacle(const store::Reader& reader, const model::Job& job,
-                                           const TimeZone& server_zone, Instant now);
+struct BackfillObstacle {
+  std::string awaited{};  // As it is shown to users. Empty: a run may start.
+  bool is_gap = false;    // A regular run is due too soon.
+};
+
+Result<BackfillObstacle> find_backfill_obstacle(const store::Reader& reader, const model::Job& job,
+                                                const TimeZone& server_zone, Instant now);
 
 }  // namespace dkron::runner

@@ -61,8 +61,9 @@ class BackfillTest : public testing_support::LeaderFixture {
   store::Backfill backfill() const { return **state::find_backfill(bench_.store.reader(), uid_); }
   model::Job job() const { return **state::find_job(bench_.store.reader(), uid_); }
   std::string obstacle() const {
-    return *find_backfill_obstacle(bench_.store.reader(), job(), TimeZone::utc(),
-                                   leader_.clock.wall());
+    return find_backfill_obstacle(bench_.store.reader(), job(), TimeZone::utc(),
+                                  leader_.clock.wall())
+        ->awaited;
   }
 
   store::JobDefinition job_ = [] {

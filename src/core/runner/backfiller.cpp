@@ -97,7 +97,7 @@ Result<Backfiller::Next> Backfiller::read_next(const store::Reader& reader, std:
   const std::uint32_t running = state::running_of(next.backfill);
   if (running >= parallel) return next;
   DK_ASSIGN(const auto obstacle, find_backfill_obstacle(reader, next.job, zone, now));
-  if (!obstacle.empty()) return next;
+  if (!obstacle.awaited.empty()) return next;
   DK_ASSIGN(const auto times, state::read_backfill_times(reader, uid));
   for (std::size_t i = next.backfill.launched();
        i < times.size() && running + next.times.size() < parallel; ++i)

@@ -33,6 +33,11 @@ constexpr auto kDetailRows = std::to_array<DetailRow>({
     {ErrorDetail::OutcomeUnknown, "outcome_unknown", ""},
     {ErrorDetail::Unreachable, "unreachable", ""},
     {ErrorDetail::UnknownContext, "unknown_context", ""},
+    {ErrorDetail::TooManyTimes, "too_many_times", "which is the limit for one backfill"},
+    {ErrorDetail::NoSuchObject, "no_such_object", ""},
+    {ErrorDetail::UnknownAuthority, "unknown_authority", ""},
+    {ErrorDetail::CertificateNotCurrent, "certificate_not_current", ""},
+    {ErrorDetail::ConnectionClosed, "connection_closed", ""},
 });
 
 }  // namespace

@@ -26,12 +26,18 @@ enum class ErrorDetail : std::uint8_t {
   UnknownServer = 10,     // It is not in the Raft configuration.
   StepMayBeRunning = 11,  // A resume needs include_may_have_run.
   InvalidTime = 12,
-  // Only the command line sets these. They outlast a change of the ErrorCode.
+  // These outlast a change of the ErrorCode.
   CredentialsRefused = 13,  // They are missing or wrong.
   PermissionDenied = 14,
   OutcomeUnknown = 15,
   Unreachable = 16,  // The request got no response.
   UnknownContext = 17,
+  TooManyTimes = 18,  // For one backfill.
+  // Of a request that this process has sent.
+  NoSuchObject = 19,  // In S3.
+  UnknownAuthority = 20,
+  CertificateNotCurrent = 21,  // It has expired, or is not yet valid.
+  ConnectionClosed = 22,
 };
 
 // "no_leader".

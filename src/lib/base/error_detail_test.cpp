@@ -6,7 +6,7 @@ namespace dkron {
 namespace {
 
 TEST(ErrorDetail, every_detail_comes_back_from_its_name) {
-  for (int number = 0; number <= static_cast<int>(ErrorDetail::UnknownContext); ++number) {
+  for (int number = 0; number <= static_cast<int>(ErrorDetail::ConnectionClosed); ++number) {
     const auto detail = static_cast<ErrorDetail>(number);
     EXPECT_EQ(read_error_detail(to_string(detail), "any text"), detail) << number;
   }

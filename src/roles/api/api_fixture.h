@@ -31,6 +31,7 @@ class FakeControl final : public state::Control {
   std::string leader_name() const override { return "node1"; }
 
   std::optional<Error> refusal;
+  std::string refused_job;  // The only one whose cancellation gets the refusal.
   std::vector<std::string> restored;
   std::vector<state::RunJob> runs;
   std::function<void()> on_applied;
@@ -57,6 +58,10 @@ class FakeControl final : public state::Control {
   Result<state::Response> execute(const state::RunJob& request) {
     runs.push_back(request);
     return fail(ErrorCode::Unavailable, "no leader");
+  }
+  Result<state::Response> execute(const state::CancelRuns& request) {
+    if (refusal && request.name == refused_job) return fail(*refusal);
+    return std::uint32_t{1};
   }
   Result<state::Response> execute(const state::Write& write) {
     const TimeZone zone = TimeZone::utc();

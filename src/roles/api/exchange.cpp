@@ -3,6 +3,7 @@
 #include "core/state/control.h"
 #include "domain/model/jobs/job_json.h"
 #include "lib/base/assert.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/unknown_outcome.h"
 #include "lib/net/http/http_response.h"
@@ -43,8 +44,10 @@ Response Exchange::error_response(Error error) {
     return error_response(412, error);
   }
   audit_.outcome = auth::outcome_of(error.code);
-  if (error.code == ErrorCode::OutcomeUnknown && request_.method != net::Method::Get)
+  if (error.code == ErrorCode::OutcomeUnknown && request_.method != net::Method::Get) {
     error.message = as_unknown_outcome(error.message);
+    error.detail = ErrorDetail::OutcomeUnknown;
+  }
   return error_response(http_status(error.code), error);
 }
 

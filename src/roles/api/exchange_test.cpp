@@ -60,16 +60,20 @@ TEST(Exchange, an_error_names_its_code_and_detail) {
             "412/conflict/failed_condition");
 }
 
-TEST(Exchange, the_code_says_that_the_outcome_is_unknown_whenever_the_text_does) {
+TEST(Exchange, the_code_says_that_the_outcome_is_unknown_only_if_a_write_may_be_done) {
   const Error lost{ErrorCode::OutcomeUnknown, "lost"};
   const auto write = response_to(net::Method::Post, lost);
   EXPECT_TRUE(says_outcome_unknown(write.body));
-  EXPECT_EQ(labels_of(write), "503/outcome unknown/none");
+  EXPECT_EQ(labels_of(write), "503/outcome unknown/outcome_unknown");
   const auto read = response_to(net::Method::Get, lost);
   EXPECT_EQ(read.body, "lost");
   EXPECT_EQ(labels_of(read), "503/unavailable/none");
-  const Error resent{ErrorCode::Conflict, as_unknown_outcome("refused")};
-  EXPECT_EQ(labels_of(response_to(net::Method::Post, resent)), "409/outcome unknown/none");
+  const Error resent{ErrorCode::Conflict, as_unknown_outcome("refused"),
+                     ErrorDetail::OutcomeUnknown};
+  EXPECT_EQ(labels_of(response_to(net::Method::Post, resent)),
+            "409/outcome unknown/outcome_unknown");
+  const Error quoting{ErrorCode::InvalidArgument, "unknown field \"the outcome is unknown\""};
+  EXPECT_EQ(labels_of(response_to(net::Method::Post, quoting)), "400/invalid argument/none");
 }
 
 TEST(Exchange, the_help_link_follows_the_detail_and_not_the_text) {

@@ -1,7 +1,7 @@
 #include "roles/api/response.h"
 
 #include "lib/base/assert.h"
-#include "lib/base/text/unknown_outcome.h"
+#include "lib/base/error_detail.h"
 
 namespace dkron::api {
 
@@ -38,13 +38,12 @@ Response Response::later() {
   return response;
 }
 
-// The manual promises the words "the outcome is unknown" for exactly the requests that may have
-// taken effect, so the code agrees with them. They also come with the status of a resent write's
-// refusal, and a read has no outcome.
+// The detail marks the requests that may have taken effect. That includes a resent write that was
+// then refused, and no read.
 Response Response::as_error(const Error& error) && {
   DK_ASSERT(http.status >= 400);
   code = error.code == ErrorCode::OutcomeUnknown ? ErrorCode::Unavailable : error.code;
-  if (says_outcome_unknown(error.message)) code = ErrorCode::OutcomeUnknown;
+  if (error.detail == ErrorDetail::OutcomeUnknown) code = ErrorCode::OutcomeUnknown;
   detail = error.detail;
   return std::move(*this);
 }

@@ -23,7 +23,7 @@ Error after_unknown_attempt(Error error) {
     error.message = std::string(kLeaderLost) + "; " + error.message;
   if (error.code == ErrorCode::Unavailable || error.code == ErrorCode::Overloaded)
     error.code = ErrorCode::OutcomeUnknown;
-  return {error.code, as_unknown_outcome(error.message)};
+  return {error.code, as_unknown_outcome(error.message), ErrorDetail::OutcomeUnknown};
 }
 
 }  // namespace

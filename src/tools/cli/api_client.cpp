@@ -48,16 +48,17 @@ std::string tls_advice(const std::string& base_url, const ApiClient::TlsFiles& t
   const auto mentions = [&cause](std::string_view text) {
     return cause.message.find(text) != std::string::npos;
   };
-  if (mentions("expired or is not yet valid")) {
+  if (cause.detail == ErrorDetail::CertificateNotCurrent) {
     return clock_advice(tls.trusted,
                         "Correct the clock here or on the server. A server with managed "
                         "credentials then renews its certificate; any other may need a new one");
   }
+  // These are OpenSSL's words.
   if (mentions("alert certificate expired") || mentions("alert bad certificate"))
     return clock_advice(tls.certificate, "Check the server's clock, and the client certificate");
-  if (mentions("unknown authority"))
+  if (cause.detail == ErrorDetail::UnknownAuthority)
     return "Set --trusted-ca-file or DKRON_TRUSTED_CA_FILE to the certificate of the server's CA";
-  if (base_url.starts_with("http://") && (mentions("connection reset") || mentions("EOF")))
+  if (base_url.starts_with("http://") && cause.detail == ErrorDetail::ConnectionClosed)
     return "If the server uses TLS, start the address with https://";
   return {};
 }

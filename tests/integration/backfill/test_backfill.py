@@ -71,6 +71,18 @@ class Backfill(ClusterTest):
         started = server.call("POST", "/v1/jobs/a/backfill", {"from": "2020-01-02", "to": "2020-01-03"})
         self.assertEqual((started.status, started.json["total"]), (202, 1))
 
+    def test_it_says_what_to_do_if_regular_runs_leave_no_gap(self):
+        server = self.enterContext(contextlib.closing(Server())).start()
+        wait_for_version(server)
+        server.set_job("busy", "sleep 0.9", schedule="* * * * * *", concurrency="forbid")
+        eventually(lambda: server.get("/v1/jobs/busy")["success_count"], "a run has shown how long it takes")
+        path = "/v1/jobs/busy/backfill"
+        request = {"from": "2024-03-01T00:00:00Z", "to": "2024-03-01T00:00:30Z"}
+        self.assertEqual(server.call("POST", path, request).status, 202)
+        eventually(lambda: server.get(path).get("waits_for_gap"), "it waits for a gap")
+        eventually(lambda: "disable the job until the backfill ends" in
+                   run_dkron("job", "backfill", "busy", "--api-addr", server.address).stdout, "the advice")
+
     def test_a_restore_and_a_cancel_end_it(self):
         server = self.cluster(servers=1).start().wait_leader()
         wait_for_version(server)

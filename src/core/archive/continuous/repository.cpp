@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "core/archive/part_file.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/scratch.h"
 #include "lib/base/try.h"
 
@@ -69,7 +70,7 @@ Result<void> Repository::download(const std::string& name, const OnRecord& on_re
   const Path file = scratch->path() / "download";
   auto fetched = download_file(login_.client(), object, file);
   if (fetched) return read_records(file, name, on_record);
-  if (fetched.error().message.find(": NoSuchKey:") == std::string::npos) return fetched;
+  if (fetched.error().detail != ErrorDetail::NoSuchObject) return fetched;
   return fail(ErrorCode::NotFound, "the file is missing");
 }
 

@@ -44,6 +44,7 @@ std::string describe_cause(const DeadlineView& view) {
 void hide_jobs(const std::function<bool(const std::string&)>& is_shown, DeadlineView* view) {
   if (!view->culprit.empty() && !is_shown(view->culprit)) {
     view->culprit.clear();
+    view->was_culprit_held = false;
     view->cause = view->needs_help ? "a step above blocks it" : "a step above delays it";
   }
   if (!is_shown(view->root)) view->root = "(hidden)";
@@ -78,7 +79,7 @@ store::UpdateDeadlinesCommand::Report make_report(const std::vector<DeadlineView
     text += "\nTo see what it needs: dkron job explain " + view.root;
   } else if (view.is_stopped) {
     text += "\nIf the work is still to be done: ";
-    if (view.cause.ends_with("(held)")) text += "dkron job release " + view.culprit + ", and then ";
+    if (view.was_culprit_held) text += "dkron job release " + view.culprit + ", and then ";
     text += repair_command(view);
   }
   if (views.size() > 1) {

@@ -36,6 +36,7 @@ struct DeadlineView {
   bool has_pipeline_run = false;
   bool is_stopped = false;    // Removing the cause is not enough to make it run.
   bool awaits_needs = false;  // Its root starts by itself once they are met.
+  bool was_culprit_held = false;
 
   bool is_in_danger() const { return status <= Status::AtRisk; }
 };

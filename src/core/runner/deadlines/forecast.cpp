@@ -129,6 +129,7 @@ std::vector<StepForecast> forecast_steps(const state::PipelineGraph& graph,
     StepForecast step = follow_parents(graph, steps, id);
     step.end = std::max(step.end, scheduled_at);
     step.is_final = known.phase > Phase::Running;
+    step.was_held = known.was_held;
     const bool may_run = step.fate == Fate::Succeeds;
     if (known.phase == Phase::Pending) {
       if (may_run) forecast_pending(known, id, time, &step);

@@ -54,6 +54,7 @@ struct StepFacts {
   Duration typical{0};
   bool has_durations = false;
   state::JobFacts job{};
+  bool was_held = false;  // A hold stopped it.
 };
 
 struct StepForecast {
@@ -67,6 +68,7 @@ struct StepForecast {
   state::StepId critical_parent = state::kRootStep;
   state::StepId culprit = state::kRootStep;  // That stops or delays it.
   std::string cause{};                       // Set for a culprit.
+  bool was_held = false;
 
   // Zero if it has ended, will not run, or cannot be estimated.
   Instant expected_end() const;

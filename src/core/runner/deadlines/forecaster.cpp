@@ -20,10 +20,13 @@ StepFacts stopped_step(std::string cause) {
   return {.phase = StepFacts::Phase::Stopped, .cause = std::move(cause)};
 }
 
-std::string skip_cause(store::LedgerRow::Reason reason) {
-  if (reason == store::LedgerRow::NONE) return "did not succeed";
-  return (state::may_have_run(reason) ? "has no known result (" : "did not run (") +
-         std::string(state::reason_name(reason)) + ")";
+StepFacts skipped_step(store::LedgerRow::Reason reason) {
+  if (reason == store::LedgerRow::NONE) return stopped_step("did not succeed");
+  StepFacts facts =
+      stopped_step((state::may_have_run(reason) ? "has no known result (" : "did not run (") +
+                   std::string(state::reason_name(reason)) + ")");
+  facts.was_held = reason == store::LedgerRow::HELD;
+  return facts;
 }
 
 StepFacts facts_of_ended_step(const store::PipelineStep& step) {
@@ -31,7 +34,7 @@ StepFacts facts_of_ended_step(const store::PipelineStep& step) {
   const state::StepPhase phase = state::phase_of(step);
   if (phase == state::StepPhase::Succeeded) return {StepFacts::Phase::Succeeded, end};
   if (phase == state::StepPhase::Replaced) return stopped_step("was replaced by a newer run");
-  if (phase != state::StepPhase::Failed) return stopped_step(skip_cause(step.reason()));
+  if (phase != state::StepPhase::Failed) return skipped_step(step.reason());
   const char* cause = step.never_started() ? "could not be started on any node" : "failed";
   if (step.is_lost()) cause = "was lost";
   if (step.outcome() == store::RunSummary::CANCELED) cause = "was canceled";
@@ -272,8 +275,7 @@ Result<StepFacts> Forecaster::read_root(Instant scheduled_at, TimeForecast* resu
     return follow_needs(root->definition, scheduled_at, std::move(pending), result);
   }
   if (row->group() == 0) {
-    return row->reason() == store::LedgerRow::QUEUED ? pending
-                                                     : stopped_step(skip_cause(row->reason()));
+    return row->reason() == store::LedgerRow::QUEUED ? pending : skipped_step(row->reason());
   }
   result->root_run = row->group();
   // The pipeline run is no longer kept, so its steps are unknown.

@@ -66,6 +66,7 @@ Result<void> add_forecast(const TimeForecast& forecast, Instant now, DeadlineVie
   view->cause = forecast.steps[step.culprit].cause;
   if (!view->cause.empty()) {
     view->culprit = forecast.graph()[step.culprit].job();
+    view->was_culprit_held = forecast.steps[step.culprit].was_held;
   } else if (view->needs_help) {
     view->cause = "a backfill has left it out";
   } else {

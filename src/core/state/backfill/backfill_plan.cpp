@@ -15,6 +15,7 @@
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/try.h"
 #include "lib/cron/following.h"
 
@@ -88,9 +89,11 @@ Result<std::vector<Instant>> list_times(const model::Job& job, const cron::Sched
                      ", which is in the future; a backfill runs only past times");
     }
     if (times.size() == kBackfillTimesLimit) {
-      return invalid(std::string(kTooManyTimesError) + std::to_string(kBackfillTimesLimit) +
-                     " scheduled times, which is the limit for one backfill; end it at " +
-                     format_rfc3339(times.back() - delay) + " or earlier");
+      return fail(ErrorCode::InvalidArgument,
+                  "the range has more than " + std::to_string(kBackfillTimesLimit) +
+                      " scheduled times, which is the limit for one backfill; end it at " +
+                      format_rfc3339(times.back() - delay) + " or earlier",
+                  ErrorDetail::TooManyTimes);
     }
     times.push_back(time);
   }

@@ -6,7 +6,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "backfill.pb.h"
@@ -18,8 +17,6 @@ namespace dkron::state {
 
 // These limits are part of the replicated semantics.
 inline constexpr std::uint32_t kBackfillTimesLimit = 10'000;
-// How the error for a range with more times begins. `dkron catch-up` recognizes it.
-inline constexpr std::string_view kTooManyTimesError = "the range has more than ";
 inline constexpr std::uint32_t kBackfillParallelLimit = 100;
 // The backfilled times that a job's ledger keeps.
 inline constexpr std::uint32_t kBackfilledRowsLimit = 2 * kBackfillTimesLimit;

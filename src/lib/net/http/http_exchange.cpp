@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "lib/base/clock.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/go_text.h"
 #include "lib/net/dead_peer.h"
 #include "lib/net/direct/curl_reader.h"
@@ -25,6 +26,7 @@
 #include "lib/net/http/http_url.h"
 #include "lib/net/http/peer_text.h"
 #include "lib/net/tls/client_trust.h"
+#include "lib/net/tls/handshake_failure.h"
 
 namespace dkron::net {
 namespace {
@@ -82,10 +84,10 @@ class Exchange::Impl final : public ResponseSink {
   void finish_headers();
   bool refuses_resend();
 
-  tl::unexpected<Error> failed(const Hop& hop, ErrorCode code, std::string_view text) const;
+  tl::unexpected<Error> failed(const Hop& hop, ErrorCode code, std::string_view text,
+                               ErrorDetail detail = ErrorDetail::None) const;
   tl::unexpected<Error> transport_error(const Hop& hop, CURLcode code);
   std::string socket_error(std::string_view call, int error) const;
-  std::string tls_error(CURLcode code);
   std::string connection_ends();
 
   static std::size_t on_header(char* data, std::size_t size, std::size_t count,
@@ -448,14 +450,14 @@ curl_socket_t Exchange::Impl::open_socket(void* self, curlsocktype,
 
 // `Get "http://host/": text`, with the method in Go's spelling.
 tl::unexpected<Error> Exchange::Impl::failed(const Hop& hop, ErrorCode code,
-                                             std::string_view text) const {
+                                             std::string_view text, ErrorDetail detail) const {
   std::string operation = hop.method;
   for (std::size_t i = 1; i < operation.size(); ++i) {
     if (operation[i] >= 'A' && operation[i] <= 'Z')
       operation[i] = static_cast<char>(operation[i] + 32);
   }
   const std::string url = options_.hides_url ? url_origin(hop.url) : without_password(hop.url);
-  return fail(code, fmt::format("{} {}: {}", operation, go::quote(url), text));
+  return fail(code, fmt::format("{} {}: {}", operation, go::quote(url), text), detail);
 }
 
 std::string Exchange::Impl::socket_error(std::string_view call, int error) const {
@@ -480,23 +482,6 @@ std::string Exchange::Impl::connection_ends() {
   };
   return text(CURLINFO_LOCAL_IP, CURLINFO_LOCAL_PORT) + "->" +
          text(CURLINFO_PRIMARY_IP, CURLINFO_PRIMARY_PORT);
-}
-
-std::string Exchange::Impl::tls_error(CURLcode code) {
-  const std::string_view details = error_text_;
-  if (details.find("wrong version number") != details.npos) {
-    return "http: server gave HTTP response to HTTPS client";
-  }
-  if (code != CURLE_PEER_FAILED_VERIFICATION) return "tls: " + std::string(details);
-  const std::string prefix = "tls: failed to verify certificate: x509: ";
-  const auto says = [details](std::string_view word) { return details.find(word) != details.npos; };
-  if (says("self-signed") || says("self signed") || says("unable to get")) {
-    return prefix + "certificate signed by unknown authority";
-  }
-  if (says("expired") || says("not yet valid")) {
-    return prefix + "certificate has expired or is not yet valid";
-  }
-  return prefix + std::string(details);
 }
 
 tl::unexpected<Error> Exchange::Impl::transport_error(const Hop& hop, CURLcode code) {
@@ -532,14 +517,16 @@ tl::unexpected<Error> Exchange::Impl::transport_error(const Hop& hop, CURLcode c
                                 kResponseHeaderLimitBytes));
     case CURLE_BAD_CONTENT_ENCODING:
       return failed(hop, ErrorCode::Io, "cannot decode the response's Transfer-Encoding");
-    case CURLE_GOT_NOTHING: return failed(hop, ErrorCode::Unavailable, "EOF");
+    case CURLE_GOT_NOTHING:
+      return failed(hop, ErrorCode::Unavailable, "EOF", ErrorDetail::ConnectionClosed);
     case CURLE_PARTIAL_FILE: return fail(ErrorCode::Io, "unexpected EOF");
     case CURLE_RECV_ERROR:
     case CURLE_SEND_ERROR:
       if (error == ECONNRESET ||
           std::string_view(error_text_).find("reset") != std::string_view::npos) {
         return failed(hop, ErrorCode::Unavailable,
-                      "read tcp " + connection_ends() + ": read: connection reset by peer");
+                      "read tcp " + connection_ends() + ": read: connection reset by peer",
+                      ErrorDetail::ConnectionClosed);
       }
       return failed(hop, ErrorCode::Unavailable, error_text_);
     case CURLE_UNSUPPORTED_PROTOCOL:
@@ -550,7 +537,10 @@ tl::unexpected<Error> Exchange::Impl::transport_error(const Hop& hop, CURLcode c
     case CURLE_PEER_FAILED_VERIFICATION:
     case CURLE_SSL_CERTPROBLEM:
     case CURLE_SSL_CACERT_BADFILE:
-    case CURLE_SSL_CIPHER: return failed(hop, ErrorCode::Io, tls_error(code));
+    case CURLE_SSL_CIPHER: {
+      const Error cause = handshake_failure(error_text_, code == CURLE_PEER_FAILED_VERIFICATION);
+      return failed(hop, cause.code, cause.message, cause.detail);
+    }
     default:
       return failed(hop, ErrorCode::Io,
                     error_text_[0] == '\0' ? curl_easy_strerror(code) : error_text_);

@@ -158,18 +158,21 @@ Result<std::string> backfill_need_text(const store::Reader& reader, const auth::
          format_rfc3339(needs.deadline.floor_seconds()) + ": " + state::describe_need(needs.unmet);
 }
 
-Result<std::string> backfill_waits_for(const store::Reader& reader, const auth::Principal& caller,
-                                       const model::Job& job, const store::Backfill& backfill,
-                                       Instant now) {
-  if (!state::has_pending(backfill) || state::running_of(backfill) > 0) return "";
-  auto obstacle = runner::find_backfill_obstacle(reader, job, TimeZone::local(), now);
-  if (obstacle && obstacle->empty() && !job.needs.empty())
-    obstacle = backfill_need_text(reader, caller, job, backfill, now);
-  if (!obstacle || !obstacle->empty()) return obstacle;
+Result<runner::BackfillObstacle> backfill_waits_for(const store::Reader& reader,
+                                                    const auth::Principal& caller,
+                                                    const model::Job& job,
+                                                    const store::Backfill& backfill, Instant now) {
+  if (!state::has_pending(backfill) || state::running_of(backfill) > 0)
+    return runner::BackfillObstacle{};
+  DK_ASSIGN(auto obstacle, runner::find_backfill_obstacle(reader, job, TimeZone::local(), now));
+  if (obstacle.awaited.empty() && !job.needs.empty()) {
+    DK_ASSIGN(obstacle.awaited, backfill_need_text(reader, caller, job, backfill, now));
+  }
   const Instant active_at =
       std::max({model::get_time(backfill.started_at()), job.last_success, job.last_error});
-  return now - active_at > kBackfillStalledAfter ? "a node that matches the job and has capacity"
-                                                 : "";
+  if (obstacle.awaited.empty() && now - active_at > kBackfillStalledAfter)
+    obstacle.awaited = "a node that matches the job and has capacity";
+  return obstacle;
 }
 
 Result<std::string> backfill_json(const JobBackend& jobs, const store::Reader& reader,
@@ -207,7 +210,8 @@ Result<std::string> backfill_json(const JobBackend& jobs, const store::Reader& r
     json.field("finished_at", nullptr);
   }
   json.field("cancelled_by", backfill.canceled_by());
-  json.field("waiting_for", waits_for);
+  json.field("waiting_for", waits_for.awaited);
+  if (!waits_for.awaited.empty()) json.field("waits_for_gap", waits_for.is_gap);
   return json.field("warnings", backfill_warnings(jobs, job, backfill.warnings())).take();
 }
 

@@ -1,5 +1,6 @@
 // /v1/nodes and /v1/credentials: the node registry, key rotation and the recovery kit.
 #include <algorithm>
+#include <boost/json.hpp>
 
 #include "core/state/typed_rows.h"
 #include "lib/base/error_detail.h"
@@ -98,7 +99,8 @@ JsonWriter grant_json(const store::NodeIdentity& identity) {
 
 std::string granted_tags_json(const store::NodeIdentity& identity) {
   const std::map<std::string, std::string> tags(identity.tags().begin(), identity.tags().end());
-  return JsonWriter().value(tags).take();
+  // Audit records quote it, so it must not have JsonWriter's escapes for HTML.
+  return boost::json::serialize(boost::json::value_from(tags));
 }
 
 void add_managed_route(Router& router, const Services& services, net::Method method,

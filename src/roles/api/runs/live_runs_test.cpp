@@ -1,4 +1,5 @@
 #include "core/state/views.h"
+#include "lib/base/error_detail.h"
 #include "roles/api/api_fixture.h"
 
 namespace dkron::api {
@@ -53,6 +54,26 @@ TEST_F(LiveRunsTest, an_output_is_followed_as_fast_as_the_client_reads) {
   EXPECT_EQ(reads, kParts + 1);
   EXPECT_GT(taken.size(), kParts * model::OutputPart::kLimitBytes);
   EXPECT_FALSE(stream->is_open());
+}
+
+// A client sends a request again if it was refused with `no_leader`, and would cancel later runs.
+TEST_F(LiveRunsTest, a_partial_cancel_does_not_look_like_a_refusal) {
+  std::int64_t group = 10;
+  for (const std::string name : {"a", "b"}) {
+    add(R"({"schedule":"@manually","name":")" + name + "\"}");
+    store::ManualRunCommand run;
+    run.set_name(name);
+    run.set_group(++group);
+    run.add_targets("n1");
+    bench_.apply(state::Kind::ManualRun, run);
+  }
+  follow();
+  control_.refusal = Error{ErrorCode::Unavailable, "no leader", ErrorDetail::NoLeader};
+  control_.refused_job = "b";
+  const net::Response response = ask(Method::Post, "/v1/busy/cancel?all=true");
+  EXPECT_EQ(response.status, 503);
+  EXPECT_EQ(response.body, "the runs of only 1 of 2 jobs were canceled; job b: no leader");
+  EXPECT_EQ(net::find_header(response.headers, "X-Dkron-Error-Detail"), "none");
 }
 
 }  // namespace

@@ -47,6 +47,7 @@ struct MissedTimes {
   Instant last_missed;
   std::set<std::string> reasons;
   std::string obstacle;
+  ErrorDetail obstacle_detail = ErrorDetail::None;
 
   // Oldest first.
   void add(Instant from, Instant to, std::uint64_t number, bool is_uncertain,
@@ -122,6 +123,7 @@ struct MissedSearch {
     const auto plan = state::plan_backfill(reader, job, request, TimeZone::local(), now);
     if (!plan) {
       recorded.obstacle = plan.error().message;
+      recorded.obstacle_detail = plan.error().detail;
       return recorded;
     }
     LedgerRow disabled;
@@ -199,6 +201,8 @@ struct MissedSearch {
     json.field("last_missed", times.count > 0 ? std::optional(times.last_missed) : std::nullopt);
     json.field("reasons", times.reasons).field("has_dependents", !job->dependent_jobs.empty());
     json.field("obstacle", obstacle.empty() ? times.obstacle : obstacle);
+    if (obstacle.empty() && !times.obstacle.empty())
+      json.field("obstacle_detail", to_string(times.obstacle_detail));
     const bool was_in_outage = std::ranges::any_of(rows, [&](const LedgerRow& row) {
       const Instant first = std::max(times.first, model::get_time(row.first()));
       const Instant last = std::min(times.last, model::get_time(row.last()));

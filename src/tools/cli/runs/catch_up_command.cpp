@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "core/state/backfill/backfill_rows.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
@@ -192,7 +192,9 @@ int report_jobs_over_limit(const json::array& jobs) {
   int status = 0;
   for (const json::value& value : jobs) {
     const json::object& job = value.get_object();
-    if (!text_of(job, "obstacle").starts_with(state::kTooManyTimesError)) continue;
+    if (read_error_detail(text_of(job, "obstacle_detail"), text_of(job, "obstacle")) !=
+        ErrorDetail::TooManyTimes)
+      continue;
     print_notes("error: ", {"job " + text_of(job, "job") +
                             " was not caught up: " + text_of(job, "obstacle") + ", with --until"});
     status = 1;
