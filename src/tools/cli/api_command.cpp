@@ -173,7 +173,7 @@ Result<json::object> read_pairs_flag(const Flags& flags, const std::string& name
 
 void print_warning_of(const net::FetchResult& response) {
   const std::string warning(net::find_header(response.headers, "X-Dkron-Warning"));
-  if (!warning.empty()) print_notes("warning: ", {warning});
+  if (!warning.empty()) print_warnings({warning});
 }
 
 Result<std::string> read_input(const std::string& file) {

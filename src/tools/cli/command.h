@@ -1,6 +1,6 @@
 // Command: one word of the command line, its help and what it does.
 //
-// The tree is built in main.cpp; dispatch() finds the command, reads its flags and runs it, or
+// The tree is built in commands.cpp; dispatch() finds the command, reads its flags and runs it, or
 // prints help. Layout and words follow the reference's (spec cli 1, 2); an error is printed once,
 // on stderr, with the usage text only when the flags were wrong; commands that the reference does
 // not have name their --help instead. What all commands have in common is in conventions/, how

@@ -45,7 +45,15 @@ bool precedes_argument(std::string_view before) {
   if (std::ranges::count(before.substr(before.rfind('\n') + 1), '`') % 2 == 1) return true;
   before.remove_suffix(before.ends_with(' ') ? 1 : 0);
   const std::string_view word = before.substr(before.find_last_of(" \n\"") + 1);
-  return word.starts_with("--") || word == "@at";
+  return word.starts_with("--") || word == "@at" || word == "@every";
+}
+
+// The length of a duration such as "24h0m0s" or "1m30.5s" at the start of `text`, or 0.
+std::size_t measure_long_duration(std::string_view text) {
+  const std::string_view word = text.substr(0, text.find_first_of(" \n),;:"));
+  const std::string_view bare = word.substr(0, word.find_last_not_of('.') + 1);
+  const auto length = parse_duration(bare);
+  return length && *length >= minutes(1) && format_duration(*length) == bare ? bare.size() : 0;
 }
 
 }  // namespace
@@ -84,13 +92,16 @@ std::string with_local_times(std::string_view sentences, const TimeZone& zone) {
         sentences.substr(at, sentences.find_first_not_of(kTimeCharacters, at) - at);
     word = word.substr(0, word.find_last_not_of(":.") + 1);
     if (word.empty()) word = sentences.substr(at, 1);
-    const bool starts_word =
-        at == 0 || std::string_view(" \n(").find(sentences[at - 1]) != word.npos;
-    const Instant time = starts_word && go::is_digit(word.front())
-                             ? parse_rfc3339(word).value_or(Instant())
-                             : Instant();
-    if (time.is_zero() || precedes_argument(sentences.substr(0, at))) {
+    const bool starts_number =
+        go::is_digit(word.front()) &&
+        (at == 0 || std::string_view(" \n(").find(sentences[at - 1]) != word.npos);
+    const Instant time = starts_number ? parse_rfc3339(word).value_or(Instant()) : Instant();
+    const std::size_t duration = starts_number ? measure_long_duration(sentences.substr(at)) : 0;
+    if ((time.is_zero() && duration == 0) || precedes_argument(sentences.substr(0, at))) {
       text += word;
+    } else if (duration > 0) {
+      word = sentences.substr(at, duration);
+      text += readable_duration(parse_duration(word).value_or(Duration(0)));
     } else {
       text += time_in_zone(time, zone);
     }

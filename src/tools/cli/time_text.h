@@ -24,9 +24,9 @@ std::string exact_time(Instant time);  // Otherwise RFC 3339, with any fraction 
 std::string shown_duration(Duration length, const std::string& for_programs);
 // An RFC 3339 time whose offset matters, such as that of a job's time zone. A terminal keeps it.
 std::string zoned_time(const std::string& rfc3339);
-// For sentences that a server or a library has written. Otherwise they are unchanged.
+// For the times and durations in sentences of a server or a library. A program gets them unchanged.
 std::string with_shown_times(const std::string& sentences);
-// What that gives on a terminal. Times in `commands`, after a flag and in a schedule stay.
+// What that gives on a terminal. Those in `commands`, after a flag and in a schedule stay.
 std::string with_local_times(std::string_view sentences, const TimeZone& zone);
 
 // "in 3m10s" or "2h5m ago"; "-" for the zero time.

@@ -45,6 +45,7 @@ class DemoTest(unittest.TestCase):
         self.assertIn("there is no node server9", demo.type("stop server2 server9"))
         self.assertIn("cannot start: server2 is running", demo.type("start server2"))
         self.assertIn("outside the demo", demo.type("cd . && dkron demo --port=1"))
+        self.assertIn("outside the demo", demo.type("dkron join"))
         self.assertIn("longer than 64 KiB", demo.type("#" * 70000))
         self.assertEqual(demo.type("freeze server1"), "server1 is frozen\n")
         eventually(lambda: "(leader)" in demo.type("nodes"), "another server leads")

@@ -5,11 +5,12 @@ import json
 import os
 import re
 import select
+import subprocess
 import unittest
 from unittest import mock
 
 from administered_server import ManagedServer
-from harness import DEADLINE_S, eventually, run_dkron
+from harness import BINARY, DEADLINE_S, eventually, run_dkron
 from help_pages import help_pages
 from terminal import Terminal
 
@@ -107,9 +108,27 @@ class Output(unittest.TestCase):
         self.assertEqual(self.data("job apply -", stdin=file)[0]["result"], "created")
         self.assertEqual(self.data(f"snapshot verify {self.snapshot}")["jobs"], 2)
 
-        failed = self.dkron("job delete applied nothing -o json", 1)
-        self.assertEqual(failed.stdout, "")
-        self.assertRegex(failed.stderr, r"job applied deleted\nError: .*not found")
+    def test_a_failure_after_a_change_prints_the_change(self):
+        self.server.set_job("partial")
+        self.dkron("pool apply partial")
+        self.dkron("calendar set partial -", stdin="2030-12-24\n")
+        self.dkron("secret set partial", stdin="hidden value")
+        for line, result in (("job disable", "disabled"), ("job hold --reason=test", "held"),
+                             ("job release", "released"), ("job delete", "deleted"), ("pool pause", "paused"),
+                             ("pool delete", "deleted"), ("calendar delete", "deleted"), ("secret delete", "deleted")):
+            with self.subTest(line):
+                self.assertEqual(self.dkron(f"{line} nothing partial -o json", 1).stdout, "")
+                failed = self.dkron(f"{line} partial nothing -o json", 1)
+                self.assertEqual(json.loads(failed.stdout),
+                                 [{"kind": line.split()[0], "name": "partial", "result": result}])
+                self.assertRegex(failed.stderr, r" partial .*\nError: .*(not found|not exist)")
+
+    def test_a_full_disk_fails_a_command_that_prints_data(self):
+        with open("/dev/full", "w") as full:
+            result = subprocess.run([BINARY, "job", "ls", "-o", "json"], stdout=full, stderr=subprocess.PIPE,
+                                    text=True, env={**os.environ, **self.environment}, timeout=DEADLINE_S)
+        self.assertEqual(result.returncode, 1)
+        self.assertIn("cannot write to standard output", result.stderr)
 
     def test_a_new_secret_is_only_in_the_data(self):
         for line, field in (("keygen", "key"), ("acl token create --name=ci", "secret"),

@@ -71,7 +71,7 @@ Result<json::object> start_backfill(const Flags& flags, const ApiClient& client,
   if (!response) return response;
   if (const json::array* warnings = (*response)["warnings"].if_array()) {
     for (const json::value& warning : *warnings) {
-      if (warning.is_string()) print_notes("warning: ", {std::string(warning.get_string())});
+      if (warning.is_string()) print_warnings({std::string(warning.get_string())});
     }
   }
   return response;
@@ -98,7 +98,7 @@ Result<json::object> wait_for_backfill(const ApiClient& client, const std::strin
     const std::string waits_for = text_of(backfill, "waiting_for");
     progress.update(static_cast<double>(finished) / static_cast<double>(std::max<std::uint64_t>(
                                                         backfill_count(backfill, "total"), 1)),
-                    waits_for.empty() ? "" : "waiting for " + waits_for);
+                    waits_for.empty() ? "" : "waiting for " + with_shown_times(waits_for));
     let_pass(kBackfillPollInterval);
     const auto response = client.ask("GET", job_path(name) + "/backfill?consistent=true");
     if (is_server_away(response) && system_clock().steady() - reached_at < kBackfillOutageLimit)
@@ -155,7 +155,9 @@ std::string backfill_summary(const json::object& backfill) {
     text += ", " + text_of(backfill, "pending") + (status == "running" ? " pending" : " not run");
   const std::string waits_for = text_of(backfill, "waiting_for");
   if (!waits_for.empty()) text += "; waiting for " + with_shown_times(waits_for);
-  if (waits_for.starts_with("a gap"))
+  // Servers up to 1.2.0 send only the text.
+  if (backfill.contains("waits_for_gap") ? is_true(backfill, "waits_for_gap")
+                                         : waits_for.starts_with("a gap"))
     text += ". If the schedule has no such gap, disable the job until the backfill ends";
   return text;
 }

@@ -70,10 +70,15 @@ Result<Reply> save_stopped(const Path& data_directory, const SnapshotLocation& l
   if (!contents) return fail(contents.error());
   if (auto stored = location.store(); !stored) return fail(stored.error());
   print_line("saved and verified " + location.name() + ": " + summary_of(*contents));
-  if (!problem.empty()) print_line("warning: the latest changes may be missing: " + problem);
+  json::object data = snapshot_summary_json(location.name(), *contents);
+  if (!problem.empty()) {
+    const std::string warning = "the latest changes may be missing: " + problem;
+    print_line("warning: " + warning);
+    data["warnings"] = json::array{json::string(warning)};
+  }
   if (const auto found = recover::inspect(data_directory))
     print(tell_left_out(found->uncertain, 0));
-  return Reply{.data = snapshot_summary_json(location.name(), *contents)};
+  return Reply{.data = std::move(data)};
 }
 
 Result<Reply> save(const Flags& flags) {
@@ -180,7 +185,8 @@ Result<std::string> list_snapshot_objects(const Path& file, bool as_json) {
                          {"name", row.key.substr(kind.prefix.size())},
                          {"summary", summary}});
     } else {
-      text += "  " + state::object_id(row.key) + (summary.empty() ? "" : ": ") + summary + "\n";
+      text += "  " + state::object_id(row.key) + (summary.empty() ? "" : ": ") +
+              with_shown_times(summary) + "\n";
     }
   }));
   return as_json ? json::serialize(objects) : text;

@@ -2,10 +2,13 @@
 #include <array>
 #include <boost/json.hpp>
 
+#include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
+#include "tools/cli/output/changes.h"
 #include "tools/cli/output/columns.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -40,19 +43,16 @@ Result<Reply> set_calendar(const Flags& flags) {
                 ApiClient::detail_of(*answer));
   print_line("calendar " + name + " saved");
   const std::string_view warning = net::find_header(answer->headers, "X-Dkron-Warning");
-  if (!warning.empty()) print_line("  warning: " + std::string(warning));
+  if (!warning.empty()) print_line("  warning: " + with_shown_times(std::string(warning)));
   return Reply{.data = change_of("calendar", name, "saved")};
 }
 
 Result<Reply> delete_calendars(const Flags& flags) {
-  json::array changes;
-  for (const std::string& name : flags.positional) {
-    if (auto answer = client_of(flags).call("DELETE", calendar_path(name)); !answer)
-      return fail(answer.error());
+  return change_each(flags, "calendar", "deleted", [&](const std::string& name) -> Result<void> {
+    DK_TRY(client_of(flags).call("DELETE", calendar_path(name)));
     print_line("calendar " + name + " deleted");
-    changes.push_back(change_of("calendar", name, "deleted"));
-  }
-  return Reply{.data = std::move(changes)};
+    return {};
+  });
 }
 
 }  // namespace

@@ -56,7 +56,7 @@ std::string outage_text(const json::object& outage) {
   const Instant until = instant_of(outage, "until").floor_seconds();
   return readable_time(since) + " to " + readable_time(until) + " (" +
          readable_duration(until - since) +
-         "): " + escape_control_characters(text_of(outage, "cause")) +
+         "): " + escape_control_characters(with_shown_times(text_of(outage, "cause"))) +
          (is_true(outage, "recovered") ? "; ended by a recovery" : "");
 }
 

@@ -81,8 +81,8 @@ bool may_be_in_history(const Found& found, const Flags& flags, const GivenName& 
     cursor = text_of(*page, "next_cursor");
     if (cursor.empty()) return false;
   }
-  print_notes("warning: ", {noun_of(given.operand.kind) + " " + given.name +
-                            " does not exist, and has no recent runs"});
+  print_warnings(
+      {noun_of(given.operand.kind) + " " + given.name + " does not exist, and has no recent runs"});
   return true;
 }
 

@@ -14,6 +14,7 @@
 #include "tools/cli/history/pipeline_text.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -40,7 +41,7 @@ void print_step_changes(const json::object& run, std::map<std::string, std::stri
     const json::object* step = value.if_object();
     if (step == nullptr || !array_in(*step, "waiting_for").empty()) continue;
     const std::string job = text_of(*step, "job");
-    const std::string line = job + ": " + text_of(*step, "text");
+    const std::string line = job + ": " + with_shown_times(text_of(*step, "text"));
     if (std::exchange((*shown)[job], line) != line) print_notes("step ", {line});
   }
 }
@@ -133,7 +134,7 @@ Result<json::object> await_pipeline_run(const ApiClient& client, PipelineRunRef 
 
 int report_pipeline_result(const json::object& ended, const std::string& job) {
   const std::string status = text_of(ended, "status");
-  const std::string cause = text_of(ended, "cause");
+  const std::string cause = with_shown_times(text_of(ended, "cause"));
   print_notes("pipeline run " + text_of(ended, "id") + ": ",
               {cause.empty() ? status : status + ": " + cause});
   print_notes("", resume_advice(ended, job));
@@ -155,7 +156,7 @@ Result<int> offer_to_resume(const ApiClient& client, const std::vector<std::stri
   if (held->empty() && is_requested) print_line("no pipeline run to resume");
   if (held->empty()) return 0;
   const std::string what = count_text(held->size(), "pipeline run") + " that the hold blocked";
-  const bool asks = !choice && ::isatty(STDOUT_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0;
+  const bool asks = !choice && prints_to_terminal() && ::isatty(STDERR_FILENO) != 0;
   if (!is_requested && !(asks && confirm_bulk("resume " + what))) {
     print_notes("To resume " + what + ": ",
                 {"dkron job release " + joined(jobs, " ") + " --resume"});

@@ -9,6 +9,7 @@
 #include "tools/cli/history/pipeline_calls.h"
 #include "tools/cli/history/pipeline_text.h"
 #include "tools/cli/jobs/job_support.h"
+#include "tools/cli/output/changes.h"
 
 namespace dkron::cli {
 namespace {
@@ -50,9 +51,7 @@ Result<Reply> finish_pipeline_change(const Flags& flags, const ApiClient& client
                                      const PipelineRunRef& run, json::object change) {
   change["dry_run"] = flags.is_on("dry-run");
   if (!flags.is_on("wait")) return Reply{.data = std::move(change)};
-  DK_ASSIGN(const int status, follow_pipeline_run(client, run, false));
-  change["success"] = status == 0;
-  return Reply{.data = std::move(change), .status = status};
+  return after_waiting(std::move(change), follow_pipeline_run(client, run, false));
 }
 
 Result<Reply> list_all_pipelines(const Flags& flags) {

@@ -10,6 +10,7 @@
 #include "lib/base/text/lists.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/output/columns.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -51,7 +52,7 @@ std::string latest_steps_cell(const json::object& root) {
 
 std::string pipeline_note_cell(const json::object& root) {
   std::string cause = text_of(latest_run_of(root), "cause");
-  if (!cause.empty()) return cause;
+  if (!cause.empty()) return with_shown_times(cause);
   const std::string failed = text_of(root, "failed_pipeline_run");
   return failed.empty() ? "-" : "run " + failed + " needs attention";
 }
@@ -145,7 +146,8 @@ std::string pipeline_notes(const json::object& run) {
     text += "\nFurther steps, not shown: " + text_of(run, "omitted_steps");
   for (const json::value& value : array_in(run, "steps")) {
     if (const json::object* step = value.if_object(); step && step->contains("cause"))
-      text += "\nResult of " + text_of(*step, "job") + ": " + text_of(*step, "cause");
+      text +=
+          "\nResult of " + text_of(*step, "job") + ": " + with_shown_times(text_of(*step, "cause"));
     if (const json::object* step = value.if_object(); step && step->contains("warning"))
       text += "\nWarning for " + text_of(*step, "job") + ": " + text_of(*step, "warning");
     if (const json::object* step = value.if_object(); step && step->contains("finish_by"))
@@ -203,7 +205,7 @@ std::string pipeline_text(const json::object& run, const std::string& job) {
   if (run.contains("from_step")) text += ", from step " + text_of(run, "from_step");
   if (text_of(run, "resumes") != "0") text += "\nResumed by " + text_of(run, "resumed_by");
   if (run.contains("expected_end")) text += "\nExpected end: " + time_of(run, "expected_end");
-  if (!text_of(run, "cause").empty()) text += "\nCause: " + text_of(run, "cause");
+  if (!text_of(run, "cause").empty()) text += "\nCause: " + with_shown_times(text_of(run, "cause"));
   text += "\n\n" + StepTree(array_in(run, "steps")).text() + pipeline_notes(run);
   for (const std::string& line : resume_advice(run, job)) text += "\n" + line;
   return text;

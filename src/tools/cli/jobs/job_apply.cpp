@@ -14,6 +14,7 @@
 #include "tools/cli/cluster/recover_support.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_store.h"
+#include "tools/cli/output/changes.h"
 #include "tools/cli/time_text.h"
 #include "tools/jobfile/diff.h"
 
@@ -53,7 +54,7 @@ Result<jobfile::Definitions> read_job_arguments(const Flags& flags, Instant now)
   if (flags.has("file")) paths = flags.given.find("file")->second;
   paths.insert(paths.end(), flags.positional.begin(), flags.positional.end());
   auto definitions = jobfile::read_definitions(paths, now, [] { return read_input("-"); });
-  print_notes("warning: ", definitions.warnings);
+  print_warnings(definitions.warnings);
   print_notes("error: ", definitions.errors);
   return definitions;
 }
@@ -72,7 +73,7 @@ Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Insta
                   ? jobfile::make_plan(*definitions, options, executors_for_checks(), store)
                   : jobfile::make_offline_plan(*definitions, now, executors_for_checks());
   if (!plan) return plan;
-  print_notes("warning: ", plan->file_warnings);
+  print_warnings(plan->file_warnings);
   print_notes("error: ", plan->errors);
   const std::size_t errors = definitions->errors.size() + plan->errors.size();
   if (errors == 0) return plan;
@@ -121,7 +122,7 @@ json::array job_plan_json(const jobfile::Plan& plan, const JobStore& store, Inst
 // The status is 1 if anything would change. Text is printed at once, as the server is asked next.
 Reply show_job_plan(const Flags& flags, const jobfile::Plan& plan, const JobStore& store,
                     Instant now) {
-  print_notes("warning: ", plan.warnings);
+  print_warnings(plan.warnings);
   if (!shows_text(flags)) {
     const json::array data = job_plan_json(plan, store, now);
     return {.data = data, .status = data.empty() ? 0 : 1};
@@ -173,7 +174,7 @@ Result<std::size_t> try_steps(const JobStore& store, std::string_view noun,
     for (const std::string& warning : *warnings) {
       const std::string end = fmt::format(" {}: {}", step.name, warning);
       if (std::ranges::none_of(known, [&end](const auto& text) { return text.ends_with(end); }))
-        print_notes("warning: ", {label + warning});
+        print_warnings({label + warning});
     }
   }
   return refused;
@@ -190,7 +191,7 @@ Result<void> try_job_plan(const jobfile::Plan& plan, const JobStore& store) {
   std::fflush(stdout);
   const auto refused = count_refusals(plan, store);
   if (!refused && refused.error().code == ErrorCode::Unsupported) {
-    print_notes("warning: ", {refused.error().message});
+    print_warnings({refused.error().message});
     return {};
   }
   if (!refused) return fail(refused.error());
@@ -215,23 +216,21 @@ Result<void> apply_step(const JobStore& store, std::string_view noun, const Step
   const std::string_view outcome = kOutcomes[static_cast<std::size_t>(step.action)];
   print_line(fmt::format("{} {}", label, outcome));
   changes->push_back(change_of(noun, step.name, outcome));
-  if (!warning->empty()) print_line("  warning: " + *warning);
+  if (!warning->empty()) print_line("  warning: " + with_shown_times(*warning));
   return {};
 }
 
-Result<Reply> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
-  json::array applied;
+Result<void> apply_steps(const jobfile::Plan& plan, const JobStore& store, json::array* applied) {
   for (const jobfile::PoolStep& step : plan.pools) {
-    DK_TRY(apply_step(store, "pool", step, &applied));
+    DK_TRY(apply_step(store, "pool", step, applied));
     // The file may have undone a limit that an operator set during an incident.
     const std::string changes = jobfile::describe_step(step);
     if (step.action == Action::Update) print(changes.substr(changes.find('\n') + 1));
   }
-  for (const jobfile::CalendarStep& step : plan.calendars) {
-    if (auto done = apply_step(store, "calendar", step, &applied); !done) return fail(done.error());
-  }
+  for (const jobfile::CalendarStep& step : plan.calendars)
+    DK_TRY(apply_step(store, "calendar", step, applied));
   for (const jobfile::JobStep& step : plan.jobs) {
-    if (auto done = apply_step(store, "job", step, &applied); !done) return fail(done.error());
+    DK_TRY(apply_step(store, "job", step, applied));
     if (step.stays_disabled)
       print_line(
           "  note: it stays disabled because of its failures; use `dkron job enable`, or set "
@@ -243,6 +242,13 @@ Result<Reply> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
                        "disabled to true in the file");
     }
   }
+  return {};
+}
+
+Result<Reply> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
+  json::array applied;
+  if (const auto done = apply_steps(plan, store, &applied); !done)
+    return fail_after(std::move(applied), done.error());
   if (plan.pools.size() + plan.calendars.size() + plan.jobs.size() == 1)
     return Reply{.data = std::move(applied)};
   const std::size_t deletions = plan.count(Action::Delete);
@@ -262,7 +268,7 @@ Result<Reply> apply_job_files(const Flags& flags) {
   JobStore store(client_of(flags), now);
   const auto plan = plan_from_flags(flags, store, now);
   if (!plan) return fail(plan.error());
-  print_notes("notice: ", plan->notices());
+  print_warnings(plan->notices(), "notice: ");
   if (is_dry_run) {
     jobfile::Plan compared = *plan;
     print_notes("warning: not compared: ", take_unreadable_steps(&compared));
@@ -273,7 +279,7 @@ Result<Reply> apply_job_files(const Flags& flags) {
   if (must_ask && !is_prune_confirmed(*plan))
     return fail(ErrorCode::Canceled, "not confirmed; nothing was changed");
   auto reply = apply_job_plan(*plan, store);
-  print_notes("notice: ", store.further_notices());
+  print_warnings(store.further_notices(), "notice: ");
   return reply;
 }
 
@@ -300,8 +306,8 @@ Result<Reply> validate_job_files(const Flags& flags) {
   const auto definitions = read_job_arguments(flags, now);
   if (!definitions) return fail(definitions.error());
   const jobfile::Plan plan = jobfile::make_offline_plan(*definitions, now, executors_for_checks());
-  print_notes("warning: ", plan.warnings);
-  print_notes("notice: ", plan.notices());
+  print_warnings(plan.warnings);
+  print_warnings(plan.notices(), "notice: ");
   print_notes("error: ", plan.errors);
   const std::size_t errors = definitions->errors.size() + plan.errors.size();
   const std::size_t warnings = definitions->warnings.size() + plan.warnings.size();

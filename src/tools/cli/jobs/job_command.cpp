@@ -4,6 +4,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
+#include "tools/cli/output/changes.h"
 
 namespace dkron::cli {
 namespace {
@@ -13,28 +14,25 @@ Result<Reply> get_job(const Flags& flags) {
 }
 
 Result<Reply> delete_jobs(const Flags& flags) {
-  json::array changes;
   const ApiClient client = client_of(flags);
-  for (const std::string& name : flags.positional) {
-    if (auto answer = client.call("DELETE", job_path(name)); !answer) return fail(answer.error());
+  return change_each(flags, "job", "deleted", [&client](const std::string& name) -> Result<void> {
+    DK_TRY(client.call("DELETE", job_path(name)));
     print_line("job " + name + " deleted");
-    changes.push_back(change_of("job", name, "deleted"));
-  }
-  return Reply{.data = std::move(changes)};
+    return {};
+  });
 }
 
 Result<Reply> toggle_jobs(const Flags& flags, bool disable) {
-  json::array changes;
   const ApiClient client = client_of(flags);
   const std::string action = disable ? "/toggle?disabled=true" : "/toggle?disabled=false";
-  for (const std::string& name : flags.positional) {
+  const std::string result = disable ? "disabled" : "enabled";
+  return change_each(flags, "job", result, [&](const std::string& name) -> Result<void> {
     DK_ASSIGN(const auto answer, client.ask("POST", job_path(name) + action));
     if (!ApiClient::is_success(answer)) return ApiClient::failure(answer);
     print_warning_of(answer);
-    print_line("job " + name + (disable ? " disabled" : " enabled"));
-    changes.push_back(change_of("job", name, disable ? "disabled" : "enabled"));
-  }
-  return Reply{.data = std::move(changes)};
+    print_line("job " + name + " " + result);
+    return {};
+  });
 }
 
 Result<Reply> disable_jobs(const Flags& flags) {

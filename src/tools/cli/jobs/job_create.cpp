@@ -71,7 +71,7 @@ Result<model::StringMap> read_created_action(const Flags& flags) {
                                " counts as the name of a program; to run a shell's command line, "
                                "add --shell";
     if (!program.starts_with('/') && !program.starts_with("./")) return usage_error(advice);
-    print_notes("warning: ", {advice});
+    print_warnings({advice});
   }
   return model::StringMap{{"command", joined(words, " ", jobfile::shell_quote)}};
 }
@@ -161,7 +161,7 @@ Result<std::vector<std::string>> send_created_job(JobStore& store, const model::
   if (is_dry_run) return store.try_out(step);
   const auto warning = store.carry_out(step);
   if (!warning) return fail(warning.error().code == ErrorCode::Conflict ? exists : warning.error());
-  print_notes("notice: ", store.further_notices());
+  print_warnings(store.further_notices(), "notice: ");
   return warning->empty() ? std::vector<std::string>() : std::vector{*warning};
 }
 
@@ -172,7 +172,7 @@ Result<Reply> create_job(const Flags& flags) {
   DK_ASSIGN(model::Job job, read_created_job(flags, now));
   const std::string file = jobfile::write_job_file({{jobfile::canonical_job(job)}}, as_json);
   if (is_dry_run && flags.has("format")) {
-    print_notes("warning: ", jobfile::find_job_warnings(job, executors_for_checks(), now));
+    print_warnings(jobfile::find_job_warnings(job, executors_for_checks(), now));
     return print_job_file(file);
   }
   JobStore store(client_of(flags), now);
@@ -186,7 +186,7 @@ Result<Reply> create_job(const Flags& flags) {
     print_line("job " + job.name + (is_dry_run ? " would be created" : " created"));
     print_created_job(job, store.guess_server_zone(), now);
   }
-  print_notes("warning: ", warnings);
+  print_warnings(warnings);
   return Reply{};
 }
 

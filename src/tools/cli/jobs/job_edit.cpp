@@ -94,9 +94,9 @@ Result<bool> save_edit(JobStore& store, const JobEdit& edit, const std::string& 
   if (const std::string set = jobfile::set_of(*step.after); !set.empty())
     plan.file_warnings.push_back("the next `dkron job apply` of the set " + set +
                                  " undoes this edit");
-  print_notes("warning: ", plan.file_warnings);
-  print_notes("notice: ", plan.notices());
-  print_notes("notice: ", store.further_notices());
+  print_warnings(plan.file_warnings);
+  print_warnings(plan.notices(), "notice: ");
+  print_warnings(store.further_notices(), "notice: ");
   return true;
 }
 

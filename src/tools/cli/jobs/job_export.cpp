@@ -33,14 +33,14 @@ template <class T>
 Result<std::optional<T>> unless_denied(Result<jobfile::Stored<T>> stored, std::string_view noun,
                                        const std::string& name) {
   if (!stored || !stored->is_denied) return require_stored(std::move(stored), noun, name);
-  print_notes("warning: ", {jobfile::describe_denial(noun, name) + ", so it is left out"});
+  print_warnings({jobfile::describe_denial(noun, name) + ", so it is left out"});
   return std::nullopt;
 }
 
 std::set<std::string> list_exported_names(const JobStore& store, const std::string& kind) {
   const auto all = store.list_names("/v1/" + kind);
   if (all) return {all->begin(), all->end()};
-  print_notes("warning: ", {"unused " + kind + " are left out: " + all.error().message});
+  print_warnings({"unused " + kind + " are left out: " + all.error().message});
   return {};
 }
 
@@ -128,7 +128,7 @@ Result<Reply> roll_back_job(const Flags& flags) {
   } else if (!config::read_bool(flags.get("dry-run", kJobRollbackOptions))) {
     DK_ASSIGN(const auto warning, store.carry_out(step));
     print_line(fmt::format("job {} rolled back to revision {}", name, number));
-    if (!warning.empty()) print_line("  warning: " + warning);
+    if (!warning.empty()) print_line("  warning: " + with_shown_times(warning));
   } else if (const auto tried = store.try_out(step);
              !tried && tried.error().code != ErrorCode::Unsupported) {
     return fail(tried.error());

@@ -8,6 +8,7 @@
 
 #include "agent/executors.h"
 #include "lib/base/text/saved_text.h"
+#include "tools/cli/time_text.h"
 #include "tools/jobfile/convert/conversion.h"
 
 namespace dkron::cli {
@@ -62,6 +63,11 @@ void print_notes(const std::string& prefix, const std::vector<std::string>& note
   std::fflush(stdout);
   for (const std::string& note : notes)
     std::fprintf(stderr, "%s%s\n", prefix.c_str(), escape_control_characters(note).c_str());
+}
+
+void print_warnings(std::vector<std::string> warnings, const std::string& prefix) {
+  for (std::string& warning : warnings) warning = with_shown_times(warning);
+  print_notes(prefix, warnings);
 }
 
 Result<Reply> print_job_file(const std::string& text) {

@@ -32,6 +32,8 @@ const executor::Registry& executors_for_checks();
 
 // On standard error, each on its own line after `prefix`.
 void print_notes(const std::string& prefix, const std::vector<std::string>& notes);
+// The same, with the times and durations of a terminal.
+void print_warnings(std::vector<std::string> warnings, const std::string& prefix = "warning: ");
 // Unlike print(), it reports a full disk, which would leave a job file with only some of its jobs.
 Result<Reply> print_job_file(const std::string& text);
 

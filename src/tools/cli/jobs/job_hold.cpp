@@ -5,6 +5,7 @@
 #include "lib/base/try.h"
 #include "tools/cli/history/pipeline_calls.h"
 #include "tools/cli/jobs/job_support.h"
+#include "tools/cli/output/changes.h"
 
 namespace dkron::cli {
 namespace {
@@ -19,9 +20,8 @@ constexpr std::array kReleaseOptions{
 
 Result<Reply> hold_jobs(const Flags& flags) {
   if (!flags.has("reason")) return usage_error("--reason is required");
-  json::array changes;
   const ApiClient client = client_of(flags);
-  for (const std::string& name : flags.positional) {
+  return change_each(flags, "job", "held", [&](const std::string& name) -> Result<void> {
     json::object request{{"reason", flags.get("reason", kHoldOptions)}};
     if (flags.has("until")) {
       DK_ASSIGN(const auto until, read_job_time(client, name, flags.get("until", kHoldOptions)));
@@ -30,26 +30,30 @@ Result<Reply> hold_jobs(const Flags& flags) {
     DK_TRY(client.call("PUT", job_path(name) + "/hold", json::serialize(request)));
     print_line("job " + name + " is on hold until " +
                (flags.has("until") ? time_of(request, "until") : "it is released"));
-    changes.push_back(change_of("job", name, "held"));
-  }
-  return Reply{.data = std::move(changes)};
+    return {};
+  });
 }
 
 Result<Reply> release_jobs(const Flags& flags) {
-  json::array changes;
   const ApiClient client = client_of(flags);
   std::vector<std::string> steps;
-  for (const std::string& name : flags.positional) {
+  const auto release = [&](const std::string& name) -> Result<void> {
     DK_ASSIGN(const auto job, object_from(client.call("DELETE", job_path(name) + "/hold")));
     print_line("job " + name + " released" + (is_true(job, "disabled") ? ", but disabled" : ""));
-    changes.push_back(change_of("job", name, "released"));
     if (flags.is_on("resume") || !text_of(job, "parent_job").empty() ||
         !array_in(job, "parents").empty())
       steps.push_back(name);
-  }
+    return {};
+  };
+  DK_ASSIGN(Reply reply, change_each(flags, "job", "released", release));
+  if (reply.error) return reply;
   const auto choice = flags.has("resume") ? std::optional(flags.is_on("resume")) : std::nullopt;
-  DK_ASSIGN(const int status, offer_to_resume(client, steps, choice));
-  return Reply{.data = std::move(changes), .status = status};
+  if (const auto status = offer_to_resume(client, steps, choice)) {
+    reply.status = *status;
+  } else {
+    reply.error = status.error();
+  }
+  return reply;
 }
 
 }  // namespace

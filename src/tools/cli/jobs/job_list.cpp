@@ -46,7 +46,7 @@ Result<JobNames> find_running_jobs(const Flags& flags) {
   DK_ASSIGN(const auto response, client_of(flags).get_list("/v1/busy"));
   DK_ASSIGN(const auto executions, array_from(response.body));
   if (const std::string why(net::find_header(response.headers, "X-Dkron-Partial")); !why.empty())
-    print_notes("warning: ", {"the status \"running\" may be out of date: " + why});
+    print_warnings({"the status \"running\" may be out of date: " + why});
   JobNames names;
   for (const json::value& execution : executions) {
     if (execution.is_object()) names.insert(text_of(execution.get_object(), "job_name"));
@@ -203,7 +203,7 @@ Result<Reply> list_jobs(const Flags& flags) {
   if (!filters.empty() || flags.has("pool") || path.find("&attention=") != path.npos) {
     DK_ASSIGN(const auto probe, client_of(flags).get_list(path + "&_end=1"));
     const std::string warning(net::find_header(probe.headers, "X-Dkron-Warning"));
-    if (!warning.empty()) print_notes("warning: ", {warning});
+    if (!warning.empty()) print_warnings({warning});
   }
   if (flags.has("filter"))
     path += "&q=" + net::encode_segment(flags.get("filter", kJobListOptions));
@@ -215,8 +215,7 @@ Result<Reply> list_jobs(const Flags& flags) {
   DK_ASSIGN(Reply reply, fetch_list(flags, path + troubles));
   if (!shows_text(flags)) return reply;
   const auto running = find_running_jobs(flags);
-  if (!running)
-    print_notes("warning: ", {"cannot tell which jobs are running: " + running.error().message});
+  if (!running) print_warnings({"cannot tell which jobs are running: " + running.error().message});
   add_job_activity({running.value_or(JobNames()),
                     find_waiting_jobs(flags),
                     {},

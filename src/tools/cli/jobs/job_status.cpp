@@ -125,8 +125,7 @@ Result<Reply> show_job_status(const Flags& flags) {
   const auto executions =
       array_from(client.get_list(job_path(name) + "/executions?output_size_limit=0")
                      .map(&net::FetchResult::body));
-  if (!executions)
-    print_notes("warning: ", {"executions are not shown: " + executions.error().message});
+  if (!executions) print_warnings({"executions are not shown: " + executions.error().message});
   json::array running;
   json::value last;
   for (const json::value& execution : executions.value_or(json::array())) {

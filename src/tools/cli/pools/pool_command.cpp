@@ -11,6 +11,7 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
+#include "tools/cli/output/changes.h"
 #include "tools/cli/output/columns.h"
 
 namespace dkron::cli {
@@ -133,26 +134,22 @@ Result<Reply> apply_pool(const Flags& flags) {
 }
 
 Result<Reply> set_pools_paused(const Flags& flags, const std::string& action) {
-  json::array changes;
-  for (const std::string& name : flags.positional) {
+  const std::string result = action + "d";
+  return change_each(flags, "pool", result, [&](const std::string& name) -> Result<void> {
     DK_ASSIGN(const auto pool,
               object_from(client_of(flags).call("POST", pool_path(name) + "/" + action)));
-    std::string line = "pool " + name;
-    line.append(" ").append(action).append("d: ").append(text_of(pool, "running"));
-    print_line(line.append(" running, ").append(text_of(pool, "waiting")).append(" waiting"));
-    changes.push_back(change_of("pool", name, action + "d"));
-  }
-  return Reply{.data = std::move(changes)};
+    print_line("pool " + name + " " + result + ": " + text_of(pool, "running") + " running, " +
+               text_of(pool, "waiting") + " waiting");
+    return {};
+  });
 }
 
 Result<Reply> delete_pools(const Flags& flags) {
-  json::array changes;
-  for (const std::string& name : flags.positional) {
+  return change_each(flags, "pool", "deleted", [&flags](const std::string& name) -> Result<void> {
     DK_TRY(client_of(flags).call("DELETE", pool_path(name)));
     print_line("pool " + name + " deleted");
-    changes.push_back(change_of("pool", name, "deleted"));
-  }
-  return Reply{.data = std::move(changes)};
+    return {};
+  });
 }
 
 }  // namespace

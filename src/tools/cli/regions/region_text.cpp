@@ -30,7 +30,8 @@ std::string labeled_lines(const std::string& label, const json::array& lines) {
   std::string text;
   for (const json::value& line : lines) {
     if (line.is_string())
-      text += escape_control_characters(label + std::string(line.get_string())) + "\n";
+      text += escape_control_characters(label + with_shown_times(std::string(line.get_string()))) +
+              "\n";
   }
   return text;
 }
@@ -88,8 +89,9 @@ std::string regions_report(const json::object& federation) {
 
 std::string switch_plan_text(const json::object& plan) {
   const std::string warnings = labeled_lines("Warning: ", array_in(plan, "warnings"));
-  if (warnings.empty()) return text_of(plan, "text");
-  return text_of(plan, "text") + "\n" + warnings + jobs_without_node_text(plan);
+  std::string text = with_shown_times(text_of(plan, "text"));
+  if (warnings.empty()) return text;
+  return text + "\n" + warnings + jobs_without_node_text(plan);
 }
 
 }  // namespace dkron::cli

@@ -14,6 +14,7 @@
 #include "tools/cli/history/pipeline_calls.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
+#include "tools/cli/output/changes.h"
 
 namespace dkron::cli {
 namespace {
@@ -191,7 +192,7 @@ void stream_new_executions(const ApiClient& client, const std::string& name,
     const std::string id = net::encode_segment(text_of(*execution, "id"));
     if (auto printed = print_output_until_end(client, std::string(path).append("/").append(id));
         !printed)
-      print_notes("warning: ", {"the output is incomplete: " + printed.error().message});
+      print_warnings({"the output is incomplete: " + printed.error().message});
   }
 }
 
@@ -258,7 +259,7 @@ std::string find_failure_beside_disabled_step(const json::object& ended) {
 Result<int> await_dependents(const ApiClient& client, const PipelineRunRef& run, int job_status,
                              bool is_quiet) {
   if (!has_capability(client, run.job, "read")) {
-    print_notes("warning: ", {"this is the result of " + run.job +
+    print_warnings({"this is the result of " + run.job +
                               " alone; waiting for its dependent jobs needs the capability read"});
     return job_status;
   }
@@ -321,17 +322,16 @@ Result<Reply> start_run(const Flags& flags, const std::string& name, const std::
     if (has_capability(client, name, "logs")) await_record(client, name, group);
     return Reply{.data = std::move(started)};
   }
-  DK_ASSIGN(int status, await_job(client, name, *answer, streams));
+  Result<int> status = await_job(client, name, *answer, streams);
   std::fflush(stdout);
-  const bool has_steps = !pipeline.id.empty() && !is_job_only;
+  const bool has_steps = status && !pipeline.id.empty() && !is_job_only;
   if (has_steps && may_follow) {
-    DK_ASSIGN(status, await_dependents(client, pipeline, status, is_quiet));
+    status = await_dependents(client, pipeline, *status, is_quiet);
   } else if (has_steps) {
     print_notes("note: ", {"to wait for the whole pipeline run: dkron pipeline show " + name + " " +
                            pipeline.id + " --wait"});
   }
-  started["success"] = status == 0;
-  return Reply{.data = std::move(started), .status = status};
+  return after_waiting(std::move(started), status);
 }
 
 // The body of a request that gives a run its variables; "" without any.

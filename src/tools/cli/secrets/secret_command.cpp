@@ -4,9 +4,11 @@
 
 #include "domain/model/secrets.h"
 #include "lib/base/text/go_text.h"
+#include "lib/base/try.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/conventions/names.h"
+#include "tools/cli/output/changes.h"
 #include "tools/cli/output/columns.h"
 #include "tools/cli/secrets/secret_input.h"
 
@@ -46,18 +48,15 @@ Result<Reply> set_secret(const Flags& flags) {
 }
 
 Result<Reply> delete_secrets(const Flags& flags) {
-  json::array changes;
   for (const std::string& name : flags.positional) {
     if (auto valid = model::check_secret_name(name); !valid) return fail(valid.error());
   }
   const ApiClient client = client_of(flags);
-  for (const std::string& name : flags.positional) {
-    if (auto answer = client.call("DELETE", "/v1/secrets/" + name); !answer)
-      return fail(answer.error());
+  return change_each(flags, "secret", "deleted", [&](const std::string& name) -> Result<void> {
+    DK_TRY(client.call("DELETE", "/v1/secrets/" + name));
     print_line("secret " + name + " deleted");
-    changes.push_back(change_of("secret", name, "deleted"));
-  }
-  return Reply{.data = std::move(changes)};
+    return {};
+  });
 }
 
 Result<Reply> rotate_secrets(const Flags& flags) {
