@@ -4,7 +4,6 @@
 #include <unordered_map>
 #include <utility>
 
-#include "backfill.pb.h"
 #include "core/runner/engine/engine.h"
 #include "core/runner/engine/virtual_loop.h"
 #include "core/runner/report.h"
@@ -43,10 +42,7 @@ class TrialRun {
                 for (const state::Change& change : changes) publish(change);
               }));
     DK_TRY(state::load_index(store_.reader(), &index_));
-    index_.visit([this](const state::JobSummary& job) {
-      jobs_[job.uid].name = job.name;
-      jobs_[job.uid].next = job.next;
-    });
+    index_.visit([this](const state::JobSummary& job) { jobs_[job.uid].next = job.next; });
     report_.times_per_job =
         std::clamp<std::size_t>(kTrialTimes / (jobs_.size() + 1), 2, kTrialTimesPerJob);
     engine_.start({}, [this](const Result<runner::Engine::Started>& started) {
@@ -61,10 +57,8 @@ class TrialRun {
 
  private:
   struct Job {
-    std::string name;
     Instant next;
     std::size_t times = 0;  // That have passed.
-    std::size_t backfill_steps = 0;
     bool has_run = false;
   };
 
@@ -108,8 +102,6 @@ class TrialRun {
       count_time(changed->summary);
     } else if (const auto* deleted = std::get_if<state::JobDeleted>(&change)) {
       index_.apply(*deleted);
-    } else if (const auto* backfill = std::get_if<state::BackfillChanged>(&change)) {
-      count_backfill_step(*backfill);
     }
     engine_.on_change(change);
   }
@@ -121,16 +113,6 @@ class TrialRun {
     ++report_.shortened_jobs;
     propose({runner::set_next_command(summary.uid, summary.schedule_revision, to_, clock_.wall())},
             [](const auto&) {});
-  }
-
-  // A backfill gets no more work than a schedule. The store is a scratch copy.
-  void count_backfill_step(const state::BackfillChanged& change) {
-    if (!change.has_pending || ++jobs_[change.uid].backfill_steps != report_.times_per_job) return;
-    store::CancelBackfillCommand command;
-    command.set_name(jobs_[change.uid].name);
-    command.set_by("drill");
-    model::set_time(command.mutable_now(), clock_.wall());
-    propose({state::make_command(state::Kind::CancelBackfill, command)}, [](const auto&) {});
   }
 
   Result<void> check_result() {

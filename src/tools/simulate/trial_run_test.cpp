@@ -1,6 +1,4 @@
 #include "tools/simulate/trial_run.h"
-#include "backfill.pb.h"
-#include "core/state/command_table.h"
 
 #include <gtest/gtest.h>
 
@@ -53,32 +51,6 @@ TEST(Trial, ends_a_hold_whose_time_is_over) {
   ASSERT_TRUE(report) << report.error().message;
   EXPECT_EQ(report->runs, 5U);
   EXPECT_FALSE(bench.state("a").has_hold());
-}
-
-TEST(Trial, runs_only_the_beginning_of_a_long_backfill) {
-  using state::testing_support::at;
-  using state::testing_support::kStart;
-  state::testing_support::Bench bench;
-  bench.raise_version(state::kMaxClusterVersion);
-  bench.set_job(state::testing_support::job_named("a"));
-  bench.aim_at("a", 100'000);
-  store::StartBackfillCommand command;
-  command.set_name("a");
-  command.mutable_request()->set_parallel(1);
-  model::set_time(command.mutable_request()->mutable_from(), at(kStart - 9'000));
-  model::set_time(command.mutable_request()->mutable_to(), at(kStart - 1));
-  const auto prepared = state::find_command(state::Kind::StartBackfill)
-                            ->prepare({bench.store.reader(), at(kStart), TimeZone::utc(), "ann"},
-                                      command.SerializeAsString());
-  ASSERT_TRUE(prepared) << prepared.error().message;
-  ASSERT_TRUE(command.ParseFromString(*prepared));
-  bench.apply(state::Kind::StartBackfill, command);
-
-  const auto report = run_trial(bench.store, at(kStart), at(kStart + 10'000), TimeZone::utc());
-
-  ASSERT_TRUE(report) << report.error().message;
-  EXPECT_GT(report->runs, 0U);
-  EXPECT_LE(report->runs, report->times_per_job);
 }
 
 }  // namespace

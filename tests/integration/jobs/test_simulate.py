@@ -215,6 +215,11 @@ class Simulate(ServerTest):
                          [(16, None), (1, "2035-03-19T03:20:00Z"), (1, "2035-03-19T03:20:00Z"),
                           (0, "2035-03-19T12:20:00Z")])
 
+    def test_delete_after_follows_a_deadline_that_was_met(self):
+        _, jobs = self.simulate_day([job("plain", "@at 2035-03-19T01:00:00Z", delete_after="1h"),
+                                     job("watched", "@at 2035-03-19T01:00:00Z", delete_after="1h", finish_by="2h")])
+        self.assertEqual([one["stopped_at"] for one in jobs.values()], ["2035-03-19T02:10:00Z"] * 2)
+
 
 if __name__ == "__main__":
     cases.main()

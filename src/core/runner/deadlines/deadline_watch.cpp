@@ -5,6 +5,7 @@
 #include "core/runner/deadlines/review.h"
 #include "core/state/commands.h"
 #include "core/state/machine.h"
+#include "lib/base/assert.h"
 #include "lib/base/log.h"
 
 namespace dkron::runner {
@@ -50,8 +51,12 @@ struct DeadlineWatch::Batch {
   }
 };
 
-DeadlineWatch::DeadlineWatch(const Services& services, DeadlinePace pace)
-    : services_(services), pace_(pace), history_(std::make_shared<DurationHistory>()) {
+DeadlineWatch::DeadlineWatch(const Services& services, DeadlinePace pace, Task on_update)
+    : services_(services),
+      pace_(pace),
+      on_update_(std::move(on_update)),
+      history_(std::make_shared<DurationHistory>()) {
+  DK_ASSERT(on_update_ != nullptr);
   term_.begin();
   settles_at_ = services_.clock.steady() + pace_.settle;
   review_all();
@@ -174,6 +179,7 @@ void DeadlineWatch::commit(Batch batch) {
       if (!outcomes || (*outcomes)[i].code != ErrorCode::Ok)
         review_at(updated[i], services_.clock.wall() + kDelay);
     }
+    on_update_();
     rest(outcomes ? pause : std::max(pause, kDelay));
   });
 }

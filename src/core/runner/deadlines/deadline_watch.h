@@ -35,7 +35,8 @@ class DeadlineWatch {
   // Changes are collected for this long. Failed reads and proposals are repeated after it, too.
   static constexpr Duration kDelay = milliseconds(500);
 
-  DeadlineWatch(const Services& services, DeadlinePace pace);
+  // `on_update` is called after deadlines have opened or closed, which publishes no change.
+  DeadlineWatch(const Services& services, DeadlinePace pace, Task on_update);
 
   void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted& change);
@@ -53,6 +54,7 @@ class DeadlineWatch {
 
   const Services& services_;
   const DeadlinePace pace_;
+  const Task on_update_;
   const std::shared_ptr<DurationHistory> history_;  // A review in progress shares it.
   bool is_reviewing_ = false;
   Instant last_seen_;  // By the wall clock. The next three are steady times.

@@ -16,7 +16,7 @@ struct Engine::Watches {
   Watches(const Services& services, GroupIds& groups, const EngineOptions& options)
       : backfiller(services, groups, options.watches),
         success(services, options.watches),
-        deadlines(services, options.deadlines),
+        deadlines(services, options.deadlines, [this] { expiry.check_unfinished(); }),
         expiry(services, options.watches) {}
 
   Backfiller backfiller;

@@ -33,8 +33,12 @@ void JobExpiry::watch_all() {
 }
 
 void JobExpiry::on_change(const state::JobChanged& change) {
-  has_changed_ = true;
   watch(change.summary);
+  check_unfinished();
+}
+
+void JobExpiry::check_unfinished() {
+  has_changed_ = true;
   if (unfinished_.empty()) return;
   for (const Check& check : unfinished_) checks_.push(check);
   unfinished_.clear();

@@ -29,6 +29,8 @@ class JobExpiry {
   JobExpiry(const Services& services, WatchPace pace);
 
   void on_change(const state::JobChanged& change);
+  // Something other than a job has changed that a deletion may wait for.
+  void check_unfinished();
 
  private:
   // It is void once the job has another version.
@@ -53,12 +55,12 @@ class JobExpiry {
   const Services& services_;
   const WatchPace pace_;
   bool is_checking_ = false;             // A read or a proposal is pending.
-  bool has_changed_ = false;             // Any job, since the latest read began.
+  bool has_changed_ = false;             // Anything, since the latest read began.
   Duration wakes_at_ = Duration::max();  // Steady time.
   Instant leading_since_;                // The end of the latest outage.
   Instant next_check_at_;
   std::priority_queue<Check, std::deque<Check>, std::greater<>> checks_;
-  // On a virtual clock, jobs that can still run are not polled. They wait here until a job changes.
+  // On a virtual clock, jobs that can still run are not polled. They wait here for a change.
   Checks unfinished_;
   Term term_{services_};
 };

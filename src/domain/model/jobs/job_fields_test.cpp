@@ -94,7 +94,6 @@ TEST(JobFields, match_the_openapi_document) {
     auto properties =
         schemas.at(is_response ? "Job" : "JobDefinition").at("properties").as_object();
     properties.erase("id");
-    if (is_response) properties.erase("troubles");  // The API adds it on request.
     for (const JobField& field : job_fields()) {
       if (field.has(kComputed) && !is_response) continue;
       SCOPED_TRACE(field.name);
