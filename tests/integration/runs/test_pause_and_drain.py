@@ -58,6 +58,8 @@ class PauseAndDrain(ClusterTest):
         self.assertEqual([run["node_name"] for run in server.executions("anywhere")], [server.name])
         server.set_job("pinned", schedule="@every 1s", tags={"kind": "worker"})
         self.assertEqual(eventually(lambda: server.ledger("pinned"), "the job is due")[0]["reason"], "drained")
+        self.assertRegex(run_dkron("status", "--api-addr", server.address).stdout,
+                         r"Job pinned: .*all matching nodes are drained.*\n +Next step: Run `dkron node undrain`")
 
         self.dkron(server, "node", "undrain", worker.name)
         eventually(lambda: server.ledger("pinned")[0]["outcome"] == "launched", "the job runs again")

@@ -54,6 +54,8 @@ TEST(Digest, a_title_gives_the_cause_that_lists_give_and_a_group_its_beginning) 
   reports[0].execution.exit_code = reports[1].execution.exit_code = 2;
   reports[2].execution.exit_code = 137;
   EXPECT_EQ(title_of(reports[0]), "a failed: exit code 2: no such table");
+  const std::string drained = "no target nodes found to run job a: all matching nodes are drained";
+  EXPECT_EQ(title_of(failed_run("a", drained, "")), "a failed: " + drained);
   EXPECT_THAT(make_digest(reports).execution.output,
               testing::StartsWith("2 jobs failed: exit code 2\n"
                                   "c failed: exceeded its memory limit\n"));

@@ -25,12 +25,15 @@ std::string missing_node_cause(const model::Job& job) {
   return "no node" + tags + " is available";
 }
 
-std::string describe_report(const Report& report,
-                            std::string (*describe)(const model::Execution&)) {
+enum class Wording : std::uint8_t { Shared, AsInLists };
+
+std::string describe_report(const Report& report, Wording wording) {
   const model::Execution& run = report.execution;
   if (!report.reason.empty()) return shortened(first_line_of(report.reason), kCauseBytes);
   if (!run.success && report.news != model::News::Failure) return "";
-  return shortened(model::found_no_node(run) ? missing_node_cause(report.job) : describe(run),
+  if (wording == Wording::AsInLists) return shortened(model::describe_cause(run), kCauseBytes);
+  return shortened(model::found_no_node(run) ? missing_node_cause(report.job)
+                                             : model::describe_cause_briefly(run),
                    kCauseBytes);
 }
 
@@ -71,14 +74,14 @@ std::string_view event_phrase(model::News news) {
 }
 
 std::string cause_of(const Report& report) {
-  return describe_report(report, model::describe_cause_briefly);
+  return describe_report(report, Wording::Shared);
 }
 
 std::string title_of(const Report& report) {
   if (report.news == model::News::Digest) return report.reason;
   std::string title = report.execution.job_name.empty() ? "The cluster" : report.execution.job_name;
   title.append(" ").append(event_phrase(report.news));
-  const std::string cause = describe_report(report, model::describe_cause);
+  const std::string cause = describe_report(report, Wording::AsInLists);
   return cause.empty() ? title : title + ": " + cause;
 }
 

@@ -136,7 +136,13 @@ Result<JobAdvice> JobAdviser::on_failure(const store::JobState& job) {
                   context_.reader, state::pipeline_key(pipeline_root(attempt->root_uid(), id))));
     if (run && run->superseded_by() == 0) return with_resume(std::move(advice), job, id);
   }
-  if (model::found_no_node(model::to_execution(*attempt, advice.cause))) {
+  if (!model::found_no_node(model::to_execution(*attempt, advice.cause))) return advice;
+  DK_ASSIGN(const auto row, state::find_outcome(context_.reader, job.uid(),
+                                                model::get_time(attempt->scheduled_at())));
+  if (row && row->reason() == store::LedgerRow::DRAINED) {
+    advice.next_step =
+        "Run `dkron node undrain` for a node that can run it, and then " + job_command("run", job);
+  } else {
     advice.action = "edit";
     advice.next_step =
         "Start a node that can run it, or correct it with " + job_command("edit", job);
