@@ -37,8 +37,11 @@ class OpenApiSchemas {
 
   bool has(const Table& table, std::string_view field) const {
     if (field.starts_with('+')) return true;
-    if (!field.starts_with('@'))
-      return find(table.schema, std::string(table.rows_field).append("/").append(field)) != nullptr;
+    if (!field.starts_with('@')) {
+      const std::string path = std::string(table.rows_field).append("/").append(field);
+      return std::ranges::any_of(split_nonempty(table.schema, ' '),
+                                 [&](const auto& name) { return find(name, path) != nullptr; });
+    }
     const std::size_t slash = field.find('/');
     return find(field.substr(1, slash - 1), field.substr(slash)) != nullptr;
   }

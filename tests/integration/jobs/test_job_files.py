@@ -169,7 +169,7 @@ class JobFiles(JobCommandTest):
         schema = json.loads(text)
         fields = schema["definitions"]["job"]["properties"]
         of_the_api = self.shared.get("/v1/openapi.json")["components"]["schemas"]["Job"]["properties"]
-        self.assertEqual(set(of_the_api) - set(fields), {"troubles"})  # Only with with_troubles.
+        self.assertEqual(set(of_the_api) - set(fields), set())
         self.assertEqual({name for name, field in fields.items() if not field.get("readOnly")} - {"$schema", "kind"},
                          {name for job in EVERY_FIELD for name in job})
         documents = [exported, self.shared.get("/v1/jobs"), {"name": "a", "retires": 1}, [{"name": "a", "jitter": "5"}]]

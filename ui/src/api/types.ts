@@ -16,7 +16,7 @@ export type Only<Type, Name extends keyof Type> = Partial<Type> & Pick<Type, Nam
 export type StringMap = Record<string, string>;
 
 /** `etag` is the header of the response that contained the job. */
-export type Job = Omit<Schemas['Job'], 'id'> & { etag?: string };
+export type Job = Omit<Schemas['Job'], 'id'> & Pick<Schemas['JobTroubles'], 'troubles'> & { etag?: string };
 export type DeclaredInput = NonNullable<NonNullable<Job['inputs']>[string]>;
 export type JobVersion = Schemas['JobVersion'];
 export type Calendar = Schemas['Calendar'];

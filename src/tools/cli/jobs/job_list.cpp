@@ -115,7 +115,7 @@ constexpr Column kJobColumns[] = {
      attention_cell, Column::Shown::IfAny},
     {"CAUSE", "@AttentionEntry/cause", cause_cell, Column::Shown::OnRequest},
     {"DESCRIPTION", "description", description_cell, Column::Shown::IfAny}};
-constexpr Table kJobTable{"Job", kJobColumns, "name"};
+constexpr Table kJobTable{"Job JobTroubles", kJobColumns, "name"};
 
 // The entries of the attention list by job. An older server lacks the route.
 using JobCauses = std::map<std::string, json::object>;

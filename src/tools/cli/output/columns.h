@@ -41,7 +41,7 @@ struct Column {
 inline constexpr std::string_view kOwnRows;
 
 struct Table {
-  std::string_view schema;  // Its name in openapi.json, or kOwnRows.
+  std::string_view schema;  // Its name in openapi.json, and those that extend it; or kOwnRows.
   std::span<const Column> columns;
   std::string_view name_field{};  // What `-o name` prints: the value that other commands take.
   std::string_view rows_field{};  // If the schema is not that of a row: its field with the rows.
