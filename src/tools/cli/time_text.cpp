@@ -48,12 +48,12 @@ bool precedes_argument(std::string_view before) {
   return word.starts_with("--") || word == "@at" || word == "@every";
 }
 
-// The length of a duration such as "24h0m0s" or "1m30.5s" at the start of `text`, or 0.
-std::size_t measure_long_duration(std::string_view text) {
+// The length of a duration of a second or more, such as "24h0m0s", at the start of `text`, or 0.
+std::size_t measure_duration(std::string_view text) {
   const std::string_view word = text.substr(0, text.find_first_of(" \n),;:"));
   const std::string_view bare = word.substr(0, word.find_last_not_of('.') + 1);
   const auto length = parse_duration(bare);
-  return length && *length >= minutes(1) && format_duration(*length) == bare ? bare.size() : 0;
+  return length && *length >= seconds(1) && format_duration(*length) == bare ? bare.size() : 0;
 }
 
 }  // namespace
@@ -96,7 +96,7 @@ std::string with_local_times(std::string_view sentences, const TimeZone& zone) {
         go::is_digit(word.front()) &&
         (at == 0 || std::string_view(" \n(").find(sentences[at - 1]) != word.npos);
     const Instant time = starts_number ? parse_rfc3339(word).value_or(Instant()) : Instant();
-    const std::size_t duration = starts_number ? measure_long_duration(sentences.substr(at)) : 0;
+    const std::size_t duration = starts_number ? measure_duration(sentences.substr(at)) : 0;
     if ((time.is_zero() && duration == 0) || precedes_argument(sentences.substr(0, at))) {
       text += word;
     } else if (duration > 0) {

@@ -34,9 +34,10 @@ TEST(TimeText, sentences_get_local_times_except_where_they_are_copied) {
 
 TEST(TimeText, sentences_get_short_durations_except_where_they_are_copied) {
   const auto shown = [](const char* text) { return with_local_times(text, TimeZone::utc()); };
+  EXPECT_EQ(shown("11.524s late"), "11.5s late");
   EXPECT_EQ(shown("no success within 24h0m0s."), "no success within 1d.");
   EXPECT_EQ(shown("1h30m0s: after 5m0s, then (2h5m7.5s)"), "1h30m: after 5m, then (2h5m)");
-  for (const char* kept : {"7.65s", "90m", "5m0small", "job-5m0s", "5m0s.log", "@every 1h0m0s",
+  for (const char* kept : {"7.65ms", "90m", "5m0small", "job-5m0s", "5m0s.log", "@every 1h0m0s",
                            "add --timeout 1h0m0s", "`sleep 5m0s`", "\"5m0s\""})
     EXPECT_EQ(shown(kept), kept);
 }

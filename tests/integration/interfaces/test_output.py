@@ -99,6 +99,7 @@ class Output(unittest.TestCase):
         self.assertEqual(self.data("job logs scratch"), {"job": "scratch", "output": "streamed\n"})
         self.assertEqual(self.data("job edit scratch")["result"], "unchanged")
         self.assertEqual(self.data("job disable --where=owner=nobody --dry-run")["matched"], 1)
+        self.assertEqual(self.data("job disable --where=owner=absent --yes")["succeeded"], 0)
         for line, result in (("disable", "disabled"), ("enable", "enabled"), ("hold --reason=test", "held"),
                              ("release", "released"), ("delete", "deleted")):
             self.assertEqual(self.data(f"job {line} scratch"), [{"kind": "job", "name": "scratch", "result": result}])

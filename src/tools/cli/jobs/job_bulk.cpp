@@ -53,6 +53,15 @@ void print_bulk_selection(const json::object& preview) {
   std::fflush(stdout);
 }
 
+json::object bulk_result(std::uint64_t succeeded, std::uint64_t unchanged, std::uint64_t failed,
+                         std::uint64_t unknown, const std::string& cursor) {
+  return {{"succeeded", succeeded},
+          {"unchanged", unchanged},
+          {"failed", failed},
+          {"unknown", unknown},
+          {"cursor", cursor}};
+}
+
 // `condition` applies to the first request.
 Result<Reply> send_bulk_requests(const ApiClient& client, const std::string& action,
                                  const std::string& path, std::string cursor,
@@ -87,11 +96,7 @@ Result<Reply> send_bulk_requests(const ApiClient& client, const std::string& act
   print_line(fmt::format("{} {}, {} unchanged, {} failed{}", count_text(succeeded, "job"),
                          action == "run" ? "started" : action + "d", unchanged, failed,
                          unknown == 0 ? "" : fmt::format(", {} with an unknown outcome", unknown)));
-  Reply reply{.data = json::object{{"succeeded", succeeded},
-                                   {"unchanged", unchanged},
-                                   {"failed", failed},
-                                   {"unknown", unknown},
-                                   {"cursor", cursor}},
+  Reply reply{.data = bulk_result(succeeded, unchanged, failed, unknown, cursor),
               .status = failed + unknown == 0 ? 0 : 1};
   if (stopped.empty()) return reply;
   // The other actions are harmless to repeat from the start, which also covers the failed jobs.
@@ -116,7 +121,8 @@ Result<Reply> change_jobs_by_filter(const Flags& flags, const std::string& actio
   DK_ASSIGN(const auto preview, post_bulk(client, path + "&dry_run=true", cursor));
   print_bulk_selection(preview);
   const std::uint64_t matched = bulk_count(preview, "matched");
-  if (matched == 0 || flags.is_on("dry-run")) return Reply{.data = preview};
+  if (flags.is_on("dry-run")) return Reply{.data = preview};
+  if (matched == 0) return Reply{.data = bulk_result(0, 0, 0, 0, "")};
   if (flags.is_on("yes")) return send_bulk_requests(client, action, path, cursor, "");
   DK_TRY(confirm_bulk(action + " " + count_text(matched, "job")));
   return send_bulk_requests(client, action, path, cursor, "&expect=" + std::to_string(matched));
