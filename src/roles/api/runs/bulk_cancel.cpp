@@ -10,6 +10,7 @@
 
 #include "core/state/views.h"
 #include "lib/base/assert.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/jobs/job_query.h"
@@ -94,7 +95,7 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
       ++jobs_;
       exchange_->audit().names.push_back(job);
     } else if (code != ErrorCode::Conflict && code != ErrorCode::NotFound && !error_) {
-      error_ = Error{code, "job " + job + ": " + count.error().message};
+      error_ = Error{code, "job " + job + ": " + count.error().message, count.error().detail};
     }
   }
 
@@ -104,9 +105,12 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
     if (!error_)
       return Response::json(
           202, JsonWriter::object().field("cancelled", runs_).field("jobs", jobs_).take());
-    // Without the detail: a client would take `no_leader` to mean that it can send this again.
-    return fail(error_->code, fmt::format("the runs of only {} of {} jobs were canceled; {}", jobs_,
-                                          matched_, error_->message));
+    // No other detail stays: a client would take `no_leader` to mean that it can send this again.
+    const bool is_unknown = error_->detail == ErrorDetail::OutcomeUnknown;
+    return fail(error_->code,
+                fmt::format("the runs of only {} of {} jobs were canceled; {}", jobs_, matched_,
+                            error_->message),
+                is_unknown ? ErrorDetail::OutcomeUnknown : ErrorDetail::None);
   }
 
   const Services& services_;
