@@ -176,6 +176,10 @@ void print_warning_of(const net::FetchResult& response) {
   if (!warning.empty()) print_warnings({warning});
 }
 
+void print_item_warning(std::string_view warning) {
+  if (!warning.empty()) print_line("  warning: " + with_shown_times(std::string(warning)));
+}
+
 Result<std::string> read_input(const std::string& file) {
   constexpr std::size_t kFileLimitBytes = std::size_t{16} * 1024 * 1024;
   if (file != "-") return read_file(file, kFileLimitBytes);

@@ -55,6 +55,8 @@ const json::array& array_in(const json::object& object, std::string_view name);
 Result<json::object> read_pairs_flag(const Flags& flags, const std::string& name);
 // Prints the response's X-Dkron-Warning, if it has one, on standard error.
 void print_warning_of(const net::FetchResult& response);
+// On standard output, below the line that reports a changed item. It may be empty.
+void print_item_warning(std::string_view warning);
 
 Result<std::string> read_input(const std::string& file);  // "-": standard input.
 // "1 job", "2 jobs". The plural of `noun` must be regular.

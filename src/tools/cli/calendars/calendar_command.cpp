@@ -8,7 +8,6 @@
 #include "tools/cli/commands.h"
 #include "tools/cli/output/changes.h"
 #include "tools/cli/output/columns.h"
-#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -42,8 +41,7 @@ Result<Reply> set_calendar(const Flags& flags) {
     return fail(ErrorCode::Io, flags.positional.back() + ": " + ApiClient::error_text(*answer),
                 ApiClient::detail_of(*answer));
   print_line("calendar " + name + " saved");
-  const std::string_view warning = net::find_header(answer->headers, "X-Dkron-Warning");
-  if (!warning.empty()) print_line("  warning: " + with_shown_times(std::string(warning)));
+  print_item_warning(net::find_header(answer->headers, "X-Dkron-Warning"));
   return Reply{.data = change_of("calendar", name, "saved")};
 }
 

@@ -216,7 +216,7 @@ Result<void> apply_step(const JobStore& store, std::string_view noun, const Step
   const std::string_view outcome = kOutcomes[static_cast<std::size_t>(step.action)];
   print_line(fmt::format("{} {}", label, outcome));
   changes->push_back(change_of(noun, step.name, outcome));
-  if (!warning->empty()) print_line("  warning: " + with_shown_times(*warning));
+  print_item_warning(*warning);
   return {};
 }
 

@@ -128,7 +128,7 @@ Result<Reply> roll_back_job(const Flags& flags) {
   } else if (!config::read_bool(flags.get("dry-run", kJobRollbackOptions))) {
     DK_ASSIGN(const auto warning, store.carry_out(step));
     print_line(fmt::format("job {} rolled back to revision {}", name, number));
-    if (!warning.empty()) print_line("  warning: " + with_shown_times(warning));
+    print_item_warning(warning);
   } else if (const auto tried = store.try_out(step);
              !tried && tried.error().code != ErrorCode::Unsupported) {
     return fail(tried.error());

@@ -10,7 +10,6 @@
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/cli/jobs/job_support.h"
-#include "tools/cli/time_text.h"
 #include "tools/jobfile/check.h"
 
 namespace dkron::cli {
@@ -129,8 +128,7 @@ bool JobUpload::send(const Definition& job) {
   ++(is_known ? updated_ : created_);
   print_line(label + (is_known ? " updated" : " created"));
   // A proxy may change the case of a header's name.
-  const std::string_view warning = net::find_header(answer->headers, "X-Dkron-Warning");
-  if (!warning.empty()) print_line("  warning: " + with_shown_times(std::string(warning)));
+  print_item_warning(net::find_header(answer->headers, "X-Dkron-Warning"));
   return true;
 }
 

@@ -260,7 +260,7 @@ Result<int> await_dependents(const ApiClient& client, const PipelineRunRef& run,
                              bool is_quiet) {
   if (!has_capability(client, run.job, "read")) {
     print_warnings({"this is the result of " + run.job +
-                              " alone; waiting for its dependent jobs needs the capability read"});
+                    " alone; waiting for its dependent jobs needs the capability read"});
     return job_status;
   }
   if (!is_quiet)

@@ -42,8 +42,7 @@ Result<Reply> set_secret(const Flags& flags) {
   if (!answer) return fail(answer.error());
   if (!ApiClient::is_success(*answer)) return ApiClient::failure(*answer, ErrorCode::Io);
   print_line("secret " + name + " saved");
-  const std::string_view warning = net::find_header(answer->headers, "X-Dkron-Warning");
-  if (!warning.empty()) print_line("  warning: " + std::string(warning));
+  print_item_warning(net::find_header(answer->headers, "X-Dkron-Warning"));
   return Reply{.data = change_of("secret", name, "saved")};
 }
 
