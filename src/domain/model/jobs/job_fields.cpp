@@ -38,6 +38,8 @@ std::string unknown_field_warning(std::string_view name) {
   std::size_t limit = name.size() <= 4 ? 2 : 3;
   std::string_view closest;
   for (const JobField& field : kJobFields) {
+    // The distance is at least the difference of the lengths, and costs their product.
+    if (name.size() >= field.name.size() + limit) continue;
     const std::size_t distance = edit_distance(name, field.name);
     if (distance >= limit || field.has(kComputed)) continue;
     limit = distance;
