@@ -61,7 +61,8 @@ def is_in_check(job: Job) -> bool:
 
 def is_in_tsan(job: Job) -> bool:
     has_subject = not TSAN_SUBJECTS.isdisjoint(read_labels(job.labels, "subject"))
-    return job.is_compiled or (has_subject and "measured" not in job.labels)
+    # A simulator has one thread, so it cannot have a race.
+    return "unit" in job.labels or (has_subject and "measured" not in job.labels)
 
 
 CHECK = Suite(BUILDS / "check", is_in_check, slowdown=2)
