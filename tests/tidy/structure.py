@@ -18,7 +18,7 @@ GROUPS = {
 }
 ORDER = " ".join(GROUPS.values()).split()
 # The sub-folders of core/state, in the same way.
-SUBJECTS = ("jobs backup pools reports deadlines needs pipelines backfill history runs start cluster calendars "
+SUBJECTS = ("jobs backup pools reports owed deadlines needs pipelines backfill history runs start cluster calendars "
             "nodes secrets access outbox index definitions").split()
 MAX_FILES_PER_FOLDER = 42
 MAX_FILES_PER_CLASS = 4

@@ -1,4 +1,4 @@
-dkron_library(state UNITS jobs runs start
+dkron_library(state UNITS jobs owed runs start
   COLD_FOLDERS access backfill backup nodes reports secrets
   DEPS dkron_auth dkron_model dkron_secrets dkron_store)
 dkron_test(state DEPS dkron_state dkron_memory_store

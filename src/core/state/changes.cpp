@@ -54,6 +54,14 @@ void summarize_definition(const store::JobDefinition& definition, JobSummary* su
   summary->lane = lane_of(definition);
 }
 
+OwedTimes owed_times_of(const store::JobState& state) {
+  const auto capped = [](std::uint64_t count) {
+    return static_cast<std::uint32_t>(std::min<std::uint64_t>(count, UINT32_MAX));
+  };
+  const store::JobState::Owed& owed = state.owed();
+  return {capped(owed.failed_times()), capped(owed.missed_times()), capped(owed.uncertain_times())};
+}
+
 void summarize_state(const store::JobState& state, JobSummary* summary) {
   summary->version = state.version();
   summary->next = model::get_time(state.next());
@@ -80,6 +88,14 @@ void summarize_state(const store::JobState& state, JobSummary* summary) {
   summary->error_count = state.error_count();
   summary->status = parse_status(state.status());
   summary->is_running = state.open_groups() > 0;
+  summary->owes = state.has_owed();
+  summary->owed = state.has_owed() ? owed_times_of(state) : OwedTimes();
+  summary->is_finishing_owed = state.has_owed() && state.owed().requested() > 0;
+  summary->has_unlisted_owed = state.has_owed() && state.owed().unlisted() > 0;
+  summary->is_failure_settled =
+      state.settled_run() != 0 && state.settled_run() == state.status_group();
+  summary->is_miss_settled =
+      state.has_settled_missed() && summary->last_missed <= model::get_time(state.settled_missed());
 }
 
 JobSummary summarize(const store::JobDefinition& definition, const store::JobState& state) {

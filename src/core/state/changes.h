@@ -51,9 +51,25 @@ struct JobFlags {
   bool has_processors : 1 = false;
   bool has_webhook : 1 = false;  // Of its own, see notify/notifications.h.
   bool is_running : 1 = false;   // A run is in progress, or waits for its retry.
+  bool owes : 1 = false;         // See owed/owed_rows.h.
+  bool is_finishing_owed : 1 = false;
+  bool has_unlisted_owed : 1 = false;
+  // Its last failure, or its last missed time, has been finished, marked or dismissed.
+  bool is_failure_settled : 1 = false;
+  bool is_miss_settled : 1 = false;
   // Jobs that compete for the same capacity have the same lane; see runner::DueQueue.
   std::uint32_t lane = 0;
   friend bool operator==(const JobFlags&, const JobFlags&) = default;
+};
+
+// The scheduled times that a job owes, by cause. A count stops at its largest value.
+struct OwedTimes {
+  std::uint32_t failed = 0;  // Or canceled.
+  std::uint32_t missed = 0;
+  std::uint32_t uncertain = 0;  // They may have run.
+
+  std::uint64_t total() const { return std::uint64_t{failed} + missed + uncertain; }
+  friend bool operator==(const OwedTimes&, const OwedTimes&) = default;
 };
 
 // The part of a summary that is empty for a plain job that has never been due.
@@ -67,10 +83,11 @@ struct JobDetails {
   std::int64_t hold_end_ns = 0;          // Since 1970; 0: it has no hold that ends by itself.
   std::int32_t success_count = 0;
   std::int32_t error_count = 0;
+  OwedTimes owed{};
   friend bool operator==(const JobDetails&, const JobDetails&) = default;
 };
 
-// What lists, totals and the scheduler need to know about a job; at most 200 bytes.
+// What lists, totals and the scheduler need to know about a job; at most 224 bytes.
 struct JobSummary : JobFlags, JobDetails {
   std::uint64_t uid = 0;
   std::uint64_t version = 0;  // Grows with every change of the job or its state.
@@ -91,6 +108,7 @@ struct JobChanged {
 struct JobDeleted {
   std::uint64_t uid = 0;
   std::string name;
+  std::uint64_t owed_times = 0;
 };
 
 // One target of a run may start its attempt now: the run is committed.
@@ -359,6 +377,7 @@ void notify(Subscriber& subscriber, const Change& change) {
 
 // Sets the fields that follow from the definition alone.
 void summarize_definition(const store::JobDefinition& definition, JobSummary* summary);
+OwedTimes owed_times_of(const store::JobState& state);
 void summarize_state(const store::JobState& state, JobSummary* summary);
 JobSummary summarize(const store::JobDefinition& definition, const store::JobState& state);
 

@@ -48,10 +48,12 @@ Result<Outcome> apply_command(Txn& txn, const raft::CommandView& command) {
     txn.indexed_runs().resize(indexed_before);
     txn.failing_jobs().clear();
     txn.changed_pipelines().clear();
+    txn.drop_deferred();
     txn.deferred_dependents().reset();
   }
   DK_TRY(advance_pipelines(txn));
   DK_TRY(disable_failing_jobs(txn));
+  DK_TRY(txn.run_deferred());
   DK_TRY(raise_notifications(txn, changes_before));
   return outcome;
 }

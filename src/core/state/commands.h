@@ -96,6 +96,11 @@ enum class Kind : std::uint16_t {
   SettleNeeds = 90,
   ReportOutage = 93,
   IndexDueTimes = 94,
+  ChangeOwed = 95,
+  MarkTime = 96,
+  FinishOwed = 97,
+  ListOwedTimes = 98,
+  AdoptOwed = 99,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

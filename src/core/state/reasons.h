@@ -27,6 +27,8 @@ enum ReasonTrait : std::uint16_t {
   kBlocksSteps = 1 << 8,     // A root that misses a time like this blocks the steps below it.
   kHasOwnAlert = 1 << 9,     // Its rule raises `missed` itself, with further particulars.
   kOutageMayCause = 1 << 10,
+  kOwed = 1 << 11,        // The time is owed.
+  kOwedIfEach = 1 << 12,  // Only if each time must succeed, or with kOverlaps, if a run hangs.
 };
 
 struct ReasonRow {

@@ -12,8 +12,8 @@ std::span<const Subject> subjects() {
                                      secrets_subject(),   nodes_subject(),     calendars_subject(),
                                      cluster_subject(),   runs_subject(),      history_subject(),
                                      backfill_subject(),  pipelines_subject(), needs_subject(),
-                                     deadlines_subject(), reports_subject(),   pools_subject(),
-                                     backup_subject(),    jobs_subject()};
+                                     deadlines_subject(), owed_subject(),      reports_subject(),
+                                     pools_subject(),     backup_subject(),    jobs_subject()};
   return kSubjects;
 }
 

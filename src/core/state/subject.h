@@ -17,6 +17,7 @@
 namespace dkron::store {
 class Backfill;
 class BackfillRunCommand;
+class PipelineRun;
 }  // namespace dkron::store
 
 namespace dkron::state {
@@ -119,6 +120,12 @@ struct Hooks {
   // Scheduled times or triggers of a job have got this outcome.
   Result<void> (*times_recorded)(Txn& txn, std::uint64_t uid, const std::string& job,
                                  const store::LedgerRow& row) = nullptr;
+  // A pipeline run has finished, or a late result has corrected it. The caller then stores it.
+  Result<void> (*pipeline_finished)(Txn& txn, const store::JobState& root, store::PipelineRun* run,
+                                    bool is_correction) = nullptr;
+  // A time of a backfill gets no run, because its needs were not met.
+  Result<void> (*backfill_time_skipped)(Txn& txn, const store::Backfill& backfill,
+                                        Instant time) = nullptr;
   Result<void> (*backfill_canceled)(Txn& txn, const store::CancelRunsCommand& cancel) = nullptr;
   // A time of a backfill has been launched without a run of its own job.
   Result<void> (*backfill_started_at_step)(Txn& txn, const store::Backfill& backfill,

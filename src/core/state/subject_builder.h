@@ -26,6 +26,7 @@ Subject jobs_subject();
 Subject needs_subject();
 Subject nodes_subject();
 Subject outbox_subject();
+Subject owed_subject();
 Subject pipelines_subject();
 Subject pools_subject();
 Subject reports_subject();

@@ -17,6 +17,14 @@ void Txn::finish() {
   open_groups_.set_deferring(false);
 }
 
+Result<void> Txn::run_deferred() {
+  if (deferred_.empty()) return {};
+  open_groups_.set_deferring(false);
+  for (const DeferredTask& task : std::exchange(deferred_, {})) DK_TRY(task(*this));
+  DK_ASSERT(deferred_.empty());
+  return {};
+}
+
 void Txn::publish(Change&& change) {
   changes_.push_back(std::move(change));
 }

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -135,6 +136,12 @@ class Txn {
   // Whether this entry may change one more step of a pipeline.
   bool take_step_budget() { return ++changed_steps_ <= kStepChangesPerEntry; }
   std::size_t& trimmed_pipeline_rows() { return trimmed_pipeline_rows_; }
+  // For a hook that has to change rows of which its caller holds copies. The tasks run in their
+  // order when the command is otherwise complete, and not at all if it is refused.
+  using DeferredTask = std::function<Result<void>(Txn&)>;
+  void defer(DeferredTask task) { deferred_.push_back(std::move(task)); }
+  void drop_deferred() { deferred_.clear(); }
+  Result<void> run_deferred();
 
  private:
   static constexpr std::size_t kStepChangesPerEntry = 256;  // Part of the replicated semantics.
@@ -156,6 +163,7 @@ class Txn {
   ChangedPipelines changed_pipelines_;
   std::size_t changed_steps_ = 0;
   std::size_t trimmed_pipeline_rows_ = 0;
+  std::vector<DeferredTask> deferred_;
 };
 
 }  // namespace dkron::state

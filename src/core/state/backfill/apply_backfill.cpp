@@ -46,19 +46,6 @@ std::string why_nothing_to_run(const store::StartBackfillCommand& command,
   return text;
 }
 
-// Keeps the rows of the most recent runs.
-Result<void> trim_backfilled(Txn& txn, std::uint64_t uid, std::size_t keep) {
-  DK_ASSIGN(const auto runs, list_backfilled_runs(txn.batch(), uid));
-  if (runs.size() <= keep) return {};
-  std::vector<std::pair<std::int64_t, Instant>> by_launch;
-  by_launch.reserve(runs.size());
-  for (const auto& [time, run] : runs) by_launch.emplace_back(run.group(), time);
-  std::ranges::sort(by_launch);
-  by_launch.resize(runs.size() - keep);
-  for (const auto& [group, time] : by_launch) txn.batch().erase(store::keys::backfilled(uid, time));
-  return {};
-}
-
 // The row for this run of the time. It remembers what earlier backfills have done.
 Result<store::BackfilledRun> next_backfilled_run(Txn& txn, std::uint64_t uid,
                                                  const store::Time& time, std::int64_t group) {
@@ -128,10 +115,33 @@ Result<Outcome> skip_for_needs(Txn& txn, const FoundJob& job, const StartRequest
   // One slow run must not use up the wait of all later times.
   if (may_still_succeed(unmet)) *backfill->mutable_progressed_at() = now;
   count_time_of(txn, false, now, backfill);
+  DK_TRY(call_hooks(&Hooks::backfill_time_skipped, txn, *backfill, time));
   return Outcome{};
 }
 
 }  // namespace
+
+Result<void> make_room_for_backfill(Txn& txn, std::uint64_t uid, std::uint32_t times) {
+  DK_ASSERT(times <= kBackfillTimesLimit);
+  const std::size_t keep = kBackfilledRowsLimit - times;
+  DK_ASSIGN(const auto runs, list_backfilled_runs(txn.batch(), uid));
+  if (runs.size() <= keep) return {};
+  std::vector<std::pair<std::int64_t, Instant>> by_launch;
+  by_launch.reserve(runs.size());
+  for (const auto& [time, run] : runs) by_launch.emplace_back(run.group(), time);
+  std::ranges::sort(by_launch);
+  by_launch.resize(runs.size() - keep);
+  for (const auto& [group, time] : by_launch) txn.batch().erase(store::keys::backfilled(uid, time));
+  return {};
+}
+
+Result<void> record_backfill_launch(Txn& txn, std::uint64_t uid, const store::Time& time,
+                                    std::int64_t group, bool finishes_owed) {
+  DK_ASSIGN(auto run, next_backfilled_run(txn, uid, time, group));
+  run.set_finishes_owed(finishes_owed);
+  txn.put(store::keys::backfilled(uid, model::get_time(time)), run);
+  return {};
+}
 
 Result<void> prepare_start_backfill(const PrepareContext& context,
                                     store::StartBackfillCommand* command) {
@@ -174,7 +184,7 @@ Result<Outcome> apply_start_backfill(Txn& txn, const store::StartBackfillCommand
   if (total == 0 || total > kBackfillTimesLimit)
     return refuse(ErrorCode::InvalidArgument, "the backfill has no times, or too many");
   DK_TRY_RULE(check_not_restarted(txn, command));
-  DK_TRY(trim_backfilled(txn, command.uid(), kBackfilledRowsLimit - total));
+  DK_TRY(make_room_for_backfill(txn, command.uid(), total));
   store::Backfill backfill;
   backfill.set_uid(command.uid());
   // Unique for this job even after a restore, which brings the IDs of another log.
@@ -203,7 +213,8 @@ Result<Outcome> apply_cancel_backfill(Txn& txn, const store::CancelBackfillComma
   cancel.set_uid(state.uid());
   cancel.set_by(command.by());
   for (store::OpenGroup& group : groups) {
-    if (group.kind() != store::OpenGroup::BACKFILL || group.has_root()) continue;
+    if (group.kind() != store::OpenGroup::BACKFILL || group.has_root() || group.finishes_owed())
+      continue;
     DK_TRY(cancel_targets(txn, cancel, definition.name(), &group));
     DK_TRY(keep_or_complete(txn, definition, group, &state));
   }
@@ -240,9 +251,8 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
   DK_TRY_RULE(decide_start(txn, definition, &state, &launch));
   DK_ASSERT(launch.verdict.starts());  // A backfill skips a time only for its needs.
   DK_TRY_RULE(start_run(txn, definition, &state, &launch));
-  DK_ASSIGN(const auto run,
-            next_backfilled_run(txn, command.uid(), command.scheduled_at(), command.group()));
-  txn.put(store::keys::backfilled(command.uid(), model::get_time(command.scheduled_at())), run);
+  DK_TRY(
+      record_backfill_launch(txn, command.uid(), command.scheduled_at(), command.group(), false));
   backfill.set_launched(backfill.launched() + 1);
   txn.put_state(definition, &state);
   put_backfill(txn, backfill);
@@ -259,7 +269,7 @@ Result<void> end_backfill_run(Txn& txn, const EndedRun& ended) {
   if (const auto mark = no_start_of(group)) *run.mutable_no_start() = *mark;
   if (root_of(group).uid() == group.uid())
     txn.put(store::keys::backfilled(group.uid(), model::get_time(group.scheduled_at())), run);
-  if (group.is_recalled() || group.has_step()) return {};
+  if (group.is_recalled() || is_step(group) || group.finishes_owed()) return {};
   return count_backfilled_time(txn, group.uid(), has_succeeded,
                                has_succeeded ? state.last_success() : state.last_error());
 }
@@ -288,7 +298,7 @@ Result<void> correct_backfill_run(Txn& txn, const store::JobState& state, const 
   if (!has_succeeded && version < kRunOutcomeVersion) return {};
   run->set_result(has_succeeded ? status : std::string(result_name(outcome)));
   txn.put(key, *run);
-  if (!has_succeeded) return {};
+  if (!has_succeeded || run->finishes_owed()) return {};
   DK_ASSIGN(auto backfill, find_backfill(txn.batch(), uid));
   if (!backfill || backfill->failed() == 0 || execution.root_uid() != 0 ||
       Instant::from_unix_nanos(execution.group()) < model::get_time(backfill->started_at()))

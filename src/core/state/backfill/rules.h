@@ -17,6 +17,10 @@ Result<void> prepare_cancel_backfill(const PrepareContext& context,
 Result<Outcome> apply_start_backfill(Txn& txn, const store::StartBackfillCommand& command);
 Result<Outcome> apply_cancel_backfill(Txn& txn, const store::CancelBackfillCommand& command);
 Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& command);
+// Trims the records of backfilled times, so that this many more fit. The latest runs keep theirs.
+Result<void> make_room_for_backfill(Txn& txn, std::uint64_t uid, std::uint32_t times);
+Result<void> record_backfill_launch(Txn& txn, std::uint64_t uid, const store::Time& time,
+                                    std::int64_t group, bool finishes_owed);
 // The run for one time has ended, and so have those of the dependent jobs that it includes.
 Result<void> count_backfilled_time(Txn& txn, std::uint64_t uid, bool has_succeeded,
                                    const store::Time& now);

@@ -2,6 +2,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/lost_times.h"
 #include "core/state/backfill/rules.h"
+#include "core/state/runs/open_run.h"
 #include "core/state/subject_builder.h"
 
 namespace dkron::state {
@@ -47,7 +48,7 @@ Result<void> check_backfill(InvariantCheck& check, const store::Backfill& backfi
   DK_TRY(scan_prefix<store::OpenGroup>(
       check.reader, store::keys::groups_of(uid), [&](std::string_view, const auto& group) {
         if (group.kind() == store::OpenGroup::BACKFILL && !group.is_reopened() &&
-            !group.is_recalled() && !group.has_step())
+            !group.is_recalled() && !is_step(group) && !group.finishes_owed())
           ++running;
         return true;
       }));

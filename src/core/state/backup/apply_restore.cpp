@@ -160,7 +160,7 @@ Result<void> lose_runs(Txn& restored, std::uint64_t uid, Instant now) {
     group.set_uid(uid);
     DK_TRY(lose_run(restored, std::move(group), now));
   }
-  return {};
+  return restored.run_deferred();
 }
 
 Result<Outcome> apply_begin_restore(Txn& txn, const store::BeginRestoreCommand& command) {
@@ -228,6 +228,7 @@ Result<Outcome> apply_settle_restore(Txn& txn, const store::SettleRestoreCommand
   if (is_done) {
     DK_ASSIGN(is_done, end_restored_pipelines(restored, get_time(command.now())));
   }
+  DK_TRY(restored.run_deferred());
   DK_TRY(write_run_index(restored));
   return accept(progress(is_done));
 }

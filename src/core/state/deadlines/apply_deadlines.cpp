@@ -172,6 +172,15 @@ Result<void> note_late_deadline_success(Txn& txn, const store::JobState& state,
   return {};
 }
 
+Result<void> note_marked_deadline(Txn& txn, std::uint64_t uid, Instant time, Instant now) {
+  DK_ASSIGN(const auto row, find_deadlines(txn.batch(), uid));
+  DK_ASSIGN(auto job, txn.find_job(uid));
+  if (!row || !job) return {};
+  DK_TRY(keep_success(txn, *row, uid, index_time(now), index_time(time)));
+  txn.put_state(job->definition, &job->state);  // The leader then reviews the deadlines.
+  return {};
+}
+
 Result<Outcome> apply_update_deadlines(Txn& txn, const store::UpdateDeadlinesCommand& command) {
   DK_ASSIGN(auto job, txn.find_job(command.uid()));
   DK_ASSIGN(const auto before, find_deadlines(txn.batch(), command.uid()));

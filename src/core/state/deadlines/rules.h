@@ -22,6 +22,8 @@ Result<void> note_deadline_success(Txn& txn, const EndedRun& ended);
 Result<void> note_late_deadline_success(Txn& txn, const store::JobState& state,
                                         const store::DoneCommand& result,
                                         const store::Execution& row);
+// For a time that a user has marked as done, and that has no run.
+Result<void> note_marked_deadline(Txn& txn, std::uint64_t uid, Instant time, Instant now);
 
 Result<Outcome> apply_update_deadlines(Txn& txn, const store::UpdateDeadlinesCommand& command);
 

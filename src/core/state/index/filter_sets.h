@@ -1,7 +1,7 @@
 // FilterSets: for each value that lists can be filtered by, the jobs that have it, in name order.
 //
-// A part of JobIndex, used under its lock. There is a set for each status, for enabled and for
-// disabled jobs, and for each term. A membership costs about 13 bytes and a set about 250, so the
+// A part of JobIndex, used under its lock. There is a set for each status, for enabled, disabled
+// and owing jobs, and for each term. A membership costs about 13 bytes and a set about 250, so the
 // number of sets is limited: a term that gets no set of its own shares the set of its hash bucket,
 // whose members are only candidates that the caller must check against their definitions.
 //
@@ -30,7 +30,10 @@ struct JobConditions {
   Terms terms;
   std::optional<Status> status;
   std::optional<bool> disabled;
-  std::size_t size() const { return terms.size() + (status ? 1 : 0) + (disabled ? 1 : 0); }
+  bool owes = false;  // True: only jobs that owe work.
+  std::size_t size() const {
+    return terms.size() + (status ? 1 : 0) + (disabled ? 1 : 0) + (owes ? 1 : 0);
+  }
 };
 
 class FilterSets {
@@ -45,6 +48,7 @@ class FilterSets {
     std::vector<std::uint32_t> set_ids;   // Of the other terms.
     std::optional<Status> status;
     std::optional<bool> disabled;
+    bool owes = false;
 
     // `job` is a member of `smallest`.
     bool contains(const IndexedJob& job) const;
@@ -74,6 +78,7 @@ class FilterSets {
 
   std::array<NameOrder, 4> by_status_;
   std::array<NameOrder, 2> by_disabled_;
+  NameOrder owing_;
   std::vector<std::unique_ptr<TermSet>> sets_;  // By id - 1.
   std::vector<std::uint32_t> free_ids_;
   std::unordered_map<std::string, std::uint32_t> by_text_;

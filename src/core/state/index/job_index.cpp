@@ -166,7 +166,9 @@ void JobIndex::apply(const JobChanged& change) {
   const JobSummary& summary = change.summary;
   if (IndexedJob* known = jobs_.find(summary.uid)) {
     // The name of a uid never changes, so the order stays right.
-    if (known->version() <= summary.version) sets_.update(known, summary, change.terms.get());
+    if (known->version() > summary.version) return;
+    sets_.update(known, summary, change.terms.get());
+    jobs_.note_written(summary);
     return;
   }
   // Uids grow: of two jobs with one name the smaller is the one that was deleted.
@@ -283,6 +285,21 @@ JobFlags JobIndex::flags_of(std::uint64_t uid) const {
 void JobIndex::visit(const std::function<void(const JobSummary&)>& visit) const {
   const IndexQuery all;
   scan(all, {all.conditions}, visit);
+}
+
+void JobIndex::visit_notable(Instant due_before,
+                             const std::function<void(const JobSummary&)>& visit) const {
+  auto lock = lock_briefly();
+  std::vector<std::uint64_t> uids = jobs_.find_notable(due_before);
+  lock.unlock();
+  std::ranges::sort(uids);
+  visit_uids(uids, visit);
+}
+
+void JobIndex::visit_owing(const std::function<void(const JobSummary&)>& visit) const {
+  IndexQuery owing;
+  owing.conditions.owes = true;
+  scan(owing, {owing.conditions}, visit);
 }
 
 std::vector<JobSummary> JobIndex::page(const std::string& from, std::size_t limit) const {

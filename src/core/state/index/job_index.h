@@ -106,6 +106,11 @@ class JobIndex {
   IndexPage list(const IndexQuery& query) const;
   // Counts by the given predicate, in slices.
   void visit(const std::function<void(const JobSummary&)>& visit) const;
+  // At least the jobs that need attention, are held or queued, or are due before that time, in the
+  // order of their uids. It does not read the summaries of the others.
+  void visit_notable(Instant due_before, const std::function<void(const JobSummary&)>& visit) const;
+  // Only the jobs that owe work, in name order.
+  void visit_owing(const std::function<void(const JobSummary&)>& visit) const;
   // In name order.
   std::vector<JobSummary> page(const std::string& from, std::size_t limit) const;
 

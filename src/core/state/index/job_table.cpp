@@ -8,6 +8,21 @@ namespace {
 
 const JobDetails kNoDetails;
 
+std::uint32_t clamped_seconds(Instant time) {
+  return static_cast<std::uint32_t>(
+      std::clamp<std::int64_t>(time.unix_seconds(), 0, UINT32_MAX - 1));
+}
+
+std::uint32_t notable_from(const JobSummary& job) {
+  const bool is_notable = job.status > Status::Success || job.owes || job.is_held ||
+                          job.is_queued || job.is_auto_disabled || job.is_blocked ||
+                          job.has_failed_pipeline || job.is_overdue || job.is_deadline_at_risk ||
+                          job.has_missed_deadline || job.has_ignored_http_status ||
+                          job.last_missed > job.last_success;
+  if (is_notable) return 0;
+  return job.next.is_zero() ? UINT32_MAX : clamped_seconds(job.next);
+}
+
 }  // namespace
 
 static_assert(sizeof(IndexedJob) <= 64);
@@ -72,30 +87,49 @@ IndexedJob::Extra& IndexedJob::extra() {
 
 IndexedJob* JobTable::find(std::uint64_t uid) const {
   const auto page = pages_.find(uid / kPageJobs);
-  return page == pages_.end() ? nullptr : (*page->second)[uid % kPageJobs].get();
+  return page == pages_.end() ? nullptr : page->second->jobs[uid % kPageJobs].get();
 }
 
 IndexedJob* JobTable::insert(const JobSummary& summary) {
   std::unique_ptr<Page>& page = pages_[summary.uid / kPageJobs];
   if (!page) page = std::make_unique<Page>();
-  IndexedJob::Ptr& job = (*page)[summary.uid % kPageJobs];
+  IndexedJob::Ptr& job = page->jobs[summary.uid % kPageJobs];
+  page->notable_from[summary.uid % kPageJobs] = notable_from(summary);
   if (!job) ++size_;
   job = IndexedJob::make(summary);
   return job.get();
 }
 
+void JobTable::note_written(const JobSummary& summary) {
+  pages_.at(summary.uid / kPageJobs)->notable_from[summary.uid % kPageJobs] = notable_from(summary);
+}
+
+std::vector<std::uint64_t> JobTable::find_notable(Instant due_before) const {
+  const std::uint32_t limit = clamped_seconds(due_before);
+  std::vector<std::uint64_t> uids;
+  for (const auto& [number, page] : pages_) {
+    std::uint32_t matches = 0;  // Without a branch, the compiler compares several at once.
+    for (const std::uint32_t from : page->notable_from) matches += from <= limit ? 1U : 0U;
+    for (std::size_t slot = 0; matches > 0 && slot < kPageJobs; ++slot) {
+      if (page->notable_from[slot] <= limit) uids.push_back(number * kPageJobs + slot);
+    }
+  }
+  return uids;
+}
+
 void JobTable::erase(std::uint64_t uid) {
   if (find(uid) == nullptr) return;
   Page& page = *pages_.at(uid / kPageJobs);
-  page[uid % kPageJobs].reset();
+  page.jobs[uid % kPageJobs].reset();
+  page.notable_from[uid % kPageJobs] = UINT32_MAX;
   --size_;
-  if (std::ranges::all_of(page, std::logical_not())) pages_.erase(uid / kPageJobs);
+  if (std::ranges::all_of(page.jobs, std::logical_not())) pages_.erase(uid / kPageJobs);
 }
 
 void JobTable::erase_if(const std::function<bool(const IndexedJob&)>& is_unwanted) {
   std::vector<std::uint64_t> uids;
   for (const auto& [number, page] : pages_) {
-    for (const IndexedJob::Ptr& job : *page) {
+    for (const IndexedJob::Ptr& job : page->jobs) {
       if (job && is_unwanted(*job)) uids.push_back(job->uid());
     }
   }

@@ -1,6 +1,6 @@
 // JobTable: the summaries of all jobs by uid, in a compact form.
 //
-// A timer that has never been due costs 72 bytes and its name. A part of JobIndex, used under its
+// A timer that has never been due costs 76 bytes and its name. A part of JobIndex, used under its
 // lock.
 #pragma once
 
@@ -65,6 +65,10 @@ class JobTable {
   IndexedJob* find(std::uint64_t uid) const;
   // Replaces a job with the same uid.
   IndexedJob* insert(const JobSummary& summary);
+  // To be called with each summary that is written to a job of the table.
+  void note_written(const JobSummary& summary);
+  // See JobIndex::visit_notable(). It reads four bytes for each job.
+  std::vector<std::uint64_t> find_notable(Instant due_before) const;
   void erase(std::uint64_t uid);
   void erase_if(const std::function<bool(const IndexedJob&)>& is_unwanted);
   std::size_t size() const { return size_; }
@@ -72,7 +76,11 @@ class JobTable {
  private:
   // Uids are consecutive, so most pages are full.
   static constexpr std::size_t kPageJobs = 32;
-  using Page = std::array<IndexedJob::Ptr, kPageJobs>;
+  struct Page {
+    Page() { notable_from.fill(UINT32_MAX); }
+    std::array<IndexedJob::Ptr, kPageJobs> jobs;
+    std::array<std::uint32_t, kPageJobs> notable_from{};  // In seconds since 1970.
+  };
 
   boost::unordered_flat_map<std::uint64_t, std::unique_ptr<Page>> pages_;
   std::size_t size_ = 0;

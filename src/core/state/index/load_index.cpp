@@ -36,6 +36,7 @@ Result<void> load_index(const store::Reader& reader, JobIndex* index) {
     job->read(&summary);
     summarize_definition(definition, &summary);
     job->write(summary);
+    jobs.note_written(summary);
     names.insert(job);
     sets.add(job, terms);
   }));

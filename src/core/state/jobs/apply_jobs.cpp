@@ -11,6 +11,7 @@
 #include "core/state/jobs/rules.h"
 #include "core/state/machine.h"
 #include "core/state/needs/rules.h"
+#include "core/state/owed/rules.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pools/rules.h"
 #include "core/state/runs/rules.h"
@@ -159,6 +160,7 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   const store::JobDefinition& before =
       stored ? stored->definition : store::JobDefinition::default_instance();
   adopt_failure_options(before, definition, get_time(command.now()), &state);
+  DK_TRY(follow_disabling(txn, before, definition.disabled(), get_time(command.now()), &state));
   DK_TRY(arm_deadlines(txn, before, definition, get_time(command.now()), &state));
   DK_TRY(note_dependency_edit(txn, before, definition));
   DK_TRY_RULE(move_to_pool(txn, stored ? stored->definition.pool() : "", definition.pool()));
@@ -209,6 +211,7 @@ Result<Outcome> apply_delete_job(Txn& txn, const store::DeleteJobCommand& comman
 Result<void> erase_job(Txn& txn, const store::JobDefinition& definition) {
   const std::uint64_t uid = definition.uid();
   DK_TRY(remember_deleted_outcomes(txn, uid));
+  DK_ASSIGN(const auto state, txn.read<store::JobState>(keys::state(uid)));
   DK_TRY(note_dependency_edit(txn, definition, store::JobDefinition::default_instance()));
   for (const RowKind* kind : row_kinds()) {
     std::string key(kind->prefix);
@@ -218,7 +221,7 @@ Result<void> erase_job(Txn& txn, const store::JobDefinition& definition) {
   }
   DK_TRY(erase_steps_of_root(txn, uid));
   txn.batch().erase(keys::definition(definition.name()));
-  txn.publish(JobDeleted{uid, definition.name()});
+  txn.publish(JobDeleted{uid, definition.name(), owed_times_of(state).total()});
   DK_TRY(move_to_calendars(txn, &definition, nullptr, std::nullopt));
   DK_TRY(move_to_pool(txn, definition.pool(), ""));
   DK_TRY(move_to_key(txn, uid, definition.concurrency_key(), ""));
@@ -241,6 +244,7 @@ Result<Outcome> apply_toggle_job(Txn& txn, const store::ToggleJobCommand& comman
                         &found->state));
   DK_TRY(keep_version(definition, &txn.batch()));
   DK_TRY(mark_runs_outdated(txn, found->state));
+  DK_TRY(follow_disabling(txn, definition, disable, get_time(command.now()), &found->state));
   copy_time(definition.mutable_changed_at(), command.now());
   definition.set_changed_by(command.by());
   definition.set_disabled(disable);

@@ -47,6 +47,14 @@ bool adapt_job_state(RestoredRow* row) {
   state.clear_open_groups();  // The restore records every open run as lost.
   if (row->version >= 9) stop_waiting(&state);
   state.clear_waiting_times();
+  if (state.has_owed()) {  // Each of its entries may have been finished since the snapshot.
+    store::JobState::Owed& owed = *state.mutable_owed();
+    owed.set_uncertain_times(owed.uncertain_times() + owed.failed_times() + owed.missed_times());
+    owed.clear_failed_times();
+    owed.clear_missed_times();
+    owed.clear_requested();
+    owed.clear_requested_from();
+  }
   row->value = to_row_bytes(state);
   return row->key == store::keys::state(state.uid());
 }

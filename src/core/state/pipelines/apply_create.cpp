@@ -15,6 +15,7 @@ namespace dkron::state {
 namespace {
 
 constexpr ClusterVersion kChildlessCopiesVersion = 11;
+constexpr ClusterVersion kManualPipelinesVersion = 11;
 // The times that come due while a backlog passes through the pipeline wait with it. This bounds
 // them, so that a step which is slower than the schedule does not fall ever further behind.
 constexpr std::uint32_t kOnTimeRunsPerCaughtUpRun = 4;
@@ -61,6 +62,7 @@ Result<Pipeline> new_pipeline(Txn& txn, const store::JobDefinition& definition,
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version >= kInputOriginsVersion)
     *run.mutable_origins() = find_input_origins(definition, root);
+  run.set_is_manual(version >= kManualPipelinesVersion && root.kind() == store::OpenGroup::MANUAL);
   if (!root.lacks_inputs()) add_defaults(definition, &root);
   if (root.has_inputs()) *run.mutable_inputs() = root.inputs();
   if (root.step().has_scheduled_at()) *run.mutable_scheduled_at() = root.step().scheduled_at();
@@ -99,14 +101,17 @@ Result<std::optional<Pipeline>> create_pipeline(Txn& txn, const store::JobDefini
                                                 store::JobState* state) {
   DK_ASSERT(!root.has_root());
   std::optional<store::Backfill> backfill;
-  if (root.kind() == store::OpenGroup::BACKFILL) {
+  if (root.finishes_owed()) {
+    if (root.step().is_detached()) return std::nullopt;
+  } else if (root.kind() == store::OpenGroup::BACKFILL) {
     DK_ASSIGN(backfill, find_backfill(txn.batch(), root.uid()));
     if (!backfill || !backfill->request().include_dependents() || root.is_recalled())
       return std::nullopt;
   }
   DK_ASSIGN(auto pipeline, new_pipeline(txn, definition, root));
   store::PipelineRun& run = pipeline.run();
-  run.set_is_backfill(backfill.has_value());
+  run.set_is_backfill(backfill.has_value() || root.finishes_owed());
+  run.set_finishes_owed(root.finishes_owed());
   if (backfill) run.set_backfill_id(backfill->id());
   run.set_is_catch_up(joins_catch_up(definition, root, state->mutable_pipelines()));
   DK_TRY(
@@ -149,6 +154,27 @@ Result<void> begin_backfill_at_step(Txn& txn, const store::Backfill& backfill,
     }
     pipeline.update_flags(id);
   }
+  return save_and_advance(txn, &pipeline, now);
+}
+
+Result<void> begin_pipeline_after_root(Txn& txn, const store::JobDefinition& definition,
+                                       std::int64_t id, Instant time, store::PipelineStep root) {
+  store::OpenGroup first;
+  first.set_uid(definition.uid());
+  first.set_group(id);
+  model::set_time(first.mutable_scheduled_at(), time);
+  DK_ASSIGN(auto pipeline, new_pipeline(txn, definition, first));
+  pipeline.run().set_is_backfill(true);
+  pipeline.run().set_finishes_owed(true);
+  DK_TRY(take_over_time(txn, pipeline.run(), false));
+  const Instant now = Instant::from_unix_nanos(id);
+  root.set_job(definition.name());
+  root.set_uid(definition.uid());
+  root.set_outcome(store::RunSummary::SUCCESS);
+  root.set_succeeded_runs(1);
+  root.set_deciding_group(root.group());
+  model::set_time(root.mutable_finished_at(), now);
+  DK_TRY(pipeline.put(kRootStep, std::move(root)));
   return save_and_advance(txn, &pipeline, now);
 }
 

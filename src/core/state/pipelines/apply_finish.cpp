@@ -30,7 +30,7 @@ void count_active(Txn& txn, bool is_active, PipelineRun* run, store::JobState::P
 Result<void> update_attention(Txn& txn, const PipelineRun& run,
                               store::JobState::Pipelines* counts) {
   const auto needs_attention = [](const PipelineRun& one) {
-    return !one.failed_step().empty() && one.superseded_by() == 0;
+    return !one.failed_step().empty() && one.superseded_by() == 0 && !one.is_dismissed();
   };
   const auto show = [counts](const PipelineRun& one) {
     counts->set_failed_run(one.root().group());
@@ -68,6 +68,27 @@ Result<void> report_to_backfill(Txn& txn, Pipeline* pipeline) {
   return count_backfilled_time(txn, run.root().uid(), has_succeeded(run), run.finished_at());
 }
 
+// The backfill has done what it was asked for, but the steps that it left out have never run for
+// this time. A resume runs them, so a catch-up must not.
+Result<void> record_left_out_steps(Txn& txn, Pipeline* pipeline) {
+  PipelineRun& run = pipeline->run();
+  for (StepId id = 0; id < pipeline->graph().size(); ++id) {
+    if (pipeline->phase(id) != StepPhase::LeftOut) continue;
+    if (id == kRootStep) {
+      store::PipelineStep root = skipped_step(run.job(), run.unstarted_root());
+      root.set_uid(run.root().uid());
+      root.set_never_started(!may_have_run(root));
+      DK_TRY(pipeline->put(id, std::move(root)));
+      continue;
+    }
+    DK_ASSIGN(auto verdict, pipeline->judge(id));
+    if (verdict.phase != StepPhase::NotNeeded) verdict = {StepPhase::Blocked, kRootStep};
+    DK_TRY(pipeline->put(id, verdict));
+  }
+  run.clear_unstarted_root();
+  return claim_time(txn, run, true);
+}
+
 }  // namespace
 
 Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now) {
@@ -87,9 +108,11 @@ Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now) {
     run.clear_finished_at();
   } else {
     if (has_just_finished) model::set_time(run.mutable_finished_at(), now);
+    DK_TRY(report_to_backfill(txn, pipeline));
+    if (run.has_unstarted_root()) DK_TRY(record_left_out_steps(txn, pipeline));
     if (const auto id = pipeline->first_failure())
       run.set_failed_step(pipeline->graph()[*id].job());
-    DK_TRY(report_to_backfill(txn, pipeline));
+    DK_TRY(call_hooks(&Hooks::pipeline_finished, txn, state, &run, !has_just_finished));
   }
   DK_TRY(pipeline->write(txn.batch()));
   // A resume has already cleared the attention of its own run.

@@ -34,6 +34,7 @@ Result<void> record_resume(Txn& txn, const ResumePlan& plan, const std::string& 
   store::PipelineRun& run = pipeline->run();
   run.set_revision(run.revision() + 1);
   run.clear_finished_at();
+  run.clear_is_dismissed();
   if (!plan.jobs.empty() || !plan.following.empty()) {
     run.clear_stop();
     run.clear_canceled_by();

@@ -17,6 +17,8 @@ using store::PipelineRun;
 constexpr int kKeptPipelineRuns = 100;
 constexpr std::uint64_t kSmallRunsPerTrim = 16;
 constexpr StepId kSmallRunSteps = 64;
+// A trim reads the runs that are owed too, so the more there are, the less often it happens.
+constexpr std::uint32_t kOwedReadsPerRun = 32;
 constexpr std::size_t kRowsTrimmedPerEntry = 6'000;
 
 Result<void> erase_pipeline(Txn& txn, const PipelineRun& run) {
@@ -35,7 +37,9 @@ Result<void> erase_pipeline(Txn& txn, const PipelineRun& run) {
 }  // namespace
 
 Result<void> trim_pipelines(Txn& txn, const store::JobState& root, StepId steps) {
-  if (steps <= kSmallRunSteps && root.pipeline_runs() % kSmallRunsPerTrim != 0) return {};
+  const std::uint64_t runs_per_trim = std::max<std::uint64_t>(
+      steps <= kSmallRunSteps ? kSmallRunsPerTrim : 1, root.owed().entries() / kOwedReadsPerRun);
+  if (root.pipeline_runs() % runs_per_trim != 0) return {};
   if (txn.trimmed_pipeline_rows() >= kRowsTrimmedPerEntry) return {};
   DK_ASSIGN(auto runs, list_messages<PipelineRun>(txn.batch(), pipelines_of(root.uid())));
   std::ranges::stable_sort(runs, {}, [](const PipelineRun& run) {
@@ -44,10 +48,10 @@ Result<void> trim_pipelines(Txn& txn, const store::JobState& root, StepId steps)
   });
   std::array<int, 2> counts{};  // The finished runs that have not been passed yet, by kind.
   for (const PipelineRun& run : runs)
-    counts.at(run.is_backfill() ? 1 : 0) += is_running(run) ? 0 : 1;
+    counts.at(run.is_backfill() ? 1 : 0) += is_running(run) || run.is_owed() ? 0 : 1;
   std::set<std::uint64_t> used_graphs, other_graphs;
   for (const PipelineRun& run : runs) {
-    const bool is_kept = is_running(run) ||
+    const bool is_kept = is_running(run) || run.is_owed() ||
                          counts.at(run.is_backfill() ? 1 : 0)-- <= kKeptPipelineRuns ||
                          run.is_active() || run.root().group() == root.pipelines().failed_run() ||
                          txn.changed_pipelines().contains({root.uid(), run.root().group()}) ||

@@ -1,4 +1,5 @@
 // Dismissing undecided times (undecided.h), and settling the jobs that have none left.
+#include "core/state/owed/rules.h"
 #include "core/state/reports/rules.h"
 #include "core/state/reports/undecided.h"
 #include "core/state/runs/ledger_notes.h"
@@ -41,6 +42,9 @@ Result<Outcome> apply_dismiss_times(Txn& txn, const store::DismissTimesCommand& 
     dismissals.DeleteSubrange(0, dismissals.size() - kDismissalsLimit);
   txn.put(note_key(kLedgerNotesRows, command.uid()), notes);
   txn.put_state(job->definition, &job->state);
+  for (const auto& dismissal : command.dismissals())
+    DK_TRY(dismiss_uncertain(txn, job->state, model::get_time(dismissal.first()),
+                             model::get_time(dismissal.last())));
   return accept(answer);
 }
 

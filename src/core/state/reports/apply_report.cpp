@@ -5,6 +5,7 @@
 
 #include "core/state/cluster/run_reports.h"
 #include "core/state/machine.h"
+#include "core/state/owed/rules.h"
 #include "core/state/reports/report_filter.h"
 #include "core/state/reports/rules.h"
 #include "core/state/runs/ledger_notes.h"
@@ -42,6 +43,7 @@ Result<void> record_reported_time(Txn& txn, const store::ReportedLaunch& launch,
   txn.put(key, launch.run());
   if (launch.run().is_uncertain())
     return note_uncertain_times(txn, launch.uid(), launch.scheduled_at());
+  DK_TRY(note_reported_launch(txn, *state, time));
   // The ledger may have this run as lost.
   return call_hooks(&Hooks::start_reported, txn,
                     StartReport{launch.uid(), launch.run().group(), time, true});

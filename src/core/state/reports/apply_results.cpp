@@ -6,6 +6,7 @@
 #include "core/state/deadlines/rules.h"
 #include "core/state/history/rules.h"
 #include "core/state/needs/rules.h"
+#include "core/state/owed/rules.h"
 #include "core/state/reports/report_filter.h"
 #include "core/state/reports/rules.h"
 #include "core/state/runs/open_run.h"
@@ -121,6 +122,7 @@ Result<void> import_reported(Txn& txn, const store::ReportedRun& run, const stor
   }
   DK_TRY(adopt_needed_results(txn, state, run.group()));
   DK_TRY(note_late_deadline_success(txn, state, *last, attempts.back()));
+  DK_TRY(note_reported_run(txn, state, *last));
   DK_TRY(trim_executions(txn, *last, job->definition, &state, is_backfill));
   txn.put_state(job->definition, &state);
   return {};

@@ -15,6 +15,8 @@
 namespace dkron::state {
 namespace {
 
+constexpr ClusterVersion kDisabledTimesVersion = 11;
+
 std::uint32_t failure_limit_of(const store::JobDefinition& definition) {
   return definition.stop_on_failure() ? 1 : definition.disable_after_failures();
 }
@@ -82,6 +84,10 @@ Result<void> disable_failing_jobs(Txn& txn) {
         failures == 1 ? "a run failed" : std::to_string(failures) + " consecutive runs failed");
     // Times that are due get an outcome, as they do when a user disables the job.
     DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    if (version >= kDisabledTimesVersion && state.has_next()) {
+      *state.mutable_disabled_from() = state.next();
+      txn.put(store::keys::state(uid), state);  // For the hooks of record_overdue().
+    }
     if (version >= 9) DK_TRY(record_overdue(txn, {}, now, definition, &state));
     state.clear_next();
     definition.set_disabled(true);

@@ -222,6 +222,10 @@ Result<void> validate_job(const Job& job, const TimeZone& server_zone,
   }
   if (job.description.size() > Job::kDescriptionLimitBytes)
     return invalid("description must not exceed 4096 bytes");
+  if (!job.must_succeed.empty() && job.must_succeed != "each" && job.must_succeed != "latest")
+    return invalid(R"(must_succeed must be "each" or "latest")");
+  if (!job.must_succeed.empty() && job.is_child())
+    return invalid("must_succeed requires a schedule; set it on the root of the pipeline");
   if (job.max_run_time < Duration(0)) return invalid("max_run_time must not be negative");
   if (auto placement = validate_placement(job); !placement) return placement;
   if (auto news = validate_news(job); !news) return news;

@@ -131,6 +131,7 @@ struct Job {
   Duration max_wait{0};  // For `needs`; 0: the default.
   static constexpr std::size_t kDescriptionLimitBytes = 4096;
   std::string description{};
+  std::string must_succeed{};  // "each", "latest", or "" for what `missed_runs` suggests.
   // Saved by a confined caller. Its runs may not read the credentials of their node.
   bool is_confined = false;
 

@@ -183,6 +183,10 @@ DK_JOB_SETTING("max_wait", max_wait, Interval, 10, kNotSensitive,
 DK_JOB_SETTING("description", description, Text, 10, 0,
     "What the job does, for lists and alerts. At most 4096 bytes.",
     .schema = R"("$ref": "#/definitions/text")")
+DK_JOB_SETTING("must_succeed", must_succeed, Text, 11, kNotSensitive,
+    "Whether `each` scheduled time is owed until it succeeds, or only the `latest`. The default "
+    "is `each` with the missed-run policy `all`, and otherwise `latest`.",
+    .schema = R"("type": "string", "enum": ["", "each", "latest"])")
 DK_JOB_STATUS("consecutive_failures", consecutive_failures, Number, 7, kNotSensitive,
     "Failed runs since the last success. Counted only for a job with a failure limit or "
     "`notify_after_failures`, and omitted if 0.")

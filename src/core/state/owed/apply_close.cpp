@@ -1,0 +1,121 @@
+// Closing entries, and ending the attention that their jobs need because of them.
+#include <algorithm>
+#include <deque>
+#include <string>
+
+#include "core/state/history/run_index.h"
+#include "core/state/owed/rules.h"
+#include "core/state/pipelines/pipeline.h"
+#include "core/state/reasons.h"
+#include "core/state/runs/run_outcome.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+bool shows_failure(const store::JobState& job) {
+  return !job.status().empty() && job.status() != "success" &&
+         job.status_group() != job.settled_run();
+}
+
+bool stands_for(const OwedEntry& entry, std::int64_t time) {
+  if (time == 0) return false;
+  if (entry.kind() == OwedEntry::TIMES) return times_within(entry, time, time).has_value();
+  return time <= entry.last() && (entry.kind() == OwedEntry::LATEST || time >= entry.first());
+}
+
+// Whether the run that gave the root its status was one for the entry.
+Result<bool> has_status_of(const OwedList& list, const OwedEntry& entry) {
+  const std::int64_t group = list.job().state.status_group();
+  if (group == entry.run() || group == entry.pipeline_run()) return group != 0;
+  DK_ASSIGN(const auto attempts, read_attempts(list.reader(), list.uid(), group));
+  if (attempts.empty()) return false;
+  const store::Execution& run = attempts.front();
+  const store::Time& time = run.has_scheduled_at() ? run.scheduled_at() : run.step().scheduled_at();
+  return (entry.pipeline_run() != 0 && run.root_group() == entry.pipeline_run()) ||
+         stands_for(entry, index_time(model::get_time(time)));
+}
+
+Result<void> settle_step(Txn& txn, const store::PipelineRun& run, const store::PipelineStep& step) {
+  DK_ASSIGN(auto job, txn.find_job(step.uid()));
+  if (!job) return {};
+  store::JobState& state = job->state;
+  const bool is_failing =
+      shows_failure(state) && state.status_group() <= std::max(step.group(), run.root().group());
+  const bool is_blocked = state.blocked_run() == run.root().group();
+  const Instant missed = model::get_time(state.last_missed());
+  const bool has_missed = missed > model::get_time(state.last_success()) &&
+                          missed <= model::get_time(run.finished_at());
+  if (!is_failing && !is_blocked && !has_missed) return {};
+  if (is_failing) state.set_settled_run(state.status_group());
+  if (is_blocked) state.clear_blocked_by();
+  if (has_missed) *state.mutable_settled_missed() = state.last_missed();
+  txn.put_state(job->definition, &state);
+  return {};
+}
+
+Result<void> settle_pipeline(OwedList& list, std::int64_t id, OwedEnd end) {
+  DK_ASSIGN(auto pipeline, Pipeline::find(list.reader(), owed_pipeline_root(list.uid(), id)));
+  if (!pipeline || is_running(pipeline->run()) || has_succeeded(pipeline->run())) return {};
+  const store::PipelineRun& run = pipeline->run();
+  // A run that is left with only disabled steps keeps the attention that it has without an entry.
+  if (end != OwedEnd::Dismissed && run.superseded_by() == 0) return {};
+  for (StepId step = kRootStep + 1; step < pipeline->graph().size(); ++step) {
+    if (!is_unsuccessful(pipeline->phase(step))) continue;
+    DK_ASSIGN(const auto row, pipeline->step(step));
+    if (row.uid() != list.uid()) DK_TRY(settle_step(list.txn(), run, row));
+  }
+  if (list.job().state.pipelines().failed_run() == id) {
+    list.edit_state().mutable_pipelines()->clear_failed_run();
+    list.edit_state().mutable_pipelines()->clear_failed_step();
+  }
+  if (end != OwedEnd::Dismissed) return {};
+  pipeline->run().set_is_dismissed(true);
+  return pipeline->write(list.txn().batch());
+}
+
+// The jobs that block_below_missed_time() has marked.
+Result<void> unblock_below_root(OwedList& list, const OwedEntry& entry) {
+  const store::JobState& root = list.job().state;
+  std::deque<std::string> names(root.dependent_jobs().begin(), root.dependent_jobs().end());
+  for (; !names.empty(); names.pop_front()) {
+    DK_ASSIGN(auto job, list.txn().find_job(names.front()));
+    if (!job || job->state.uid() == list.uid() || job->state.blocked_by() != root.name() ||
+        !stands_for(entry, job->state.blocked_run()))
+      continue;
+    job->state.clear_blocked_by();
+    list.txn().put_state(job->definition, &job->state);
+    names.insert(names.end(), job->state.dependent_jobs().begin(),
+                 job->state.dependent_jobs().end());
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<void> settle_attention(OwedList& list, const OwedEntry& entry, OwedEnd end) {
+  const store::JobState& state = list.job().state;
+  if (shows_failure(state)) {
+    DK_ASSIGN(const bool is_settled, has_status_of(list, entry));
+    if (is_settled && end == OwedEnd::Finished) list.edit_state().set_status("success");
+    if (is_settled && end != OwedEnd::Finished)
+      list.edit_state().set_settled_run(state.status_group());
+  }
+  const Instant missed = model::get_time(state.last_missed());
+  if (missed > model::get_time(state.last_success()) && stands_for(entry, index_time(missed)))
+    *list.edit_state().mutable_settled_missed() = state.last_missed();
+  if (entry.pipeline_run() != 0) DK_TRY(settle_pipeline(list, entry.pipeline_run(), end));
+  const bool may_block =
+      has_trait(entry.reason(), kBlocksSteps) || entry.kind() >= OwedEntry::LATEST;
+  return may_block ? unblock_below_root(list, entry) : Result<void>();
+}
+
+Result<void> close_owed_time(OwedList& list, std::int64_t time, OwedEnd end) {
+  DK_ASSIGN(const auto own, list.take(OwedEntry::TIMES, time, time));
+  for (const OwedEntry& entry : own) DK_TRY(settle_attention(list, entry, end));
+  DK_ASSIGN(const auto latest, list.take(OwedEntry::LATEST, 0, time));
+  for (const OwedEntry& entry : latest) DK_TRY(settle_attention(list, entry, end));
+  return {};
+}
+
+}  // namespace dkron::state

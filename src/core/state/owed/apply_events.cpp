@@ -1,0 +1,287 @@
+// What runs, pipeline runs, ledger rows, edits and recoveries mean for the list.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "core/state/backfill/backfill_plan.h"
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/history/run_index.h"
+#include "core/state/needs/rules.h"
+#include "core/state/owed/rules.h"
+#include "core/state/owed/undone.h"
+#include "core/state/reasons.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using store::LedgerRow;
+
+// Whether the job's backfill repeats times, so that a later success does not make up for one.
+Result<bool> is_full_backfill(const OwedList& list) {
+  DK_ASSIGN(const auto backfill, find_backfill(list.reader(), list.uid()));
+  return backfill && !backfill->request().missed_only();
+}
+
+Result<void> close_by_manual_success(OwedList& list, const store::Root& run,
+                                     const store::RunInputs& inputs) {
+  DK_ASSIGN(const bool counts, had_default_inputs(list.txn(), run, inputs));
+  if (!counts) return {};
+  // A timer has this entry even if each of its times must succeed.
+  const bool is_each = must_each_succeed(list.job().definition);
+  DK_ASSIGN(const auto closed, list.take(OwedEntry::LATEST, 0, run.group(),
+                                         [is_each](const OwedEntry&) { return !is_each; }));
+  for (const OwedEntry& entry : closed) DK_TRY(settle_attention(list, entry, OwedEnd::Succeeded));
+  return {};
+}
+
+// A run without a pipeline run leaves the steps of its time owed.
+Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
+  if (!run.has_scheduled_at()) {
+    const bool is_manual = run.kind() == store::OpenGroup::MANUAL && !run.lacks_inputs();
+    return is_manual ? close_by_manual_success(list, root_of(run), run.inputs()) : Result<void>();
+  }
+  const std::int64_t time = index_time(model::get_time(run.scheduled_at()));
+  DK_ASSIGN(const auto listed, find_owed_time(list.reader(), list.uid(), time));
+  const OwedEnd end = run.finishes_owed() ? OwedEnd::Finished : OwedEnd::Succeeded;
+  if (list.job().state.dependent_jobs().empty() || (listed && listed->is_root_only()))
+    return close_owed_time(list, time, end);
+  if (!listed || (listed->pipeline_run() != 0 && listed->step() != list.job().state.name()))
+    return {};
+  DK_ASSIGN(auto taken, list.take(listed->kind(), time, time));
+  DK_ASSERT(taken.size() == 1);
+  OwedEntry& entry = taken.front();
+  entry.mutable_root_success()->set_run(run.group());
+  *entry.mutable_root_success()->mutable_values() = run.step().produced();
+  entry.clear_is_partial();
+  if (!may_have_run(entry.reason())) entry.clear_is_lost();
+  return list.put(entry);
+}
+
+Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedSource source) {
+  if (outcome_of(run) == store::RunSummary::SUCCESS) return record_plain_success(list, run);
+  if (!run.has_scheduled_at()) return {};
+  DK_ASSIGN(auto entry, undone_run(list.reader(), run));
+  if (source == OwedSource::Correction) {
+    DK_ASSIGN(const auto listed, find_owed_time(list.reader(), list.uid(), entry.last()));
+    if (!listed || listed->run() != run.group()) return {};
+  } else if (run.kind() == store::OpenGroup::MANUAL) {
+    source = OwedSource::Manual;
+  } else if (run.kind() == store::OpenGroup::BACKFILL && !run.finishes_owed()) {
+    DK_ASSIGN(const bool repeats, is_full_backfill(list));
+    entry.set_is_separate(repeats);
+    entry.set_is_root_only(repeats);
+  }
+  return record_undone(list, std::move(entry), source);
+}
+
+Result<void> record_pipeline_success(OwedList& list, const store::PipelineRun& run) {
+  if (run.has_scheduled_at())
+    return close_owed_time(list, index_time(model::get_time(run.scheduled_at())),
+                           run.finishes_owed() ? OwedEnd::Finished : OwedEnd::Succeeded);
+  const std::int64_t id = index_time(Instant::from_unix_nanos(run.root().group()));
+  DK_TRY(list.take(OwedEntry::MANUAL, id, id));
+  return close_by_manual_success(list, run.root(), {});
+}
+
+Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction) {
+  DK_ASSIGN(const auto pipeline, Pipeline::find(list.reader(), owed_pipeline_root(list.uid(), id)));
+  if (!pipeline) return {};
+  const store::PipelineRun& run = pipeline->run();
+  DK_TRY(list.keep_pipeline(id, false));  // An entry that names it keeps it again.
+  DK_ASSIGN(auto entry, undone_pipeline(*pipeline));
+  if (!entry) return record_pipeline_success(list, run);
+  if (run.is_backfill() && !run.finishes_owed() && !entry->is_separate()) {
+    DK_ASSIGN(const bool repeats, is_full_backfill(list));
+    entry->set_is_separate(repeats);
+  }
+  // A manual run of a step has no schedule above it, whatever time it repeats.
+  const OwedSource source = run.is_manual() ? OwedSource::Manual
+                            : is_correction ? OwedSource::Correction
+                                            : OwedSource::Regular;
+  return record_undone(list, std::move(*entry), source);
+}
+
+}  // namespace
+
+// The steps that stay owed after this run will need its values.
+Result<void> note_opening_run(Txn&, const store::JobDefinition&, store::JobState* state,
+                              store::OpenGroup* run) {
+  if (!state->has_owed() || run->kind() != store::OpenGroup::BACKFILL || run->has_root() ||
+      run->has_step() || state->dependent_jobs().empty())
+    return {};
+  run->mutable_step()->set_is_detached(true);
+  run->mutable_step()->set_has_children(true);
+  return {};
+}
+
+Result<void> note_closed_run(Txn& txn, const EndedRun& ended) {
+  const store::OpenGroup& run = ended.run;
+  if (!ended.state.has_owed() &&
+      (!run.has_scheduled_at() || outcome_of(run) == store::RunSummary::SUCCESS))
+    return {};
+  if (run.has_root() || is_step(run) || run.is_reopened()) return {};
+  return OwedList::edit_later(txn, ended.state.uid(), [run](OwedList& list) {
+    return record_plain_run(list, run, OwedSource::Regular);
+  });
+}
+
+Result<void> note_corrected_run(Txn& txn, const store::JobState& state,
+                                const store::DoneCommand& result, const store::Execution& row) {
+  if (!state.has_owed() || row.root_uid() != 0) return {};
+  const auto correct = [group = row.group(),
+                        values = result.values()](OwedList& list) -> Result<void> {
+    DK_ASSIGN(auto run, find_plain_run(list.reader(), list.uid(), group));
+    if (!run) return {};
+    *run->mutable_step()->mutable_produced() = values;
+    return record_plain_run(list, *run, OwedSource::Correction);
+  };
+  return OwedList::edit_later(txn, state.uid(), correct);
+}
+
+Result<void> note_reported_run(Txn& txn, const store::JobState& job,
+                               const store::DoneCommand& last) {
+  const auto record = [group = last.group(),
+                       values = last.values()](OwedList& list) -> Result<void> {
+    DK_ASSIGN(auto run, find_plain_run(list.reader(), list.uid(), group));
+    if (!run) return {};
+    *run->mutable_step()->mutable_produced() = values;
+    return record_plain_run(list, *run, OwedSource::Regular);
+  };
+  return OwedList::edit_later(txn, job.uid(), record);
+}
+
+Result<void> note_reported_launch(Txn& txn, const store::JobState& job, Instant time) {
+  if (!job.has_owed()) return {};
+  const auto remove = [at = index_time(time)](OwedList& list) -> Result<void> {
+    const auto has_no_record = [](const OwedEntry& entry) {
+      return may_have_run(entry.reason()) && entry.pipeline_run() == 0 && !entry.has_root_success();
+    };
+    DK_TRY(list.take(OwedEntry::TIMES, at, at, has_no_record));
+    DK_TRY(list.take(OwedEntry::LATEST, at, at, has_no_record));
+    return {};
+  };
+  return OwedList::edit_later(txn, job.uid(), remove);
+}
+
+Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string&,
+                                 const LedgerRow& row) {
+  // A time for which a failure is recorded is owed as that run.
+  if (row.outcome() == LedgerRow::LAUNCHED || row.outcome() == LedgerRow::LATE ||
+      !has_trait(row.reason(), kOwed | kOwedIfEach) || has_trait(row.reason(), kRecordsFailure))
+    return {};
+  // The stored rows are still those from before this command, also if it edits the schedule.
+  DK_ASSIGN(const auto job, txn.find_job(uid));
+  if (!job || !model::parents_of(job->definition).empty()) return {};
+  // A job that its failure limit disables gets these times when it is enabled.
+  if (job->state.has_disabled_from() && row.reason() == LedgerRow::EDITED) return {};
+  OwedEntry entry = undone_times(row);
+  if (entry.kind() == OwedEntry::UNLISTED) *entry.mutable_schedule() = schedule_of(job->definition);
+  const std::int64_t previous = index_time(model::get_time(job->state.last_instant()));
+  return OwedList::edit_later(txn, uid, [entry, previous](OwedList& list) {
+    return record_undone(list, entry, OwedSource::Regular, previous);
+  });
+}
+
+Result<void> note_finished_pipeline(Txn& txn, const store::JobState& root, store::PipelineRun* run,
+                                    bool is_correction) {
+  const bool is_success = has_succeeded(*run);
+  if ((is_success && !root.has_owed()) || run->superseded_by() != 0 || run->is_dismissed())
+    return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kOwedVersion) return {};
+  // Further runs that end in this command must not have it trimmed before it gets its entry.
+  if (!is_success) run->set_is_owed(true);
+  return OwedList::edit_later(txn, root.uid(),
+                              [id = run->root().group(), is_correction](OwedList& list) {
+                                return record_pipeline(list, id, is_correction);
+                              });
+}
+
+Result<void> note_skipped_backfill_time(Txn& txn, const store::Backfill& backfill, Instant time) {
+  // A catch-up has only times that the ledger has recorded already.
+  if (backfill.request().missed_only()) return {};
+  LedgerRow row;
+  model::set_time(row.mutable_first(), time);
+  model::set_time(row.mutable_last(), time);
+  row.set_reason(LedgerRow::NEEDS_UNMET);
+  OwedEntry entry = undone_times(row);
+  entry.set_is_separate(true);
+  entry.set_is_root_only(!backfill.request().include_dependents());
+  // What has succeeded for this time before is not undone.
+  return OwedList::edit_later(txn, backfill.uid(), [entry, time](OwedList& list) -> Result<void> {
+    DK_ASSIGN(const auto row_of_time, find_outcome(list.reader(), list.uid(), time));
+    if (row_of_time && work_of(*row_of_time) == Work::Started) return {};
+    return record_undone(list, entry, OwedSource::Adoption);
+  });
+}
+
+Result<void> note_unstarted_root(Txn& txn, const store::Backfill&,
+                                 const store::BackfillRunCommand& command) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kOwedVersion) return {};
+  const std::uint64_t uid = command.uid();
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), owed_pipeline_root(uid, command.group())));
+  if (!pipeline || pipeline->phase(kRootStep) != StepPhase::LeftOut) return {};
+  const Instant time = model::get_time(command.scheduled_at());
+  DK_ASSIGN(const auto entry, find_owed_time(txn.batch(), uid, index_time(time)));
+  DK_ASSIGN(const auto row, find_outcome(txn.batch(), uid, time));
+  DK_ASSIGN(auto work, read_work(txn.batch(), uid));
+  const bool was_missed = row && row->group() == 0 && work[time] != Work::Started &&
+                          has_trait(row->reason(), kOwed | kOwedIfEach);
+  if (entry && !entry->is_root_only()) {
+    pipeline->run().set_unstarted_root(entry->reason());
+  } else if (was_missed) {
+    pipeline->run().set_unstarted_root(row->reason());
+  }
+  return pipeline->write(txn.batch());
+}
+
+// Somebody may have finished any entry on the lost servers.
+Result<void> note_recovery(Txn& txn, const store::Recovery&) {
+  std::map<std::uint64_t, std::vector<OwedEntry>> by_job;
+  DK_TRY(scan_prefix<OwedEntry>(
+      txn.batch(), std::string(kOwedRows), [&by_job](std::string_view key, OwedEntry&& entry) {
+        by_job[store::keys::read_u64(key.substr(kOwedRows.size()))].push_back(std::move(entry));
+        return true;
+      }));
+  for (auto& [uid, entries] : by_job) {
+    for (OwedEntry& entry : entries) {
+      entry.set_is_stale(true);
+      entry.clear_progress();
+    }
+    DK_ASSIGN(auto list, OwedList::open(txn, uid));
+    if (!list) continue;
+    for (const OwedEntry& entry : entries) DK_TRY(list->put(entry));
+    DK_TRY(list->save());
+  }
+  return {};
+}
+
+Result<void> follow_disabling(Txn& txn, const store::JobDefinition& before, bool is_disabled,
+                              Instant now, store::JobState* state) {
+  if (is_disabled == before.disabled() || before.uid() == 0) return {};
+  if (is_disabled) {
+    if (!state->has_owed()) return {};
+    return OwedList::edit_later(txn, state->uid(), [](OwedList& list) -> Result<void> {
+      if (!must_each_succeed(list.job().definition))
+        DK_TRY(list.take(OwedEntry::LATEST, 0, INT64_MAX));
+      return {};
+    });
+  }
+  if (!state->has_disabled_from()) return {};
+  LedgerRow row;
+  row.set_allocated_first(state->release_disabled_from());
+  if (model::get_time(row.first()) > now) return {};
+  model::set_time(row.mutable_last(), now);
+  row.set_count_is_minimum(true);
+  row.set_reason(LedgerRow::DISABLED);
+  OwedEntry entry = undone_times(row);
+  if (entry.kind() == OwedEntry::UNLISTED) *entry.mutable_schedule() = schedule_of(before);
+  return OwedList::edit_later(txn, state->uid(), [entry](OwedList& list) {
+    return record_undone(list, entry, OwedSource::Regular);
+  });
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,79 @@
+// What only the leader can add to the list, because it needs a time zone: the times of a range, and
+// the entries for records from before the list existed. Both commands are idempotent.
+#include <utility>
+#include <vector>
+
+#include "core/state/owed/rules.h"
+#include "core/state/owed/undone.h"
+
+namespace dkron::state {
+namespace {
+
+// Nullopt unless the times lie within the range.
+std::optional<OwedEntry> listed_entry(const OwedEntry& range,
+                                      const store::ListOwedTimesCommand::Times& times) {
+  if (times.first() < range.first() || times.first() > range.last() || times.count() == 0 ||
+      times.count() > kListedTimesLimit)
+    return std::nullopt;
+  const auto intervals = static_cast<std::int64_t>(times.count() - 1);
+  if (intervals > 0 && (times.interval_ns() <= 0 ||
+                        times.interval_ns() > (range.last() - times.first()) / intervals))
+    return std::nullopt;
+  OwedEntry entry = range;
+  entry.set_kind(OwedEntry::TIMES);
+  entry.clear_schedule();
+  entry.clear_count_is_minimum();
+  entry.set_first(times.first());
+  entry.set_interval_ns(intervals > 0 ? times.interval_ns() : 0);
+  entry.set_last(times.first() + intervals * entry.interval_ns());
+  entry.set_count(times.count());
+  return entry;
+}
+
+}  // namespace
+
+Result<Outcome> apply_list_owed_times(Txn& txn, const store::ListOwedTimesCommand& command) {
+  DK_ASSIGN(auto list, OwedList::open(txn, command.uid()));
+  if (!list) return refuse(ErrorCode::NotFound, "the job was deleted");
+  DK_ASSIGN(auto range, find_owed_from(txn.batch(), command.uid(), OwedEntry::UNLISTED,
+                                       command.range().last()));
+  if (!range || range->first() != command.range().first() ||
+      range->last() != command.range().last())
+    return refuse(ErrorCode::Conflict, "the times have already been listed");
+  std::vector<OwedEntry> entries;
+  std::uint64_t listed = 0;
+  for (const auto& times : command.times()) {
+    auto entry = listed_entry(*range, times);
+    if (!entry) return refuse(ErrorCode::InvalidArgument, "a time is outside of the range");
+    listed += entry->count();
+    entries.push_back(std::move(*entry));
+  }
+  DK_TRY(list->erase(*range));
+  DK_TRY(add_unstarted_times(*list, entries));
+  range->set_count(range->count() > listed ? range->count() - listed : 1);
+  if (command.is_mismatch()) {
+    DK_TRY(list->merge_into_counted(*range));
+  } else if (command.next() > range->first() && command.next() <= range->last()) {
+    range->set_first(command.next());
+    DK_TRY(list->put(*range));
+  }
+  DK_TRY(list->save());
+  return Outcome{};
+}
+
+Result<Outcome> apply_adopt_owed(Txn& txn, const store::AdoptOwedCommand& command) {
+  DK_ASSIGN(auto list, OwedList::open(txn, command.uid()));
+  if (!list) return refuse(ErrorCode::NotFound, "the job was deleted");
+  std::vector<OwedEntry> entries;
+  // Once the job has entries, a time without one may have been dismissed.
+  if (command.includes_attention() && !list->job().state.has_owed()) {
+    DK_ASSIGN(entries, undone_by_attention(txn.batch(), list->job().state));
+  }
+  for (const store::LedgerRow& row : command.undecided()) entries.push_back(undone_times(row));
+  for (OwedEntry& entry : entries)
+    DK_TRY(record_undone(*list, std::move(entry), OwedSource::Adoption));
+  DK_TRY(list->save());
+  return Outcome{};
+}
+
+}  // namespace dkron::state

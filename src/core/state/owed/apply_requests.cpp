@@ -1,0 +1,253 @@
+// What users ask of the list: finishing, dismissing, and marking a time as done.
+#include <algorithm>
+#include <utility>
+
+#include "core/state/backfill/backfill_plan.h"
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/backfill/rules.h"
+#include "core/state/deadlines/rules.h"
+#include "core/state/history/run_index.h"
+#include "core/state/owed/finish_plan.h"
+#include "core/state/owed/rules.h"
+#include "core/state/pipelines/rules.h"
+#include "core/state/runs/ledger_notes.h"
+#include "core/state/runs/run_history.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "domain/model/values.h"
+#include "lib/base/text/go_text.h"
+#include "lib/base/text/saved_text.h"
+
+namespace dkron::state {
+namespace {
+
+using store::ChangeOwedCommand;
+
+constexpr std::size_t kOwedReasonLimitBytes = 500;
+
+bool is_one_line_reason(const std::string& reason) {
+  return reason.size() <= kOwedReasonLimitBytes && escape_control_characters(reason) == reason;
+}
+
+Outcome accept_owed(std::uint64_t times) {
+  store::OwedAnswer answer;
+  answer.set_times(times);
+  return accept(answer);
+}
+
+template <class Command>
+Result<void> record_closure(Txn& txn, const Command& command,
+                            store::OwedClosures::Closure closure) {
+  closure.set_by(command.by());
+  closure.set_reason(command.reason());
+  *closure.mutable_at() = command.now();
+  DK_ASSIGN(auto closures, txn.read<store::OwedClosures>(owed_closures_key(command.uid())));
+  *closures.add_list() = std::move(closure);
+  closures.mutable_list()->DeleteSubrange(0,
+                                          std::max(closures.list_size() - kOwedClosuresLimit, 0));
+  txn.put(owed_closures_key(command.uid()), closures);
+  return {};
+}
+
+// The ledger and a catch-up then know of the decision too.
+Result<void> note_dismissed_in_ledger(OwedList& list, const std::vector<OwedEntry>& entries,
+                                      const std::string& by) {
+  if (std::ranges::none_of(entries, &OwedEntry::is_lost)) return {};
+  DK_ASSIGN(auto notes, read_ledger_notes(list.reader(), list.uid()));
+  for (const OwedEntry& entry : entries) {
+    if (!entry.is_lost()) continue;
+    auto& dismissal = *notes.add_dismissals();
+    model::set_time(dismissal.mutable_first(), Instant::from_unix_nanos(entry.first()));
+    model::set_time(dismissal.mutable_last(), Instant::from_unix_nanos(entry.last()));
+    dismissal.set_by(by);
+  }
+  notes.mutable_dismissals()->DeleteSubrange(
+      0, std::max(notes.dismissals_size() - kDismissalsLimit, 0));
+  list.txn().put(note_key(kLedgerNotesRows, list.uid()), notes);
+  return {};
+}
+
+Result<std::uint64_t> dismiss_entries(OwedList& list, const ChangeOwedCommand& command,
+                                      const std::vector<OwedEntry>& entries) {
+  if (entries.empty()) return 0;
+  store::OwedClosures::Closure closure;
+  closure.set_first(INT64_MAX);
+  for (const OwedEntry& entry : entries) {
+    DK_TRY(settle_attention(list, entry, OwedEnd::Dismissed));
+    closure.set_first(std::min(closure.first(), entry.first()));
+    closure.set_last(std::max(closure.last(), entry.last()));
+    closure.set_count(closure.count() + entry.count());
+  }
+  DK_TRY(note_dismissed_in_ledger(list, entries, command.by()));
+  DK_TRY(record_closure(list.txn(), command, closure));
+  return closure.count();
+}
+
+bool is_changed_by(const ChangeOwedCommand& command, const OwedEntry& entry) {
+  if (command.action() == ChangeOwedCommand::DISMISS) return true;
+  if (command.action() == ChangeOwedCommand::CANCEL)
+    return entry.progress() == OwedEntry::REQUESTED;
+  return entry.progress() == OwedEntry::IDLE && entry.kind() != OwedEntry::UNLISTED &&
+         entry.kind() != OwedEntry::MERGED &&
+         (command.include_may_have_run() || !needs_consent(entry));
+}
+
+OwedEntry entry_to_mark(const std::optional<OwedEntry>& listed, std::int64_t time) {
+  OwedEntry entry = listed.value_or(OwedEntry());
+  entry.set_kind(OwedEntry::TIMES);
+  entry.set_first(time);
+  return entry;
+}
+
+// Empty if nothing that an apply rule can see is in the way.
+Result<std::string> why_unmarkable(const store::Reader& reader, const store::JobState& job,
+                                   std::int64_t time) {
+  DK_ASSIGN(const auto listed, find_owed_time(reader, job.uid(), time));
+  DK_ASSIGN(const auto running, TimesInProgress::read(reader, job));
+  DK_ASSIGN(const bool is_in_progress, running.has(entry_to_mark(listed, time)));
+  if (is_in_progress) return "a run for that time is in progress, or is about to start";
+  if (listed && listed->is_root_only()) return "";
+  DK_ASSIGN(const auto run, find_pipeline_at(reader, job.uid(), Instant::from_unix_nanos(time)));
+  return run ? "that time has a pipeline run; mark its step" : "";
+}
+
+// A time that is not owed must be one of the schedule, and must not have succeeded.
+Result<void> check_unlisted_time(const PrepareContext& context, const model::Job& job,
+                                 Instant time) {
+  store::BackfillRequest request;
+  model::set_time(request.mutable_from(), time);
+  model::set_time(request.mutable_to(), time);
+  request.set_parallel(1);
+  // Its steps would start, and may have done so already.
+  request.set_missed_only(!job.dependent_jobs.empty());
+  DK_ASSIGN(const auto plan,
+            plan_backfill(context.reader, job, request, context.server_zone, context.now));
+  const std::string label = format_rfc3339(time);
+  if (plan.times != std::vector{time})
+    return invalid(label + " is not a past scheduled time of job " + job.name +
+                   (request.missed_only() ? " that it has missed" : "") + "; `dkron job ledger " +
+                   job.name + "` lists its times");
+  DK_ASSIGN(const auto runs, list_runs(context.reader, job.uid, index_time(time)));
+  if (std::ranges::none_of(runs, [time](const RunRecord& run) {
+        return run.scheduled_at == time && run.outcome == store::RunSummary::SUCCESS;
+      }))
+    return {};
+  return fail(ErrorCode::Conflict, "job " + job.name + " has already succeeded for " + label);
+}
+
+}  // namespace
+
+Result<void> prepare_change_owed(const PrepareContext& context, ChangeOwedCommand* command) {
+  if (command->ranges_size() > kOwedRangesLimit ||
+      !ChangeOwedCommand::Action_IsValid(command->action()))
+    return invalid("the request has too many ranges, or an unknown action");
+  if (!is_one_line_reason(command->reason()))
+    return invalid("the reason must be one line of at most 500 bytes");
+  model::set_time(command->mutable_now(), context.now);
+  command->set_by(context.by.empty() ? "unknown" : context.by);
+  return {};
+}
+
+Result<Outcome> apply_change_owed(Txn& txn, const ChangeOwedCommand& command) {
+  DK_ASSIGN(auto list, OwedList::open(txn, command.uid()));
+  if (!list) return refuse(ErrorCode::NotFound, "the job was deleted");
+  const bool is_finish = command.action() == ChangeOwedCommand::FINISH;
+  if (is_finish && list->job().state.owed().requested() == 0)
+    DK_TRY(make_room_for_backfill(txn, command.uid(), kBackfillTimesLimit));
+  std::vector<OwedEntry> entries;
+  for (const store::OwedRange& range : command.ranges()) {
+    DK_ASSIGN(const auto taken,
+              list->take(range.kind(), range.first(), range.last(),
+                         [&command](const OwedEntry& one) { return is_changed_by(command, one); }));
+    entries.insert(entries.end(), taken.begin(), taken.end());
+  }
+  std::uint64_t times = 0;
+  if (command.action() == ChangeOwedCommand::DISMISS) {
+    DK_ASSIGN(times, dismiss_entries(*list, command, entries));
+    entries.clear();
+  }
+  for (OwedEntry& entry : entries) {
+    times += entry.kind() == OwedEntry::LATEST ? 1 : entry.count();
+    entry.set_progress(is_finish ? OwedEntry::REQUESTED : OwedEntry::IDLE);
+    entry.set_requested_by(is_finish ? command.by() : "");
+    *entry.mutable_requested_at() = command.now();
+    DK_TRY(list->put(entry));
+  }
+  DK_TRY(list->save());
+  return accept_owed(times);
+}
+
+Result<void> dismiss_uncertain(Txn& txn, const store::JobState& job, Instant first, Instant last) {
+  if (!job.has_owed()) return {};
+  return OwedList::edit_later(txn, job.uid(), [first, last](OwedList& list) -> Result<void> {
+    for (const auto kind : {OwedEntry::TIMES, OwedEntry::UNLISTED, OwedEntry::LATEST}) {
+      DK_ASSIGN(const auto entries, list.take(kind, index_time(first), index_time(last),
+                                              [](const OwedEntry& one) { return one.is_lost(); }));
+      for (const OwedEntry& entry : entries)
+        DK_TRY(settle_attention(list, entry, OwedEnd::Dismissed));
+    }
+    return {};
+  });
+}
+
+Result<void> check_markable(const PrepareContext& context, const store::MarkTimeCommand& command) {
+  if (go::trim_space(command.reason()).empty() || !is_one_line_reason(command.reason()))
+    return invalid("a mark needs a reason: one line of at most 500 bytes");
+  DK_TRY(model::validate_values({command.values().begin(), command.values().end()}));
+  DK_ASSIGN(const auto rows, find_job_rows(context.reader, command.uid()));
+  DK_ASSIGN(const auto job, find_job(context.reader, command.uid()));
+  if (!rows || !job) return fail(ErrorCode::NotFound, "the job was deleted");
+  if (!command.values().empty() && job->dependent_jobs.empty())
+    return invalid("job " + job->name + " has no dependent jobs that could receive values");
+  DK_ASSIGN(const auto obstacle, why_unmarkable(context.reader, rows->state, command.time()));
+  if (!obstacle.empty()) return fail(ErrorCode::Conflict, obstacle);
+  DK_ASSIGN(const auto listed, find_owed_time(context.reader, command.uid(), command.time()));
+  if (listed) return {};
+  return check_unlisted_time(context, *job, Instant::from_unix_nanos(command.time()));
+}
+
+Result<void> prepare_mark_time(const PrepareContext& context, store::MarkTimeCommand* command) {
+  model::set_time(command->mutable_now(), context.now);
+  command->set_by(context.by.empty() ? "unknown" : context.by);
+  return check_markable(context, *command);
+}
+
+Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command) {
+  DK_ASSIGN(auto list, OwedList::open(txn, command.uid()));
+  if (!list) return refuse(ErrorCode::NotFound, "the job was deleted");
+  const auto& [definition, state] = list->job();
+  const Instant now = model::get_time(command.now());
+  store::PipelineRun run;
+  *run.mutable_root() = owed_pipeline_root(command.uid(), index_time(now));
+  const Instant time = Instant::from_unix_nanos(command.time());
+  model::set_time(run.mutable_scheduled_at(), time);
+  DK_ASSIGN(const auto obstacle, why_unmarkable(txn.batch(), state, command.time()));
+  if (!obstacle.empty()) return refuse(ErrorCode::Conflict, obstacle);
+  DK_ASSIGN(const auto rival, find_pipeline(txn.batch(), run.root()));
+  if (rival) return refuse(ErrorCode::Conflict, "another request has just marked a time");
+  DK_ASSIGN(const auto listed, find_owed_time(txn.batch(), command.uid(), command.time()));
+  const bool has_steps = !state.dependent_jobs().empty() && !(listed && listed->is_root_only());
+  if (!has_steps) DK_TRY(close_owed_time(*list, command.time(), OwedEnd::Finished));
+  DK_TRY(list->save());
+  if (has_steps) {
+    store::PipelineStep root;
+    root.set_marked_by(command.by());
+    root.set_mark_reason(command.reason());
+    if (listed) *root.mutable_values() = listed->root_success().values();
+    for (const auto& [name, value] : command.values()) (*root.mutable_values())[name] = value;
+    DK_TRY(begin_pipeline_after_root(txn, definition, run.root().group(), time, std::move(root)));
+  }
+  // A time that has succeeded as a whole before keeps its pipeline run.
+  if (!listed || !listed->is_root_only()) DK_TRY(claim_time(txn, run, true));
+  DK_TRY(call_hooks(&Hooks::step_marked, txn, command.uid(), run.root(), time, now));
+  DK_TRY(note_marked_deadline(txn, command.uid(), time, now));
+  store::OwedClosures::Closure closure;
+  closure.set_is_mark(true);
+  closure.set_first(command.time());
+  closure.set_last(command.time());
+  closure.set_count(1);
+  DK_TRY(record_closure(txn, command, std::move(closure)));
+  return accept_owed(1);
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,104 @@
+#include "core/state/owed/finish_plan.h"
+
+#include <utility>
+
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/history/run_index.h"
+#include "core/state/start/policy.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using FinishAction = FinishPlan::Action;
+
+Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint64_t uid,
+                                         const OwedEntry& entry, Instant now) {
+  DK_ASSIGN(const auto pipeline,
+            Pipeline::find(reader, owed_pipeline_root(uid, entry.pipeline_run())));
+  if (!pipeline) return FinishPlan{FinishAction::Blocked, "its pipeline run is no longer kept"};
+  FinishPlan plan{FinishAction::Resume};
+  plan.request.set_include_may_have_run(needs_consent(entry));
+  const bool marks_root = entry.has_root_success() && is_unsuccessful(pipeline->phase(kRootStep));
+  if (marks_root) {
+    plan.request.set_marked_step(pipeline->run().job());
+    plan.request.set_mark_reason("it succeeded in run " +
+                                 std::to_string(entry.root_success().run()));
+    *plan.request.mutable_marked_values() = entry.root_success().values();
+  }
+  DK_ASSIGN(auto resume, plan_resume(reader, pipeline->run(), now, plan.request));
+  if (resume.is_at_limit)
+    return FinishPlan{FinishAction::Wait, "a pipeline run to finish (max_active_runs)",
+                      store::LedgerRow::ACTIVE_RUNS};
+  if (!resume.refusal.empty()) return FinishPlan{FinishAction::Blocked, resume.refusal};
+  plan.resumed = std::move(resume.jobs);
+  if (marks_root || !plan.resumed.empty()) return plan;
+  auto stopped = resume.stopped.find(entry.step());
+  if (stopped == resume.stopped.end()) stopped = resume.stopped.begin();
+  if (stopped == resume.stopped.end())
+    return FinishPlan{FinishAction::Blocked, "none of its steps can start again"};
+  return FinishPlan{
+      .action = FinishAction::Blocked, .cause = stopped->second, .step = stopped->first};
+}
+
+}  // namespace
+
+Result<TimesInProgress> TimesInProgress::read(const store::Reader& reader,
+                                              const store::JobState& job) {
+  TimesInProgress running(reader, job);
+  if (job.open_groups() > 0) {
+    DK_TRY(scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(job.uid()),
+                                         [&running](std::string_view, const store::OpenGroup& run) {
+                                           if (run.has_scheduled_at())
+                                             running.times_.insert(
+                                                 index_time(model::get_time(run.scheduled_at())));
+                                           return true;
+                                         }));
+  }
+  DK_ASSIGN(const auto backfill, find_backfill(reader, job.uid()));
+  if (!backfill || !has_pending(*backfill)) return running;
+  DK_ASSIGN(const auto times, read_backfill_times(reader, job.uid()));
+  for (std::size_t index = backfill->launched(); index < times.size(); ++index)
+    running.times_.insert(index_time(times[index]));
+  return running;
+}
+
+Result<bool> TimesInProgress::has(const OwedEntry& entry) const {
+  if (entry.kind() == OwedEntry::UNLISTED || entry.kind() == OwedEntry::MERGED) return false;
+  if (times_.contains(time_to_finish(entry))) return true;
+  const Instant time = Instant::from_unix_nanos(time_to_finish(entry));
+  if (has_pipelines_) {
+    DK_ASSIGN(const auto run,
+              entry.kind() == OwedEntry::MANUAL
+                  ? find_pipeline(*reader_, owed_pipeline_root(uid_, entry.pipeline_run()))
+                  : find_pipeline_at(*reader_, uid_, time));
+    if (run && is_running(*run)) return true;
+  }
+  // A lost run that turns out not to have started is queued again.
+  if (entry.run() == 0) return false;
+  DK_ASSIGN(const auto row,
+            read_message<store::LedgerRow>(*reader_, store::keys::ledger(uid_, time)));
+  return row.group() == 0 && row.reason() == store::LedgerRow::QUEUED;
+}
+
+Result<FinishPlan> plan_finish(const store::Reader& reader, const FoundJob& job,
+                               const TimesInProgress& running, const OwedEntry& entry,
+                               Instant now) {
+  if (entry.kind() == OwedEntry::MERGED)
+    return FinishPlan{FinishAction::Blocked, "its times are only counted"};
+  if (entry.kind() == OwedEntry::UNLISTED)
+    return FinishPlan{FinishAction::Blocked, "the leader has not listed its times yet"};
+  DK_ASSIGN(const bool is_in_progress, running.has(entry));
+  if (is_in_progress) return FinishPlan{FinishAction::InProgress};
+  if (entry.pipeline_run() != 0) return plan_finish_by_resume(reader, job.state.uid(), entry, now);
+  const StartRequest request{RunKind::Backfill, now, now};
+  DK_ASSIGN(const auto facts, read_start_facts(reader, job.definition, job.state, request));
+  const Verdict verdict = may_start(facts, request);
+  if (!verdict.starts())
+    return FinishPlan{FinishAction::Wait, std::string(verdict.awaited), verdict.reason};
+  return FinishPlan{entry.has_root_success() ? FinishAction::ContinueAfterRoot
+                                             : FinishAction::Launch};
+}
+
+}  // namespace dkron::state

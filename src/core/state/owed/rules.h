@@ -1,0 +1,82 @@
+// The apply rules of the list of owed work (owed_rows.h). They do nothing below kOwedVersion.
+//
+// A hook only notes what has happened, because its caller holds copies of rows. The list changes
+// when the command is otherwise complete. A success of a job that owes nothing costs no row.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "backfill.pb.h"
+#include "core/state/owed/owed_list.h"
+#include "core/state/subject.h"
+
+namespace dkron::state {
+
+// apply_record.cpp
+enum class OwedSource : std::uint8_t {
+  Regular,
+  Manual,      // It only updates an entry of its time.
+  Correction,  // A late result, which says nothing about what lost servers have done.
+  Adoption,    // It leaves an entry of its time as it is.
+};
+// Adds the entry if the job owes it. `previous` is the job's scheduled time before it, if known.
+Result<void> record_undone(OwedList& list, OwedEntry entry, OwedSource source,
+                           std::int64_t previous = 0);
+// Adds the times for which no work is known to have started, and which were not dismissed.
+Result<void> add_unstarted_times(OwedList& list, const std::vector<OwedEntry>& entries);
+// The fields of the definition that give its times.
+store::JobDefinition schedule_of(const store::JobDefinition& definition);
+
+// apply_close.cpp
+enum class OwedEnd : std::uint8_t {
+  Finished,   // Or marked. The job then shows a success.
+  Succeeded,  // In another run.
+  Dismissed,
+};
+// The time has succeeded as a whole.
+Result<void> close_owed_time(OwedList& list, std::int64_t time, OwedEnd end);
+// For an entry that has been taken from the list: its jobs no longer need attention for it.
+Result<void> settle_attention(OwedList& list, const OwedEntry& entry, OwedEnd end);
+
+// apply_events.cpp
+Result<void> note_opening_run(Txn& txn, const store::JobDefinition& definition,
+                              store::JobState* state, store::OpenGroup* run);
+Result<void> note_closed_run(Txn& txn, const EndedRun& ended);
+Result<void> note_corrected_run(Txn& txn, const store::JobState& state,
+                                const store::DoneCommand& result, const store::Execution& row);
+Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string& job,
+                                 const store::LedgerRow& row);
+Result<void> note_finished_pipeline(Txn& txn, const store::JobState& root, store::PipelineRun* run,
+                                    bool is_correction);
+Result<void> note_skipped_backfill_time(Txn& txn, const store::Backfill& backfill, Instant time);
+Result<void> note_unstarted_root(Txn& txn, const store::Backfill& backfill,
+                                 const store::BackfillRunCommand& command);
+Result<void> note_recovery(Txn& txn, const store::Recovery& recovery);
+// For an edit that disables or enables the job. The caller stores `state`.
+Result<void> follow_disabling(Txn& txn, const store::JobDefinition& before, bool is_disabled,
+                              Instant now, store::JobState* state);
+// After a recovery: the lost servers have launched this time, or have finished this run.
+Result<void> note_reported_launch(Txn& txn, const store::JobState& job, Instant time);
+Result<void> note_reported_run(Txn& txn, const store::JobState& job,
+                               const store::DoneCommand& last);
+
+// apply_requests.cpp
+Result<void> prepare_change_owed(const PrepareContext& context, store::ChangeOwedCommand* command);
+Result<Outcome> apply_change_owed(Txn& txn, const store::ChangeOwedCommand& command);
+// Closes the entries of times that may have run.
+Result<void> dismiss_uncertain(Txn& txn, const store::JobState& job, Instant first, Instant last);
+// Returns why the time cannot be marked, as prepare_mark_time() does.
+Result<void> check_markable(const PrepareContext& context, const store::MarkTimeCommand& command);
+Result<void> prepare_mark_time(const PrepareContext& context, store::MarkTimeCommand* command);
+Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command);
+
+// apply_finish.cpp
+Result<Outcome> apply_finish_owed(Txn& txn, const store::FinishOwedCommand& command);
+
+// apply_listing.cpp
+Result<Outcome> apply_list_owed_times(Txn& txn, const store::ListOwedTimesCommand& command);
+Result<Outcome> apply_adopt_owed(Txn& txn, const store::AdoptOwedCommand& command);
+
+}  // namespace dkron::state

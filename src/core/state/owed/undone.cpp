@@ -1,0 +1,242 @@
+#include "core/state/owed/undone.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "core/state/history/run_index.h"
+#include "core/state/reasons.h"
+#include "core/state/runs/rules.h"
+#include "core/state/runs/run_history.h"
+#include "core/state/runs/run_outcome.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using store::LedgerRow;
+using store::RunSummary;
+
+OwedEntry entry_at(std::int64_t time) {
+  OwedEntry entry;
+  entry.set_first(time);
+  entry.set_last(time);
+  entry.set_count(1);
+  return entry;
+}
+
+// The entry keeps it, because the executions are trimmed long before the time may be finished.
+void keep_failed_attempt(const std::vector<store::Execution>& attempts, OwedEntry* entry) {
+  const auto last = std::ranges::max_element(attempts, {}, [](const store::Execution& one) {
+    return std::tuple(!one.success(), !one.has_retry(), model::get_time(one.finished_at()));
+  });
+  if (last == attempts.end() || last->success()) return;
+  store::Execution& kept = *entry->mutable_attempt() = *last;
+  kept.clear_inputs();
+  kept.clear_step();
+  kept.clear_short_output();
+}
+
+// A step that its failure limit has disabled is still wanted.
+Result<bool> is_turned_off(const store::Reader& reader, const store::PipelineStep& step) {
+  if (step.reason() == LedgerRow::DELETED || has_trait(step.reason(), kOutsidePeriod)) return true;
+  if (step.reason() != LedgerRow::DISABLED) return false;
+  DK_ASSIGN(const auto job, read_message<store::JobState>(reader, store::keys::state(step.uid())));
+  return job.disabled_reason().empty();
+}
+
+Result<void> name_undone_step(const Pipeline& pipeline, StepId id, OwedEntry* entry) {
+  DK_ASSIGN(const auto step, pipeline.step(id));
+  entry->set_step(step.job());
+  entry->set_run(step.group());
+  const StepPhase phase = pipeline.phase(id);
+  entry->set_reason(phase == StepPhase::Blocked ? LedgerRow::BLOCKED : step.reason());
+  DK_ASSIGN(const auto attempts, read_attempts(pipeline.reader(), step.uid(), step.group()));
+  keep_failed_attempt(attempts, entry);
+  // max_run_time cancels a run too, but that is a failure.
+  const bool is_stopped = step.outcome() == RunSummary::CANCELED &&
+                          !entry->attempt().canceled_by().starts_with(model::kRunLimitText);
+  if (is_stopped || phase == StepPhase::Replaced) {
+    entry->set_cause(OwedEntry::CANCELED);
+  } else {
+    entry->set_cause(phase == StepPhase::Failed ? OwedEntry::FAILED : OwedEntry::MISSED);
+  }
+  return {};
+}
+
+Result<Duration> last_success_length(const store::Reader& reader, const BlockingRun& run) {
+  Duration length(0);
+  if (!run.is_pipeline) {
+    DK_ASSIGN(const auto runs, list_runs(reader, run.uid));
+    for (const RunRecord& one : runs) {
+      if (one.outcome == RunSummary::SUCCESS) length = one.length;
+    }
+    return length;
+  }
+  DK_TRY(scan_prefix<store::PipelineRun>(
+      reader, pipelines_of(run.uid), [&length](std::string_view, const store::PipelineRun& one) {
+        if (one.has_finished_at() && one.resumes() == 0 && has_succeeded(one))
+          length =
+              model::get_time(one.finished_at()) - Instant::from_unix_nanos(one.root().group());
+        return true;
+      }));
+  return length;
+}
+
+}  // namespace
+
+OwedEntry undone_times(const LedgerRow& row) {
+  OwedEntry entry = entry_at(index_time(model::get_time(row.last())));
+  entry.set_first(std::min(entry.last(), index_time(model::get_time(row.first()))));
+  if (entry.first() < entry.last()) {
+    entry.set_count(std::max(row.count(), 1U));
+    entry.set_count_is_minimum(row.count_is_minimum());
+    const bool is_pair = row.count() == 2 && !row.count_is_minimum();
+    entry.set_kind(is_pair ? OwedEntry::TIMES : OwedEntry::UNLISTED);
+    if (is_pair) entry.set_interval_ns(entry.last() - entry.first());
+  }
+  entry.set_cause(row.reason() == LedgerRow::CANCELED ? OwedEntry::CANCELED : OwedEntry::MISSED);
+  entry.set_reason(row.reason());
+  entry.set_blocked_by_job(row.blocked_by_job());
+  entry.set_is_lost(may_have_run(row.reason()));
+  *entry.mutable_changed_at() = row.recorded_at();
+  return entry;
+}
+
+Result<OwedEntry> undone_run(const store::Reader& reader, const store::OpenGroup& run) {
+  DK_ASSERT(run.has_scheduled_at());
+  const Instant time = model::get_time(run.scheduled_at());
+  OwedEntry entry = entry_at(index_time(time));
+  DK_ASSIGN(const auto attempts, read_attempts(reader, run.uid(), run.group()));
+  if (!attempts.empty()) entry.set_run(run.group());
+  keep_failed_attempt(attempts, &entry);
+  if (run.has_inputs()) *entry.mutable_inputs() = run.inputs();
+  if (run.is_replaced() || is_canceled_by_user(run)) entry.set_cause(OwedEntry::CANCELED);
+  entry.set_is_lost(run.lost_attempts() > 0 ||
+                    std::ranges::any_of(attempts, &store::Execution::lost));
+  entry.set_is_partial(std::ranges::any_of(run.targets(), &store::Target::success));
+  if (!is_scheduled(run) || !is_unstarted(run)) return entry;
+  // The ledger says why it found no node, or got no slot.
+  DK_ASSIGN(const auto row, read_message<LedgerRow>(reader, store::keys::ledger(run.uid(), time)));
+  if (row.group() != 0 || row.reason() == LedgerRow::NONE) return entry;
+  entry.set_cause(OwedEntry::MISSED);
+  entry.set_reason(row.reason());
+  entry.set_is_lost(may_have_run(row.reason()));
+  return entry;
+}
+
+Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline) {
+  const store::PipelineRun& run = pipeline.run();
+  OwedEntry entry =
+      entry_at(index_time(run.has_scheduled_at() ? model::get_time(run.scheduled_at())
+                                                 : Instant::from_unix_nanos(run.root().group())));
+  std::set<std::string> turned_off;
+  std::optional<StepId> first;
+  std::optional<StepId> first_blocked;
+  for (StepId id = 0; id < pipeline.graph().size(); ++id) {
+    if (!is_unsuccessful(pipeline.phase(id))) continue;
+    DK_ASSIGN(const auto step, pipeline.step(id));
+    DK_ASSIGN(const bool is_off, is_turned_off(pipeline.reader(), step));
+    if (is_off) turned_off.insert(step.job());
+    const bool is_blocked = pipeline.phase(id) == StepPhase::Blocked;
+    if (is_off || (is_blocked && turned_off.contains(step.blocked_by()))) continue;
+    std::optional<StepId>& named = is_blocked ? first_blocked : first;
+    if (!named) named = id;
+    DK_ASSIGN(const bool is_unknown, pipeline.is_uncertain(id));
+    if (is_unknown) entry.set_is_lost(true);
+    if (step.outcome() == RunSummary::PARTIALLY_FAILED) entry.set_is_partial(true);
+    if (id != kRootStep && step.reason() == LedgerRow::HELD) entry.set_is_separate(true);
+  }
+  if (!first) first = first_blocked;
+  if (!first) return std::nullopt;
+  if (!run.has_scheduled_at()) entry.set_kind(OwedEntry::MANUAL);
+  entry.set_pipeline_run(run.root().group());
+  entry.set_steps(pipeline.graph().size());
+  *entry.mutable_changed_at() = run.finished_at();
+  DK_TRY(name_undone_step(pipeline, *first, &entry));
+  return std::optional(std::move(entry));
+}
+
+Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& reader,
+                                                       std::uint64_t uid, std::int64_t group) {
+  DK_ASSIGN(const auto attempts, read_attempts(reader, uid, group));
+  if (attempts.empty()) return std::nullopt;
+  const store::Execution& first = attempts.front();
+  if (first.root_uid() != 0 || first.root_group() != 0) return std::nullopt;
+  store::OpenGroup run = finished_run_of(attempts);
+  run.set_uid(uid);
+  run.set_group(group);
+  if (first.has_scheduled_at()) *run.mutable_scheduled_at() = first.scheduled_at();
+  if (first.has_inputs()) *run.mutable_inputs() = first.inputs();
+  if (!first.has_scheduled_at() || !first.repeats().empty()) run.set_kind(store::OpenGroup::MANUAL);
+  if (first.is_backfill()) run.set_kind(store::OpenGroup::BACKFILL);
+  return std::optional(std::move(run));
+}
+
+Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
+                                                   const store::JobState& job) {
+  std::vector<OwedEntry> entries;
+  const Instant last_success = model::get_time(job.last_success());
+  if (model::get_time(job.last_missed()) >
+      std::max(last_success, model::get_time(job.settled_missed()))) {
+    DK_TRY(scan_prefix<LedgerRow>(reader, store::keys::ledger_of(job.uid()),
+                                  [&](std::string_view, const LedgerRow& row) {
+                                    if (model::get_time(row.last()) <= last_success) return false;
+                                    if (row.group() == 0 && has_trait(row.reason(), kMarksJob))
+                                      entries.push_back(undone_times(row));
+                                    return true;
+                                  }));
+  }
+  if (!job.status().empty() && job.status() != "success" &&
+      job.status_group() != job.settled_run()) {
+    DK_ASSIGN(const auto run, find_plain_run(reader, job.uid(), job.status_group()));
+    if (run && is_scheduled(*run)) {
+      DK_ASSIGN(auto entry, undone_run(reader, *run));
+      entries.push_back(std::move(entry));
+    }
+  }
+  const store::Root failed = owed_pipeline_root(job.uid(), job.pipelines().failed_run());
+  DK_ASSIGN(const auto pipeline, Pipeline::find(reader, failed));
+  if (pipeline && !is_running(pipeline->run()) && !pipeline->run().is_manual()) {
+    DK_ASSIGN(auto entry, undone_pipeline(*pipeline));
+    if (entry) entries.push_back(std::move(*entry));
+  }
+  // Of two entries for one time the first counts, and that of a run says more.
+  std::ranges::stable_sort(entries, {}, [](const OwedEntry& entry) {
+    return std::pair(entry.last(), entry.run() == 0 && entry.pipeline_run() == 0);
+  });
+  return entries;
+}
+
+Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader,
+                                                     const store::JobState& job,
+                                                     const OwedEntry& entry) {
+  if (!has_trait(entry.reason(), kOverlaps)) return std::nullopt;
+  BlockingRun run{job.name(), job.uid()};
+  run.is_pipeline = entry.reason() == LedgerRow::ACTIVE_RUNS && !job.dependent_jobs().empty();
+  if (!entry.step().empty()) run.job = entry.step();
+  if (!entry.blocked_by_job().empty()) run.job = entry.blocked_by_job();
+  if (run.job != job.name()) {
+    DK_ASSIGN(const auto other,
+              read_message<store::JobDefinition>(reader, store::keys::definition(run.job)));
+    run.uid = other.uid();
+  }
+  const std::string rows =
+      run.is_pipeline ? active_runs_of(run.uid) : store::keys::groups_of(run.uid);
+  DK_TRY(reader.scan(rows, store::keys::end_of(rows), [&](std::string_view key, std::string_view) {
+    run.id = static_cast<std::int64_t>(store::keys::read_u64(key.substr(rows.size())));
+    return false;
+  }));
+  if (run.id == 0 || run.id > index_time(model::get_time(entry.changed_at()))) return std::nullopt;
+  return std::optional(std::move(run));
+}
+
+Result<bool> is_hung(const store::Reader& reader, const BlockingRun& run, Instant now) {
+  const Duration age = now - Instant::from_unix_nanos(run.id);
+  if (age <= minutes(1)) return false;
+  DK_ASSIGN(const Duration usual, last_success_length(reader, run));
+  return age / 3 > usual;
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,41 @@
+// What a run, a pipeline run or a ledger row has left undone, as an entry that is not stored yet.
+// Reads the disk: worker threads and the Raft thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/state/owed/owed_rows.h"
+#include "core/state/pipelines/pipeline.h"
+
+namespace dkron::state {
+
+OwedEntry undone_times(const store::LedgerRow& row);
+// A finished run for a scheduled time, which has not succeeded and has no pipeline run.
+Result<OwedEntry> undone_run(const store::Reader& reader, const store::OpenGroup& run);
+// Nullopt if every step has succeeded, was not needed, or was turned off by a user.
+Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline);
+// A finished run of the job, with its scheduled time. Nullopt if it has no executions, or is a
+// step.
+Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& reader,
+                                                       std::uint64_t uid, std::int64_t group);
+// What the job needs attention for, oldest first.
+Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
+                                                   const store::JobState& job);
+
+// The run because of which the entry's time was skipped, if it is still in progress.
+struct BlockingRun {
+  std::string job;
+  std::uint64_t uid = 0;
+  std::int64_t id = 0;
+  bool is_pipeline = false;
+};
+Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader,
+                                                     const store::JobState& job,
+                                                     const OwedEntry& entry);
+// Whether it has lasted both a minute and three times as long as the last success.
+Result<bool> is_hung(const store::Reader& reader, const BlockingRun& run, Instant now);
+
+}  // namespace dkron::state
