@@ -4,6 +4,30 @@
 #include "roles/node/run_spans.h"
 
 namespace dkron::agent {
+namespace {
+
+void show_owed_work(telemetry::Metrics& metrics, const state::JobIndex& index) {
+  double jobs = 0, failed = 0, missed = 0, uncertain = 0;
+  index.visit_owing([&](const state::JobSummary& job) {
+    ++jobs;
+    failed += job.owed.failed;
+    missed += job.owed.missed;
+    uncertain += job.owed.uncertain;
+  });
+  metrics.gauge("dkron.owing_jobs", "Jobs that owe scheduled times.").set(jobs);
+  const auto show = [&metrics](const char* cause, double times) {
+    metrics
+        .gauge("dkron.owed_times",
+               "Scheduled times that should have succeeded, and are still undone.",
+               {{"cause", cause}})
+        .set(times);
+  };
+  show("failed", failed);
+  show("missed", missed);
+  show("may_have_run", uncertain);
+}
+
+}  // namespace
 
 void ServerMetrics::on_change(const state::JobChanged& change) {
   if (!change.definition_changed || !services_.leader.is_established()) return;
@@ -60,6 +84,7 @@ void ServerMetrics::refresh_server_gauges() {
                               leader.runner_services().nodes.waiting(),
                               leader.launcher().held_back(), services_.replica.cluster_version(),
                               health.failure_tolerance, services_.replica.is_scheduler_paused()});
+  if (!index.is_loading()) show_owed_work(services_.core.metrics(), index);
   services_.snapshots.refresh_metrics();
 }
 

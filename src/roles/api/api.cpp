@@ -3,6 +3,7 @@
 #include "roles/api/access/routes.h"
 #include "roles/api/cluster/routes.h"
 #include "roles/api/jobs/routes.h"
+#include "roles/api/owed/routes.h"
 #include "roles/api/routes.h"
 #include "roles/api/runs/routes.h"
 
@@ -61,6 +62,7 @@ Api::Api(Services services, Access access)
   add_missed_route(router_, services_);
   add_deadline_routes(router_, services_);
   add_dismiss_route(router_, services_);
+  add_owed_routes(router_, services_);
   add_calendar_routes(router_, services_);
   add_pool_routes(router_, services_);
   add_waiting_route(router_, services_);

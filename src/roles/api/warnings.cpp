@@ -7,6 +7,7 @@
 
 #include "core/scheduler/plan.h"
 #include "core/state/needs/judge.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_warnings.h"
 #include "domain/model/jobs/pipeline_warnings.h"
@@ -146,6 +147,9 @@ void add_notice_headers(const Services& services, const ExchangePtr& exchange,
   add_moved_time_notices(stored, asked_at, now, &notices);
   if (auto gap = find_jitter_gap_notice(stored, now)) notices.push_back(std::move(*gap));
   std::ranges::move(pipeline_notices, std::back_inserter(notices));
+  if (auto each = model::find_must_succeed_notice(stored);
+      !each.empty() && services.cluster.versions().committed >= state::kOwedVersion)
+    notices.push_back(std::move(each));
   std::size_t size_bytes = 0;
   for (std::string& notice : notices) {
     if ((size_bytes += notice.size()) > kWarningLimitBytes) break;

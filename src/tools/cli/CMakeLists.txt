@@ -7,7 +7,7 @@ add_library(dkron_commit STATIC ${commit_source})
 target_include_directories(dkron_commit PRIVATE ${PROJECT_SOURCE_DIR}/src)
 add_dependencies(dkron_commit dkron_find_commit)
 
-dkron_library(cli COLD OMIT main.cpp UNITS demo setup
+dkron_library(cli COLD OMIT main.cpp UNITS demo owed setup
   DEPS dkron_agent dkron_archive dkron_commit dkron_dkron4 dkron_jobfile dkron_migrate dkron_simulate dkron_trust)
 
 # The example jobs of `dkron demo`.

@@ -314,6 +314,11 @@ Found find_command(const Command& root, std::vector<std::string>* words) {
 int dispatch(const Command& root, std::vector<std::string> arguments) {
   const Found found = find_command(root, &arguments);
   if (found.command->commands.empty()) return run_command(found, std::move(arguments));
+  const auto& commands = found.command->commands;
+  const auto fallback = std::ranges::find(commands, found.command->default_command, &Command::name);
+  const auto is_help = [](const std::string& word) { return word == "--help" || word == "-h"; };
+  if (fallback != commands.end() && std::ranges::none_of(arguments, is_help))
+    return run_command(enter(found, *fallback), std::move(arguments));
   const std::size_t unknown = find_word(arguments, found.options());
   if (unknown < arguments.size()) return report_unknown(found, arguments[unknown]);
   return run_command(found, std::move(arguments));

@@ -88,6 +88,7 @@ struct Command {
   // DKRON_API_ADDR or the context counts as --api-addr, unless `rules` forbid that.
   bool takes_api_variable = false;
   bool takes_context = true;  // False: it has connection flags, but no context can apply.
+  std::string default_command{};  // Of a group: it runs if no other is named.
 };
 
 // A command and what leads to it.

@@ -36,6 +36,7 @@ void build_command_tree(const std::vector<std::string>& arguments, Command* root
                     members_command(),
                     node_command(),
                     notify_command(),
+                    owed_command(),
                     pipeline_command(),
                     plugins_command(),
                     pool_command(),

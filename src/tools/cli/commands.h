@@ -40,6 +40,7 @@ Command members_command();
 Command node_command();
 Command notify_command();
 Command plugins_command();
+Command owed_command();
 Command pipeline_command();
 Command runs_command();
 Command deadlines_command();

@@ -6,6 +6,7 @@
 
 #include "core/runner/backfiller.h"
 #include "core/runner/expiry/job_expiry.h"
+#include "core/runner/owed/owed_watch.h"
 #include "core/runner/success_watch.h"
 #include "lib/base/assert.h"
 
@@ -17,12 +18,14 @@ struct Engine::Watches {
       : backfiller(services, groups, options.watches),
         success(services, options.watches),
         deadlines(services, options.deadlines, [this] { expiry.check_unfinished(); }),
-        expiry(services, options.watches) {}
+        expiry(services, options.watches),
+        owed(services, groups, options.watches) {}
 
   Backfiller backfiller;
   SuccessWatch success;
   DeadlineWatch deadlines;
   JobExpiry expiry;
+  OwedWatch owed;
 };
 
 Engine::Engine(const Services& services, const EngineOptions& options)
@@ -103,6 +106,7 @@ void Engine::notify_runner_and_watches(const state::Change& change) {
     state::notify(watches_->success, kind);
     state::notify(watches_->deadlines, kind);
     state::notify(watches_->expiry, kind);
+    state::notify(watches_->owed, kind);
   };
   std::visit(notify_all, change);
 }
@@ -113,6 +117,7 @@ void Engine::on_job_loaded(const state::JobChanged& job) {
   watches_->success.on_change(job);
   watches_->deadlines.on_change(job);
   watches_->expiry.on_change(job);
+  watches_->owed.on_job_loaded(job.summary);
 }
 
 }  // namespace dkron::runner

@@ -188,6 +188,23 @@ std::vector<std::string> job_warnings(const SharedJob& shared, const TimeZone& s
   return warnings;
 }
 
+bool names_scheduled_time(const Job& job) {
+  return job.executor_config && std::ranges::any_of(*job.executor_config, [](const auto& setting) {
+           return setting.second.find("DKRON_SCHEDULED_AT") != std::string::npos ||
+                  setting.second.find("DKRON_PIPELINE_SCHEDULED_AT") != std::string::npos;
+         });
+}
+
+std::string find_must_succeed_notice(const Job& job) {
+  if (!job.must_succeed.empty() || (job.dependent_jobs.empty() && !names_scheduled_time(job)))
+    return "";
+  const bool recurs = !job.is_child() && job.schedule != "@manually" &&
+                      !job.schedule.starts_with("@at ") && !job.schedule.starts_with("@after ");
+  if (!recurs || (job.missed_runs && job.missed_runs->policy == MissedPolicy::All)) return "";
+  return "a later success makes up for a failed or missed time; if each time must be done, set "
+         "must_succeed to each, and otherwise to latest";
+}
+
 std::vector<std::string> job_notices(const Job& job,
                                      const std::function<bool()>& has_limited_node) {
   std::vector<std::string> notices;

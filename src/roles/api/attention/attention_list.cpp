@@ -1,18 +1,20 @@
 #include "roles/api/attention/attention_list.h"
 
 #include <algorithm>
-#include <array>
+#include <map>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "core/state/views.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/attention/job_advice.h"
+#include "roles/api/attention/troubled_jobs.h"
 #include "roles/api/cluster/finding_json.h"
 #include "roles/api/history/routes.h"
-#include "roles/api/jobs/job_query.h"
+#include "roles/api/owed/owed_groups.h"
 
 namespace dkron::api {
 namespace {
@@ -60,65 +62,8 @@ void select_findings(const auth::Grant& grant, cluster::Findings* findings) {
   }
 }
 
-struct TroubledJobs {
-  struct Job {
-    Instant last_event;
-    std::uint64_t uid = 0;
-  };
-  // Each job is under its worst trouble, the most recent first.
-  std::array<std::vector<Job>, kTroubleKinds.size()> by_kind{};
-  std::array<std::size_t, kTroubleKinds.size()> counts{};  // As the filter `attention` counts.
-  std::size_t held = 0;
-  std::size_t total = 0;
-  bool is_loading = false;  // Nothing else is known then.
-
-  void add(const state::JobSummary& job, Instant late_before) {
-    bool is_listed = false;
-    for (std::size_t kind = 0; kind < kTroubleKinds.size(); ++kind) {
-      if (!has_trouble(job, kTroubleKinds.at(kind).trouble, late_before)) continue;
-      ++counts.at(kind);
-      if (!std::exchange(is_listed, true))
-        by_kind.at(kind).push_back({std::max(job.last_error, job.last_missed), job.uid});
-    }
-    total += is_listed ? 1 : 0;
-    held += job.is_held ? 1 : 0;
-  }
-
-  // The kinds take turns, so that a common one hides no other.
-  void keep(std::size_t limit) {
-    std::array<std::size_t, kTroubleKinds.size()> shares{};
-    for (std::size_t left = std::min(limit, total), turn = 0; left > 0; ++turn) {
-      const std::size_t kind = turn % shares.size();
-      if (shares.at(kind) == by_kind.at(kind).size()) continue;
-      ++shares.at(kind);
-      --left;
-    }
-    for (std::size_t kind = 0; kind < shares.size(); ++kind) {
-      std::ranges::stable_sort(by_kind.at(kind), std::greater<>(), &Job::last_event);
-      by_kind.at(kind).resize(shares.at(kind));
-    }
-  }
-};
-
-Result<TroubledJobs> find_troubled_jobs(const Services& services, const Exchange& exchange,
-                                        const store::Reader& reader, Instant now) {
-  if (services.index.is_loading()) return TroubledJobs{.is_loading = true};
-  DK_ASSIGN(const Instant late_before, read_late_before(reader, now));
-  DK_ASSIGN(const auto page, find_jobs(exchange, services.index, reader, now,
-                                       auth::Capability::Read, [=](const state::JobSummary& job) {
-                                         return job.is_held ||
-                                                worst_trouble(job, late_before) != nullptr;
-                                       }));
-  TroubledJobs jobs;
-  state::JobSummary job;
-  for (const state::JobRef& ref : page.jobs) {
-    if (services.index.find(ref.uid, &job)) jobs.add(job, late_before);
-  }
-  return jobs;
-}
-
 void write_job_entry(JsonWriter& json, const state::FoundJob& job, const TroubleKind& kind,
-                     const JobAdvice& advice) {
+                     const JobAdvice& advice, bool is_owed) {
   json.begin_object().field("code", kind.code).field("severity", "job").field("title", kind.title);
   json.field("job", job.state.name()).field("cause", advice.cause);
   json.field("next_step", advice.next_step).field("action", advice.action);
@@ -127,32 +72,77 @@ void write_job_entry(JsonWriter& json, const state::FoundJob& job, const Trouble
   json.field_if_set("time", advice.time).field_if_set("since", advice.since);
   if (advice.run != 0) json.field("run_id", std::to_string(advice.run));
   if (advice.pipeline_run != 0) json.field("pipeline_run", std::to_string(advice.pipeline_run));
-  json.end();
+  json.field_if_set("owed", is_owed).end();
+}
+
+// Any other next step would lose the scheduled time, or strand its steps.
+Result<void> follow_owed_advice(const OwedView& view, std::uint64_t root, Instant now,
+                                std::map<std::uint64_t, std::string>* known, JobAdvice* advice) {
+  if (!known->contains(root)) {
+    DK_ASSIGN(const auto groups, group_owed_work(view, {root}, false, now));
+    if (groups.empty()) return {};
+    DK_ASSIGN(const auto step, describe_next_step(view, groups.front(), now));
+    known->emplace(root, step.text);
+  }
+  advice->next_step = known->at(root);
+  DK_ASSIGN(const auto run, state::find_pipeline(view.reader(), state::owed_pipeline_root(
+                                                                    root, advice->pipeline_run)));
+  if (advice->pipeline_run == 0 || run) return {};
+  advice->pipeline_run = 0;  // The root has missed that time.
+  advice->action = "finish";
+  return {};
 }
 
 Result<void> write_job_entries(JsonWriter& json, const JobAdviser::Context& context,
-                               const TroubledJobs& jobs) {
+                               const OwedView& view, const TroubledJobs& jobs) {
   JobAdviser adviser(context);
-  for (std::size_t kind = 0; kind < kTroubleKinds.size(); ++kind) {
-    for (const TroubledJobs::Job& listed : jobs.by_kind.at(kind)) {
-      DK_ASSIGN(const auto job, state::find_job_rows(context.reader, listed.uid));
-      // The store may be ahead of the index.
-      const Trouble trouble = kTroubleKinds.at(kind).trouble;
-      if (!job || !has_trouble(state::summarize(job->definition, job->state), trouble, context.now))
-        continue;
-      DK_ASSIGN(const auto advice, adviser.advise(*job, trouble));
-      write_job_entry(json, *job, kTroubleKinds.at(kind), advice);
-    }
+  std::map<std::uint64_t, std::string> next_steps;
+  for (const TroubledJobs::Job& listed : jobs.listed) {
+    DK_ASSIGN(const auto job, state::find_job_rows(context.reader, listed.uid));
+    // The store and the index may be at different entries.
+    const TroubleKind& kind = kTroubleKinds.at(listed.kind);
+    if (!job ||
+        !has_trouble(state::summarize(job->definition, job->state), kind.trouble, context.now))
+      continue;
+    DK_ASSIGN(auto advice, adviser.advise(*job, kind.trouble));
+    if (listed.owing_root != 0)
+      DK_TRY(follow_owed_advice(view, listed.owing_root, context.now, &next_steps, &advice));
+    write_job_entry(json, *job, kind, advice, listed.owing_root != 0);
   }
   return {};
 }
 
-std::string attention_headline(const cluster::Findings& findings, const TroubledJobs& jobs) {
+Result<void> write_owed_summary(JsonWriter& json, OwedView& view, const TroubledJobs& jobs,
+                                std::size_t limit, Instant now) {
+  DK_ASSIGN(const auto cluster, state::read_cluster(view.reader()));
+  if (jobs.is_loading || state::cluster_version_of(cluster) < state::kOwedVersion) return {};
+  DK_ASSIGN(auto groups, group_owed_work(view, jobs.owing, !jobs.is_filtered, now));
+  groups.resize(std::min(groups.size(), limit));
+  json.key("owed").begin_object().field("times", jobs.owed_times).field("jobs", jobs.owing.size());
+  json.field("other_jobs", jobs.others).key("groups").begin_array();
+  std::uint64_t shown = 0;
+  for (const OwedGroup& group : groups) {
+    DK_TRY(write_owed_group(json, view, group, now));
+    shown += group.times;
+  }
+  json.end().field_if_set("is_partial", shown < jobs.owed_times).end();
+  return {};
+}
+
+std::string headline_about_jobs(const TroubledJobs& jobs) {
   const bool are_all_failing =
       jobs.total == jobs.counts.at(static_cast<std::size_t>(Trouble::Failing));
-  std::string about_jobs = std::to_string(jobs.total);
-  if (jobs.total == 1) about_jobs += are_all_failing ? " job is failing" : " job needs attention";
-  if (jobs.total > 1) about_jobs += are_all_failing ? " jobs are failing" : " jobs need attention";
+  std::string others = std::to_string(jobs.others);
+  if (jobs.others == 1) others += are_all_failing ? " job is failing" : " job needs attention";
+  if (jobs.others > 1) others += are_all_failing ? " jobs are failing" : " jobs need attention";
+  if (jobs.owed_times == 0) return others;
+  return std::to_string(jobs.owed_times) +
+         (jobs.owed_times == 1 ? " scheduled time is owed" : " scheduled times are owed") +
+         (jobs.others == 0 ? "" : "; " + others);
+}
+
+std::string attention_headline(const cluster::Findings& findings, const TroubledJobs& jobs) {
+  const std::string about_jobs = headline_about_jobs(jobs);
   if (findings.empty() || !ranks_above_jobs(findings.front())) {
     if (jobs.is_loading) return "Jobs are still loading";
     return jobs.total == 0 ? "No jobs need attention" : about_jobs;
@@ -178,11 +168,11 @@ Result<std::string> attention_json(const Services& services, const Exchange& exc
   const Instant now = services.clock.wall();
   const auth::Principal& caller = exchange.grant().principal();
   DK_ASSIGN(const auto limit, read_limit(exchange, kDefaultTroubledJobs, kTroubledJobsLimit));
-  DK_ASSIGN(auto jobs, find_troubled_jobs(services, exchange, services.store.reader(), now));
-  jobs.keep(limit);
   select_findings(exchange.grant(), &findings);
   const auto reader = services.store.snapshot();
   DK_ASSIGN(const auto outages, OutageLog::read(*reader, now));
+  OwedView view(*reader, caller, outages);
+  DK_ASSIGN(const auto jobs, find_troubled_jobs(services, exchange, view, limit, now));
   const auto leader = findings.empty() ? JobAdviser::Leader::Present : leader_in(findings.front());
 
   auto json = JsonWriter::object();
@@ -194,7 +184,7 @@ Result<std::string> attention_json(const Services& services, const Exchange& exc
     }
   };
   add_ranked(true);
-  DK_TRY(write_job_entries(json, {*reader, caller, outages, now, leader}, jobs));
+  DK_TRY(write_job_entries(json, {*reader, caller, outages, now, leader}, view, jobs));
   add_ranked(false);
   json.end().key("counts").begin_object();
   if (!jobs.is_loading) {
@@ -203,6 +193,7 @@ Result<std::string> attention_json(const Services& services, const Exchange& exc
       json.field(kTroubleKinds.at(kind).code, jobs.counts.at(kind));
   }
   json.end();
+  DK_TRY(write_owed_summary(json, view, jobs, limit, now));
   if (!outages.all().empty()) json.field("last_outage", RawJson{outages.all().back().to_json()});
   return json.take();
 }

@@ -64,7 +64,7 @@ Result<std::vector<store::RunSummary>> list_due_times(const store::Reader& reade
       if (state::JobSummary job; index.find(ref.uid, &job)) collect(job);
     }
   } else {
-    index.visit(collect);
+    index.visit_notable(due_before, collect);
   }
   std::ranges::sort(due, std::greater<>());
   for (const state::RunPosition& position : due) {

@@ -108,6 +108,9 @@ Result<JobAdvice> JobAdviser::advise_unheld(const state::FoundJob& job, Trouble 
                        model::get_time(state.last_success())};
     case Trouble::Late: return on_delay(state);
     case Trouble::Missed: return on_missed_time(job);
+    case Trouble::Owed:
+      return JobAdvice{"a scheduled time is still undone", "finish",
+                       "See `dkron owed " + state.name() + "`"};
     case Trouble::HttpError: break;
   }
   return advise_on_http_error(job);

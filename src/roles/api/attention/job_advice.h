@@ -14,7 +14,7 @@ namespace dkron::api {
 
 struct JobAdvice {
   std::string cause;
-  std::string_view action;  // run, resume, catch_up, enable, release, edit or inspect.
+  std::string_view action;  // finish, run, resume, catch_up, enable, release, edit or inspect.
   std::string next_step;    // The same for people.
   Instant time{};           // Of the run or the scheduled time that it is about.
   std::int64_t run = 0;

@@ -1,5 +1,6 @@
 // The reasons for which a job needs attention. The filter `attention`, the attention list and a
-// job's field `troubles` all use this table. Pure functions, thread-safe.
+// job's field `troubles` all use this table. JobIndex::visit_notable() must include every job that
+// has one. Pure functions, thread-safe.
 #pragma once
 
 #include <array>
@@ -23,6 +24,7 @@ enum class Trouble : std::uint8_t {
   Overdue,
   Late,
   Missed,
+  Owed,
   HttpError
 };
 
@@ -43,6 +45,7 @@ inline constexpr auto kTroubleKinds = std::to_array<TroubleKind>({
     {Trouble::Overdue, "overdue", "Overdue"},
     {Trouble::Late, "late", "Late"},
     {Trouble::Missed, "missed", "Missed a run"},
+    {Trouble::Owed, "owed", "Work owed"},
     {Trouble::HttpError, "http_error", "HTTP error ignored"},
 });
 
@@ -54,14 +57,16 @@ inline bool has_trouble(const state::JobSummary& job, Trouble trouble, Instant l
     case Trouble::DeadlineMissed: return job.has_missed_deadline;
     case Trouble::DeadlineAtRisk: return job.is_deadline_at_risk;
     case Trouble::Failing:
-      return is_enabled &&
+      return is_enabled && !job.is_failure_settled &&
              (job.status == state::Status::Failed || job.status == state::Status::PartiallyFailed);
     case Trouble::PipelineFailed: return is_enabled && job.has_failed_pipeline;
     case Trouble::Blocked: return is_enabled && job.is_blocked;
     case Trouble::Overdue: return job.is_overdue;
     case Trouble::Late:
       return is_enabled && !job.is_held && !job.next.is_zero() && job.next < late_before;
-    case Trouble::Missed: return is_enabled && job.last_missed > job.last_success;
+    case Trouble::Missed:
+      return is_enabled && !job.is_miss_settled && job.last_missed > job.last_success;
+    case Trouble::Owed: return job.owes;
     case Trouble::HttpError: return is_enabled && job.has_ignored_http_status;
   }
   return false;

@@ -4,13 +4,11 @@
 // to a step that the caller names is checked first, so that no error reveals whether it exists.
 #include "coordination/cluster/version_gate.h"
 #include "core/state/views.h"
-#include "domain/model/values.h"
 #include "lib/base/error_detail.h"
-#include "lib/base/text/go_text.h"
 #include "lib/base/text/json_writer.h"
-#include "lib/base/text/saved_text.h"
 #include "roles/api/history/pipeline_view.h"
 #include "roles/api/json_fields.h"
+#include "roles/api/pipelines/mark_request.h"
 #include "roles/api/pipelines/needed_values.h"
 #include "roles/api/pipelines/routes.h"
 #include "roles/api/pipelines/step_starts.h"
@@ -18,10 +16,6 @@
 
 namespace dkron::api {
 namespace {
-
-constexpr std::size_t kMarkReasonLimitBytes = 500;
-// It holds the largest values, even if every character is escaped.
-constexpr std::size_t kPipelineBodyLimitBytes = std::size_t{32} * 1024;
 
 struct PipelineRequest {
   bool is_dry_run = false;
@@ -52,20 +46,6 @@ Result<PipelineRequest> read_resume_request(const Exchange& exchange) {
   return request;
 }
 
-Result<model::Values> read_marked_values(const JsonFields& fields) {
-  constexpr const char* kRule = "values must be an object of strings";
-  model::Values values;
-  if (!fields.contains("values")) return values;
-  if (!fields.at("values").is(codec::ValueKind::Map)) return invalid(kRule);
-  for (const auto [name, value] : fields.at("values")) {
-    if (!value.is(codec::ValueKind::String)) return invalid(kRule);
-    values[name.text()] = value.text();
-  }
-  if (const auto valid = model::validate_values(values); !valid)
-    return invalid("values: " + valid.error().message);
-  return values;
-}
-
 Result<PipelineRequest> read_mark_request(const Exchange& exchange) {
   DK_ASSIGN(const auto fields,
             read_body_fields(exchange.request(), {"step", "reason", "values", "dry_run"}));
@@ -73,18 +53,7 @@ Result<PipelineRequest> read_mark_request(const Exchange& exchange) {
   DK_ASSIGN(request.is_dry_run, bool_field(fields, "dry_run"));
   DK_ASSIGN(std::string step, read_named_step(exchange, fields, "step"));
   if (step.empty()) step = exchange.parameter(0);
-  DK_ASSIGN(const std::string reason, string_field(fields, "reason"));
-  if (go::trim_space(reason).empty() || reason.size() > kMarkReasonLimitBytes ||
-      escape_control_characters(reason) != reason)
-    return invalid("a mark needs a reason: one line of at most 500 bytes");
-  DK_ASSIGN(const auto values, read_marked_values(fields));
-  // Values change what later steps do. Whoever may write the job could have it produce any.
-  const auth::Principal& caller = exchange.grant().principal();
-  if (!values.empty() && !auth::may(caller, auth::Capability::Write, step))
-    return auth::deny(caller, auth::Capability::Write, step);
-  request.resume.set_marked_step(step);
-  request.resume.set_mark_reason(reason);
-  request.resume.mutable_marked_values()->insert(values.begin(), values.end());
+  DK_ASSIGN(request.resume, read_mark(exchange.grant().principal(), fields, step));
   return request;
 }
 
@@ -229,13 +198,13 @@ void add_pipeline_change_routes(Router& router, const Services& services) {
   const std::string path = "/v1/jobs/:job/pipeline-runs/:run/";
   router.add(net::Method::Post, path + "resume", auth::on_job(auth::Capability::Run),
              loop_handler(services, change_pipeline<read_resume_request, plan_resume_or_mark>),
-             {.body_limit_bytes = kPipelineBodyLimitBytes, .audit_kind = auth::AuditKind::Run});
+             {.body_limit_bytes = kMarkBodyLimitBytes, .audit_kind = auth::AuditKind::Run});
   router.add(net::Method::Post, path + "mark", auth::on_job(auth::Capability::Run),
              loop_handler(services, change_pipeline<read_mark_request, plan_resume_or_mark>),
-             {.body_limit_bytes = kPipelineBodyLimitBytes});
+             {.body_limit_bytes = kMarkBodyLimitBytes});
   router.add(net::Method::Post, path + "cancel", auth::on_job(auth::Capability::Cancel),
              loop_handler(services, change_pipeline<read_cancel_request, plan_cancel>),
-             {.body_limit_bytes = kPipelineBodyLimitBytes});
+             {.body_limit_bytes = kMarkBodyLimitBytes});
 }
 
 }  // namespace dkron::api

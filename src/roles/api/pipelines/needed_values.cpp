@@ -243,6 +243,29 @@ Result<void> check_mark_values(const PipelineView& view, const state::ResumeRequ
                                        "`, or the field `values`");
 }
 
+Result<void> check_root_mark_values(const store::Reader& reader, const auth::Principal& caller,
+                                    const state::ResumeRequest& mark) {
+  DK_ASSIGN(const auto graph, state::read_current_graph(reader, mark.marked_step()));
+  std::vector<bool> will_run(graph->size(), true);
+  will_run[state::kRootStep] = false;
+  DK_ASSIGN(auto steps, read_backfill_values(reader, *graph, will_run));
+  for (const auto& [name, value] : mark.marked_values())
+    steps[state::kRootStep].supplied.insert(name);
+  std::vector<std::string> names = list_named_values(steps);
+  names.resize(std::min(names.size(), kCheckedValueNamesLimit));
+  std::vector<std::string> flags;
+  for (const std::string& name : names) {
+    const std::string job = find_step_without(*graph, steps, name);
+    if (job.empty()) continue;
+    flags.push_back("--value " + (auth::may(caller, auth::Capability::Read, job) ? name : "NAME") +
+                    "=VALUE");
+  }
+  if (flags.empty()) return {};
+  return fail(ErrorCode::Conflict, "later steps use values that job " + mark.marked_step() +
+                                       " would have passed on. Pass `" + joined(flags, " ") +
+                                       "`, or the field `values`");
+}
+
 Result<std::vector<std::string>> check_backfill_values(const store::Reader& reader,
                                                        const auth::Principal& caller,
                                                        const std::string& root,

@@ -14,6 +14,9 @@ namespace dkron::api {
 // warning. The marked step must be one of the run's.
 Result<void> check_mark_values(const PipelineView& view, const state::ResumeRequest& mark,
                                std::vector<std::string>* warnings);
+// The same for the root, at a time that has no pipeline run.
+Result<void> check_root_mark_values(const store::Reader& reader, const auth::Principal& caller,
+                                    const state::ResumeRequest& mark);
 
 // For a backfill that starts at `step`, which must be below the root. Conflict if a named value is
 // not kept for one of the times. Otherwise it returns warnings about times that lack any values.

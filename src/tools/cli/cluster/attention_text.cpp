@@ -10,6 +10,22 @@
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
+namespace {
+
+std::string owed_groups_text(const json::object& owed) {
+  std::string text;
+  for (const json::value& value : array_in(owed, "groups")) {
+    const json::object* group = value.if_object();
+    if (group == nullptr) continue;
+    for (const std::string& line :
+         {text_of(*group, "title") + ": " + text_of(*group, "cause") + " [owed]",
+          "  Next step: " + text_of(*group, "next_step")})
+      text += escape_control_characters(with_shown_times(line)) + "\n";
+  }
+  return is_true(owed, "is_partial") ? text + "More is owed: see `dkron owed`\n" : text;
+}
+
+}  // namespace
 
 std::string attention_entries_text(const json::array& entries, const std::string& server_url) {
   std::string text;
@@ -38,14 +54,21 @@ std::string attention_entries_text(const json::array& entries, const std::string
 }
 
 std::string attention_text(const json::object& attention, const std::string& server_url) {
-  const json::array& entries = array_in(attention, "entries");
   const json::object* counts = codec::find_object(&attention, "counts");
-  const std::uint64_t all = counts == nullptr ? 0 : codec::find_count(*counts, "any").value_or(0);
-  const auto shown =
-      static_cast<std::uint64_t>(std::ranges::count_if(entries, [](const json::value& one) {
-        return one.is_object() && one.get_object().contains("job");
-      }));
-  std::string text = attention_entries_text(entries, server_url);
+  const json::object* owed = codec::find_object(&attention, "owed");
+  std::uint64_t all = counts == nullptr ? 0 : codec::find_count(*counts, "any").value_or(0);
+  if (owed != nullptr) all = codec::find_count(*owed, "other_jobs").value_or(0);
+  std::uint64_t shown = 0;
+  json::array above, below;  // The owed work, which replaces the entries that it includes.
+  for (const json::value& value : array_in(attention, "entries")) {
+    const json::object* entry = value.if_object();
+    if (entry == nullptr || is_true(*entry, "owed")) continue;
+    if (entry->contains("job")) ++shown;
+    (entry->contains("job") || is_true(*entry, "advice") ? below : above).push_back(value);
+  }
+  std::string text = attention_entries_text(above, server_url) +
+                     (owed == nullptr ? "" : owed_groups_text(*owed)) +
+                     attention_entries_text(below, server_url);
   if (all <= shown) return text;
   return text + "\n" + count_text(all - shown, "more job") +
          ": see `dkron job list --status attention`\n";

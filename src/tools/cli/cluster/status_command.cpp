@@ -124,7 +124,8 @@ std::string status_report(const json::object& health, const std::string& server_
   if (const json::object* outage = codec::find_object(attention, "last_outage")) {
     text += "Last outage:        " + outage_text(*outage) + "\n";
     // A job that has succeeded since needs no attention, but may still have times to make up for.
-    if (system_clock().wall() - instant_of(*outage, "until") < hours(24))
+    if (!attention->contains("owed") &&
+        system_clock().wall() - instant_of(*outage, "until") < hours(24))
       text += "                    `dkron catch-up` lists any times that are still missed\n";
   }
   if (const json::array& servers = array_in(health, "servers"); !servers.empty())
@@ -136,6 +137,10 @@ std::string status_report(const json::object& health, const std::string& server_
   return notes.empty() ? text : text + "\n" + notes;
 }
 
+constexpr std::array kStatusOptions{
+    kApiAddr, Option{"fail-on", Type::String, "",
+                     "With the value owed, also exit with status 1 if any work is owed"}};
+
 // A team's token may read its jobs, but not the health of the cluster.
 void print_own_attention(const ApiClient& client) {
   const auto attention = object_from(client.call("GET", "/v1/attention"));
@@ -146,6 +151,8 @@ void print_own_attention(const ApiClient& client) {
 }
 
 Result<Reply> fetch_cluster_status(const Flags& flags) {
+  if (flags.has("fail-on") && flags.get("fail-on", kStatusOptions) != "owed")
+    return invalid("--fail-on must be owed");
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto response, client.ask("GET", "/v1/cluster/health?with_attention=true"));
   if (response.status == 403 && shows_text(flags)) print_own_attention(client);
@@ -158,6 +165,10 @@ Result<Reply> fetch_cluster_status(const Flags& flags) {
   Reply reply{.body = body, .text = status_report(*health, without_credentials(client.base_url()))};
   const std::string status = text_of(*health, "status");
   if (status != "healthy") reply.status = status == "degraded" ? kExitDegraded : kExitUnavailable;
+  if (reply.status != 0 || !flags.has("fail-on")) return reply;
+  const json::object* owed = codec::find_object(codec::find_object(health, "attention"), "owed");
+  if (owed == nullptr) reply.notes.emplace_back("Error: the server cannot tell yet what is owed");
+  if (owed == nullptr || text_of(*owed, "times") != "0") reply.status = kExitDegraded;
   return reply;
 }
 
@@ -238,7 +249,7 @@ Command status_command() {
       "the worst first. Exits with 0 if the cluster is healthy, 1 if it is degraded, and 2 if it\n"
       "has no leader or the API is unreachable. Warnings and failed runs do not change the exit\n"
       "status, but an enabled job that no live node can run makes the cluster degraded.";
-  command.options = kPlainOptions;
+  command.options = kStatusOptions;
   command.run = run_status;
   command.output = summary_with(kServerTable, kRegionTable);
   command.is_ours = true;

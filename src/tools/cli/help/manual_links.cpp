@@ -75,6 +75,7 @@ constexpr SectionRow kCommandSections[] = {
     {"node", "docs/operations/cluster.md"},
     {"notify test", "docs/notifications.md#send-a-test"},
     {"notify", "docs/notifications.md#delivery"},
+    {"owed", "docs/owed-work.md"},
     {"pipeline cancel", "docs/pipelines.md#canceling-and-cleaning-up"},
     {"pipeline mark", "docs/pipelines.md#work-that-was-done-by-hand"},
     {"pipeline resume", "docs/pipelines.md#resuming"},

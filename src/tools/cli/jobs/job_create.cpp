@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "domain/model/jobs/job_warnings.h"
 #include "domain/model/jobs/next_runs.h"
 #include "domain/model/unicode.h"
 #include "lib/base/clock.h"
@@ -38,6 +39,9 @@ constexpr std::array kJobCreateOptions{
     Option{"missed-window", Type::Duration, "",
            "How late a run may start, as after an outage. Defaults to half the time\n"
            "between runs, from 1m to 24h"},
+    Option{"must-succeed", Type::String, "",
+           "Which scheduled times are owed until they succeed: each or latest.\n"
+           "Defaults to each if the job uses DKRON_SCHEDULED_AT"},
     Option{"owner-email", Type::String, "", "Who gets an email about failed and missed runs"},
     Option{"dry-run", Type::Bool, "", "Create nothing. With --format, no server is needed"}};
 
@@ -93,6 +97,7 @@ Result<model::Job> read_created_job(const Flags& flags, Instant now) {
   job.schedule = text("schedule");
   job.timezone = text("timezone");
   job.pool = text("pool");
+  job.must_succeed = text("must-succeed");
   job.owner_email = text("owner-email");
   job.retries = static_cast<std::uint32_t>(config::read_int(text("retries")));
   job.notify_on = {"failure", "missed"};
@@ -135,6 +140,11 @@ void print_created_job(const model::Job& job, const TimeZone& server_zone, Insta
                           shown_duration(window, jobfile::short_duration(format_duration(window))) +
                           " late");
   }
+  if (job.must_succeed == "each") {
+    row("Must succeed:", "each time; a failed or missed one is owed until you finish it");
+  } else if (job.missed_runs) {
+    row("Must succeed:", "the latest time; a success makes up for earlier ones");
+  }
   row("Notifies:",
       "of failed and missed runs, if the servers have a " +
           std::string(job.owner_email.empty() ? "webhook" : "webhook or a mail server"));
@@ -165,13 +175,23 @@ Result<std::vector<std::string>> send_created_job(JobStore& store, const model::
   return warning->empty() ? std::vector<std::string>() : std::vector{*warning};
 }
 
+// An older cluster would refuse or ignore the field.
+bool takes_must_succeed(const ApiClient& client) {
+  const auto response = client.ask("GET", "/v1/owed?limit=1");
+  return response && ApiClient::is_success(*response);
+}
+
 Result<Reply> create_job(const Flags& flags) {
   const Instant now = system_clock().wall();
   const bool is_dry_run = flags.is_on("dry-run");
   const bool as_json = wants_json_file(flags);
   DK_ASSIGN(model::Job job, read_created_job(flags, now));
+  const bool is_offline = is_dry_run && flags.has("format");
+  if (!model::find_must_succeed_notice(job).empty() &&
+      (is_offline || takes_must_succeed(client_of(flags))))
+    job.must_succeed = "each";
   const std::string file = jobfile::write_job_file({{jobfile::canonical_job(job)}}, as_json);
-  if (is_dry_run && flags.has("format")) {
+  if (is_offline) {
     print_warnings(jobfile::find_job_warnings(job, executors_for_checks(), now));
     return print_job_file(file);
   }

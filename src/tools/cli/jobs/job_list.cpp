@@ -34,7 +34,7 @@ constexpr std::array kJobListOptions{
            "Show only jobs that are running, disabled or enabled, or whose last result is\n"
            "success, failed, partially_failed or untriggered. Use attention for all jobs that are\n"
            "failing, pipeline_failed, auto_disabled, blocked, overdue, deadline_at_risk,\n"
-           "deadline_missed, late, missed or http_error, or one of these words, or held."},
+           "deadline_missed, late, missed, owed or http_error, or one of these words, or held."},
     Option{"limit", Type::Int, "", "Maximum number of jobs to show. By default, all are shown."}};
 constexpr std::array kExecutionsOptions{
     kApiAddr, kSince, Option{"limit", Type::Int, "20", "Maximum number of executions to show"},
@@ -161,7 +161,7 @@ Result<std::string> status_query(const std::string& status) {
   if (std::ranges::count(kResults, status) > 0) return "&status=" + status;
   constexpr auto kReasons = std::to_array<std::string_view>(
       {"failing", "pipeline_failed", "auto_disabled", "blocked", "overdue", "deadline_at_risk",
-       "deadline_missed", "late", "missed", "http_error", "held"});
+       "deadline_missed", "late", "missed", "owed", "http_error", "held"});
   if (std::ranges::count(kReasons, status) > 0) return "&attention=" + status;
   if (status == "attention") return "&attention=any";
   if (status == "disabled") return "&disabled=true";
@@ -170,7 +170,7 @@ Result<std::string> status_query(const std::string& status) {
                      " for --status: use running, disabled, enabled, success, failed, "
                      "partially_failed, untriggered, attention, failing, auto_disabled, blocked, "
                      "pipeline_failed, overdue, deadline_at_risk, deadline_missed, late, missed, "
-                     "http_error or held");
+                     "owed, http_error or held");
 }
 
 // The server cannot filter by the running state.

@@ -45,6 +45,7 @@ bool shows_trouble(const json::object& job, api::Trouble trouble) {
     case Late: return false;  // That takes the server's clock.
     case Missed:
       return is_enabled && instant_of(job, "last_missed") > instant_of(job, "last_success");
+    case Owed: return false;  // An older server has no such list.
     case HttpError: return is_enabled && job.contains("ignored_http_status");
   }
   return false;
@@ -132,6 +133,7 @@ std::string job_attention(const json::object& job) {
   if (std::ranges::count(codes, "failing") > 0 &&
       text_of(job, "failed_pipeline_step") == text_of(job, "name"))
     std::erase(codes, "pipeline_failed");
+  if (codes.size() > 1) std::erase(codes, "owed");  // The others say why.
   return joined(codes, ", ", [&job](const std::string& code) { return trouble_text(job, code); });
 }
 

@@ -1,0 +1,115 @@
+#include "core/runner/owed/owed_advice.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/state/owed/undone.h"
+#include "core/state/pools/pools.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
+
+namespace dkron::runner {
+namespace {
+
+using AdvisedAction = OwedAdvice::Action;
+using PlannedAction = state::FinishPlan::Action;
+using OwedObstacle = std::optional<OwedAdvice>;
+
+// Of one run of the job, or of its oldest one if `id` is 0.
+Result<OwedObstacle> find_stuck_run(const store::Reader& reader, std::uint64_t uid, std::int64_t id,
+                                    Instant now) {
+  std::optional<store::OpenGroup> run;
+  DK_TRY(state::scan_prefix<store::OpenGroup>(
+      reader, id == 0 ? store::keys::groups_of(uid) : store::keys::group(uid, id),
+      [&run](std::string_view, const store::OpenGroup& first) {
+        run = first;
+        return false;
+      }));
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, uid));
+  if (!run || !job) return std::nullopt;
+  if (std::ranges::any_of(run->targets(), &store::Target::has_waiting_since)) {
+    DK_ASSIGN(const auto pool, state::find_pool(reader, job->definition.pool()));
+    if (!pool || !pool->has_pause()) return std::nullopt;
+    return OwedAdvice{AdvisedAction::ResumePool, pool->name()};
+  }
+  DK_ASSIGN(const bool hangs, state::is_hung(reader, {job->state.name(), uid, run->group()}, now));
+  if (!hangs) return std::nullopt;
+  return OwedAdvice{AdvisedAction::CancelRun, job->state.name(), run->group()};
+}
+
+// A pipeline run is judged by its open steps, because a resumed one can have any age.
+Result<OwedObstacle> find_stuck_step(const store::Reader& reader, const state::BlockingRun& run,
+                                     Instant now) {
+  if (!run.is_pipeline) return find_stuck_run(reader, run.uid, run.id, now);
+  DK_ASSIGN(const auto pipeline,
+            state::Pipeline::find(reader, state::owed_pipeline_root(run.uid, run.id)));
+  for (state::StepId id = 0; pipeline && id < pipeline->graph().size(); ++id) {
+    if (!state::is_open(pipeline->phase(id))) continue;
+    DK_ASSIGN(const auto step, pipeline->step(id));
+    const bool has_run = pipeline->phase(id) == state::StepPhase::Started;
+    DK_ASSIGN(auto stuck,
+              find_stuck_run(reader, pipeline->graph()[id].uid(), has_run ? step.group() : 0, now));
+    if (stuck) return stuck;
+  }
+  return std::nullopt;
+}
+
+// The run that made the job skip the time, or one for which finishing it has to wait.
+Result<OwedObstacle> find_run_in_the_way(const store::Reader& reader, const store::JobState& job,
+                                         const state::OwedEntry& entry, bool waits, Instant now) {
+  std::vector<state::OwedEntry> probes{entry};
+  if (waits) {
+    for (const auto reason : {store::LedgerRow::CONCURRENCY, store::LedgerRow::ACTIVE_RUNS}) {
+      probes.emplace_back().set_reason(reason);
+      model::set_time(probes.back().mutable_changed_at(), now);
+    }
+  }
+  for (const state::OwedEntry& probe : probes) {
+    DK_ASSIGN(const auto run, state::find_blocking_run(reader, job, probe));
+    if (!run) continue;
+    DK_ASSIGN(auto stuck, find_stuck_step(reader, *run, now));
+    if (stuck) return stuck;
+  }
+  return std::nullopt;
+}
+
+Result<OwedAdvice> advise_on_blocked(const store::Reader& reader, const state::FinishPlan& plan) {
+  DK_ASSIGN(const auto step, state::find_job_rows(reader, plan.step));
+  if (step && step->state.has_hold()) return OwedAdvice{AdvisedAction::Release, plan.step};
+  if (step && step->definition.disabled()) return OwedAdvice{AdvisedAction::Enable, plan.step};
+  return OwedAdvice{AdvisedAction::Inspect, plan.step, 0, plan.cause};
+}
+
+}  // namespace
+
+Result<OwedAdvice> advise_on_owed(const store::Reader& reader, const state::FoundJob& job,
+                                  const state::TimesInProgress& running,
+                                  const state::OwedEntry& entry, Instant now) {
+  DK_ASSERT(state::is_valid(entry));
+  DK_ASSIGN(const auto plan, state::plan_finish(reader, job, running, entry, now));
+  if (entry.kind() == state::OwedEntry::MERGED)
+    return OwedAdvice{.action = AdvisedAction::Dismiss, .detail = plan.cause};
+  if (entry.kind() == state::OwedEntry::UNLISTED)
+    return OwedAdvice{.action = AdvisedAction::Wait, .detail = plan.cause};
+  if (plan.action == PlannedAction::Blocked) return advise_on_blocked(reader, plan);
+  if (plan.reason == store::LedgerRow::HELD)
+    return OwedAdvice{AdvisedAction::Release, job.state.name()};
+  if (plan.reason == store::LedgerRow::PAUSED) return OwedAdvice{AdvisedAction::ResumeScheduler};
+  const bool is_running = plan.action == PlannedAction::InProgress;
+  const bool waits = plan.action == PlannedAction::Wait;
+  DK_ASSIGN(auto obstacle, find_run_in_the_way(reader, job.state, entry, waits || is_running, now));
+  if (obstacle) return std::move(*obstacle);
+  if (is_running) return OwedAdvice{.action = AdvisedAction::Wait, .detail = "it is running"};
+  DK_ASSIGN(const auto pool, state::find_pool(reader, job.definition.pool()));
+  if (plan.action == PlannedAction::Launch && pool && pool->has_pause())
+    return OwedAdvice{AdvisedAction::ResumePool, pool->name()};
+  if (entry.progress() == state::OwedEntry::IDLE) return OwedAdvice{};
+  return OwedAdvice{.action = AdvisedAction::Wait,
+                    .detail = "it is being finished, and waits for " +
+                              (waits ? plan.cause : "its turn and a matching node")};
+}
+
+}  // namespace dkron::runner

@@ -1,0 +1,147 @@
+#include "core/runner/owed/owed_step.h"
+
+#include <string>
+#include <utility>
+
+#include "core/state/calendars/calendars.h"
+#include "core/state/needs/judge.h"
+#include "core/state/owed/finish_plan.h"
+#include "core/state/owed/undone.h"
+#include "core/state/reports/undecided.h"
+#include "core/state/runs/ledger_notes.h"
+#include "core/state/typed_rows.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
+#include "lib/cron/following.h"
+
+namespace dkron::runner {
+namespace {
+
+using state::OwedEntry;
+
+constexpr int kListedEntriesPerCommand = 64;
+
+Result<void> plan_adoption(const store::Reader& reader, const state::FoundJob& rows,
+                           const TimeZone& zone, Instant now, OwedStep* step) {
+  store::AdoptOwedCommand command;
+  command.set_uid(step->uid);
+  const bool is_turned_off = rows.definition.disabled() && rows.state.disabled_reason().empty();
+  if (!rows.state.has_owed() && !is_turned_off) {
+    DK_ASSIGN(const auto undone, state::undone_by_attention(reader, rows.state));
+    command.set_includes_attention(!undone.empty());
+  }
+  DK_ASSIGN(const auto mark, state::find_message<store::UncertainTimes>(
+                                 reader, state::note_key(state::kUncertainTimesRows, step->uid)));
+  if (mark && rows.state.owed().uncertain_times() == 0) {
+    DK_ASSIGN(const auto job, state::require_job(reader, rows.state.name()));
+    DK_ASSIGN(const auto ranges,
+              state::list_undecided(reader, job, model::get_time(mark->first()), now, zone));
+    for (const state::UndecidedRange& range : ranges) {
+      store::LedgerRow& row = *command.add_undecided();
+      model::set_time(row.mutable_first(), range.first);
+      model::set_time(row.mutable_last(), range.last);
+      row.set_count(static_cast<std::uint32_t>(range.count));
+      row.set_reason(store::LedgerRow::RESTORED);
+    }
+  }
+  if (command.includes_attention() || !command.undecided().empty())
+    step->adoption = std::move(command);
+  return {};
+}
+
+// Times that are equally far apart share an entry.
+void append_listed_time(std::int64_t time, std::int64_t gap, store::ListOwedTimesCommand* command) {
+  auto* times = command->times().empty() ? nullptr : &*command->mutable_times()->rbegin();
+  if (times == nullptr || (times->count() > 1 && times->interval_ns() != gap)) {
+    times = command->add_times();
+    times->set_first(time);
+  } else {
+    times->set_interval_ns(gap);
+  }
+  times->set_count(times->count() + 1);
+}
+
+Result<void> plan_listing(const store::Reader& reader, const TimeZone& zone, OwedStep* step) {
+  DK_ASSIGN(const auto range, state::find_owed_from(reader, step->uid, OwedEntry::UNLISTED));
+  if (!range) return {};
+  model::Job job = model::to_job(range->schedule(), store::JobState());
+  DK_TRY(state::read_days(reader, &job));
+  const auto schedule = model::parse_schedule(job, zone);
+  if (!schedule) return {};  // This leader lacks the time zone, and another may have it.
+  store::ListOwedTimesCommand& command = step->listing.emplace();
+  command.set_uid(step->uid);
+  command.mutable_range()->set_first(range->first());
+  command.mutable_range()->set_last(range->last());
+  const Instant last = Instant::from_unix_nanos(range->last());
+  std::int64_t previous = 0;
+  std::uint64_t count = 0;
+  for (Instant time = Instant::from_unix_nanos(range->first()); !time.is_zero() && time <= last;
+       time = cron::following(*schedule, time)) {
+    if (!job.expires_at.is_zero() && time > job.expires_at) return {};
+    if (count++ == state::kListedTimesLimit || command.times_size() == kListedEntriesPerCommand) {
+      command.set_next(time.unix_nanos());
+      return {};
+    }
+    append_listed_time(time.unix_nanos(), time.unix_nanos() - previous, &command);
+    previous = time.unix_nanos();
+  }
+  if (previous != range->last() && !range->count_is_minimum()) {
+    command.clear_times();
+    command.set_is_mismatch(true);
+  }
+  return {};
+}
+
+Result<void> plan_next_finish(const store::Reader& reader, const state::FoundJob& job,
+                              const TimeZone& zone, Instant now, OwedStep* step) {
+  DK_ASSIGN(const auto entry, state::find_requested(reader, job.state));
+  if (!entry) return {};
+  DK_ASSIGN(const auto running, state::TimesInProgress::read(reader, job.state));
+  DK_ASSIGN(const auto plan, state::plan_finish(reader, job, running, *entry, now));
+  using Action = state::FinishPlan::Action;
+  const bool is_spent = entry->progress() == OwedEntry::LAUNCHED;
+  if (plan.action == Action::InProgress || (plan.action == Action::Wait && !is_spent)) return {};
+  store::FinishOwedCommand command;
+  command.set_uid(step->uid);
+  command.set_time(state::time_to_finish(*entry));
+  command.set_job_revision(job.definition.revision());
+  if (plan.action == Action::Launch && !is_spent) {
+    DK_ASSIGN(*command.mutable_needs(),
+              state::judge_needs(reader, job.definition, Instant::from_unix_nanos(command.time()),
+                                 &zone));
+    const auto needs =
+        state::weigh_needs(command.needs(), model::get_time(entry->requested_at()), now);
+    if (needs.state == state::NeedsState::Unmet) return {};
+    DK_ASSIGN(step->launched_job, state::find_job(reader, step->uid));
+  }
+  step->finish = std::move(command);
+  return {};
+}
+
+}  // namespace
+
+Result<void> plan_owed_step(const store::Reader& reader, const TimeZone& zone, Instant now,
+                            OwedStep* step) {
+  DK_ASSERT(!step->adoption && !step->listing && !step->finish);
+  DK_ASSIGN(const auto cluster, state::read_cluster(reader));
+  if (state::cluster_version_of(cluster) < state::kOwedVersion) return {};
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, step->uid));
+  if (!job) return {};
+  if (step->checks_adoption) DK_TRY(plan_adoption(reader, *job, zone, now, step));
+  if (job->state.owed().unlisted() > 0) DK_TRY(plan_listing(reader, zone, step));
+  return plan_next_finish(reader, *job, zone, now, step);
+}
+
+Result<std::vector<std::uint64_t>> list_uncertain_jobs(const store::Reader& reader) {
+  std::vector<std::uint64_t> uids;
+  DK_TRY(state::scan_prefix<store::UncertainTimes>(
+      reader, std::string(state::kUncertainTimesRows),
+      [&uids](std::string_view, const store::UncertainTimes& mark) {
+        uids.push_back(mark.uid());
+        return true;
+      }));
+  return uids;
+}
+
+}  // namespace dkron::runner

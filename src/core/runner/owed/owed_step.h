@@ -1,0 +1,31 @@
+// What the leader proposes next for one job's owed work. Reads the disk: worker threads only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "domain/model/jobs/job.h"
+#include "lib/base/time_zone.h"
+#include "owed.pb.h"
+#include "storage/store/store.h"
+
+namespace dkron::runner {
+
+struct OwedStep {
+  std::uint64_t uid = 0;
+  bool checks_adoption = false;
+
+  std::optional<store::AdoptOwedCommand> adoption{};
+  std::optional<store::ListOwedTimesCommand> listing{};
+  std::optional<store::FinishOwedCommand> finish{};  // Without its run's ID and nodes.
+  std::optional<model::Job> launched_job{};          // Set if `finish` needs nodes.
+};
+
+// Fills in the commands of a step that has its first two fields.
+Result<void> plan_owed_step(const store::Reader& reader, const TimeZone& zone, Instant now,
+                            OwedStep* step);
+// The jobs whose ledger has times that may have run.
+Result<std::vector<std::uint64_t>> list_uncertain_jobs(const store::Reader& reader);
+
+}  // namespace dkron::runner

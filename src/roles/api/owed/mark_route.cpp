@@ -1,0 +1,152 @@
+// POST /v1/jobs/:job/mark: counts one scheduled time of a job or of a step as a success.
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/state/owed/rules.h"
+#include "core/state/views.h"
+#include "lib/base/text/json_writer.h"
+#include "roles/api/owed/owed_selection.h"
+#include "roles/api/owed/routes.h"
+#include "roles/api/pipelines/mark_request.h"
+#include "roles/api/pipelines/needed_values.h"
+#include "roles/api/warnings.h"
+
+namespace dkron::api {
+namespace {
+
+using state::OwedEntry;
+
+struct MarkedTime {
+  std::int64_t time = 0;
+  std::optional<store::PipelineRun> run{};
+};
+
+// Without a time, the job must owe exactly one. A time without a fraction stands for its second.
+Result<MarkedTime> find_marked_time(const store::Reader& reader, const OwedRoots& roots,
+                                    const std::string& name, std::optional<std::int64_t> time) {
+  constexpr std::int64_t kSecond = 1'000'000'000;
+  OwedSelection selection;
+  if (time) selection.since = selection.until = *time;
+  if (time && *time % kSecond == 0 && *time < INT64_MAX - kSecond) selection.until += kSecond - 1;
+  std::vector<MarkedTime> owed;
+  MarkedTime unlisted{selection.since};
+  for (const auto& [root, named] : roots) {
+    DK_ASSIGN(const auto job, state::find_job_rows(reader, root));
+    if (!job) continue;
+    const std::uint64_t uid = job->state.uid();
+    const auto add = [&](const OwedEntry& entry, bool) -> Result<bool> {
+      if (entry.kind() == OwedEntry::MERGED || entry.last() > selection.until) return true;
+      DK_ASSIGN(const auto run,
+                state::find_pipeline(reader, state::owed_pipeline_root(uid, entry.pipeline_run())));
+      for (const std::int64_t one : std::set{state::time_to_finish(entry), entry.last()})
+        owed.push_back({one, run});
+      return owed.size() < 2;
+    };
+    DK_TRY(visit_selected(reader, job->state, named, selection, "", add));
+    if (time && !unlisted.run) {
+      DK_ASSIGN(unlisted.run,
+                state::find_pipeline_at(reader, uid, Instant::from_unix_nanos(*time)));
+    }
+  }
+  if (owed.size() == 1) return owed.front();
+  if (owed.empty() && time) return unlisted;
+  return fail(ErrorCode::Conflict,
+              owed.empty()
+                  ? "job " + name + " owes nothing; name the scheduled time to mark"
+                  : "job " + name + " owes several times; name one of those that `dkron owed " +
+                        name + "` lists");
+}
+
+Result<state::Write> plan_step_mark(const Exchange& exchange, const PipelineView& view,
+                                    const state::ResumeRequest& mark, Instant now,
+                                    std::vector<std::string>* warnings) {
+  const store::PipelineRun& run = view.pipeline().run();
+  DK_ASSIGN(const auto plan, state::plan_resume(view.reader(), run, now, mark));
+  *warnings = view.obstacles_in(plan);
+  if (!plan.refusal.empty()) return fail(ErrorCode::Conflict, warnings->front());
+  DK_TRY(check_mark_values(view, mark, warnings));
+  store::ResumePipelineCommand command;
+  *command.mutable_root() = run.root();
+  *command.mutable_request() = mark;
+  command.mutable_jobs()->Add(plan.jobs.begin(), plan.jobs.end());
+  command.set_revision(run.revision());
+  return write_of(exchange, state::Kind::ResumePipeline, command);
+}
+
+Result<state::Write> plan_time_mark(const Exchange& exchange, const store::Reader& reader,
+                                    const state::ResumeRequest& mark, std::int64_t time,
+                                    Instant now) {
+  DK_ASSIGN(const auto job, state::require_job(reader, mark.marked_step()));
+  if (job.is_child())
+    return fail(ErrorCode::Conflict,
+                "no pipeline run has step " + job.name + " for " +
+                    format_rfc3339(Instant::from_unix_nanos(time)) +
+                    ". To run the other steps, hold this one, finish the time, and then mark it");
+  store::MarkTimeCommand command;
+  command.set_uid(job.uid);
+  command.set_time(time);
+  command.set_reason(mark.mark_reason());
+  *command.mutable_values() = mark.marked_values();
+  DK_TRY(state::check_markable({reader, now, TimeZone::local(), ""}, command));
+  DK_ASSIGN(const auto entry, state::find_owed_time(reader, job.uid, time));
+  if (!entry || !(entry->is_root_only() || entry->has_root_success()))
+    DK_TRY(check_root_mark_values(reader, exchange.grant().principal(), mark));
+  return write_of(exchange, state::Kind::MarkTime, command);
+}
+
+Reply mark_time(const Services& services, const ExchangePtr& exchange) {
+  const std::string& name = exchange->parameter(0);
+  const auth::Principal& caller = exchange->grant().principal();
+  DK_ASSIGN(const auto fields,
+            read_body_fields(exchange->request(), {"time", "reason", "values", "dry_run"}));
+  DK_ASSIGN(const bool is_dry_run, bool_field(fields, "dry_run"));
+  DK_ASSIGN(const auto mark, read_mark(caller, fields, name));
+  DK_ASSIGN(const auto text, string_field(fields, "time"));
+  std::optional<std::int64_t> time;
+  if (!text.empty()) DK_TRY(read_owed_time("time", text, &time.emplace()));
+  const Instant now = services.clock.wall();
+  const auto reader = services.store.snapshot();
+  DK_TRY(state::require_job(*reader, name));
+  // The right to run a step is enough to mark it, whoever owns its root.
+  DK_ASSIGN(const auto above, state::with_ancestors(*reader, {name}));
+  OwedRoots roots;
+  for (const std::string& job : above) roots[job] = {name};
+  DK_ASSIGN(const auto marked, find_marked_time(*reader, roots, name, time));
+  const Instant at = Instant::from_unix_nanos(marked.time);
+  auto json = JsonWriter::object();
+  json.field("job", name).field("time", at);
+  std::vector<std::string> warnings;
+  state::Write write;
+  if (marked.run) {
+    DK_ASSIGN(const auto view, PipelineView::read(*reader, caller, *marked.run, 0));
+    DK_ASSIGN(write, plan_step_mark(*exchange, view, mark, now, &warnings));
+    json.field("pipeline_run", view.id());
+  } else {
+    DK_ASSIGN(write, plan_time_mark(*exchange, *reader, mark, marked.time, now));
+  }
+  exchange->audit().detail =
+      is_dry_run ? "dry run" : format_rfc3339(at) + " marked as done: " + mark.mark_reason();
+  if (is_dry_run) exchange->audit().set_changed(false);
+  add_warning_header(exchange, warnings);
+  const auto respond = [body = json.take()](const Result<void>&) -> Reply {
+    return Response::json(200, body);
+  };
+  if (is_dry_run) return respond({});
+  return on_loop(services, exchange, [&services, exchange, write, respond] {
+    return submit_write(services, exchange, write, [&services, exchange, respond]() -> Reply {
+      services.status.catch_up(on_result(exchange, respond));
+      return Response::later();
+    });
+  });
+}
+
+}  // namespace
+
+void add_mark_route(Router& router, const Services& services) {
+  router.add(net::Method::Post, "/v1/jobs/:job/mark", auth::on_job(auth::Capability::Run),
+             owed_write_handler(services, mark_time), {.body_limit_bytes = kMarkBodyLimitBytes});
+}
+
+}  // namespace dkron::api

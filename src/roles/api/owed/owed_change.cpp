@@ -1,0 +1,156 @@
+#include "roles/api/owed/owed_change.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "lib/base/assert.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/try.h"
+
+namespace dkron::api {
+namespace {
+
+using state::OwedEntry;
+using store::ChangeOwedCommand;
+
+constexpr std::uint64_t kShownChangesLimit = 1'000;
+// Of entries and their steps, so that no command holds up the log.
+constexpr std::uint64_t kOwedRowsPerWrite = 500;
+
+struct EntryPlan {
+  bool is_changed = true;
+  bool is_left_out = false;
+  std::string_view code{};
+  std::string text{};
+};
+
+EntryPlan describe_finish(const OwedView& view, const state::FoundJob& job, const OwedEntry& entry,
+                          const state::FinishPlan& plan, bool has_consent) {
+  using Action = state::FinishPlan::Action;
+  // Of a range, only the first time is known to be running.
+  const bool is_range = entry.kind() == OwedEntry::TIMES && entry.count() > 1;
+  if (entry.progress() != OwedEntry::IDLE || (plan.action == Action::InProgress && !is_range))
+    return {false, false, "in_progress", "is already being finished"};
+  if (plan.action == Action::Blocked)
+    return {false, true, "blocked",
+            (plan.step.empty() ? "cannot be finished"
+                               : "step " + view.name_of(plan.step) + " cannot start") +
+                ", because " + plan.cause};
+  if (state::needs_consent(entry) && !has_consent)
+    return {false, true, "needs_consent", "is left out, because its work could be done twice"};
+  if (plan.action == Action::Wait) return {true, false, "wait", "waits for " + plan.cause};
+  if (entry.has_root_success()) return {true, false, "resume", "runs the steps below the job"};
+  if (plan.action == Action::Resume) {
+    const auto shown = std::span(plan.resumed).first(std::min<std::size_t>(plan.resumed.size(), 5));
+    return {true, false, "resume", "resumes from " + joined(shown, ", ", [&view](const auto& step) {
+                                     return view.name_of(step);
+                                   }) + (shown.size() < plan.resumed.size() ? " and others" : "")};
+  }
+  const bool has_steps = !job.state.dependent_jobs().empty() && !entry.is_root_only();
+  const bool is_latest = entry.kind() == OwedEntry::LATEST && entry.count() > 1;
+  return {true, false, "launch",
+          std::string(has_steps ? "runs the whole pipeline" : "runs the job") +
+              (is_latest ? " for the last time only" : "")};
+}
+
+class OwedPlanner {
+ public:
+  OwedPlanner(OwedView& view, const OwedSelection& selection, const ChangeOwedCommand& request,
+              Instant now)
+      : view_(view), selection_(selection), request_(request), now_(now) {}
+
+  Result<void> add_job(const state::FoundJob& job, const std::set<std::string>& named) {
+    DK_ASSIGN(const auto running, state::TimesInProgress::read(view_.reader(), job.state));
+    const std::uint64_t times_before = change_.times;
+    bool was_changed = false;
+    const auto add = [&](const OwedEntry& entry, bool follows) -> Result<bool> {
+      DK_ASSIGN(const auto plan, plan_entry(job, running, entry));
+      if (plan.is_changed) add_range(job.state, entry, follows && was_changed);
+      was_changed = plan.is_changed;
+      const bool counts_one =
+          entry.kind() == OwedEntry::LATEST && request_.action() != ChangeOwedCommand::DISMISS;
+      if (plan.is_changed) change_.times += counts_one ? 1 : entry.count();
+      if (plan.is_left_out) change_.left_out += counts_one ? 1 : entry.count();
+      change_.until = std::min(std::max(change_.until, entry.last()), selection_.until);
+      if ((!plan.is_changed && plan.code.empty()) || ++change_.entries > kShownChangesLimit)
+        return true;
+      DK_TRY(view_.write_entry(json_.begin_object(), job, running, entry));
+      json_.field_if_set("plan", plan.code).field_if_set("plan_text", plan.text).end();
+      return true;
+    };
+    DK_TRY(visit_selected(view_.reader(), job.state, named, selection_, "", add));
+    if (change_.times > times_before) ++change_.jobs;
+    return {};
+  }
+
+  OwedChange take() {
+    change_.entries_json = json_.take();
+    return std::move(change_);
+  }
+
+ private:
+  Result<EntryPlan> plan_entry(const state::FoundJob& job, const state::TimesInProgress& running,
+                               const OwedEntry& entry) const {
+    if (request_.action() == ChangeOwedCommand::CANCEL)
+      return EntryPlan{entry.progress() == OwedEntry::REQUESTED};
+    if (request_.action() == ChangeOwedCommand::DISMISS) {
+      const bool is_cut = entry.kind() != OwedEntry::LATEST &&
+                          (entry.first() < selection_.since || entry.last() > selection_.until);
+      if (is_cut) return EntryPlan{false, true, "blocked", "can only be dismissed as a whole"};
+      return EntryPlan{};
+    }
+    DK_ASSIGN(const auto plan, state::plan_finish(view_.reader(), job, running, entry, now_));
+    return describe_finish(view_, job, entry, plan, request_.include_may_have_run());
+  }
+
+  void add_range(const store::JobState& job, const OwedEntry& entry, bool follows) {
+    auto& writes = change_.writes;
+    if (writes.empty() || writes.back().job != job.name() || rows_ >= kOwedRowsPerWrite ||
+        writes.back().command.ranges_size() == state::kOwedRangesLimit) {
+      writes.push_back({job.name(), request_});
+      writes.back().command.set_uid(job.uid());
+      rows_ = 0;
+    }
+    rows_ += 1 + entry.steps();
+    auto& ranges = *writes.back().command.mutable_ranges();
+    if (!follows || ranges.empty() || ranges.rbegin()->kind() != entry.kind()) {
+      ranges.Add()->set_kind(entry.kind());
+      ranges.rbegin()->set_first(entry.first());
+    }
+    // A job that fails often has moved its one entry by the time the command is applied.
+    ranges.rbegin()->set_last(entry.kind() == OwedEntry::LATEST ? INT64_MAX - 1 : entry.last());
+  }
+
+  OwedView& view_;
+  const OwedSelection& selection_;
+  const ChangeOwedCommand& request_;
+  const Instant now_;
+  OwedChange change_;
+  JsonWriter json_ = JsonWriter::array();
+  std::uint64_t rows_ = 0;  // Of the last write.
+};
+
+}  // namespace
+
+std::string OwedChange::to_json(bool is_dry_run) const {
+  auto json = JsonWriter::object();
+  json.field("dry_run", is_dry_run).field("times", times).field("jobs", jobs);
+  json.field("left_out", left_out).field("entries", RawJson{entries_json});
+  if (until != 0) json.field("until", Instant::from_unix_nanos(until));
+  return json.field_if_set("more_entries", entries - std::min(entries, kShownChangesLimit)).take();
+}
+
+Result<OwedChange> plan_owed_change(OwedView& view, const OwedRoots& roots,
+                                    const OwedSelection& selection,
+                                    const ChangeOwedCommand& request, Instant now) {
+  DK_ASSERT(request.uid() == 0 && request.ranges().empty());
+  OwedPlanner planner(view, selection, request, now);
+  for (const auto& [name, named] : roots) {
+    DK_ASSIGN(const auto job, state::find_job_rows(view.reader(), name));
+    if (job && job->state.has_owed()) DK_TRY(planner.add_job(*job, named));
+  }
+  return planner.take();
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,106 @@
+#include "roles/api/owed/owed_selection.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/state/history/run_index.h"
+#include "core/state/pipelines/pipeline.h"
+#include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
+#include "lib/base/try.h"
+
+namespace dkron::api {
+namespace {
+
+using state::OwedEntry;
+
+Result<void> add_roots_of(const store::Reader& reader, const auth::Principal& caller,
+                          auth::Capability capability, const std::string& name, OwedRoots* roots) {
+  if (!auth::may(caller, capability, name)) return auth::deny(caller, capability, name);
+  DK_ASSIGN(const auto named, state::find_job_rows(reader, name));
+  if (!named) return fail(ErrorCode::NotFound, "job " + name + " not found");
+  (*roots)[name].insert(name);
+  DK_ASSIGN(const auto above, state::with_ancestors(reader, {name}));
+  bool has_root = false;
+  for (const std::string& other : above) {
+    DK_ASSIGN(const auto job, state::find_job_rows(reader, other));
+    if (!job || !auth::may(caller, capability, other)) continue;
+    const bool is_root = model::parents_of(job->definition).empty();
+    if (is_root || job->state.has_owed()) (*roots)[other].insert(name);
+    has_root = has_root || is_root;
+  }
+  if (!has_root) return auth::deny(caller, capability, "(the root of " + name + ")");
+  return {};
+}
+
+Result<bool> has_undone_step(const store::Reader& reader, const store::JobState& root,
+                             const std::set<std::string>& named, const OwedEntry& entry) {
+  if (named.contains(root.name())) return true;
+  if (entry.pipeline_run() == 0) return !entry.is_root_only();
+  DK_ASSIGN(
+      const auto pipeline,
+      state::Pipeline::find(reader, state::owed_pipeline_root(root.uid(), entry.pipeline_run())));
+  return pipeline && std::ranges::any_of(named, [&pipeline](const std::string& step) {
+           const auto id = pipeline->graph().find(step);
+           return id && pipeline->phase(*id) < state::StepPhase::Succeeded;
+         });
+}
+
+// An entry that cannot be split is selected whole if the period touches it.
+std::optional<OwedEntry> selected_part(const OwedEntry& entry, const OwedSelection& selection) {
+  if (entry.kind() == OwedEntry::TIMES)
+    return state::times_within(entry, selection.since, selection.until);
+  if (entry.first() > selection.until || entry.last() < selection.since) return std::nullopt;
+  return entry;
+}
+
+}  // namespace
+
+Result<void> read_owed_time(const std::string& name, std::string_view text, std::int64_t* time) {
+  if (text.empty()) return {};
+  const auto parsed = parse_rfc3339(text);
+  if (!parsed)
+    return fail(ErrorCode::InvalidArgument, name + " must be a time such as 2026-01-02T03:04:05Z",
+                ErrorDetail::InvalidTime);
+  *time = std::min(state::index_time(*parsed), INT64_MAX - 1);
+  return {};
+}
+
+Result<OwedRoots> find_owed_roots(const store::Reader& reader, const state::JobIndex& index,
+                                  const auth::Principal& caller, auth::Capability capability,
+                                  const OwedSelection& selection) {
+  if (selection.jobs.size() > OwedSelection::kNamedJobsLimit)
+    return invalid("a request can name at most 100 jobs");
+  if (selection.since > selection.until) return invalid("since is after until");
+  OwedRoots roots;
+  for (const std::string& name : selection.jobs)
+    DK_TRY(add_roots_of(reader, caller, capability, name, &roots));
+  if (!selection.jobs.empty()) return roots;
+  DK_TRY(index.check_loaded());
+  index.visit_owing([&roots](const state::JobSummary& job) { roots[job.name].insert(job.name); });
+  std::erase_if(roots,
+                [&](const auto& root) { return !auth::may(caller, capability, root.first); });
+  return roots;
+}
+
+Result<void> visit_selected(const store::Reader& reader, const store::JobState& root,
+                            const std::set<std::string>& named, const OwedSelection& selection,
+                            const std::string& from, const OwedVisit& visit) {
+  bool follows = false;
+  const auto examine = [&](const OwedEntry& entry) -> Result<bool> {
+    const auto part = selected_part(entry, selection);
+    DK_ASSIGN(const bool is_selected, part ? has_undone_step(reader, root, named, entry) : false);
+    const bool did_follow = std::exchange(follows, is_selected);
+    return part && is_selected ? visit(*part, did_follow) : true;
+  };
+  Result<bool> continues = true;
+  DK_TRY(state::visit_owed(reader, root.uid(), from, [&](const OwedEntry& entry) {
+    continues = examine(entry);
+    return continues.value_or(false);
+  }));
+  DK_TRY(continues);
+  return {};
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,44 @@
+// Which owed entries a request means. Reads the disk: worker threads only.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/state/index/job_index.h"
+#include "core/state/owed/owed_rows.h"
+#include "domain/auth/authorize.h"
+
+namespace dkron::api {
+
+struct OwedSelection {
+  static constexpr std::size_t kNamedJobsLimit = 100;
+
+  std::vector<std::string> jobs{};  // Or steps. Empty: all.
+  std::int64_t since = 0;
+  std::int64_t until = INT64_MAX - 1;
+};
+
+// Leaves `time` as it is if `text` is empty. `name` is for the error.
+Result<void> read_owed_time(const std::string& name, std::string_view text, std::int64_t* time);
+
+// The jobs that can have selected entries, each with the named jobs that led to it.
+using OwedRoots = std::map<std::string, std::set<std::string>>;
+// A named job must exist, and the caller needs the capability on it and on one of its roots.
+Result<OwedRoots> find_owed_roots(const store::Reader& reader, const state::JobIndex& index,
+                                  const auth::Principal& caller, auth::Capability capability,
+                                  const OwedSelection& selection);
+
+// Calls `visit` with the selected part of each of the root's entries from a position on, until it
+// returns false. `follows` says that nothing was left out since the previous call.
+using OwedVisit = std::function<Result<bool>(const state::OwedEntry& entry, bool follows)>;
+Result<void> visit_selected(const store::Reader& reader, const store::JobState& root,
+                            const std::set<std::string>& named, const OwedSelection& selection,
+                            const std::string& from, const OwedVisit& visit);
+
+}  // namespace dkron::api

@@ -1,0 +1,78 @@
+#include "roles/api/owed/owed_view.h"
+
+#include "core/state/owed/undone.h"
+#include "core/state/reasons.h"
+#include "core/state/typed_rows.h"
+#include "lib/base/try.h"
+
+namespace dkron::api {
+
+using state::OwedEntry;
+
+bool OwedView::is_shown(const std::string& job) const {
+  return auth::may(caller_, auth::Capability::Read, job);
+}
+
+const PastOutage* OwedView::outage_of(const OwedEntry& entry) const {
+  if (entry.cause() != OwedEntry::MISSED || entry.run() != 0 || entry.pipeline_run() != 0 ||
+      entry.has_root_success() || entry.kind() == OwedEntry::MERGED)
+    return nullptr;
+  return outages_.blame(Instant::from_unix_nanos(state::time_to_finish(entry)),
+                        Instant::from_unix_nanos(entry.last()), entry.reason());
+}
+
+Result<std::string> OwedView::describe_outcome(const state::FoundJob& job, const OwedEntry& entry) {
+  if (entry.kind() == OwedEntry::MERGED) return "older times, which are only counted";
+  if (entry.has_root_success()) return "the job has succeeded, but its steps have not run";
+  if (const PastOutage* outage = outage_of(entry)) return "due in " + outage->text();
+  const std::string& name = entry.step().empty() ? job.state.name() : entry.step();
+  std::string text = name == job.state.name() ? "" : "step " + name_of(name) + " ";
+  if (entry.cause() == OwedEntry::MISSED) {
+    text += entry.is_lost() ? "has no known result: " : "did not run: ";
+    DK_ASSIGN(const auto rival, state::find_blocking_run(reader_, job.state, entry));
+    if (!rival) return text.append(state::reason_row(entry.reason()).sentence);
+    return text + (rival->is_pipeline ? "pipeline run " : "run ") + std::to_string(rival->id) +
+           " of " + name_of(rival->job) + " is still in progress";
+  }
+  if (entry.cause() == OwedEntry::CANCELED) return text + "was canceled or replaced";
+  text += entry.is_partial() ? "failed on some nodes" : "failed";
+  if (!entry.has_attempt() || !is_shown(name)) return text;
+  DK_ASSIGN(const auto step,
+            state::read_message<store::JobDefinition>(reader_, store::keys::definition(name)));
+  DK_ASSIGN(const auto cause, causes_.of_attempt(step.uid(), entry.attempt()));
+  return cause.empty() ? text : text + ": " + cause;
+}
+
+Result<std::string> OwedView::cause_of(const state::FoundJob& job, const OwedEntry& entry) {
+  DK_ASSIGN(const auto text, describe_outcome(job, entry));
+  if (entry.is_lost()) return text + "; it may have run";
+  return entry.is_stale() ? text + "; it may have been finished before the restore or recovery"
+                          : text;
+}
+
+void OwedView::write_run(JsonWriter& json, const OwedEntry& entry) const {
+  if (!entry.step().empty()) json.field("step", name_of(entry.step()));
+  if (entry.run() != 0) json.field("run_id", std::to_string(entry.run()));
+  if (entry.pipeline_run() != 0) json.field("pipeline_run", std::to_string(entry.pipeline_run()));
+}
+
+Result<void> OwedView::write_entry(JsonWriter& json, const state::FoundJob& job,
+                                   const state::TimesInProgress& running, const OwedEntry& entry) {
+  DK_ASSIGN(const auto cause, cause_of(job, entry));
+  DK_ASSIGN(const bool is_running, running.has(entry));
+  const bool is_requested = entry.progress() != OwedEntry::IDLE;
+  json.field("job", job.state.name()).field("first", Instant::from_unix_nanos(entry.first()));
+  json.field("last", Instant::from_unix_nanos(entry.last())).field("count", entry.count());
+  json.field_if_set("count_is_minimum", entry.count_is_minimum());
+  json.field("must_succeed", entry.kind() == OwedEntry::LATEST ? "latest" : "each");
+  json.field_if_set("manual", entry.kind() == OwedEntry::MANUAL);
+  json.field("code", state::cause_name(entry));
+  json.field("cause", is_shown(job.state.name()) ? cause : "(hidden)");
+  write_run(json, entry);
+  json.field_if_set("needs_consent", state::needs_consent(entry));
+  json.field("state", is_running ? "running" : is_requested ? "requested" : "owed");
+  if (is_requested) json.field("requested_by", entry.requested_by());
+  return {};
+}
+
+}  // namespace dkron::api

@@ -1,0 +1,341 @@
+// `dkron owed`: lists the scheduled times that are undone, and finishes, marks or dismisses them.
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <boost/json.hpp>
+#include <cstdio>
+#include <set>
+#include <utility>
+
+#include "lib/base/clock.h"
+#include "lib/base/text/lists.h"
+#include "lib/base/try.h"
+#include "lib/codec/json_fields.h"
+#include "tools/cli/commands.h"
+#include "tools/cli/jobs/job_files.h"
+#include "tools/cli/jobs/job_support.h"
+#include "tools/cli/output/changes.h"
+#include "tools/cli/output/columns.h"
+#include "tools/cli/time_text.h"
+
+namespace dkron::cli {
+namespace {
+
+constexpr Duration kOwedPollInterval = milliseconds(300);
+constexpr Duration kOwedOutageLimit = minutes(2);
+
+constexpr Option kOwedSince{"since", Type::String, "",
+                            "Only scheduled times from this one on, such as 2h or a date"};
+constexpr Option kOwedUntil{"until", Type::String, "",
+                            "Only scheduled times up to this one. A date includes its whole day"};
+constexpr Option kOwedAll{"all", Type::Bool, "", "Select all jobs"};
+constexpr Option kOwedDryRun{"dry-run", Type::Bool, "", "Show the plan, and change nothing"};
+constexpr Option kOwedYes{"yes", Type::Bool, "", "Do not ask for confirmation"};
+constexpr std::array kOwedListOptions{
+    kApiAddr, kOwedSince, kOwedUntil,
+    Option{"closed", Type::Bool, "", "List the marks and dismissals of JOB instead"}};
+constexpr std::array kOwedFinishOptions{
+    kApiAddr,
+    kOwedAll,
+    kOwedSince,
+    kOwedUntil,
+    kOwedDryRun,
+    kOwedYes,
+    Option{"include-may-have-run", Type::Bool, "",
+           "Also run work that may have run, or that succeeded on some nodes"},
+    Option{"wait", Type::Bool, "",
+           "Wait for the runs, and exit with status 1 if a time stays owed"}};
+constexpr std::array kOwedCancelOptions{kApiAddr, kOwedAll, kOwedSince, kOwedUntil, kOwedDryRun};
+constexpr std::array kOwedDismissOptions{
+    kApiAddr,
+    kOwedAll,
+    kOwedSince,
+    kOwedUntil,
+    kOwedDryRun,
+    kOwedYes,
+    Option{"reason", Type::String, "", "Why the work is not needed, in at most 500 bytes"}};
+constexpr std::array kOwedMarkOptions{
+    kApiAddr, kOwedDryRun,
+    Option{"reason", Type::String, "", "How the work was done, in at most 500 bytes. Required."},
+    Option{"value", Type::String, "",
+           "Value for the steps below it, as NAME=VALUE. Can be repeated."}};
+
+std::string owed_until_cell(const json::object& entry) {
+  return text_of(entry, "first") == text_of(entry, "last") ? "-" : time_of(entry, "last");
+}
+
+std::string owed_count_cell(const json::object& entry) {
+  return text_of(entry, "count") + (is_true(entry, "count_is_minimum") ? "+" : "");
+}
+
+std::string owed_sentence_cell(const json::object& entry, std::string_view field) {
+  return with_shown_times(text_or_dash(entry, field));
+}
+
+std::string owed_plan_cell(const json::object& entry) {
+  return owed_sentence_cell(entry, entry.contains("plan_text") ? "plan_text" : "cause");
+}
+
+constexpr Column kOwedColumns[] = {{"JOB", "job"},
+                                   {"TIME", "first", time_of},
+                                   {"UNTIL", "first last", owed_until_cell},
+                                   {"TIMES", "count count_is_minimum", owed_count_cell},
+                                   {"STATE", "state"},
+                                   {"CAUSE", "cause", owed_sentence_cell}};
+constexpr Table kOwedTable{"OwedEntry", kOwedColumns, "job"};
+constexpr Column kOwedPlanColumns[] = {kOwedColumns[0],
+                                       kOwedColumns[1],
+                                       kOwedColumns[2],
+                                       kOwedColumns[3],
+                                       {"DETAIL", "plan_text cause", owed_plan_cell}};
+constexpr Table kOwedPlanTable{"OwedEntry", kOwedPlanColumns, "job"};
+constexpr Column kOwedClosureColumns[] = {kOwedColumns[0],      kOwedColumns[1],
+                                          kOwedColumns[2],      {"TIMES", "count"},
+                                          {"ACTION", "action"}, {"AT", "at", time_of},
+                                          {"BY", "by"},         {"REASON", "reason", text_or_dash}};
+constexpr Table kOwedClosureTable{"OwedClosure", kOwedClosureColumns, "job"};
+
+std::uint64_t owed_number(const json::object& object, std::string_view field) {
+  return codec::find_count(object, field).value_or(0);
+}
+
+// A date is a whole day in the time zone of the only named job, or else in the local one. Lists
+// show times to the second, so such a time stands for that second.
+Result<TimeSpan> read_owed_span(const ApiClient& client, const std::vector<std::string>& jobs,
+                                const std::string& text) {
+  TimeSpan span;
+  if (jobs.size() == 1) {
+    DK_ASSIGN(span, read_job_time(client, jobs.front(), text));
+  } else {
+    DK_ASSIGN(span.first, read_time_argument(text));
+    const auto last_minute = read_time_argument(text + " 23:59");
+    span.last = last_minute ? *last_minute + seconds(59) : span.first;
+  }
+  if (span.last.nanos() == 0) span.last = span.last + seconds(1) - nanoseconds(1);
+  return span;
+}
+
+// The fields `jobs`, `since` and `until` of a request.
+Result<json::object> read_owed_flags(const Flags& flags, const ApiClient& client) {
+  json::object selection;
+  selection["jobs"] = json::array(flags.positional.begin(), flags.positional.end());
+  for (const std::string name : {"since", "until"}) {
+    if (!flags.has(name)) continue;
+    DK_ASSIGN(const auto span, read_owed_span(client, flags.positional, flags.get(name, {})));
+    selection[name] = format_rfc3339(name == "since" ? span.first : span.last);
+  }
+  return selection;
+}
+
+std::string owed_list_path(const json::object& selection) {
+  std::string path = "/v1/owed?limit=1000";
+  for (const json::value& job : array_in(selection, "jobs"))
+    path += "&job=" + net::encode_query(std::string(job.as_string()));
+  for (const std::string name : {"since", "until"})
+    path += "&" + name + "=" + net::encode_query(text_of(selection, name));
+  return path;
+}
+
+Result<json::array> fetch_owed(const ApiClient& client, const std::string& path) {
+  json::array entries;
+  for (std::string after;;) {
+    DK_ASSIGN(const auto page, object_from(client.call("GET", path + after)));
+    for (const json::value& entry : array_in(page, "entries")) {
+      if (entry.is_object()) entries.push_back(entry);
+    }
+    if (!page.contains("next")) return entries;
+    after = "&after=" + net::encode_query(text_of(page, "next"));
+  }
+}
+
+Result<Reply> list_owed_work(const Flags& flags) {
+  const ApiClient client = client_of(flags);
+  DK_ASSIGN(const auto selection, read_owed_flags(flags, client));
+  if (flags.is_on("closed")) {
+    if (flags.positional.empty()) return usage_error("--closed needs a job name");
+    DK_ASSIGN(const auto page, object_from(client.call("GET", owed_list_path(selection))));
+    return Reply{.data = array_in(page, "closed"), .table = &kOwedClosureTable};
+  }
+  DK_ASSIGN(auto entries, fetch_owed(client, owed_list_path(selection)));
+  const bool is_empty = entries.empty();
+  return Reply{.data = std::move(entries),
+               .text = is_empty ? "Nothing is owed." : "",
+               .omits_table = is_empty};
+}
+
+// Waits through a failover. Returns the exit status.
+Result<int> await_owed_work(const ApiClient& client, const json::object& selection) {
+  std::fflush(stdout);
+  const auto is_idle = [](const json::value& one) {
+    return text_of(one.get_object(), "state") == "owed";
+  };
+  for (Duration answered_at = system_clock().steady();; let_pass(kOwedPollInterval)) {
+    const auto entries = fetch_owed(client, owed_list_path(selection) + "&consistent=true");
+    if (!entries) {
+      if (system_clock().steady() > answered_at + kOwedOutageLimit ||
+          entries.error().code == ErrorCode::NotFound)
+        return fail(entries.error());
+      continue;
+    }
+    answered_at = system_clock().steady();
+    if (!std::ranges::all_of(*entries, is_idle)) continue;
+    print(entries->empty() ? "Finished.\n" : "Still owed:\n" + table_text(kOwedTable, *entries));
+    return entries->empty() ? 0 : 1;
+  }
+}
+
+std::string owed_amount(const json::object& change) {
+  return count_text(owed_number(change, "times"), "time") + " of " +
+         count_text(owed_number(change, "jobs"), "job");
+}
+
+std::string left_out_note(const json::object& change) {
+  const bool needs_consent =
+      std::ranges::any_of(array_in(change, "entries"), [](const json::value& one) {
+        return one.is_object() && text_of(one.get_object(), "plan") == "needs_consent";
+      });
+  return "Left out: " + count_text(owed_number(change, "left_out"), "time") +
+         (needs_consent ? ". Check whether that work was done; then mark it, dismiss it, or add "
+                          "--include-may-have-run."
+                        : ". `dkron status` gives the next step.");
+}
+
+struct OwedVerb {
+  std::string route;
+  std::string infinitive;
+  std::string result;
+};
+
+Result<Reply> change_owed_work(const Flags& flags, const OwedVerb& verb) {
+  if (flags.is_on("all") && !flags.positional.empty())
+    return usage_error("--all cannot be used with a job name");
+  const ApiClient client = client_of(flags);
+  DK_ASSIGN(json::object request, read_owed_flags(flags, client));
+  request["all"] = flags.is_on("all");
+  request["include_may_have_run"] = flags.is_on("include-may-have-run");
+  if (flags.has("reason")) request["reason"] = flags.get("reason", {});
+  const auto post = [&](bool is_dry_run) {
+    request["dry_run"] = is_dry_run;
+    return object_from(client.call("POST", "/v1/owed/" + verb.route, json::serialize(request)));
+  };
+  DK_ASSIGN(json::object change, post(true));
+  if (!array_in(change, "entries").empty())
+    print(table_text(kOwedPlanTable, array_in(change, "entries")));
+  if (change.contains("more_entries"))
+    print_line("and " + text_of(change, "more_entries") + " more");
+  // What becomes owed from now on was not in the plan.
+  if (change.contains("until")) request["until"] = change.at("until");
+  if (owed_number(change, "times") == 0) {
+    print_line("Nothing to " + verb.infinitive + ".");
+  } else if (flags.is_on("dry-run")) {
+    print_line("This would " + verb.infinitive + " " + owed_amount(change) + ".");
+  } else {
+    const bool asks = (::isatty(STDIN_FILENO) != 0 && verb.route != "cancel") ||
+                      (verb.route == "dismiss" && flags.is_on("all"));
+    std::fflush(stdout);
+    if (asks && !flags.is_on("yes"))
+      DK_TRY(confirm_bulk(verb.infinitive + " " + owed_amount(change)));
+    DK_ASSIGN(change, post(false));
+    print_line(verb.result + " " + owed_amount(change) + ".");
+  }
+  change["dry_run"] = flags.is_on("dry-run");
+  Reply reply = flags.is_on("wait") ? after_waiting(change, await_owed_work(client, request))
+                                    : Reply{.data = change};
+  if (owed_number(change, "left_out") == 0) return reply;
+  reply.notes.push_back(left_out_note(change));
+  if (owed_number(change, "times") == 0 && !flags.is_on("dry-run")) reply.status = 1;
+  return reply;
+}
+
+// A date stands for the only time that the job owes on that day.
+Result<std::string> read_marked_time(const ApiClient& client, const std::string& job,
+                                     const std::string& text) {
+  DK_ASSIGN(const auto span, read_job_time(client, job, text));
+  if (span.first == span.last) return format_rfc3339(span.first);
+  json::object day{{"since", format_rfc3339(span.first)}, {"until", format_rfc3339(span.last)}};
+  day["jobs"].emplace_array().emplace_back(job);
+  DK_ASSIGN(const auto entries, fetch_owed(client, owed_list_path(day)));
+  if (entries.size() == 1 && owed_number(entries.front().get_object(), "count") == 1)
+    return text_of(entries.front().get_object(), "last");
+  return invalid("job " + job + " does not owe exactly one time on that day; give the time too");
+}
+
+Result<Reply> mark_owed_time(const Flags& flags) {
+  if (!flags.has("reason")) return usage_error("--reason is required");
+  const std::string& job = flags.positional.front();
+  const bool is_dry_run = flags.is_on("dry-run");
+  DK_ASSIGN(const auto values, read_pairs_flag(flags, "value"));
+  json::object request{
+      {"reason", flags.get("reason", {})}, {"values", values}, {"dry_run", is_dry_run}};
+  const ApiClient client = client_of(flags);
+  if (flags.positional.size() > 1) {
+    DK_ASSIGN(request["time"], read_marked_time(client, job, flags.positional[1]));
+  }
+  DK_ASSIGN(const auto response,
+            client.ask("POST", job_path(job) + "/mark", json::serialize(request)));
+  if (!ApiClient::is_success(response)) return ApiClient::failure(response, ErrorCode::Io);
+  print_warning_of(response);
+  DK_ASSIGN(auto marked, object_from(response.body));
+  marked["dry_run"] = is_dry_run;
+  return Reply{.data = marked,
+               .text = "job " + job + (is_dry_run ? " would be" : "") + " marked as done for " +
+                       time_of(marked, "time")};
+}
+
+Command owed_change_command(const OwedVerb& verb, const char* summary, const char* description,
+                            std::span<const Option> options) {
+  return {verb.route,
+          summary,
+          description,
+          Operands("[JOB...]", "expected job names, or --all").unless({"all"}),
+          options,
+          [verb](const Flags& flags) { return change_owed_work(flags, verb); },
+          summary_with(kOwedPlanTable, kOwedTable)};
+}
+
+}  // namespace
+
+Command owed_command() {
+  Command finish = owed_change_command(
+      {"finish", "finish", "Finishing"}, "Run what is left of owed times",
+      "Shows a plan, then runs what is left of each time, oldest first, with its own scheduled\n"
+      "time, inputs and values. Nothing that has succeeded is repeated. On a terminal, it asks "
+      "first.",
+      kOwedFinishOptions);
+  finish.rules = {{"dry-run", FlagRule::Kind::Excludes, "wait"}};
+  Command group;
+  group.name = "owed";
+  group.summary = "List and finish the scheduled times that are still undone";
+  group.description = group.summary + ". `dkron owed [JOB]` is short for\n`dkron owed list [JOB]`.";
+  group.is_ours = true;
+  group.default_command = "list";
+  group.commands = {
+      owed_change_command(
+          {"cancel", "stop finishing", "No longer finishing"}, "Stop finishing owed times",
+          "Times that have not started stay owed. Runs in progress continue.", kOwedCancelOptions),
+      owed_change_command({"dismiss", "dismiss", "Dismissed"}, "Give up owed times",
+                          "Closes the entries and starts nothing. It asks first on a terminal, and "
+                          "with --all.",
+                          kOwedDismissOptions),
+      std::move(finish),
+      {.name = "list",
+       .summary = "List the owed times of all jobs, or of some",
+       .description = "",
+       .operands = Operands("[JOB...]").refusing_empty(kEmptyJobName),
+       .options = kOwedListOptions,
+       .run = list_owed_work,
+       .output = list_of(kOwedTable, kOwedClosureTable),
+       .rules = {{"closed", FlagRule::Kind::Excludes, "since"},
+                 {"closed", FlagRule::Kind::Excludes, "until"}}},
+      {"mark",
+       "Accept work that was done in another way",
+       "Counts one scheduled time of a job or step as a success: later steps start, and needs and\n"
+       "deadlines are met. TIME is optional if the job owes only one.",
+       {"JOB [TIME]", "expected a job name and an optional time"},
+       kOwedMarkOptions,
+       mark_owed_time}};
+  return group;
+}
+
+}  // namespace dkron::cli
