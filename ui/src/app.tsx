@@ -11,6 +11,7 @@ import { Banners } from './parts/banners';
 import { Icon, type IconName, Logo } from './parts/icon';
 import { later, updateTitle } from './parts/later';
 import { Overlays } from './parts/overlay';
+import { OwedDialogs } from './parts/owed-dialogs';
 import { PageHelp } from './parts/page-help';
 import { Palette } from './parts/palette';
 import { ResumeDialog } from './parts/resume-dialog';
@@ -216,6 +217,7 @@ function SignedIn() {
       <RunDialogs />
       <ResumeDialog />
       <ResumeRunDialogs />
+      <OwedDialogs />
     </>
   );
 }

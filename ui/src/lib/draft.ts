@@ -140,8 +140,12 @@ export function withNews(draft: Draft, words: string[]): Partial<Draft> {
 }
 
 /** One parent stands where the original has it. */
-export const withParents = (names: string[]): Partial<Draft> =>
-  names.length > 1 ? { parent_job: '', parents: names } : { parent_job: names[0] ?? '', parents: undefined };
+export const withParents = (names: string[]): Partial<Draft> => ({
+  ...(names.length > 1
+    ? { parent_job: '', parents: names }
+    : { parent_job: names[0] ?? '', parents: undefined }),
+  ...(names.length > 0 && { must_succeed: undefined }), // Only the root of a pipeline can have it.
+});
 
 /** Members that this page does not know stay as they are. */
 export function writtenPart(job: Job): Draft {

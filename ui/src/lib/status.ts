@@ -10,6 +10,7 @@ export type State =
   | 'incomplete'
   | 'lost'
   | 'missed'
+  | 'owed'
   | 'uncertain'
   | 'late'
   | 'running'
@@ -36,6 +37,7 @@ export const STATE_NAMES: Record<State, string> = {
   incomplete: 'Pipeline failed',
   lost: 'Lost',
   missed: 'Missed',
+  owed: 'Owes work',
   uncertain: 'May have run',
   late: 'Late',
   running: 'Running',
@@ -103,6 +105,7 @@ const TROUBLE_STATES: Record<Trouble, State> = {
   overdue: 'overdue',
   late: 'late',
   missed: 'missed',
+  owed: 'owed',
   http_error: 'doubtful',
 };
 
@@ -119,7 +122,7 @@ function guessTrouble(job: Job): Trouble | undefined {
 }
 
 /** The clock and the newest row of the ledger can say more than these. */
-const MILD_TROUBLES: Trouble[] = ['missed', 'http_error'];
+const MILD_TROUBLES: Trouble[] = ['missed', 'owed', 'http_error'];
 
 /** What the job is doing, or else the worst of its troubles as the server ranks them. */
 export function jobState(job: Job, facts: Facts): State {

@@ -13,6 +13,7 @@ export const ATTENTION: [string, State][] = [
   ['overdue', 'overdue'],
   ['late', 'late'],
   ['missed', 'missed'],
+  ['owed', 'owed'],
   ['http_error', 'doubtful'],
   ['held', 'held'],
 ];

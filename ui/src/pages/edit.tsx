@@ -21,6 +21,7 @@ import {
   withSuggestedWindow,
   writtenPart,
 } from '../lib/draft';
+import { suggestsEach } from '../lib/must-succeed';
 import { onOneNode } from '../lib/targets';
 import { requiredTags } from '../lib/usable';
 import { messageOf } from '../parts/actions';
@@ -29,6 +30,7 @@ import { ask, Dialog, tell } from '../parts/overlay';
 import { jobAddress } from '../parts/palette';
 import { writeBlock, WriteButton } from '../parts/write-button';
 import { JsonEditor } from './edit/json-editor';
+import { tracksOwedQuery } from './edit/must-succeed';
 import { Sections } from './edit/sections';
 
 interface FormProps {
@@ -36,7 +38,7 @@ interface FormProps {
   base: Draft; // What it is compared with.
   etag?: string; // Of the version that `base` is; it is changed only while it is still that one.
   isNew: boolean;
-  suggestsWindow?: boolean; // Whether the form chooses a missed-run window unless the user does.
+  suggests?: boolean; // Whether the form chooses a missed-run window and `must_succeed` unless the user does.
   onSaved: (job: Job) => void;
 }
 
@@ -54,7 +56,7 @@ function ManagedWarning({ draft }: { draft: Draft }) {
   );
 }
 
-function Form({ slot, base, etag, isNew, suggestsWindow = false, onSaved }: FormProps) {
+function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps) {
   const client = useQueryClient();
   const baseText = toText(base);
   const [text, setText] = useState(() => findDraft(slot, baseText) ?? baseText);
@@ -97,11 +99,18 @@ function Form({ slot, base, etag, isNew, suggestsWindow = false, onSaved }: Form
   };
   // JSON is saved as it is written. If the schedule is invalid, saving reports that.
   const completed = async (draft: Draft) => {
-    if (!suggestsWindow || asJson || schedulesOf(draft).length === 0) return draft;
+    if (!suggests || asJson || schedulesOf(draft).length === 0) return draft;
     const preview = await client
       .fetchQuery({ ...previewQuery(draft, 1), retry: false })
       .catch(() => undefined);
-    return withSuggestedWindow(draft, preview?.missed_run_window);
+    const choosesEach =
+      !draft.must_succeed &&
+      suggestsEach(draft) &&
+      (await client.fetchQuery(tracksOwedQuery).catch(() => false));
+    return withSuggestedWindow(
+      choosesEach ? { ...draft, must_succeed: 'each' } : draft,
+      preview?.missed_run_window,
+    );
   };
   const save = async () => {
     if ('error' in parsed) return;
@@ -173,7 +182,7 @@ function Form({ slot, base, etag, isNew, suggestsWindow = false, onSaved }: Form
           key={round}
           draft={parsed.draft}
           isNew={isNew}
-          suggestsWindow={suggestsWindow}
+          suggests={suggests}
           onChange={(next) => put(toText(next))}
         />
       )}
@@ -286,7 +295,7 @@ export function EditPage() {
         slot={slot}
         base={base}
         isNew
-        suggestsWindow={!from}
+        suggests={!from}
         onSaved={(job) => navigate(jobAddress(job.name), { replace: true })}
       />
     </div>

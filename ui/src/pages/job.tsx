@@ -3,6 +3,7 @@ import { Fragment, useEffect, useRef, useState } from 'react';
 import { Link, Navigate, NavLink, useLocation, useNavigate, useParams } from 'react-router-dom';
 import { isMissing } from '../api/client';
 import { useReloadWhenDue } from '../api/live';
+import { useOwed } from '../api/owed';
 import { useMayOnJob } from '../api/permissions';
 import { useWaiting } from '../api/pools';
 import { useBusy, useJob } from '../api/queries';
@@ -16,6 +17,7 @@ import { useActions } from '../parts/actions';
 import { Icon, type IconName, StateBadge } from '../parts/icon';
 import { later } from '../parts/later';
 import { Menu, type MenuItem } from '../parts/overlay';
+import { askFinish } from '../parts/owed-dialogs';
 import { jobAddress } from '../parts/palette';
 import { ResumeButton, useStoppedRun } from '../parts/resume-run';
 import { askRun, hasInputs, useStart } from '../parts/run-dialog';
@@ -50,6 +52,9 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   const may = useMayOnJob(job.name);
   const navigate = useNavigate();
   const stopped = useStoppedRun(job);
+  const { entries: owed, query } = useOwed(job.name);
+  const canFinish = query.hasNextPage || owed.some(({ state }) => state === 'owed');
+  const owesEach = owed.some(({ must_succeed }) => must_succeed === 'each');
   const [isHolding, setHolding] = useState(false);
   const remove = async () => {
     if (await actions.remove(job.name)) navigate('/jobs');
@@ -73,7 +78,7 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
       ? []
       : [
           item('trigger', 'play', 'Run with inputs …', () => askRun(job)),
-          ...(respectText(job) && !isStep(job)
+          ...(respectText(job) && !isStep(job) && !owesEach
             ? [
                 item(
                   'trigger',
@@ -94,15 +99,21 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   ];
   return (
     <div className="job-actions">
-      {stopped && <ResumeButton job={job.name} id={stopped} />}
+      {canFinish && (
+        <WriteButton needs={['run', job.name]} className="primary" onClick={() => askFinish(job.name)}>
+          <Icon name="again" size={14} />
+          Finish owed work …
+        </WriteButton>
+      )}
+      {stopped && !canFinish && <ResumeButton job={job.name} id={stopped} />}
       <WriteButton
         needs={['trigger', job.name]}
-        className={stopped ? '' : 'primary'}
+        className={stopped || owed.length > 0 ? '' : 'primary'}
         disabled={!!job.held_since}
-        onClick={() => start(job)}
+        onClick={() => start(job, owesEach)}
       >
         <Icon name="play" size={16} />
-        {hasInputs(job) || isStep(job) ? 'Run …' : 'Run now'}
+        {hasInputs(job) || isStep(job) || owesEach ? 'Run …' : 'Run now'}
       </WriteButton>
       <WriteButton
         needs={['toggle', job.name]}

@@ -16,8 +16,8 @@ import { Took, When } from '../parts/time';
 
 const PAGE = 25; // Their names must fit into one URL.
 
-/** States of a root that its pipeline runs do not show, because it did not start. */
-const IDLE_STATES: State[] = ['missed', 'overdue', 'held', 'disabled', 'stopped'];
+/** States of a root that its pipeline runs do not show, because it did not start or they are too old. */
+const IDLE_STATES: State[] = ['missed', 'owed', 'overdue', 'held', 'disabled', 'stopped'];
 
 async function readPage(filter: Record<string, string>, signal: AbortSignal) {
   const page = await get<Schemas['PipelinePage']>(
@@ -56,7 +56,7 @@ function Row({ pipeline }: { pipeline: Schemas['Pipeline'] & { root?: Job } }) {
   const zone = useZone();
   const [latest] = runs;
   const troubles = pipeline.root?.troubles?.filter(
-    (trouble) => trouble === 'overdue' || trouble === 'missed',
+    (trouble) => trouble === 'overdue' || trouble === 'missed' || trouble === 'owed',
   );
   const own = pipeline.root && jobState({ ...pipeline.root, next: '', troubles }, { now: Date.now() });
   const idle = active === 0 ? IDLE_STATES.find((state) => state === own) : undefined;

@@ -56,6 +56,7 @@ const SHAPES: Record<State, string> = {
   lost: QUESTION_MARK,
   uncertain: QUESTION_MARK,
   missed: 'M5 5l3 3-3 3M8.3 5l3 3-3 3',
+  owed: 'M5 6.3h6M5 9.7h3.5',
   late: 'M8 4.5V8l2.3 1.5',
   running: '',
   retrying: 'M8 4.5V8l2.3 1.5',

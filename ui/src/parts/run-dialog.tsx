@@ -1,10 +1,12 @@
 // A run by hand with what it is given: the inputs that the job declares, or else anything.
 import { useState } from 'react';
+import { useOwed } from '../api/owed';
 import { useMayOnJob } from '../api/permissions';
 import type { Job, RunInputs } from '../api/types';
 import { respectText } from '../lib/draft';
 import { declaredInputs, firstValues, givenInputs, missingInputs } from '../lib/inputs';
 import { useKept } from '../lib/kept';
+import { mustSucceed } from '../lib/must-succeed';
 import { payloadLabel } from '../lib/payload';
 import { isStep } from '../lib/pipeline';
 import { makeStore } from '../lib/store';
@@ -12,6 +14,7 @@ import { useActions } from './actions';
 import { PairsField, Select, Switch, TextField } from './fields';
 import { Icon } from './icon';
 import { Dialog } from './overlay';
+import { askFinish } from './owed-dialogs';
 import { askResume, useStoppedRun } from './resume-run';
 import { WriteButton } from './write-button';
 
@@ -26,11 +29,13 @@ export const askRun = (job: Job, earlier?: RunInputs) => asked.set({ job, earlie
 
 export const hasInputs = (job?: Job) => !!job && declaredInputs(job).length > 0;
 
-/** Starts a run, or first asks for its inputs or warns about a step. */
+/** Starts a run, or first asks for its inputs or warns about a step or owed times. */
 export function useStart() {
   const actions = useActions();
-  return (job: Job) =>
-    hasInputs(job) || isStep(job) ? asked.set({ job, isPlain: true }) : void actions.run(job.name);
+  return (job: Job, owesEach = job.troubles?.includes('owed') && mustSucceed(job) === 'each') =>
+    hasInputs(job) || isStep(job) || owesEach
+      ? asked.set({ job, isPlain: true })
+      : void actions.run(job.name);
 }
 
 interface PartProps {
@@ -101,7 +106,9 @@ function Declared(props: PartProps & { job: Job; missing: string[]; first?: stri
 function RunDialog({ job, earlier, isPlain, onClose }: Asked & { onClose: () => void }) {
   const actions = useActions();
   const stopped = useStoppedRun(job);
-  const resumed = useMayOnJob(job.name)('run') && isStep(job) && stopped;
+  const owesEach = useOwed(job.name).entries.some(({ must_succeed }) => must_succeed === 'each');
+  const isDiscouraged = isStep(job) || owesEach;
+  const resumed = !owesEach && useMayOnJob(job.name)('run') && isStep(job) && stopped;
   const isDeclared = hasInputs(job);
   const [given, setGiven, forgetGiven] = useKept<RunInputs>(
     `run.${job.name}.${JSON.stringify(earlier ?? '')}`,
@@ -140,6 +147,14 @@ function RunDialog({ job, earlier, isPlain, onClose }: Asked & { onClose: () => 
               </span>
             </p>
           )}
+          {owesEach && (
+            <p className="notice warning wide" role="alert">
+              <span>
+                <strong>A manual run does not finish the times that this job owes.</strong> It is an extra
+                run, without a scheduled time.
+              </span>
+            </p>
+          )}
           {isDeclared ? (
             <Declared job={job} given={given} put={put} missing={missing} first={first} />
           ) : (
@@ -160,12 +175,24 @@ function RunDialog({ job, earlier, isPlain, onClose }: Asked & { onClose: () => 
           </button>
           <WriteButton
             type="submit"
-            className={isStep(job) ? '' : 'primary'}
-            data-focus={(isDeclared && !first && !isStep(job)) || undefined}
+            className={isDiscouraged ? '' : 'primary'}
+            data-focus={(isDeclared && !first && !isDiscouraged) || undefined}
           >
             <Icon name="play" size={16} />
-            {isStep(job) ? 'Run anyway' : 'Run'}
+            {isDiscouraged ? 'Run anyway' : 'Run'}
           </WriteButton>
+          {owesEach && (
+            <WriteButton
+              needs={['run', job.name]}
+              className="primary"
+              onClick={() => {
+                onClose();
+                askFinish(job.name);
+              }}
+            >
+              Finish owed work …
+            </WriteButton>
+          )}
           {resumed && (
             <WriteButton
               className="primary"

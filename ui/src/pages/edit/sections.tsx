@@ -14,7 +14,7 @@ import { Who } from './who';
 interface Props {
   draft: Draft;
   isNew: boolean;
-  suggestsWindow: boolean;
+  suggests: boolean;
   onChange: (draft: Draft) => void;
 }
 
@@ -27,7 +27,7 @@ const fitsShortForm = (draft: Draft) =>
       SHORT_FIELDS.includes(name) || JSON.stringify(value) === JSON.stringify(NEW_JOB[name as keyof Draft]),
   );
 
-export function Sections({ draft, isNew, suggestsWindow, onChange }: Props) {
+export function Sections({ draft, isNew, suggests, onChange }: Props) {
   const put: Put = (change) => onChange({ ...draft, ...change });
   const [isShort, setShort] = useState(() => isNew && fitsShortForm(draft));
   return (
@@ -69,7 +69,7 @@ export function Sections({ draft, isNew, suggestsWindow, onChange }: Props) {
             />
           </More>
         </section>
-        <When suggestsWindow={suggestsWindow} draft={draft} put={put} />
+        <When suggests={suggests} draft={draft} put={put} />
         <Where draft={draft} put={put} />
         {isShort ? (
           <button type="button" onClick={() => setShort(false)}>

@@ -12,6 +12,7 @@ import { Allowed } from '../../parts/allowed';
 import { DurationField, More, Select, Several, TextField } from '../../parts/fields';
 import { NextRuns } from '../../parts/next-runs';
 import { FurtherSchedules } from './further-schedules';
+import { MustSucceed } from './must-succeed';
 import { Needs } from './needs';
 
 const EXAMPLES: [string, string][] = [
@@ -168,13 +169,13 @@ function Missed({ draft, put, suggested }: Props & { suggested: string }) {
   );
 }
 
-export function When({ draft, put, suggestsWindow }: Props & { suggestsWindow: boolean }) {
+export function When({ draft, put, suggests }: Props & { suggests: boolean }) {
   const [schedule = '', ...others] = schedulesOf(draft);
   const setSchedule = (first: string) => put(withSchedules([first, ...others]));
   const zone = draft.timezone ?? '';
   const timed = { ...draft, only_on: listOf(draft.only_on), not_on: listOf(draft.not_on) };
   const preview = usePreview(timed, 5);
-  const suggested = shortDuration((suggestsWindow && schedule && preview.data?.missed_run_window) || '');
+  const suggested = shortDuration((suggests && schedule && preview.data?.missed_run_window) || '');
   const isChild = parentsOf(draft).length > 0;
   const hasCalendar = timed.only_on.length + timed.not_on.length > 0;
   const words = schedule && describeSchedule(schedule, draft.name, zone);
@@ -235,6 +236,7 @@ export function When({ draft, put, suggestsWindow }: Props & { suggestsWindow: b
           )}
         </div>
       )}
+      {!isChild && <MustSucceed draft={draft} put={put} suggests={suggests} />}
       <FurtherSchedules draft={draft} put={put} />
       <More text="Dependencies" isSet={isChild}>
         <Parents draft={draft} put={put} />

@@ -4,6 +4,7 @@ import { JobDeadlines } from '../../parts/deadlines';
 import { Fact } from '../../parts/fact';
 import { countOf, formatCount } from '../../lib/count';
 import { Link } from 'react-router-dom';
+import { useOwed } from '../../api/owed';
 import { useExecutions } from '../../api/queries';
 import type { Job } from '../../api/types';
 import { groupAddress, runAddress } from '../../lib/addresses';
@@ -16,6 +17,7 @@ import { describeParents } from '../../lib/words';
 import { useZone } from '../../lib/preferences';
 import { AnsiText } from '../../parts/log';
 import { StateIcon } from '../../parts/icon';
+import { later } from '../../parts/later';
 import { NextRuns } from '../../parts/next-runs';
 import { jobAddress } from '../../parts/palette';
 import { Scaled } from '../../parts/scale';
@@ -23,6 +25,10 @@ import { Moment, useNow, When } from '../../parts/time';
 import { BackfillProgress } from './backfill-progress';
 import { NeedFacts } from './needs';
 import { Alerts, RunningNow, WaitingNow } from './now';
+
+const loadOwedCards = () => import('../owed/job-cards');
+const OwedCard = later(async () => ({ default: (await loadOwedCards()).OwedCard }));
+const ClosuresCard = later(async () => ({ default: (await loadOwedCards()).ClosuresCard }));
 
 /** A bar for each run, as high as it took, the newest at the right. */
 function Strip({ job, runs }: { job: Job; runs: Run[] }) {
@@ -221,6 +227,7 @@ function Facts({ job }: { job: Job }) {
         <Fact name="Missed runs">
           {missed ? `${missed.policy}, within ${missed.window}` : 'latest, within 1 min'}
         </Fact>
+        {job.must_succeed && <Fact name="Must succeed">{job.must_succeed} scheduled time</Fact>}
         {isTime(job.starts_at) && (
           <Fact name="Starts at">
             <Moment at={job.starts_at} />
@@ -246,10 +253,13 @@ function Facts({ job }: { job: Job }) {
 export function JobOverview({ job }: { job: Job }) {
   const executions = useExecutions(job.name, 100, 2_000).data?.rows ?? [];
   const runs = groupRuns(executions);
+  const { entries, closed, query } = useOwed(job.name);
+  const owes = entries.length > 0 || (query.isError && job.troubles?.includes('owed'));
   return (
     <div className="columns">
       <div className="stack">
         <Alerts job={job} />
+        {owes && <OwedCard job={job} />}
         <JobDeadlines job={job} />
         <WaitingNow job={job} />
         <RunningNow job={job} />
@@ -273,6 +283,7 @@ export function JobOverview({ job }: { job: Job }) {
             <p className="calm">This job runs after {describeParents(job)}.</p>
           )}
         </section>
+        {closed.length > 0 && <ClosuresCard job={job} />}
         <Facts job={job} />
       </div>
     </div>

@@ -19,18 +19,17 @@ import { jobAddress } from '../../parts/palette';
 import { ResumeIfStopped } from '../../parts/resume-run';
 import { useStart } from '../../parts/run-dialog';
 import { When } from '../../parts/time';
+import { withCode } from '../../parts/with-code';
 import { WriteButton } from '../../parts/write-button';
 
 const CatchUpDialog = later(() => import('../runs/catch-up'));
+const OwedGroups = later(() => import('../owed/groups'));
 
 interface JobProps {
   name: string;
   entry: AttentionEntry;
   onCatchUp: (filter: Filter) => void;
 }
-
-const withCode = (text: string) =>
-  text.split('`').map((part, i) => (i % 2 ? <code key={i}>{part}</code> : part));
 
 function Action({ name, entry: { action, pipeline_run, since }, onCatchUp }: JobProps) {
   const actions = useActions();
@@ -115,8 +114,10 @@ function FindingEntry({ entry }: { entry: AttentionEntry }) {
 
 export function Attention({ list, hasFailed }: { list?: AttentionList; hasFailed: boolean }) {
   // Rows stay in their places while one points at them, or the next click would hit another job.
-  const [held, setHeld] = useState<AttentionEntry[]>();
-  const entries = held ?? list?.entries ?? [];
+  const [held, setHeld] = useState<AttentionList>();
+  const shown = held ?? list;
+  const entries = shown?.entries.filter((entry) => !entry.owed) ?? [];
+  const owed = shown?.owed?.times ? shown.owed : undefined;
   const counts = list?.counts ?? {};
   const isLoading = !!list && counts.any === undefined;
   const view = useView();
@@ -127,7 +128,7 @@ export function Attention({ list, hasFailed }: { list?: AttentionList; hasFailed
       <header>
         <h2 className="spring">Needs attention</h2>
         {!!counts.any && <Link to={filterAddress({ attention: 'any' })}>All {formatCount(counts.any)}</Link>}
-        {hasMissed && (
+        {hasMissed && !owed && (
           <WriteButton needs="POST /v1/jobs/:job/backfill" className="small" onClick={() => setCatchUp(view)}>
             Catch up …
           </WriteButton>
@@ -144,17 +145,18 @@ export function Attention({ list, hasFailed }: { list?: AttentionList; hasFailed
       </div>
       {!list && <p className="soft">{hasFailed ? 'The list could not be loaded.' : 'Loading …'}</p>}
       {isLoading && <p className="soft">The server is still loading its jobs.</p>}
-      {list && !isLoading && entries.every(({ advice }) => advice) && (
+      {list && !isLoading && !owed && entries.every(({ advice }) => advice) && (
         <p className="calm">
           <StateIcon state="success" label={false} />
           No jobs are failing, blocked, overdue or late.
           {hasMissed && ' Some missed a run in the last 24 hours.'}
         </p>
       )}
+      {owed && <OwedGroups owed={owed} />}
       {entries.length > 0 && (
         <ul
           className="troubles"
-          onPointerEnter={() => setHeld(list?.entries)}
+          onPointerEnter={() => setHeld(list)}
           onPointerLeave={() => setHeld(undefined)}
         >
           {entries.map((entry, i) =>

@@ -1,11 +1,13 @@
 // After a hold has ended, offers to resume the pipeline runs that it stopped.
 import { change, get, jobPath } from '../../api/client';
 import { pipelinePath, type PipelineRun } from '../../api/history';
+import { readOwed } from '../../api/owed';
 import { mayOnJob } from '../../api/permissions';
 import { countOf } from '../../lib/count';
 import { isResumable } from '../../lib/pipeline';
 import { messageOf } from '../../parts/actions';
 import { ask, tell } from '../../parts/overlay';
+import { askFinish } from '../../parts/owed-dialogs';
 import { ShortList } from '../../parts/short-list';
 import { Moment } from '../../parts/time';
 
@@ -14,6 +16,8 @@ const describe = (count: number) => countOf(count, 'pipeline run', 'pipeline run
 export async function offerHeldRuns(job: string) {
   if (!(await mayOnJob(job, 'run'))) return;
   const listed = await get<PipelineRun[]>(jobPath(job, '/pipeline-runs?held=true&limit=100&consistent=true'));
+  // The list of owed work has all such runs, and the leader resumes them in turn.
+  if (listed.length > 0 && (await readOwed({ job, limit: '1' })).entries.length > 0) return askFinish(job);
   const runs = listed.filter(isResumable).reverse();
   const text = (
     <div className="stack">

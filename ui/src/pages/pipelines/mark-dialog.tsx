@@ -1,5 +1,5 @@
 // Marks a step of a pipeline run as done, with a reason and the values that it would have written.
-import { useState } from 'react';
+import { type ReactNode, useState } from 'react';
 import { useMutation, useQueryClient } from '@tanstack/react-query';
 import { change } from '../../api/client';
 import { pipelinePath } from '../../api/history';
@@ -16,12 +16,36 @@ export interface MarkTarget {
 }
 
 export function MarkDialog({ job, id, step, onClose }: MarkTarget & { onClose: () => void }) {
+  return (
+    <MarkForm
+      step={step}
+      path={`${pipelinePath(job, id)}/mark`}
+      fields={{ step }}
+      hint="Shown with the step."
+      hasValues
+      onClose={onClose}
+    >
+      <p className="soft">The step counts as a success without running, and the steps below it start.</p>
+    </MarkForm>
+  );
+}
+
+interface FormProps {
+  step: string;
+  path: string;
+  fields: StringMap; // Sent with the reason and the values.
+  hint: string;
+  hasValues: boolean;
+  onClose: () => void;
+  children: ReactNode;
+}
+
+export function MarkForm({ step, path, fields, hint, hasValues, onClose, children }: FormProps) {
   const client = useQueryClient();
   const [reason, setReason] = useState('');
   const [values, setValues] = useState<StringMap | null>(null);
   const mark = useMutation({
-    mutationFn: () =>
-      change('POST', `${pipelinePath(job, id)}/mark`, { step, reason, values: values ?? undefined }),
+    mutationFn: () => change('POST', path, { ...fields, reason, values: values ?? undefined }),
     onSuccess: ({ warning }) => {
       onClose();
       tell(`${step} was marked as done. ${warning}`);
@@ -37,16 +61,18 @@ export function MarkDialog({ job, id, step, onClose }: MarkTarget & { onClose: (
         }}
       >
         <div className="dialog-body stack">
-          <p className="soft">The step counts as a success without running, and the steps below it start.</p>
-          <TextField label="Reason" value={reason} onChange={setReason} hint="Shown with the step." focus />
-          <Allowed to={['write', step]}>
-            <PairsField
-              label="Values"
-              value={values}
-              onChange={setValues}
-              hint="What the steps below it expect from this one."
-            />
-          </Allowed>
+          {children}
+          <TextField label="Reason" value={reason} onChange={setReason} hint={hint} focus />
+          {hasValues && (
+            <Allowed to={['write', step]}>
+              <PairsField
+                label="Values"
+                value={values}
+                onChange={setValues}
+                hint="What the steps below it expect from this one."
+              />
+            </Allowed>
+          )}
           {mark.error && (
             <p className="note error" role="alert">
               {mark.error.message}

@@ -1,0 +1,36 @@
+// Owed work: scheduled times that should have succeeded.
+import { useInfiniteQuery } from '@tanstack/react-query';
+import { ApiError, get, isMissing } from './client';
+import { pollInterval } from './live';
+import type { Schemas } from './types';
+
+export type OwedEntry = Schemas['OwedEntry'];
+export type OwedGroup = Schemas['OwedGroup'];
+export type OwedRequest = Schemas['OwedRequest'];
+type OwedList = Schemas['OwedList'];
+
+const PAGE = '10';
+const POLL_MS = 2_000; // A step gets no event when the entries of its root change.
+
+/** A cluster below version 11 has no list, and owes nothing. */
+export const readOwed = (search: Record<string, string>, signal?: AbortSignal) =>
+  get<OwedList>(`v1/owed?${new URLSearchParams(search)}`, signal).catch((error): OwedList => {
+    if (isMissing(error) || (error instanceof ApiError && error.status === 409))
+      return { entries: [], closed: [] };
+    throw error;
+  });
+
+/** What a job or step owes, oldest first, and its marks and dismissals. */
+export function useOwed(job: string) {
+  const query = useInfiniteQuery({
+    queryKey: ['job', job, 'owed'],
+    queryFn: ({ pageParam: after, signal }) =>
+      readOwed({ job, limit: PAGE, ...(after && { after }) }, signal),
+    initialPageParam: '',
+    getNextPageParam: (page) => page.next,
+    refetchInterval: ({ state: { data } }) =>
+      data?.pages[0]?.entries.length ? POLL_MS * data.pages.length : pollInterval(),
+  });
+  const pages = query.data?.pages ?? [];
+  return { query, entries: pages.flatMap((page) => page.entries), closed: pages[0]?.closed ?? [] };
+}

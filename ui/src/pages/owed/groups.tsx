@@ -1,0 +1,105 @@
+// Owed work on the overview: one row and one main button for each incident or outage.
+import { Fragment } from 'react';
+import { Link } from 'react-router-dom';
+import type { OwedGroup } from '../../api/owed';
+import type { Need } from '../../api/permissions';
+import type { Schemas } from '../../api/types';
+import { countOf, formatCount } from '../../lib/count';
+import { filterAddress } from '../../lib/filter';
+import { Allowed } from '../../parts/allowed';
+import { StateIcon } from '../../parts/icon';
+import { askOwed } from '../../parts/owed-dialogs';
+import { jobAddress } from '../../parts/palette';
+import { withCode } from '../../parts/with-code';
+import { WriteButton } from '../../parts/write-button';
+import { ObstacleButton } from './obstacle';
+import { CAUSE_STATES, OwedMenu, Times, useCauseAddress } from './row-parts';
+
+const OWING_JOBS = filterAddress({ attention: 'owed' });
+
+function JobLinks({ group: { jobs, job_count: count } }: { group: OwedGroup }) {
+  return (
+    <small className="soft">
+      {jobs.map((job, i) => (
+        <Fragment key={job}>
+          {i > 0 && ', '}
+          <Link to={jobAddress(job)}>{job}</Link>
+        </Fragment>
+      ))}
+      {count > jobs.length && ` and ${formatCount(count - jobs.length)} more`}
+    </small>
+  );
+}
+
+function GroupRow({ group }: { group: OwedGroup }) {
+  const { action, request, times } = group;
+  const job = group.job_count === 1 ? group.jobs[0]! : '';
+  const name = job || group.title;
+  const causeAddress = useCauseAddress(job, group);
+  const address = !job ? OWING_JOBS : times > 1 ? jobAddress(job) : causeAddress;
+  const need: Need = job ? ['run', job] : 'POST /v1/owed/finish';
+  const text = action === 'finish' ? 'Finish' : 'Dismiss';
+  const canMark = job && times === 1 && action !== 'wait';
+  return (
+    <li>
+      <StateIcon state={action === 'wait' ? 'waiting' : CAUSE_STATES[group.code]} />
+      <div>
+        <Link to={address} className="name">
+          {name}
+        </Link>
+        <small className="soft">
+          <strong>
+            <Times of={{ ...group, count: job ? times : 1 }} />
+          </strong>{' '}
+          · {group.cause}
+        </small>
+        {!job && <JobLinks group={group} />}
+        {action !== 'finish' && <small className="soft">{withCode(group.next_step)}</small>}
+      </div>
+      <div className="owed-actions">
+        {action === 'finish' || action === 'dismiss' ? (
+          <WriteButton
+            needs={need}
+            className="small"
+            aria-label={`${text} ${name}`}
+            onClick={() => askOwed({ verb: action, request })}
+          >
+            {text} …
+          </WriteButton>
+        ) : action === 'wait' || action === 'inspect' ? (
+          <Link to={address} className="button small" aria-label={`Open ${name}`}>
+            Open
+          </Link>
+        ) : (
+          <ObstacleButton group={group} />
+        )}
+        <Allowed to={need}>
+          <OwedMenu
+            name={name}
+            request={request}
+            mark={canMark ? { verb: 'mark', job: group.step ?? job, time: group.last } : undefined}
+            canFinish={false}
+            canStop={action === 'wait'}
+          />
+        </Allowed>
+      </div>
+    </li>
+  );
+}
+
+export default function OwedGroups({ owed }: { owed: Schemas['OwedSummary'] }) {
+  return (
+    <>
+      <ul className="troubles owed" aria-label="Owed work">
+        {owed.groups.map((group) => (
+          <GroupRow key={[group.jobs[0], group.first, group.code, group.action].join()} group={group} />
+        ))}
+      </ul>
+      {owed.is_partial && (
+        <p className="calm">
+          More is owed. <Link to={OWING_JOBS}>Show {countOf(owed.jobs, 'job', 'jobs')}</Link>
+        </p>
+      )}
+    </>
+  );
+}
