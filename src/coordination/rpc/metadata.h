@@ -12,6 +12,7 @@ inline constexpr const char* kForwardedKey = "x-dkron-forwarded";               
 inline constexpr const char* kForceKey = "x-dkron-force";                             // "true"
 inline constexpr const char* kWaitKey = "x-dkron-wait";                               // "true"
 inline constexpr const char* kRespectConcurrencyKey = "x-dkron-respect-concurrency";  // "true"
+inline constexpr const char* kRefuseDuplicateKey = "x-dkron-refuse-duplicate";        // "true"
 inline constexpr const char* kRestoreKey = "x-dkron-restore";                         // "true"
 inline constexpr const char* kOnlyIfKey = "x-dkron-only-if";         // See write_options.h.
 inline constexpr const char* kRepeatableKey = "x-dkron-repeatable";  // The same.

@@ -75,6 +75,7 @@ struct RunJob {
   // For a replay: the ID and the scheduled time of the original execution.
   std::string repeats{};
   Instant scheduled_at{};
+  bool refuses_duplicate = false;  // See pipelines/replay_check.h.
 };
 
 // Responds with the number of runs that will be stopped, or with Conflict if none is running.

@@ -99,9 +99,10 @@ struct Hooks {
   // A user has marked the job's step in the pipeline run as done. `time` is its scheduled time.
   Result<void> (*step_marked)(Txn& txn, std::uint64_t uid, const store::Root& root, Instant time,
                               Instant now) = nullptr;
-  // Sets `objection` if the execution must not be replayed now.
-  Result<void> (*replay_requested)(Txn& txn, const FoundJob& job, const std::string& execution_id,
-                                   std::string* objection) = nullptr;
+  // Sets `refusal` if the execution must not be replayed now.
+  Result<void> (*replay_requested)(Txn& txn, const FoundJob& job,
+                                   const store::ManualRunCommand& command,
+                                   raft::Outcome* refusal) = nullptr;
   // The caller then stores the job's state and the run.
   Result<void> (*run_opening)(Txn& txn, const store::JobDefinition& definition,
                               store::JobState* state, store::OpenGroup* run) = nullptr;

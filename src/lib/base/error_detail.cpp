@@ -38,6 +38,7 @@ constexpr auto kDetailRows = std::to_array<DetailRow>({
     {ErrorDetail::UnknownAuthority, "unknown_authority", ""},
     {ErrorDetail::CertificateNotCurrent, "certificate_not_current", ""},
     {ErrorDetail::ConnectionClosed, "connection_closed", ""},
+    {ErrorDetail::AlreadySucceeded, "already_succeeded", ""},
 });
 
 }  // namespace

@@ -38,6 +38,8 @@ enum class ErrorDetail : std::uint8_t {
   UnknownAuthority = 20,
   CertificateNotCurrent = 21,  // It has expired, or is not yet valid.
   ConnectionClosed = 22,
+  // A replay needs a confirmation.
+  AlreadySucceeded = 23,
 };
 
 // "no_leader".

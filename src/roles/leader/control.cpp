@@ -72,7 +72,7 @@ Result<LeaderControl::StoredJobs> LeaderControl::find_jobs(const store::Reader& 
 struct LeaderControl::Pending {
   raft::Command command;
   state::OnWritten callback;  // Null once it is answered.
-  Duration give_up_at{0};  // Monotonic.
+  Duration give_up_at{0};     // Monotonic.
   bool is_outcome_unknown = false;
   std::unique_ptr<Timer> timer;
 };
@@ -155,20 +155,20 @@ void LeaderControl::propose_void(raft::Command command, OnDone done) {
 // For commands whose answer is the job. An outcome that was remembered for a second asking has
 // none, since only short answers are kept: then the job is read.
 void LeaderControl::propose_for_job(raft::Command command, const std::string& name, OnJob done) {
-  propose(std::move(command),
-          [this, name, done = std::move(done)](const Result<std::string>& payload) {
-            if (!payload) return done(fail(payload.error()));
-            state::ScratchMessage<store::JobAnswer> answer;
-            if (!payload->empty() && answer->ParseFromString(*payload))
-              return done(job_of_answer(*answer));
-            read_job(name, [done](Result<model::Job> job) {
-              if (job || job.error().code == ErrorCode::NotFound) return done(std::move(job));
-              // Any other code would tell the caller that nothing was done.
-              done(fail(ErrorCode::OutcomeUnknown,
-                        "the change was saved, but the job could not be read back: " +
-                            job.error().message));
-            });
-          });
+  propose(
+      std::move(command), [this, name, done = std::move(done)](const Result<std::string>& payload) {
+        if (!payload) return done(fail(payload.error()));
+        state::ScratchMessage<store::JobAnswer> answer;
+        if (!payload->empty() && answer->ParseFromString(*payload))
+          return done(job_of_answer(*answer));
+        read_job(name, [done](Result<model::Job> job) {
+          if (job || job.error().code == ErrorCode::NotFound) return done(std::move(job));
+          // Any other code would tell the caller that nothing was done.
+          done(fail(
+              ErrorCode::OutcomeUnknown,
+              "the change was saved, but the job could not be read back: " + job.error().message));
+        });
+      });
 }
 
 // ---- The cluster
@@ -291,6 +291,7 @@ void LeaderControl::run_job(model::Job job, const state::RunJob& request, OnRun 
   command.set_respect_concurrency(request.respect_concurrency);
   model::set_inputs(request.inputs, &command);
   command.set_repeats(request.repeats);
+  command.set_refuses_duplicate(request.refuses_duplicate);
   if (!request.scheduled_at.is_zero())
     set_time(command.mutable_scheduled_at(), request.scheduled_at);
   set_time(command.mutable_now(), services_.runner.clock.wall());

@@ -20,6 +20,7 @@ REST = {
         GET /v1/executors, GET /v1/schedule/preview, GET /v1/jobs/:job, GET /v1/jobs/:job/history,
         GET /v1/jobs/:job/graph, GET /v1/jobs/:job/ledger, GET /v1/jobs/:job/explain, GET /v1/jobs/:job/executions,
         GET /v1/jobs/:job/executions/:execution, GET /v1/jobs/:job/executions/:execution/output,
+        GET /v1/jobs/:job/executions/:execution/replay,
         GET /v1/jobs/:job/backfill, GET /v1/jobs/:job/next, GET /v1/jobs/:job/runs/:group""",
     "uuf.u.": """POST /v1/jobs, PATCH /v1/jobs, POST /v1/restore, POST /v1/busy/cancel, PUT /v1/jobs/:job,
         DELETE /v1/jobs/:job, POST /v1/jobs/:job, POST /v1/jobs/:job/run, POST /v1/jobs/:job/toggle,

@@ -400,6 +400,7 @@ class GrpcClient final : public Client {
     Metadata metadata = metadata_of(request.options);
     if (request.wait) metadata.emplace_back(kWaitKey, "true");
     if (request.respect_concurrency) metadata.emplace_back(kRespectConcurrencyKey, "true");
+    if (request.refuses_duplicate) metadata.emplace_back(kRefuseDuplicateKey, "true");
     call<types::v1::RunJobResponse>(
         address, {Service::Dkron, "RunJob"}, std::move(message),
         [done = std::move(done)](const Result<void>& result,

@@ -280,6 +280,7 @@ void Handlers::run_job(const CallPtr& call, const ByteBuffer& bytes) const {
   start.respect_concurrency = call->metadata(kRespectConcurrencyKey) == "true";
   start.inputs = model::get_inputs(*request);
   start.repeats = request->repeats();
+  start.refuses_duplicate = call->metadata(kRefuseDuplicateKey) == "true";
   start.scheduled_at = model::get_wire_time(request->scheduled_at());
   start.options = write_options_of(call);
   const auth::Grant& grant = call->grant();
@@ -393,11 +394,9 @@ void Handlers::remove_peer(const CallPtr& call, const ByteBuffer& bytes) const {
         return;
       }
       const bool is_missing = done.error().code == ErrorCode::NotFound;
-      call->fail(
-          done.error(),
-          is_missing
-              ? "id " + go::quote(fit_error_text(id)) + " was not found in the Raft configuration"
-              : "");
+      call->fail(done.error(), is_missing ? "id " + go::quote(fit_error_text(id)) +
+                                                " was not found in the Raft configuration"
+                                          : "");
     };
     server.remove_peer(id, is_forced, call->info().is_forwarded, answer);
   });

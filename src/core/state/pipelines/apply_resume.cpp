@@ -3,15 +3,18 @@
 #include <set>
 #include <utility>
 
+#include "core/state/pipelines/replay_check.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
+#include "lib/base/error_detail.h"
 
 namespace dkron::state {
 namespace {
 
+constexpr ClusterVersion kDuplicateReplaysVersion = 11;
 constexpr const char* kRunHasChanged =
     "the pipeline run has just changed, or has been resumed by another request";
 
@@ -103,9 +106,18 @@ Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineComma
   return accept(command.root());
 }
 
-Result<void> check_replay(Txn& txn, const FoundJob& job, const std::string& execution_id,
-                          std::string* objection) {
+Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunCommand& command,
+                          Outcome* refusal) {
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  const std::string& execution_id = command.repeats();
+  if (version >= kDuplicateReplaysVersion && command.refuses_duplicate()) {
+    DK_ASSIGN(auto why, why_replay_is_duplicate(txn.batch(), job.definition, execution_id));
+    if (!why.empty()) {
+      *refusal = refuse(ErrorCode::Conflict, why.append(kConfirmReplayAdvice),
+                        ErrorDetail::AlreadySucceeded);
+      return {};
+    }
+  }
   if (version < kPipelineGraphVersion ||
       (job.state.dependent_jobs().empty() && model::parents_of(job.definition).empty()))
     return {};
@@ -118,8 +130,9 @@ Result<void> check_replay(Txn& txn, const FoundJob& job, const std::string& exec
   DK_ASSIGN(auto plan, reopen_one_step(*id, false, &*pipeline));
   const std::string cause = plan.refusal + plan.stopped[job.state.name()];
   if (!cause.empty())
-    *objection = "the replay cannot continue pipeline run " +
-                 std::to_string(replayed.root->group()) + ", because " + cause;
+    *refusal = refuse(ErrorCode::Conflict, "the replay cannot continue pipeline run " +
+                                               std::to_string(replayed.root->group()) +
+                                               ", because " + cause);
   return {};
 }
 

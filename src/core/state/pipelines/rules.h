@@ -100,8 +100,8 @@ Result<void> prepare_resume_pipeline(const PrepareContext& context,
                                      store::ResumePipelineCommand* command);
 Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineCommand& command);
 // A replay that could not continue its pipeline run would leave the same steps for a resume.
-Result<void> check_replay(Txn& txn, const FoundJob& job, const std::string& execution_id,
-                          std::string* objection);
+Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunCommand& command,
+                          Outcome* refusal);
 // Resumes the run from one step that a replay or the lost servers start. Returns whether it could.
 Result<bool> resume_with_run(Txn& txn, StepId id, const store::OpenGroup& run, Pipeline* pipeline);
 

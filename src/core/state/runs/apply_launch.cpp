@@ -249,10 +249,10 @@ Result<Outcome> apply_manual_run(Txn& txn, const store::ManualRunCommand& comman
   if (command.has_scheduled_at()) *run.row.mutable_scheduled_at() = command.scheduled_at();
   // A run that its nodes have reported has already started.
   if (!command.is_recalled()) DK_TRY_RULE(decide_start(txn, definition, &state, &run));
-  std::string objection;
+  Outcome refusal;
   if (!command.repeats().empty())
-    DK_TRY(call_hooks(&Hooks::replay_requested, txn, *found, command.repeats(), &objection));
-  if (!objection.empty()) return refuse(ErrorCode::Conflict, objection);
+    DK_TRY(call_hooks(&Hooks::replay_requested, txn, *found, command, &refusal));
+  if (refusal.code != ErrorCode::Ok) return refusal;
   if (run.targets.empty()) return refuse_without_target(txn, command.name());
   DK_TRY_RULE(start_run(txn, definition, &state, &run));
   txn.put_state(definition, &state);

@@ -1,12 +1,15 @@
 // One job: create, read, replace, delete, run, toggle (spec rest-api 4.2-4.6).
 #include "core/state/access/job_access.h"
+#include "core/state/pipelines/replay_check.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_file.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/job_warnings.h"
 #include "extensions/executor/secret_settings.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/log.h"
+#include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/jobs/dry_run.h"
 #include "roles/api/jobs/job_query.h"
@@ -260,8 +263,7 @@ Reply submit_run(const Services& services, const ExchangePtr& exchange,
 
 Reply start_run(const Services& services, const ExchangePtr& exchange,
                 const state::RunJob& request) {
-  if (request.repeats.empty() && !has_parent(services.index, request.name))
-    return submit_run(services, exchange, request, 0);
+  if (!has_parent(services.index, request.name)) return submit_run(services, exchange, request, 0);
   return compute(
       services, exchange, true,
       [&services, exchange, request] {
@@ -305,19 +307,58 @@ Reply run_job(const Services& services, const ExchangePtr& exchange) {
       std::bind_front(run_with_inputs, std::cref(services), exchange));
 }
 
-Reply repeat_run(const Services& services, const ExchangePtr& exchange) {
-  DK_ASSIGN(const auto write, read_write_options(*exchange));
+using OnReplay = std::function<Reply(const model::Execution&, const StepStart&)>;
+
+Reply with_reviewed_replay(const Services& services, const ExchangePtr& exchange,
+                           const OnReplay& then) {
   // A replay passes the inputs of somebody else's run.
   const auth::Grant& grant = exchange->grant();
   if (const std::string& name = exchange->parameter(0); !grant.allows(auth::Capability::Logs, name))
     return auth::deny(grant.principal(), auth::Capability::Logs, name);
-  return find_run(
-      services, exchange,
-      [&services, write](const ExchangePtr& e, const model::Job& job, const model::Execution& run) {
-        return start_run(services, e,
-                         {job.name, e->flag("respect_concurrency"), e->flag("wait"), write,
-                          run.inputs, run.id(), run.scheduled_at});
-      });
+  const auto review = [&services, then](const ExchangePtr& e, const model::Job&,
+                                        const model::Execution& run) {
+    return compute(
+        services, e, true,
+        [&services, e, run] {
+          return review_replay(*services.store.snapshot(), e->grant().principal(), run,
+                               e->parameter(1), services.clock.wall());
+        },
+        [then, run](const Result<StepStart>& start) -> Reply {
+          DK_TRY(start);
+          return then(run, *start);
+        });
+  };
+  return find_run(services, exchange, review);
+}
+
+Reply preview_replay(const Services& services, const ExchangePtr& exchange) {
+  const auto respond = [](const model::Execution&, const StepStart& start) -> Reply {
+    auto json = JsonWriter::object();
+    json.field("warnings", start.warnings).field("needs_confirmation", !start.duplicate.empty());
+    if (start.continued_run != 0) json.field("pipeline_run", std::to_string(start.continued_run));
+    return Response::json(200, json.field_if_set("refusal", start.duplicate).take());
+  };
+  return with_reviewed_replay(services, exchange, respond);
+}
+
+Reply repeat_run(const Services& services, const ExchangePtr& exchange) {
+  DK_ASSIGN(const auto write, read_write_options(*exchange));
+  const auto submit = [&services, exchange, write](const model::Execution& run,
+                                                   const StepStart& start) -> Reply {
+    const bool is_confirmed = exchange->query("confirm") == "true";
+    // Only the apply rule knows whether a request with a key has itself started the other run.
+    if (!start.duplicate.empty() && !is_confirmed && write.repeatable.request_id == 0) {
+      return fail(ErrorCode::Conflict, start.duplicate + std::string(state::kConfirmReplayAdvice),
+                  ErrorDetail::AlreadySucceeded);
+    }
+    add_warning_header(exchange, start.warnings);
+    return submit_run(
+        services, exchange,
+        {exchange->parameter(0), exchange->flag("respect_concurrency"), exchange->flag("wait"),
+         write, run.inputs, run.id(), run.scheduled_at, !is_confirmed},
+        start.continued_run);
+  };
+  return with_reviewed_replay(services, exchange, submit);
 }
 
 Reply toggle_job(const Services& services, const ExchangePtr& exchange) {
@@ -360,6 +401,8 @@ void add_single_job_routes(Router& router, const Services& services) {
              loop_handler(services, run_job), {.audit_kind = auth::AuditKind::Run});
   router.add(Method::Post, "/v1/jobs/:job/run", auth::on_job(auth::Capability::Trigger),
              loop_handler(services, run_job), {.audit_kind = auth::AuditKind::Run});
+  router.add(Method::Get, "/v1/jobs/:job/executions/:execution/replay",
+             auth::on_job(auth::Capability::Logs), loop_handler(services, preview_replay));
   router.add(Method::Post, "/v1/jobs/:job/executions/:execution/replay",
              auth::on_job(auth::Capability::Run), loop_handler(services, repeat_run),
              {.audit_kind = auth::AuditKind::Run});

@@ -4,6 +4,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/definitions/job_rows.h"
+#include "core/state/pipelines/replay_check.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -47,6 +48,22 @@ Result<std::int64_t> find_continued_run(const store::Reader& reader, const store
   return plan.jobs.empty() ? 0 : root.group();
 }
 
+// The ID of a pipeline run selects the step's latest execution. If that has repaired a failure, the
+// caller most likely means the failure.
+Result<std::string> find_meant_execution(const store::Reader& reader, std::uint64_t uid,
+                                         const model::Execution& execution,
+                                         const std::string& named) {
+  std::string id = execution.id();
+  if (!execution.success || named != std::to_string(execution.root_group)) return id;
+  const auto check = [&](std::string_view, const store::Execution& row) {
+    if (!row.success() && state::root_of(row).group() == execution.root_group)
+      id = model::Execution::make_id(model::get_time(row.started_at()), row.node());
+    return true;
+  };
+  DK_TRY(state::scan_prefix<store::Execution>(reader, store::keys::executions_of(uid), check));
+  return id;
+}
+
 }  // namespace
 
 Result<std::string> read_named_step(const Exchange& exchange, const JsonFields& fields,
@@ -79,9 +96,9 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
   if (replayed.root) {
     DK_ASSIGN(start.continued_run, find_continued_run(reader, *replayed.root, job));
   }
-  if (model::parents_of(found->definition).empty()) return start;
+  const bool is_step = !model::parents_of(found->definition).empty();
   const bool was_triggered = replayed.root && replayed.root->uid() != found->definition.uid();
-  if (!replayed.context || (!was_triggered && replayed.context->received().empty())) {
+  if (is_step && (!replayed.context || (!was_triggered && replayed.context->received().empty()))) {
     DK_ASSIGN(const std::string advice, advise_resume(reader, caller, job, now));
     start.warnings.push_back(
         "job " + job + " is a step of a pipeline, but " +
@@ -91,6 +108,23 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
         advice);
   } else if (start.continued_run == 0 && !found->state.dependent_jobs().empty()) {
     start.warnings.push_back("the jobs below " + job + " run again too, in a new pipeline run");
+  }
+  return start;
+}
+
+Result<StepStart> review_replay(const store::Reader& reader, const auth::Principal& caller,
+                                const model::Execution& execution, const std::string& named,
+                                Instant now) {
+  const std::string& name = execution.job_name;
+  DK_ASSIGN(auto start, review_step_start(reader, caller, name, execution.id(), now));
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
+  if (!job) return start;
+  DK_ASSIGN(const auto meant, find_meant_execution(reader, job->state.uid(), execution, named));
+  DK_ASSIGN(start.duplicate, state::why_replay_is_duplicate(reader, job->definition, meant));
+  if (start.duplicate.empty() && (execution.success || execution.finished_at.is_zero())) {
+    start.warnings.push_back("execution " + execution.id() +
+                             (execution.success ? " succeeded" : " is still running") +
+                             ", so a replay does its work again");
   }
   return start;
 }

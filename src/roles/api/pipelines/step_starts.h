@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/state/index/job_index.h"
+#include "domain/model/execution.h"
 #include "roles/api/exchange.h"
 #include "roles/api/json_fields.h"
 #include "storage/store/store.h"
@@ -22,11 +23,16 @@ bool has_parent(const state::JobIndex& index, const std::string& job);
 struct StepStart {
   std::vector<std::string> warnings{};
   std::int64_t continued_run = 0;  // The pipeline run that a replay continues.
+  std::string duplicate{};         // Why a replay needs a confirmation, if it does.
 };
 // `repeats` is the execution that a replay repeats, and empty for a manual run.
 Result<StepStart> review_step_start(const store::Reader& reader, const auth::Principal& caller,
                                     const std::string& job, const std::string& repeats,
                                     Instant now);
+// `named` is the ID by which the caller has selected the execution.
+Result<StepStart> review_replay(const store::Reader& reader, const auth::Principal& caller,
+                                const model::Execution& execution, const std::string& named,
+                                Instant now);
 
 // The IDs of the failed runs for times in the range that a catch-up leaves to a resume.
 Result<std::vector<std::string>> list_runs_to_resume(const store::Reader& reader,

@@ -12,6 +12,7 @@
 #include "lib/base/text/go_text.h"
 #include "lib/base/try.h"
 #include "tools/cli/history/pipeline_calls.h"
+#include "tools/cli/history/pipeline_text.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/output/changes.h"
@@ -26,7 +27,10 @@ constexpr Option kWait{
     "wait", Type::Bool, "",
     "Stream the run's output until it finishes, and exit with status 1 if it fails"};
 constexpr Option kQuiet{"quiet", Type::Bool, "", "With --wait, do not show the run's output"};
-constexpr std::array kReplayOptions{kApiAddr, kRespectConcurrency, kWait, kQuiet};
+constexpr std::array kReplayOptions{
+    kApiAddr, kRespectConcurrency, kWait, kQuiet,
+    Option{"yes", Type::Bool, "",
+           "Replay a failed execution even if its work has since succeeded"}};
 constexpr std::array kRunOptions{
     kApiAddr,
     Option{"env", Type::String, "",
@@ -292,6 +296,23 @@ Result<bool> waits_for_job_only(const Flags& flags) {
   return flags.has("job-only") ? flags.is_on("job-only") : scope == "job";
 }
 
+struct ReplayConsent {
+  bool has_warned = false;
+  bool is_confirmed = false;
+};
+
+// Servers up to 1.2.0 have no preview. The replay itself reports any other error.
+Result<ReplayConsent> warn_before_replay(const Flags& flags, const ApiClient& client,
+                                         const std::string& path) {
+  const auto preview = object_from(client.call("GET", path + "?consistent=true"));
+  if (!preview) return ReplayConsent{false, flags.is_on("yes")};
+  const bool is_duplicate = is_true(*preview, "needs_confirmation");
+  if (is_duplicate) print_warnings({text_of(*preview, "refusal")});
+  print_warnings(strings_in(*preview, "warnings"));
+  if (is_duplicate && !flags.is_on("yes")) DK_TRY(confirm_bulk("replay it anyway"));
+  return ReplayConsent{true, is_duplicate || flags.is_on("yes")};
+}
+
 Result<Reply> start_run(const Flags& flags, const std::string& name, const std::string& action,
                         std::string body) {
   const bool waits = config::read_bool(flags.get("wait", kReplayOptions));
@@ -302,15 +323,19 @@ Result<Reply> start_run(const Flags& flags, const std::string& name, const std::
   const bool may_follow = waits && action == "/run";
   DK_ASSIGN(const bool is_job_only, may_follow ? waits_for_job_only(flags) : false);
   const ApiClient client = client_of(flags);
+  DK_ASSIGN(const auto consent, action == "/run"
+                                    ? ReplayConsent()
+                                    : warn_before_replay(flags, client, job_path(name) + action));
   const bool streams = waits && !is_quiet && can_stream_output(client, name);
   const std::string path = job_path(name) + action +
                            "?wait=" + (waits && !streams ? "true" : "false") +
-                           "&respect_concurrency=" + (respects ? "true" : "false");
+                           "&respect_concurrency=" + (respects ? "true" : "false") +
+                           (consent.is_confirmed ? "&confirm=true" : "");
   const auto answer =
       waits ? run_to_the_end(client, path, body) : client.ask("POST", path, std::move(body));
   if (!answer) return fail(answer.error());
   if (!ApiClient::is_success(*answer)) return ApiClient::failure(*answer);
-  print_warning_of(*answer);
+  if (!consent.has_warned) print_warning_of(*answer);
   const std::string group(net::find_header(answer->headers, "X-Dkron-Group"));
   print_line("job " + name + " started, group " + (group.empty() ? "unknown" : group));
   const PipelineRunRef pipeline{

@@ -1,0 +1,24 @@
+// Whether the replay of a failed execution would do its work twice.
+//
+// The apply rule asks too, so that only one of two simultaneous replays starts.
+// Reads the disk: worker threads and the Raft thread only.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "storage/store/store.h"
+#include "store.pb.h"
+
+namespace dkron::state {
+
+inline constexpr std::string_view kConfirmReplayAdvice =
+    ". To replay it anyway, add --yes (in the API, confirm=true)";
+
+// A sentence if the execution has failed, and its step, its scheduled time or a replay of it has
+// since succeeded or is in progress. Otherwise it is empty.
+Result<std::string> why_replay_is_duplicate(const store::Reader& reader,
+                                            const store::JobDefinition& job,
+                                            const std::string& execution_id);
+
+}  // namespace dkron::state
