@@ -7,6 +7,7 @@
 #include "core/runner/node_waits.h"
 #include "core/state/commands.h"
 #include "core/state/pipelines/trigger.h"
+#include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
@@ -106,6 +107,10 @@ Result<void> Triggers::read(const store::Reader& reader, Instant now, Pending* t
     return {};
   }
   const std::string& name = trigger->follow_up.children(0);
+  const std::string key =
+      store::keys::follow_up(trigger->follow_up.uid(), trigger->follow_up.group());
+  DK_ASSIGN(const auto stored, state::read_message<store::FollowUp>(reader, key));
+  trigger->is_gone = std::ranges::count(stored.children(), name) == 0;
   DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
   if (job) {
     DK_ASSIGN(const auto asked, state::read_trigger(reader, trigger->follow_up, name, now));
@@ -150,6 +155,7 @@ void Triggers::start_round(std::vector<Pending> triggers, Task done) {
 }
 
 void Triggers::launch(const std::shared_ptr<Round>& round, const Pending& trigger) {
+  if (trigger.is_gone) return forget(trigger);
   if (!trigger.is_read || awaits_reports_()) return defer({trigger.follow_up});
   if (trigger.kind == state::RunKind::Queued && services_.is_outage_unrecorded())
     return defer({trigger.follow_up});
@@ -170,6 +176,14 @@ void Triggers::launch(const std::shared_ptr<Round>& round, const Pending& trigge
       !round->backfilled_locks.insert(lock).second)
     return defer({trigger.follow_up, false, lock});
   propose(round, trigger);
+}
+
+void Triggers::forget(const Pending& trigger) {
+  DK_ASSERT(trigger.is_gone);
+  const auto waits = without_node_since_.find(trigger.job ? trigger.job->uid : 0);
+  if (waits == without_node_since_.end()) return;
+  waits->second.erase({trigger.follow_up.uid(), trigger.follow_up.group()});
+  if (waits->second.empty()) without_node_since_.erase(waits);
 }
 
 bool Triggers::lacks_node(const Pending& trigger) const {

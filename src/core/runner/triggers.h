@@ -56,6 +56,7 @@ class Triggers {
     needs::Needs needs{};
     std::size_t weight = 1;  // What its command costs to apply, relative to a plain one.
     bool is_read = false;
+    bool is_gone = false;  // Its row no longer lists it, for example after a cancellation.
   };
   struct Deferred {
     store::FollowUp follow_up;
@@ -67,6 +68,7 @@ class Triggers {
   static Result<void> read(const store::Reader& reader, Instant now, Pending* trigger);
   void start_round(std::vector<Pending> triggers, Task done);
   void launch(const std::shared_ptr<Round>& round, const Pending& trigger);
+  void forget(const Pending& trigger);
   bool lacks_node(const Pending& trigger) const;
   bool expects_nodes(const Pending& trigger) const;
   bool waits_for_node(const Pending& trigger);

@@ -216,6 +216,13 @@ constexpr auto kReasonRows = std::to_array<ReasonRow>({
      .sentence = "a job that it needs did not succeed within max_wait",
      .awaited = "",
      .advice = "Catch the time up once that job has succeeded."},
+    {.reason = LedgerRow::DEQUEUED,
+     .name = "cancelled",
+     .traits = kOwedIfEach,
+     .title = "Canceled while queued",
+     .sentence = "it was canceled while it was queued",
+     .awaited = "",
+     .advice = ""},
 });
 
 constexpr bool has_every_reason_in_order() {

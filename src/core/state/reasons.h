@@ -55,6 +55,9 @@ inline std::string_view reason_name(store::LedgerRow::Reason reason) {
 inline bool may_have_run(store::LedgerRow::Reason reason) {
   return has_trait(reason, kMayHaveRun);
 }
+inline bool is_cancellation(store::LedgerRow::Reason reason) {
+  return reason == store::LedgerRow::CANCELED || reason == store::LedgerRow::DEQUEUED;
+}
 inline bool is_past_deadline(store::LedgerRow::Reason reason) {
   return has_trait(reason, kPastDeadline);
 }

@@ -127,6 +127,9 @@ struct Hooks {
   // A time of a backfill gets no run, because its needs were not met.
   Result<void> (*backfill_time_skipped)(Txn& txn, const store::Backfill& backfill,
                                         Instant time) = nullptr;
+  // Ends queued runs of the job, and counts them in `answer`.
+  Result<void> (*queue_canceled)(Txn& txn, std::uint64_t uid, Instant now,
+                                 store::CancelRunsAnswer* answer) = nullptr;
   Result<void> (*backfill_canceled)(Txn& txn, const store::CancelRunsCommand& cancel) = nullptr;
   // A time of a backfill has been launched without a run of its own job.
   Result<void> (*backfill_started_at_step)(Txn& txn, const store::Backfill& backfill,

@@ -5,9 +5,11 @@
 #include <memory>
 #include <utility>
 
+#include "core/runner/due/canceled_backlog.h"
 #include "core/state/features.h"
 #include "core/state/machine.h"
 #include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
 #include "lib/base/assert.h"
 #include "lib/base/error_detail.h"
 #include "lib/base/run_on_worker.h"
@@ -44,13 +46,46 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
                state::OnResponseTo<state::CancelRuns> done)
       : services_(std::move(services)), command_(std::move(command)), done_(std::move(done)) {}
 
+  void start() { services_.propose_miss ? find_backlog() : propose_batch(); }
+
+ private:
+  static constexpr int kBacklogAttemptsLimit = 20;
+  static constexpr int kDequeueBatchesLimit = 1'000;
+
+  void find_backlog() {
+    if (++backlog_attempts_ > kBacklogAttemptsLimit)
+      return fail_midway("the job keeps launching its overdue times");
+    const auto find = [&store = services_.store, zone = services_.server_zone, uid = command_.uid(),
+                       now = model::get_time(command_.dequeue_at())] {
+      return runner::plan_backlog_cancellation(store.reader(), uid, zone, now);
+    };
+    const auto then =
+        [self = shared_from_this()](const Result<std::optional<store::MissCommand>>& miss) {
+          if (!miss) return self->done_(fail(miss.error()));
+          *miss ? self->cancel_backlog(**miss) : self->propose_batch();
+        };
+    if (!run_on_worker(services_.workers, services_.loop, find, then))
+      fail_midway("all worker threads are busy");
+  }
+
+  void cancel_backlog(const store::MissCommand& miss) {
+    const auto then = [self = shared_from_this(),
+                       count = miss.count()](const Result<std::string>& outcome) {
+      // The first of the times has been launched in the meantime.
+      if (!outcome && outcome.error().code == ErrorCode::Conflict) return self->find_backlog();
+      if (!outcome) return self->done_(fail(outcome.error()));
+      self->canceled_ += count;
+      self->propose_batch();
+    };
+    services_.propose_miss(miss, then);
+  }
+
   void propose_batch() {
     services_.propose(command_, [self = shared_from_this()](const Result<std::string>& outcome) {
       self->on_batch(outcome);
     });
   }
 
- private:
   void on_batch(const Result<std::string>& outcome) {
     if (!outcome && canceled_ == 0) return done_(fail(outcome.error()));
     // The remaining runs have finished in the meantime.
@@ -58,12 +93,22 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
     if (!outcome) return fail_midway(outcome.error().message);
     store::CancelRunsAnswer answer;
     if (!answer.ParseFromString(*outcome)) return fail_midway("the response cannot be decoded");
-    canceled_ += answer.count();
+    canceled_ += answer.count() + answer.dequeued();
+    if (answer.is_dequeuing()) return continue_dequeuing();
+    command_.clear_dequeue_at();
     // A command always cancels a single run on all of its nodes.
     if (answer.count() < state::kRunsCanceledAtOnce || command_.group() != 0)
       return done_(canceled_);
     command_.set_after_group(answer.next_group());
     command_.until_group() == 0 ? find_remaining() : propose_batch();
+  }
+
+  void continue_dequeuing() {
+    if (++dequeue_batches_ == kDequeueBatchesLimit) return fail_midway("too many runs are queued");
+    // The run index tells the canceled steps apart by their times.
+    model::set_time(command_.mutable_dequeue_at(),
+                    model::get_time(command_.dequeue_at()) + milliseconds(1));
+    propose_batch();
   }
 
   void find_remaining() {
@@ -105,6 +150,8 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
   store::CancelRunsCommand command_;
   const state::OnResponseTo<state::CancelRuns> done_;
   std::uint32_t canceled_ = 0;
+  int backlog_attempts_ = 0;
+  int dequeue_batches_ = 0;
 };
 
 }  // namespace
@@ -112,8 +159,7 @@ class Cancellation : public std::enable_shared_from_this<Cancellation> {
 void cancel_in_batches(CancellationServices services, store::CancelRunsCommand command,
                        state::OnResponseTo<state::CancelRuns> done) {
   DK_ASSERT(command.after_group() == 0 && command.until_group() == 0);
-  std::make_shared<Cancellation>(std::move(services), std::move(command), std::move(done))
-      ->propose_batch();
+  std::make_shared<Cancellation>(std::move(services), std::move(command), std::move(done))->start();
 }
 
 }  // namespace dkron::leader

@@ -11,6 +11,7 @@
 
 #include "core/state/request.h"
 #include "lib/base/task_loop.h"
+#include "lib/base/time_zone.h"
 #include "storage/store/store.h"
 #include "store.pb.h"
 
@@ -22,6 +23,9 @@ struct CancellationServices {
   const store::Store& store;
   // Responds with the payload of the outcome. A refusal by the state machine is an error.
   std::function<void(const store::CancelRunsCommand&, state::OnWritten)> propose;
+  // Set if the job's overdue times are to be canceled too.
+  std::function<void(const store::MissCommand&, state::OnWritten)> propose_miss{};
+  TimeZone server_zone = TimeZone::utc();
 };
 
 // `command` has no range of groups yet.

@@ -239,8 +239,18 @@ void LeaderControl::execute(state::CancelRuns request,
             std::move(written));
   };
   const runner::Services& runner = services_.runner;
-  cancel_in_batches({runner.loop, runner.workers, runner.store, propose_batch}, std::move(command),
-                    std::move(done));
+  CancellationServices services{runner.loop, runner.workers,    runner.store, propose_batch,
+                                {},          runner.server_zone};
+  const Instant now = runner.clock.wall();
+  // A queued run has neither a group nor a node.
+  if (command.group() == 0 && command.node().empty()) set_time(command.mutable_dequeue_at(), now);
+  if (state::JobSummary summary; command.has_dequeue_at() && runner.index.find(job.uid, &summary) &&
+                                 !summary.next.is_zero() && summary.next <= now) {
+    services.propose_miss = [this](const store::MissCommand& miss, state::OnWritten written) {
+      propose(state::make_command(state::Kind::Miss, miss), std::move(written));
+    };
+  }
+  cancel_in_batches(std::move(services), std::move(command), std::move(done));
 }
 
 void LeaderControl::execute(const state::RunJob& request, OnRun done) {

@@ -236,5 +236,13 @@ export const REASON_TABLE: Record<string, ReasonRow> = {
     marksJob: true,
     mayHaveRun: false,
   },
+  "cancelled": {
+    title: "Canceled while queued",
+    sentence: "it was canceled while it was queued",
+    awaited: "",
+    advice: "",
+    marksJob: false,
+    mayHaveRun: false,
+  },
 };
 // End of the generated table.

@@ -83,7 +83,7 @@ RunSummary summarize_times(std::uint64_t uid, const std::string& job, const stor
       row.reason() == store::LedgerRow::BLOCKED || row.reason() == store::LedgerRow::PARENT_LOST;
   const bool is_canceled = row.reason() == store::LedgerRow::CANCELED;
   summary.set_outcome(is_blocked                                  ? RunSummary::BLOCKED
-                      : is_canceled                               ? RunSummary::CANCELED
+                      : is_cancellation(row.reason())             ? RunSummary::CANCELED
                       : may_have_run(row.reason())                ? RunSummary::UNKNOWN
                       : row.outcome() == store::LedgerRow::MISSED ? RunSummary::MISSED
                                                                   : RunSummary::SKIPPED);

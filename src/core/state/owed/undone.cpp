@@ -96,7 +96,7 @@ OwedEntry undone_times(const LedgerRow& row) {
     entry.set_kind(is_pair ? OwedEntry::TIMES : OwedEntry::UNLISTED);
     if (is_pair) entry.set_interval_ns(entry.last() - entry.first());
   }
-  entry.set_cause(row.reason() == LedgerRow::CANCELED ? OwedEntry::CANCELED : OwedEntry::MISSED);
+  entry.set_cause(is_cancellation(row.reason()) ? OwedEntry::CANCELED : OwedEntry::MISSED);
   entry.set_reason(row.reason());
   entry.set_blocked_by_job(row.blocked_by_job());
   entry.set_is_lost(may_have_run(row.reason()));

@@ -1,6 +1,7 @@
 #include "core/state/pipelines/pipeline_rows.h"
 
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 
@@ -92,8 +93,7 @@ store::PipelineStep skipped_step(const std::string& job, store::LedgerRow::Reaso
   store::PipelineStep step;
   step.set_job(job);
   step.set_reason(reason);
-  step.set_outcome(reason == store::LedgerRow::CANCELED ? RunSummary::CANCELED
-                                                        : RunSummary::SKIPPED);
+  step.set_outcome(is_cancellation(reason) ? RunSummary::CANCELED : RunSummary::SKIPPED);
   return step;
 }
 

@@ -114,6 +114,10 @@ Result<void> cancel_backfill_steps(Txn& txn, const store::CancelRunsCommand& com
 Result<void> cancel_open_step(Txn& txn, const store::PipelineRun& run,
                               const store::PipelineStep& step, Instant now);
 
+// apply_dequeue.cpp
+Result<void> cancel_queued_runs(Txn& txn, std::uint64_t uid, Instant now,
+                                store::CancelRunsAnswer* answer);
+
 // invariants.cpp
 Result<void> check_pipelines(InvariantCheck& check);
 Result<void> check_pipelines_of_job(InvariantCheck& check, const FoundJob& job);

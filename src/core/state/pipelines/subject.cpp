@@ -98,6 +98,7 @@ Subject pipelines_subject() {
                    .run_ended = end_step,
                    .result_corrected = correct_pipeline,
                    .times_recorded = block_below_missed_time,
+                   .queue_canceled = cancel_queued_runs,
                    .backfill_canceled = cancel_backfill_steps,
                    .backfill_started_at_step = begin_backfill_at_step};
   subject.check_job = check_pipelines_of_job;

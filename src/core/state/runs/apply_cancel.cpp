@@ -6,6 +6,8 @@
 #include "core/state/features.h"
 #include "core/state/machine.h"
 #include "core/state/runs/rules.h"
+#include "core/state/start/facts.h"
+#include "core/state/subject.h"
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
 #include "storage/store/keys.h"
@@ -95,11 +97,19 @@ Result<void> cancel_retry(Txn& txn, const store::CancelRunsCommand& command,
 
 Result<Outcome> apply_cancel_runs(Txn& txn, const store::CancelRunsCommand& command) {
   txn.result_time() = model::get_time(command.now());
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  // The queue comes first, because the end of a run starts the next one.
+  store::CancelRunsAnswer queued;
+  if (version >= kDequeueVersion && command.has_dequeue_at())
+    DK_TRY(call_hooks(&Hooks::queue_canceled, txn, command.uid(),
+                      model::get_time(command.dequeue_at()), &queued));
+  if (queued.is_dequeuing()) return accept(queued);
   DK_ASSIGN(auto found, txn.find_job(command.uid()));
   if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
   auto& [definition, state] = *found;
-  DK_ASSIGN(const auto answer, cancel_groups(txn, command, false, definition, &state));
-  if (answer.count() == 0) {
+  DK_ASSIGN(auto answer, cancel_groups(txn, command, false, definition, &state));
+  answer.set_dequeued(queued.dequeued());
+  if (answer.count() == 0 && answer.dequeued() == 0) {
     return refuse(ErrorCode::Conflict,
                   "job " + definition.name() + " has no matching run in progress");
   }

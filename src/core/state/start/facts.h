@@ -19,6 +19,8 @@ inline constexpr std::uint32_t kWaitingJobRunsLimit = 5'000;
 inline constexpr ClusterVersion kExcusedWaitsVersion = 11;
 // A step of the clock no longer changes the order of a queue; see ticket_of().
 inline constexpr ClusterVersion kQueueOrderVersion = 11;
+// Canceling the runs of a job ends its queued runs too.
+inline constexpr ClusterVersion kDequeueVersion = 11;
 
 enum class RunKind : std::uint8_t {
   Scheduled,

@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+#include "core/runner/due/canceled_backlog.h"
+#include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "lib/base/assert.h"
 #include "lib/base/error_detail.h"
@@ -40,15 +42,34 @@ Result<void> check_filters(const Exchange& exchange) {
   return fail(ErrorCode::InvalidArgument, "specify a filter, or all=true to cancel every run");
 }
 
-// Of the jobs that are meant, those with a run under way.
+Result<bool> has_queued_runs(const state::JobIndex& index, const store::Reader& reader,
+                             std::uint64_t uid, Instant now) {
+  state::JobSummary job;
+  if (!index.find(uid, &job)) return false;
+  if (job.is_queued) return true;
+  if (job.next.is_zero() || job.next > now) return false;
+  DK_ASSIGN(const auto backlog,
+            runner::plan_backlog_cancellation(reader, uid, TimeZone::local(), now));
+  return backlog.has_value();
+}
+
+// Of the jobs that are meant, those with a run that is in progress or queued.
 Result<std::set<std::string>> find_busy(const Exchange& exchange, const state::JobIndex& index,
                                         const store::Reader& reader, Instant now) {
   DK_TRY(check_filters(exchange));
   DK_ASSIGN(const auto meant, find_jobs(exchange, index, reader, now, auth::Capability::Cancel));
-  DK_ASSIGN(const auto busy, state::find_busy_jobs(reader, exchange.query("node")));
+  const std::string_view node = exchange.query("node");
+  DK_ASSIGN(auto busy, state::find_busy_jobs(reader, node));
+  if (node.empty()) {
+    DK_ASSIGN(const auto triggers, state::list_messages<store::FollowUp>(reader, "f/"));
+    for (const store::FollowUp& trigger : triggers)
+      busy.insert(trigger.children().begin(), trigger.children().end());
+  }
   std::set<std::string> found;
   for (const state::JobRef& job : meant.jobs) {
-    if (busy.contains(job.name)) found.insert(job.name);
+    DK_ASSIGN(const bool is_queued,
+              node.empty() ? has_queued_runs(index, reader, job.uid, now) : false);
+    if (is_queued || busy.contains(job.name)) found.insert(job.name);
   }
   return found;
 }
@@ -123,8 +144,8 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
 };
 
 Reply cancel_matching(const Services& services, const ExchangePtr& exchange) {
-  DK_ASSIGN(auto jobs,
-            find_busy(*exchange, services.index, services.store.reader(), services.clock.wall()));
+  DK_ASSIGN(auto jobs, find_busy(*exchange, services.index, *services.store.snapshot(),
+                                 services.clock.wall()));
   add_warning_header(exchange, find_filter_faults(*exchange, services.store.reader(),
                                                   {"node", "all", "by", "pretty"}));
   const auto cancel = std::make_shared<BulkCancel>(services, exchange, std::move(jobs));
