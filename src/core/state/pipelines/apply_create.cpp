@@ -16,6 +16,7 @@ namespace {
 
 constexpr ClusterVersion kChildlessCopiesVersion = 11;
 constexpr ClusterVersion kManualPipelinesVersion = 11;
+constexpr ClusterVersion kUnreachableStepsVersion = 11;
 // The times that come due while a backlog passes through the pipeline wait with it. This bounds
 // them, so that a step which is slower than the schedule does not fall ever further behind.
 constexpr std::uint32_t kOnTimeRunsPerCaughtUpRun = 4;
@@ -63,6 +64,7 @@ Result<Pipeline> new_pipeline(Txn& txn, const store::JobDefinition& definition,
   if (version >= kInputOriginsVersion)
     *run.mutable_origins() = find_input_origins(definition, root);
   run.set_is_manual(version >= kManualPipelinesVersion && root.kind() == store::OpenGroup::MANUAL);
+  run.set_skips_unreachable(version >= kUnreachableStepsVersion);
   if (!root.lacks_inputs()) add_defaults(definition, &root);
   if (root.has_inputs()) *run.mutable_inputs() = root.inputs();
   if (root.step().has_scheduled_at()) *run.mutable_scheduled_at() = root.step().scheduled_at();

@@ -138,6 +138,11 @@ PipelineGraph::PipelineGraph(store::PipelineGraph row)
     links_[id].is_cleanup =
         is_finally(id) ||
         std::ranges::all_of(step.parents(), [this](StepId parent) { return is_cleanup(parent); });
+    const auto reached = std::ranges::count_if(
+        step.parents(), [this](StepId parent) { return is_reachable(parent); });
+    links_[id].is_reachable = step.needs_any()
+                                  ? reached > 0
+                                  : reached == step.parents_size() && step.outside_parent().empty();
   }
 }
 

@@ -40,6 +40,8 @@ class PipelineGraph {
   bool is_finally(StepId id) const;
   // Whether it is a `finally` step, or only follows such steps. A cancellation spares it.
   bool is_cleanup(StepId id) const { return links_[id].is_cleanup; }
+  // False if it needs a parent that is not below the root, directly or through the steps above it.
+  bool is_reachable(StepId id) const { return links_[id].is_reachable; }
   // Whether it can run several times: once for each run of a parent.
   bool is_repeating(StepId id) const { return links_[id].is_repeating; }
   // Whether it runs after a parent's run that ended in this way.
@@ -52,6 +54,7 @@ class PipelineGraph {
     std::vector<StepId> children;
     bool is_cleanup = false;
     bool is_repeating = false;
+    bool is_reachable = true;
   };
 
   store::PipelineGraph row_;

@@ -225,6 +225,8 @@ StepPhase Pipeline::judge_by_parent(StepId id, StepId parent) const {
 Result<Pipeline::Verdict> Pipeline::judge(StepId id) const {
   const PipelineGraph::Step& node = graph()[id];
   if (!node.needs_any() && !node.outside_parent().empty()) return Verdict{StepPhase::NotNeeded};
+  if (run_.skips_unreachable() && graph().is_finally(id) && !graph().is_reachable(id))
+    return Verdict{StepPhase::NotNeeded};
   DK_ASSIGN(const auto ignored, ignored_parents(id));
   const int direction = node.needs_any() && !graph().is_finally(id) ? 1 : -1;
   std::optional<Verdict> verdict;
