@@ -42,7 +42,8 @@ void SlotQueue::load(const state::OpenWork& work) {
   for (const store::OpenGroup& run : work.groups) {
     for (const store::Target& target : run.targets()) {
       if (target.phase() == store::Target::OPEN)
-        slots_.take({run.uid(), run.group(), target.node()}, target.attempt(), target.pool());
+        slots_.take({run.uid(), run.group(), target.node()}, target.attempt(), target.pool(),
+                    run.kind() == store::OpenGroup::BACKFILL);
     }
   }
 }
@@ -83,7 +84,8 @@ void SlotQueue::apply(const state::WaitEnded& change) {
 }
 
 void SlotQueue::apply(const state::AttemptOpened& change) {
-  slots_.take({change.job->uid, change.group, change.node}, change.attempt, change.pool);
+  slots_.take({change.job->uid, change.group, change.node}, change.attempt, change.pool,
+              change.origin.cause == model::RunOrigin::Cause::Backfill);
 }
 
 void SlotQueue::apply(const state::AttemptFinished& change) {
@@ -222,7 +224,7 @@ Instant SlotQueue::waits_since(const std::string& pool) const {
 }
 
 // A pause or a hold is no reason to fail, so the limit counts from its end. What a new leader takes
-// over gets some time to start.
+// over gets some time to start. Backfill runs do not fail for waiting for each other.
 void SlotQueue::drop_expired() {
   if (scheduler_.has_pause()) return;
   const Instant now = services_.clock.wall();
@@ -230,6 +232,7 @@ void SlotQueue::drop_expired() {
   std::vector<const Waiter*> expired;
   for (const auto& [name, pool] : waiting_.pools()) {
     if (pools_[name].limits.has_pause()) continue;
+    if (slots_.has_backfill(name)) pools_[name].backfilled_at = now;
     const Instant resumed_at = waits_since(name);
     const Instant cutoff = now - state::max_wait_of(pools_[name].limits);
     for (const Waiter* waiter : pool.by_age) {
@@ -238,7 +241,8 @@ void SlotQueue::drop_expired() {
         break;
       const bool was_held = waiter->run->kind() == store::OpenGroup::BACKFILL &&
                             waiter->job->facts.released_at > cutoff;
-      if (!waiter->awaits_release && !was_held) expired.push_back(waiter);
+      const bool follows_backfill = waiter->yields && pools_[name].backfilled_at > cutoff;
+      if (!waiter->awaits_release && !was_held && !follows_backfill) expired.push_back(waiter);
     }
   }
   for (const Waiter* waiter : expired) {
@@ -377,6 +381,7 @@ bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
   const Reason reason = last_obstacle(waiter);
   pool.last_start = reason == store::LedgerRow::NONE ? now : std::max(due, now - kRateSlack);
   pool.last_turn = ++turns_;
+  if (waiter.yields) pool.backfilled_at = services_.clock.wall();
   slots_.take({waiter.run->uid(), waiter.run->group(), node}, SlotTable::kReserved, name);
   batch_.push_back(end_wait(waiter, reason));
   batch_.back().set_chosen_node(node);

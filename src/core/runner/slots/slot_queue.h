@@ -58,7 +58,8 @@ class SlotQueue {
     store::Pool limits;
     std::optional<Duration> last_start;  // Steady time, on the grid of its rate.
     std::uint64_t last_turn = 0;
-    Instant full_at{};  // When it last kept an attempt from starting.
+    Instant full_at{};        // When it last kept an attempt from starting.
+    Instant backfilled_at{};  // When a backfill run was last seen with one of its slots.
   };
   struct FreedSlot {
     SlotKey key;

@@ -2,10 +2,12 @@
 
 namespace dkron::runner {
 
-void SlotTable::take(const SlotKey& key, std::uint32_t attempt, const std::string& pool) {
+void SlotTable::take(const SlotKey& key, std::uint32_t attempt, const std::string& pool,
+                     bool is_backfill) {
   auto next = slots_.lower_bound(key);
   if (next != slots_.end() && next->first == key) next = erase(next);
-  slots_.emplace_hint(next, key, Slot{attempt, pool});
+  slots_.emplace_hint(next, key, Slot{attempt, pool, is_backfill});
+  if (is_backfill) ++backfills_[pool];
   ++pools_[pool];
   ++nodes_[std::get<2>(key)];
 }
@@ -32,6 +34,8 @@ SlotTable::Slots::iterator SlotTable::erase(Slots::iterator slot) {
   const std::string& node = std::get<2>(slot->first);
   if (--nodes_[node] == 0) nodes_.erase(node);
   if (--pools_[slot->second.pool] == 0) pools_.erase(slot->second.pool);
+  if (slot->second.is_backfill && --backfills_[slot->second.pool] == 0)
+    backfills_.erase(slot->second.pool);
   return slots_.erase(slot);
 }
 

@@ -11,6 +11,7 @@
 #include "core/runner/backfill_gap.h"
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/definitions/job_rows.h"
 #include "core/state/needs/judge.h"
 #include "core/state/views.h"
 #include "domain/model/calendars/dates.h"
@@ -248,11 +249,29 @@ Reply submit_backfill(const Services& services, const ExchangePtr& exchange,
       });
 }
 
+// It names the root if there is only one, and the caller may read it.
+Reply refuse_step_backfill(const store::Reader& reader, const auth::Grant& grant,
+                           const std::string& step) {
+  DK_ASSIGN(const auto above, state::with_ancestors(reader, {step}));
+  std::vector<std::string> roots;
+  for (const std::string& name : above) {
+    DK_ASSIGN(const auto job, state::find_job_definition(reader, name));
+    if (job && !job->is_child()) roots.push_back(name);
+  }
+  const bool is_known = roots.size() == 1 && grant.allows(auth::Capability::Read, roots.front());
+  return invalid("job " + step +
+                 " runs after its parent and has no scheduled times. To repeat it and the steps "
+                 "below it, run `dkron job backfill " +
+                 (is_known ? roots.front() : "ROOT") + " --from-step " + step +
+                 "` with the same range");
+}
+
 // On a worker thread.
 Reply preview_or_submit_backfill(const Services& services, const ExchangePtr& exchange,
                                  const model::Job& job, const BackfillBody& body, bool is_leader) {
   const auto reader = services.store.snapshot();
   const Instant now = services.clock.wall();
+  if (job.is_child()) return refuse_step_backfill(*reader, exchange->grant(), job.name);
   DK_ASSIGN(const auto request, resolve_backfill_dates(body, job, is_leader, now));
   exchange->audit().detail = (body.is_dry_run ? "dry run " : "") + describe_range(request);
   if (body.is_dry_run) exchange->audit().set_changed(false);
@@ -280,7 +299,8 @@ Reply start_backfill(const Services& services, const ExchangePtr& exchange) {
     DK_TRY(cluster::check_cluster_version(
         {state::kPipelineGraphVersion, "a backfill that starts at a step"},
         services.cluster.versions()));
-  } else if (!body.is_dry_run && !body.from_day && !body.to_day) {
+  } else if (!body.is_dry_run && !body.from_day && !body.to_day &&
+             !has_parent(services.index, exchange->parameter(0))) {
     return submit_backfill(services, exchange, body.request, {});
   }
   const bool is_leader = services.control.is_leader();
