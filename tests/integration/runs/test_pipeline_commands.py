@@ -151,10 +151,12 @@ class Commands(PipelineTest):
         run = self.latest("export")["id"]
         self.assertRegex(self.dkron("job run tidy --wait", 1).stderr,
                          f"warning: .*no values.*dkron pipeline resume tidy {run}")
-        self.assertIn("no values", self.dkron("pipeline resume tidy --dry-run").stderr)
+        self.assertIn(f"{run} would resume from tidy", self.dkron("pipeline resume tidy --dry-run").stdout)
+        self.assertIn("no values", self.dkron(f"pipeline resume tidy {self.latest('tidy')['id']} --dry-run").stderr)
         self.gate.touch()
         self.dkron(f"job replay tidy {run}")
         self.dkron("pipeline show export --wait")
+        self.dkron("pipeline resume tidy", 1)
         self.dkron("pipeline resume export", 1)
         self.assertEqual(self.ran(), ["export", "tidy b17", "tidy", "tidy b17", "report b17"])
 

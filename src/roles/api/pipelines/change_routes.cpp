@@ -11,6 +11,7 @@
 #include "roles/api/pipelines/mark_request.h"
 #include "roles/api/pipelines/needed_values.h"
 #include "roles/api/pipelines/routes.h"
+#include "roles/api/pipelines/run_to_resume.h"
 #include "roles/api/pipelines/step_starts.h"
 #include "roles/api/warnings.h"
 
@@ -21,6 +22,7 @@ struct PipelineRequest {
   bool is_dry_run = false;
   state::ResumeRequest resume{};
   state::Requirement requirement{};
+  bool is_cancel = false;
 };
 
 template <class Command>
@@ -61,7 +63,7 @@ Result<PipelineRequest> read_cancel_request(const Exchange& exchange) {
   DK_ASSIGN(const auto fields, read_body_fields(exchange.request(), {"dry_run"}));
   DK_ASSIGN(const bool is_dry_run, bool_field(fields, "dry_run"));
   return PipelineRequest{
-      is_dry_run, {}, {state::kPipelineGraphVersion, "canceling a pipeline run"}};
+      is_dry_run, {}, {state::kPipelineGraphVersion, "canceling a pipeline run"}, true};
 }
 
 // For the audit log, which does not get the values.
@@ -155,7 +157,10 @@ Reply plan_and_submit(const Services& services, const ExchangePtr& exchange,
                       const PipelineRequest& request) {
   const auto reader = services.store.snapshot();
   DK_ASSIGN(const auto run,
-            require_pipeline_run(*reader, exchange->parameter(0), exchange->parameter(1)));
+            exchange->parameter(1) == "latest" && !request.is_cancel
+                ? choose_run_to_resume(*reader, exchange->parameter(0), request.resume,
+                                       services.clock.wall())
+                : require_pipeline_run(*reader, exchange->parameter(0), exchange->parameter(1)));
   DK_ASSIGN(const auto view, PipelineView::read(*reader, exchange->grant().principal(), run, 0));
   exchange->audit().detail = (request.is_dry_run ? "dry run for pipeline run " : "pipeline run ") +
                              view.id() + describe_resume(request.resume);
