@@ -42,6 +42,8 @@ SchedulerFacts facts_of(const store::SchedulerState& scheduler, Instant now) {
   SchedulerFacts facts{.is_paused = scheduler.has_pause(),
                        .skipped_until = skip_limit(scheduler, now),
                        .takeover_until = takeover_limit(scheduler, now)};
+  if (!scheduler.past().empty() && model::get_time(scheduler.past().rbegin()->until()) <= now)
+    facts.resumed_at = model::get_time(scheduler.past().rbegin()->until());
   if (scheduler.pause().holds_all())
     facts.recovery_pause_since = model::get_time(scheduler.pause().since());
   const auto* pause =

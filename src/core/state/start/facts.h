@@ -21,6 +21,8 @@ inline constexpr ClusterVersion kExcusedWaitsVersion = 11;
 inline constexpr ClusterVersion kQueueOrderVersion = 11;
 // Canceling the runs of a job ends its queued runs too.
 inline constexpr ClusterVersion kDequeueVersion = 11;
+// The times of a pause queue for their concurrency key.
+inline constexpr ClusterVersion kQueuedAfterPauseVersion = 11;
 
 enum class RunKind : std::uint8_t {
   Scheduled,
@@ -72,6 +74,7 @@ struct SchedulerFacts {
   Instant takeover_until{};  // See takeover_limit().
   // Set if a resume has moved that limit to the end of this pause.
   std::optional<Instant> unreported_pause_since{};
+  Instant resumed_at{};  // The end of the latest pause, unless that is in the future.
 };
 SchedulerFacts facts_of(const store::SchedulerState& scheduler, Instant now);
 

@@ -137,12 +137,21 @@ bool has_own_run(const StartFacts& facts, const StartRequest& run) {
          (policy == Concurrency::Forbid || policy == Concurrency::Replace);
 }
 
+// A resume makes jobs due together that their schedules keep apart. A catch-up waits in any case.
+bool meets_rival_after_pause(const StartFacts& facts, const StartRequest& run,
+                             const Holder& holder) {
+  const bool has_time = run.kind == RunKind::Scheduled || run.kind == RunKind::Queued;
+  return facts.version >= kQueuedAfterPauseVersion && has_time && !run.is_catching_up &&
+         !holder.job_name.empty() && run.time < facts.scheduler.resumed_at;
+}
+
 // A backfill must not cost a regular run, nor may a run that has not even started, so a run queues
 // behind those even with `forbid`.
 bool may_queue(const StartFacts& facts, const StartRequest& run) {
   const auto holder = find_holder(facts, run);
   return holder && !facts.job.has_queued_run &&
-         (facts.job.concurrency == Concurrency::Queue || holder->is_backfill || holder->group == 0);
+         (facts.job.concurrency == Concurrency::Queue || holder->is_backfill ||
+          holder->group == 0 || meets_rival_after_pause(facts, run, *holder));
 }
 
 bool is_excluded(const StartFacts& facts, const StartRequest& run) {
