@@ -84,7 +84,9 @@ void Triggers::on_change(const state::SchedulerChanged& change) {
   ++scheduler_changes_;
   if (change.state.revision() != scheduler_revision_) awake_since_ = services_.clock.steady();
   scheduler_revision_ = change.state.revision();
-  if (!change.state.has_pause()) wake([](const Deferred&) { return true; });
+  if (change.state.has_pause()) return;
+  wake([](const Deferred&) { return true; });
+  wake_lines(lines_.list(std::nullopt));
 }
 
 void Triggers::on_change(const state::JobChanged& change) {
@@ -98,6 +100,7 @@ void Triggers::on_change(const state::PipelineChanged& change) {
     return one.follow_up.root().group() == change.group ||
            one.follow_up.queued_root().group() == change.group;
   });
+  start(lines_.take_run(change.group), [] {});
 }
 
 Result<void> Triggers::read(const store::Reader& reader, Instant now, Pending* trigger) {
@@ -118,6 +121,7 @@ Result<void> Triggers::read(const store::Reader& reader, Instant now, Pending* t
               state::read_start_facts(reader, job->definition, job->state, asked.request));
     trigger->job = model::to_job(job->definition, job->state);
     trigger->kind = asked.request.kind;
+    trigger->is_behind_earlier_run = asked.request.is_behind_earlier_run;
     trigger->due_at = find_due_time(asked);
     trigger->verdict = state::may_start(facts, asked.request);
     if (asked.pipeline) trigger->weight = weight_of_step(*asked.pipeline);
@@ -145,7 +149,13 @@ void Triggers::start_round(std::vector<Pending> triggers, Task done) {
     return shared;
   };
   const auto launch_all = [this, round](const std::shared_ptr<std::vector<Pending>>& all) {
-    for (const Pending& trigger : *all) launch(round, trigger);
+    std::vector<StepLines::Id> moved;
+    for (const Pending& trigger : *all) {
+      launch(round, trigger);
+      if (trigger.line && lines_.end_read(*trigger.line) && trigger.is_read)
+        moved.push_back(*trigger.line);
+    }
+    wake_lines(moved);
     round->answer();
   };
   if (term_.read(read_all, launch_all)) return;
@@ -164,6 +174,13 @@ void Triggers::launch(const std::shared_ptr<Round>& round, const Pending& trigge
   const std::string lock = lock_of(*trigger.job);
   const bool is_backfill = trigger.kind == state::RunKind::BackfillStep;
   if (trigger.verdict.action == Action::Wait) {
+    // A cancellation since the read has not found it in the line.
+    if (trigger.is_behind_earlier_run && trigger.verdict.reason == store::LedgerRow::CONCURRENCY &&
+        round->scheduler_changes == scheduler_changes_) {
+      lines_.add({lock, trigger.job->name, trigger.follow_up.root().uid(), is_backfill},
+                 trigger.follow_up);
+      return poll_later();
+    }
     if (trigger.verdict.reason != store::LedgerRow::PAUSED)
       return defer({trigger.follow_up, false, lock});
     // A backfill can be canceled during the pause, and the pause can have ended since the read.
@@ -288,11 +305,26 @@ void Triggers::defer(Deferred trigger) {
   if (!trigger.lock.empty()) ++locks_[trigger.lock];
   const bool is_polled = !trigger.awaits_resume;
   deferred_.push_back(std::move(trigger));
-  if (!is_polled || std::exchange(is_polling_, true)) return;
+  if (is_polled) poll_later();
+}
+
+void Triggers::poll_later() {
+  if (std::exchange(is_polling_, true)) return;
   term_.after(kPollInterval, [this] {
     is_polling_ = false;
     wake([](const Deferred& deferred) { return !deferred.awaits_resume; });
+    wake_lines(lines_.list(std::nullopt));
+    if (!lines_.empty()) poll_later();
   });
+}
+
+void Triggers::wake_lines(const std::vector<StepLines::Id>& ids) {
+  std::vector<Pending> woken;
+  for (const StepLines::Id& id : ids) {
+    if (auto first = lines_.begin_read(id))
+      woken.push_back({.follow_up = std::move(*first), .line = id});
+  }
+  start_round(std::move(woken), [] {});
 }
 
 void Triggers::wake(const std::function<bool(const Deferred&)>& matches) {
@@ -311,6 +343,7 @@ void Triggers::wake(const std::function<bool(const Deferred&)>& matches) {
 
 // Turns start one after another, so only the oldest is read again. Its ticket is the negated group.
 void Triggers::wake_rivals(const std::string& lock) {
+  if (!lines_.empty()) wake_lines(lines_.list(lock));
   if (!locks_.contains(lock)) return;
   std::int64_t first_turn = INT64_MIN;
   for (const Deferred& one : deferred_) {

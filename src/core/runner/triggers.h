@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/runner/due/step_lines.h"
 #include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 #include "core/state/start/policy.h"
@@ -55,6 +56,8 @@ class Triggers {
     state::Verdict verdict{};
     needs::Needs needs{};
     std::size_t weight = 1;  // What its command costs to apply, relative to a plain one.
+    std::optional<StepLines::Id> line{};  // That it was taken from.
+    bool is_behind_earlier_run = false;
     bool is_read = false;
     bool is_gone = false;  // Its row no longer lists it, for example after a cancellation.
   };
@@ -77,6 +80,8 @@ class Triggers {
   raft::Command command_for(const Pending& trigger);
   void defer(Deferred trigger);
   void wake(const std::function<bool(const Deferred&)>& matches);
+  void poll_later();
+  void wake_lines(const std::vector<StepLines::Id>& ids);
   void wake_rivals(const std::string& lock);
 
   const Services& services_;
@@ -85,6 +90,7 @@ class Triggers {
   std::list<Deferred> deferred_;                                  // Oldest first.
   std::map<std::string, std::size_t> locks_;                      // How many of them wait for each.
   std::deque<std::pair<std::shared_ptr<Round>, Pending>> ready_;  // Not yet proposed.
+  StepLines lines_;
   std::size_t proposed_weight_ = 0;
   bool is_proposing_ = false;
   std::uint64_t scheduler_changes_ = 0;

@@ -1,5 +1,6 @@
 #include "core/state/pipelines/pipeline_rows.h"
 
+#include <algorithm>
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
@@ -115,15 +116,15 @@ ActiveRun::Kind kind_of(const store::PipelineRun& run) {
 }
 
 Result<std::vector<ActiveRun>> list_active_runs(const store::Reader& reader,
-                                                const std::string& prefix) {
+                                                const std::string& prefix, std::size_t limit) {
   std::vector<ActiveRun> runs;
-  const auto add = [&runs](std::string_view key, std::string_view value) {
+  const auto add = [&runs, limit](std::string_view key, std::string_view value) {
     key.remove_prefix(kActiveRunRows.size());
     ActiveRun& run = runs.emplace_back();
     run.root.set_uid(store::keys::read_u64(key));
     run.root.set_group(static_cast<std::int64_t>(store::keys::read_u64(key.substr(8))));
     run.kind = static_cast<ActiveRun::Kind>(value.at(0));
-    return runs.size() < model::kActiveRunsLimit;
+    return runs.size() < std::min(limit, model::kActiveRunsLimit);
   };
   DK_TRY(reader.scan(prefix, store::keys::end_of(prefix), add));
   return runs;

@@ -54,8 +54,9 @@ struct ActiveRun {
   Kind kind = Kind::Regular;
 };
 ActiveRun::Kind kind_of(const store::PipelineRun& run);
-// The oldest ones with this prefix, and at most model::kActiveRunsLimit.
+// The oldest ones with this prefix, and at most `limit` or model::kActiveRunsLimit.
 Result<std::vector<ActiveRun>> list_active_runs(const store::Reader& reader,
-                                                const std::string& prefix);
+                                                const std::string& prefix,
+                                                std::size_t limit = SIZE_MAX);
 
 }  // namespace dkron::state

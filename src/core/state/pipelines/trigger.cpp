@@ -13,10 +13,9 @@ namespace {
 
 // Whether an earlier pipeline run is to pass the step first. A run that keeps no order itself
 // yields only to a catch-up that is already waiting there.
-Result<bool> has_earlier_run(const store::Reader& reader, const Pipeline& pipeline,
-                             const std::string& job, bool keeps_order) {
+Result<bool> has_earlier_run_among(const std::vector<ActiveRun>& active, const Pipeline& pipeline,
+                                   const std::string& job, bool keeps_order) {
   const store::PipelineRun& run = pipeline.run();
-  DK_ASSIGN(const auto active, list_active_runs(reader, active_runs_of(run.root().uid())));
   for (auto other = active.rbegin(); other != active.rend(); ++other) {
     if (other->root.group() >= run.root().group() ||
         (other->kind == ActiveRun::Kind::Backfill) != run.is_backfill() ||
@@ -31,6 +30,19 @@ Result<bool> has_earlier_run(const store::Reader& reader, const Pipeline& pipeli
     if (keeps_order && may_come) return true;
   }
   return false;
+}
+
+// In a backlog the oldest runs decide: the run is one of them, or it waits for one of them.
+Result<bool> has_earlier_run(const store::Reader& reader, const Pipeline& pipeline,
+                             const std::string& job, bool keeps_order) {
+  constexpr std::size_t kOldestRuns = 16;
+  const store::Root& root = pipeline.run().root();
+  DK_ASSIGN(const auto oldest, list_active_runs(reader, active_runs_of(root.uid()), kOldestRuns));
+  DK_ASSIGN(const bool is_found, has_earlier_run_among(oldest, pipeline, job, keeps_order));
+  if (is_found || oldest.size() < kOldestRuns || oldest.back().root.group() >= root.group())
+    return is_found;
+  DK_ASSIGN(const auto all, list_active_runs(reader, active_runs_of(root.uid())));
+  return has_earlier_run_among(all, pipeline, job, keeps_order);
 }
 
 Result<void> add_pipeline_facts(const store::Reader& reader, const Pipeline& pipeline, StepId id,
