@@ -7,6 +7,7 @@
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "roles/api/history/waiting_steps.h"
 #include "roles/api/jobs/job_troubles.h"
 #include "roles/api/runs/ledger_entries.h"
 
@@ -76,6 +77,9 @@ Result<std::vector<store::RunSummary>> list_due_times(const store::Reader& reade
     DK_ASSIGN(const auto job,
               state::read_message<store::JobState>(reader, store::keys::state(uid)));
     if (job.is_queued()) DK_TRY(add_queued_time(reader, job, job.name(), query.now, &times));
+    if (!job.has_queued_root()) continue;
+    DK_ASSIGN(auto step, summarize_queued_step(reader, job, query.now));
+    times.push_back(std::move(step));
   }
   DK_ASSIGN(const auto turns, state::list_messages<store::FollowUp>(reader, "f/"));
   for (const store::FollowUp& turn : turns) {
@@ -84,6 +88,8 @@ Result<std::vector<store::RunSummary>> list_due_times(const store::Reader& reade
     if (!query.filter || query.filter(probe))
       DK_TRY(add_queued_time(reader, turn, turn.job_name(), query.now, &times));
   }
+  DK_ASSIGN(const auto steps, list_waiting_steps(reader, index, turns, query));
+  times.insert(times.end(), steps.begin(), steps.end());
   return times;
 }
 

@@ -259,6 +259,12 @@ Result<std::string> PipelineView::cause_of(const PipelineStep& step) const {
   return causes_.of_finished_run(step.uid(), step.group());
 }
 
+Result<bool> PipelineView::is_still_running(const PipelineStep& step) const {
+  if (!state::may_have_run(step)) return false;
+  DK_ASSIGN(const auto reopened, reader_.get(store::keys::group(step.uid(), step.group())));
+  return reopened.has_value();
+}
+
 Result<std::string> PipelineView::find_cause() const {
   const store::PipelineRun& run = pipeline_.run();
   if (state::has_succeeded(run)) return "";

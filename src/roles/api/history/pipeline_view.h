@@ -47,6 +47,8 @@ class PipelineView {
   std::string describe(const store::PipelineStep& step) const;
   // "exit code 1: no such table", or "HTTP 500" for a success. It may be empty.
   Result<std::string> cause_of(const store::PipelineStep& step) const;
+  // Whether it was recorded as lost, but its node has returned and is still running it.
+  Result<bool> is_still_running(const store::PipelineStep& step) const;
   // "step load failed". Empty if no step is unsuccessful.
   Result<std::string> find_cause() const;
   // Why the plan leaves steps out: at most 20 sentences.

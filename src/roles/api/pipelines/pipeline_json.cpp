@@ -248,7 +248,8 @@ Result<std::string> pipeline_run_json(const store::Reader& reader, const auth::P
   for (state::StepId id = 0; id < view.steps().size(); ++id) {
     steps.push_back(pipeline_step_json(view, id, is_full));
     DK_ASSIGN(const auto cause, is_full ? view.cause_of(view.steps()[id]) : std::string());
-    steps.back().field_if_set("cause", cause);
+    DK_ASSIGN(const bool is_running, view.is_still_running(view.steps()[id]));
+    steps.back().field_if_set("cause", cause).field_if_set("still_running", is_running);
   }
   if (is_full) {
     DK_ASSIGN(const std::string changes, step_changes_json(view, &steps));

@@ -87,13 +87,15 @@ Result<std::string> explain_step(const store::Reader& reader, const auth::Princi
   const store::PipelineStep* step = view.find(job);
   if (step == nullptr) return std::string();
   DK_ASSIGN(const auto cause, view.cause_of(*step));
+  DK_ASSIGN(const bool is_running, view.is_still_running(*step));
   const std::string verb = step->group() != 0
                                ? "was launched as run " + std::to_string(step->group()) + ": "
                            : step->outcome() == store::RunSummary::WAITING ? "is "
                                                                            : "was ";
   return "In pipeline run " + std::to_string(run.root().group()) + " of " +
          view.name_of(run.job()) + " (" + format_rfc3339(explained_time(run)) + "), it " + verb +
-         view.describe(*step) + (cause.empty() ? "." : " (" + cause + ").");
+         view.describe(*step) + (cause.empty() ? "." : " (" + cause + ").") +
+         (is_running ? " Its node has returned, and is still running it." : "");
 }
 
 Result<std::string> explain_by_parents(const store::Reader& reader, const auth::Principal& caller,

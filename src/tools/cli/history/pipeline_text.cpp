@@ -21,6 +21,16 @@ constexpr std::size_t kTreeIndentLimit = 48;
 constexpr std::string_view kOwnFailures[] = {"failed",  "partially_failed", "cancelled",
                                              "skipped", "missed",           "unknown"};
 
+// Programs get the outcome that was recorded when the node was lost.
+bool is_shown_as_running(const json::object& step) {
+  return is_true(step, "still_running") && prints_to_terminal();
+}
+
+std::string step_outcome_cell(const json::object& step) {
+  return is_shown_as_running(step) ? "running (its node was lost, and has returned)"
+                                   : text_of(step, "text");
+}
+
 std::string step_counts_text(const json::object& run) {
   std::map<std::string, std::int64_t> counts;
   if (const json::value* given = run.if_contains("counts"); given && given->is_object()) {
@@ -30,6 +40,12 @@ std::string step_counts_text(const json::object& run) {
     for (const json::value& step : array_in(run, "steps")) {
       if (step.is_object()) ++counts[text_of(step.get_object(), "outcome")];
     }
+  }
+  for (const json::value& step : array_in(run, "steps")) {
+    if (!step.is_object() || !is_shown_as_running(step.get_object())) continue;
+    const std::string recorded = text_of(step.get_object(), "outcome");
+    if (--counts[recorded] == 0) counts.erase(recorded);
+    ++counts["running"];
   }
   return joined(counts, ", ",
                 [](const auto& count) { return std::to_string(count.second) + " " + count.first; });
@@ -65,14 +81,15 @@ constexpr Column kPipelineColumns[] = {
     {"STATUS", "runs/0/status", text_or_dash},
     {"STEPS", "runs/0/counts", latest_steps_cell},
     {"NOTE", "runs/0/cause failed_pipeline_run", pipeline_note_cell}};
-constexpr Column kPipelineRunColumns[] = {{"RUN", "id"},
-                                          {"ROOT", "job"},
-                                          {"SCHEDULED", "scheduled_at", time_of},
-                                          {"STARTED", "started_at", time_of},
-                                          {"STATUS", "status"},
-                                          {"STEPS", "counts steps/0/outcome", step_counts_text}};
+constexpr Column kPipelineRunColumns[] = {
+    {"RUN", "id"},
+    {"ROOT", "job"},
+    {"SCHEDULED", "scheduled_at", time_of},
+    {"STARTED", "started_at", time_of},
+    {"STATUS", "status"},
+    {"STEPS", "counts steps/0/outcome steps/0/still_running", step_counts_text}};
 constexpr Column kStepColumns[] = {{"STEP", "+label"},
-                                   {"OUTCOME", "text"},
+                                   {"OUTCOME", "text still_running", step_outcome_cell},
                                    {"DURATION", "started_at finished_at", elapsed_text},
                                    {"RUN", "run_id", text_or_dash},
                                    {"VALUES", "values", pairs_or_dash}};

@@ -19,6 +19,7 @@
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/output/columns.h"
+#include "tools/cli/runs/unfinished_runs.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
@@ -51,6 +52,9 @@ Result<JobNames> find_running_jobs(const Flags& flags) {
   for (const json::value& execution : executions) {
     if (execution.is_object()) names.insert(text_of(execution.get_object(), "job_name"));
   }
+  if (!shows_text(flags)) return names;
+  for (const json::object& run : fetch_runs_for_terminal(client_of(flags), "running"))
+    names.insert(text_of(run, "job"));
   return names;
 }
 
@@ -64,6 +68,8 @@ JobNames find_waiting_jobs(const Flags& flags) {
   for (const json::value& attempt : attempts) {
     if (attempt.is_object()) names.insert(text_of(attempt.get_object(), "job_name"));
   }
+  for (const json::object& run : fetch_runs_for_terminal(client_of(flags), "waiting"))
+    names.insert(text_of(run, "job"));
   return names;
 }
 

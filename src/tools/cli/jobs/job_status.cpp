@@ -13,6 +13,7 @@
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/output/columns.h"
+#include "tools/cli/runs/unfinished_runs.h"
 #include "tools/cli/time_text.h"
 
 namespace dkron::cli {
@@ -97,6 +98,7 @@ std::string job_status_text(const json::object& status, Instant now) {
       add_status_line(&text, "Deadline:", deadline_summary(deadline.get_object()));
   }
   add_waiting_lines(&text, status, now);
+  add_status_line(&text, "Queued:", text_of(status, "+queued"));
   if (const json::object* last = status.at("last_execution").if_object())
     add_status_line(&text, "Last attempt:", describe_attempt(*last, now));
   add_status_line(&text, "Last success:", status_time(job, "last_success", now));
@@ -117,6 +119,20 @@ bool is_waiting_for_node(const ApiClient& client, const std::string& name) {
   const auto rows = array_from(client.call("GET", job_path(name) + "/ledger?_start=0&_end=1"));
   return rows && !rows->empty() && rows->front().is_object() &&
          text_of(rows->front().get_object(), "outcome") == "waiting";
+}
+
+// Neither a queued run nor one that pauses before a retry has an unfinished execution.
+json::object with_unfinished_runs(const ApiClient& client, const std::string& name,
+                                  json::object status) {
+  auto waiting = fetch_runs_for_terminal(client, "waiting", name);
+  if (!waiting.empty() && text_of(status, "state") == "idle") status["state"] = "waiting";
+  if (!fetch_runs_for_terminal(client, "running", name).empty()) status["state"] = "running";
+  std::erase_if(waiting, [](const json::object& run) { return !text_of(run, "run_id").empty(); });
+  std::uint64_t count = 0;
+  for (const json::object& run : waiting) count += whole_number(text_of(run, "count")).value_or(1);
+  if (count > 0)
+    status["+queued"] = count_text(count, "run") + ", " + text_of(waiting.back(), "cause");
+  return status;
 }
 
 Result<Reply> show_job_status(const Flags& flags) {
@@ -162,7 +178,9 @@ Result<Reply> show_job_status(const Flags& flags) {
   if (job.contains("finish_by")) {
     DK_ASSIGN(status["deadlines"], array_from(client.call("GET", job_path(name) + "/deadlines")));
   }
-  return Reply{.data = status, .text = job_status_text(status, system_clock().wall())};
+  return Reply{
+      .data = status,
+      .text = job_status_text(with_unfinished_runs(client, name, status), system_clock().wall())};
 }
 
 // Objects with the fields job and time.

@@ -51,7 +51,15 @@ std::string ledger_count_cell(const json::object& row) {
 
 std::string ledger_outcome_cell(const json::object& row) {
   if (row.contains("dismissed_by")) return "dismissed";
-  return is_true(row, "may_have_run") ? "may have run" : text_of(row, "outcome");
+  if (is_true(row, "may_have_run")) return "may have run";
+  // People see the outcomes of `dkron runs`.
+  if (prints_to_terminal() && text_of(row, "group").empty()) {
+    const std::string reason = text_of(row, "reason");
+    if (reason == "queued" || text_of(row, "outcome") == "pending") return "waiting";
+    if (reason == "blocked" || reason == "parent lost") return "blocked";
+    if (reason == "cancelled" || reason == "pipeline cancelled") return "cancelled";
+  }
+  return text_of(row, "outcome");
 }
 
 std::string ledger_result_cell(const json::object& row) {
@@ -67,7 +75,7 @@ constexpr Column kLedgerColumns[] = {
     {"SCHEDULED", "scheduled_at", time_of},
     {"UNTIL", "until scheduled_at", ledger_until_cell},
     {"COUNT", "count count_is_minimum", ledger_count_cell},
-    {"OUTCOME", "outcome dismissed_by may_have_run", ledger_outcome_cell},
+    {"OUTCOME", "outcome dismissed_by may_have_run group reason", ledger_outcome_cell},
     {"RESULT", "result http_error", ledger_result_cell},
     {"RUN", "group", text_or_dash},
     {"REASON", "reason late_seconds wait/reason wait/seconds outage", ledger_reason_cell}};
