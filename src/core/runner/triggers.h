@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/runner/due/step_lines.h"
 #include "core/runner/engine/term.h"
 #include "core/runner/services.h"
 #include "core/state/start/policy.h"
@@ -55,7 +56,10 @@ class Triggers {
     state::Verdict verdict{};
     needs::Needs needs{};
     std::size_t weight = 1;  // What its command costs to apply, relative to a plain one.
+    std::optional<StepLines::Id> line{};  // That it was taken from.
+    bool is_behind_earlier_run = false;
     bool is_read = false;
+    bool is_gone = false;  // Its row no longer lists it, for example after a cancellation.
   };
   struct Deferred {
     store::FollowUp follow_up;
@@ -67,6 +71,7 @@ class Triggers {
   static Result<void> read(const store::Reader& reader, Instant now, Pending* trigger);
   void start_round(std::vector<Pending> triggers, Task done);
   void launch(const std::shared_ptr<Round>& round, const Pending& trigger);
+  void forget(const Pending& trigger);
   bool lacks_node(const Pending& trigger) const;
   bool expects_nodes(const Pending& trigger) const;
   bool waits_for_node(const Pending& trigger);
@@ -75,6 +80,8 @@ class Triggers {
   raft::Command command_for(const Pending& trigger);
   void defer(Deferred trigger);
   void wake(const std::function<bool(const Deferred&)>& matches);
+  void poll_later();
+  void wake_lines(const std::vector<StepLines::Id>& ids);
   void wake_rivals(const std::string& lock);
 
   const Services& services_;
@@ -83,6 +90,7 @@ class Triggers {
   std::list<Deferred> deferred_;                                  // Oldest first.
   std::map<std::string, std::size_t> locks_;                      // How many of them wait for each.
   std::deque<std::pair<std::shared_ptr<Round>, Pending>> ready_;  // Not yet proposed.
+  StepLines lines_;
   std::size_t proposed_weight_ = 0;
   bool is_proposing_ = false;
   std::uint64_t scheduler_changes_ = 0;

@@ -99,9 +99,10 @@ struct Hooks {
   // A user has marked the job's step in the pipeline run as done. `time` is its scheduled time.
   Result<void> (*step_marked)(Txn& txn, std::uint64_t uid, const store::Root& root, Instant time,
                               Instant now) = nullptr;
-  // Sets `objection` if the execution must not be replayed now.
-  Result<void> (*replay_requested)(Txn& txn, const FoundJob& job, const std::string& execution_id,
-                                   std::string* objection) = nullptr;
+  // Sets `refusal` if the execution must not be replayed now.
+  Result<void> (*replay_requested)(Txn& txn, const FoundJob& job,
+                                   const store::ManualRunCommand& command,
+                                   raft::Outcome* refusal) = nullptr;
   // The caller then stores the job's state and the run.
   Result<void> (*run_opening)(Txn& txn, const store::JobDefinition& definition,
                               store::JobState* state, store::OpenGroup* run) = nullptr;
@@ -126,6 +127,9 @@ struct Hooks {
   // A time of a backfill gets no run, because its needs were not met.
   Result<void> (*backfill_time_skipped)(Txn& txn, const store::Backfill& backfill,
                                         Instant time) = nullptr;
+  // Ends queued runs of the job, and counts them in `answer`.
+  Result<void> (*queue_canceled)(Txn& txn, std::uint64_t uid, Instant now,
+                                 store::CancelRunsAnswer* answer) = nullptr;
   Result<void> (*backfill_canceled)(Txn& txn, const store::CancelRunsCommand& cancel) = nullptr;
   // A time of a backfill has been launched without a run of its own job.
   Result<void> (*backfill_started_at_step)(Txn& txn, const store::Backfill& backfill,

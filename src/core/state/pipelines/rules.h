@@ -100,8 +100,8 @@ Result<void> prepare_resume_pipeline(const PrepareContext& context,
                                      store::ResumePipelineCommand* command);
 Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineCommand& command);
 // A replay that could not continue its pipeline run would leave the same steps for a resume.
-Result<void> check_replay(Txn& txn, const FoundJob& job, const std::string& execution_id,
-                          std::string* objection);
+Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunCommand& command,
+                          Outcome* refusal);
 // Resumes the run from one step that a replay or the lost servers start. Returns whether it could.
 Result<bool> resume_with_run(Txn& txn, StepId id, const store::OpenGroup& run, Pipeline* pipeline);
 
@@ -113,6 +113,10 @@ Result<void> cancel_backfill_steps(Txn& txn, const store::CancelRunsCommand& com
 // Cancels the job's runs in a canceled pipeline run. The leader withdraws its triggers.
 Result<void> cancel_open_step(Txn& txn, const store::PipelineRun& run,
                               const store::PipelineStep& step, Instant now);
+
+// apply_dequeue.cpp
+Result<void> cancel_queued_runs(Txn& txn, std::uint64_t uid, Instant now,
+                                store::CancelRunsAnswer* answer);
 
 // invariants.cpp
 Result<void> check_pipelines(InvariantCheck& check);
