@@ -257,6 +257,8 @@ dkron_integration_test(guards TIMEOUT 180 CORES 0.4 SECONDS 10 SOURCES domain/au
 dkron_integration_test(health TIMEOUT 180 CORES 0.5 SECONDS 30 SOURCES coordination/cluster/health agent/health)
 dkron_integration_test(attention TIMEOUT 120 CORES 0.2 SECONDS 20
   SOURCES roles/api/attention coordination/cluster/outages core/state/cluster)
+dkron_integration_test(owed TIMEOUT 120 CORES 0.5 SECONDS 25
+  SOURCES core/state/owed core/runner/owed roles/api/owed roles/api/attention tools/cli/owed)
 dkron_integration_test(status TIMEOUT 120 CORES 0.2 SECONDS 15 SMOKE
   SOURCES coordination/cluster/health agent/health roles/api/cluster tools/cli/cluster)
 dkron_integration_test(simulate TIMEOUT 120 CORES 0.3 SECONDS 12 SOURCES tools/simulate core/scheduler)
@@ -309,6 +311,9 @@ foreach(part RANGE 1 5)
   dkron_soak_test(life_kill.${part} life_kill ARGUMENTS --rounds 200)
   dkron_soak_test(mixed.${part} mixed)
   dkron_soak_test(outage.${part} outage ARGUMENTS --rounds 40)
+endforeach()
+foreach(part RANGE 1 20)
+  dkron_soak_test(owed.${part} owed_operator)
 endforeach()
 dkron_soak_test(recovery_kill recovery_kill ARGUMENTS --all)
 dkron_soak_test(newer_backup newer_backup ENVIRONMENT SILENT_STORE=1)

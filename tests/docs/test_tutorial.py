@@ -36,7 +36,6 @@ CONDITIONS = {
     "the cluster is healthy": prints("dkron status", r"Status: +healthy.*tolerance: +1"),
     "two ticks are missed": has_missed_two_ticks,
     "the loss is noticed": prints("dkron status", r"server2 +failed.*server3 +failed"),
-    "the ticks have run": lambda demo: http("GET", demo.urls[0] + "/v1/jobs/tick/backfill").json["status"] != "running",
 }
 
 

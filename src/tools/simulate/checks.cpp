@@ -14,7 +14,7 @@ struct Check::JobCondition {
 };
 
 Result<Check> Check::parse(std::string_view text) {
-  static constexpr std::array<JobCondition, 8> kConditions{{
+  static constexpr std::array<JobCondition, 9> kConditions{{
       {"overlap", "runs are skipped by overlap",
        [](const JobReport& job) { return job.counts.overlaps > 0; }},
       {"missed", "scheduled times are missed",
@@ -23,6 +23,8 @@ Result<Check> Check::parse(std::string_view text) {
        [](const JobReport& job) { return job.counts.cancelled > 0; }},
       {"dropped", "runs are dropped while they wait for a slot",
        [](const JobReport& job) { return job.counts.dropped > 0; }},
+      {"owed", "scheduled times become owed",
+       [](const JobReport& job) { return job.counts.owed > 0; }},
       {"deadline", "deadlines are missed",
        [](const JobReport& job) { return job.missed_deadlines.count > 0; }},
       {"dst", "a clock change skips or repeats a run",
@@ -49,8 +51,9 @@ Result<Check> Check::parse(std::string_view text) {
     check.peak_limit_ = go::parse_int(text.substr(kPeak.size())).value_or(-1);
     if (check.peak_limit_ >= 0) return check;
   }
-  return invalid("unknown condition " + go::quote(text) +
-                 "; use overlap, missed, cancelled, dropped, deadline, dst, never, idle or peak=N");
+  return invalid(
+      "unknown condition " + go::quote(text) +
+      "; use overlap, missed, cancelled, dropped, owed, deadline, dst, never, idle or peak=N");
 }
 
 std::optional<std::string> Check::find_failure(const Scenario& scenario,

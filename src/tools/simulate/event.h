@@ -16,6 +16,7 @@ struct Event {
     Cancelled,
     Waited,  // For a slot, as long as `wait`.
     Dropped,
+    Owed,    // As many further times as `row` counts.
     Stopped  // The job was deleted or disabled.
   };
   Kind kind = Kind::Decided;

@@ -41,6 +41,7 @@ struct Counts {
   std::uint64_t missed = 0;     // Because of an outage.
   std::uint64_t waited = 0;     // For a slot, whether they got one or not.
   std::uint64_t dropped = 0;    // Their wait ended without a start.
+  std::uint64_t owed = 0;       // Only of a job of which each time must succeed.
   Duration longest_wait{0};
   friend bool operator==(const Counts&, const Counts&) = default;
 };

@@ -63,6 +63,7 @@ Result<void> Tally::add(const Event& event) {
       report_.total.longest_wait = std::max(report_.total.longest_wait, event.wait);
       break;
     case Event::Kind::Dropped: ++job.counts.dropped; break;
+    case Event::Kind::Owed: job.counts.owed += event.row.count; break;
     case Event::Kind::Stopped: job.stopped_at = now_; break;
   }
   return {};
@@ -102,8 +103,9 @@ Report Tally::finish() {
   measure_peaks();
   for (JobReport& job : report_.jobs) {
     job.ledger = arrange_ledger(std::move(job.ledger));
-    for (const auto count : {&Counts::runs, &Counts::late, &Counts::cancelled, &Counts::overlaps,
-                             &Counts::skipped, &Counts::missed, &Counts::waited, &Counts::dropped})
+    for (const auto count :
+         {&Counts::runs, &Counts::late, &Counts::cancelled, &Counts::overlaps, &Counts::skipped,
+          &Counts::missed, &Counts::waited, &Counts::dropped, &Counts::owed})
       report_.total.*count += job.counts.*count;
   }
   return std::move(report_);

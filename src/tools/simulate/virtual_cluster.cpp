@@ -9,6 +9,7 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/commands.h"
 #include "core/state/features.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/pools/pools.h"
 #include "core/state/start/need_status.h"
@@ -419,6 +420,12 @@ void VirtualCluster::publish(const state::Change& change) {
     index_.apply(*changed);
     ClusterJob& job = jobs_[changed->summary.uid - 1];
     job.next = changed->summary.next;
+    if (const std::uint64_t owed = changed->summary.owed.total();
+        owed > job.owed && !changed->summary.has_unlisted_owed &&
+        state::must_each_succeed(model::to_definition(job.job))) {
+      record(Event::Kind::Owed, changed->summary.uid);
+      events_.back().row.count = owed - std::exchange(job.owed, owed);
+    }
     if (changed->definition_changed) ++generation_;
     if (changed->definition_changed && changed->summary.disabled && !job.job.disabled)
       record(Event::Kind::Stopped, changed->summary.uid);

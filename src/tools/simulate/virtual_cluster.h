@@ -38,6 +38,7 @@ struct ClusterJob {
   std::optional<cron::Schedule> schedule{};  // Absent for a child.
   Instant next{};                            // Its oldest scheduled time without an outcome.
   MissedDeadlines missed_deadlines{};
+  std::uint64_t owed = 0;  // The times that events have reported so far.
 };
 
 // Whether a job of a live cluster has a hold that has not ended by `time`.

@@ -31,8 +31,9 @@ STATUSES = {"job diff": (0, 1), "pipeline show": (0, 1), "status": (0, 1), "regi
 
 FIRST = ["job create", "job edit", "job run", "calendar set", "pool apply", "secret set", "context add",
          "snapshot save", "tls ca create", "tls cert create", "keys install", "keys use", "job backfill"]
-LAST = ["job cancel", "pipeline resume", "pipeline mark", "pipeline cancel", "job delete", "calendar delete",
-        "pool delete", "secret delete", "context delete", "snapshot restore", "raft transfer-leadership"]
+LAST = ["job cancel", "pipeline resume", "pipeline mark", "pipeline cancel", "owed mark", "job delete",
+        "calendar delete", "pool delete", "secret delete", "context delete", "snapshot restore",
+        "raft transfer-leadership"]
 OUTAGE = ["leave", "raft remove-peer", "recover", "recover diff", "recover merge", "recover forget", "recover rejoin",
           "recover inspect", "recover plan", "recover apply"]
 SECURED = ["init", "agent", "acl bootstrap", "acl policy apply", "acl policy list", "acl policy info",
@@ -136,6 +137,10 @@ class HelpExamples(unittest.TestCase):
     def before_pipeline_mark(self):
         eventually(lambda: self.data("pipeline show export")["status"] == "failed", "the step has failed again")
         self.make_endless("send")
+
+    def before_owed_mark(self):
+        self.shell("dkron owed dismiss export")
+        self.shell("dkron job backfill export --from 2020-01-02 --to 2020-01-02 --include-dependents --wait", (1,))
 
     def before_leave(self):
         self.demo.type("kill agent1")

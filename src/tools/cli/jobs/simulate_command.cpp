@@ -51,7 +51,7 @@ constexpr std::array kSimulateOptions{
            "(repeatable; replaces the nodes of the cluster)"},
     Option{"fail-on", Type::Strings, "",
            "Exit with status 1 on any of: overlap, missed, cancelled, dropped, dst, never,\n"
-           "idle, deadline, peak=N (repeatable, or separated by commas)"},
+           "idle, owed, deadline, peak=N (repeatable, or separated by commas)"},
     Option{"ledger", Type::Strings, "",
            "Show the outcome of each scheduled time of this job, or of all with *\n(repeatable)"},
     Option{"server-timezone", Type::String, "Local",

@@ -108,7 +108,8 @@ void add_count_fields(const simulate::Counts& counts, const simulate::Peak& peak
                   {"cancelled", counts.cancelled},
                   {"waited", counts.waited},
                   {"longest_wait", format_duration(counts.longest_wait)},
-                  {"dropped", counts.dropped}});
+                  {"dropped", counts.dropped},
+                  {"owed", counts.owed}});
 }
 
 json::array simulated_ledger_json(const simulate::Scenario& scenario,
@@ -173,6 +174,7 @@ std::string simulation_text(const SimulationResult& result) {
   TableRows ledger;
   TableRows waits;
   TableRows deadlines;
+  TableRows owed;
   TableRows nodes;
   for (const auto& [name, node] : result.report.nodes)
     nodes.push_back({name, std::to_string(node.runs), std::to_string(node.peak)});
@@ -195,6 +197,7 @@ std::string simulation_text(const SimulationResult& result) {
                            std::to_string(missed.count), exact_time(missed.scheduled_at),
                            with_shown_times(missed.cause)});
     }
+    if (found.counts.owed > 0) owed.push_back({name, std::to_string(found.counts.owed)});
     if (found.idleness) idle.push_back({name, with_shown_times(found.idleness->text)});
     if (!found.stopped_at.is_zero()) stopped.push_back({name, exact_time(found.stopped_at)});
     for (const simulate::LedgerRow& row : found.ledger)
@@ -208,6 +211,7 @@ std::string simulation_text(const SimulationResult& result) {
                       waits) +
          titled_table("Deadlines in danger", {"JOB", "FINISH BY", "MISSED", "EXAMPLE", "CAUSE"},
                       deadlines) +
+         titled_table("Owed work", {"JOB", "TIMES"}, owed) +
          titled_table("Nodes", {"NODE", "RUNS", "PEAK"}, nodes) +
          titled_table("Daylight saving time",
                       {"JOB", "LOCAL TIME", "ZONE", "TIMES", "LOST", "EFFECT"}, changes) +

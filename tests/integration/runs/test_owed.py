@@ -1,0 +1,219 @@
+"""The list of owed work, and the commands that finish, mark and dismiss it. Jobs note their work in a file."""
+
+import datetime
+import json
+import time
+
+import cases
+from cluster import ClusterTest
+from harness import ServerTest, eventually, run_dkron, soon
+from owed_jobs import Work, stamp
+from secured import Secured
+
+DAILY = {"schedule": "0 0 2 * * *", "timezone": "UTC", "starts_at": "2100-01-01T00:00:00Z"}
+
+
+def day(number):
+    return (datetime.date(2020, 1, 1) + datetime.timedelta(number)).isoformat() + "T02:00:00Z"
+
+
+class Owed(ServerTest):
+    def setUp(self):
+        self.node = self.server().start()
+        self.work = Work(self.node.directory)
+
+    def dkron(self, *arguments, status=0):
+        result = run_dkron(*arguments, "--api-addr", self.node.address, stdin="")
+        self.assertEqual(result.returncode, status, result.stdout + result.stderr)
+        return result.stdout + result.stderr
+
+    def add(self, name, **fields):
+        self.work.add(self.node, name, **fields)
+
+    def add_pipeline(self, **fields):
+        self.add("export", **fields)
+        self.add("pdf", parent_job="export")
+        self.add("send", parent_job="pdf")
+
+    def attention(self):
+        return self.node.get("/v1/attention")
+
+    def wait_owed(self, times):
+        eventually(lambda: self.attention()["owed"]["times"] == times, f"{times} times are owed")
+
+    def wait_green(self):
+        eventually(lambda: self.attention()["headline"] == "No jobs need attention", "nothing needs attention")
+
+    def follow_advice(self):
+        for group in self.attention()["owed"]["groups"]:
+            for command in group["commands"]:
+                self.assertIn(f"`dkron {' '.join(command)}`", group["next_step"])
+                self.dkron(*command)
+
+    def backfill(self, name, days, *flags):
+        self.dkron("job", "backfill", name, "--from", day(0), "--to", day(days - 1), *flags)
+        eventually(lambda: self.node.get(f"/v1/jobs/{name}/backfill")["status"] != "running", "the backfill ends", 90)
+
+    def test_the_advice_repeats_a_failed_run_with_its_time(self):
+        self.work.fail("load")
+        self.add("load", schedule=soon(2), must_succeed="each")
+        self.wait_owed(1)
+        status = self.dkron("status", "--fail-on", "owed", status=1)
+        self.assertIn("1 scheduled time is owed", status)
+        self.assertIn("exit code 1: broken", status)
+        self.assertNotIn("job run", status + self.dkron("status", "-o", "json"))
+        self.assertRegex(self.node.call("GET", "/metrics").text, r'dkron_owed_times\{cause="failed"\} 1')
+        entry, = json.loads(self.dkron("owed", "load", "-o", "json"))
+        self.assertIn("Still owed", self.dkron("owed", "finish", "load", "--wait", status=1))
+        self.work.repair()
+        self.follow_advice()
+        self.wait_green()
+        self.assertIn("Nothing to finish", self.dkron("owed", "finish", "load"))
+        self.assertEqual(self.work.done(), self.work.expected(["load"], [entry["last"]]))
+        self.dkron("status", "--fail-on", "owed")
+
+    def test_the_times_of_an_outage_are_one_group_and_run_with_their_steps(self):
+        first = int(time.time()) + 5
+        period = {"schedule": "* * * * * *", "starts_at": stamp(first), "expires_at": stamp(first + 3),
+                  "missed_runs": {"policy": "skip"}, "must_succeed": "each"}
+        self.add_pipeline(**period)
+        self.add("plain", **period)
+        self.node.kill()
+        eventually(lambda: time.time() > first + 10, "the times are missed")
+        self.node.start()
+        self.wait_owed(8)
+        group, = eventually(lambda: [one for one in self.attention()["owed"]["groups"]
+                                     if "outage" in one and one["times"] == 8 and one["commands"]], "one group")
+        self.assertEqual(group["title"], "8 times of 2 jobs")
+        self.assertNotIn("pipeline resume", self.dkron("status", "-o", "json"))
+        self.follow_advice()
+        self.dkron("owed", "finish", "--all", "--wait")
+        self.wait_green()
+        times = [stamp(first + offset) for offset in range(4)]
+        self.assertEqual(self.work.done(), self.work.expected(["export", "pdf", "send", "plain"], times))
+
+    def test_successes_do_not_evict_the_failed_days_of_a_backfill(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("pdf", day(1))
+        self.work.fail("pdf", day(128))
+        self.backfill("export", 130, "--include-dependents", "--parallel=4")
+        page = self.node.get("/v1/owed?limit=1")
+        rest = self.node.get(f"/v1/owed?limit=1&after={page['next']}")
+        self.assertEqual([(one["last"], one["step"]) for one in page["entries"] + rest["entries"]],
+                         [(day(1), "pdf"), (day(128), "pdf")])
+        self.work.repair()
+        self.assertIn("resumes from pdf", self.dkron("owed", "finish", "send", "--dry-run"))
+        self.dkron("owed", "finish", "send", "--wait")
+        self.assertEqual(self.work.done(), self.work.expected(["export", "pdf", "send"], map(day, range(130))))
+        self.wait_green()
+
+    def test_the_advice_names_a_hold_first(self):
+        self.add_pipeline(**DAILY)
+        self.dkron("job", "hold", "pdf", "--reason", "new layout")
+        self.backfill("export", 2, "--include-dependents")
+        self.assertIn("step pdf cannot start", self.dkron("owed", "finish", "export", status=1))
+        self.follow_advice()
+        self.wait_green()
+        self.assertEqual(self.work.done(), self.work.expected(["export", "pdf", "send"], [day(0), day(1)]))
+
+    def test_a_mark_continues_below_a_step_and_a_dismissal_starts_nothing(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("pdf")
+        self.backfill("export", 3, "--include-dependents")
+        self.assertIn("several times", self.dkron("owed", "mark", "pdf", "--reason", "printed", status=1))
+        self.dkron("owed", "mark", "pdf", day(1)[:10], "--reason", "printed")
+        self.wait_owed(2)
+        self.assertIn("--yes", self.dkron("owed", "dismiss", "--all", status=1))
+        self.dkron("owed", "dismiss", "export", "--until", day(0)[:10], "--reason", "a holiday")
+        self.wait_owed(1)
+        self.dkron("owed", "dismiss", "--all", "--yes")
+        self.wait_green()
+        self.assertIn("a holiday", self.dkron("owed", "export", "--closed"))
+        self.assertEqual([line for line in self.work.done() if line[0] != "export"], [("send", day(1), day(1))])
+
+    def test_a_mark_meets_a_need(self):
+        schedule = soon(3)
+        self.work.fail("load")
+        self.add("load", schedule=schedule)
+        self.add("report", schedule=schedule, needs=[{"job": "load", "within": "1h"}])
+        self.wait_owed(1)
+        self.dkron("owed", "mark", "load", "--reason", "loaded manually")
+        self.node.wait_finished("report")
+        self.assertEqual([line[0] for line in self.work.done()], ["report"])
+        self.wait_green()
+
+    def test_a_poller_has_one_entry_until_it_succeeds(self):
+        self.work.fail("poll")
+        self.add("poll", schedule="@every 1s")
+        self.node.wait_finished("poll", 2)
+        entry, = self.node.get("/v1/owed")["entries"]
+        self.assertGreaterEqual(entry["count"], 2)
+        self.work.repair()
+        self.wait_green()
+
+    def test_a_request_waits_in_a_pause_and_needs_consent_after_a_restore(self):
+        self.add("load", **DAILY)
+        self.work.fail("load")
+        self.backfill("load", 2)
+        self.work.repair()
+        self.dkron("scheduler", "pause")
+        self.assertIn("waits for the scheduler", self.dkron("owed", "finish", "load"))
+        self.assertIn("No longer finishing 2 times", self.dkron("owed", "cancel", "load"))
+        self.dkron("scheduler", "resume")
+        snapshot = str(self.node.directory / "owed.snap")
+        self.dkron("snapshot", "save", snapshot)
+        self.dkron("snapshot", "restore", snapshot, "--yes")
+        self.assertIn("--include-may-have-run", self.dkron("owed", "finish", "load", status=1))
+        self.assertEqual(self.work.done(), [])
+        self.follow_advice()
+        self.wait_green()
+        self.assertEqual(self.work.done(), self.work.expected(["load"], [day(0), day(1)]))
+
+    def test_create_chooses_each_and_saving_suggests_it(self):
+        self.assertIn("Must succeed: each", self.dkron(
+            "job", "create", "load", "--schedule=@daily", "printenv", "DKRON_SCHEDULED_AT"))
+        job = self.node.get("/v1/jobs/load")
+        self.assertEqual(job.pop("must_succeed"), "each")
+        self.assertIn("must_succeed", self.node.call("POST", "/v1/jobs", job).headers["X-Dkron-Notice"])
+        self.assertEqual(self.node.call("POST", "/v1/jobs", {**job, "must_succeed": "all"}).status, 400)
+
+    def test_simulate_counts_owed_times(self):
+        self.add("load", schedule="@hourly", concurrency="forbid", must_succeed="each")
+        result = run_dkron("simulate", "--api-addr", self.node.address, "--duration=90m", "--from=2100-01-01T00:30:00Z",
+                           "--to=2100-01-03T00:30:00Z", "--fail-on=owed", "-o", "json")
+        self.assertNotEqual(result.returncode, 0)
+        self.assertEqual(json.loads(result.stdout)["owed"], 24, result.stderr)
+
+    def test_bad_requests_are_refused(self):
+        for body in ({}, {"all": True, "jobs": ["a"]}, {"jobs": "a"}, {"jobs": ["a"] * 101}, {"all": True, "since": "x"},
+                     {"all": True, "until": ""}, {"all": True, "since": day(1), "until": day(0)},
+                     {"all": True, "reason": "a\nb"}, {"all": True, "job": "a"}):
+            self.assertEqual(self.node.call("POST", "/v1/owed/dismiss", body).status, 400, body)
+        for query, status in (("job=none", 404), ("after=x", 400), ("limit=1001", 400), ("jobs=a", 400)):
+            self.assertEqual(self.node.call("GET", "/v1/owed?" + query).status, status, query)
+
+
+class Teams(ClusterTest):
+    def test_a_team_sees_and_changes_only_its_own_work_through_a_follower(self):
+        nodes = self.cluster(servers=2)
+        secured = Secured(nodes)
+        leader = secured.start()
+        server, = (node for node in nodes.servers if node is not leader)
+        admin = secured.admin
+        admin.ok(leader, "POST", "/v1/acl/policies/team", {"job": {"team-*": {"capabilities": ["read", "run"]}}})
+        team = secured.client(leader, policies=["team"])
+        for name in ("team-a", "team-b", "other"):
+            admin.ok(leader, "POST", "/v1/jobs", {"name": name, "schedule": soon(2), "executor": "shell",
+                                                  "executor_config": {"command": "ls /private-output"}})
+        eventually(lambda: len(admin.ok(server, "GET", "/v1/owed?consistent=true")["entries"]) == 3, "all have failed")
+        for path in ("/v1/owed", "/v1/attention"):
+            self.assertNotRegex(json.dumps(team.ok(server, "GET", path)), '"other"|private-output')
+        self.assertEqual(team.call(server, "POST", "/v1/owed/finish", {"jobs": ["other"]}).status, 403)
+        team.ok(server, "POST", "/v1/jobs/team-b/mark", {"reason": "done manually"})
+        self.assertEqual(team.ok(server, "POST", "/v1/owed/dismiss", {"all": True, "reason": "obsolete"})["times"], 1)
+        self.assertEqual([one["job"] for one in admin.ok(server, "GET", "/v1/owed")["entries"]], ["other"])
+        eventually(lambda: "obsolete" in json.dumps(admin.ok(leader, "GET", "/v1/audit")), "the dismissal is audited")
+
+
+if __name__ == "__main__":
+    cases.main()
