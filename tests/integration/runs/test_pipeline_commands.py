@@ -152,7 +152,7 @@ class Commands(PipelineTest):
         self.assertRegex(self.dkron("job run tidy --wait", 1).stderr,
                          f"warning: .*no values.*dkron pipeline resume tidy {run}")
         self.assertIn(f"{run} would resume from tidy", self.dkron("pipeline resume tidy --dry-run").stdout)
-        self.assertIn("no values", self.dkron(f"pipeline resume tidy {self.latest('tidy')['id']} --dry-run").stderr)
+        self.assertIn("no values", self.dkron("pipeline resume tidy --dry-run").stderr)
         self.gate.touch()
         self.dkron(f"job replay tidy {run}")
         self.dkron("pipeline show export --wait")

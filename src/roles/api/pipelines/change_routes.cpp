@@ -156,16 +156,21 @@ template <auto Plan>
 Reply plan_and_submit(const Services& services, const ExchangePtr& exchange,
                       const PipelineRequest& request) {
   const auto reader = services.store.snapshot();
-  DK_ASSIGN(const auto run,
-            exchange->parameter(1) == "latest" && !request.is_cancel
-                ? choose_run_to_resume(*reader, exchange->parameter(0), request.resume,
-                                       services.clock.wall())
-                : require_pipeline_run(*reader, exchange->parameter(0), exchange->parameter(1)));
+  ChosenRun chosen;
+  if (exchange->parameter(1) == "latest" && !request.is_cancel) {
+    DK_ASSIGN(chosen, choose_run_to_resume(*reader, exchange->parameter(0), request.resume,
+                                           services.clock.wall()));
+  } else {
+    DK_ASSIGN(chosen.run,
+              require_pipeline_run(*reader, exchange->parameter(0), exchange->parameter(1)));
+  }
+  const store::PipelineRun& run = chosen.run;
   DK_ASSIGN(const auto view, PipelineView::read(*reader, exchange->grant().principal(), run, 0));
   exchange->audit().detail = (request.is_dry_run ? "dry run for pipeline run " : "pipeline run ") +
                              view.id() + describe_resume(request.resume);
   if (request.is_dry_run) exchange->audit().set_changed(false);
   DK_ASSIGN(auto change, Plan(view, request.resume, services.clock.wall()));
+  if (!chosen.warning.empty()) change.warnings.push_back(chosen.warning);
   *change.command.mutable_root() = run.root();
   auto json = JsonWriter::object();
   json.field("id", view.id()).field("job", view.name_of(run.job())).key("steps").begin_array();

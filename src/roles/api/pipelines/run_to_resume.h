@@ -7,10 +7,15 @@
 
 namespace dkron::api {
 
+struct ChosenRun {
+  store::PipelineRun run;
+  std::string warning{};  // Why it is not the latest one.
+};
+
 // The latest run that includes the job, with two exceptions. A run that began at a step does not
 // hide one that failed or has values. And if nothing is left of the run, a plain resume takes the
 // latest owed run that it can continue.
-Result<store::PipelineRun> choose_run_to_resume(const store::Reader& reader, const std::string& job,
-                                                const state::ResumeRequest& request, Instant now);
+Result<ChosenRun> choose_run_to_resume(const store::Reader& reader, const std::string& job,
+                                       const state::ResumeRequest& request, Instant now);
 
 }  // namespace dkron::api
