@@ -20,7 +20,7 @@ Result<bool> was_stopped_by_hold(const store::Reader& reader, const store::Pipel
                                  const std::string& job) {
   DK_ASSIGN(const auto step,
             state::read_message<store::PipelineStep>(reader, state::step_key(run.root(), job)));
-  if (run.superseded_by() != 0 || !state::is_unsuccessful(step)) return false;
+  if (run.superseded_by() != 0 || run.is_dismissed() || !state::is_unsuccessful(step)) return false;
   if (step.reason() == store::LedgerRow::HELD) return true;
   // A step stays blocked if it is on hold when its parent is marked as done.
   DK_ASSIGN(const auto blocker, state::read_message<store::PipelineStep>(

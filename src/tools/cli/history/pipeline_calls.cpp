@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstdio>
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -46,10 +47,15 @@ void print_step_changes(const json::object& run, std::map<std::string, std::stri
   }
 }
 
-// One of the jobs for each run, by its ID, which puts the oldest first.
-Result<std::map<std::string, std::string>> find_held_runs(const ApiClient& client,
-                                                          const std::vector<std::string>& jobs) {
-  std::map<std::string, std::string> held;
+struct HeldRun {
+  std::string job;   // One of the released jobs.
+  std::string time;  // Under which it is owed.
+  std::string resumes;
+};
+using HeldRuns = std::map<std::string, HeldRun>;  // By ID, which puts the oldest first.
+
+Result<HeldRuns> find_held_runs(const ApiClient& client, const std::vector<std::string>& jobs) {
+  HeldRuns held;
   for (const std::string& job : jobs) {
     DK_ASSIGN(const auto response,
               client.get_list(job_path(job) + "/pipeline-runs?held=true&consistent=true"));
@@ -59,22 +65,47 @@ Result<std::map<std::string, std::string>> find_held_runs(const ApiClient& clien
       // Release 1.1.0 ignores the filter.
       if (run == nullptr || !run->contains("resume_obstacles"))
         return fail(ErrorCode::Unsupported, "the server is too old to list the runs of a hold");
-      held.emplace(text_of(*run, "id"), job);
+      const char* time = text_of(*run, "scheduled_at").empty() ? "started_at" : "scheduled_at";
+      held.emplace(text_of(*run, "id"),
+                   HeldRun{job, text_of(*run, time), text_of(*run, "resumes")});
     }
   }
   return held;
 }
 
-// Waits for as long as only max_active_runs is in the way.
-Result<json::object> resume_within_limit(const ApiClient& client, const PipelineRunRef& run) {
+// Has the leader finish the runs even if this command is interrupted. Each is named by its time,
+// because the step may also be owed for failures. The command still resumes them itself if the
+// cluster is below version 11, or the caller may not run the root.
+void request_finish(const ApiClient& client, HeldRuns::const_iterator first,
+                    HeldRuns::const_iterator end) {
+  for (; first != end; ++first) {
+    const HeldRun& run = first->second;
+    const json::object request{
+        {"jobs", json::array(1, json::value(run.job))}, {"since", run.time}, {"until", run.time}};
+    if (!client.call("POST", "/v1/owed/finish", json::serialize(request))) return;
+  }
+}
+
+// Waits for as long as only max_active_runs is in the way. Returns the steps that have started.
+Result<std::vector<std::string>> resume_within_limit(const ApiClient& client, const std::string& id,
+                                                     const HeldRun& held,
+                                                     const std::function<void()>& on_wait) {
+  const PipelineRunRef run{held.job, id};
+  const auto is_resumed = [&held](const json::object& now) {
+    return text_of(now, "resumes") != held.resumes;
+  };
   for (bool is_first = true;; is_first = false) {
-    DK_ASSIGN(const auto current, poll_pipeline_run(client, run));
-    if (!is_true(current, "can_resume_later")) {
-      auto resumed = change_pipeline_run(client, run, "resume", {});
-      // A scheduled time can take the place first.
-      if (resumed || !is_true(poll_pipeline_run(client, run).value_or(current), "can_resume_later"))
-        return resumed;
+    DK_ASSIGN(auto current, poll_pipeline_run(client, run));
+    if (!is_resumed(current) && !is_true(current, "can_resume_later")) {
+      const auto resumed = change_pipeline_run(client, run, "resume", {});
+      if (resumed) return strings_in(*resumed, "steps");
+      // The leader can resume it first, or a scheduled time can take the place.
+      current = poll_pipeline_run(client, run).value_or(current);
+      if (!is_resumed(current) && !is_true(current, "can_resume_later"))
+        return fail(resumed.error());
     }
+    if (is_resumed(current)) return std::vector<std::string>{held.job};
+    on_wait();
     std::fflush(stdout);
     if (is_first)
       print_notes("note: ",
@@ -83,14 +114,18 @@ Result<json::object> resume_within_limit(const ApiClient& client, const Pipeline
   }
 }
 
-int resume_in_order(const ApiClient& client, const std::map<std::string, std::string>& runs) {
+int resume_in_order(const ApiClient& client, const HeldRuns& runs) {
   int status = 0;
-  for (const auto& [id, job] : runs) {
-    if (const auto run = resume_within_limit(client, {job, id})) {
-      print_line("pipeline run " + id + " resumed from " +
-                 step_names_text(strings_in(*run, "steps")));
+  bool has_waited = false;
+  for (auto next = runs.begin(); next != runs.end(); ++next) {
+    const std::string& id = next->first;
+    const auto on_wait = [&] {
+      if (!std::exchange(has_waited, true)) request_finish(client, next, runs.end());
+    };
+    if (const auto steps = resume_within_limit(client, id, next->second, on_wait)) {
+      print_line("pipeline run " + id + " resumed from " + step_names_text(*steps));
     } else {
-      print_notes("error: cannot resume " + id + ": ", {run.error().message});
+      print_notes("error: cannot resume " + id + ": ", {steps.error().message});
       status = 1;
     }
   }
