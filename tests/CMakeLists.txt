@@ -268,6 +268,10 @@ dkron_integration_test(pipelines TIMEOUT 120 CORES 0.3 SECONDS 15 SMOKE
   SOURCES core/state/pipelines roles/api/pipelines tools/cli/runs)
 dkron_integration_test(pipeline_commands TIMEOUT 120 CORES 0.4 SECONDS 15
   SOURCES core/state/pipelines roles/api/pipelines tools/cli/runs)
+dkron_integration_test(repairs TIMEOUT 180 CORES 0.5 SECONDS 15
+  SOURCES core/state/pipelines roles/api/pipelines roles/api/backfill tools/cli/history)
+dkron_integration_test(queued_runs TIMEOUT 180 CORES 0.5 SECONDS 20
+  SOURCES core/runner core/state/pipelines core/state/start roles/api/history roles/leader)
 dkron_integration_test(values TIMEOUT 120 CORES 0.3 SECONDS 15
   SOURCES core/state/pipelines core/state/runs roles/node extensions/executor)
 dkron_integration_test(step_attention TIMEOUT 120 CORES 0.3 SECONDS 15
