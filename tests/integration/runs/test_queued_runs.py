@@ -114,7 +114,7 @@ class QueuedRuns(PipelineTest):
         eventually(lambda: len(self.runs("", "success")) == 3, "three runs")
 
     def test_a_run_that_pauses_before_a_retry_is_running(self):
-        self.step("flaky", command="false", retries=1, retry_delay="1h")
+        self.step("flaky", command="false", retries=1, retry={"delay": "4m"})
         self.dkron("job run flaky")
         self.s.wait_finished("flaky")
         self.assertEqual(len(self.runs("flaky", "running")), 1)
