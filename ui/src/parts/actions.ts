@@ -34,10 +34,15 @@ export function useActions() {
     return answer;
   };
 
-  /** True when it was done. */
-  const attempt = async (work: () => Promise<{ warning: string } | void>, done: string, failed: string) => {
+  /** True when it was done. `work` gives null if the user went back. */
+  const attempt = async (
+    work: () => Promise<{ warning: string } | null | void>,
+    done: string,
+    failed: string,
+  ) => {
     try {
       const answer = await work();
+      if (answer === null) return false;
       tell(answer?.warning ? `${done} ${answer.warning}` : done);
       return true;
     } catch (error) {
@@ -67,7 +72,8 @@ export function useActions() {
       ),
     replay: (name: string, id: string) =>
       attempt(
-        () => start(name, `/executions/${encodeURIComponent(id)}/replay`),
+        async () =>
+          (await import('../pages/job/replay')).replayAfterAsking(name, id, (path) => start(name, path)),
         `${name} was started again.`,
         `${name} was not started:`,
       ),
