@@ -29,6 +29,9 @@ import { MarkDialog, type MarkTarget } from '../pipelines/mark-dialog';
 import { Changes, Obstacles } from '../pipelines/run-notes';
 import { GraphView } from './graph';
 
+/** A lost step keeps its outcome while its node, which has returned, still runs it. */
+const stepState = (step: Step) => (step.still_running ? 'running' : resultState(step.outcome, step.cause));
+
 const JobLink = ({ name }: { name: string }) =>
   isHidden(name) ? name : <Link to={jobAddress(name)}>{name}</Link>;
 
@@ -189,11 +192,11 @@ function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepNam
             to={pipelineAddress(job, run.id, name)}
             replace
             title={[name, step.text, step.cause].filter(Boolean).join(': ')}
-            className={`state-${resultState(step.outcome, step.cause)}`}
+            className={`state-${stepState(step)}`}
             aria-current={step === chosen || undefined}
             style={style}
           >
-            <StateIcon state={resultState(step.outcome, step.cause)} label={false} />
+            <StateIcon state={stepState(step)} label={false} />
             <span className="two">
               <span>{name}</span>
               <small>
@@ -268,7 +271,7 @@ function Grid({ job, runs, chosen }: { job: string; runs: PipelineRun[]; chosen?
                           tabIndex={-1}
                           title={`${time}: ${step.text}`}
                         >
-                          <StateIcon state={resultState(step.outcome, step.cause)} />
+                          <StateIcon state={stepState(step)} />
                         </Link>
                       )}
                     </td>
