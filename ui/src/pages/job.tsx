@@ -26,12 +26,12 @@ import { HoldNotice } from './job/now';
 import { useJobState } from './jobs/row';
 import { JobOverview } from './job/overview';
 import { RunPage } from './job/run-page';
-import { RunList } from './job/run-list';
 
 const Dependencies = later(async () => ({ default: (await import('./job/dependencies')).Dependencies }));
 const History = later(async () => ({ default: (await import('./job/history')).History }));
 const HoldDialog = later(() => import('./job/hold-dialog'));
 const Pipeline = later(() => import('./job/pipeline'));
+const RunList = later(async () => ({ default: (await import('./job/run-list')).RunList }));
 const JobForm = later(async () => ({ default: (await import('./edit')).JobForm }));
 
 /** Tabs of earlier releases that are now part of Runs. */
