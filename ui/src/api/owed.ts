@@ -2,6 +2,7 @@
 import { useInfiniteQuery } from '@tanstack/react-query';
 import { ApiError, get, isMissing } from './client';
 import { pollInterval } from './live';
+import { useMayOnJob } from './permissions';
 import type { Schemas } from './types';
 
 export type OwedEntry = Schemas['OwedEntry'];
@@ -32,5 +33,8 @@ export function useOwed(job: string) {
       data?.pages[0]?.entries.length ? POLL_MS * data.pages.length : pollInterval(),
   });
   const pages = query.data?.pages ?? [];
-  return { query, entries: pages.flatMap((page) => page.entries), closed: pages[0]?.closed ?? [] };
+  const entries = pages.flatMap((page) => page.entries);
+  // The times of a step belong to its root.
+  const mayChange = [useMayOnJob(job), useMayOnJob(entries[0]?.job ?? job)].every((may) => may('run'));
+  return { query, entries, mayChange, closed: pages[0]?.closed ?? [] };
 }

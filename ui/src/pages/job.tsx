@@ -52,8 +52,8 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   const may = useMayOnJob(job.name);
   const navigate = useNavigate();
   const stopped = useStoppedRun(job);
-  const { entries: owed, query } = useOwed(job.name);
-  const canFinish = query.hasNextPage || owed.some(({ state }) => state === 'owed');
+  const { entries: owed, query, mayChange } = useOwed(job.name);
+  const canFinish = mayChange && (query.hasNextPage || owed.some(({ state }) => state === 'owed'));
   const owesEach = owed.some(({ must_succeed }) => must_succeed === 'each');
   const [isHolding, setHolding] = useState(false);
   const remove = async () => {
@@ -100,7 +100,7 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   return (
     <div className="job-actions">
       {canFinish && (
-        <WriteButton needs={['run', job.name]} className="primary" onClick={() => askFinish(job.name)}>
+        <WriteButton className="primary" onClick={() => askFinish(job.name)}>
           <Icon name="again" size={14} />
           Finish owed work …
         </WriteButton>

@@ -106,9 +106,11 @@ function Declared(props: PartProps & { job: Job; missing: string[]; first?: stri
 function RunDialog({ job, earlier, isPlain, onClose }: Asked & { onClose: () => void }) {
   const actions = useActions();
   const stopped = useStoppedRun(job);
-  const owesEach = useOwed(job.name).entries.some(({ must_succeed }) => must_succeed === 'each');
+  const { entries, mayChange } = useOwed(job.name);
+  const owesEach = entries.some(({ must_succeed }) => must_succeed === 'each');
   const isDiscouraged = isStep(job) || owesEach;
-  const resumed = !owesEach && useMayOnJob(job.name)('run') && isStep(job) && stopped;
+  const canFinish = owesEach && mayChange;
+  const resumed = !canFinish && useMayOnJob(job.name)('run') && isStep(job) && stopped;
   const isDeclared = hasInputs(job);
   const [given, setGiven, forgetGiven] = useKept<RunInputs>(
     `run.${job.name}.${JSON.stringify(earlier ?? '')}`,
@@ -181,9 +183,8 @@ function RunDialog({ job, earlier, isPlain, onClose }: Asked & { onClose: () => 
             <Icon name="play" size={16} />
             {isDiscouraged ? 'Run anyway' : 'Run'}
           </WriteButton>
-          {owesEach && (
+          {canFinish && (
             <WriteButton
-              needs={['run', job.name]}
               className="primary"
               onClick={() => {
                 onClose();

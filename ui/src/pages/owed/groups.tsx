@@ -31,6 +31,12 @@ function JobLinks({ group: { jobs, job_count: count } }: { group: OwedGroup }) {
   );
 }
 
+/** The server's advice, in which the button takes the place of the command that finishes. */
+function NextStep({ text }: { text: string }) {
+  const advice = text.replace(/(run )?`dkron owed finish[^`]*`/i, 'finish it');
+  return advice !== 'finish it' && <small className="soft">Next step: {withCode(advice)}.</small>;
+}
+
 function GroupRow({ group }: { group: OwedGroup }) {
   const { action, request, times } = group;
   const job = group.job_count === 1 ? group.jobs[0]! : '';
@@ -54,7 +60,7 @@ function GroupRow({ group }: { group: OwedGroup }) {
           · {group.cause}
         </small>
         {!job && <JobLinks group={group} />}
-        {action !== 'finish' && <small className="soft">{withCode(group.next_step)}</small>}
+        <NextStep text={group.next_step} />
       </div>
       <div className="owed-actions">
         {action === 'finish' || action === 'dismiss' ? (
@@ -78,7 +84,7 @@ function GroupRow({ group }: { group: OwedGroup }) {
             name={name}
             request={request}
             mark={canMark ? { verb: 'mark', job: group.step ?? job, time: group.last } : undefined}
-            canFinish={false}
+            canFinish={!['finish', 'dismiss', 'wait'].includes(action)}
             canStop={action === 'wait'}
           />
         </Allowed>

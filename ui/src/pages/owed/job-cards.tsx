@@ -56,16 +56,13 @@ function EntryRow({ job, entry }: { job: Job; entry: OwedEntry }) {
 }
 
 export function OwedCard({ job }: { job: Job }) {
-  const { entries, query } = useOwed(job.name);
-  const button = (verb: 'cancel' | 'dismiss', text: string) => (
-    <WriteButton
-      needs={['run', job.name]}
-      className="small"
-      onClick={() => askOwed({ verb, request: { jobs: [job.name] } })}
-    >
-      {text}
-    </WriteButton>
-  );
+  const { entries, query, mayChange } = useOwed(job.name);
+  const button = (verb: 'cancel' | 'dismiss', text: string) =>
+    mayChange && (
+      <WriteButton className="small" onClick={() => askOwed({ verb, request: { jobs: [job.name] } })}>
+        {text}
+      </WriteButton>
+    );
   return (
     <section className="card">
       <header>

@@ -17,7 +17,8 @@ export async function offerHeldRuns(job: string) {
   if (!(await mayOnJob(job, 'run'))) return;
   const listed = await get<PipelineRun[]>(jobPath(job, '/pipeline-runs?held=true&limit=100&consistent=true'));
   // The list of owed work has all such runs, and the leader resumes them in turn.
-  if (listed.length > 0 && (await readOwed({ job, limit: '1' })).entries.length > 0) return askFinish(job);
+  const [owed] = listed.length > 0 ? (await readOwed({ job, limit: '1' })).entries : [];
+  if (owed && (await mayOnJob(owed.job, 'run'))) return askFinish(job);
   const runs = listed.filter(isResumable).reverse();
   const text = (
     <div className="stack">
