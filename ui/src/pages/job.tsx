@@ -26,12 +26,12 @@ import { HoldNotice } from './job/now';
 import { useJobState } from './jobs/row';
 import { JobOverview } from './job/overview';
 import { RunPage } from './job/run-page';
-import { RunList } from './job/run-list';
 
 const Dependencies = later(async () => ({ default: (await import('./job/dependencies')).Dependencies }));
 const History = later(async () => ({ default: (await import('./job/history')).History }));
 const HoldDialog = later(() => import('./job/hold-dialog'));
 const Pipeline = later(() => import('./job/pipeline'));
+const RunList = later(async () => ({ default: (await import('./job/run-list')).RunList }));
 const JobForm = later(async () => ({ default: (await import('./edit')).JobForm }));
 
 /** Tabs of earlier releases that are now part of Runs. */
@@ -52,8 +52,8 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   const may = useMayOnJob(job.name);
   const navigate = useNavigate();
   const stopped = useStoppedRun(job);
-  const { entries: owed, query } = useOwed(job.name);
-  const canFinish = query.hasNextPage || owed.some(({ state }) => state === 'owed');
+  const { entries: owed, query, mayChange } = useOwed(job.name);
+  const canFinish = mayChange && (query.hasNextPage || owed.some(({ state }) => state === 'owed'));
   const owesEach = owed.some(({ must_succeed }) => must_succeed === 'each');
   const [isHolding, setHolding] = useState(false);
   const remove = async () => {
@@ -100,7 +100,7 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   return (
     <div className="job-actions">
       {canFinish && (
-        <WriteButton needs={['run', job.name]} className="primary" onClick={() => askFinish(job.name)}>
+        <WriteButton className="primary" onClick={() => askFinish(job.name)}>
           <Icon name="again" size={14} />
           Finish owed work …
         </WriteButton>
