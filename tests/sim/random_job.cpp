@@ -149,6 +149,10 @@ constexpr Generator kGenerators[] = {
      [](Draw& d) {
        if (!d.job.is_child()) d.job.max_active_runs = d.count(3);
      }},
+    {"must_succeed", 2,
+     [](Draw& d) {
+       if (!d.job.is_child()) d.job.must_succeed = d.pick({"each", "each", "latest"});
+     }},
     {"needs", 4,
      [](Draw& d) {
        if (d.job.is_child() || d.job.schedule == "@manually" || d.context.number == 0) return;

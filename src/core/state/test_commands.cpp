@@ -8,6 +8,8 @@
 #include "backfill.pb.h"
 #include "core/state/deadlines/deadline_rows.h"
 #include "core/state/index/due_index.h"
+#include "core/state/owed/owed_rows.h"
+#include "core/state/owed/test_commands.h"
 #include "core/state/pipelines/resume_plan.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/lost_attempts.h"
@@ -98,6 +100,8 @@ raft::Command RandomCommands::next() {
     return from_text(Kind::PausePool, "name: {} paused: {}", name("p", 3), one_in(3));
   if (version_ >= kPartialRestoreVersion && one_in(25)) return partial_restore_command();
   if (version_ >= kPipelineGraphVersion && one_in(10)) return pipeline_command();
+  if (version_ >= kOwedVersion && one_in(10))
+    return random_owed_command(state_, random_, Instant::from_unix(now_s_));
   const std::uint32_t share = below(100);
   if (share < 14) return job_command();
   if (share < 44) return launch_command();
@@ -139,6 +143,7 @@ raft::Command RandomCommands::save_job() {
            : has_condition || one_in(2) ? " parents_needed: 'any'"
                                         : " on_parent: 'finally'";
   }
+  if (version_ >= kOwedVersion && !is_child && one_in(2)) job += " must_succeed: 'each'";
   if (version_ >= kNeedsVersion && !is_child && one_in(4))
     job += " max_wait_ns: 20000000000 needs <within_ns: 90000000000 job: " + name("j", 3) + ">";
   return from_text(Kind::SetJob, "definition <{}> now {} {} calendars_revision: {}", job, time(),
