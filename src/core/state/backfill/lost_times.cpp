@@ -140,6 +140,11 @@ Result<Outcome> check_not_restarted(Txn& txn, const store::StartBackfillCommand&
   DK_ASSIGN(const auto claimed, list_claimed_times(txn.batch(), command.uid()));
   bool is_outdated =
       std::ranges::any_of(times, [&claimed](Instant time) { return claimed.contains(time); });
+  DK_ASSIGN(const auto backfilled, list_backfilled_runs(txn.batch(), command.uid()));
+  for (const auto& [time, run] : backfilled) {
+    is_outdated |= run.finishes_owed() && work_of(run) == Work::Started &&
+                   std::ranges::binary_search(times, time);
+  }
   if (!is_outdated && request.include_may_have_run())
     DK_TRY(scan_prefix<LedgerRow>(
         txn.batch(), store::keys::ledger_of(command.uid()),

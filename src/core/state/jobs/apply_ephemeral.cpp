@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "core/state/jobs/rules.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -28,6 +29,19 @@ Result<void> attach_job_to_results(Txn& txn, const EndedRun& ended) {
   return {};
 }
 
+// The job is gone before its success could close the entry, which would then count as lost work.
+Result<void> discount_settled_entry(Txn& txn, const EndedRun& ended) {
+  if (!ended.state.has_owed() ||
+      (!ended.run.has_scheduled_at() && must_each_succeed(ended.definition)))
+    return {};
+  DK_ASSIGN(const auto entry, find_owed_from(txn.batch(), ended.state.uid(), OwedEntry::LATEST));
+  if (!entry) return {};
+  store::JobState state = ended.state;
+  count_owed(*entry, false, state.mutable_owed());
+  txn.put(store::keys::state(state.uid()), state);
+  return {};
+}
+
 }  // namespace
 
 // If another run of the job is in progress or queued, the last one to succeed deletes it.
@@ -39,6 +53,7 @@ Result<void> erase_ephemeral_job(Txn& txn, const EndedRun& ended) {
       ended.had_queued_run || !ended.state.needed_by().empty() || ended.state.waiting_times() > 0)
     return {};
   DK_TRY(attach_job_to_results(txn, ended));
+  DK_TRY(discount_settled_entry(txn, ended));
   return erase_job(txn, ended.definition);
 }
 

@@ -74,6 +74,23 @@ Result<void> settle_pipeline(OwedList& list, std::int64_t id, OwedEnd end) {
   return pipeline->write(list.txn().batch());
 }
 
+// An entry that counts its times names at most the last of their pipeline runs.
+Result<void> settle_counted_pipelines(OwedList& list, const OwedEntry& entry) {
+  DK_ASSIGN(auto runs, list_messages<store::PipelineRun>(list.reader(), pipelines_of(list.uid())));
+  for (store::PipelineRun& run : runs) {
+    const std::int64_t id = run.root().group();
+    if (run.failed_step().empty() || run.is_owed() || run.is_dismissed() ||
+        id == entry.pipeline_run() ||
+        !stands_for(entry, index_time(model::get_time(run.scheduled_at()))))
+      continue;
+    run.set_is_dismissed(true);
+    list.txn().put(pipeline_key(run.root()), run);
+    if (id == list.job().state.pipelines().failed_run())
+      DK_TRY(settle_pipeline(list, id, OwedEnd::Dismissed));
+  }
+  return {};
+}
+
 // The jobs that block_below_missed_time() has marked.
 Result<void> unblock_below_root(OwedList& list, const OwedEntry& entry) {
   const store::JobState& root = list.job().state;
@@ -104,6 +121,8 @@ Result<void> settle_attention(OwedList& list, const OwedEntry& entry, OwedEnd en
   const Instant missed = model::get_time(state.last_missed());
   if (missed > model::get_time(state.last_success()) && stands_for(entry, index_time(missed)))
     *list.edit_state().mutable_settled_missed() = state.last_missed();
+  if (entry.kind() >= OwedEntry::LATEST && state.pipelines().failed_run() != 0)
+    DK_TRY(settle_counted_pipelines(list, entry));
   if (entry.pipeline_run() != 0) DK_TRY(settle_pipeline(list, entry.pipeline_run(), end));
   const bool may_block =
       has_trait(entry.reason(), kBlocksSteps) || entry.kind() >= OwedEntry::LATEST;

@@ -59,7 +59,42 @@ Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   return list.put(entry);
 }
 
+// A job that its failure limit has disabled owes times that it gets only when it is enabled.
+bool may_owe(const store::JobState& job) {
+  return job.has_owed() || job.has_disabled_from();
+}
+
+// The leader lists only times whose root has not started, so it would lose the steps of this one.
+Result<void> list_time_early(OwedList& list, const store::Time& scheduled_at) {
+  const auto& [definition, state] = list.job();
+  if (state.dependent_jobs().empty() || !must_each_succeed(definition)) return {};
+  const Instant time = model::get_time(scheduled_at);
+  DK_ASSIGN(const auto around, find_owed_around(list.reader(), list.uid(), index_time(time)));
+  const bool is_unlisted =
+      around ? around->kind() == OwedEntry::UNLISTED
+             : state.has_disabled_from() && model::get_time(state.disabled_from()) <= time;
+  if (!is_unlisted) return {};
+  DK_ASSIGN(const auto pipeline, find_pipeline_at(list.reader(), list.uid(), time));
+  if (pipeline) return {};
+  LedgerRow row;
+  *row.mutable_first() = *row.mutable_last() = scheduled_at;
+  row.set_reason(around ? around->reason() : LedgerRow::DISABLED);
+  return list.add_times(undone_times(row));
+}
+
+// Whether the cluster has gone back to an earlier state since that time.
+Result<bool> has_lost_history_since(Txn& txn, Instant time) {
+  DK_ASSIGN(const auto restore, txn.read<store::RestoreState>(store::keys::kRestore));
+  DK_ASSIGN(const auto recoveries, read_recoveries(txn.batch()));
+  return model::get_time(restore.decided_until()) >= time ||
+         std::ranges::any_of(recoveries.list(), [time](const store::Recovery& recovery) {
+           return model::get_time(recovery.at()) >= time;
+         });
+}
+
 Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedSource source) {
+  if (run.kind() == store::OpenGroup::BACKFILL && source != OwedSource::Correction)
+    DK_TRY(list_time_early(list, run.scheduled_at()));
   if (outcome_of(run) == store::RunSummary::SUCCESS) return record_plain_success(list, run);
   if (!run.has_scheduled_at()) return {};
   DK_ASSIGN(auto entry, undone_run(list.reader(), run));
@@ -108,17 +143,18 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
 // The steps that stay owed after this run will need its values.
 Result<void> note_opening_run(Txn&, const store::JobDefinition&, store::JobState* state,
                               store::OpenGroup* run) {
-  if (!state->has_owed() || run->kind() != store::OpenGroup::BACKFILL || run->has_root() ||
+  if (!may_owe(*state) || run->kind() != store::OpenGroup::BACKFILL || run->has_root() ||
       run->has_step() || state->dependent_jobs().empty())
     return {};
   run->mutable_step()->set_is_detached(true);
   run->mutable_step()->set_has_children(true);
+  *run->mutable_step()->mutable_scheduled_at() = run->scheduled_at();
   return {};
 }
 
 Result<void> note_closed_run(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& run = ended.run;
-  if (!ended.state.has_owed() &&
+  if (!may_owe(ended.state) &&
       (!run.has_scheduled_at() || outcome_of(run) == store::RunSummary::SUCCESS))
     return {};
   if (run.has_root() || is_step(run) || run.is_reopened()) return {};
@@ -273,12 +309,15 @@ Result<void> follow_disabling(Txn& txn, const store::JobDefinition& before, bool
   if (!state->has_disabled_from()) return {};
   LedgerRow row;
   row.set_allocated_first(state->release_disabled_from());
-  if (model::get_time(row.first()) > now) return {};
+  if (model::get_time(row.first()) > now || !must_each_succeed(before)) return {};
   model::set_time(row.mutable_last(), now);
   row.set_count_is_minimum(true);
   row.set_reason(LedgerRow::DISABLED);
   OwedEntry entry = undone_times(row);
   if (entry.kind() == OwedEntry::UNLISTED) *entry.mutable_schedule() = schedule_of(before);
+  // In that history, somebody may have enabled the job.
+  DK_ASSIGN(const bool is_stale, has_lost_history_since(txn, model::get_time(row.first())));
+  entry.set_is_stale(is_stale);
   return OwedList::edit_later(txn, state->uid(), [entry](OwedList& list) {
     return record_undone(list, entry, OwedSource::Regular);
   });

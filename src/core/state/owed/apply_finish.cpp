@@ -54,8 +54,10 @@ Result<Outcome> launch_owed(Txn& txn, const store::FinishOwedCommand& command, F
   *launch.row.mutable_scheduled_at() = time;
   launch.row.set_finishes_owed(true);
   if (entry.has_inputs()) *launch.row.mutable_inputs() = entry.inputs();
-  if (entry.is_root_only() && !job.state.dependent_jobs().empty())
+  if (entry.is_root_only() && !job.state.dependent_jobs().empty()) {
     launch.row.mutable_step()->set_is_detached(true);
+    *launch.row.mutable_step()->mutable_scheduled_at() = time;
+  }
   DK_TRY_RULE(decide_start(txn, job.definition, &job.state, &launch));
   DK_ASSERT(launch.verdict.starts());  // This kind of run waits, or is refused.
   DK_TRY_RULE(start_run(txn, job.definition, &job.state, &launch));

@@ -69,7 +69,8 @@ Result<Outcome> apply_adopt_owed(Txn& txn, const store::AdoptOwedCommand& comman
   if (command.includes_attention() && !list->job().state.has_owed()) {
     DK_ASSIGN(entries, undone_by_attention(txn.batch(), list->job().state));
   }
-  for (const store::LedgerRow& row : command.undecided()) entries.push_back(undone_times(row));
+  for (const store::LedgerRow& row : command.undecided())
+    entries.emplace_back(undone_times(row)).set_is_lost(true);
   for (OwedEntry& entry : entries)
     DK_TRY(record_undone(*list, std::move(entry), OwedSource::Adoption));
   DK_TRY(list->save());

@@ -19,6 +19,15 @@ bool is_timer(const store::JobDefinition& job) {
          (job.schedule().starts_with("@at ") || job.schedule().starts_with("@after "));
 }
 
+void keep_only_time(std::int64_t time, OwedEntry* entry) {
+  entry->set_kind(OwedEntry::TIMES);
+  entry->set_first(time);
+  entry->set_last(time);
+  entry->set_count(1);
+  entry->clear_count_is_minimum();
+  entry->clear_schedule();
+}
+
 // Runs overlap, and a queued time is dropped late, so results do not come in the order of times.
 Result<bool> has_later_success(const OwedList& list, std::int64_t time) {
   const store::JobState& job = list.job().state;
@@ -76,6 +85,7 @@ Result<void> add_to_latest(OwedList& list, const OwedEntry& entry) {
   if (is_newest && earlier->progress() == OwedEntry::REQUESTED && !needs_consent(entry)) {
     latest.set_progress(OwedEntry::REQUESTED);
     latest.set_requested_by(earlier->requested_by());
+    *latest.mutable_requested_at() = earlier->requested_at();
   }
   return list.put(latest);
 }
@@ -119,6 +129,13 @@ Result<bool> update_listed(OwedList& list, OwedEntry* entry, OwedSource source) 
   if (source == OwedSource::Correction && entry->kind() == OwedEntry::TIMES && earlier->is_lost() &&
       !is_uncertain(*entry))
     return false;
+  // No later success makes up for it any more.
+  if (entry->kind() == OwedEntry::LATEST && (entry->is_separate() || entry->is_lost()) &&
+      !is_timer(list.job().definition)) {
+    keep_only_time(time, entry);
+    DK_TRY(list.add_times(*entry));
+    return true;
+  }
   DK_TRY(list.put(*entry));
   return true;
 }
@@ -175,6 +192,8 @@ Result<void> add_unstarted_times(OwedList& list, const std::vector<OwedEntry>& e
 Result<void> record_undone(OwedList& list, OwedEntry entry, OwedSource source,
                            std::int64_t previous) {
   if (entry.kind() == OwedEntry::MANUAL) return record_manual_pipeline(list, entry, source);
+  // A range can end with the time of an edit, which is not a scheduled one.
+  if (is_timer(entry.schedule())) keep_only_time(entry.first(), &entry);
   if (entry.first() == entry.last() && list.job().state.has_owed()) {
     DK_ASSIGN(const bool is_listed, update_listed(list, &entry, source));
     if (is_listed) return {};

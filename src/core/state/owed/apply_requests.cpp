@@ -6,10 +6,12 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/rules.h"
 #include "core/state/deadlines/rules.h"
+#include "core/state/definitions/job_facts.h"
 #include "core/state/history/run_index.h"
 #include "core/state/owed/finish_plan.h"
 #include "core/state/owed/rules.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
@@ -100,15 +102,24 @@ OwedEntry entry_to_mark(const std::optional<OwedEntry>& listed, std::int64_t tim
 }
 
 // Empty if nothing that an apply rule can see is in the way.
-Result<std::string> why_unmarkable(const store::Reader& reader, const store::JobState& job,
+Result<std::string> why_unmarkable(const store::Reader& reader, const FoundJob& job,
                                    std::int64_t time) {
-  DK_ASSIGN(const auto listed, find_owed_time(reader, job.uid(), time));
-  DK_ASSIGN(const auto running, TimesInProgress::read(reader, job));
+  const std::uint64_t uid = job.state.uid();
+  const Instant instant = Instant::from_unix_nanos(time);
+  DK_ASSIGN(const auto listed, find_owed_time(reader, uid, time));
+  DK_ASSIGN(const auto running, TimesInProgress::read(reader, job.state));
   DK_ASSIGN(const bool is_in_progress, running.has(entry_to_mark(listed, time)));
-  if (is_in_progress) return "a run for that time is in progress, or is about to start";
+  DK_ASSIGN(const auto row,
+            read_message<store::LedgerRow>(reader, store::keys::ledger(uid, instant)));
+  if (is_in_progress || (row.group() == 0 && has_trait(row.reason(), kStillWaits)))
+    return "a run for that time is in progress, or is about to start";
   if (listed && listed->is_root_only()) return "";
-  DK_ASSIGN(const auto run, find_pipeline_at(reader, job.uid(), Instant::from_unix_nanos(time)));
-  return run ? "that time has a pipeline run; mark its step" : "";
+  DK_ASSIGN(const auto run, find_pipeline_at(reader, uid, instant));
+  if (run || (listed && listed->pipeline_run() != 0))
+    return "that time has a pipeline run; mark its step";
+  if (job.state.dependent_jobs().empty() || !is_at_active_limit(job.definition, job.state))
+    return "";
+  return "the job is at its max_active_runs; try again when a pipeline run has finished";
 }
 
 // A time that is not owed must be one of the schedule, and must not have succeeded.
@@ -156,9 +167,12 @@ Result<Outcome> apply_change_owed(Txn& txn, const ChangeOwedCommand& command) {
     DK_TRY(make_room_for_backfill(txn, command.uid(), kBackfillTimesLimit));
   std::vector<OwedEntry> entries;
   for (const store::OwedRange& range : command.ranges()) {
+    // A LATEST entry may have got further times since the user saw it.
+    const std::int64_t last = range.kind() == OwedEntry::LATEST ? INT64_MAX : range.last();
     DK_ASSIGN(const auto taken,
-              list->take(range.kind(), range.first(), range.last(),
-                         [&command](const OwedEntry& one) { return is_changed_by(command, one); }));
+              list->take(range.kind(), range.first(), last, [&](const OwedEntry& one) {
+                return one.first() <= range.last() && is_changed_by(command, one);
+              }));
     entries.insert(entries.end(), taken.begin(), taken.end());
   }
   std::uint64_t times = 0;
@@ -199,7 +213,7 @@ Result<void> check_markable(const PrepareContext& context, const store::MarkTime
   if (!rows || !job) return fail(ErrorCode::NotFound, "the job was deleted");
   if (!command.values().empty() && job->dependent_jobs.empty())
     return invalid("job " + job->name + " has no dependent jobs that could receive values");
-  DK_ASSIGN(const auto obstacle, why_unmarkable(context.reader, rows->state, command.time()));
+  DK_ASSIGN(const auto obstacle, why_unmarkable(context.reader, *rows, command.time()));
   if (!obstacle.empty()) return fail(ErrorCode::Conflict, obstacle);
   DK_ASSIGN(const auto listed, find_owed_time(context.reader, command.uid(), command.time()));
   if (listed) return {};
@@ -221,7 +235,7 @@ Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command)
   *run.mutable_root() = owed_pipeline_root(command.uid(), index_time(now));
   const Instant time = Instant::from_unix_nanos(command.time());
   model::set_time(run.mutable_scheduled_at(), time);
-  DK_ASSIGN(const auto obstacle, why_unmarkable(txn.batch(), state, command.time()));
+  DK_ASSIGN(const auto obstacle, why_unmarkable(txn.batch(), list->job(), command.time()));
   if (!obstacle.empty()) return refuse(ErrorCode::Conflict, obstacle);
   DK_ASSIGN(const auto rival, find_pipeline(txn.batch(), run.root()));
   if (rival) return refuse(ErrorCode::Conflict, "another request has just marked a time");

@@ -68,11 +68,13 @@ Result<bool> TimesInProgress::has(const OwedEntry& entry) const {
   if (entry.kind() == OwedEntry::UNLISTED || entry.kind() == OwedEntry::MERGED) return false;
   if (times_.contains(time_to_finish(entry))) return true;
   const Instant time = Instant::from_unix_nanos(time_to_finish(entry));
-  if (has_pipelines_) {
-    DK_ASSIGN(const auto run,
-              entry.kind() == OwedEntry::MANUAL
-                  ? find_pipeline(*reader_, owed_pipeline_root(uid_, entry.pipeline_run()))
-                  : find_pipeline_at(*reader_, uid_, time));
+  if (has_pipelines_ && entry.pipeline_run() != 0) {
+    DK_ASSIGN(const auto own,
+              find_pipeline(*reader_, owed_pipeline_root(uid_, entry.pipeline_run())));
+    if (own && is_running(*own)) return true;
+  }
+  if (has_pipelines_ && entry.kind() != OwedEntry::MANUAL) {
+    DK_ASSIGN(const auto run, find_pipeline_at(*reader_, uid_, time));
     if (run && is_running(*run)) return true;
   }
   // A lost run that turns out not to have started is queued again.

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "backfill.pb.h"
 #include "core/state/history/run_index.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/rules.h"
@@ -38,12 +39,25 @@ void keep_failed_attempt(const std::vector<store::Execution>& attempts, OwedEntr
   kept.clear_short_output();
 }
 
-// A step that its failure limit has disabled is still wanted.
-Result<bool> is_turned_off(const store::Reader& reader, const store::PipelineStep& step) {
+// A step that its failure limit has disabled is still wanted, and so is the root in any case.
+Result<bool> is_turned_off(const Pipeline& pipeline, StepId id, const store::PipelineStep& step) {
+  if (id == kRootStep) return false;
   if (step.reason() == LedgerRow::DELETED || has_trait(step.reason(), kOutsidePeriod)) return true;
   if (step.reason() != LedgerRow::DISABLED) return false;
-  DK_ASSIGN(const auto job, read_message<store::JobState>(reader, store::keys::state(step.uid())));
-  return job.disabled_reason().empty();
+  DK_ASSIGN(const auto job, find_job_rows(pipeline.reader(), step.job()));
+  return !job || job->state.disabled_reason().empty();
+}
+
+// For a blocked step. It stays blocked by a step that is marked as done if it cannot start itself.
+Result<bool> is_unwanted_step(const Pipeline& pipeline, StepId id,
+                              const std::set<std::string>& turned_off) {
+  const PipelineGraph& graph = pipeline.graph();
+  const auto is_off = [&](StepId parent) { return turned_off.contains(graph[parent].job()); };
+  if (graph[id].needs_any() ? std::ranges::all_of(graph[id].parents(), is_off)
+                            : std::ranges::any_of(graph[id].parents(), is_off))
+    return true;
+  DK_ASSIGN(const auto job, find_job_rows(pipeline.reader(), graph[id].job()));
+  return !job || (job->definition.disabled() && job->state.disabled_reason().empty());
 }
 
 Result<void> name_undone_step(const Pipeline& pipeline, StepId id, OwedEntry* entry) {
@@ -57,7 +71,7 @@ Result<void> name_undone_step(const Pipeline& pipeline, StepId id, OwedEntry* en
   // max_run_time cancels a run too, but that is a failure.
   const bool is_stopped = step.outcome() == RunSummary::CANCELED &&
                           !entry->attempt().canceled_by().starts_with(model::kRunLimitText);
-  if (is_stopped || phase == StepPhase::Replaced) {
+  if (is_stopped || phase == StepPhase::Replaced || step.reason() == LedgerRow::CANCELED) {
     entry->set_cause(OwedEntry::CANCELED);
   } else {
     entry->set_cause(phase == StepPhase::Failed ? OwedEntry::FAILED : OwedEntry::MISSED);
@@ -137,10 +151,15 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline) {
   for (StepId id = 0; id < pipeline.graph().size(); ++id) {
     if (!is_unsuccessful(pipeline.phase(id))) continue;
     DK_ASSIGN(const auto step, pipeline.step(id));
-    DK_ASSIGN(const bool is_off, is_turned_off(pipeline.reader(), step));
-    if (is_off) turned_off.insert(step.job());
+    DK_ASSIGN(bool is_off, is_turned_off(pipeline, id, step));
     const bool is_blocked = pipeline.phase(id) == StepPhase::Blocked;
-    if (is_off || (is_blocked && turned_off.contains(step.blocked_by()))) continue;
+    if (is_blocked && !first && !first_blocked) {
+      DK_ASSIGN(is_off, is_unwanted_step(pipeline, id, turned_off));
+    }
+    if (is_off || (is_blocked && turned_off.contains(step.blocked_by()))) {
+      turned_off.insert(step.job());
+      continue;
+    }
     std::optional<StepId>& named = is_blocked ? first_blocked : first;
     if (!named) named = id;
     DK_ASSIGN(const bool is_unknown, pipeline.is_uncertain(id));
@@ -177,12 +196,12 @@ Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& read
 Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
                                                    const store::JobState& job) {
   std::vector<OwedEntry> entries;
-  const Instant last_success = model::get_time(job.last_success());
-  if (model::get_time(job.last_missed()) >
-      std::max(last_success, model::get_time(job.settled_missed()))) {
+  const Instant settled =
+      std::max(model::get_time(job.last_success()), model::get_time(job.settled_missed()));
+  if (model::get_time(job.last_missed()) > settled) {
     DK_TRY(scan_prefix<LedgerRow>(reader, store::keys::ledger_of(job.uid()),
                                   [&](std::string_view, const LedgerRow& row) {
-                                    if (model::get_time(row.last()) <= last_success) return false;
+                                    if (model::get_time(row.last()) <= settled) return false;
                                     if (row.group() == 0 && has_trait(row.reason(), kMarksJob))
                                       entries.push_back(undone_times(row));
                                     return true;
@@ -193,7 +212,10 @@ Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
     DK_ASSIGN(const auto run, find_plain_run(reader, job.uid(), job.status_group()));
     if (run && is_scheduled(*run)) {
       DK_ASSIGN(auto entry, undone_run(reader, *run));
-      entries.push_back(std::move(entry));
+      // A backfill does not change the job's status.
+      const auto key = store::keys::backfilled(job.uid(), model::get_time(run->scheduled_at()));
+      DK_ASSIGN(const auto backfilled, read_message<store::BackfilledRun>(reader, key));
+      if (backfilled.result() != "success") entries.push_back(std::move(entry));
     }
   }
   const store::Root failed = owed_pipeline_root(job.uid(), job.pipelines().failed_run());

@@ -116,8 +116,10 @@ Result<std::optional<Pipeline>> create_pipeline(Txn& txn, const store::JobDefini
   run.set_finishes_owed(root.finishes_owed());
   if (backfill) run.set_backfill_id(backfill->id());
   run.set_is_catch_up(joins_catch_up(definition, root, state->mutable_pipelines()));
-  DK_TRY(
-      take_over_time(txn, run, root.kind() == store::OpenGroup::SCHEDULED && !root.is_recalled()));
+  const bool is_first = root.kind() == store::OpenGroup::SCHEDULED && !root.is_recalled();
+  DK_ASSIGN(const auto earlier, take_over_time(txn, run, is_first));
+  // A replay that takes the time from an unfinished run also takes over what that one owes.
+  if (earlier && is_running(*earlier) && !earlier->is_manual()) run.clear_is_manual();
   return std::optional(std::move(pipeline));
 }
 

@@ -91,6 +91,23 @@ Result<void> trim_ledger(Txn& txn, store::JobState* state, Instant now) {
   return must_cut ? cut_ledger(txn, state, now) : Result<void>();
 }
 
+// A time can wait for longer than the ledger keeps its row, and is owed all the same.
+Result<void> report_trimmed_time(Txn& txn, const store::JobState& state, const store::Time& instant,
+                                 LedgerRow::Reason reason, Instant now) {
+  constexpr ClusterVersion kTrimmedTimesVersion = 11;
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kTrimmedTimesVersion || reason == LedgerRow::QUEUED ||
+      get_time(instant) > get_time(state.last_instant()))
+    return {};
+  LedgerRow row;
+  *row.mutable_first() = *row.mutable_last() = instant;
+  set_time(row.mutable_recorded_at(), now);
+  row.set_count(1);
+  row.set_reason(reason);
+  row.set_outcome(is_past_deadline(reason) ? LedgerRow::MISSED : LedgerRow::SKIPPED);
+  return call_hooks(&Hooks::times_recorded, txn, state.uid(), state.name(), row);
+}
+
 }  // namespace
 
 // `row` is newer than all rows of the job, and no due instant lies between them, because each
@@ -180,6 +197,7 @@ Result<void> settle_queued(Txn& txn, const store::Time& instant, LedgerRow::Reas
   DK_ASSIGN(auto row, txn.find<LedgerRow>(key));
   // A restore has already changed the row.
   if (row && may_have_run(row->reason())) DK_TRY(note_uncertain_times(txn, state->uid(), instant));
+  if (!row && group == 0) return report_trimmed_time(txn, *state, instant, reason, now);
   // Trimmed, or void since the clock went back.
   if (!row || row->reason() != LedgerRow::QUEUED) return {};
   if (group != 0) {

@@ -1,0 +1,190 @@
+// Finishing, marking and dismissing owed times.
+#include "core/runner/owed/owed_fixture.h"
+
+namespace dkron::runner {
+namespace {
+
+using ClosingOwed = testing_support::OwedFixture;
+
+constexpr const char* kOwedValue = "values <key: 'FILE' value: 'x'>";
+constexpr const char* kOwedSuccess = "success: true values <key: 'FILE' value: 'x'>";
+
+TEST_F(ClosingOwed, two_operators_and_two_leaders_finish_each_time_once_and_in_order) {
+  each();
+  pass_on_hold(31);
+  for (int time = 0; time < 3; ++time) {
+    finish_owed();
+    fail_over();
+    finish_owed();
+    EXPECT_EQ(dispatched().back(), 10 + 10 * time);
+    end("a");
+  }
+  EXPECT_EQ(started(), "aaa");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ClosingOwed, a_time_that_fails_again_stays_and_the_next_one_starts) {
+  each();
+  pass_on_hold(21);
+  finish_owed();
+  fail("a");
+  pass_second();
+  end("a");
+  pass_until(29);
+  EXPECT_EQ(started(), "aa");
+  EXPECT_EQ(owed(), "10+1 failed");
+}
+
+TEST_F(ClosingOwed, latest_finishes_only_its_newest_time_even_if_the_request_names_an_older_one) {
+  latest();
+  pass_on_hold(31);
+  change_owed("action: FINISH", 10, 20);
+  pass_second();
+  end("a");
+  EXPECT_THAT(dispatched(), testing::ElementsAre(30));
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ClosingOwed, a_request_follows_the_newest_time_and_can_be_withdrawn) {
+  latest();
+  hold("a");
+  pass_until(11);
+  finish_owed();
+  pass_until(21);
+  EXPECT_TRUE(entries().at(0).has_requested_at());
+  change_owed("action: CANCEL");
+  release("a");
+  pass_until(29);
+  EXPECT_EQ(started(), "");
+}
+
+TEST_F(ClosingOwed, an_owed_pipeline_run_keeps_its_values_beyond_the_retention) {
+  each();
+  step("b", "a");
+  pass_until(10);
+  end("a", kOwedSuccess);
+  fail("b");
+  for (std::int64_t second = 20; second < 1'400; second += 10) {
+    pass_until(second);
+    end("ab");
+  }
+  EXPECT_LT(bench_.count("y/p/"), 120U);
+  finish_owed();
+  EXPECT_THAT(started(), testing::EndsWith("abb"));
+  EXPECT_EQ(std::to_string(last_context().scheduled_at.unix_nanos()), nanos(10));
+  EXPECT_EQ(last_context().values.at("FILE"), "x");
+  end("b");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ClosingOwed, a_catch_up_of_the_root_leaves_its_steps_owed_with_its_values) {
+  each("stop_on_failure: true");
+  step("b", "a");
+  pass_until(10);
+  fail("a");
+  change_owed("action: DISMISS");
+  pass_until(21);
+  backfill_time(20, "missed_only: true");
+  EXPECT_EQ(std::to_string(last_context().scheduled_at.unix_nanos()), nanos(20));
+  end("a", kOwedSuccess);
+  toggle("a");
+  finish_owed();
+  ASSERT_EQ(started(), "aab");
+  EXPECT_EQ(last_context().values.at("FILE"), "x");
+  end("b");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ClosingOwed, a_catch_up_that_was_planned_before_a_time_was_finished_is_refused) {
+  each();
+  pass_on_hold(11);
+  finish_owed();
+  EXPECT_EQ(backfill_time(10, "missed_only: true"), ErrorCode::Conflict);
+}
+
+TEST_F(ClosingOwed, a_backfill_from_a_step_leaves_only_the_other_steps) {
+  each();
+  step("b", "a");
+  step("c", "b");
+  pass_on_hold(11);
+  backfill_time(10, "include_dependents: true from_step: 'c'");
+  end("c");
+  EXPECT_EQ(owed(), "10+1 missed");
+  finish_owed();
+  end("ab");
+  EXPECT_EQ(started(), "cab");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ClosingOwed, marks_and_dismissals_split_a_range_and_record_their_author) {
+  each();
+  pass_on_hold(71);
+  EXPECT_EQ(mark(20), ErrorCode::Ok);
+  change_owed("action: DISMISS", 35, 55);
+  EXPECT_EQ(owed(), "10+1 missed, 30+1 missed, 60+2 missed");
+  EXPECT_EQ(started(), "");
+  const auto closures = bench_.row<store::OwedClosures>(state::owed_closures_key(1)).value();
+  ASSERT_EQ(closures.list_size(), 2);
+  EXPECT_TRUE(closures.list(0).is_mark());
+  EXPECT_EQ(closures.list(1).by(), "ann");
+}
+
+TEST_F(ClosingOwed, a_mark_starts_the_steps_once_and_within_max_active_runs) {
+  each("max_active_runs: 1");
+  step("b", "a");
+  pass_on_hold(21);
+  ASSERT_EQ(mark(10, kOwedValue), ErrorCode::Ok);
+  EXPECT_EQ(mark(20), ErrorCode::Conflict);
+  end("b");
+  EXPECT_EQ(mark(10), ErrorCode::Conflict);
+  ASSERT_EQ(started(), "b");
+  EXPECT_EQ(last_context().values.at("FILE"), "x");
+  EXPECT_EQ(owed(), "20+1 missed");
+}
+
+TEST_F(ClosingOwed, a_mark_meets_a_need) {
+  each();
+  save("n", "needs <job: 'a' within_ns: 9000000000>", 12);
+  pass_until(13);
+  fail("a");
+  mark(10);
+  pass_until(19);
+  EXPECT_EQ(started(), "an");
+  EXPECT_EQ(bench_.state("a").status(), "success");
+}
+
+TEST_F(ClosingOwed, a_time_that_is_running_or_queued_cannot_be_marked) {
+  each("concurrency: 'queue'");
+  pass_until(21);
+  EXPECT_EQ(mark(10), ErrorCode::Conflict);
+  EXPECT_EQ(mark(20), ErrorCode::Conflict);
+}
+
+TEST_F(ClosingOwed, latest_ends_the_attention_for_all_of_its_pipeline_runs) {
+  latest();
+  step("b", "a");
+  pass_until(10);
+  end("a");
+  fail("b");
+  pass_on_hold(21);
+  change_owed("action: DISMISS");
+  EXPECT_EQ(attention(), "");
+  EXPECT_EQ(bench_.state("b").settled_run(), bench_.state("b").status_group());
+}
+
+TEST_F(ClosingOwed, a_timer_owes_its_own_time_and_is_then_deleted_without_a_debt) {
+  const Instant time = leader_.clock.wall() + seconds(10);
+  save("a", "ephemeral: true stop_on_failure: true must_succeed: 'each'", 10,
+       "@at " + format_rfc3339(time));
+  run("a");
+  fail("a");
+  pass_until(15);
+  toggle("a");
+  finish_owed();
+  EXPECT_EQ(dispatched().back(), 10);
+  end("a");
+  EXPECT_EQ(published<state::JobDeleted>().at(0).owed_times, 0U);
+}
+
+}  // namespace
+}  // namespace dkron::runner

@@ -1,0 +1,269 @@
+// Which times a job owes, with `must_succeed: each` and with `latest`.
+#include "core/runner/owed/owed_fixture.h"
+
+namespace dkron::runner {
+namespace {
+
+class WhatIsOwed : public testing_support::OwedFixture, public testing::WithParamInterface<bool> {
+ protected:
+  void start(const std::string& fields = "") {
+    GetParam() ? each(fields) : latest(fields);
+    pass_until(9);
+  }
+  static std::string either(const char* if_each, const char* if_latest) {
+    return GetParam() ? if_each : if_latest;
+  }
+  void succeed_at(std::int64_t second, const std::string& names = "a") {
+    pass_until(second);
+    end(names);
+  }
+  void fail_at(std::int64_t second) {
+    pass_until(second);
+    fail("a");
+  }
+};
+INSTANTIATE_TEST_SUITE_P(IsEach, WhatIsOwed, testing::Bool());
+
+TEST_P(WhatIsOwed, failures) {
+  start();
+  fail_at(10);
+  fail_at(20);
+  EXPECT_EQ(owed(), either("10+1 failed, 20+1 failed", "10+2 failed"));
+  succeed_at(30);
+  EXPECT_EQ(owed(), either("10+1 failed, 20+1 failed", ""));
+}
+
+TEST_P(WhatIsOwed, a_failure_after_the_success_of_a_later_time) {
+  start();
+  pass_until(20);
+  finish_last();
+  fail("a");
+  EXPECT_EQ(owed(), either("10+1 failed", ""));
+}
+
+TEST_P(WhatIsOwed, manual_runs) {
+  start();
+  run("a");
+  fail("a");
+  EXPECT_EQ(owed(), "");
+  fail_at(10);
+  run("a");
+  end("a");
+  EXPECT_EQ(owed(), either("10+1 failed", ""));
+}
+
+TEST_P(WhatIsOwed, an_outage) {
+  start("missed_runs <policy: SKIP>");
+  pass_without_leader(57);
+  pass_until(59);
+  ASSERT_EQ(owed(), "10+5 missed");
+  EXPECT_EQ(state::OwedEntry::Kind_Name(entries()[0].kind()), either("TIMES", "LATEST"));
+}
+
+TEST_P(WhatIsOwed, no_node) {
+  start();
+  leader_.nodes.dead = {"n1"};
+  pass_until(19);
+  EXPECT_EQ(owed(), "10+1 missed");
+}
+
+TEST_P(WhatIsOwed, unmet_needs_once_the_wait_is_over) {
+  save("n", "", 500);
+  start("max_wait_ns: 5000000000 needs <job: 'n' within_ns: 9000000000>");
+  pass_until(13);
+  EXPECT_EQ(owed(), "");
+  pass_until(19);
+  EXPECT_EQ(owed(), "10+1 missed");
+}
+
+TEST_P(WhatIsOwed, a_queued_time_that_is_dropped_after_its_ledger_row) {
+  start("concurrency: 'queue'");
+  pass_until(20);
+  EXPECT_EQ(owed(), "");
+  store::TrimLedgerCommand trim;
+  trim.set_uid(bench_.state("a").uid());
+  model::set_time(trim.mutable_now(), leader_.clock.wall() + hours(1'000));
+  bench_.apply(state::Kind::TrimLedger, trim);
+  hold("a");
+  succeed_at(21);
+  EXPECT_EQ(owed(), "20+1 missed");
+}
+
+TEST_P(WhatIsOwed, times_behind_a_hung_run) {
+  start("concurrency: 'forbid'");
+  pass_until(70);
+  EXPECT_EQ(owed(), either("20+6 missed", ""));
+  pass_until(80);
+  EXPECT_EQ(owed(), either("20+7 missed", "80+1 missed"));
+}
+
+TEST_P(WhatIsOwed, times_behind_a_pipeline_run_that_is_usually_slow) {
+  start("max_active_runs: 1");
+  step("b", "a");
+  succeed_at(10);
+  succeed_at(45, "b");
+  succeed_at(50);
+  pass_until(160);
+  EXPECT_EQ(owed(), either("20+3 missed, 60+11 missed", "160+1 missed"));
+}
+
+TEST_P(WhatIsOwed, a_hold_and_then_a_user_who_disables_the_job) {
+  start();
+  pass_on_hold(35);
+  EXPECT_EQ(owed(), "10+3 missed");
+  toggle("a");
+  pass_until(65);
+  toggle("a");
+  EXPECT_EQ(owed(), either("10+3 missed", ""));
+}
+
+TEST_P(WhatIsOwed, a_replaced_run) {
+  start("concurrency: 'replace'");
+  fail_at(20);
+  EXPECT_EQ(owed(), either("10+1 canceled", ""));
+}
+
+TEST_P(WhatIsOwed, a_pipeline_run_that_is_canceled_between_steps) {
+  start();
+  step("b", "a");
+  pass_until(10);
+  cancel_run();
+  end("a");
+  EXPECT_EQ(owed(), either("10+1 canceled", ""));
+}
+
+TEST_P(WhatIsOwed, times_that_a_resume_skips) {
+  start();
+  pause();
+  pass_until(35);
+  apply<store::ResumeSchedulerCommand>(state::Kind::ResumeScheduler, "skips_missed: true");
+  pass_until(39);
+  EXPECT_EQ(owed(), either("10+3 missed", ""));
+}
+
+TEST_P(WhatIsOwed, times_after_the_failure_limit) {
+  start("stop_on_failure: true");
+  fail_at(10);
+  pass_until(45);
+  toggle("a");
+  pass_until(49);
+  EXPECT_EQ(owed(), either("10+1 failed, 20+3 missed", "10+1 failed"));
+}
+
+TEST_P(WhatIsOwed, times_after_the_failure_limit_and_before_a_recovery) {
+  start("stop_on_failure: true");
+  fail_at(10);
+  change_owed("action: DISMISS");
+  pass_until(45);
+  const std::string now = std::to_string(leader_.clock.wall().unix_seconds());
+  apply<store::RecordRecoveryCommand>(state::Kind::RecordRecovery,
+                                      "recovery <epoch: 1 at <seconds: " + now + ">>");
+  toggle("a");
+  pass_until(49);
+  EXPECT_EQ(owed(), either("20+3 may_have_run", ""));
+}
+
+TEST_P(WhatIsOwed, a_lost_run_until_its_result_arrives) {
+  start();
+  pass_until(10);
+  const std::int64_t group = open_runs("a").at(0).group();
+  end("a", "lost: true");
+  succeed_at(20);
+  EXPECT_EQ(owed(), "10+1 may_have_run");
+  report("a", group, "");
+  EXPECT_EQ(owed(), either("10+1 failed", ""));
+}
+
+TEST_P(WhatIsOwed, a_failed_backfill_whatever_succeeds_later) {
+  start();
+  fail_at(10);
+  backfill_time(10);
+  fail("a");
+  succeed_at(20);
+  EXPECT_EQ(owed(), "10+1 failed");
+}
+
+TEST_P(WhatIsOwed, runs_that_a_held_step_stops_whatever_succeeds_later) {
+  start();
+  step("b", "a");
+  hold("b");
+  run("a");
+  succeed_at(11, "aa");
+  release("b");
+  succeed_at(20, "ab");
+  EXPECT_EQ(owed(), "10+1 missed, 9+1 missed");
+}
+
+TEST_P(WhatIsOwed, no_disabled_step) {
+  start();
+  step("b", "a", "disabled: true");
+  step("c", "b");
+  succeed_at(10);
+  fail_at(20);
+  resume_run("marked_step: 'a'", 1);
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_P(WhatIsOwed, a_root_that_is_disabled_while_it_waits_for_a_slot) {
+  fill_pool();
+  start("pool: 'p'");
+  step("b", "a");
+  pass_until(11);
+  toggle("a");
+  succeed_at(13, "x");
+  EXPECT_EQ(owed(), either("10+1 missed", ""));
+}
+
+TEST_P(WhatIsOwed, a_time_that_a_replay_takes_from_an_unfinished_run) {
+  start();
+  step("b", "a");
+  succeed_at(11);
+  const model::Execution root = published<state::AttemptFinished>().at(0).execution;
+  apply<store::ManualRunCommand>(
+      state::Kind::ManualRun, "name: 'a' targets: 'n1' group: " + std::to_string(groups_.next()) +
+                                  " repeats: '" + root.id() + "' scheduled_at <" +
+                                  pipeline().run().scheduled_at().DebugString() + ">");
+  fail("ab");
+  EXPECT_EQ(owed(), "10+1 failed");
+}
+
+class OwedAfterUpgrade : public testing_support::OwedFixture {
+ protected:
+  OwedAfterUpgrade() : OwedFixture(state::kOwedVersion - 1) {
+    save("a", "missed_runs <policy: ALL window_ns: 1000000000>", 10, "@every 10s");
+    pass_until(10);
+    fail("a");
+  }
+  void upgrade() {
+    EXPECT_EQ(owed(), "");
+    bench_.raise_version(state::kOwedVersion);
+    pass_second();
+    pass_second();
+  }
+};
+
+TEST_F(OwedAfterUpgrade, is_what_needs_attention_until_it_is_dismissed) {
+  pass_without_leader(46);
+  upgrade();
+  EXPECT_EQ(owed(), "10+1 failed, 20+3 missed");
+  change_owed("action: DISMISS");
+  apply<store::AdoptOwedCommand>(state::Kind::AdoptOwed, uid_text() + "includes_attention: true");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(OwedAfterUpgrade, is_nothing_of_a_job_that_has_recovered) {
+  pass_until(20);
+  end("a");
+  upgrade();
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(OwedAfterUpgrade, is_no_time_that_a_backfill_has_finished) {
+  backfill_time(10);
+  end("a");
+  upgrade();
+  EXPECT_EQ(owed(), "");
+}
+
+}  // namespace
+}  // namespace dkron::runner
