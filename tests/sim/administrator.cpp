@@ -8,6 +8,7 @@
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "owed/requests.h"
 #include "pipelines/requests.h"
 #include "random_job.h"
 #include "report.h"
@@ -53,6 +54,8 @@ void Administrator::act() {
   if (state::Control* leader = env_.find_leader())
     request_pipeline_change(random, env_.reader, env_.clock.wall(), *leader,
                             env_.scenario.backfills);
+  if (state::Control* leader = env_.find_leader(); leader != nullptr && env_.scenario.backfills)
+    request_owed_change(random, env_.reader, *leader);
   // A hold matters most while times are pending.
   const bool is_paused = must(state::read_scheduler(env_.reader)).has_pause();
   if (env_.scenario.pauses && random.below(is_paused ? 2 : 6) == 0)

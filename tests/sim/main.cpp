@@ -11,6 +11,7 @@
 //   --backup      simulate backups, copies and drills instead (backup/simulation.h)
 //   --pipelines   simulate busy pipelines and their users instead (pipelines/simulation.h)
 //   --deadlines   measure the warnings of finish_by instead (deadlines/simulation.h)
+//   --owed        simulate an operator who finishes owed work instead (owed/simulation.h)
 //   --regions     add a standby region, and switch between the two (switches.cpp)
 //   --sites       use three sites, with a witness server and leader-priority (site_losses.cpp)
 //   --all         run every simulation with each seed
@@ -36,6 +37,7 @@
 #include "fencing_simulation.h"
 #include "lib/base/log.h"
 #include "mixed/simulation.h"
+#include "owed/simulation.h"
 #include "pipelines/simulation.h"
 #include "random_job.h"
 #include "recovery/cut_link.h"
@@ -79,6 +81,7 @@ std::vector<NamedScenario> scenarios_of(const Wish& wish) {
       {"--recovery", simulate_recovery},
       {"--recovery", simulate_cut_link},
       {"--mixed", simulate_mixed_nodes},
+      {"--owed", simulate_owed},
       {"--alerts", simulate_alerts},
       {"--pipelines", [&wish](std::uint64_t n) { return simulate_pipelines(n, wish.promise); }},
   };
@@ -121,7 +124,7 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
                    "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--sites] "
                    "[--backup] [--mixed] [--all] [--promise=NAME] [--job=NAME] [--raft] "
-                   "[--pipelines] [--alerts] [--deadlines] [--verbose]\n");
+                   "[--pipelines] [--alerts] [--deadlines] [--owed] [--verbose]\n");
       return false;
     }
   }

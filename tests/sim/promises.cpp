@@ -12,6 +12,7 @@
 #include "core/state/start/waiting_times.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "owed.pb.h"
 #include "random_job.h"
 #include "starts/promise.h"
 #include "storage/store/keys.h"
@@ -64,6 +65,8 @@ void Promises::check_entry(const Entry& entry, const state::Changes& changes) {
     if (kind == state::Kind::SetNext)
       forget_future(get_time(decode<store::SetNextCommand>(payload).now()));
     if (kind == state::Kind::BackfillRun) check_backfill_run(payload);
+    if (kind == state::Kind::FinishOwed)
+      backfill_groups_.insert(decode<store::FinishOwedCommand>(payload).group());
     if (kind == state::Kind::Launch) {
       check_launch(decode<store::LaunchCommand>(payload),
                    decode<store::LaunchAnswer>(entry.outcomes[i].payload));

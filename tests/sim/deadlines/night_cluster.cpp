@@ -3,12 +3,15 @@
 #include <utility>
 
 #include "core/runner/report.h"
+#include "core/state/command_table.h"
 #include "core/state/commands.h"
 #include "core/state/invariants.h"
 #include "core/state/jobs/plan_save.h"
 #include "core/state/machine.h"
 #include "core/state/txn.h"
 #include "domain/model/pipeline_context.h"
+#include "lib/base/assert.h"
+#include "lib/base/log.h"
 #include "report.h"
 #include "sim_time.h"
 
@@ -26,8 +29,10 @@ runner::Services NightCluster::services() {
   const auto propose = [this](std::vector<raft::Command> commands, raft::ProposeCallback done,
                               bool) {
     lane_.post([this, commands = std::move(commands), done = std::move(done)] {
-      const bool is_update = commands.front().kind == std::uint16_t(state::Kind::UpdateDeadlines);
-      if (!is_update || !happens(random_, 100)) return done(apply(commands));
+      const auto kind = static_cast<state::Kind>(commands.front().kind);
+      const bool is_unreliable =
+          kind == state::Kind::UpdateDeadlines || kind == state::Kind::FinishOwed;
+      if (!is_unreliable || !happens(random_, 100)) return done(apply(commands));
       if (happens(random_, 500)) apply(commands);
       done(fail(ErrorCode::OutcomeUnknown, "the response was lost"));
     });
@@ -42,9 +47,14 @@ void NightCluster::at(Instant time, Task task) {
   timers_.back()->start(time - now(), std::move(task));
 }
 
-void NightCluster::run_until(Instant end) {
+void NightCluster::pass(Duration length) {
+  const Instant end = now() + length;
   loop_.run_tasks();
   while (loop_.run_next_timer(end)) continue;
+  clock_.advance(end - now());
+}
+
+void NightCluster::check_invariants() {
   for (const std::string& violation : must(state::check_invariants(store_.reader())))
     fail_simulation(violation);
 }
@@ -61,6 +71,23 @@ void NightCluster::submit(const std::function<raft::Command()>& make) {
   apply({make()});
 }
 
+Result<std::string> NightCluster::write(state::Kind kind,
+                                        const google::protobuf::Message& message) {
+  DK_ASSERT(has_leader());
+  const state::CommandInfo& info = *state::find_command(kind);
+  log::info("sim: A user writes", {{"at", format_rfc3339(now())},
+                                   {"kind", std::string(info.name)},
+                                   {"command", message.ShortDebugString()}});
+  raft::Command command = state::make_command(kind, message);
+  if (info.is_client_write()) {
+    DK_ASSIGN(command.payload,
+              info.prepare({reader(), now(), TimeZone::utc(), "a user"}, command.payload));
+  }
+  const raft::Outcome outcome = apply({command}).front();
+  if (outcome.code != ErrorCode::Ok) return fail(outcome.code, outcome.message);
+  return outcome.payload;
+}
+
 void NightCluster::lose_leader(Duration length) {
   ++outages_;
   engine_.stop();
@@ -70,6 +97,7 @@ void NightCluster::lose_leader(Duration length) {
 }
 
 void NightCluster::elect() {
+  elected_at_ = now();
   engine_.start({}, [](const Result<runner::Engine::Started>& started) { must(started); });
 }
 
@@ -91,20 +119,49 @@ std::vector<raft::Outcome> NightCluster::apply(const std::vector<raft::Command>&
 }
 
 void NightCluster::dispatch(const state::AttemptOpened& attempt) {
-  if (!started_.insert(attempt.group).second) return;
-  const Process process = on_start(
-      attempt.job->name, attempt.pipeline ? attempt.pipeline->scheduled_at : attempt.scheduled_at);
+  if (!started_.emplace(attempt.group, attempt.attempt).second) return;
+  const Process process = on_start(attempt);
   model::Execution result;
   result.job_name = attempt.job->name;
   result.node_name = attempt.node;
   result.group = attempt.group;
   result.attempt = attempt.attempt;
   result.started_at = now();
-  result.finished_at = now() + process.length;
+  if (process.loss != Loss::None) {
+    model::Execution lost = result;
+    lost.lost = true;
+    lost.finished_at = now() + process.length / 2;
+    at(lost.finished_at, [this, uid = attempt.job->uid, lost] { report(uid, lost); });
+  }
   result.success = process.succeeds;
-  at(result.finished_at, [this, uid = attempt.job->uid, result] {
-    submit([this, uid, result] { return runner::done_command(uid, result, now(), random_); });
+  result.values = process.values;
+  running_[{attempt.group, attempt.attempt}] = {attempt.job->uid, result, process.loss};
+  at(now() + process.length,
+     std::bind_front(&NightCluster::end_process, this, attempt.group, attempt.attempt));
+}
+
+// A process that is about to end may still succeed.
+void NightCluster::cancel(const state::CancelOrdered& order) {
+  at(now() + seconds(2), [this, order] {
+    const auto process = running_.find({order.group, order.attempt});
+    if (process == running_.end()) return;
+    process->second.result.success = false;
+    process->second.result.canceled_by = order.by;
+    end_process(order.group, order.attempt);
   });
+}
+
+void NightCluster::end_process(std::int64_t group, std::uint32_t attempt) {
+  const auto ended = running_.extract({group, attempt});
+  if (!ended) return;
+  Running& process = ended.mapped();
+  process.result.finished_at = now();
+  on_end(process.result);
+  if (process.loss != Loss::Final) report(process.uid, process.result);
+}
+
+void NightCluster::report(std::uint64_t uid, const model::Execution& result) {
+  submit([this, uid, result] { return runner::done_command(uid, result, now(), random_); });
 }
 
 }  // namespace dkron::sim

@@ -4,42 +4,65 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/runner/engine/engine.h"
 #include "core/runner/engine/virtual_loop.h"
+#include "core/state/commands.h"
 #include "storage/store/memory_store.h"
 
 namespace dkron::sim {
 
 class NightCluster final : private runner::Nodes {
  public:
+  // Halfway through, the process is recorded as lost. Its result arrives, or never does.
+  enum class Loss : std::uint8_t { None, UntilEnd, Final };
   struct Process {
     Duration length{0};
     bool succeeds = true;
+    Loss loss = Loss::None;
+    model::Values values{};
   };
-  std::function<Process(const std::string& job, Instant scheduled_at)> on_start;
-  std::function<void(const state::Alert&)> on_alert;
+  std::function<Process(const state::AttemptOpened&)> on_start;
+  std::function<void(const model::Execution&)> on_end = [](const auto&) {};
+  std::function<void(const state::Alert&)> on_alert = [](const auto&) {};
 
   NightCluster(Instant start, Random& random);
 
   Instant now() const { return clock_.wall(); }
   void at(Instant time, Task task);
-  void run_until(Instant end);
+  void pass(Duration length);
+  void check_invariants();
+  const store::Reader& reader() { return store_.reader(); }
+  bool has_leader() const { return outages_ == 0; }
+  Instant elected_at() const { return elected_at_; }
 
   void save(const model::Job& job);
   // The command is made and applied once there is a leader.
   void submit(const std::function<raft::Command()>& make);
+  // A user's request to the leader, which must exist. Returns the response.
+  Result<std::string> write(state::Kind kind, const google::protobuf::Message& message);
   // Outages may overlap.
   void lose_leader(Duration length);
 
  private:
+  using AttemptId = std::pair<std::int64_t, std::uint32_t>;
+  struct Running {
+    std::uint64_t uid = 0;
+    model::Execution result;
+    Loss loss = Loss::None;
+  };
+
   runner::Services services();
   void elect();
+  void end_process(std::int64_t group, std::uint32_t attempt);
+  void report(std::uint64_t uid, const model::Execution& result);
   std::vector<raft::Outcome> apply(const std::vector<raft::Command>& commands);
 
   std::vector<state::RunTarget> select(const model::Job&, const std::optional<model::StringMap>&,
@@ -49,7 +72,7 @@ class NightCluster final : private runner::Nodes {
   bool is_alive(const std::string&) const override { return true; }
   std::uint64_t journal_of(const std::string&) const override { return 0; }
   void dispatch(const state::AttemptOpened& attempt) override;
-  void cancel(const state::CancelOrdered&) override {}
+  void cancel(const state::CancelOrdered& order) override;
   std::size_t waiting() const override { return 0; }
   runner::Backlog backlog(const std::string&) const override { return {}; }
 
@@ -66,7 +89,9 @@ class NightCluster final : private runner::Nodes {
                           .deadlines = {.clock_check = minutes(1)},
                           .watches = {.is_virtual = true}}};
   std::vector<std::unique_ptr<Timer>> timers_;
-  std::set<std::int64_t> started_;
+  std::set<AttemptId> started_;
+  std::map<AttemptId, Running> running_;
+  Instant elected_at_;
   std::uint64_t log_index_ = 0;
   int outages_ = 0;
 };

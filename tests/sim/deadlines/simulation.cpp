@@ -51,7 +51,8 @@ class NightsSimulation {
   void run(DeadlineFigures* figures) {
     for (int number = 0; number < kNightPipelines; ++number) add_pipeline(number);
     for (int night = 0; night < kNights; ++night) plan_cluster_faults(night);
-    cluster_.run_until(local_time(kNights - 1, 20 * 60));
+    cluster_.pass(local_time(kNights - 1, 20 * 60) - cluster_.now());
+    cluster_.check_invariants();
     for (const auto& [key, night] : nights_) judge(key.first, night, figures);
   }
 
@@ -166,7 +167,10 @@ class NightsSimulation {
     }
   }
 
-  NightCluster::Process start_process(const std::string& job, Instant scheduled_at) {
+  NightCluster::Process start_process(const state::AttemptOpened& attempt) {
+    const std::string& job = attempt.job->name;
+    const Instant scheduled_at =
+        attempt.pipeline ? attempt.pipeline->scheduled_at : attempt.scheduled_at;
     const NightStep& step = steps_.at(job);
     Night& night = nights_.at({step.last_step, scheduled_at});
     NightCluster::Process process{any_duration(random_, step.usual * 8 / 10, step.usual * 12 / 10)};

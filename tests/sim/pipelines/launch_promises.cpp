@@ -84,7 +84,9 @@ class RepeatPromise final : public PipelinePromise {
   static void check_caught_up_time(const Transition& t) {
     const store::PipelineRun& run = t.after.run;
     const auto backfill = must(state::find_backfill(t.reader, run.root().uid()));
-    if (!run.is_backfill() || !backfill || !backfill->request().missed_only()) return;
+    if (!run.is_backfill() || run.finishes_owed() || !backfill ||
+        !backfill->request().missed_only())
+      return;
     for (const store::PipelineRun& other : t.siblings()) {
       if (other.root().group() == run.root().group() || other.graph_id() == 0 ||
           model::get_time(other.scheduled_at()) != model::get_time(run.scheduled_at()))

@@ -122,7 +122,8 @@ class ViewsPromise final : public PipelinePromise {
   std::set<StepKey> blocked_;
 };
 
-// A run that does not succeed needs attention until it, or a later regular run, succeeds.
+// A run that does not succeed needs attention until it, or a later regular run, succeeds, or until
+// its time is no longer owed.
 class AttentionPromise final : public PipelinePromise {
   void check(const Transition& t) override {
     for (const auto& [name, step] : t.after.steps) {
@@ -155,7 +156,9 @@ class AttentionPromise final : public PipelinePromise {
     store::Root root = t.after.run.root();
     root.set_group(group);
     const PipelineRows rows = PipelineRows::read(t.reader, root);
-    if (!rows.is_finished() || !rows.has_failure() || rows.run.superseded_by() != 0) return false;
+    if (!rows.is_finished() || !rows.has_failure() || rows.run.superseded_by() != 0 ||
+        rows.run.is_dismissed())
+      return false;
     return std::ranges::none_of(t.siblings(), [&](const store::PipelineRun& run) {
       return run.root().group() > group && !run.is_backfill() && run.has_finished_at() &&
              !PipelineRows::read(t.reader, run.root()).has_failure();

@@ -65,7 +65,8 @@ bool PipelineRows::is_outside_backfill(const std::string& step) const {
 
 bool Transition::is_resume() const {
   return !is_new() && after.run.revision() != before.run.revision() &&
-         (is(state::Kind::ResumePipeline) || is(state::Kind::ManualRun));
+         (is(state::Kind::ResumePipeline) || is(state::Kind::ManualRun) ||
+          is(state::Kind::FinishOwed));
 }
 
 bool Transition::decides(const std::string& step) const {

@@ -8,6 +8,7 @@
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "owed.pb.h"
 
 namespace dkron::sim {
 
@@ -144,6 +145,9 @@ std::optional<Trigger> StartPromises::read_trigger(const raft::Command& command,
     case state::Kind::BackfillRun:
       return make_trigger(Trigger::Cause::Backfill,
                           decode<store::BackfillRunCommand>(command.payload).group());
+    case state::Kind::FinishOwed:
+      return make_trigger(Trigger::Cause::Backfill,
+                          decode<store::FinishOwedCommand>(command.payload).group());
     default: return std::nullopt;
   }
 }
