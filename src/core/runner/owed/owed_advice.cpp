@@ -7,6 +7,8 @@
 
 #include "core/state/owed/undone.h"
 #include "core/state/pools/pools.h"
+#include "core/state/runs/open_run.h"
+#include "core/state/start/rivals.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
@@ -17,6 +19,15 @@ namespace {
 using AdvisedAction = OwedAdvice::Action;
 using PlannedAction = state::FinishPlan::Action;
 using OwedObstacle = std::optional<OwedAdvice>;
+
+// Without a success to compare it with, every repair that takes a minute would be canceled.
+Result<bool> is_first_repair(const store::Reader& reader, const store::JobState& job,
+                             const store::OpenGroup& run) {
+  if (job.success_count() > 0) return false;
+  DK_ASSIGN(const auto pipeline, state::find_pipeline(reader, state::root_of(run)));
+  return run.finishes_owed() ||
+         (pipeline && (pipeline->finishes_owed() || pipeline->resumes() > 0));
+}
 
 // Of one run of the job, or of its oldest one if `id` is 0.
 Result<OwedObstacle> find_stuck_run(const store::Reader& reader, std::uint64_t uid, std::int64_t id,
@@ -35,9 +46,29 @@ Result<OwedObstacle> find_stuck_run(const store::Reader& reader, std::uint64_t u
     if (!pool || !pool->has_pause()) return std::nullopt;
     return OwedAdvice{AdvisedAction::ResumePool, pool->name()};
   }
-  DK_ASSIGN(const bool hangs, state::is_hung(reader, {job->state.name(), uid, run->group()}, now));
-  if (!hangs) return std::nullopt;
+  // The wait for a slot is not part of its age.
+  state::BlockingRun aged{job->state.name(), uid, run->group()};
+  for (const store::Target& target : run->targets()) {
+    if (target.has_admitted_at())
+      aged.id = std::max(aged.id, model::get_time(target.admitted_at()).unix_nanos());
+  }
+  DK_ASSIGN(const bool hangs, state::is_hung(reader, aged, now));
+  DK_ASSIGN(const bool is_spared, is_first_repair(reader, job->state, *run));
+  if (!hangs || is_spared) return std::nullopt;
   return OwedAdvice{AdvisedAction::CancelRun, job->state.name(), run->group()};
+}
+
+// Of the job, or of one that shares its concurrency key.
+Result<OwedObstacle> find_stuck_rival(const store::Reader& reader, std::uint64_t uid, Instant now) {
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, uid));
+  if (!job) return std::nullopt;
+  DK_ASSIGN(const auto rivals, state::rivals_of(reader, job->definition, job->state));
+  for (const state::FoundJob& rival : rivals) {
+    if (rival.state.open_groups() == 0) continue;
+    DK_ASSIGN(auto stuck, find_stuck_run(reader, rival.state.uid(), 0, now));
+    if (stuck) return stuck;
+  }
+  return std::nullopt;
 }
 
 // A pipeline run is judged by its open steps, because a resumed one can have any age.
@@ -50,8 +81,9 @@ Result<OwedObstacle> find_stuck_step(const store::Reader& reader, const state::B
     if (!state::is_open(pipeline->phase(id))) continue;
     DK_ASSIGN(const auto step, pipeline->step(id));
     const bool has_run = pipeline->phase(id) == state::StepPhase::Started;
-    DK_ASSIGN(auto stuck,
-              find_stuck_run(reader, pipeline->graph()[id].uid(), has_run ? step.group() : 0, now));
+    const std::uint64_t uid = pipeline->graph()[id].uid();
+    DK_ASSIGN(auto stuck, has_run ? find_stuck_run(reader, uid, step.group(), now)
+                                  : find_stuck_rival(reader, uid, now));
     if (stuck) return stuck;
   }
   return std::nullopt;
@@ -62,10 +94,8 @@ Result<OwedObstacle> find_run_in_the_way(const store::Reader& reader, const stor
                                          const state::OwedEntry& entry, bool waits, Instant now) {
   std::vector<state::OwedEntry> probes{entry};
   if (waits) {
-    for (const auto reason : {store::LedgerRow::CONCURRENCY, store::LedgerRow::ACTIVE_RUNS}) {
-      probes.emplace_back().set_reason(reason);
-      model::set_time(probes.back().mutable_changed_at(), now);
-    }
+    probes.emplace_back().set_reason(store::LedgerRow::ACTIVE_RUNS);
+    model::set_time(probes.back().mutable_changed_at(), now);
   }
   for (const state::OwedEntry& probe : probes) {
     DK_ASSIGN(const auto run, state::find_blocking_run(reader, job, probe));
@@ -73,7 +103,7 @@ Result<OwedObstacle> find_run_in_the_way(const store::Reader& reader, const stor
     DK_ASSIGN(auto stuck, find_stuck_step(reader, *run, now));
     if (stuck) return stuck;
   }
-  return std::nullopt;
+  return waits ? find_stuck_rival(reader, job.uid(), now) : OwedObstacle();
 }
 
 Result<OwedAdvice> advise_on_blocked(const store::Reader& reader, const state::FinishPlan& plan) {

@@ -71,7 +71,7 @@ Result<void> name_undone_step(const Pipeline& pipeline, StepId id, OwedEntry* en
   // max_run_time cancels a run too, but that is a failure.
   const bool is_stopped = step.outcome() == RunSummary::CANCELED &&
                           !entry->attempt().canceled_by().starts_with(model::kRunLimitText);
-  if (is_stopped || phase == StepPhase::Replaced || step.reason() == LedgerRow::CANCELED) {
+  if (is_stopped || phase == StepPhase::Replaced || is_cancellation(step.reason())) {
     entry->set_cause(OwedEntry::CANCELED);
   } else {
     entry->set_cause(phase == StepPhase::Failed ? OwedEntry::FAILED : OwedEntry::MISSED);

@@ -1,0 +1,51 @@
+#include "core/runner/owed/owed_advice.h"
+
+#include "core/runner/owed/owed_fixture.h"
+
+namespace dkron::runner {
+namespace {
+
+class AdviceOnOwed : public testing_support::OwedFixture {
+ protected:
+  using Action = OwedAdvice::Action;
+
+  // For the first entry.
+  OwedAdvice advice() const {
+    const store::Reader& reader = bench_.store.reader();
+    const state::FoundJob job{bench_.definition("a"), bench_.state("a")};
+    const auto running = state::TimesInProgress::read(reader, job.state).value();
+    return advise_on_owed(reader, job, running, entries().at(0), leader_.clock.wall()).value();
+  }
+};
+
+TEST_F(AdviceOnOwed, names_a_hung_run_with_the_same_concurrency_key) {
+  each("concurrency: 'forbid' concurrency_key: 'k'");
+  save("x", "concurrency: 'forbid' concurrency_key: 'k'");
+  pass_on_hold(11);
+  run("x");
+  pass_until(75);
+  EXPECT_EQ(advice().action, Action::CancelRun);
+  EXPECT_EQ(advice().target, "x");
+}
+
+TEST_F(AdviceOnOwed, does_not_count_the_wait_for_a_slot_as_hanging) {
+  fill_pool();
+  each("concurrency: 'forbid' pool: 'p'");
+  pass_until(60);
+  end("x");
+  pass_until(115);
+  EXPECT_EQ(advice().action, Action::Finish);
+  pass_until(125);
+  EXPECT_EQ(advice().action, Action::CancelRun);
+}
+
+TEST_F(AdviceOnOwed, lets_a_job_that_has_never_succeeded_finish_a_time) {
+  each();
+  pass_on_hold(11);
+  finish_owed();
+  pass_until(79);
+  EXPECT_EQ(advice().action, Action::Wait);
+}
+
+}  // namespace
+}  // namespace dkron::runner
