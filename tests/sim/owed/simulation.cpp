@@ -146,6 +146,7 @@ class OwedSimulation {
     store::CancelRunsCommand command;
     command.set_uid(rows_of(job).state.uid());
     command.set_by("a colleague");
+    if (happens(random_, 500)) model::set_time(command.mutable_dequeue_at(), cluster_.now());
     attempt(state::Kind::CancelRuns, command);
   }
 

@@ -183,6 +183,7 @@ class FinallyPromise final : public PipelinePromise {
       if (t.launched.contains(name)) is_recalled_[key] = t.is_recall();
       if (t.decides(name) || step.may_have_run() || is_recalled_[key]) owed_.erase(key);
       if (!step.node.outside_parent().empty()) continue;
+      if (!step.is_reachable && t.after.run.skips_unreachable()) continue;
       const LedgerRow::Reason reason = step.row.reason();
       const bool is_dropped = step.is(RunSummary::BLOCKED) || step.is(RunSummary::NOT_NEEDED) ||
                               reason == LedgerRow::CONCURRENCY || reason == LedgerRow::CANCELED;

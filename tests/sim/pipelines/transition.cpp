@@ -49,6 +49,11 @@ PipelineRows PipelineRows::read(const store::Reader& reader, const store::Root& 
                             reader, state::step_key(root, node.job())))};
     for (const std::uint32_t parent : node.parents())
       add_parent_step(rows.steps.at(graph.steps(static_cast<int>(parent)).job()), &step);
+    const auto is_reached = [&rows](const auto& name) { return rows.steps.at(name).is_reachable; };
+    step.is_reachable = step.parents.empty() ||
+                        (node.needs_any() ? std::ranges::any_of(step.parents, is_reached)
+                                          : node.outside_parent().empty() &&
+                                                std::ranges::all_of(step.parents, is_reached));
     rows.steps.emplace(node.job(), std::move(step));
   }
   return rows;

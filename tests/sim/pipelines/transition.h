@@ -29,7 +29,8 @@ struct StepRows {
   std::map<std::string, int> ancestors{};  // With their distances.
   bool repeats = false;                    // It runs once for each run of a parent.
   bool has_children = false;
-  bool is_cleanup = false;  // It is a `finally` step, or below one.
+  bool is_reachable = true;  // No join above it needs a job outside of the run.
+  bool is_cleanup = false;   // It is a `finally` step, or below one.
 
   bool is_finally() const { return node.condition() == store::PipelineGraph::FINALLY; }
   bool has_outcome() const {

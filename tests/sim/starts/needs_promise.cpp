@@ -20,6 +20,7 @@
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/cron/time_range.h"
+#include "owed.pb.h"
 #include "starts/promise.h"
 
 namespace dkron::sim {
@@ -45,6 +46,8 @@ class NeedsPromise final : public Promise {
       const auto miss = sim::decode<store::MissCommand>(command.payload);
       jobs_[miss.uid()].times[model::get_time(miss.first())] = {model::get_time(miss.last()),
                                                                 scene().index};
+    } else if (kind == state::Kind::MarkTime) {
+      on_edit(sim::decode<store::MarkTimeCommand>(command.payload).uid());
     } else if (kind == state::Kind::ResumePipeline) {
       const auto resume = sim::decode<store::ResumePipelineCommand>(command.payload);
       if (const auto marked = must(state::find_job(reader(), resume.request().marked_step())))
