@@ -39,6 +39,7 @@ Result<OwedSelection> read_owed_selection(const JsonFields& fields) {
     if (text.empty() && fields.contains(name)) return invalid(std::string(name) + " is empty");
     DK_TRY(read_owed_time(name, text, bound));
   }
+  DK_ASSIGN(selection.code, string_field(fields, "code"));
   return selection;
 }
 
@@ -131,7 +132,7 @@ class OwedWrites : public std::enable_shared_from_this<OwedWrites> {
 template <ChangeOwedCommand::Action Action>
 Reply change_owed(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto fields,
-            read_body_fields(exchange->request(), {"jobs", "all", "since", "until",
+            read_body_fields(exchange->request(), {"jobs", "all", "since", "until", "code",
                                                    "include_may_have_run", "reason", "dry_run"}));
   DK_ASSIGN(const auto selection, read_owed_selection(fields));
   DK_ASSIGN(const auto request, read_owed_action(fields, Action));

@@ -55,6 +55,8 @@ CommandWords owed_command(const std::string& verb, const OwedGroup& group) {
   if (!group.has_all_entries) words.insert(words.end(), {"--since", group_time(group.first)});
   if (!group.has_all_entries || consents || verb == "dismiss")
     words.insert(words.end(), {"--until", group_time(group.last)});
+  if (!group.has_all_entries && (consents || verb == "dismiss"))
+    words.insert(words.end(), {"--cause", std::string(state::cause_name(group.example))});
   if (consents) words.emplace_back("--include-may-have-run");
   return words;
 }
@@ -177,7 +179,7 @@ Result<void> write_owed_group(JsonWriter& json, OwedView& view, const OwedGroup&
                                         : group.advice;
   json.field("action", action_name(advice.action)).field_if_set("target", advice.target);
   if (advice.target_run != 0) json.field("target_run", std::to_string(advice.target_run));
-  json.key("request").begin_object();
+  json.key("request").begin_object().field("code", state::cause_name(group.example));
   if (group.job_count > group.jobs.size()) {
     json.field("all", true);
   } else {

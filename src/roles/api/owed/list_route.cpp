@@ -43,7 +43,7 @@ Result<OwedCursor> read_owed_cursor(std::string_view text) {
 
 Result<OwedSelection> read_owed_query(const Exchange& exchange) {
   constexpr auto kKnown = std::to_array<std::string_view>(
-      {"job", "since", "until", "limit", "after", "consistent", "pretty"});
+      {"job", "since", "until", "code", "limit", "after", "consistent", "pretty"});
   OwedSelection selection;
   for (const net::QueryParameter& parameter : exchange.request().query) {
     if (std::ranges::count(kKnown, parameter.name) == 0)
@@ -52,6 +52,7 @@ Result<OwedSelection> read_owed_query(const Exchange& exchange) {
   }
   DK_TRY(read_owed_time("since", exchange.query("since"), &selection.since));
   DK_TRY(read_owed_time("until", exchange.query("until"), &selection.until));
+  selection.code = exchange.query("code");
   return selection;
 }
 
@@ -77,12 +78,13 @@ Reply list_owed(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto cursor, read_owed_cursor(exchange->query("after")));
   const auto reader = services.store.snapshot();
   const auth::Principal& caller = exchange->grant().principal();
-  DK_ASSIGN(const auto roots,
-            find_owed_roots(*reader, services.index, caller, auth::Capability::Read, selection));
+  bool is_hidden = false;
+  DK_ASSIGN(const auto roots, find_owed_roots(*reader, services.index, caller,
+                                              auth::Capability::Read, selection, &is_hidden));
   DK_ASSIGN(const auto outages, OutageLog::read(*reader, services.clock.wall()));
   OwedView view(*reader, caller, outages);
   auto json = JsonWriter::object();
-  json.key("entries").begin_array();
+  json.field_if_set("has_hidden_root", is_hidden).key("entries").begin_array();
   std::string next;
   for (auto root = roots.lower_bound(cursor.job); root != roots.end() && next.empty(); ++root) {
     DK_ASSIGN(const auto job, state::find_job_rows(*reader, root->first));

@@ -20,6 +20,7 @@ constexpr std::size_t kGroupedEntriesLimit = 20'000;
 struct OwedCause {
   const PastOutage* outage = nullptr;
   int cause = 0;
+  bool is_uncertain = false;
   int reason = 0;
   std::string step{};
   bool needs_consent = false;
@@ -33,6 +34,7 @@ OwedCause owed_cause_of(const OwedView& view, const OwedEntry& entry, bool is_ru
   const PastOutage* outage = view.outage_of(entry);
   return {outage,
           entry.cause(),
+          state::is_uncertain(entry),
           outage == nullptr ? entry.reason() : 0,
           entry.step(),
           state::needs_consent(entry),

@@ -1,6 +1,7 @@
 #include "roles/api/owed/owed_selection.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <utility>
 
@@ -15,7 +16,8 @@ namespace {
 
 using state::OwedEntry;
 
-Result<void> add_roots_of(const store::Reader& reader, const auth::Principal& caller,
+// Returns whether the caller has the capability on one of them.
+Result<bool> add_roots_of(const store::Reader& reader, const auth::Principal& caller,
                           auth::Capability capability, const std::string& name, OwedRoots* roots) {
   if (!auth::may(caller, capability, name)) return auth::deny(caller, capability, name);
   DK_ASSIGN(const auto named, state::find_job_rows(reader, name));
@@ -30,8 +32,7 @@ Result<void> add_roots_of(const store::Reader& reader, const auth::Principal& ca
     if (is_root || job->state.has_owed()) (*roots)[other].insert(name);
     has_root = has_root || is_root;
   }
-  if (!has_root) return auth::deny(caller, capability, "(the root of " + name + ")");
-  return {};
+  return has_root;
 }
 
 Result<bool> has_undone_step(const store::Reader& reader, const store::JobState& root,
@@ -49,6 +50,7 @@ Result<bool> has_undone_step(const store::Reader& reader, const store::JobState&
 
 // An entry that cannot be split is selected whole if the period touches it.
 std::optional<OwedEntry> selected_part(const OwedEntry& entry, const OwedSelection& selection) {
+  if (!selection.code.empty() && selection.code != state::cause_name(entry)) return std::nullopt;
   if (entry.kind() == OwedEntry::TIMES)
     return state::times_within(entry, selection.since, selection.until);
   if (entry.first() > selection.until || entry.last() < selection.since) return std::nullopt;
@@ -69,13 +71,20 @@ Result<void> read_owed_time(const std::string& name, std::string_view text, std:
 
 Result<OwedRoots> find_owed_roots(const store::Reader& reader, const state::JobIndex& index,
                                   const auth::Principal& caller, auth::Capability capability,
-                                  const OwedSelection& selection) {
+                                  const OwedSelection& selection, bool* is_hidden) {
   if (selection.jobs.size() > OwedSelection::kNamedJobsLimit)
     return invalid("a request can name at most 100 jobs");
   if (selection.since > selection.until) return invalid("since is after until");
+  constexpr std::array kCodes{"", "failed", "canceled", "missed", "may_have_run"};
+  if (std::ranges::count(kCodes, selection.code) == 0)
+    return invalid("the code of a cause must be failed, canceled, missed or may_have_run");
   OwedRoots roots;
-  for (const std::string& name : selection.jobs)
-    DK_TRY(add_roots_of(reader, caller, capability, name, &roots));
+  for (const std::string& name : selection.jobs) {
+    DK_ASSIGN(const bool has_root, add_roots_of(reader, caller, capability, name, &roots));
+    if (has_root) continue;
+    if (is_hidden == nullptr) return auth::deny(caller, capability, "(the root of " + name + ")");
+    *is_hidden = true;
+  }
   if (!selection.jobs.empty()) return roots;
   DK_TRY(index.check_loaded());
   index.visit_owing([&roots](const state::JobSummary& job) { roots[job.name].insert(job.name); });

@@ -22,6 +22,7 @@ struct OwedSelection {
   std::vector<std::string> jobs{};  // Or steps. Empty: all.
   std::int64_t since = 0;
   std::int64_t until = INT64_MAX - 1;
+  std::string code{};  // See state::cause_name(). Empty: any.
 };
 
 // Leaves `time` as it is if `text` is empty. `name` is for the error.
@@ -29,10 +30,11 @@ Result<void> read_owed_time(const std::string& name, std::string_view text, std:
 
 // The jobs that can have selected entries, each with the named jobs that led to it.
 using OwedRoots = std::map<std::string, std::set<std::string>>;
-// A named job must exist, and the caller needs the capability on it and on one of its roots.
+// A named job must exist, and the caller needs the capability on it. If it has that on none of the
+// job's roots, `is_hidden` is set, or without that the request is denied.
 Result<OwedRoots> find_owed_roots(const store::Reader& reader, const state::JobIndex& index,
                                   const auth::Principal& caller, auth::Capability capability,
-                                  const OwedSelection& selection);
+                                  const OwedSelection& selection, bool* is_hidden = nullptr);
 
 // Calls `visit` with the selected part of each of the root's entries from a position on, until it
 // returns false. `follows` says that nothing was left out since the previous call.

@@ -29,29 +29,34 @@ constexpr Option kOwedSince{"since", Type::String, "",
                             "Only scheduled times from this one on, such as 2h or a date"};
 constexpr Option kOwedUntil{"until", Type::String, "",
                             "Only scheduled times up to this one. A date includes its whole day"};
+constexpr Option kOwedCause{"cause", Type::String, "",
+                            "Only times with this cause: failed, canceled, missed or may_have_run"};
 constexpr Option kOwedAll{"all", Type::Bool, "", "Select all jobs"};
 constexpr Option kOwedDryRun{"dry-run", Type::Bool, "", "Show the plan, and change nothing"};
 constexpr Option kOwedYes{"yes", Type::Bool, "", "Do not ask for confirmation"};
 constexpr std::array kOwedListOptions{
-    kApiAddr, kOwedSince, kOwedUntil,
+    kApiAddr, kOwedSince, kOwedUntil, kOwedCause,
     Option{"closed", Type::Bool, "", "List the marks and dismissals of JOB instead"}};
 constexpr std::array kOwedFinishOptions{
     kApiAddr,
     kOwedAll,
     kOwedSince,
     kOwedUntil,
+    kOwedCause,
     kOwedDryRun,
     kOwedYes,
     Option{"include-may-have-run", Type::Bool, "",
            "Also run work that may have run, or that succeeded on some nodes"},
     Option{"wait", Type::Bool, "",
            "Wait for the runs, and exit with status 1 if a time stays owed"}};
-constexpr std::array kOwedCancelOptions{kApiAddr, kOwedAll, kOwedSince, kOwedUntil, kOwedDryRun};
+constexpr std::array kOwedCancelOptions{kApiAddr,   kOwedAll,   kOwedSince,
+                                        kOwedUntil, kOwedCause, kOwedDryRun};
 constexpr std::array kOwedDismissOptions{
     kApiAddr,
     kOwedAll,
     kOwedSince,
     kOwedUntil,
+    kOwedCause,
     kOwedDryRun,
     kOwedYes,
     Option{"reason", Type::String, "", "Why the work is not needed, in at most 500 bytes"}};
@@ -116,7 +121,7 @@ Result<TimeSpan> read_owed_span(const ApiClient& client, const std::vector<std::
   return span;
 }
 
-// The fields `jobs`, `since` and `until` of a request.
+// The fields `jobs`, `since`, `until` and `code` of a request.
 Result<json::object> read_owed_flags(const Flags& flags, const ApiClient& client) {
   json::object selection;
   selection["jobs"] = json::array(flags.positional.begin(), flags.positional.end());
@@ -125,6 +130,7 @@ Result<json::object> read_owed_flags(const Flags& flags, const ApiClient& client
     DK_ASSIGN(const auto span, read_owed_span(client, flags.positional, flags.get(name, {})));
     selection[name] = format_rfc3339(name == "since" ? span.first : span.last);
   }
+  if (flags.has("cause")) selection["code"] = flags.get("cause", {});
   return selection;
 }
 
@@ -132,8 +138,8 @@ std::string owed_list_path(const json::object& selection) {
   std::string path = "/v1/owed?limit=1000";
   for (const json::value& job : array_in(selection, "jobs"))
     path += "&job=" + net::encode_query(std::string(job.as_string()));
-  for (const std::string name : {"since", "until"})
-    path += "&" + name + "=" + net::encode_query(text_of(selection, name));
+  for (const std::string name : {"since", "until", "code"})
+    path.append("&" + name).append("=" + net::encode_query(text_of(selection, name)));
   return path;
 }
 
@@ -141,6 +147,8 @@ Result<json::array> fetch_owed(const ApiClient& client, const std::string& path)
   json::array entries;
   for (std::string after;;) {
     DK_ASSIGN(const auto page, object_from(client.call("GET", path + after)));
+    if (is_true(page, "has_hidden_root"))
+      return invalid("owed work belongs to the root of a pipeline, which you may not read");
     for (const json::value& entry : array_in(page, "entries")) {
       if (entry.is_object()) entries.push_back(entry);
     }
@@ -164,6 +172,12 @@ Result<Reply> list_owed_work(const Flags& flags) {
                .omits_table = is_empty};
 }
 
+// Whether an error in reading the list was only that of a failover or a restart.
+bool may_pass(const ApiClient& client, const json::object& selection) {
+  const auto response = client.ask("GET", owed_list_path(selection));
+  return is_server_away(response) || (response && ApiClient::is_success(*response));
+}
+
 // Waits through a failover. Returns the exit status.
 Result<int> await_owed_work(const ApiClient& client, const json::object& selection) {
   std::fflush(stdout);
@@ -173,8 +187,7 @@ Result<int> await_owed_work(const ApiClient& client, const json::object& selecti
   for (Duration answered_at = system_clock().steady();; let_pass(kOwedPollInterval)) {
     const auto entries = fetch_owed(client, owed_list_path(selection) + "&consistent=true");
     if (!entries) {
-      if (system_clock().steady() > answered_at + kOwedOutageLimit ||
-          entries.error().code == ErrorCode::NotFound)
+      if (system_clock().steady() > answered_at + kOwedOutageLimit || !may_pass(client, selection))
         return fail(entries.error());
       continue;
     }
@@ -240,6 +253,7 @@ Result<Reply> change_owed_work(const Flags& flags, const OwedVerb& verb) {
     print_line(verb.result + " " + owed_amount(change) + ".");
   }
   change["dry_run"] = flags.is_on("dry-run");
+  request.erase("code");  // A time can end with another cause.
   Reply reply = flags.is_on("wait") ? after_waiting(change, await_owed_work(client, request))
                                     : Reply{.data = change};
   if (owed_number(change, "left_out") == 0) return reply;
@@ -327,6 +341,7 @@ Command owed_command() {
        .run = list_owed_work,
        .output = list_of(kOwedTable, kOwedClosureTable),
        .rules = {{"closed", FlagRule::Kind::Excludes, "since"},
+                 {"closed", FlagRule::Kind::Excludes, "cause"},
                  {"closed", FlagRule::Kind::Excludes, "until"}}},
       {"mark",
        "Accept work that was done in another way",
