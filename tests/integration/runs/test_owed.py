@@ -169,6 +169,18 @@ class Owed(ServerTest):
         self.wait_green()
         self.assertEqual(self.work.done(), self.work.expected(["load"], [day(0), day(1)]))
 
+    def test_a_mark_needs_consent_if_the_later_steps_may_have_run(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("pdf")
+        self.backfill("export", 1, "--include-dependents")
+        snapshot = str(self.node.directory / "owed.snap")
+        self.dkron("snapshot", "save", snapshot)
+        self.dkron("snapshot", "restore", snapshot, "--yes")
+        self.assertIn("may have run too", self.dkron("owed", "mark", "pdf", "--reason", "printed", status=1))
+        self.dkron("owed", "mark", "pdf", "--reason", "printed", "--include-may-have-run")
+        self.wait_green()
+        self.assertEqual(self.work.done(), self.work.expected(["export", "send"], [day(0)]))
+
     def test_create_chooses_each_and_saving_suggests_it(self):
         self.assertIn("Must succeed: each", self.dkron(
             "job", "create", "load", "--schedule=@daily", "printenv", "DKRON_SCHEDULED_AT"))

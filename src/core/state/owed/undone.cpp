@@ -12,6 +12,7 @@
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
+#include "domain/model/run_limit.h"
 
 namespace dkron::state {
 namespace {

@@ -1,7 +1,6 @@
 #include "roles/api/attention/attention_list.h"
 
 #include <algorithm>
-#include <map>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -77,14 +76,17 @@ void write_job_entry(JsonWriter& json, const state::FoundJob& job, const Trouble
 
 // Any other next step would lose the scheduled time, or strand its steps.
 Result<void> follow_owed_advice(const OwedView& view, std::uint64_t root, Instant now,
-                                std::map<std::uint64_t, std::string>* known, JobAdvice* advice) {
-  if (!known->contains(root)) {
-    DK_ASSIGN(const auto groups, group_owed_work(view, {root}, false, now));
-    if (groups.empty()) return {};
-    DK_ASSIGN(const auto step, describe_next_step(view, groups.front(), now));
-    known->emplace(root, step.text);
+                                const std::vector<OwedGroup>& groups, JobAdvice* advice) {
+  DK_ASSIGN(const auto job, state::find_job_rows(view.reader(), root));
+  if (!job) return {};
+  const auto group = std::ranges::find_if(groups, [&job](const OwedGroup& one) {
+    return std::ranges::count(one.jobs, job->state.name()) > 0;
+  });
+  advice->next_step = "Run `dkron owed finish " + job->state.name() + "`";
+  if (group != groups.end() && group->job_count == 1) {
+    DK_ASSIGN(const auto step, describe_next_step(view, *group, now));
+    advice->next_step = step.text;
   }
-  advice->next_step = known->at(root);
   DK_ASSIGN(const auto run, state::find_pipeline(view.reader(), state::owed_pipeline_root(
                                                                     root, advice->pipeline_run)));
   if (advice->pipeline_run == 0 || run) return {};
@@ -94,9 +96,9 @@ Result<void> follow_owed_advice(const OwedView& view, std::uint64_t root, Instan
 }
 
 Result<void> write_job_entries(JsonWriter& json, const JobAdviser::Context& context,
-                               const OwedView& view, const TroubledJobs& jobs) {
+                               const OwedView& view, const TroubledJobs& jobs,
+                               const std::vector<OwedGroup>& groups) {
   JobAdviser adviser(context);
-  std::map<std::uint64_t, std::string> next_steps;
   for (const TroubledJobs::Job& listed : jobs.listed) {
     DK_ASSIGN(const auto job, state::find_job_rows(context.reader, listed.uid));
     // The store and the index may be at different entries.
@@ -106,18 +108,16 @@ Result<void> write_job_entries(JsonWriter& json, const JobAdviser::Context& cont
       continue;
     DK_ASSIGN(auto advice, adviser.advise(*job, kind.trouble));
     if (listed.owing_root != 0)
-      DK_TRY(follow_owed_advice(view, listed.owing_root, context.now, &next_steps, &advice));
+      DK_TRY(follow_owed_advice(view, listed.owing_root, context.now, groups, &advice));
     write_job_entry(json, *job, kind, advice, listed.owing_root != 0);
   }
   return {};
 }
 
 Result<void> write_owed_summary(JsonWriter& json, OwedView& view, const TroubledJobs& jobs,
-                                std::size_t limit, Instant now) {
+                                const std::vector<OwedGroup>& groups, Instant now) {
   DK_ASSIGN(const auto cluster, state::read_cluster(view.reader()));
   if (jobs.is_loading || state::cluster_version_of(cluster) < state::kOwedVersion) return {};
-  DK_ASSIGN(auto groups, group_owed_work(view, jobs.owing, !jobs.is_filtered, now));
-  groups.resize(std::min(groups.size(), limit));
   json.key("owed").begin_object().field("times", jobs.owed_times).field("jobs", jobs.owing.size());
   json.field("other_jobs", jobs.others).key("groups").begin_array();
   std::uint64_t shown = 0;
@@ -173,6 +173,7 @@ Result<std::string> attention_json(const Services& services, const Exchange& exc
   DK_ASSIGN(const auto outages, OutageLog::read(*reader, now));
   OwedView view(*reader, caller, outages);
   DK_ASSIGN(const auto jobs, find_troubled_jobs(services, exchange, view, limit, now));
+  DK_ASSIGN(auto groups, group_owed_work(view, jobs.owing, !jobs.is_filtered, now));
   const auto leader = findings.empty() ? JobAdviser::Leader::Present : leader_in(findings.front());
 
   auto json = JsonWriter::object();
@@ -184,7 +185,7 @@ Result<std::string> attention_json(const Services& services, const Exchange& exc
     }
   };
   add_ranked(true);
-  DK_TRY(write_job_entries(json, {*reader, caller, outages, now, leader}, view, jobs));
+  DK_TRY(write_job_entries(json, {*reader, caller, outages, now, leader}, view, jobs, groups));
   add_ranked(false);
   json.end().key("counts").begin_object();
   if (!jobs.is_loading) {
@@ -193,7 +194,8 @@ Result<std::string> attention_json(const Services& services, const Exchange& exc
       json.field(kTroubleKinds.at(kind).code, jobs.counts.at(kind));
   }
   json.end();
-  DK_TRY(write_owed_summary(json, view, jobs, limit, now));
+  groups.resize(std::min(groups.size(), limit));
+  DK_TRY(write_owed_summary(json, view, jobs, groups, now));
   if (!outages.all().empty()) json.field("last_outage", RawJson{outages.all().back().to_json()});
   return json.take();
 }

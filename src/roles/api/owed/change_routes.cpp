@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "lib/base/assert.h"
 #include "lib/base/error_detail.h"
 #include "lib/base/text/saved_text.h"
 #include "roles/api/jobs/load_wait.h"

@@ -55,7 +55,7 @@ CommandWords owed_command(const std::string& verb, const OwedGroup& group) {
   if (!group.has_all_entries) words.insert(words.end(), {"--since", group_time(group.first)});
   if (!group.has_all_entries || consents || verb == "dismiss")
     words.insert(words.end(), {"--until", group_time(group.last)});
-  if (!group.has_all_entries && (consents || verb == "dismiss"))
+  if (!group.has_all_entries)
     words.insert(words.end(), {"--cause", std::string(state::cause_name(group.example))});
   if (consents) words.emplace_back("--include-may-have-run");
   return words;
@@ -91,9 +91,12 @@ OwedNextStep advise_finish(const OwedGroup& group) {
   const CommandWords finish = owed_command("finish", group);
   if (entry.is_partial() && !state::is_uncertain(entry))
     return advise_command("Fix the cause. To repeat it on all of its nodes, run ", finish);
-  if (state::needs_consent(entry))
+  if (state::needs_consent(entry) && (entry.is_stale() || entry.run() == 0))
     return advise_command(
-        "Check whether the work was done. If so, mark or dismiss it; if not, run ", finish);
+        "Check whether all of the work was done. If so, dismiss it; if none was, run ", finish);
+  if (state::needs_consent(entry))
+    return advise_command("Check whether the work was done. If so, mark it as done; if not, run ",
+                          finish);
   if (entry.reason() == store::LedgerRow::DRAINED)
     return advise_command("Use `dkron node undrain` for a node that can run it, then run ", finish);
   if (entry.reason() == store::LedgerRow::NO_TARGET)

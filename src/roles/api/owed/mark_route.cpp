@@ -21,6 +21,7 @@ using state::OwedEntry;
 struct MarkedTime {
   std::int64_t time = 0;
   std::optional<store::PipelineRun> run{};
+  bool hides_steps = false;  // Later steps may have run too, without a record.
 };
 
 // Without a time, the job must owe exactly one. A time without a fraction stands for its second.
@@ -41,7 +42,8 @@ Result<MarkedTime> find_marked_time(const store::Reader& reader, const OwedRoots
       DK_ASSIGN(const auto run,
                 state::find_pipeline(reader, state::owed_pipeline_root(uid, entry.pipeline_run())));
       for (const std::int64_t one : std::set{state::time_to_finish(entry), entry.last()})
-        owed.push_back({one, run});
+        owed.push_back(
+            {one, run, !entry.is_root_only() && (entry.is_stale() || (entry.is_lost() && !run))});
       return owed.size() < 2;
     };
     DK_TRY(visit_selected(reader, job->state, named, selection, "", add));
@@ -52,6 +54,11 @@ Result<MarkedTime> find_marked_time(const store::Reader& reader, const OwedRoots
   }
   if (owed.size() == 1) return owed.front();
   if (owed.empty() && time) return unlisted;
+  if (time)
+    return fail(ErrorCode::Conflict,
+                "step " + name +
+                    " is owed for that time in several pipelines; use `dkron pipeline mark " +
+                    name + " RUN`");
   return fail(ErrorCode::Conflict,
               owed.empty()
                   ? "job " + name + " owes nothing; name the scheduled time to mark"
@@ -100,20 +107,27 @@ Reply mark_time(const Services& services, const ExchangePtr& exchange) {
   const std::string& name = exchange->parameter(0);
   const auth::Principal& caller = exchange->grant().principal();
   DK_ASSIGN(const auto fields,
-            read_body_fields(exchange->request(), {"time", "reason", "values", "dry_run"}));
+            read_body_fields(exchange->request(),
+                             {"time", "reason", "values", "include_may_have_run", "dry_run"}));
   DK_ASSIGN(const bool is_dry_run, bool_field(fields, "dry_run"));
-  DK_ASSIGN(const auto mark, read_mark(caller, fields, name));
+  DK_ASSIGN(auto mark, read_mark(caller, fields, name));
+  DK_ASSIGN(const bool has_consent, bool_field(fields, "include_may_have_run"));
+  mark.set_include_may_have_run(has_consent);
   DK_ASSIGN(const auto text, string_field(fields, "time"));
   std::optional<std::int64_t> time;
   if (!text.empty()) DK_TRY(read_owed_time("time", text, &time.emplace()));
   const Instant now = services.clock.wall();
   const auto reader = services.store.snapshot();
-  DK_TRY(state::require_job(*reader, name));
+  DK_ASSIGN(const auto named, state::require_job(*reader, name));
   // The right to run a step is enough to mark it, whoever owns its root.
   DK_ASSIGN(const auto above, state::with_ancestors(*reader, {name}));
   OwedRoots roots;
   for (const std::string& job : above) roots[job] = {name};
   DK_ASSIGN(const auto marked, find_marked_time(*reader, roots, name, time));
+  if (marked.hides_steps && !named.dependent_jobs.empty() && !has_consent)
+    return fail(ErrorCode::Conflict, "a mark starts the steps below job " + name +
+                                         ", and they may have run too. If they have, dismiss the "
+                                         "time; if not, add --include-may-have-run");
   const Instant at = Instant::from_unix_nanos(marked.time);
   auto json = JsonWriter::object();
   json.field("job", name).field("time", at);

@@ -17,6 +17,8 @@ using store::ChangeOwedCommand;
 constexpr std::uint64_t kShownChangesLimit = 1'000;
 // Of entries and their steps, so that no command holds up the log.
 constexpr std::uint64_t kOwedRowsPerWrite = 500;
+// The one entry of a job that fails often moves on while the user reads the plan.
+constexpr Duration kLatestDrift = minutes(5);
 
 struct EntryPlan {
   bool is_changed = true;
@@ -95,8 +97,9 @@ class OwedPlanner {
     if (request_.action() == ChangeOwedCommand::CANCEL)
       return EntryPlan{entry.progress() == OwedEntry::REQUESTED};
     if (request_.action() == ChangeOwedCommand::DISMISS) {
-      const bool is_cut = entry.kind() != OwedEntry::LATEST &&
-                          (entry.first() < selection_.since || entry.last() > selection_.until);
+      const bool is_cut = entry.kind() == OwedEntry::LATEST
+                              ? entry.last() - kLatestDrift.count() > selection_.until
+                              : entry.first() < selection_.since || entry.last() > selection_.until;
       if (is_cut) return EntryPlan{false, true, "blocked", "can only be dismissed as a whole"};
       return EntryPlan{};
     }
@@ -118,8 +121,7 @@ class OwedPlanner {
       ranges.Add()->set_kind(entry.kind());
       ranges.rbegin()->set_first(entry.first());
     }
-    // A job that fails often has moved its one entry by the time the command is applied.
-    ranges.rbegin()->set_last(entry.kind() == OwedEntry::LATEST ? INT64_MAX - 1 : entry.last());
+    ranges.rbegin()->set_last(entry.last());
   }
 
   OwedView& view_;

@@ -5,7 +5,6 @@
 #include <array>
 #include <boost/json.hpp>
 #include <cstdio>
-#include <set>
 #include <utility>
 
 #include "lib/base/clock.h"
@@ -63,6 +62,8 @@ constexpr std::array kOwedDismissOptions{
 constexpr std::array kOwedMarkOptions{
     kApiAddr, kOwedDryRun,
     Option{"reason", Type::String, "", "How the work was done, in at most 500 bytes. Required."},
+    Option{"include-may-have-run", Type::Bool, "",
+           "Start the steps below it even if they may have run"},
     Option{"value", Type::String, "",
            "Value for the steps below it, as NAME=VALUE. Can be repeated."}};
 
@@ -178,20 +179,43 @@ bool may_pass(const ApiClient& client, const json::object& selection) {
   return is_server_away(response) || (response && ApiClient::is_success(*response));
 }
 
+// Only the beginning of a very long plan is known, so every entry then counts.
+json::array planned_entries(const json::array& entries, const json::object& plan) {
+  if (plan.contains("more_entries")) return entries;
+  json::array planned;
+  for (const json::value& value : entries) {
+    const auto overlaps = [&entry = value.get_object()](const json::value& other) {
+      const json::object* one = other.if_object();
+      return one != nullptr && text_of(*one, "job") == text_of(entry, "job") &&
+             instant_of(*one, "first") <= instant_of(entry, "last") &&
+             instant_of(entry, "first") <= instant_of(*one, "last");
+    };
+    if (std::ranges::any_of(array_in(plan, "entries"), overlaps)) planned.push_back(value);
+  }
+  return planned;
+}
+
 // Waits through a failover. Returns the exit status.
-Result<int> await_owed_work(const ApiClient& client, const json::object& selection) {
+Result<int> await_owed_work(const ApiClient& client, json::object selection,
+                            const json::object& plan) {
+  selection.erase("code");  // A time can end with another cause.
   std::fflush(stdout);
   const auto is_idle = [](const json::value& one) {
     return text_of(one.get_object(), "state") == "owed";
   };
-  for (Duration answered_at = system_clock().steady();; let_pass(kOwedPollInterval)) {
-    const auto entries = fetch_owed(client, owed_list_path(selection) + "&consistent=true");
+  Duration pause = kOwedPollInterval;
+  for (Duration answered_at = system_clock().steady();; let_pass(pause)) {
+    const Duration asked_at = system_clock().steady();
+    auto entries = fetch_owed(client, owed_list_path(selection) + "&consistent=true");
     if (!entries) {
       if (system_clock().steady() > answered_at + kOwedOutageLimit || !may_pass(client, selection))
         return fail(entries.error());
       continue;
     }
     answered_at = system_clock().steady();
+    // A long list costs the server more, so it is polled less often.
+    pause = std::clamp<Duration>((answered_at - asked_at) * 20, kOwedPollInterval, seconds(10));
+    entries = planned_entries(*entries, plan);
     if (!std::ranges::all_of(*entries, is_idle)) continue;
     print(entries->empty() ? "Finished.\n" : "Still owed:\n" + table_text(kOwedTable, *entries));
     return entries->empty() ? 0 : 1;
@@ -253,9 +277,9 @@ Result<Reply> change_owed_work(const Flags& flags, const OwedVerb& verb) {
     print_line(verb.result + " " + owed_amount(change) + ".");
   }
   change["dry_run"] = flags.is_on("dry-run");
-  request.erase("code");  // A time can end with another cause.
-  Reply reply = flags.is_on("wait") ? after_waiting(change, await_owed_work(client, request))
-                                    : Reply{.data = change};
+  Reply reply = flags.is_on("wait")
+                    ? after_waiting(change, await_owed_work(client, request, change))
+                    : Reply{.data = change};
   if (owed_number(change, "left_out") == 0) return reply;
   reply.notes.push_back(left_out_note(change));
   if (owed_number(change, "times") == 0 && !flags.is_on("dry-run")) reply.status = 1;
@@ -280,8 +304,10 @@ Result<Reply> mark_owed_time(const Flags& flags) {
   const std::string& job = flags.positional.front();
   const bool is_dry_run = flags.is_on("dry-run");
   DK_ASSIGN(const auto values, read_pairs_flag(flags, "value"));
-  json::object request{
-      {"reason", flags.get("reason", {})}, {"values", values}, {"dry_run", is_dry_run}};
+  json::object request{{"reason", flags.get("reason", {})},
+                       {"values", values},
+                       {"include_may_have_run", flags.is_on("include-may-have-run")},
+                       {"dry_run", is_dry_run}};
   const ApiClient client = client_of(flags);
   if (flags.positional.size() > 1) {
     DK_ASSIGN(request["time"], read_marked_time(client, job, flags.positional[1]));
