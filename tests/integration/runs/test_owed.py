@@ -19,7 +19,7 @@ def day(number):
 
 class Owed(ServerTest):
     def setUp(self):
-        self.node = self.server().start()
+        self.node = self.server(arguments=["--enable-prometheus"]).start()
         self.work = Work(self.node.directory)
 
     def dkron(self, *arguments, status=0):
@@ -73,6 +73,7 @@ class Owed(ServerTest):
         self.dkron("status", "--fail-on", "owed")
 
     def test_the_times_of_an_outage_are_one_group_and_run_with_their_steps(self):
+        eventually((self.node.directory / "data/last-leader").exists, "the server can date an outage")
         first = int(time.time()) + 5
         period = {"schedule": "* * * * * *", "starts_at": stamp(first), "expires_at": stamp(first + 3),
                   "missed_runs": {"policy": "skip"}, "must_succeed": "each"}
@@ -191,13 +192,14 @@ class Owed(ServerTest):
 
     def test_simulate_counts_owed_times(self):
         self.add("load", schedule="@hourly", concurrency="forbid", must_succeed="each")
-        result = run_dkron("simulate", "--api-addr", self.node.address, "--duration=90m", "--from=2100-01-01T00:30:00Z",
-                           "--to=2100-01-03T00:30:00Z", "--fail-on=owed", "-o", "json")
-        self.assertNotEqual(result.returncode, 0)
+        result = run_dkron("simulate", "--api-addr", self.node.address, "--duration=*=90m", "--to=+48h",
+                           "--from=2100-01-01T00:30:00Z", "--fail-on=owed", "-o", "json")
+        self.assertEqual(result.returncode, 1, result.stderr)
         self.assertEqual(json.loads(result.stdout)["owed"], 24, result.stderr)
 
     def test_bad_requests_are_refused(self):
-        for body in ({}, {"all": True, "jobs": ["a"]}, {"jobs": "a"}, {"jobs": ["a"] * 101}, {"all": True, "since": "x"},
+        for body in ({}, {"all": True, "jobs": ["a"]}, {"jobs": "a"}, {"jobs": ["a"] * 101},
+                     {"all": True, "since": "x"}, {"all": True, "code": "x"},
                      {"all": True, "until": ""}, {"all": True, "since": day(1), "until": day(0)},
                      {"all": True, "reason": "a\nb"}, {"all": True, "job": "a"}):
             self.assertEqual(self.node.call("POST", "/v1/owed/dismiss", body).status, 400, body)
@@ -220,7 +222,7 @@ class Teams(ClusterTest):
         eventually(lambda: len(admin.ok(server, "GET", "/v1/owed?consistent=true")["entries"]) == 3, "all have failed")
         for path in ("/v1/owed", "/v1/attention"):
             self.assertNotRegex(json.dumps(team.ok(server, "GET", path)), '"other"|private-output')
-        self.assertEqual(team.call(server, "POST", "/v1/owed/finish", {"jobs": ["other"]}).status, 403)
+        self.assertEqual(team.request(server, "POST", "/v1/owed/finish", {"jobs": ["other"]}).status, 403)
         team.ok(server, "POST", "/v1/jobs/team-b/mark", {"reason": "done manually"})
         self.assertEqual(team.ok(server, "POST", "/v1/owed/dismiss", {"all": True, "reason": "obsolete"})["times"], 1)
         self.assertEqual([one["job"] for one in admin.ok(server, "GET", "/v1/owed")["entries"]], ["other"])
