@@ -73,7 +73,7 @@ class Owed(ServerTest):
         self.dkron("status", "--fail-on", "owed")
 
     def test_the_times_of_an_outage_are_one_group_and_run_with_their_steps(self):
-        eventually((self.node.directory / "data/last-leader").exists, "the server can date an outage")
+        eventually((self.node.directory / "data/last-leader").read_bytes, "the server can date an outage")
         first = int(time.time()) + 5
         period = {"schedule": "* * * * * *", "starts_at": stamp(first), "expires_at": stamp(first + 3),
                   "missed_runs": {"policy": "skip"}, "must_succeed": "each"}
@@ -222,7 +222,7 @@ class Teams(ClusterTest):
         eventually(lambda: len(admin.ok(server, "GET", "/v1/owed?consistent=true")["entries"]) == 3, "all have failed")
         for path in ("/v1/owed", "/v1/attention"):
             self.assertNotRegex(json.dumps(team.ok(server, "GET", path)), '"other"|private-output')
-        self.assertEqual(team.request(server, "POST", "/v1/owed/finish", {"jobs": ["other"]}).status, 403)
+        self.assertEqual(team.request(server, "POST", "/v1/owed/finish", {"jobs": ["other"]})[0], 403)
         team.ok(server, "POST", "/v1/jobs/team-b/mark", {"reason": "done manually"})
         self.assertEqual(team.ok(server, "POST", "/v1/owed/dismiss", {"all": True, "reason": "obsolete"})["times"], 1)
         self.assertEqual([one["job"] for one in admin.ok(server, "GET", "/v1/owed")["entries"]], ["other"])
