@@ -38,7 +38,7 @@ runner::Services NightCluster::services() {
     });
   };
   const telemetry::Counter unread = metrics_.counter("unread");
-  return {lane_, clock_,  lane_,           store_,  index_,
+  return {lane_, clock_,  lane_,           *store_, index_,
           *this, propose, TimeZone::utc(), random_, {unread, unread, unread}};
 }
 
@@ -55,7 +55,7 @@ void NightCluster::pass(Duration length) {
 }
 
 void NightCluster::check_invariants() {
-  for (const std::string& violation : must(state::check_invariants(store_.reader())))
+  for (const std::string& violation : must(state::check_invariants(store_->reader())))
     fail_simulation(violation);
 }
 
@@ -103,13 +103,13 @@ void NightCluster::elect() {
 
 std::vector<raft::Outcome> NightCluster::apply(const std::vector<raft::Command>& commands) {
   state::Changes changes;
-  state::Txn txn(store_.batch(), ++log_index_, changes);
+  state::Txn txn(store_->batch(), ++log_index_, changes);
   std::vector<raft::Outcome> outcomes;
   outcomes.reserve(commands.size());
   for (const raft::Command& one : commands)
     outcomes.push_back(must(state::apply_command(txn, {one.kind, one.version, 0, one.payload})));
   txn.finish();
-  must(store_.commit());
+  must(store_->commit());
   for (const state::Change& change : changes) {
     if (const auto* job = std::get_if<state::JobChanged>(&change)) index_.apply(*job);
     if (const auto* alert = std::get_if<state::Alert>(&change)) on_alert(*alert);

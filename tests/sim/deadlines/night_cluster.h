@@ -15,6 +15,7 @@
 #include "core/runner/engine/engine.h"
 #include "core/runner/engine/virtual_loop.h"
 #include "core/state/commands.h"
+#include "sim_store.h"
 #include "storage/store/memory_store.h"
 
 namespace dkron::sim {
@@ -39,7 +40,7 @@ class NightCluster final : private runner::Nodes {
   void at(Instant time, Task task);
   void pass(Duration length);
   void check_invariants();
-  const store::Reader& reader() { return store_.reader(); }
+  const store::Reader& reader() { return store_->reader(); }
   bool has_leader() const { return outages_ == 0; }
   Instant elected_at() const { return elected_at_; }
 
@@ -81,7 +82,8 @@ class NightCluster final : private runner::Nodes {
   runner::VirtualLoop loop_{clock_};
   runner::VirtualLoop::Lane lane_{loop_, runner::VirtualLoop::Rank::Runner};
   telemetry::Metrics metrics_;
-  store::MemoryStore store_;
+  store::MemoryStore rows_;
+  const std::unique_ptr<store::Store> store_ = open_store(rows_);
   state::JobIndex index_;
   // The clock never steps here, so the engine rarely needs to read it.
   runner::Engine engine_{services(),

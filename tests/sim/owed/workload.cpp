@@ -14,8 +14,9 @@ namespace dkron::sim {
 namespace {
 
 constexpr Duration kLongestNormalRun = seconds(10);
-// Results reach a leader within this time, and whatever can start has started.
-constexpr Duration kRestAfter = seconds(40);
+// Results reach a leader within this time, and whatever can start has started. On a virtual
+// clock, a backfill looks for its next time only once a minute.
+constexpr Duration kRestAfter = seconds(75);
 
 Instant latest_time_of(const JobFamily& family, Instant now) {
   return now - (now - Instant::from_unix(0)) % family.period;

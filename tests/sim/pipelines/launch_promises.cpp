@@ -33,6 +33,8 @@ class RepeatPromise final : public PipelinePromise {
     for (const auto& [name, step] : t.after.steps) {
       Step& known = steps_[{t.after.id(), name}];
       known.ends += static_cast<int>(t.ended.count(name));
+      // A run that finishes an owed time can begin with a root that is already done.
+      if (t.is_new() && t.after.run.finishes_owed() && step.is(RunSummary::SUCCESS)) known.ends = 1;
       if (step.has_outcome() || t.is_recall()) known.has_succeeded = step.is(RunSummary::SUCCESS);
       if (t.is_recall() && step.is_cleanup) known.last_group = 0;
     }

@@ -1,5 +1,6 @@
 // Finishing, marking and dismissing owed times.
 #include "core/runner/owed/owed_fixture.h"
+#include "reports.pb.h"
 
 namespace dkron::runner {
 namespace {
@@ -74,6 +75,70 @@ TEST_F(ClosingOwed, an_owed_pipeline_run_keeps_its_values_beyond_the_retention) 
   EXPECT_EQ(std::to_string(last_context().scheduled_at.unix_nanos()), nanos(10));
   EXPECT_EQ(last_context().values.at("FILE"), "x");
   end("b");
+  EXPECT_EQ(owed(), "");
+}
+
+class ResumingOwed : public testing_support::OwedFixture {
+ protected:
+  void expect_next_time_to_wait(const std::string& next_ends) {
+    pass_until(10);
+    end("a");
+    fail("b");
+    finish_owed();
+    pass_until(21);
+    end(next_ends);
+    EXPECT_EQ(started(), "abbab");
+    EXPECT_EQ(owed(), "");
+  }
+};
+
+TEST_F(ResumingOwed, costs_no_time_at_max_active_runs) {
+  each("max_active_runs: 1");
+  step("b", "a");
+  expect_next_time_to_wait("bab");
+}
+
+TEST_F(ResumingOwed, costs_no_time_at_a_step_with_forbid) {
+  each();
+  step("b", "a", "concurrency: 'forbid'");
+  expect_next_time_to_wait("abb");
+}
+
+TEST_F(ClosingOwed, a_time_waits_beyond_max_wait_for_a_needed_one_that_is_being_finished) {
+  each();
+  save("n", "max_wait_ns: 1000000000 needs <job: 'a' within_ns: 9000000000>", 21);
+  pass_on_hold(23);
+  finish_owed();
+  apply<store::ChangeOwedCommand>(state::Kind::ChangeOwed,
+                                  "uid: 2 ranges <kind: LATEST last: " + nanos(21) + ">");
+  pass_until(27);
+  end("aa");
+  pass_until(29);
+  EXPECT_EQ(started(), "aan");
+}
+
+TEST_F(ClosingOwed, after_an_edit_to_each_no_later_success_closes_a_time) {
+  latest();
+  pass_on_hold(11);
+  each();
+  pass_until(20);
+  end("a");
+  EXPECT_EQ(owed(), "10+1 missed");
+}
+
+TEST_F(ClosingOwed, a_launch_that_lost_servers_report_closes_a_time_only_with_its_success) {
+  each();
+  const std::string time = "<seconds: " + std::to_string(testing_support::kStart) + ">";
+  apply<store::AdoptOwedCommand>(
+      state::Kind::AdoptOwed,
+      uid_text() + "undecided <reason: RESTORED first " + time + " last " + time + ">");
+  for (const std::string result : {"", "success"}) {
+    EXPECT_EQ(owed(), "0+1 may_have_run");
+    apply<store::ReportRunsCommand>(
+        state::Kind::ReportRuns,
+        "reporter: 's' is_fenced_server: true launches <uid: 1 job: 'a' scheduled_at " + time +
+            " run <group: " + nanos(0) + " result: '" + result + "'>>");
+  }
   EXPECT_EQ(owed(), "");
 }
 

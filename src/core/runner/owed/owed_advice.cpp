@@ -7,7 +7,7 @@
 
 #include "core/state/owed/undone.h"
 #include "core/state/pools/pools.h"
-#include "core/state/runs/open_run.h"
+#include "core/state/runs/run_history.h"
 #include "core/state/start/rivals.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
@@ -23,10 +23,9 @@ using OwedObstacle = std::optional<OwedAdvice>;
 // Without a success to compare it with, every repair that takes a minute would be canceled.
 Result<bool> is_first_repair(const store::Reader& reader, const store::JobState& job,
                              const store::OpenGroup& run) {
-  if (job.success_count() > 0) return false;
-  DK_ASSIGN(const auto pipeline, state::find_pipeline(reader, state::root_of(run)));
-  return run.finishes_owed() ||
-         (pipeline && (pipeline->finishes_owed() || pipeline->resumes() > 0));
+  if (!run.finishes_owed()) return false;
+  DK_ASSIGN(const auto runs, state::list_runs(reader, job.uid()));
+  return std::ranges::count(runs, store::RunSummary::SUCCESS, &state::RunRecord::outcome) == 0;
 }
 
 // Of one run of the job, or of its oldest one if `id` is 0.

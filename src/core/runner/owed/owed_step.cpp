@@ -93,6 +93,17 @@ Result<void> plan_listing(const store::Reader& reader, const TimeZone& zone, Owe
   return {};
 }
 
+// All times of a request share one max_wait, which a long repair of the needed job would use up.
+Result<bool> is_need_coming(const store::Reader& reader, const store::NeedStatus& need) {
+  if (state::may_still_succeed(need)) return true;
+  DK_ASSIGN(const auto root,
+            state::find_job_rows(reader, need.root().empty() ? need.need().job() : need.root()));
+  if (!root || !need.has_time()) return false;
+  DK_ASSIGN(const auto entry, state::find_owed_time(reader, root->state.uid(),
+                                                    model::get_time(need.time()).unix_nanos()));
+  return entry && entry->progress() != OwedEntry::IDLE;
+}
+
 Result<void> plan_next_finish(const store::Reader& reader, const state::FoundJob& job,
                               const TimeZone& zone, Instant now, OwedStep* step) {
   DK_ASSIGN(const auto entry, state::find_requested(reader, job.state));
@@ -113,6 +124,10 @@ Result<void> plan_next_finish(const store::Reader& reader, const state::FoundJob
     const auto needs =
         state::weigh_needs(command.needs(), model::get_time(entry->requested_at()), now);
     if (needs.state == state::NeedsState::Unmet) return {};
+    if (needs.state == state::NeedsState::Overdue) {
+      DK_ASSIGN(const bool is_coming, is_need_coming(reader, needs.unmet));
+      if (is_coming) return {};
+    }
     DK_ASSIGN(step->launched_job, state::find_job(reader, step->uid));
   }
   step->finish = std::move(command);

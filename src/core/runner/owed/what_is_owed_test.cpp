@@ -163,6 +163,15 @@ TEST_P(WhatIsOwed, times_after_the_failure_limit_and_before_a_recovery) {
   EXPECT_EQ(owed(), either("20+3 may_have_run", ""));
 }
 
+TEST_P(WhatIsOwed, times_after_the_failure_limit_by_their_own_schedule) {
+  start("stop_on_failure: true");
+  fail_at(10);
+  pass_until(45);
+  save("a", "disabled: true " + either("must_succeed: 'each'", ""), 0, "@every 1s");
+  toggle("a");
+  EXPECT_EQ(owed(), either("10+1 failed, 20+3 missed", "10+1 failed"));
+}
+
 TEST_P(WhatIsOwed, a_lost_run_until_its_result_arrives) {
   start();
   pass_until(10);

@@ -31,11 +31,12 @@ Result<void> attach_job_to_results(Txn& txn, const EndedRun& ended) {
 
 // The job is gone before its success could close the entry, which would then count as lost work.
 Result<void> discount_settled_entry(Txn& txn, const EndedRun& ended) {
-  if (!ended.state.has_owed() ||
-      (!ended.run.has_scheduled_at() && must_each_succeed(ended.definition)))
-    return {};
+  if (!ended.state.has_owed()) return {};
   DK_ASSIGN(const auto entry, find_owed_from(txn.batch(), ended.state.uid(), OwedEntry::LATEST));
-  if (!entry) return {};
+  const Instant time = model::get_time(ended.run.scheduled_at());
+  if (!entry ||
+      (must_each_succeed(ended.definition) && Instant::from_unix_nanos(entry->last()) != time))
+    return {};
   store::JobState state = ended.state;
   count_owed(*entry, false, state.mutable_owed());
   txn.put(store::keys::state(state.uid()), state);

@@ -132,7 +132,8 @@ Result<void> settle_attention(OwedList& list, const OwedEntry& entry, OwedEnd en
 Result<void> close_owed_time(OwedList& list, std::int64_t time, OwedEnd end) {
   DK_ASSIGN(const auto own, list.take(OwedEntry::TIMES, time, time));
   for (const OwedEntry& entry : own) DK_TRY(settle_attention(list, entry, end));
-  DK_ASSIGN(const auto latest, list.take(OwedEntry::LATEST, 0, time));
+  const std::int64_t first = must_each_succeed(list.job().definition) ? time : 0;
+  DK_ASSIGN(const auto latest, list.take(OwedEntry::LATEST, first, time));
   for (const OwedEntry& entry : latest) DK_TRY(settle_attention(list, entry, end));
   return {};
 }

@@ -10,6 +10,7 @@
 #include "core/state/owed/rules.h"
 #include "core/state/owed/undone.h"
 #include "core/state/reasons.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 
@@ -189,7 +190,10 @@ Result<void> note_reported_run(Txn& txn, const store::JobState& job,
 }
 
 Result<void> note_reported_launch(Txn& txn, const store::JobState& job, Instant time) {
-  if (!job.has_owed()) return {};
+  // A launch says nothing about the steps.
+  if (!job.has_owed() || !job.dependent_jobs().empty()) return {};
+  DK_ASSIGN(const auto reported, txn.read<store::ReportedTime>(reported_time_key(job.uid(), time)));
+  if (reported.result() != "success") return {};
   const auto remove = [at = index_time(time)](OwedList& list) -> Result<void> {
     const auto has_no_record = [](const OwedEntry& entry) {
       return may_have_run(entry.reason()) && entry.pipeline_run() == 0 && !entry.has_root_success();
@@ -306,6 +310,11 @@ Result<void> follow_disabling(Txn& txn, const store::JobDefinition& before, bool
       return {};
     });
   }
+  return owe_disabled_times(txn, before, now, state);
+}
+
+Result<void> owe_disabled_times(Txn& txn, const store::JobDefinition& before, Instant now,
+                                store::JobState* state) {
   if (!state->has_disabled_from()) return {};
   LedgerRow row;
   row.set_allocated_first(state->release_disabled_from());

@@ -23,7 +23,10 @@ Result<Outcome> resume_owed(Txn& txn, const store::FinishOwedCommand& command,
                             const OwedEntry& entry, const FinishPlan& plan) {
   store::ResumePipelineCommand resume;
   *resume.mutable_root() = owed_pipeline_root(command.uid(), entry.pipeline_run());
-  DK_ASSIGN(const auto run, txn.read<store::PipelineRun>(pipeline_key(resume.root())));
+  DK_ASSIGN(auto run, txn.read<store::PipelineRun>(pipeline_key(resume.root())));
+  // Regular runs then queue behind it. An active run has been counted without the flag.
+  if (!run.is_active()) run.set_finishes_owed(true);
+  txn.put(pipeline_key(resume.root()), run);
   resume.mutable_jobs()->Add(plan.resumed.begin(), plan.resumed.end());
   *resume.mutable_request() = plan.request;
   resume.set_revision(run.revision());

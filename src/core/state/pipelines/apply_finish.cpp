@@ -20,7 +20,8 @@ void count_active(Txn& txn, bool is_active, PipelineRun* run, store::JobState::P
     return is_active ? count + 1 : std::max(count, 1U) - 1;
   };
   counts->set_active(changed(counts->active()));
-  if (run->is_backfill()) counts->set_active_backfills(changed(counts->active_backfills()));
+  if (run->is_backfill() || run->finishes_owed())
+    counts->set_active_backfills(changed(counts->active_backfills()));
   if (counts->active() == 0) counts->clear_catch_up_credit();
   if (!is_active) return txn.batch().erase(active_run_key(run->root()));
   txn.batch().put(active_run_key(run->root()), std::string(1, static_cast<char>(kind_of(*run))));

@@ -168,6 +168,7 @@ Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store:
   if (!id) return {};
   const bool was_triggered = is_open(pipeline->phase(*id)) && !run->is_recalled();
   if (!was_triggered) DK_TRY(add_untriggered_run(txn, *run, *id, state, &*pipeline));
+  if (pipeline->run().finishes_owed()) run->set_finishes_owed(true);
   DK_TRY(unblock_by_backfill(txn, pipeline->run(), state));
   DK_ASSIGN(auto step, pipeline->step(*id));
   step.set_uid(definition.uid());

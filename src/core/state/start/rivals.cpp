@@ -37,7 +37,8 @@ struct RivalJob {
 
 Result<void> add_open_runs(const store::Reader& reader, const RivalJob& rival, Taken* taken) {
   const auto add = [&](std::string_view, const store::OpenGroup& run) {
-    const Holder holder{rival.name, run.group(), run.kind() == store::OpenGroup::BACKFILL};
+    const Holder holder{rival.name, run.group(),
+                        run.kind() == store::OpenGroup::BACKFILL || run.finishes_owed()};
     if (!rival.shares_nodes) {
       taken->everywhere = holder;
       return false;
