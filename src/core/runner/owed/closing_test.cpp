@@ -207,6 +207,41 @@ TEST_F(ClosingOwed, a_mark_starts_the_steps_once_and_within_max_active_runs) {
   EXPECT_EQ(owed(), "20+1 missed");
 }
 
+TEST_F(ClosingOwed, a_mark_of_a_step_is_recorded) {
+  each();
+  step("b", "a");
+  pass_on_hold(11);
+  mark(10);
+  fail("b");
+  resume_run("marked_step: 'b' mark_reason: 'sent'");
+  const auto closures = bench_.row<store::OwedClosures>(state::owed_closures_key(1)).value();
+  ASSERT_EQ(closures.list_size(), 2);
+  EXPECT_EQ(closures.list(1).reason(), "sent");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ClosingOwed, a_failed_root_is_finished_after_it_has_expired) {
+  each("expires_at <seconds: " + std::to_string(testing_support::kStart + 12) + ">");
+  step("b", "a");
+  pass_until(13);
+  fail("a");
+  finish_owed();
+  EXPECT_THAT(dispatched(), testing::ElementsAre(10, 10));
+  end("ab");
+  EXPECT_EQ(owed() + attention(), "");
+}
+
+TEST_F(ClosingOwed, a_disabled_root_is_not_finished_by_repeating_a_step) {
+  each();
+  step("b", "a", "on_parent: 'always'");
+  pass_until(10);
+  fail("a");
+  end("b");
+  toggle("a");
+  finish_owed();
+  EXPECT_EQ(started(), "ab");
+}
+
 TEST_F(ClosingOwed, a_mark_meets_a_need) {
   each();
   save("n", "needs <job: 'a' within_ns: 9000000000>", 12);

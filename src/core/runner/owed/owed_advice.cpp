@@ -126,6 +126,9 @@ Result<OwedAdvice> advise_on_owed(const store::Reader& reader, const state::Foun
   if (plan.action == PlannedAction::Blocked) return advise_on_blocked(reader, plan);
   if (plan.reason == store::LedgerRow::HELD)
     return OwedAdvice{AdvisedAction::Release, job.state.name()};
+  // The times that its failure limit has cost are listed only then.
+  if (job.state.has_disabled_from() && state::must_each_succeed(job.definition))
+    return OwedAdvice{AdvisedAction::Enable, job.state.name()};
   if (plan.reason == store::LedgerRow::PAUSED) return OwedAdvice{AdvisedAction::ResumeScheduler};
   const bool is_running = plan.action == PlannedAction::InProgress;
   const bool waits = plan.action == PlannedAction::Wait;

@@ -39,6 +39,13 @@ TEST_F(AdviceOnOwed, does_not_count_the_wait_for_a_slot_as_hanging) {
   EXPECT_EQ(advice().action, Action::CancelRun);
 }
 
+TEST_F(AdviceOnOwed, first_enables_a_job_that_has_reached_its_failure_limit) {
+  each("stop_on_failure: true");
+  pass_until(10);
+  fail("a");
+  EXPECT_EQ(advice().action, Action::Enable);
+}
+
 TEST_F(AdviceOnOwed, lets_a_job_that_has_never_succeeded_finish_a_time) {
   each();
   pass_on_hold(11);

@@ -28,7 +28,10 @@ class OwedFixture : public PipelineFixture {
     release("a");
   }
   void toggle(const std::string& name) {
-    apply<store::ToggleJobCommand>(state::Kind::ToggleJob, "name: '" + name + "'");
+    apply<store::ToggleJobCommand>(state::Kind::ToggleJob,
+                                   "name: '" + name + "' overdue <schedule_revision: " +
+                                       std::to_string(bench_.definition(name).schedule_revision()) +
+                                       ">");
   }
 
   static std::string nanos(std::int64_t second) {

@@ -57,6 +57,9 @@ Result<Outcome> launch_owed(Txn& txn, const store::FinishOwedCommand& command, F
   *launch.row.mutable_scheduled_at() = time;
   launch.row.set_finishes_owed(true);
   if (entry.has_inputs()) *launch.row.mutable_inputs() = entry.inputs();
+  DK_ASSIGN(const auto earlier,
+            find_pipeline(txn.batch(), owed_pipeline_root(command.uid(), entry.pipeline_run())));
+  if (earlier && earlier->has_inputs()) *launch.row.mutable_inputs() = earlier->inputs();
   if (entry.is_root_only() && !job.state.dependent_jobs().empty()) {
     launch.row.mutable_step()->set_is_detached(true);
     *launch.row.mutable_step()->mutable_scheduled_at() = time;

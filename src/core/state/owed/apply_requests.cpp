@@ -51,6 +51,15 @@ Result<void> record_closure(Txn& txn, const Command& command,
   return {};
 }
 
+Result<void> record_owed_mark(Txn& txn, const store::MarkTimeCommand& command) {
+  store::OwedClosures::Closure closure;
+  closure.set_is_mark(true);
+  closure.set_first(command.time());
+  closure.set_last(command.time());
+  closure.set_count(1);
+  return record_closure(txn, command, std::move(closure));
+}
+
 // The ledger and a catch-up then know of the decision too.
 Result<void> note_dismissed_in_ledger(OwedList& list, const std::vector<OwedEntry>& entries,
                                       const std::string& by) {
@@ -255,13 +264,25 @@ Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command)
   if (!listed || !listed->is_root_only()) DK_TRY(claim_time(txn, run, true));
   DK_TRY(call_hooks(&Hooks::step_marked, txn, command.uid(), run.root(), time, now));
   DK_TRY(note_marked_deadline(txn, command.uid(), time, now));
-  store::OwedClosures::Closure closure;
-  closure.set_is_mark(true);
-  closure.set_first(command.time());
-  closure.set_last(command.time());
-  closure.set_count(1);
-  DK_TRY(record_closure(txn, command, std::move(closure)));
+  if (!has_steps) DK_TRY(record_owed_mark(txn, command));  // Otherwise note_marked_step() does.
   return accept_owed(1);
+}
+
+Result<void> note_marked_step(Txn& txn, std::uint64_t uid, const store::Root& root, Instant time,
+                              Instant now) {
+  return OwedList::edit_later(txn, root.uid(), [=](OwedList& list) -> Result<void> {
+    DK_ASSIGN(const auto name, list.reader().get(store::keys::name_of(uid)));
+    DK_ASSIGN(const auto step,
+              list.txn().read<store::PipelineStep>(step_key(root, name.value_or(""))));
+    if (step.marked_by().empty()) return {};
+    store::MarkTimeCommand mark;
+    mark.set_uid(root.uid());
+    mark.set_time(time.is_zero() ? root.group() : index_time(time));
+    mark.set_by(step.marked_by());
+    mark.set_reason(step.mark_reason());
+    model::set_time(mark.mutable_now(), now);
+    return record_owed_mark(list.txn(), mark);
+  });
 }
 
 }  // namespace dkron::state

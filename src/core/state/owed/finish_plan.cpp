@@ -42,6 +42,25 @@ Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint6
       .action = FinishAction::Blocked, .cause = stopped->second, .step = stopped->first};
 }
 
+// Unlike a backfill, a resume cannot start a root that is disabled or outside its period. A new
+// pipeline run then takes over the time, provided that it repeats no success.
+Result<bool> needs_new_pipeline(const store::Reader& reader, const store::JobDefinition& job,
+                                const OwedEntry& entry, Instant now) {
+  const bool is_inactive = job.disabled() || now < model::get_time(job.starts_at()) ||
+                           (job.has_expires_at() && now > model::get_time(job.expires_at()));
+  if (!is_inactive || entry.kind() == OwedEntry::MANUAL) return false;
+  DK_ASSIGN(const auto pipeline,
+            Pipeline::find(reader, owed_pipeline_root(job.uid(), entry.pipeline_run())));
+  if (!pipeline || pipeline->run().lacks_inputs()) return false;
+  const PipelineGraph& graph = pipeline->graph();
+  for (StepId id = kRootStep + 1; id < graph.size(); ++id) {
+    if (pipeline->phase(id) == StepPhase::Succeeded && !graph.is_finally(id) &&
+        graph.follows(id, true))
+      return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 Result<TimesInProgress> TimesInProgress::read(const store::Reader& reader,
@@ -93,7 +112,12 @@ Result<FinishPlan> plan_finish(const store::Reader& reader, const FoundJob& job,
     return FinishPlan{FinishAction::Blocked, "the leader has not listed its times yet"};
   DK_ASSIGN(const bool is_in_progress, running.has(entry));
   if (is_in_progress) return FinishPlan{FinishAction::InProgress};
-  if (entry.pipeline_run() != 0) return plan_finish_by_resume(reader, job.state.uid(), entry, now);
+  if (entry.pipeline_run() != 0) {
+    DK_ASSIGN(auto plan, plan_finish_by_resume(reader, job.state.uid(), entry, now));
+    if (plan.step != job.state.name()) return plan;
+    DK_ASSIGN(const bool starts_anew, needs_new_pipeline(reader, job.definition, entry, now));
+    if (!starts_anew) return plan;
+  }
   const StartRequest request{RunKind::Backfill, now, now};
   DK_ASSIGN(const auto facts, read_start_facts(reader, job.definition, job.state, request));
   const Verdict verdict = may_start(facts, request);

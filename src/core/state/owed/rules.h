@@ -75,6 +75,9 @@ Result<void> dismiss_uncertain(Txn& txn, const store::JobState& job, Instant fir
 Result<void> check_markable(const PrepareContext& context, const store::MarkTimeCommand& command);
 Result<void> prepare_mark_time(const PrepareContext& context, store::MarkTimeCommand* command);
 Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command);
+// Records the author of the mark, which would otherwise be trimmed with its pipeline run.
+Result<void> note_marked_step(Txn& txn, std::uint64_t uid, const store::Root& root, Instant time,
+                              Instant now);
 
 // apply_finish.cpp
 Result<Outcome> apply_finish_owed(Txn& txn, const store::FinishOwedCommand& command);

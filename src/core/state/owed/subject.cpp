@@ -105,6 +105,7 @@ Subject owed_subject() {
                    .backfill_time_skipped = note_skipped_backfill_time,
                    .backfill_started_at_step = note_unstarted_root,
                    .cluster_recovered = note_recovery};
+  subject.hooks.step_marked = note_marked_step;
   subject.check_job = check_owed;
   return subject;
 }

@@ -245,12 +245,19 @@ Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader
               read_message<store::JobDefinition>(reader, store::keys::definition(run.job)));
     run.uid = other.uid();
   }
-  const std::string rows =
-      run.is_pipeline ? active_runs_of(run.uid) : store::keys::groups_of(run.uid);
-  DK_TRY(reader.scan(rows, store::keys::end_of(rows), [&](std::string_view key, std::string_view) {
-    run.id = static_cast<std::int64_t>(store::keys::read_u64(key.substr(rows.size())));
-    return false;
-  }));
+  if (run.is_pipeline) {
+    const std::string rows = active_runs_of(run.uid);
+    DK_TRY(reader.scan(rows, store::keys::end_of(rows), [&](std::string_view key, auto) {
+      run.id = static_cast<std::int64_t>(store::keys::read_u64(key.substr(rows.size())));
+      return false;
+    }));
+  } else {
+    DK_TRY(scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(run.uid),
+                                         [&run](std::string_view, const store::OpenGroup& oldest) {
+                                           run.id = oldest.group();
+                                           return false;
+                                         }));
+  }
   if (run.id == 0 || run.id > index_time(model::get_time(entry.changed_at()))) return std::nullopt;
   return std::optional(std::move(run));
 }
