@@ -90,8 +90,6 @@ class OwedSimulation {
     if (must(state::read_scheduler(reader())).has_pause()) return true;
     const state::FoundJob root = rows_of(family.root());
     if (root.definition.disabled()) return true;
-    const auto backfill = must(state::find_backfill(reader(), root.state.uid()));
-    if (root.state.has_hold() && backfill && state::has_pending(*backfill)) return true;
     const bool has_pool = std::ranges::count(family.jobs, kOwedPool, &model::Job::pool) > 0;
     return has_pool &&
            (root.state.has_hold() || must(state::find_pool(reader(), kOwedPool))->has_pause());

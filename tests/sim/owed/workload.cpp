@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/state/backfill/backfill_rows.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/log.h"
@@ -14,9 +15,8 @@ namespace dkron::sim {
 namespace {
 
 constexpr Duration kLongestNormalRun = seconds(10);
-// Results reach a leader within this time, and whatever can start has started. On a virtual
-// clock, a backfill looks for its next time only once a minute.
-constexpr Duration kRestAfter = seconds(75);
+// Results reach a leader within this time, and whatever can start has started.
+constexpr Duration kRestAfter = seconds(40);
 
 Instant latest_time_of(const JobFamily& family, Instant now) {
   return now - (now - Instant::from_unix(0)) % family.period;
@@ -180,7 +180,10 @@ void OwedWorkload::check_list(const JobFamily& family) {
     const auto entry =
         std::ranges::find_if(entries, [time](const auto& one) { return entry_lists(one, time); });
     if (entry == entries.end()) {
-      if (!life.done.contains(time)) expect(false, name, time, "an undone time is not listed");
+      if (life.done.contains(time)) continue;
+      // A backfill can wait long for a gap between regular runs.
+      expect(must(state::is_pending_in_backfill(cluster_.reader(), job->state.uid(), time)), name,
+             time, "an undone time is not listed");
     } else if (family.jobs.back().on_parent != "finally") {  // Its second run may have failed.
       expect(!life.done.contains(time), name, time, "a time that has succeeded is listed");
     }

@@ -3,7 +3,8 @@
 // It judges the cluster from outside, and fails the simulation unless:
 //   1. A process gets a time that is due, and the values that its ancestors wrote for that time.
 //   2. No step starts for a time for which it is running or has succeeded, except for `finally`.
-//   3. While a family is at rest, its list has exactly its undone `each` times.
+//   3. While a family is at rest, its list has exactly its undone `each` times, apart from those
+//      that a backfill has yet to launch.
 //   4. While the poller is at rest, it is listed after a failure, and not after a success.
 #pragma once
 

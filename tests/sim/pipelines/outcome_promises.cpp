@@ -101,6 +101,8 @@ class ViewsPromise final : public PipelinePromise {
 
   void check_unstarted(const Transition& t, const std::string& name, const StepRows& step) {
     const auto job = t.find_job(name);
+    // The index got this outcome before the backfill began that has left out the root.
+    if (t.before.run.has_unstarted_root() && step.parents.empty()) return;
     // A step that a resume leaves blocked keeps its first row.
     if (step.is(RunSummary::BLOCKED) &&
         (!blocked_.emplace(t.after.id(), name).second || !watched_.contains(t.after.id()) ||

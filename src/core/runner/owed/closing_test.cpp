@@ -181,6 +181,17 @@ TEST_F(ClosingOwed, a_backfill_from_a_step_leaves_only_the_other_steps) {
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(ClosingOwed, a_second_backfill_from_a_step_makes_up_for_the_first) {
+  each();
+  step("b", "a");
+  backfill_time(0, "include_dependents: true from_step: 'b'");
+  fail("b");
+  EXPECT_EQ(owed(), "0+1 failed");
+  backfill_time(0, "include_dependents: true from_step: 'b'");
+  end("b");
+  EXPECT_EQ(owed(), "");
+}
+
 TEST_F(ClosingOwed, marks_and_dismissals_split_a_range_and_record_their_author) {
   each();
   pass_on_hold(71);

@@ -75,9 +75,12 @@ class OwedFixture : public PipelineFixture {
         state::Kind::MarkTime, "by: 'ann' reason: 'x' time: " + nanos(second) + " " + fields);
   }
   ErrorCode backfill_time(std::int64_t second, const std::string& request = "") {
+    const auto previous =
+        bench_.row<store::Backfill>(store::keys::backfill(bench_.state("a").uid()));
     return try_apply<store::StartBackfillCommand>(
         state::Kind::StartBackfill,
-        "name: 'a' request <parallel: 1 " + request + "> times <steps_ns: " + nanos(second) + ">");
+        "name: 'a' previous_id: " + std::to_string(previous ? previous->id() : 0) +
+            " request <parallel: 1 " + request + "> times <steps_ns: " + nanos(second) + ">");
   }
   const model::PipelineContext& last_context() const {
     return *leader_.nodes.dispatched.back().pipeline;

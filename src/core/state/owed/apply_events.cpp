@@ -270,8 +270,10 @@ Result<void> note_unstarted_root(Txn& txn, const store::Backfill&,
   DK_ASSIGN(auto work, read_work(txn.batch(), uid));
   const bool was_missed = row && row->group() == 0 && work[time] != Work::Started &&
                           has_trait(row->reason(), kOwed | kOwedIfEach);
-  if (entry && !entry->is_root_only()) {
-    pipeline->run().set_unstarted_root(entry->reason());
+  // An entry with a pipeline run is about the steps that this run has copied from that one.
+  if (entry && !entry->is_root_only() && entry->pipeline_run() == 0) {
+    const bool would_lose_doubt = is_uncertain(*entry) && !may_have_run(entry->reason());
+    pipeline->run().set_unstarted_root(would_lose_doubt ? LedgerRow::RESTORED : entry->reason());
   } else if (was_missed) {
     pipeline->run().set_unstarted_root(row->reason());
   }

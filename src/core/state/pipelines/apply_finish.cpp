@@ -78,7 +78,10 @@ Result<void> record_left_out_steps(Txn& txn, Pipeline* pipeline) {
     if (id == kRootStep) {
       store::PipelineStep root = skipped_step(run.job(), run.unstarted_root());
       root.set_uid(run.root().uid());
-      root.set_never_started(!may_have_run(root));
+      // Without a reason, it has failed outside of a pipeline run.
+      const bool has_failed = root.reason() == store::LedgerRow::NONE;
+      if (has_failed) root.set_outcome(store::RunSummary::FAILED);
+      root.set_never_started(!has_failed && !may_have_run(root));
       DK_TRY(pipeline->put(id, std::move(root)));
       continue;
     }
