@@ -251,6 +251,7 @@ void Witness::check_policy(const Watched& w, const store::MissCommand& command) 
   if (command.reason() == store::LedgerRow::PAUSED ||
       command.reason() == store::LedgerRow::RESTORED)
     return;  // Promises checks these.
+  if (command.reason() == store::LedgerRow::DEQUEUED) return;  // A user has canceled them.
   const Instant now = get_time(command.now());
   const bool skips_after_wait =
       w.job.wait_for_node > Duration(0) && w.job.missed().policy == model::MissedPolicy::Skip;
