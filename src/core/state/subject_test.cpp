@@ -76,7 +76,7 @@ TEST(Subjects, every_object_can_be_named_and_copied) {
 TEST(Invariants, hold_after_random_commands_of_every_kind) {
   const char* rounds = std::getenv("ROUNDS");
   std::set<std::uint16_t> kinds;
-  for (std::uint64_t round = 0; round < (rounds != nullptr ? std::stoul(rounds) : 12); ++round) {
+  for (std::uint64_t round = 0; round < (rounds != nullptr ? std::stoul(rounds) : 30); ++round) {
     const auto store = store::with_generations(std::make_unique<store::MemoryStore>()).value();
     const auto machine = Machine::open(*store, [](const Changes&, std::uint64_t) {}).value();
     testing_support::RandomCommands commands(store->reader(), test_seed() + round,
