@@ -106,14 +106,13 @@ class Backfills(PipelineTest):
         self.gate.touch()
         self.assertIn("4 succeeded", self.dkron("job backfill root --wait").stdout)
 
-    def test_a_resume_finds_the_failed_time_before_a_successful_one(self):
+    def test_a_resume_after_a_success_says_how_to_finish_earlier_times(self):
         self.step("load", "root", f"test -e {self.gate} -o ${{DKRON_SCHEDULED_AT%%-*}} = 2021",
                   "${DKRON_SCHEDULED_AT%%-*}")
         self.dkron("job backfill root --from=2020-01-01 --to=2021-01-01 --include-dependents --wait", 1)
         self.gate.touch()
-        self.dkron("pipeline resume load --wait")
-        self.dkron("pipeline resume load", 1)
-        self.assertEqual(self.ran()[4:], ["load 2020"])
+        self.assertIn("dkron owed finish", self.dkron("pipeline resume load", 1).stderr)
+        self.assertEqual(self.ran()[4:], [])
 
     def test_a_backfill_from_a_step_leaves_a_missed_root_to_a_resume(self):
         self.step("load", "root")

@@ -3,6 +3,7 @@
 // Each request is read on the main loop, planned on a worker thread, and then submitted. The right
 // to a step that the caller names is checked first, so that no error reveals whether it exists.
 #include "coordination/cluster/version_gate.h"
+#include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "lib/base/error_detail.h"
 #include "lib/base/text/json_writer.h"
@@ -104,12 +105,18 @@ Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
     DK_TRY(authorize_resume(view, plan));
     // Version 9 cannot leave out the steps that may have run.
     if (plan.jobs.empty() || (!has_graphs && !plan.uncertain.empty())) {
-      return fail(ErrorCode::Conflict,
-                  !change.warnings.empty() ? change.warnings.front()
-                                           : "pipeline run " + view.id() +
-                                                 " has no failed step to resume from; `dkron "
-                                                 "pipeline list JOB` shows earlier runs",
-                  plan.uncertain.empty() ? ErrorDetail::None : ErrorDetail::StepMayBeRunning);
+      DK_ASSIGN(const auto root, state::read_message<store::JobState>(
+                                     view.reader(), store::keys::state(run.root().uid())));
+      return fail(
+          ErrorCode::Conflict,
+          !change.warnings.empty()
+              ? change.warnings.front()
+              : "pipeline run " + view.id() +
+                    " has no failed step to resume from; `dkron "
+                    "pipeline list JOB` shows earlier runs" +
+                    (root.has_owed() ? ", and `dkron owed finish JOB` finishes those that are owed"
+                                     : ""),
+          plan.uncertain.empty() ? ErrorDetail::None : ErrorDetail::StepMayBeRunning);
     }
   }
   DK_ASSIGN(const auto root, state::find_job_definition(view.reader(), run.job()));
@@ -158,8 +165,7 @@ Reply plan_and_submit(const Services& services, const ExchangePtr& exchange,
   const auto reader = services.store.snapshot();
   ChosenRun chosen;
   if (exchange->parameter(1) == "latest" && !request.is_cancel) {
-    DK_ASSIGN(chosen, choose_run_to_resume(*reader, exchange->parameter(0), request.resume,
-                                           services.clock.wall()));
+    DK_ASSIGN(chosen, choose_run_to_resume(*reader, exchange->parameter(0)));
   } else {
     DK_ASSIGN(chosen.run,
               require_pipeline_run(*reader, exchange->parameter(0), exchange->parameter(1)));

@@ -10,9 +10,6 @@
 namespace dkron::api {
 namespace {
 
-// Planning a resume can read every step of a run.
-constexpr int kPlannedResumesLimit = 20;
-
 Result<store::PipelineRun> find_latest_whole_run(const store::Reader& reader,
                                                  const std::vector<store::PipelineRun>& runs) {
   DK_ASSERT(!runs.empty());
@@ -34,36 +31,15 @@ Result<store::PipelineRun> find_latest_whole_run(const store::Reader& reader,
 
 }  // namespace
 
-Result<ChosenRun> choose_run_to_resume(const store::Reader& reader, const std::string& job,
-                                       const state::ResumeRequest& request, Instant now) {
+Result<ChosenRun> choose_run_to_resume(const store::Reader& reader, const std::string& job) {
   DK_ASSIGN(const auto runs, list_pipeline_runs(reader, job));
-  if (runs.empty())
-    return require_pipeline_run(reader, job, "latest").map([](const auto& run) {
-      return ChosenRun{run};
-    });
-  DK_ASSIGN(const auto latest, find_latest_whole_run(reader, runs));
-  const auto label = [](const store::PipelineRun& run) {
-    return "the later pipeline run " + std::to_string(run.root().group());
-  };
-  ChosenRun chosen{latest};
-  if (latest.root().group() != runs.front().root().group())
+  ChosenRun chosen;
+  DK_ASSIGN(chosen.run, runs.empty() ? require_pipeline_run(reader, job, "latest")
+                                     : find_latest_whole_run(reader, runs));
+  if (!runs.empty() && chosen.run.root().group() != runs.front().root().group()) {
     chosen.warning =
-        label(runs.front()) +
+        "the later pipeline run " + std::to_string(runs.front().root().group()) +
         " began at a step and has no values from above, so it is used only if you give its ID";
-  // Naming a step, or accepting a repetition, is a decision about one particular run.
-  if (!request.from_step().empty() || !request.marked_step().empty() ||
-      request.include_may_have_run() || latest.graph_id() == 0 || !state::has_succeeded(latest))
-    return chosen;
-  int planned = 0;
-  for (const store::PipelineRun& run : runs) {
-    if (!run.is_owed() || state::is_running(run)) continue;
-    DK_ASSIGN(const auto step,
-              state::read_message<store::PipelineStep>(reader, state::step_key(run.root(), job)));
-    if (run.job() != job && !state::is_unsuccessful(step)) continue;
-    DK_ASSIGN(const auto plan, state::plan_resume(reader, run, now, request));
-    if (!plan.jobs.empty())
-      return ChosenRun{run, label(latest) + " has succeeded, so this one, which is owed, is used"};
-    if (++planned == kPlannedResumesLimit) break;
   }
   return chosen;
 }

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "core/state/pipelines/resume_plan.h"
+#include "core/state/pipelines/pipeline_rows.h"
 
 namespace dkron::api {
 
@@ -12,10 +12,8 @@ struct ChosenRun {
   std::string warning{};  // Why it is not the latest one.
 };
 
-// The latest run that includes the job, with two exceptions. A run that began at a step does not
-// hide one that failed or has values. And if nothing is left of the run, a plain resume takes the
-// latest owed run that it can continue.
-Result<ChosenRun> choose_run_to_resume(const store::Reader& reader, const std::string& job,
-                                       const state::ResumeRequest& request, Instant now);
+// The latest run that includes the job, except that a run which began at a step does not hide one
+// that has failed or has values.
+Result<ChosenRun> choose_run_to_resume(const store::Reader& reader, const std::string& job);
 
 }  // namespace dkron::api
