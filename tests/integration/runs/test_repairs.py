@@ -24,8 +24,9 @@ class Replays(PipelineTest):
         self.dkron("pipeline resume export --wait")
         for named in (failed, self.latest("export")["id"]):
             self.assertRegex(self.dkron(f"job replay pdf {named}", 1).stderr, "(?s)has since succeeded.*--yes")
-            refused = self.call("POST", f"/v1/jobs/pdf/executions/{named}/replay")
-            self.assertEqual((refused.status, refused.headers["X-Dkron-Error-Detail"]), (409, "already_succeeded"))
+            for headers in ({}, {"Idempotency-Key": "one"}):
+                refused = self.s.call("POST", f"/v1/jobs/pdf/executions/{named}/replay", None, headers)
+                self.assertEqual((refused.status, refused.headers["X-Dkron-Error-Detail"]), (409, "already_succeeded"))
         with Terminal("job", "replay", "pdf", failed, "--api-addr", self.s.address, cwd=self.s.directory) as terminal:
             terminal.expect("(?s)the jobs below pdf run again too.*replay it anyway: ")
             self.assertEqual(self.ran(), ["export", "pdf", "pdf", "send"])

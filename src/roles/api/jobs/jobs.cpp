@@ -351,11 +351,13 @@ Reply repeat_run(const Services& services, const ExchangePtr& exchange) {
       return fail(ErrorCode::Conflict, start.duplicate + std::string(state::kConfirmReplayAdvice),
                   ErrorDetail::AlreadySucceeded);
     }
+    const std::string repeats =
+        is_confirmed || start.duplicate.empty() ? run.id() : start.failed_execution;
     add_warning_header(exchange, start.warnings);
     return submit_run(
         services, exchange,
         {exchange->parameter(0), exchange->flag("respect_concurrency"), exchange->flag("wait"),
-         write, run.inputs, run.id(), run.scheduled_at, !is_confirmed},
+         write, run.inputs, repeats, run.scheduled_at, !is_confirmed},
         start.continued_run);
   };
   return with_reviewed_replay(services, exchange, submit);

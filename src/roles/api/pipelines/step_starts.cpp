@@ -121,6 +121,7 @@ Result<StepStart> review_replay(const store::Reader& reader, const auth::Princip
   if (!job) return start;
   DK_ASSIGN(const auto meant, find_meant_execution(reader, job->state.uid(), execution, named));
   DK_ASSIGN(start.duplicate, state::why_replay_is_duplicate(reader, job->definition, meant));
+  if (!start.duplicate.empty()) start.failed_execution = meant;
   if (start.duplicate.empty() && (execution.success || execution.finished_at.is_zero())) {
     start.warnings.push_back("execution " + execution.id() +
                              (execution.success ? " succeeded" : " is still running") +

@@ -24,6 +24,7 @@ struct StepStart {
   std::vector<std::string> warnings{};
   std::int64_t continued_run = 0;  // The pipeline run that a replay continues.
   std::string duplicate{};         // Why a replay needs a confirmation, if it does.
+  std::string failed_execution{};  // That `duplicate` is about.
 };
 // `repeats` is the execution that a replay repeats, and empty for a manual run.
 Result<StepStart> review_step_start(const store::Reader& reader, const auth::Principal& caller,
