@@ -101,6 +101,20 @@ class QueuedRuns(PipelineTest):
         self.assertGreaterEqual(canceled["count"], 2)
         self.assertGreater(self.ran()[1].split()[1], canceled["until"])
 
+    def test_a_cancellation_names_what_starts_further_runs(self):
+        self.step("root", schedule="@yearly", timezone="UTC")
+        self.step("load", "root", self.until_gate)
+        self.dkron("job backfill root --from=2020-01-01 --to=2021-01-01 --include-dependents")
+        eventually(lambda: self.ran().count("load") == 1, "the first time")
+        self.assertIn("dkron job backfill root --cancel", self.dkron("job cancel --all").stderr)
+        eventually(lambda: self.ran().count("load") == 2, "the second time")
+        self.assertEqual(self.dkron("job cancel load").stderr, "")
+        self.dkron("job backfill root --wait", 1)
+        self.dkron("owed finish root --yes")
+        eventually(lambda: self.ran().count("load") == 3, "the repair")
+        self.assertIn("dkron owed cancel root", self.dkron("job cancel load").stderr)
+        self.gate.touch()
+
     def test_the_preview_of_a_resume_comes_true_for_jobs_that_share_a_key(self):
         self.dkron("scheduler pause")
         lock = self.s.directory / "lock"

@@ -17,6 +17,7 @@
 #include "lib/base/try.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/jobs/load_wait.h"
+#include "roles/api/runs/continuing_work.h"
 #include "roles/api/runs/routes.h"
 #include "roles/api/warnings.h"
 
@@ -146,8 +147,12 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
 Reply cancel_matching(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(auto jobs, find_busy(*exchange, services.index, *services.store.snapshot(),
                                  services.clock.wall()));
-  add_warning_header(exchange, find_filter_faults(*exchange, services.store.reader(),
-                                                  {"node", "all", "by", "pretty"}));
+  const store::Reader& reader = services.store.reader();
+  auto warnings = find_filter_faults(*exchange, reader, {"node", "all", "by", "pretty"});
+  DK_ASSIGN(const auto continuing,
+            warn_of_continuing_work(reader, exchange->grant().principal(), jobs));
+  warnings.insert(warnings.end(), continuing.begin(), continuing.end());
+  add_warning_header(exchange, warnings);
   const auto cancel = std::make_shared<BulkCancel>(services, exchange, std::move(jobs));
   services.loop.post([cancel] { cancel->advance(); });
   return Response::later();

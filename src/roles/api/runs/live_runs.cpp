@@ -13,7 +13,9 @@
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "roles/api/event_stream.h"
+#include "roles/api/runs/continuing_work.h"
 #include "roles/api/runs/routes.h"
+#include "roles/api/warnings.h"
 #include "storage/store/keys.h"
 
 namespace dkron::api {
@@ -199,6 +201,20 @@ Reply cancel_runs(const Services& services, const ExchangePtr& exchange, std::in
   return Response::later();
 }
 
+// The cancellation does not depend on the warnings, so it also works when no worker is free.
+Reply cancel_whole_job(const Services& services, const ExchangePtr& exchange) {
+  const auto find = [&services, exchange] {
+    return warn_of_continuing_work(services.store.reader(), exchange->grant().principal(),
+                                   {exchange->parameter(0)});
+  };
+  const auto cancel = [&services, exchange](const Result<std::vector<std::string>>& warnings) {
+    if (warnings) add_warning_header(exchange, *warnings);
+    exchange->respond(cancel_runs(services, exchange, 0, ""));
+  };
+  if (run_on_worker(services.workers, services.loop, find, cancel)) return Response::later();
+  return cancel_runs(services, exchange, 0, "");
+}
+
 Response follow(const Services& services, model::Job job, const model::Execution& run) {
   const auto follower = std::make_shared<Follower>(services, std::move(job), run);
   return answer_events(follower->stream(), [follower] { follower->look(); });
@@ -254,9 +270,8 @@ Reply get_output(const Services& services, const ExchangePtr& exchange) {
 }  // namespace
 
 void add_live_run_routes(Router& router, const Services& services) {
-  router.add(
-      net::Method::Post, "/v1/jobs/:job/cancel", auth::on_job(auth::Capability::Cancel),
-      [&services](const ExchangePtr& exchange) { return cancel_runs(services, exchange, 0, ""); });
+  router.add(net::Method::Post, "/v1/jobs/:job/cancel", auth::on_job(auth::Capability::Cancel),
+             loop_handler(services, cancel_whole_job));
   router.add(net::Method::Post, "/v1/jobs/:job/executions/:execution/cancel",
              auth::on_job(auth::Capability::Cancel), loop_handler(services, cancel_execution));
   router.add(net::Method::Get, "/v1/jobs/:job/executions/:execution/output",

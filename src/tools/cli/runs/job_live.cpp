@@ -7,6 +7,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/try.h"
 #include "tools/cli/api_addresses.h"
+#include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 
 namespace dkron::cli {
@@ -24,8 +25,11 @@ std::string user_name() {
 
 Result<json::object> post_cancel(const Flags& flags, const std::string& path,
                                  const std::string& filters) {
-  return object_from(
-      client_of(flags).call("POST", path + "?by=" + net::encode_query(user_name()) + filters));
+  DK_ASSIGN(const auto response,
+            client_of(flags).ask("POST", path + "?by=" + net::encode_query(user_name()) + filters));
+  print_warning_of(response);
+  if (!ApiClient::is_success(response)) return ApiClient::failure(response);
+  return object_from(response.body);
 }
 
 // A count in a response, with its noun: "1 run", "2 runs".
