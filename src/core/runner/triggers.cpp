@@ -110,16 +110,16 @@ Result<void> Triggers::read(const store::Reader& reader, Instant now, Pending* t
     return {};
   }
   const std::string& name = trigger->follow_up.children(0);
-  const std::string key =
-      store::keys::follow_up(trigger->follow_up.uid(), trigger->follow_up.group());
-  DK_ASSIGN(const auto stored, state::read_message<store::FollowUp>(reader, key));
-  trigger->is_gone = std::ranges::count(stored.children(), name) == 0;
   DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
   if (job) {
     DK_ASSIGN(const auto asked, state::read_trigger(reader, trigger->follow_up, name, now));
     DK_ASSIGN(const auto facts,
               state::read_start_facts(reader, job->definition, job->state, asked.request));
     trigger->job = model::to_job(job->definition, job->state);
+    const std::string key =
+        store::keys::follow_up(trigger->follow_up.uid(), trigger->follow_up.group());
+    DK_ASSIGN(const auto stored, state::read_message<store::FollowUp>(reader, key));
+    trigger->is_gone = std::ranges::count(stored.children(), name) == 0;
     trigger->kind = asked.request.kind;
     trigger->is_behind_earlier_run = asked.request.is_behind_earlier_run;
     trigger->due_at = find_due_time(asked);
@@ -196,8 +196,8 @@ void Triggers::launch(const std::shared_ptr<Round>& round, const Pending& trigge
 }
 
 void Triggers::forget(const Pending& trigger) {
-  DK_ASSERT(trigger.is_gone);
-  const auto waits = without_node_since_.find(trigger.job ? trigger.job->uid : 0);
+  DK_ASSERT(trigger.is_gone && trigger.job.has_value());
+  const auto waits = without_node_since_.find(trigger.job->uid);
   if (waits == without_node_since_.end()) return;
   waits->second.erase({trigger.follow_up.uid(), trigger.follow_up.group()});
   if (waits->second.empty()) without_node_since_.erase(waits);
