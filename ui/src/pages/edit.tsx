@@ -127,7 +127,11 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
       const value = { ...answer.value, etag: answer.etag };
       const warning = [answer.warning, answer.notice].filter(Boolean).join('; ');
       dropDraft(slot);
-      tell(`${value.name} was saved.${warning ? ` ${warning}` : ''}`, warning !== '');
+      const choice =
+        value.must_succeed && !parsed.draft.must_succeed
+          ? ' It uses its scheduled time, so each time must succeed.'
+          : '';
+      tell(`${value.name} was saved.${choice}${warning ? ` ${warning}` : ''}`, warning !== '');
       client.setQueryData(['job', value.name], value);
       void client.invalidateQueries();
       onSaved(value);

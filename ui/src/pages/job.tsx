@@ -100,9 +100,9 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   return (
     <div className="job-actions">
       {canFinish && (
-        <WriteButton className="primary" onClick={() => askFinish(job.name)}>
+        <WriteButton className="primary" aria-label="Finish owed work" onClick={() => askFinish(job.name)}>
           <Icon name="again" size={14} />
-          Finish owed work …
+          Finish …
         </WriteButton>
       )}
       {stopped && !canFinish && <ResumeButton job={job.name} id={stopped} />}

@@ -9,7 +9,6 @@ import { useViewText } from '../../api/view';
 import { countOf, formatCount } from '../../lib/count';
 import { Switch, TextField } from '../../parts/fields';
 import { Dialog, tell } from '../../parts/overlay';
-import { withCode } from '../../parts/with-code';
 import { WriteButton } from '../../parts/write-button';
 import { Times } from './row-parts';
 
@@ -72,12 +71,12 @@ function PlanList({ plan }: { plan: Plan }) {
         <li key={i}>
           <div>
             <strong>{entry.job}</strong> <Times of={entry} />
-            <small>{entry.cause}</small>
             {entry.plan_text && (
               <p className={entry.plan === 'blocked' || entry.plan === 'needs_consent' ? 'error-text' : ''}>
-                {entry.plan === 'needs_consent' ? 'left out: it may have run' : withCode(entry.plan_text)}
+                {entry.plan_text}
               </p>
             )}
+            <small>{entry.cause}</small>
           </div>
         </li>
       ))}

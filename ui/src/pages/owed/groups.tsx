@@ -45,6 +45,7 @@ function GroupRow({ group }: { group: OwedGroup }) {
   const address = !job ? OWING_JOBS : times > 1 ? jobAddress(job) : causeAddress;
   const need: Need = job ? ['run', job] : 'POST /v1/owed/finish';
   const text = action === 'finish' ? 'Finish' : 'Dismiss';
+  const mayHaveRun = group.code === 'may_have_run';
   const canMark = job && times === 1 && action !== 'wait';
   return (
     <li>
@@ -83,7 +84,9 @@ function GroupRow({ group }: { group: OwedGroup }) {
           <OwedMenu
             name={name}
             request={request}
-            mark={canMark ? { verb: 'mark', job: group.step ?? job, time: group.last } : undefined}
+            mark={
+              canMark ? { verb: 'mark', job: group.step ?? job, time: group.last, mayHaveRun } : undefined
+            }
             canFinish={!['finish', 'dismiss', 'wait'].includes(action)}
             canStop={action === 'wait'}
           />

@@ -28,6 +28,7 @@ function EntryRow({ job, entry }: { job: Job; entry: OwedEntry }) {
     job: entry.step ?? entry.job,
     time: isInRange ? first : last,
     isInRange,
+    mayHaveRun: entry.needs_consent,
   };
   return (
     <li>
@@ -45,7 +46,7 @@ function EntryRow({ job, entry }: { job: Job; entry: OwedEntry }) {
       <Allowed to={['run', entry.job]}>
         <OwedMenu
           name={first}
-          request={{ jobs: [entry.job], since: first, until: last }}
+          request={{ jobs: [entry.job], since: first, until: last, code: entry.code }}
           mark={state === 'running' ? undefined : mark}
           canFinish={state === 'owed'}
           canStop={state === 'requested'}

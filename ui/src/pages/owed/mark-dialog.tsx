@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { jobPath } from '../../api/client';
 import { useJob } from '../../api/queries';
-import { TextField } from '../../parts/fields';
+import { Switch, TextField } from '../../parts/fields';
 import { Moment } from '../../parts/time';
 import { MarkForm } from '../pipelines/mark-dialog';
 
@@ -10,6 +10,7 @@ export interface TimeToMark {
   verb: 'mark';
   job: string;
   time: string;
+  mayHaveRun?: boolean;
   isInRange?: boolean; // The user can enter another time.
 }
 
@@ -17,16 +18,18 @@ export default function MarkTimeDialog({
   job,
   time,
   isInRange,
+  mayHaveRun,
   onClose,
 }: TimeToMark & { onClose: () => void }) {
   const definition = useJob(job).data;
   const hasSteps = !!definition?.dependent_jobs?.length;
   const [chosen, setChosen] = useState(time);
+  const [hasConsent, setConsent] = useState(false);
   return (
     <MarkForm
       step={job}
       path={jobPath(job, '/mark')}
-      fields={{ time: chosen.trim() }}
+      fields={{ time: chosen.trim(), include_may_have_run: hasConsent }}
       hint="Shown on the job’s page."
       hasValues={hasSteps}
       onClose={onClose}
@@ -43,6 +46,14 @@ export default function MarkTimeDialog({
           value={chosen}
           onChange={setChosen}
           hint="The other times stay owed."
+        />
+      )}
+      {mayHaveRun && hasSteps && (
+        <Switch
+          label="Also start the steps that may have run"
+          value={hasConsent}
+          onChange={setConsent}
+          hint="If they have run, dismiss the time instead."
         />
       )}
     </MarkForm>

@@ -33,7 +33,7 @@ export function MarkDialog({ job, id, step, onClose }: MarkTarget & { onClose: (
 interface FormProps {
   step: string;
   path: string;
-  fields: StringMap; // Sent with the reason and the values.
+  fields: object; // Sent with the reason and the values.
   hint: string;
   hasValues: boolean;
   onClose: () => void;
