@@ -81,8 +81,8 @@ test('releasing a hold resumes its runs, and a backfill starts at a step', async
   const seen = await open('/jobs/send/show');
   const { page } = seen;
   await press(page, 'Release');
-  await page.getByRole('dialog', { name: 'Resume 2 pipeline runs?' }).waitFor();
-  await press(page, 'Resume');
+  await page.getByRole('dialog', { name: 'Finish owed work' }).waitFor();
+  await press(page, 'Finish 2 times');
   await expectSuccesses('send', 2);
 
   await page.goto(`${server.address}/ui/#/jobs/bill/show/executions`);
