@@ -1,5 +1,6 @@
 // Finishing, marking and dismissing owed times.
 #include "core/runner/owed/owed_fixture.h"
+#include "reports.pb.h"
 
 namespace dkron::runner {
 namespace {
@@ -77,6 +78,70 @@ TEST_F(ClosingOwed, an_owed_pipeline_run_keeps_its_values_beyond_the_retention) 
   EXPECT_EQ(owed(), "");
 }
 
+class ResumingOwed : public testing_support::OwedFixture {
+ protected:
+  void expect_next_time_to_wait(const std::string& next_ends) {
+    pass_until(10);
+    end("a");
+    fail("b");
+    finish_owed();
+    pass_until(21);
+    end(next_ends);
+    EXPECT_EQ(started(), "abbab");
+    EXPECT_EQ(owed(), "");
+  }
+};
+
+TEST_F(ResumingOwed, costs_no_time_at_max_active_runs) {
+  each("max_active_runs: 1");
+  step("b", "a");
+  expect_next_time_to_wait("bab");
+}
+
+TEST_F(ResumingOwed, costs_no_time_at_a_step_with_forbid) {
+  each();
+  step("b", "a", "concurrency: 'forbid'");
+  expect_next_time_to_wait("abb");
+}
+
+TEST_F(ClosingOwed, a_time_waits_beyond_max_wait_for_a_needed_one_that_is_being_finished) {
+  each();
+  save("n", "max_wait_ns: 1000000000 needs <job: 'a' within_ns: 9000000000>", 21);
+  pass_on_hold(23);
+  finish_owed();
+  apply<store::ChangeOwedCommand>(state::Kind::ChangeOwed,
+                                  "uid: 2 ranges <kind: LATEST last: " + nanos(21) + ">");
+  pass_until(27);
+  end("aa");
+  pass_until(29);
+  EXPECT_EQ(started(), "aan");
+}
+
+TEST_F(ClosingOwed, after_an_edit_to_each_no_later_success_closes_a_time) {
+  latest();
+  pass_on_hold(11);
+  each();
+  pass_until(20);
+  end("a");
+  EXPECT_EQ(owed(), "10+1 missed");
+}
+
+TEST_F(ClosingOwed, a_launch_that_lost_servers_report_closes_a_time_only_with_its_success) {
+  each();
+  const std::string time = "<seconds: " + std::to_string(testing_support::kStart) + ">";
+  apply<store::AdoptOwedCommand>(
+      state::Kind::AdoptOwed,
+      uid_text() + "undecided <reason: RESTORED first " + time + " last " + time + ">");
+  for (const std::string result : {"", "success"}) {
+    EXPECT_EQ(owed(), "0+1 may_have_run");
+    apply<store::ReportRunsCommand>(
+        state::Kind::ReportRuns,
+        "reporter: 's' is_fenced_server: true launches <uid: 1 job: 'a' scheduled_at " + time +
+            " run <group: " + nanos(0) + " result: '" + result + "'>>");
+  }
+  EXPECT_EQ(owed(), "");
+}
+
 TEST_F(ClosingOwed, a_catch_up_of_the_root_leaves_its_steps_owed_with_its_values) {
   each("stop_on_failure: true");
   step("b", "a");
@@ -140,6 +205,41 @@ TEST_F(ClosingOwed, a_mark_starts_the_steps_once_and_within_max_active_runs) {
   ASSERT_EQ(started(), "b");
   EXPECT_EQ(last_context().values.at("FILE"), "x");
   EXPECT_EQ(owed(), "20+1 missed");
+}
+
+TEST_F(ClosingOwed, a_mark_of_a_step_is_recorded) {
+  each();
+  step("b", "a");
+  pass_on_hold(11);
+  mark(10);
+  fail("b");
+  resume_run("marked_step: 'b' mark_reason: 'sent'");
+  const auto closures = bench_.row<store::OwedClosures>(state::owed_closures_key(1)).value();
+  ASSERT_EQ(closures.list_size(), 2);
+  EXPECT_EQ(closures.list(1).reason(), "sent");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ClosingOwed, a_failed_root_is_finished_after_it_has_expired) {
+  each("expires_at <seconds: " + std::to_string(testing_support::kStart + 12) + ">");
+  step("b", "a");
+  pass_until(13);
+  fail("a");
+  finish_owed();
+  EXPECT_THAT(dispatched(), testing::ElementsAre(10, 10));
+  end("ab");
+  EXPECT_EQ(owed() + attention(), "");
+}
+
+TEST_F(ClosingOwed, a_disabled_root_is_not_finished_by_repeating_a_step) {
+  each();
+  step("b", "a", "on_parent: 'always'");
+  pass_until(10);
+  fail("a");
+  end("b");
+  toggle("a");
+  finish_owed();
+  EXPECT_EQ(started(), "ab");
 }
 
 TEST_F(ClosingOwed, a_mark_meets_a_need) {

@@ -23,7 +23,10 @@ Result<Outcome> resume_owed(Txn& txn, const store::FinishOwedCommand& command,
                             const OwedEntry& entry, const FinishPlan& plan) {
   store::ResumePipelineCommand resume;
   *resume.mutable_root() = owed_pipeline_root(command.uid(), entry.pipeline_run());
-  DK_ASSIGN(const auto run, txn.read<store::PipelineRun>(pipeline_key(resume.root())));
+  DK_ASSIGN(auto run, txn.read<store::PipelineRun>(pipeline_key(resume.root())));
+  // Regular runs then queue behind it. An active run has been counted without the flag.
+  if (!run.is_active()) run.set_finishes_owed(true);
+  txn.put(pipeline_key(resume.root()), run);
   resume.mutable_jobs()->Add(plan.resumed.begin(), plan.resumed.end());
   *resume.mutable_request() = plan.request;
   resume.set_revision(run.revision());
@@ -54,6 +57,9 @@ Result<Outcome> launch_owed(Txn& txn, const store::FinishOwedCommand& command, F
   *launch.row.mutable_scheduled_at() = time;
   launch.row.set_finishes_owed(true);
   if (entry.has_inputs()) *launch.row.mutable_inputs() = entry.inputs();
+  DK_ASSIGN(const auto earlier,
+            find_pipeline(txn.batch(), owed_pipeline_root(command.uid(), entry.pipeline_run())));
+  if (earlier && earlier->has_inputs()) *launch.row.mutable_inputs() = earlier->inputs();
   if (entry.is_root_only() && !job.state.dependent_jobs().empty()) {
     launch.row.mutable_step()->set_is_detached(true);
     *launch.row.mutable_step()->mutable_scheduled_at() = time;

@@ -57,6 +57,10 @@ Result<void> note_recovery(Txn& txn, const store::Recovery& recovery);
 // For an edit that disables or enables the job. The caller stores `state`.
 Result<void> follow_disabling(Txn& txn, const store::JobDefinition& before, bool is_disabled,
                               Instant now, store::JobState* state);
+// Adds the times that the job's failure limit has cost, while their schedule is still known. A job
+// that stays disabled owes no later ones. The caller stores `state`.
+Result<void> owe_disabled_times(Txn& txn, const store::JobDefinition& before, Instant now,
+                                store::JobState* state);
 // After a recovery: the lost servers have launched this time, or have finished this run.
 Result<void> note_reported_launch(Txn& txn, const store::JobState& job, Instant time);
 Result<void> note_reported_run(Txn& txn, const store::JobState& job,
@@ -71,6 +75,9 @@ Result<void> dismiss_uncertain(Txn& txn, const store::JobState& job, Instant fir
 Result<void> check_markable(const PrepareContext& context, const store::MarkTimeCommand& command);
 Result<void> prepare_mark_time(const PrepareContext& context, store::MarkTimeCommand* command);
 Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command);
+// Records the author of the mark, which would otherwise be trimmed with its pipeline run.
+Result<void> note_marked_step(Txn& txn, std::uint64_t uid, const store::Root& root, Instant time,
+                              Instant now);
 
 // apply_finish.cpp
 Result<Outcome> apply_finish_owed(Txn& txn, const store::FinishOwedCommand& command);
