@@ -52,24 +52,27 @@ class QueuedRuns(PipelineTest):
         self.dkron("pipeline resume root --wait")
 
     def test_the_cost_of_a_run_does_not_depend_on_the_backlog(self):
-        count, sample = 400, 40
-        self.queue_at_step(count, f"case $N in 0|{sample}|{count - sample - 1}|{count - 1}) "
-                                  f"until test -e {self.gate}$N; do sleep 0.05; done; esac")
+        sample = 30
 
         def cpu_ticks():
             fields = pathlib.Path(f"/proc/{self.s.process.pid}/stat").read_text().rpartition(")")[2].split()
             return int(fields[11]) + int(fields[12])
 
-        def cost(first, last):
+        def cost(backlog):
+            gate = pathlib.Path(f"{self.gate}{backlog}-0")
+            self.trace.write_text("")
+            self.queue_at_step(backlog, f"case $N in 0|{sample}) "
+                                        f"until test -e {self.gate}{backlog}-$N; do sleep 0.05; done; esac")
             before = cpu_ticks()
-            pathlib.Path(f"{self.gate}{first}").touch()
-            eventually(lambda: self.ran().count("load") > last, f"run {last}", 120)
-            return cpu_ticks() - before
+            gate.touch()
+            eventually(lambda: self.ran().count("load") > sample, "the sample", 120)
+            ticks = cpu_ticks() - before
+            self.dkron("job cancel load")
+            eventually(lambda: self.active_runs() == 0, "their ends")
+            return ticks
 
-        with_backlog = cost(0, sample)
-        cost(sample, count - sample - 1)
-        self.assertLess(with_backlog, 3 * cost(count - sample - 1, count - 1) + 5)
-        self.dkron("job cancel load")
+        usual = cost(sample + 1)
+        self.assertLess(cost(500), 2 * usual + 10)
 
     def test_a_time_that_is_queued_for_a_key_is_shown_and_canceled(self):
         self.step("first", command=self.until_gate, concurrency="queue", concurrency_key="db")

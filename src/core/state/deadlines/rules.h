@@ -5,6 +5,8 @@
 // command replaces the job's row and publishes each report exactly once. Raft thread.
 #pragma once
 
+#include <cstdint>
+
 #include "core/state/deadlines/deadline_rows.h"
 #include "core/state/subject.h"
 #include "core/state/txn.h"
