@@ -128,7 +128,7 @@ export function Attention({ list, hasFailed }: { list?: AttentionList; hasFailed
       <header>
         <h2 className="spring">Needs attention</h2>
         {!!counts.any && <Link to={filterAddress({ attention: 'any' })}>All {formatCount(counts.any)}</Link>}
-        {hasMissed && !owed && (
+        {hasMissed && (
           <WriteButton needs="POST /v1/jobs/:job/backfill" className="small" onClick={() => setCatchUp(view)}>
             Catch up …
           </WriteButton>
