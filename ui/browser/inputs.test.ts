@@ -48,6 +48,7 @@ test('a run is repeated as it was, or with changes', async () => {
   const { page } = seen;
   await page.getByText('TABLE=users').waitFor();
   await page.getByRole('button', { name: 'Replay' }).click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Replay', exact: true }).click();
   await page.getByText('dump was started again.').waitFor();
   await page.getByRole('link', { name: 'replay' }).waitFor();
   await page.getByLabel('Output').getByText('users, quick').waitFor();

@@ -169,6 +169,7 @@ test('work from before a restore is finished only with consent', async () => {
     ['restore', file, '--yes'],
   ])
     await promisify(execFile)(BINARY, ['snapshot', ...words, '--api-addr', server.address]);
+  await server.leader();
   await server.call('POST', '/v1/scheduler/resume');
   const seen = await open('/jobs/charge/show');
   const { page } = seen;
