@@ -52,24 +52,27 @@ class QueuedRuns(PipelineTest):
         self.dkron("pipeline resume root --wait")
 
     def test_the_cost_of_a_run_does_not_depend_on_the_backlog(self):
-        count, sample = 400, 40
-        self.queue_at_step(count, f"case $N in 0|{sample}|{count - sample - 1}|{count - 1}) "
-                                  f"until test -e {self.gate}$N; do sleep 0.05; done; esac")
+        sample = 30
 
         def cpu_ticks():
             fields = pathlib.Path(f"/proc/{self.s.process.pid}/stat").read_text().rpartition(")")[2].split()
             return int(fields[11]) + int(fields[12])
 
-        def cost(first, last):
+        def cost(backlog):
+            gate = pathlib.Path(f"{self.gate}{backlog}-0")
+            self.trace.write_text("")
+            self.queue_at_step(backlog, f"case $N in 0|{sample}) "
+                                        f"until test -e {self.gate}{backlog}-$N; do sleep 0.05; done; esac")
             before = cpu_ticks()
-            pathlib.Path(f"{self.gate}{first}").touch()
-            eventually(lambda: self.ran().count("load") > last, f"run {last}", 120)
-            return cpu_ticks() - before
+            gate.touch()
+            eventually(lambda: self.ran().count("load") > sample, "the sample", 120)
+            ticks = cpu_ticks() - before
+            self.dkron("job cancel load")
+            eventually(lambda: self.active_runs() == 0, "their ends")
+            return ticks
 
-        with_backlog = cost(0, sample)
-        cost(sample, count - sample - 1)
-        self.assertLess(with_backlog, 3 * cost(count - sample - 1, count - 1) + 5)
-        self.dkron("job cancel load")
+        usual = cost(sample + 1)
+        self.assertLess(cost(500), 2 * usual + 10)
 
     def test_a_time_that_is_queued_for_a_key_is_shown_and_canceled(self):
         self.step("first", command=self.until_gate, concurrency="queue", concurrency_key="db")
@@ -100,6 +103,20 @@ class QueuedRuns(PipelineTest):
         [canceled] = [row for row in self.s.get("/v1/jobs/poll/ledger") if row["reason"] == "cancelled"]
         self.assertGreaterEqual(canceled["count"], 2)
         self.assertGreater(self.ran()[1].split()[1], canceled["until"])
+
+    def test_a_cancellation_names_what_starts_further_runs(self):
+        self.step("root", schedule="@yearly", timezone="UTC")
+        self.step("load", "root", self.until_gate)
+        self.dkron("job backfill root --from=2020-01-01 --to=2021-01-01 --include-dependents")
+        eventually(lambda: self.ran().count("load") == 1, "the first time")
+        self.assertIn("dkron job backfill root --cancel", self.dkron("job cancel --all").stderr)
+        eventually(lambda: self.ran().count("load") == 2, "the second time")
+        self.assertEqual(self.dkron("job cancel load").stderr, "")
+        self.dkron("job backfill root --wait", 1)
+        self.dkron("owed finish root --yes")
+        eventually(lambda: self.ran().count("load") == 3, "the repair")
+        self.assertIn("dkron owed cancel root", self.dkron("job cancel load").stderr)
+        self.gate.touch()
 
     def test_the_preview_of_a_resume_comes_true_for_jobs_that_share_a_key(self):
         self.dkron("scheduler pause")
