@@ -83,9 +83,10 @@ Result<RestoredJobPlan> plan_restored_job(const PrepareContext& context, const F
   DK_TRY(read_days(context.reader, &job));
   DK_ASSIGN(const auto current, find_job(context.reader, job.name));
   if (current) job.last_instant = std::max(job.last_instant, current->last_instant);
+  DK_ASSIGN(const auto cluster, read_cluster(context.reader));
   RestoredJobPlan plan;
-  DK_ASSIGN(*plan.mutable_save(),
-            plan_save(job, current ? &*current : nullptr, context.server_zone, context.now));
+  DK_ASSIGN(*plan.mutable_save(), plan_save(job, current ? &*current : nullptr, context.server_zone,
+                                            context.now, cluster_version_of(cluster)));
   // The rest of the definition is already in the log.
   store::JobDefinition& stamp = *plan.mutable_save()->mutable_definition();
   stamp.Clear();

@@ -48,7 +48,7 @@ store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedul
 }
 
 Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* stored,
-                                       const TimeZone& zone, Instant now) {
+                                       const TimeZone& zone, Instant now, ClusterVersion version) {
   store::SetJobCommand command;
   Result<cron::Schedule> before = fail(ErrorCode::NotFound, "the job is new");
   if (stored != nullptr) {
@@ -81,7 +81,7 @@ Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* s
           std::max(stored->last_instant, model::get_time(command.overdue().last()));
       const Instant decided = move_decided_time(model::to_definition(*stored), command.definition(),
                                                 newest, stored->decided_until, now);
-      if (next <= decided) next = schedule->next_after(decided);
+      if (version >= kMovedTimesVersion && next <= decided) next = schedule->next_after(decided);
     }
     if (!next.is_zero()) model::set_time(command.mutable_next(), next);
   }

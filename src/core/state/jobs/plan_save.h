@@ -1,6 +1,7 @@
 // What the leader computes before it proposes an edit of a job. Pure functions, thread-safe.
 #pragma once
 
+#include "core/state/features.h"
 #include "domain/model/shared_job.h"
 #include "store.pb.h"
 
@@ -12,6 +13,7 @@ store::Overdue find_overdue(const model::Job& stored, const Result<cron::Schedul
 
 // `stored` is null for a new job. Both jobs have the days of their calendars.
 Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* stored,
-                                       const TimeZone& zone, Instant now);
+                                       const TimeZone& zone, Instant now,
+                                       ClusterVersion version = kMaxClusterVersion);
 
 }  // namespace dkron::state
