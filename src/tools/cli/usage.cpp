@@ -23,7 +23,7 @@ struct HelpGroup {
 
 constexpr HelpGroup kHelpGroups[] = {
     {"", "Setup", "demo init join agent context import"},
-    {"", "Job", "job runs pipeline deadlines catch-up pool calendar secret notify simulate"},
+    {"", "Job", "job runs pipeline deadlines owed catch-up pool calendar secret notify simulate"},
     {"", "Cluster", "status members node scheduler raft region leave plugins stop-jobs"},
     {"", "Backup and Recovery", "snapshot drill recover recovery-kit debug"},
     {"", "Security", "login logout acl audit join-token rotate tls keys keygen"},

@@ -143,6 +143,30 @@ class Owed(ServerTest):
         self.assertEqual([line[0] for line in self.work.done()], ["report"])
         self.wait_green()
 
+    def test_a_timer_that_another_run_excludes_is_owed(self):
+        shared = {"concurrency": "forbid", "concurrency_key": "db"}
+        self.node.set_job("long", "sleep 600", **shared)
+        self.node.run("long", wait=False)
+        self.add("once", schedule=soon(2), **shared)
+        self.wait_owed(1)
+        self.dkron("job", "cancel", "long")
+        self.dkron("owed", "finish", "once", "--wait")
+        self.assertEqual([line[0] for line in self.work.done()], ["once"])
+
+    def test_no_resume_is_advised_that_would_be_refused(self):
+        self.add("load")
+        self.add("undo", parent_job="load", on_parent="failure")
+        self.work.fail("load")
+        self.work.fail("undo")
+        self.node.run("load")
+        eventually(lambda: "failed_pipeline_run" in self.node.get("/v1/jobs/load"), "both have failed")
+        self.work.repair()
+        self.dkron("pipeline", "resume", "load", "--wait")
+        self.assertNotIn("pipeline resume", self.dkron("status"))
+        self.add("index", parent_job="load", disabled=True)
+        self.node.run("load")
+        eventually(lambda: "`dkron job enable index`" in self.dkron("status"), "the advice names the obstacle")
+
     def test_a_poller_has_one_entry_until_it_succeeds(self):
         self.work.fail("poll")
         self.add("poll", schedule="@every 1s")

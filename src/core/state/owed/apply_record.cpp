@@ -56,6 +56,8 @@ Result<bool> is_bad_time(const OwedList& list, const OwedEntry& entry) {
   if (entry.cause() == OwedEntry::CANCELED ||
       (definition.disabled() && state.disabled_reason().empty()))
     return false;
+  // A timer has no later run that could make up for a skip.
+  if (is_timer(definition) && has_trait(entry.reason(), kOverlaps)) return true;
   const bool is_of_root = entry.pipeline_run() == 0 || entry.step() == state.name();
   if (entry.cause() == OwedEntry::MISSED && !has_trait(entry.reason(), kOwed) &&
       (is_of_root || entry.reason() == store::LedgerRow::DISABLED)) {

@@ -137,6 +137,12 @@ Result<JobAdvice> JobAdviser::on_failure(const store::JobState& job) {
     DK_ASSIGN(const auto run,
               state::find_message<store::PipelineRun>(
                   context_.reader, state::pipeline_key(pipeline_root(attempt->root_uid(), id))));
+    if (run && run->graph_id() != 0 && state::has_succeeded(*run)) {
+      advice.action = "inspect";
+      advice.next_step =
+          "Fix the cause before it is needed again; its pipeline run has since succeeded";
+      return advice;
+    }
     if (run && run->superseded_by() == 0) return with_resume(std::move(advice), job, id);
   }
   if (!model::found_no_node(model::to_execution(*attempt, advice.cause))) return advice;
@@ -165,7 +171,13 @@ Result<JobAdvice> JobAdviser::on_failed_pipeline(const store::JobState& root) {
     if (cause.empty()) cause = state::reason_name(step.reason());
     if (!cause.empty()) advice.cause += ": " + cause;
   }
-  return with_resume(std::move(advice), root, id);
+  advice = with_resume(std::move(advice), root, id);
+  DK_ASSIGN(const auto job, state::find_job_rows(context_.reader, name));
+  if (job && job->definition.disabled() && is_shown(name))
+    advice.next_step = "If that step is needed, run " + job_command("enable", job->state) +
+                       ", and then `dkron pipeline resume " + root.name() + " " +
+                       std::to_string(id) + "`";
+  return advice;
 }
 
 Result<JobAdvice> JobAdviser::on_deadline(const store::JobState& job) {

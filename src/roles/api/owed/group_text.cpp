@@ -125,6 +125,14 @@ OwedNextStep advise_on_obstacle(const runner::OwedAdvice& advice, Instant now) {
       {advice.action == OwedAction::CancelRun ? "job" : "pipeline", "cancel", advice.target, run});
 }
 
+// This command also takes a step that has been deleted.
+std::string mark_alternative(const OwedGroup& group) {
+  if (group.advice.target.empty() || group.example.pipeline_run() == 0) return "";
+  return fmt::format(
+      ", or continue below it with `dkron pipeline mark {} {} --pipeline {} --done --reason TEXT`",
+      group.advice.target, group.example.pipeline_run(), group.jobs.front());
+}
+
 std::string group_title(const OwedGroup& group) {
   if (group.job_count > 1) return fmt::format("{} times of {} jobs", group.times, group.job_count);
   const std::string last = format_rfc3339(Instant::from_unix_nanos(group.last).floor_seconds());
@@ -145,8 +153,8 @@ Result<OwedNextStep> describe_next_step(const OwedView& view, const OwedGroup& g
   if (advice.action == OwedAction::Inspect)
     return OwedNextStep{(advice.target.empty() ? "It cannot be finished"
                                                : "Step " + advice.target + " cannot start") +
-                        ", because " + advice.detail +
-                        ". If that lasts, mark it as done or dismiss it"};
+                        ", because " + advice.detail + ". If that lasts, give it up with " +
+                        command_text(owed_command("dismiss", group)) + mark_alternative(group)};
   if (advice.action == OwedAction::Wait || advice.action == OwedAction::Finish) {
     DK_ASSIGN(const auto need, describe_unmet_need(view, group, now));
     if (advice.action == OwedAction::Wait)
@@ -156,6 +164,11 @@ Result<OwedNextStep> describe_next_step(const OwedView& view, const OwedGroup& g
     return step;
   }
   OwedNextStep step = advise_on_obstacle(advice, now);
+  // The canceled time becomes owed only when its run has ended, and is the first to finish.
+  if (advice.target_run != 0) {
+    step.text += ", and check the status again when it has ended";
+    return step;
+  }
   if (group.example.progress() != OwedEntry::IDLE || state::needs_consent(group.example))
     return step;
   step.commands.push_back(owed_command("finish", group));
