@@ -25,6 +25,7 @@ FREE_NAMES = {"acl policy apply NAME", "calendar set NAME", "context add NAME", 
               "recover merge NAME", "simulate --node", "simulate --pool"}
 REQUIRED_FLAGS = {"job backfill": "--from=3h --to=now --dry-run", "job hold": "--reason=test", "job rollback": "--to=1",
                   "pipeline mark": "--done --reason=test", "simulate": "--to=5h", "snapshot restore": "--only --yes",
+                  "owed mark": "--reason=test",
                   "acl token create": "--name=test", "job create": "--schedule=@daily --url=http://example.invalid"}
 NOTHING_TO_LIST = {"keys list": "the cluster manages its gossip keys", "recover diff": "fenced"}
 TIME_FLAG = re.compile(r"--(since|until|at|expires) |--(from|to) string .*range")
@@ -203,7 +204,7 @@ class Conventions(unittest.TestCase):
             for flag, usage in page.flags.items():
                 if TIME_FLAG.match(f"{flag} {usage}") and "The same as --" not in usage:
                     with self.subTest(page.name, flag=flag):
-                        job = ["export"] if page.name == "pipeline list" else []
+                        job = ["export"] if page.name.startswith(("pipeline list", "owed ")) else []
                         self.assertIn("--help", self.dkron(*self.line(page, flag, "2x"), *job).stderr)
                         result = self.dkron(*self.line(page, flag, "2h"), *job)
                         if page.name == "snapshot build":

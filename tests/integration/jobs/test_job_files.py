@@ -22,7 +22,7 @@ EVERY_FIELD = [
      "max_run_time": "1h30m", "notify_on": ["late", "too_long"], "late_after": "1m", "too_long_after": "10s",
      "only_on": ["xmas"], "not_on": ["off"], "jitter": "10m", "inputs": {"N": {"required": False, "default": "1"}},
      "concurrency_scope": "node", "concurrency_key": "k", "secrets": {"env": {"P": "p"}}, "stop_on_failure": True,
-     "expect_success_within": "48h", "wait_for_node": "5m", "max_active_runs": 2},
+     "expect_success_within": "48h", "wait_for_node": "5m", "max_active_runs": 2, "must_succeed": "each"},
     {"name": "placed", "schedules": ["0 0 1 1 1 *", "@yearly"], "delete_after": "1h", "pool": "db", "priority": 5,
      "tags": {"v": "1:1"}, "placement": "sticky", "prefer_tags": {"disk": "ssd"}},
     {"name": "after", "schedule": "@yearly", "max_wait": "2h",

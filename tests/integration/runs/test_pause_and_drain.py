@@ -59,7 +59,7 @@ class PauseAndDrain(ClusterTest):
         server.set_job("pinned", schedule="@every 1s", tags={"kind": "worker"})
         self.assertEqual(eventually(lambda: server.ledger("pinned"), "the job is due")[0]["reason"], "drained")
         self.assertRegex(run_dkron("status", "--api-addr", server.address).stdout,
-                         r"Job pinned: .*all matching nodes are drained.*\n +Next step: Run `dkron node undrain`")
+                         r"pinned, .*was drained.*\n +Next step: Use `dkron node undrain`.*`dkron owed finish pinned`")
 
         self.dkron(server, "node", "undrain", worker.name)
         eventually(lambda: server.ledger("pinned")[0]["outcome"] == "launched", "the job runs again")

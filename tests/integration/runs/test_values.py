@@ -165,7 +165,8 @@ class InputsOfTheRoot(ClusterTest):
             return [line for line in result.stderr.splitlines() if line.startswith("notice: ")]
 
         def root(default):
-            return {"name": "load", "schedule": "@daily", "inputs": {"TARGET": {"default": default}}}
+            return {"name": "load", "schedule": "@daily", "must_succeed": "each",
+                    "inputs": {"TARGET": {"default": default}}}
 
         step = {"name": "clean", "parent_job": "load", "inputs": {"TARGET": {"default": "scratch"}}}
         self.assertRegex("\n".join(apply(root("production"), step)), "job clean: .*TARGET.* in job load above it")
