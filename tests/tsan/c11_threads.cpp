@@ -12,13 +12,13 @@
 
 namespace {
 
-struct ThreadStart {
+struct C11ThreadStart {
   thrd_start_t function;
   void* argument;
 };
 
 void* run_thread(void* owned_start) {
-  const std::unique_ptr<ThreadStart> start(static_cast<ThreadStart*>(owned_start));
+  const std::unique_ptr<C11ThreadStart> start(static_cast<C11ThreadStart*>(owned_start));
   // NOLINTNEXTLINE(performance-no-int-to-ptr): that is how a thread returns an int.
   return reinterpret_cast<void*>(static_cast<std::intptr_t>(start->function(start->argument)));
 }
@@ -27,7 +27,7 @@ void* run_thread(void* owned_start) {
 
 // NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): glibc's names are reserved.
 extern "C" int thrd_create(thrd_t* thread, thrd_start_t function, void* argument) {
-  auto* start = new ThreadStart{function, argument};
+  auto* start = new C11ThreadStart{function, argument};
   if (pthread_create(thread, nullptr, &run_thread, start) == 0) return thrd_success;
   delete start;
   return thrd_error;

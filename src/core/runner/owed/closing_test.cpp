@@ -132,12 +132,12 @@ TEST_F(ClosingOwed, a_launch_that_lost_servers_report_closes_a_time_only_with_it
   apply<store::AdoptOwedCommand>(
       state::Kind::AdoptOwed,
       uid_text() + "undecided <reason: RESTORED first " + time + " last " + time + ">");
+  const std::string launch =
+      "reporter: 's' is_fenced_server: true launches <uid: 1 job: 'a' scheduled_at " + time +
+      " run <group: " + nanos(0) + " result: '";
   for (const std::string result : {"", "success"}) {
     EXPECT_EQ(owed(), "0+1 may_have_run");
-    apply<store::ReportRunsCommand>(
-        state::Kind::ReportRuns,
-        "reporter: 's' is_fenced_server: true launches <uid: 1 job: 'a' scheduled_at " + time +
-            " run <group: " + nanos(0) + " result: '" + result + "'>>");
+    apply<store::ReportRunsCommand>(state::Kind::ReportRuns, launch + result + "'>>");
   }
   EXPECT_EQ(owed(), "");
 }
