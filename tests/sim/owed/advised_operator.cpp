@@ -86,12 +86,6 @@ void AdvisedOperator::cancel(const runner::OwedAdvice& advice) {
   if (workload_.is_working_normally(advice.target_run))
     fail_simulation("the advice cancels a healthy run of " + advice.target);
   const std::uint64_t uid = must(state::find_job(cluster_.reader(), advice.target))->uid;
-  if (advice.action == Advised::CancelPipeline) {
-    store::CancelPipelineCommand command;
-    *command.mutable_root() = state::owed_pipeline_root(uid, advice.target_run);
-    request("cancel", state::Kind::CancelPipeline, command);
-    return;
-  }
   store::CancelRunsCommand command;
   command.set_uid(uid);
   command.set_group(advice.target_run);

@@ -45,6 +45,11 @@ Result<OwedObstacle> find_stuck_run(const store::Reader& reader, std::uint64_t u
     if (!pool || !pool->has_pause()) return std::nullopt;
     return OwedAdvice{AdvisedAction::ResumePool, pool->name()};
   }
+  const auto is_ending = [](const store::Target& target) {
+    return target.phase() == store::Target::FINAL || !target.canceled_by().empty();
+  };
+  if (std::ranges::all_of(run->targets(), is_ending))
+    return OwedAdvice{.action = AdvisedAction::Wait, .detail = "a canceled run has yet to end"};
   // The wait for a slot is not part of its age.
   state::BlockingRun aged{job->state.name(), uid, run->group()};
   for (const store::Target& target : run->targets()) {

@@ -19,7 +19,6 @@ struct OwedAdvice {
     Release,
     Enable,
     CancelRun,
-    CancelPipeline,
     ResumeScheduler,
     ResumePool,
   };

@@ -30,7 +30,6 @@ std::string_view action_name(OwedAction action) {
     case OwedAction::Release: return "release";
     case OwedAction::Enable: return "enable";
     case OwedAction::CancelRun: return "cancel_run";
-    case OwedAction::CancelPipeline: return "cancel_pipeline";
     case OwedAction::ResumeScheduler: return "resume_scheduler";
     case OwedAction::ResumePool: return "resume_pool";
     case OwedAction::Inspect: break;
@@ -119,10 +118,9 @@ OwedNextStep advise_on_obstacle(const runner::OwedAdvice& advice, Instant now) {
   DK_ASSERT(advice.target_run != 0);
   const Duration age =
       now.floor_seconds() - Instant::from_unix_nanos(advice.target_run).floor_seconds();
-  return advise_command(
-      fmt::format("A run of {} has lasted {}. If it hangs, run ", advice.target,
-                  format_duration(age)),
-      {advice.action == OwedAction::CancelRun ? "job" : "pipeline", "cancel", advice.target, run});
+  return advise_command(fmt::format("A run of {} has lasted {}. If it hangs, run ", advice.target,
+                                    format_duration(age)),
+                        {"job", "cancel", advice.target, run});
 }
 
 // This command also takes a step that has been deleted.

@@ -1,7 +1,6 @@
 // The button that removes what keeps owed work from being finished.
 import { Link } from 'react-router-dom';
 import { change, jobPath } from '../../api/client';
-import { pipelinePath } from '../../api/history';
 import type { OwedGroup } from '../../api/owed';
 import { usePools } from '../../api/pools';
 import { useBusy, useJob } from '../../api/queries';
@@ -37,16 +36,16 @@ function Unblock({ name, action }: { name: string; action: 'Release' | 'Enable' 
   );
 }
 
-function Cancel({ job, what, paths }: { job: string; what: string; paths: string[] }) {
+function Cancel({ job, paths }: { job: string; paths: string[] }) {
   const { confirmed } = useActions();
   const cancel = () =>
     confirmed(
-      `Cancel the ${what} of ${job}?`,
+      `Cancel the run of ${job}?`,
       'It keeps other times from starting. Work that it has already done is not undone.',
-      `Cancel ${what}`,
+      'Cancel run',
       async () => void (await Promise.all(paths.map((path) => change('POST', `${path}/cancel`)))),
-      `The ${what} is being canceled.`,
-      `The ${what} was not canceled:`,
+      'The run is being canceled.',
+      'The run was not canceled:',
     );
   return (
     <WriteButton
@@ -65,7 +64,7 @@ function CancelRun({ job, run }: { job: string; run: string }) {
   const paths = (useBusy().data?.rows ?? [])
     .filter((execution) => execution.job_name === job && execution.group_id === run)
     .map(({ id }) => jobPath(job, `/executions/${encodeURIComponent(id)}`));
-  if (paths.length > 0) return <Cancel job={job} what="run" paths={paths} />;
+  if (paths.length > 0) return <Cancel job={job} paths={paths} />;
   return (
     <Allowed to={['logs', job]}>
       <Link to={groupAddress(job, run)} className="button small">
@@ -95,8 +94,6 @@ export function ObstacleButton({ group: { action, target, target_run: run = '' }
       return <Unblock name={target} action="Enable" />;
     case 'cancel_run':
       return <CancelRun job={target} run={run} />;
-    case 'cancel_pipeline':
-      return <Cancel job={target} what="pipeline run" paths={[pipelinePath(target, run)]} />;
     case 'resume_pool':
       return <ResumePool name={target} />;
     default:
