@@ -80,7 +80,7 @@ Result<OwedObstacle> find_stuck_step(const store::Reader& reader, const state::B
                                      Instant now) {
   if (!run.is_pipeline) return find_stuck_run(reader, run.uid, run.id, now);
   DK_ASSIGN(const auto pipeline,
-            state::Pipeline::find(reader, state::owed_pipeline_root(run.uid, run.id)));
+            state::Pipeline::find(reader, state::pipeline_root(run.uid, run.id)));
   for (state::StepId id = 0; pipeline && id < pipeline->graph().size(); ++id) {
     if (!state::is_open(pipeline->phase(id))) continue;
     DK_ASSIGN(const auto step, pipeline->step(id));

@@ -8,22 +8,17 @@
 #include "core/state/jobs/rules.h"
 #include "core/state/runs/slot_waits.h"
 #include "domain/model/rows.h"
-#include "lib/base/text/go_text.h"
-#include "lib/base/text/saved_text.h"
+#include "domain/model/user_reason.h"
 #include "storage/store/generations.h"
 
 namespace dkron::state {
 
 Result<void> prepare_hold_job(const PrepareContext& context, store::HoldJobCommand* command) {
-  constexpr std::size_t kReasonLimitBytes = 500;
   constexpr Duration kLongestHold = hours(24 * 3'653);
   model::set_time(command->mutable_now(), context.now);
   if (!command->has_hold()) return {};
   store::JobState::Hold& hold = *command->mutable_hold();
-  const std::string& reason = hold.reason();
-  if (go::trim_space(reason).empty() || reason.size() > kReasonLimitBytes ||
-      escape_control_characters(reason) != reason)
-    return invalid("a hold needs a reason: one line of at most 500 bytes");
+  DK_TRY(model::check_required_reason("a hold", hold.reason()));
   const Instant until = model::get_time(hold.until());
   if (hold.has_until() && (until <= context.now || until > context.now + kLongestHold))
     return invalid("until must be in the future, and at most 10 years ahead");

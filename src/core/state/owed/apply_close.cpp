@@ -55,7 +55,7 @@ Result<void> settle_step(Txn& txn, const store::PipelineRun& run, const store::P
 }
 
 Result<void> settle_pipeline(OwedList& list, std::int64_t id, OwedEnd end) {
-  DK_ASSIGN(auto pipeline, Pipeline::find(list.reader(), owed_pipeline_root(list.uid(), id)));
+  DK_ASSIGN(auto pipeline, Pipeline::find(list.reader(), pipeline_root(list.uid(), id)));
   if (!pipeline || is_running(pipeline->run()) || has_succeeded(pipeline->run())) return {};
   const store::PipelineRun& run = pipeline->run();
   // A run that is left with only disabled steps keeps the attention that it has without an entry.

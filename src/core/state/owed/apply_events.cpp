@@ -122,7 +122,7 @@ Result<void> record_pipeline_success(OwedList& list, const store::PipelineRun& r
 }
 
 Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction) {
-  DK_ASSIGN(const auto pipeline, Pipeline::find(list.reader(), owed_pipeline_root(list.uid(), id)));
+  DK_ASSIGN(const auto pipeline, Pipeline::find(list.reader(), pipeline_root(list.uid(), id)));
   if (!pipeline) return {};
   const store::PipelineRun& run = pipeline->run();
   DK_TRY(list.keep_pipeline(id, false));  // An entry that names it keeps it again.
@@ -262,7 +262,7 @@ Result<void> note_unstarted_root(Txn& txn, const store::Backfill&,
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version < kOwedVersion) return {};
   const std::uint64_t uid = command.uid();
-  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), owed_pipeline_root(uid, command.group())));
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), pipeline_root(uid, command.group())));
   if (!pipeline || pipeline->phase(kRootStep) != StepPhase::LeftOut) return {};
   const Instant time = model::get_time(command.scheduled_at());
   DK_ASSIGN(const auto entry, find_owed_time(txn.batch(), uid, index_time(time)));

@@ -22,7 +22,7 @@ constexpr std::uint64_t kFinishedTimesPerTrim = 1'000;
 Result<Outcome> resume_owed(Txn& txn, const store::FinishOwedCommand& command,
                             const OwedEntry& entry, const FinishPlan& plan) {
   store::ResumePipelineCommand resume;
-  *resume.mutable_root() = owed_pipeline_root(command.uid(), entry.pipeline_run());
+  *resume.mutable_root() = pipeline_root(command.uid(), entry.pipeline_run());
   DK_ASSIGN(auto run, txn.read<store::PipelineRun>(pipeline_key(resume.root())));
   // Regular runs then queue behind it. An active run has been counted without the flag.
   if (!run.is_active()) run.set_finishes_owed(true);
@@ -38,7 +38,7 @@ Result<Outcome> resume_owed(Txn& txn, const store::FinishOwedCommand& command,
 Result<Outcome> continue_owed(Txn& txn, const store::FinishOwedCommand& command,
                               const store::JobDefinition& definition, const OwedEntry& entry) {
   DK_ASSIGN(const auto rival,
-            find_pipeline(txn.batch(), owed_pipeline_root(command.uid(), command.group())));
+            find_pipeline(txn.batch(), pipeline_root(command.uid(), command.group())));
   if (rival) return refuse(ErrorCode::Conflict, "a pipeline run with that ID exists");
   store::PipelineStep root;
   root.set_group(entry.root_success().run());
@@ -58,7 +58,7 @@ Result<Outcome> launch_owed(Txn& txn, const store::FinishOwedCommand& command, F
   launch.row.set_finishes_owed(true);
   if (entry.has_inputs()) *launch.row.mutable_inputs() = entry.inputs();
   DK_ASSIGN(const auto earlier,
-            find_pipeline(txn.batch(), owed_pipeline_root(command.uid(), entry.pipeline_run())));
+            find_pipeline(txn.batch(), pipeline_root(command.uid(), entry.pipeline_run())));
   if (earlier && earlier->has_inputs()) *launch.row.mutable_inputs() = earlier->inputs();
   if (entry.is_root_only() && !job.state.dependent_jobs().empty()) {
     launch.row.mutable_step()->set_is_detached(true);

@@ -15,8 +15,7 @@ namespace dkron::state {
 namespace {
 
 bool is_timer(const store::JobDefinition& job) {
-  return job.schedules().empty() &&
-         (job.schedule().starts_with("@at ") || job.schedule().starts_with("@after "));
+  return job.schedules().empty() && model::is_one_time_schedule(job.schedule());
 }
 
 void keep_only_time(std::int64_t time, OwedEntry* entry) {
@@ -40,7 +39,7 @@ Result<bool> has_later_success(const OwedList& list, std::int64_t time) {
   }
   bool is_found = false;
   DK_TRY(scan_rows<store::PipelineRun>(
-      list.reader(), pipeline_key(owed_pipeline_root(job.uid(), time)),
+      list.reader(), pipeline_key(pipeline_root(job.uid(), time)),
       store::keys::end_of(pipelines_of(job.uid())),
       [&](std::string_view, const store::PipelineRun& run) {
         is_found = run.graph_id() != 0 && has_succeeded(run) &&

@@ -16,20 +16,13 @@
 #include "core/state/runs/run_history.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "domain/model/user_reason.h"
 #include "domain/model/values.h"
-#include "lib/base/text/go_text.h"
-#include "lib/base/text/saved_text.h"
 
 namespace dkron::state {
 namespace {
 
 using store::ChangeOwedCommand;
-
-constexpr std::size_t kOwedReasonLimitBytes = 500;
-
-bool is_one_line_reason(const std::string& reason) {
-  return reason.size() <= kOwedReasonLimitBytes && escape_control_characters(reason) == reason;
-}
 
 Outcome accept_owed(std::uint64_t times) {
   store::OwedAnswer answer;
@@ -161,8 +154,7 @@ Result<void> prepare_change_owed(const PrepareContext& context, ChangeOwedComman
   if (command->ranges_size() > kOwedRangesLimit ||
       !ChangeOwedCommand::Action_IsValid(command->action()))
     return invalid("the request has too many ranges, or an unknown action");
-  if (!is_one_line_reason(command->reason()))
-    return invalid("the reason must be one line of at most 500 bytes");
+  DK_TRY(model::check_optional_reason(command->reason()));
   model::set_time(command->mutable_now(), context.now);
   command->set_by(context.by.empty() ? "unknown" : context.by);
   return {};
@@ -214,8 +206,7 @@ Result<void> dismiss_uncertain(Txn& txn, const store::JobState& job, Instant fir
 }
 
 Result<void> check_markable(const PrepareContext& context, const store::MarkTimeCommand& command) {
-  if (go::trim_space(command.reason()).empty() || !is_one_line_reason(command.reason()))
-    return invalid("a mark needs a reason: one line of at most 500 bytes");
+  DK_TRY(model::check_required_reason("a mark", command.reason()));
   DK_TRY(model::validate_values({command.values().begin(), command.values().end()}));
   DK_ASSIGN(const auto rows, find_job_rows(context.reader, command.uid()));
   DK_ASSIGN(const auto job, find_job(context.reader, command.uid()));
@@ -241,7 +232,7 @@ Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command)
   const auto& [definition, state] = list->job();
   const Instant now = model::get_time(command.now());
   store::PipelineRun run;
-  *run.mutable_root() = owed_pipeline_root(command.uid(), index_time(now));
+  *run.mutable_root() = pipeline_root(command.uid(), index_time(now));
   const Instant time = Instant::from_unix_nanos(command.time());
   model::set_time(run.mutable_scheduled_at(), time);
   DK_ASSIGN(const auto obstacle, why_unmarkable(txn.batch(), list->job(), command.time()));

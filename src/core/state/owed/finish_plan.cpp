@@ -16,7 +16,7 @@ using FinishAction = FinishPlan::Action;
 Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint64_t uid,
                                          const OwedEntry& entry, Instant now) {
   DK_ASSIGN(const auto pipeline,
-            Pipeline::find(reader, owed_pipeline_root(uid, entry.pipeline_run())));
+            Pipeline::find(reader, pipeline_root(uid, entry.pipeline_run())));
   if (!pipeline) return FinishPlan{FinishAction::Blocked, "its pipeline run is no longer kept"};
   FinishPlan plan{FinishAction::Resume};
   plan.request.set_include_may_have_run(needs_consent(entry));
@@ -50,7 +50,7 @@ Result<bool> needs_new_pipeline(const store::Reader& reader, const store::JobDef
                            (job.has_expires_at() && now > model::get_time(job.expires_at()));
   if (!is_inactive || entry.kind() == OwedEntry::MANUAL) return false;
   DK_ASSIGN(const auto pipeline,
-            Pipeline::find(reader, owed_pipeline_root(job.uid(), entry.pipeline_run())));
+            Pipeline::find(reader, pipeline_root(job.uid(), entry.pipeline_run())));
   if (!pipeline || pipeline->run().lacks_inputs()) return false;
   const PipelineGraph& graph = pipeline->graph();
   for (StepId id = kRootStep + 1; id < graph.size(); ++id) {
@@ -89,7 +89,7 @@ Result<bool> TimesInProgress::has(const OwedEntry& entry) const {
   const Instant time = Instant::from_unix_nanos(time_to_finish(entry));
   if (has_pipelines_ && entry.pipeline_run() != 0) {
     DK_ASSIGN(const auto own,
-              find_pipeline(*reader_, owed_pipeline_root(uid_, entry.pipeline_run())));
+              find_pipeline(*reader_, pipeline_root(uid_, entry.pipeline_run())));
     if (own && is_running(*own)) return true;
   }
   if (has_pipelines_ && entry.kind() != OwedEntry::MANUAL) {

@@ -65,7 +65,7 @@ Result<void> OwedList::erase(const OwedEntry& entry) {
 
 Result<void> OwedList::keep_pipeline(std::int64_t id, bool is_kept) {
   if (id == 0) return {};
-  DK_ASSIGN(auto run, find_pipeline(reader(), owed_pipeline_root(uid(), id)));
+  DK_ASSIGN(auto run, find_pipeline(reader(), pipeline_root(uid(), id)));
   if (!run || run->is_owed() == is_kept) return {};
   run->set_is_owed(is_kept);
   txn_->put(pipeline_key(run->root()), *run);

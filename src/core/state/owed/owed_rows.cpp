@@ -28,13 +28,6 @@ std::string owed_key(std::uint64_t uid, const OwedEntry& entry) {
   return owed_rows_of(uid) + owed_position(entry.kind(), entry.last());
 }
 
-store::Root owed_pipeline_root(std::uint64_t uid, std::int64_t id) {
-  store::Root root;
-  root.set_uid(uid);
-  root.set_group(id);
-  return root;
-}
-
 bool must_each_succeed(const store::JobDefinition& definition) {
   if (!definition.must_succeed().empty()) return definition.must_succeed() == "each";
   return definition.missed_runs().policy() == store::MissedRuns::ALL;

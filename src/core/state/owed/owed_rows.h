@@ -36,7 +36,6 @@ std::string owed_rows_of(std::uint64_t uid);
 // The end of an entry's key, after owed_rows_of().
 std::string owed_position(OwedEntry::Kind kind, std::int64_t last);
 std::string owed_key(std::uint64_t uid, const OwedEntry& entry);
-store::Root owed_pipeline_root(std::uint64_t uid, std::int64_t id);
 
 // Whether each of the job's times must succeed, rather than only its latest one.
 bool must_each_succeed(const store::JobDefinition& definition);

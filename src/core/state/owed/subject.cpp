@@ -51,7 +51,7 @@ Result<void> check_owed(InvariantCheck& check, const FoundJob& job) {
             "a requested entry would not be finished");
         if (entry.pipeline_run() == 0) return {};
         DK_ASSIGN(const auto run,
-                  find_pipeline(check.reader, owed_pipeline_root(uid, entry.pipeline_run())));
+                  find_pipeline(check.reader, pipeline_root(uid, entry.pipeline_run())));
         check.expect(run && run->is_owed(), "the pipeline run of an owed entry is not kept");
         return {};
       }));

@@ -219,7 +219,7 @@ Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
       if (backfilled.result() != "success") entries.push_back(std::move(entry));
     }
   }
-  const store::Root failed = owed_pipeline_root(job.uid(), job.pipelines().failed_run());
+  const store::Root failed = pipeline_root(job.uid(), job.pipelines().failed_run());
   DK_ASSIGN(const auto pipeline, Pipeline::find(reader, failed));
   if (pipeline && !is_running(pipeline->run()) && !pipeline->run().is_manual()) {
     DK_ASSIGN(auto entry, undone_pipeline(*pipeline));

@@ -10,6 +10,13 @@ namespace dkron::state {
 
 using store::RunSummary;
 
+store::Root pipeline_root(std::uint64_t uid, std::int64_t id) {
+  store::Root root;
+  root.set_uid(uid);
+  root.set_group(id);
+  return root;
+}
+
 std::string pipelines_of(std::uint64_t uid) {
   std::string key = "y/p/";
   store::keys::append_u64(&key, uid);
@@ -65,10 +72,7 @@ Result<std::optional<store::PipelineRun>> find_pipeline_at(const store::Reader& 
                                            }));
     return found;
   }
-  store::Root root;
-  root.set_uid(uid);
-  root.set_group(row->group());
-  return find_pipeline(reader, root);
+  return find_pipeline(reader, pipeline_root(uid, row->group()));
 }
 
 Result<std::vector<store::PipelineStep>> list_steps(const store::Reader& reader,

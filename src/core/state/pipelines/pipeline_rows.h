@@ -17,6 +17,8 @@ namespace dkron::state {
 inline constexpr std::string_view kPipelineCountersKey = "y/counters";
 inline constexpr std::string_view kActiveRunRows = "y/o/";
 
+// The root of the pipeline run with that ID.
+store::Root pipeline_root(std::uint64_t uid, std::int64_t id);
 std::string pipelines_of(std::uint64_t uid);
 std::string pipeline_key(const store::Root& root);
 std::string steps_of(std::uint64_t root_uid);

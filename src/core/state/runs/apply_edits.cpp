@@ -17,8 +17,7 @@ bool has_waiting_target(const store::OpenGroup& run) {
 
 bool is_time_withdrawn(const model::Job& before, const model::Job& job, Instant time) {
   const auto is_one_off = [](const model::Job& one) {
-    return one.schedule.starts_with("@at ") || one.schedule.starts_with("@after ") ||
-           model::has_only_fixed_times(one);
+    return model::is_one_time_schedule(one.schedule) || model::has_only_fixed_times(one);
   };
   return (!before.has_same_schedule(job) && (is_one_off(before) || is_one_off(job))) ||
          time < job.starts_at || (!job.expires_at.is_zero() && time > job.expires_at);

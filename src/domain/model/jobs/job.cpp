@@ -288,6 +288,10 @@ std::string schedule_text(const Job& job) {
   return text;
 }
 
+bool is_one_time_schedule(std::string_view schedule) {
+  return schedule.starts_with("@at ") || schedule.starts_with("@after ");
+}
+
 bool has_only_fixed_times(const Job& job) {
   return !job.schedules.empty() && std::ranges::all_of(job.schedules, is_fixed_time);
 }

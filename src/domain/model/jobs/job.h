@@ -195,6 +195,8 @@ Result<void> validate(const Job& job, const TimeZone& server_zone);
 // For display: `schedule`, or the entries of `schedules` with "; " between them.
 std::string schedule_text(const Job& job);
 
+// Whether the schedule is @at or @after, and so gives only one time.
+bool is_one_time_schedule(std::string_view schedule);
 // Whether the job has `schedules`, and all of them are @at.
 bool has_only_fixed_times(const Job& job);
 

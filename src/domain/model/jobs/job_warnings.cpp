@@ -198,8 +198,8 @@ bool names_scheduled_time(const Job& job) {
 std::string find_must_succeed_notice(const Job& job) {
   if (!job.must_succeed.empty() || (job.dependent_jobs.empty() && !names_scheduled_time(job)))
     return "";
-  const bool recurs = !job.is_child() && job.schedule != "@manually" &&
-                      !job.schedule.starts_with("@at ") && !job.schedule.starts_with("@after ");
+  const bool recurs =
+      !job.is_child() && job.schedule != "@manually" && !is_one_time_schedule(job.schedule);
   if (!recurs || (job.missed_runs && job.missed_runs->policy == MissedPolicy::All)) return "";
   return "a later success makes up for a failed or missed time; if each time must be done, set "
          "must_succeed to each, and otherwise to latest";

@@ -28,13 +28,6 @@ JobAdvice with_resume(JobAdvice advice, const store::JobState& job, std::int64_t
   return advice;
 }
 
-store::Root pipeline_root(std::uint64_t uid, std::int64_t group) {
-  store::Root root;
-  root.set_uid(uid);
-  root.set_group(group);
-  return root;
-}
-
 // Since its last success, which is what a successful catch-up would hide.
 Result<Instant> find_first_missed_time(const store::Reader& reader, const store::JobState& job) {
   Instant first = model::get_time(job.last_missed());
@@ -136,7 +129,7 @@ Result<JobAdvice> JobAdviser::on_failure(const store::JobState& job) {
     const auto id = attempt->root_group() != 0 ? attempt->root_group() : attempt->group();
     DK_ASSIGN(const auto run,
               state::find_message<store::PipelineRun>(
-                  context_.reader, state::pipeline_key(pipeline_root(attempt->root_uid(), id))));
+                  context_.reader, state::pipeline_key(state::pipeline_root(attempt->root_uid(), id))));
     if (run && run->graph_id() != 0 && state::has_succeeded(*run)) {
       advice.action = "inspect";
       advice.next_step =
@@ -165,7 +158,7 @@ Result<JobAdvice> JobAdviser::on_failed_pipeline(const store::JobState& root) {
   JobAdvice advice{"the pipeline failed at " + (is_shown(name) ? name : "(hidden)"), {}, {}};
   DK_ASSIGN(const auto step,
             state::read_message<store::PipelineStep>(
-                context_.reader, state::step_key(pipeline_root(root.uid(), id), name)));
+                context_.reader, state::step_key(state::pipeline_root(root.uid(), id), name)));
   if (is_shown(name)) {
     DK_ASSIGN(auto cause, causes_.of_finished_run(step.uid(), step.group()));
     if (cause.empty()) cause = state::reason_name(step.reason());

@@ -6,9 +6,9 @@
 #include <set>
 #include <utility>
 
+#include "domain/model/user_reason.h"
 #include "lib/base/assert.h"
 #include "lib/base/error_detail.h"
-#include "lib/base/text/saved_text.h"
 #include "roles/api/jobs/load_wait.h"
 #include "roles/api/json_fields.h"
 #include "roles/api/owed/owed_change.h"
@@ -20,7 +20,6 @@ namespace {
 using store::ChangeOwedCommand;
 
 constexpr std::size_t kOwedBodyLimitBytes = std::size_t{32} * 1024;
-constexpr std::size_t kDismissalReasonLimitBytes = 500;
 
 Result<OwedSelection> read_owed_selection(const JsonFields& fields) {
   constexpr const char* kRule = "jobs must be a list of names";
@@ -52,8 +51,7 @@ Result<ChangeOwedCommand> read_owed_action(const JsonFields& fields,
     return invalid("include_may_have_run applies only to finishing");
   if (!reason.empty() && action != ChangeOwedCommand::DISMISS)
     return invalid("reason applies only to dismissing");
-  if (reason.size() > kDismissalReasonLimitBytes || escape_control_characters(reason) != reason)
-    return invalid("the reason must be one line of at most 500 bytes");
+  DK_TRY(model::check_optional_reason(reason));
   ChangeOwedCommand command;
   command.set_action(action);
   command.set_include_may_have_run(has_consent);

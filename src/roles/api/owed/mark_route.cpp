@@ -40,7 +40,7 @@ Result<MarkedTime> find_marked_time(const store::Reader& reader, const OwedRoots
     const auto add = [&](const OwedEntry& entry, bool) -> Result<bool> {
       if (entry.kind() == OwedEntry::MERGED || entry.last() > selection.until) return true;
       DK_ASSIGN(const auto run,
-                state::find_pipeline(reader, state::owed_pipeline_root(uid, entry.pipeline_run())));
+                state::find_pipeline(reader, state::pipeline_root(uid, entry.pipeline_run())));
       for (const std::int64_t one : std::set{state::time_to_finish(entry), entry.last()})
         owed.push_back(
             {one, run, !entry.is_root_only() && (entry.is_stale() || (entry.is_lost() && !run))});

@@ -41,7 +41,7 @@ Result<bool> has_undone_step(const store::Reader& reader, const store::JobState&
   if (entry.pipeline_run() == 0) return !entry.is_root_only();
   DK_ASSIGN(
       const auto pipeline,
-      state::Pipeline::find(reader, state::owed_pipeline_root(root.uid(), entry.pipeline_run())));
+      state::Pipeline::find(reader, state::pipeline_root(root.uid(), entry.pipeline_run())));
   return pipeline && std::ranges::any_of(named, [&pipeline](const std::string& step) {
            const auto id = pipeline->graph().find(step);
            return id && pipeline->phase(*id) < state::StepPhase::Succeeded;

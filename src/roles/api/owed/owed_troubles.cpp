@@ -23,7 +23,7 @@ Result<std::int64_t> find_troubled_time(const store::Reader& reader, const store
 }
 
 Result<bool> owes_time(const store::Reader& reader, std::uint64_t uid, std::int64_t time) {
-  DK_ASSIGN(const auto run, state::find_pipeline(reader, state::owed_pipeline_root(uid, time)));
+  DK_ASSIGN(const auto run, state::find_pipeline(reader, state::pipeline_root(uid, time)));
   if (run && (run->is_owed() || !run->has_scheduled_at())) return run->is_owed();
   if (run) time = state::index_time(model::get_time(run->scheduled_at()));
   DK_ASSIGN(const auto entry, state::find_owed_around(reader, uid, time));

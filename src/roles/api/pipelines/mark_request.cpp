@@ -1,14 +1,11 @@
 #include "roles/api/pipelines/mark_request.h"
 
+#include "domain/model/user_reason.h"
 #include "domain/model/values.h"
-#include "lib/base/text/go_text.h"
-#include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 
 namespace dkron::api {
 namespace {
-
-constexpr std::size_t kMarkReasonLimitBytes = 500;
 
 Result<model::Values> read_marked_values(const JsonFields& fields) {
   constexpr const char* kRule = "values must be an object of strings";
@@ -29,9 +26,7 @@ Result<model::Values> read_marked_values(const JsonFields& fields) {
 Result<state::ResumeRequest> read_mark(const auth::Principal& caller, const JsonFields& fields,
                                        const std::string& step) {
   DK_ASSIGN(const std::string reason, string_field(fields, "reason"));
-  if (go::trim_space(reason).empty() || reason.size() > kMarkReasonLimitBytes ||
-      escape_control_characters(reason) != reason)
-    return invalid("a mark needs a reason: one line of at most 500 bytes");
+  DK_TRY(model::check_required_reason("a mark", reason));
   DK_ASSIGN(const auto values, read_marked_values(fields));
   // Values change what later steps do. Whoever may write the job could have it produce any.
   if (!values.empty() && !auth::may(caller, auth::Capability::Write, step))
