@@ -7,6 +7,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "lib/base/log.h"
 #include "report.h"
 #include "sim_time.h"
@@ -58,9 +59,13 @@ NightCluster::Process OwedWorkload::start(const state::AttemptOpened& attempt) {
   // Like a node, it collects values only if it is asked to.
   if (attempt.pipeline && attempt.pipeline->has_children)
     process.values[job.name + "_run"] = fmt::format("{}.{}", attempt.group, attempt.attempt);
-  const Running running{&family, job.name, time,
+  const Running running{&family,
+                        job.name,
+                        time,
                         process.length <= kLongestNormalRun && attempt.attempt == 1,
-                        process.loss != NightCluster::Loss::None};
+                        process.loss != NightCluster::Loss::None,
+                        cluster_.now(),
+                        job.pool.empty() && job.retries == 0};
   log::info("sim: A process starts", {{"job", job.name},
                                       {"for", format_rfc3339(time)},
                                       {"at", format_rfc3339(cluster_.now())},
@@ -160,7 +165,25 @@ bool OwedWorkload::is_at_rest(const JobFamily& family) const {
          });
 }
 
+// The successes of a plain job are so short that any run of two minutes hangs.
+void OwedWorkload::check_skipped_time(const JobFamily& family) const {
+  const std::string& name = family.root().name;
+  const Instant latest = latest_time_of(family, cluster_.now());
+  const bool is_behind_hung_run = std::ranges::any_of(running_, [&](const auto& one) {
+    const Running& process = one.second;
+    return process.family->lane() == family.lane() && process.job == process.family->root().name &&
+           process.is_plain && !process.is_lost && process.started_at < latest &&
+           cluster_.now() - process.started_at > minutes(2);
+  });
+  if (!is_behind_hung_run || cluster_.now() - cluster_.elected_at() < kRestAfter) return;
+  const auto job = must(state::find_job_rows(cluster_.reader(), name));
+  const auto outcome = must(state::find_outcome(cluster_.reader(), job->state.uid(), latest));
+  if (!outcome || outcome->reason() != store::LedgerRow::CONCURRENCY) return;
+  expect(job->state.has_owed(), name, latest, "a time behind a hung run is not listed");
+}
+
 void OwedWorkload::check_list(const JobFamily& family) {
+  if (!family.owes_each_time()) check_skipped_time(family);
   if (!is_at_rest(family)) return;
   const std::string& name = family.root().name;
   const Life& life = lives_.at(name);

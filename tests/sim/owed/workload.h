@@ -6,6 +6,7 @@
 //   3. While a family is at rest, its list has exactly its undone `each` times, apart from those
 //      that a backfill has yet to launch.
 //   4. While the poller is at rest, it is listed after a failure, and not after a success.
+//   5. A `latest` job whose latest time was skipped for a run that now hangs is listed.
 #pragma once
 
 #include <cstdint>
@@ -54,6 +55,8 @@ class OwedWorkload {
     Instant time;
     bool is_normal = false;
     bool is_lost = false;
+    Instant started_at{};
+    bool is_plain = false;  // No run of its job waits for a slot or a retry.
   };
 
   NightCluster::Process start(const state::AttemptOpened& attempt);
@@ -61,6 +64,7 @@ class OwedWorkload {
   void check_start(const state::AttemptOpened& attempt, const Running& process) const;
   void add_values_above(const model::Job& job, const Running& process, model::Values* values) const;
   void end(const model::Execution& result);
+  void check_skipped_time(const JobFamily& family) const;
   bool is_at_rest(const JobFamily& family) const;
   void expect(bool holds, const std::string& job, Instant time, const std::string& fault) const;
 

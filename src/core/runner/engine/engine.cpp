@@ -7,6 +7,7 @@
 #include "core/runner/backfiller.h"
 #include "core/runner/expiry/job_expiry.h"
 #include "core/runner/owed/owed_watch.h"
+#include "core/runner/owed/skip_watch.h"
 #include "core/runner/success_watch.h"
 #include "lib/base/assert.h"
 
@@ -19,13 +20,15 @@ struct Engine::Watches {
         success(services, options.watches),
         deadlines(services, options.deadlines, [this] { expiry.check_unfinished(); }),
         expiry(services, options.watches),
-        owed(services, groups, options.watches) {}
+        owed(services, groups, options.watches),
+        skips(services) {}
 
   Backfiller backfiller;
   SuccessWatch success;
   DeadlineWatch deadlines;
   JobExpiry expiry;
   OwedWatch owed;
+  SkipWatch skips;
 };
 
 Engine::Engine(const Services& services, const EngineOptions& options)
@@ -107,6 +110,7 @@ void Engine::notify_runner_and_watches(const state::Change& change) {
     state::notify(watches_->deadlines, kind);
     state::notify(watches_->expiry, kind);
     state::notify(watches_->owed, kind);
+    state::notify(watches_->skips, kind);
   };
   std::visit(notify_all, change);
 }

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/state/owed/undone.h"
+#include "core/state/owed/blocking_run.h"
 #include "core/state/pools/pools.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/start/rivals.h"

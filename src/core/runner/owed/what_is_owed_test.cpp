@@ -1,5 +1,7 @@
 // Which times a job owes, with `must_succeed: each` and with `latest`.
 #include "core/runner/owed/owed_fixture.h"
+#include "core/state/jobs/plan_save.h"
+#include "core/state/views.h"
 
 namespace dkron::runner {
 namespace {
@@ -94,7 +96,50 @@ TEST_P(WhatIsOwed, times_behind_a_hung_run) {
   pass_until(70);
   EXPECT_EQ(owed(), either("20+6 missed", ""));
   pass_until(80);
-  EXPECT_EQ(owed(), either("20+7 missed", "80+1 missed"));
+  EXPECT_EQ(owed(), "20+7 missed");
+}
+
+class SkippedBeforeAHang : public testing_support::OwedFixture {
+ protected:
+  // The job "a" is due once an hour, and its first time meets a run of "x" that began at 0.
+  SkippedBeforeAHang() {
+    save("x", "concurrency: 'forbid' concurrency_key: 'k'");
+    save("a", "concurrency: 'forbid' concurrency_key: 'k'", 10);
+    run("x");
+    pass_until(11);
+  }
+};
+
+TEST_F(SkippedBeforeAHang, is_owed_as_soon_as_the_run_hangs) {
+  pass_until(59);
+  EXPECT_EQ(owed(), "");
+  pass_until(62);
+  EXPECT_EQ(owed(), "10+1 missed");
+}
+
+TEST_F(SkippedBeforeAHang, is_not_owed_if_the_run_ends_in_time) {
+  end("x");
+  run("x");
+  pass_until(200);
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(SkippedBeforeAHang, is_found_by_the_next_leader_but_not_after_its_dismissal) {
+  pass_without_leader(100);
+  pass_until(115);
+  EXPECT_EQ(owed(), "10+1 missed");
+  change_owed("action: DISMISS");
+  pass_without_leader(200);
+  pass_until(215);
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(SkippedBeforeAHang, is_not_owed_after_a_manual_success) {
+  run("a");
+  pass_until(12);
+  end("a");
+  pass_until(100);
+  EXPECT_EQ(owed(), "");
 }
 
 TEST_P(WhatIsOwed, times_behind_a_pipeline_run_that_is_usually_slow) {
@@ -103,8 +148,10 @@ TEST_P(WhatIsOwed, times_behind_a_pipeline_run_that_is_usually_slow) {
   succeed_at(10);
   succeed_at(45, "b");
   succeed_at(50);
+  pass_until(154);
+  EXPECT_EQ(owed(), either("20+3 missed, 60+10 missed", ""));
   pass_until(160);
-  EXPECT_EQ(owed(), either("20+3 missed, 60+11 missed", "160+1 missed"));
+  EXPECT_EQ(owed(), either("20+3 missed, 60+11 missed", "60+11 missed"));
 }
 
 TEST_P(WhatIsOwed, a_hold_and_then_a_user_who_disables_the_job) {
@@ -170,6 +217,21 @@ TEST_P(WhatIsOwed, times_after_the_failure_limit_by_their_own_schedule) {
   save("a", "disabled: true " + either("must_succeed: 'each'", ""), 0, "@every 1s");
   toggle("a");
   EXPECT_EQ(owed(), either("10+1 failed, 20+3 missed", "10+1 failed"));
+}
+
+TEST_P(WhatIsOwed, times_after_the_failure_limit_and_after_an_edit_of_the_schedule) {
+  start("stop_on_failure: true");
+  fail_at(10);
+  pass_until(45);
+  const model::Job stored = state::require_job(bench_.store.reader(), "a").value();
+  model::Job edited = stored;
+  edited.schedule = "@every 20s";
+  bench_.apply(state::Kind::SetJob,
+               state::plan_save(edited, &stored, TimeZone::utc(), leader_.clock.wall()).value());
+  pass_until(95);
+  toggle("a");
+  pass_until(99);
+  EXPECT_EQ(owed(), either("10+1 failed, 20+3 missed, 50+3 missed", "10+1 failed"));
 }
 
 TEST_P(WhatIsOwed, a_lost_run_until_its_result_arrives) {

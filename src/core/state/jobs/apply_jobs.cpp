@@ -160,7 +160,11 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   const store::JobDefinition& before =
       stored ? stored->definition : store::JobDefinition::default_instance();
   adopt_failure_options(before, definition, get_time(command.now()), &state);
-  if (activations_moved) DK_TRY(owe_disabled_times(txn, before, get_time(command.now()), &state));
+  if (activations_moved) {
+    DK_TRY(owe_disabled_times(txn, before, get_time(command.now()), &state));
+    if (command.has_next_if_enabled() && !state.disabled_reason().empty())
+      *state.mutable_disabled_from() = command.next_if_enabled();
+  }
   DK_TRY(follow_disabling(txn, before, definition.disabled(), get_time(command.now()), &state));
   DK_TRY(arm_deadlines(txn, before, definition, get_time(command.now()), &state));
   DK_TRY(note_dependency_edit(txn, before, definition));

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/state/jobs/jitter.h"
+#include "core/state/owed/owed_rows.h"
 #include "domain/model/rows.h"
 #include "lib/cron/following.h"
 #include "lib/cron/time_range.h"
@@ -24,6 +25,14 @@ Instant find_dropped_until(const cron::Schedule& before, const cron::Schedule& a
     if (due + added != next) return now;
   }
   return dropped_until;
+}
+
+// A job that stays disabled by its failure limit owes the times of its new schedule too.
+void plan_disabled_times(model::Job job, const cron::Schedule& schedule, Instant now,
+                         store::SetJobCommand* command) {
+  job.disabled = false;
+  const Instant next = model::next_activation(job, schedule, now);
+  if (!next.is_zero()) model::set_time(command->mutable_next_if_enabled(), next);
 }
 
 }  // namespace
@@ -84,6 +93,9 @@ Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* s
       if (version >= kMovedTimesVersion && next <= decided) next = schedule->next_after(decided);
     }
     if (!next.is_zero()) model::set_time(command.mutable_next(), next);
+    if (version >= kOwedVersion && job->disabled && stored != nullptr &&
+        !stored->disabled_reason.empty())
+      plan_disabled_times(*job, *schedule, now, &command);
   }
   command.set_calendars_revision(job->calendars_revision);
   model::set_time(command.mutable_now(), now);

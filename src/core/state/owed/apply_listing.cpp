@@ -1,10 +1,12 @@
-// What only the leader can add to the list, because it needs a time zone: the times of a range, and
-// the entries for records from before the list existed. Both commands are idempotent.
+// What only the leader can add to the list, because it needs a time zone or a clock: the times of a
+// range, and the entries that follow from earlier records. Both commands are idempotent.
 #include <utility>
 #include <vector>
 
+#include "core/state/owed/blocking_run.h"
 #include "core/state/owed/rules.h"
 #include "core/state/owed/undone.h"
+#include "domain/model/rows.h"
 
 namespace dkron::state {
 namespace {
@@ -71,6 +73,14 @@ Result<Outcome> apply_adopt_owed(Txn& txn, const store::AdoptOwedCommand& comman
   }
   for (const store::LedgerRow& row : command.undecided())
     entries.emplace_back(undone_times(row)).set_is_lost(true);
+  if (command.has_skips_judged_at()) {
+    DK_ASSIGN(auto skip, find_pending_skip(txn.batch(), list->job(),
+                                           model::get_time(command.skips_judged_at())));
+    // record_undone() judges the run as of that time.
+    if (skip)
+      *entries.emplace_back(std::move(skip->entry)).mutable_changed_at() =
+          command.skips_judged_at();
+  }
   for (OwedEntry& entry : entries)
     DK_TRY(record_undone(*list, std::move(entry), OwedSource::Adoption));
   DK_TRY(list->save());

@@ -4,8 +4,9 @@
 
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/history/run_index.h"
+#include "core/state/owed/blocking_run.h"
 #include "core/state/owed/rules.h"
-#include "core/state/owed/undone.h"
+#include "core/state/pipelines/pipeline.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
@@ -38,14 +39,14 @@ Result<bool> has_later_success(const OwedList& list, std::int64_t time) {
     });
   }
   bool is_found = false;
-  DK_TRY(scan_rows<store::PipelineRun>(
-      list.reader(), pipeline_key(pipeline_root(job.uid(), time)),
-      store::keys::end_of(pipelines_of(job.uid())),
-      [&](std::string_view, const store::PipelineRun& run) {
-        is_found = run.graph_id() != 0 && has_succeeded(run) &&
-                   index_time(model::get_time(run.scheduled_at())) > time;
-        return !is_found;
-      }));
+  DK_TRY(scan_rows<store::PipelineRun>(list.reader(), pipeline_key(pipeline_root(job.uid(), time)),
+                                       store::keys::end_of(pipelines_of(job.uid())),
+                                       [&](std::string_view, const store::PipelineRun& run) {
+                                         is_found =
+                                             run.graph_id() != 0 && has_succeeded(run) &&
+                                             index_time(model::get_time(run.scheduled_at())) > time;
+                                         return !is_found;
+                                       }));
   return is_found;
 }
 

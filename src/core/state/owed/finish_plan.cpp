@@ -15,8 +15,7 @@ using FinishAction = FinishPlan::Action;
 
 Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint64_t uid,
                                          const OwedEntry& entry, Instant now) {
-  DK_ASSIGN(const auto pipeline,
-            Pipeline::find(reader, pipeline_root(uid, entry.pipeline_run())));
+  DK_ASSIGN(const auto pipeline, Pipeline::find(reader, pipeline_root(uid, entry.pipeline_run())));
   if (!pipeline) return FinishPlan{FinishAction::Blocked, "its pipeline run is no longer kept"};
   FinishPlan plan{FinishAction::Resume};
   plan.request.set_include_may_have_run(needs_consent(entry));
@@ -88,8 +87,7 @@ Result<bool> TimesInProgress::has(const OwedEntry& entry) const {
   if (times_.contains(time_to_finish(entry))) return true;
   const Instant time = Instant::from_unix_nanos(time_to_finish(entry));
   if (has_pipelines_ && entry.pipeline_run() != 0) {
-    DK_ASSIGN(const auto own,
-              find_pipeline(*reader_, pipeline_root(uid_, entry.pipeline_run())));
+    DK_ASSIGN(const auto own, find_pipeline(*reader_, pipeline_root(uid_, entry.pipeline_run())));
     if (own && is_running(*own)) return true;
   }
   if (has_pipelines_ && entry.kind() != OwedEntry::MANUAL) {

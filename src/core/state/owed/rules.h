@@ -57,8 +57,8 @@ Result<void> note_recovery(Txn& txn, const store::Recovery& recovery);
 // For an edit that disables or enables the job. The caller stores `state`.
 Result<void> follow_disabling(Txn& txn, const store::JobDefinition& before, bool is_disabled,
                               Instant now, store::JobState* state);
-// Adds the times that the job's failure limit has cost, while their schedule is still known. A job
-// that stays disabled owes no later ones. The caller stores `state`.
+// Adds the times that the job's failure limit has cost, while their schedule is still known, and
+// clears `disabled_from`. The caller stores `state`.
 Result<void> owe_disabled_times(Txn& txn, const store::JobDefinition& before, Instant now,
                                 store::JobState* state);
 // After a recovery: the lost servers have launched this time, or have finished this run.

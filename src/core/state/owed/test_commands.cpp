@@ -77,6 +77,7 @@ struct OwedDraw {
     model::set_time(row.mutable_last(), now - seconds(20));
     row.set_count(one_in(2) ? 2 : 9);
     row.set_reason(store::LedgerRow::RESTORED);
+    model::set_time(command.mutable_skips_judged_at(), now + minutes(2));
     return complete(Kind::AdoptOwed, command);
   }
 };

@@ -8,7 +8,6 @@
 #include "core/state/history/run_index.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/rules.h"
-#include "core/state/runs/run_history.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
@@ -78,25 +77,6 @@ Result<void> name_undone_step(const Pipeline& pipeline, StepId id, OwedEntry* en
     entry->set_cause(phase == StepPhase::Failed ? OwedEntry::FAILED : OwedEntry::MISSED);
   }
   return {};
-}
-
-Result<Duration> last_success_length(const store::Reader& reader, const BlockingRun& run) {
-  Duration length(0);
-  if (!run.is_pipeline) {
-    DK_ASSIGN(const auto runs, list_runs(reader, run.uid));
-    for (const RunRecord& one : runs) {
-      if (one.outcome == RunSummary::SUCCESS) length = one.length;
-    }
-    return length;
-  }
-  DK_TRY(scan_prefix<store::PipelineRun>(
-      reader, pipelines_of(run.uid), [&length](std::string_view, const store::PipelineRun& one) {
-        if (one.has_finished_at() && one.resumes() == 0 && has_succeeded(one))
-          length =
-              model::get_time(one.finished_at()) - Instant::from_unix_nanos(one.root().group());
-        return true;
-      }));
-  return length;
 }
 
 }  // namespace
@@ -230,43 +210,6 @@ Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
     return std::pair(entry.last(), entry.run() == 0 && entry.pipeline_run() == 0);
   });
   return entries;
-}
-
-Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader,
-                                                     const store::JobState& job,
-                                                     const OwedEntry& entry) {
-  if (!has_trait(entry.reason(), kOverlaps)) return std::nullopt;
-  BlockingRun run{job.name(), job.uid()};
-  run.is_pipeline = entry.reason() == LedgerRow::ACTIVE_RUNS && !job.dependent_jobs().empty();
-  if (!entry.step().empty()) run.job = entry.step();
-  if (!entry.blocked_by_job().empty()) run.job = entry.blocked_by_job();
-  if (run.job != job.name()) {
-    DK_ASSIGN(const auto other,
-              read_message<store::JobDefinition>(reader, store::keys::definition(run.job)));
-    run.uid = other.uid();
-  }
-  if (run.is_pipeline) {
-    const std::string rows = active_runs_of(run.uid);
-    DK_TRY(reader.scan(rows, store::keys::end_of(rows), [&](std::string_view key, auto) {
-      run.id = static_cast<std::int64_t>(store::keys::read_u64(key.substr(rows.size())));
-      return false;
-    }));
-  } else {
-    DK_TRY(scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(run.uid),
-                                         [&run](std::string_view, const store::OpenGroup& oldest) {
-                                           run.id = oldest.group();
-                                           return false;
-                                         }));
-  }
-  if (run.id == 0 || run.id > index_time(model::get_time(entry.changed_at()))) return std::nullopt;
-  return std::optional(std::move(run));
-}
-
-Result<bool> is_hung(const store::Reader& reader, const BlockingRun& run, Instant now) {
-  const Duration age = now - Instant::from_unix_nanos(run.id);
-  if (age <= minutes(1)) return false;
-  DK_ASSIGN(const Duration usual, last_success_length(reader, run));
-  return age / 3 > usual;
 }
 
 }  // namespace dkron::state

@@ -25,17 +25,4 @@ Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& read
 Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
                                                    const store::JobState& job);
 
-// The run because of which the entry's time was skipped, if it is still in progress.
-struct BlockingRun {
-  std::string job;
-  std::uint64_t uid = 0;
-  std::int64_t id = 0;
-  bool is_pipeline = false;
-};
-Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader,
-                                                     const store::JobState& job,
-                                                     const OwedEntry& entry);
-// Whether it has lasted both a minute and three times as long as the last success.
-Result<bool> is_hung(const store::Reader& reader, const BlockingRun& run, Instant now);
-
 }  // namespace dkron::state

@@ -39,9 +39,8 @@ Result<bool> has_undone_step(const store::Reader& reader, const store::JobState&
                              const std::set<std::string>& named, const OwedEntry& entry) {
   if (named.contains(root.name())) return true;
   if (entry.pipeline_run() == 0) return !entry.is_root_only();
-  DK_ASSIGN(
-      const auto pipeline,
-      state::Pipeline::find(reader, state::pipeline_root(root.uid(), entry.pipeline_run())));
+  DK_ASSIGN(const auto pipeline,
+            state::Pipeline::find(reader, state::pipeline_root(root.uid(), entry.pipeline_run())));
   return pipeline && std::ranges::any_of(named, [&pipeline](const std::string& step) {
            const auto id = pipeline->graph().find(step);
            return id && pipeline->phase(*id) < state::StepPhase::Succeeded;

@@ -1,6 +1,6 @@
 #include "roles/api/owed/owed_view.h"
 
-#include "core/state/owed/undone.h"
+#include "core/state/owed/blocking_run.h"
 #include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/try.h"

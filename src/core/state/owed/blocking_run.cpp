@@ -1,0 +1,118 @@
+#include "core/state/owed/blocking_run.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/state/history/run_index.h"
+#include "core/state/owed/undone.h"
+#include "core/state/reasons.h"
+#include "core/state/runs/run_history.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+using store::LedgerRow;
+using store::RunSummary;
+
+Result<Duration> last_success_length(const store::Reader& reader, const BlockingRun& run) {
+  Duration length(0);
+  if (!run.is_pipeline) {
+    DK_ASSIGN(const auto runs, list_runs(reader, run.uid));
+    for (const RunRecord& one : runs) {
+      if (one.outcome == RunSummary::SUCCESS) length = one.length;
+    }
+    return length;
+  }
+  DK_TRY(scan_prefix<store::PipelineRun>(
+      reader, pipelines_of(run.uid), [&length](std::string_view, const store::PipelineRun& one) {
+        if (one.has_finished_at() && one.resumes() == 0 && has_succeeded(one))
+          length =
+              model::get_time(one.finished_at()) - Instant::from_unix_nanos(one.root().group());
+        return true;
+      }));
+  return length;
+}
+
+// The history is read only once the first minute has passed.
+Result<Instant> find_hang_time(const store::Reader& reader, const BlockingRun& run, Instant now) {
+  constexpr Duration kShortestHang = minutes(1);
+  constexpr Duration kLongestSuccess = hours(24 * 3'653);
+  const Instant start = Instant::from_unix_nanos(run.id);
+  if (now <= start + kShortestHang) return start + kShortestHang;
+  DK_ASSIGN(const Duration usual, last_success_length(reader, run));
+  return start + std::max(kShortestHang, 3 * std::clamp(usual, Duration(0), kLongestSuccess));
+}
+
+// Whether the time is owed already, or a user has marked or dismissed it.
+Result<bool> is_listed_or_closed(const store::Reader& reader, std::uint64_t uid,
+                                 std::int64_t time) {
+  DK_ASSIGN(const auto listed, find_owed_from(reader, uid, OwedEntry::LATEST, time));
+  DK_ASSIGN(const auto closures, read_message<store::OwedClosures>(reader, owed_closures_key(uid)));
+  return listed || std::ranges::any_of(closures.list(), [time](const auto& closure) {
+           return closure.first() <= time && time <= closure.last();
+         });
+}
+
+}  // namespace
+
+Result<std::optional<BlockingRun>> find_blocking_run(const store::Reader& reader,
+                                                     const store::JobState& job,
+                                                     const OwedEntry& entry) {
+  if (!has_trait(entry.reason(), kOverlaps)) return std::nullopt;
+  BlockingRun run{job.name(), job.uid()};
+  run.is_pipeline = entry.reason() == LedgerRow::ACTIVE_RUNS && !job.dependent_jobs().empty();
+  if (!entry.step().empty()) run.job = entry.step();
+  if (!entry.blocked_by_job().empty()) run.job = entry.blocked_by_job();
+  if (run.job != job.name()) {
+    DK_ASSIGN(const auto other,
+              read_message<store::JobDefinition>(reader, store::keys::definition(run.job)));
+    run.uid = other.uid();
+  }
+  if (run.is_pipeline) {
+    const std::string rows = active_runs_of(run.uid);
+    DK_TRY(reader.scan(rows, store::keys::end_of(rows), [&](std::string_view key, auto) {
+      run.id = static_cast<std::int64_t>(store::keys::read_u64(key.substr(rows.size())));
+      return false;
+    }));
+  } else {
+    DK_TRY(scan_prefix<store::OpenGroup>(reader, store::keys::groups_of(run.uid),
+                                         [&run](std::string_view, const store::OpenGroup& oldest) {
+                                           run.id = oldest.group();
+                                           return false;
+                                         }));
+  }
+  if (run.id == 0 || run.id > index_time(model::get_time(entry.changed_at()))) return std::nullopt;
+  return std::optional(std::move(run));
+}
+
+Result<bool> is_hung(const store::Reader& reader, const BlockingRun& run, Instant now) {
+  DK_ASSIGN(const Instant hangs_after, find_hang_time(reader, run, now));
+  return now > hangs_after;
+}
+
+Result<std::optional<PendingSkip>> find_pending_skip(const store::Reader& reader,
+                                                     const FoundJob& job, Instant now) {
+  if (must_each_succeed(job.definition)) return std::nullopt;
+  const std::uint64_t uid = job.state.uid();
+  LedgerRow newest;
+  DK_TRY(scan_prefix<LedgerRow>(reader, store::keys::ledger_of(uid),
+                                [&newest](std::string_view, LedgerRow&& row) {
+                                  newest = std::move(row);
+                                  return false;
+                                }));
+  if (newest.group() != 0 || !has_trait(newest.reason(), kOverlaps)) return std::nullopt;
+  OwedEntry entry = undone_times(newest);
+  DK_ASSIGN(const auto run, find_blocking_run(reader, job.state, entry));
+  // A pipeline run can hang after the success of its root.
+  if (!run || (!run->is_pipeline && index_time(model::get_time(job.state.last_success())) >
+                                        index_time(model::get_time(newest.recorded_at()))))
+    return std::nullopt;
+  DK_ASSIGN(const bool is_decided, is_listed_or_closed(reader, uid, entry.last()));
+  if (is_decided) return std::nullopt;
+  DK_ASSIGN(const Instant hangs_after, find_hang_time(reader, *run, now));
+  return PendingSkip{std::move(entry), hangs_after};
+}
+
+}  // namespace dkron::state
