@@ -1,7 +1,14 @@
+#include <array>
+#include <bit>
 #include <boost/json.hpp>
+#include <cstddef>
+#include <set>
 
+#include "lib/base/random.h"
+#include "lib/base/test_seed.h"
 #include "lib/base/text/lists.h"
 #include "roles/api/api_fixture.h"
+#include "roles/api/jobs/job_troubles.h"
 
 namespace dkron::api {
 namespace {
@@ -123,6 +130,37 @@ TEST_F(AttentionRoute, an_http_error_needs_attention_unless_the_job_expects_it) 
   EXPECT_EQ(get("/v1/recent-runs?job=gone").at("gone").at(0).at("http_error"), 404);
   run_once("a", true, 200);
   EXPECT_EQ(get("/v1/attention").at("headline"), "No jobs need attention");
+}
+
+// The index keeps its own test of which jobs can have a trouble, so that it need not read them all.
+TEST(JobTroubles, the_index_visits_every_job_that_has_one) {
+  SeededRandom random(test_seed());
+  const Instant now = Instant::from_unix(1'800'000'000);
+  const auto draw_time = [&] { return now + seconds(random.below(4)) - seconds(2); };
+  std::set<Trouble> seen;
+  for (int round = 0; round < 2'000; ++round) {
+    state::JobSummary job;
+    job.uid = job.version = 1;
+    job.name = "a";
+    // Each flag alone, whatever its name, so that a new one is covered too.
+    const std::uint64_t bit = random.below(8 * (offsetof(state::JobFlags, lane) - 1));
+    std::array<std::uint8_t, sizeof(state::JobFlags)> bytes{};
+    bytes.at(1 + bit / 8) = static_cast<std::uint8_t>(1U << bit % 8);
+    static_cast<state::JobFlags&>(job) = std::bit_cast<state::JobFlags>(bytes);
+    job.status = static_cast<state::Status>(random.below(4));
+    job.next = draw_time();
+    job.last_success = draw_time();
+    job.last_missed = draw_time();
+    const TroubleKind* worst = worst_trouble(job, now);
+    if (worst == nullptr) continue;
+    seen.insert(worst->trouble);
+    state::JobIndex index;
+    index.apply(state::JobChanged{job});
+    bool is_visited = false;
+    index.visit_notable(now, [&is_visited](const state::JobSummary&) { is_visited = true; });
+    ASSERT_TRUE(is_visited) << worst->code;
+  }
+  EXPECT_EQ(seen.size(), kTroubleKinds.size());
 }
 
 }  // namespace

@@ -18,25 +18,16 @@ constexpr std::size_t kExaminedTroublesLimit = 1'000;
 Result<std::vector<state::JobSummary>> select_troubled(const Services& services,
                                                        const Exchange& exchange, bool is_filtered,
                                                        Instant late_before, Instant now) {
-  const auto is_troubled = [late_before](const state::JobSummary& job) {
-    return job.is_held || worst_trouble(job, late_before) != nullptr;
-  };
   std::vector<state::JobSummary> jobs;
-  if (is_filtered) {
-    DK_ASSIGN(const auto page, find_jobs(exchange, services.index, services.store.reader(), now,
-                                         auth::Capability::Read, is_troubled));
-    for (const state::JobRef& ref : page.jobs) {
-      if (!services.index.find(ref.uid, &jobs.emplace_back())) jobs.pop_back();
-    }
-    return jobs;
-  }
   services.index.visit_notable(late_before, [&](const state::JobSummary& job) {
-    if (is_troubled(job)) jobs.push_back(job);
+    if (job.is_held || worst_trouble(job, late_before) != nullptr) jobs.push_back(job);
   });
   std::erase_if(jobs, [&exchange](const state::JobSummary& job) {
     return !auth::may(exchange.grant().principal(), auth::Capability::Read, job.name);
   });
   std::ranges::sort(jobs, {}, &state::JobSummary::name);
+  if (is_filtered)
+    DK_TRY(keep_matching_jobs(exchange, services.index, services.store.reader(), now, &jobs));
   return jobs;
 }
 

@@ -340,4 +340,20 @@ Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobInd
   return index.list(query->index);
 }
 
+Result<void> keep_matching_jobs(const Exchange& exchange, const state::JobIndex& index,
+                                const store::Reader& reader, Instant now,
+                                std::vector<state::JobSummary>* jobs) {
+  DK_ASSERT(std::ranges::is_sorted(*jobs, {}, &state::JobSummary::name));
+  DK_ASSIGN(ListQuery query, parse_query(exchange, reader, now));
+  std::vector<state::NameRange>& ranges = query.index.ranges.emplace();
+  for (const state::JobSummary& job : *jobs) {
+    if (query.can_match) ranges.push_back({job.name, job.name + '\0'});
+  }
+  DK_ASSIGN(query.index.confirmed, confirm_undecided(query, index, reader));
+  std::set<std::uint64_t> matches;
+  for (const state::JobRef& job : index.list(query.index).jobs) matches.insert(job.uid);
+  std::erase_if(*jobs, [&matches](const auto& job) { return !matches.contains(job.uid); });
+  return {};
+}
+
 }  // namespace dkron::api

@@ -37,5 +37,10 @@ Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobInd
                                    const store::Reader& reader, Instant now,
                                    auth::Capability capability,
                                    const std::function<bool(const state::JobSummary&)>& test = {});
+// Removes the jobs that the request's filters exclude, at a cost that depends on no other job.
+// They must be in name order. Blocks on the disk.
+Result<void> keep_matching_jobs(const Exchange& exchange, const state::JobIndex& index,
+                                const store::Reader& reader, Instant now,
+                                std::vector<state::JobSummary>* jobs);
 
 }  // namespace dkron::api
