@@ -9,18 +9,26 @@
 namespace dkron::agent {
 namespace {
 
+// A catch-up would run only the roots of pipelines.
+std::string advise_on_undecided(const state::UndecidedCensus& census) {
+  if (census.are_owed)
+    return "See `dkron owed --cause may_have_run`, check whether the work was done, and then "
+           "finish, mark or dismiss them";
+  const std::string since =
+      census.is_partial ? "-30d" : format_rfc3339(census.first.floor_seconds());
+  return "See `dkron catch-up --since=" + since +
+         "`, then run them with --include-may-have-run, or use --dismiss";
+}
+
 cluster::Finding describe_undecided(const state::UndecidedCensus& census) {
   constexpr std::size_t kJobsShown = 5;
   const std::size_t jobs = census.jobs.size();
-  const std::string since =
-      census.is_partial ? "-30d" : format_rfc3339(census.first.floor_seconds());
   cluster::Finding finding = cluster::make_finding(
       "times_undecided", "",
       (census.is_partial ? "at least " : "") + std::to_string(census.times) +
           (census.times == 1 ? " scheduled time of " : " scheduled times of ") +
           std::to_string(jobs) + (jobs == 1 ? " job" : " jobs") + " may or may not have run",
-      "See `dkron catch-up --since=" + since +
-          "`, then run them with --include-may-have-run, or use --dismiss");
+      advise_on_undecided(census));
   finding.jobs = census.jobs;
   finding.jobs.resize(std::min(jobs, kJobsShown));
   return finding;

@@ -7,6 +7,7 @@
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/machine.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -121,7 +122,8 @@ Result<UndecidedCensus> count_undecided(const store::Reader& reader, Instant now
         marks.push_back(mark);
         return marks.size() <= UndecidedCensus::kExaminedJobsLimit;
       }));
-  UndecidedCensus census;
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  UndecidedCensus census{.are_owed = cluster_version_of(cluster) >= kOwedVersion};
   for (std::size_t index = 0; index < marks.size(); ++index) {
     census.is_partial = index == UndecidedCensus::kExaminedJobsLimit ||
                         census.jobs.size() == UndecidedCensus::kUndecidedJobsLimit;

@@ -34,6 +34,7 @@ struct UndecidedCensus {
   std::uint64_t times = 0;
   Instant first{};                      // No undecided time of these jobs is older.
   bool is_partial = false;              // A limit was reached.
+  bool are_owed = false;                // The cluster has a list of owed work.
   store::SettleTimesCommand settled{};  // The jobs that no census needs to examine again.
 };
 Result<UndecidedCensus> count_undecided(const store::Reader& reader, Instant now,

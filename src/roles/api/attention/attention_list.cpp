@@ -87,8 +87,8 @@ Result<void> follow_owed_advice(const OwedView& view, std::uint64_t root, Instan
     DK_ASSIGN(const auto step, describe_next_step(view, *group, now));
     advice->next_step = step.text;
   }
-  DK_ASSIGN(const auto run, state::find_pipeline(view.reader(), state::pipeline_root(
-                                                                    root, advice->pipeline_run)));
+  DK_ASSIGN(const auto run,
+            state::find_pipeline(view.reader(), state::pipeline_root(root, advice->pipeline_run)));
   if (advice->pipeline_run == 0 || run) return {};
   advice->pipeline_run = 0;  // The root has missed that time.
   advice->action = "finish";
@@ -107,8 +107,8 @@ Result<void> write_job_entries(JsonWriter& json, const JobAdviser::Context& cont
         !has_trouble(state::summarize(job->definition, job->state), kind.trouble, context.now))
       continue;
     DK_ASSIGN(auto advice, adviser.advise(*job, kind.trouble));
-    if (listed.owing_root != 0)
-      DK_TRY(follow_owed_advice(view, listed.owing_root, context.now, groups, &advice));
+    const std::uint64_t root = listed.owing_root != 0 ? listed.owing_root : advice.owing_root;
+    if (root != 0) DK_TRY(follow_owed_advice(view, root, context.now, groups, &advice));
     write_job_entry(json, *job, kind, advice, listed.owing_root != 0);
   }
   return {};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/runner/deadlines/deadline_list.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/pipeline.h"
 #include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
@@ -127,9 +128,10 @@ Result<JobAdvice> JobAdviser::on_failure(const store::JobState& job) {
   }
   if (attempt->root_uid() != 0) {
     const auto id = attempt->root_group() != 0 ? attempt->root_group() : attempt->group();
-    DK_ASSIGN(const auto run,
-              state::find_message<store::PipelineRun>(
-                  context_.reader, state::pipeline_key(state::pipeline_root(attempt->root_uid(), id))));
+    DK_ASSIGN(
+        const auto run,
+        state::find_message<store::PipelineRun>(
+            context_.reader, state::pipeline_key(state::pipeline_root(attempt->root_uid(), id))));
     if (run && run->graph_id() != 0 && state::has_succeeded(*run)) {
       advice.action = "inspect";
       advice.next_step =
@@ -190,6 +192,11 @@ Result<JobAdvice> JobAdviser::on_deadline(const store::JobState& job) {
         "If the work is still to be done, run `" + runner::repair_command(*view) + "`";
   }
   advice.time = view->finish_by;
+  DK_ASSIGN(const auto root, state::find_job_rows(context_.reader, view->root));
+  if (!root || !view->is_stopped || !is_shown(view->root)) return advice;
+  DK_ASSIGN(const auto entry, state::find_owed_around(context_.reader, root->state.uid(),
+                                                      view->scheduled_at.unix_nanos()));
+  if (entry) advice.owing_root = root->state.uid();
   return advice;
 }
 

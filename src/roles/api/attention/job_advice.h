@@ -19,7 +19,8 @@ struct JobAdvice {
   Instant time{};           // Of the run or the scheduled time that it is about.
   std::int64_t run = 0;
   std::int64_t pipeline_run = 0;
-  Instant since{};  // Set if a catch-up must look back further than by default.
+  Instant since{};               // Set if a catch-up must look back further than by default.
+  std::uint64_t owing_root = 0;  // Set if a deadline is about a time that this job owes.
 };
 
 class JobAdviser {

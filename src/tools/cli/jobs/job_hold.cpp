@@ -78,7 +78,7 @@ std::vector<Command> job_hold_commands() {
       {"release",
        "End the hold of jobs",
        "Ends the hold of jobs, and offers to resume the pipeline runs that it blocked.\n"
-       "`dkron catch-up` can run the scheduled times that were skipped.",
+       "`dkron owed finish` runs the scheduled times that were skipped.",
        job_names("NAME..."),
        kReleaseOptions,
        release_jobs,

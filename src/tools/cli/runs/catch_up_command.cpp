@@ -155,6 +155,13 @@ void print_unfinished_pipelines(const json::array& roots) {
   }
 }
 
+void mention_owed_work(const ApiClient& client) {
+  const auto owed = object_from(client.call("GET", "/v1/owed?limit=1"));
+  if (!owed || array_in(*owed, "entries").empty()) return;
+  print_notes("note: ", {"`dkron owed` lists all undone work, also failed and older times, and "
+                         "`dkron owed finish` runs it with its steps"});
+}
+
 Result<json::object> start_catch_up(const Flags& flags, const ApiClient& client,
                                     const json::object& job) {
   const bool includes_uncertain = flags.is_on("include-may-have-run");
@@ -253,10 +260,7 @@ Result<Reply> catch_up_jobs(const Flags& flags) {
   if (!as_json && !has_choice && times > 0)
     print_line("To catch up, add job names, --where or --all.");
   if (!as_json) print_unfinished_pipelines(array_in(missed, "unfinished_pipelines"));
-  const auto owed = object_from(client.call("GET", "/v1/owed?limit=1"));
-  if (!as_json && owed && !array_in(*owed, "entries").empty())
-    print_notes("note: ", {"`dkron owed` lists all undone work, also failed and older times, and "
-                           "`dkron owed finish` runs it with its steps"});
+  if (!as_json) mention_owed_work(client);
   std::fflush(stdout);
   int status = 0;
   if (has_choice && times > 0 && !flags.is_on("dry-run")) {
