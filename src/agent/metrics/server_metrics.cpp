@@ -39,6 +39,8 @@ void ServerMetrics::on_change(const state::JobChanged& change) {
 void ServerMetrics::on_change(const state::JobDeleted& change) {
   services_.instruments.on_change(change);
   services_.core.job_instruments().forget(change.name);
+  if (change.owed_times > 0 && services_.leader.is_established())
+    deleted_owed_times().add(static_cast<double>(change.owed_times));
 }
 
 void ServerMetrics::on_change(const state::AttemptFinished& change) {
@@ -68,6 +70,12 @@ telemetry::Counter ServerMetrics::deadline_events(model::News event) {
       {{"event", std::string(to_string(event))}});
 }
 
+telemetry::Counter ServerMetrics::deleted_owed_times() {
+  return services_.core.metrics().counter(
+      "dkron.owed_times_deleted_total",
+      "Owed times that were deleted with their job, and so never finished. Leader only.");
+}
+
 void ServerMetrics::refresh_server_gauges() {
   leader::Leader& leader = services_.leader;
   const raft::Status status = services_.replica.raft().status();
@@ -76,6 +84,7 @@ void ServerMetrics::refresh_server_gauges() {
   // They exist from the start, so that their first increase shows.
   deadline_events(model::News::DeadlineAtRisk);
   deadline_events(model::News::DeadlineMissed);
+  deleted_owed_times();
   gauges_.show(services_.regions.status(), leader.pool_usage());
   const state::JobIndex& index = services_.replica.index();
   services_.instruments.show({status, leader.is_established(),

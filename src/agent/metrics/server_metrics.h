@@ -46,6 +46,7 @@ class ServerMetrics final : public api::MetricsBackend {
 
  private:
   telemetry::Counter deadline_events(model::News event);
+  telemetry::Counter deleted_owed_times();
 
   Services services_;
   ChangingGauges gauges_{services_.core.metrics()};

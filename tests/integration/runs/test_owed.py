@@ -153,6 +153,33 @@ class Owed(ServerTest):
         self.dkron("owed", "finish", "once", "--wait")
         self.assertEqual([line[0] for line in self.work.done()], ["once"])
 
+    def test_a_deadline_has_the_advice_of_its_owed_time(self):
+        self.work.fail("load")
+        self.add("load", schedule=soon(2), finish_by="1h")
+        self.wait_owed(1)
+        entry, = eventually(lambda: [one for one in self.attention()["entries"] if one["code"] == "deadline_at_risk"],
+                            "the deadline is at risk")
+        self.assertEqual(entry["next_step"], "Fix the cause, then run `dkron owed finish load`")
+
+    def test_deleting_owed_work_is_announced_and_counted(self):
+        self.work.fail("load")
+        self.add("load", schedule=soon(2), delete_after="1h")
+        self.wait_owed(1)
+        self.assertIn("delete_after deletes the job", self.dkron("status"))
+        self.assertIn("still owed 1 scheduled time", self.dkron("job", "delete", "load"))
+        eventually(lambda: "\ndkron_owed_times_deleted_total 1\n" in self.node.call("GET", "/metrics").text, "its count")
+
+    def test_a_filter_selects_among_the_owing_jobs(self):
+        for name in ("load", "sync"):
+            self.work.fail(name)
+            self.add(name, schedule=soon(2), owner=name, metadata={"long": name * 100})
+        self.add("fine", owner="load")
+        self.wait_owed(2)
+        for query, jobs in (("owner=load", ["load"]), ("q=yn", ["sync"]), ("metadata[long]=" + "sync" * 100, ["sync"]),
+                            ("id=fine", []), ("status=failed&executor=shell", ["load", "sync"])):
+            groups = self.node.get("/v1/attention?" + query)["owed"]["groups"]
+            self.assertEqual(sorted(group["jobs"][0] for group in groups), jobs, query)
+
     def test_no_resume_is_advised_that_would_be_refused(self):
         self.add("load")
         self.add("undo", parent_job="load", on_parent="failure")

@@ -57,7 +57,7 @@ function JobActions({ job, hasRuns }: { job: Job; hasRuns: boolean }) {
   const owesEach = owed.some(({ must_succeed }) => must_succeed === 'each');
   const [isHolding, setHolding] = useState(false);
   const remove = async () => {
-    if (await actions.remove(job.name)) navigate('/jobs');
+    if (await actions.remove(job)) navigate('/jobs');
   };
   const item = (
     need: Capability,

@@ -95,10 +95,11 @@ export function useActions() {
         .catch((error) => tell(`Could not list the runs that the hold stopped: ${messageOf(error)}`, true));
       void client.invalidateQueries();
     },
-    remove: (name: string) =>
+    remove: ({ name, troubles }: Job) =>
       confirmed(
         `Delete ${name}?`,
-        'The job, its executions and their output will be deleted permanently.',
+        'The job, its executions and their output will be deleted permanently.' +
+          (troubles?.includes('owed') ? ' The work that it still owes will never be finished.' : ''),
         'Delete job',
         () => change('DELETE', jobPath(name)),
         `${name} was deleted.`,

@@ -204,14 +204,27 @@ Reply get_job(const Services& services, const ExchangePtr& exchange) {
   return response;
 }
 
+void warn_of_deleted_work(const ExchangePtr& exchange, const std::string& job,
+                          std::uint64_t owed_times) {
+  if (owed_times == 0) return;
+  add_warning_header(exchange, {"job " + job + " still owed " + std::to_string(owed_times) +
+                                (owed_times == 1 ? " scheduled time" : " scheduled times") +
+                                ", which will never be finished"});
+}
+
 Reply delete_job(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto options, read_write_options(*exchange));
   return on_worker(services, exchange, [&services, options](const ExchangePtr& e) {
     auto job = state::require_job(services.store.reader(), e->parameter(0));
     if (!job) return retry_if_missing(services, e, job.error(), loop_handler(services, delete_job));
-    return on_loop(services, e, [&services, e, options, job = std::move(*job)] {
-      return submit_write(services, e, state::DeleteJob{job.name, options},
-                          [e, job] { return answer_stored(e, 200, job); });
+    state::JobSummary summary;
+    services.index.find(job->uid, &summary);
+    const std::uint64_t owed = summary.owed.total();
+    return on_loop(services, e, [&services, e, options, owed, job = std::move(*job)] {
+      return submit_write(services, e, state::DeleteJob{job.name, options}, [e, job, owed] {
+        warn_of_deleted_work(e, job.name, owed);
+        return answer_stored(e, 200, job);
+      });
     });
   });
 }

@@ -131,6 +131,17 @@ std::string mark_alternative(const OwedGroup& group) {
       group.advice.target, group.example.pipeline_run(), group.jobs.front());
 }
 
+// What following the next step, or waiting with it, would do besides.
+std::string caveat_of(const state::FoundJob& job, const OwedGroup& group) {
+  if (group.reaches_other_groups && state::needs_consent(group.example))
+    return ". That also selects other times of this period, so check its plan with --dry-run";
+  const bool expires = group.job_count == 1 && job.definition.delete_after_ns() > 0 &&
+                       !job.state.has_next() && job.state.dependent_jobs().empty();
+  return expires && group.advice.action != OwedAction::Wait
+             ? ". Otherwise, delete_after deletes the job with this work"
+             : "";
+}
+
 std::string group_title(const OwedGroup& group) {
   if (group.job_count > 1) return fmt::format("{} times of {} jobs", group.times, group.job_count);
   const std::string last = format_rfc3339(Instant::from_unix_nanos(group.last).floor_seconds());
@@ -187,7 +198,7 @@ Result<void> write_owed_group(JsonWriter& json, OwedView& view, const OwedGroup&
   if (group.job_count == 1) view.write_run(json, group.example);
   if (const PastOutage* outage = view.outage_of(group.example))
     json.field("outage", RawJson{outage->to_json()});
-  json.field("next_step", step.text).field("commands", step.commands);
+  json.field("next_step", step.text + caveat_of(*job, group)).field("commands", step.commands);
   const runner::OwedAdvice advice = has_hidden_target(view, group.advice)
                                         ? runner::OwedAdvice{OwedAction::Inspect}
                                         : group.advice;

@@ -87,6 +87,14 @@ void add_to_group(const OwedGroup& part, OwedGroup* group) {
       group->has_all_entries && part.has_all_entries && group->job_count == group->jobs.size();
 }
 
+bool reaches_other_groups(const OwedGroup& group, const std::vector<OwedGroup>& groups) {
+  return group.job_count > group.jobs.size() &&
+         std::ranges::any_of(groups, [&group](const OwedGroup& other) {
+           return &other != &group && other.first <= group.last && group.first <= other.last &&
+                  state::cause_name(other.example) == state::cause_name(group.example);
+         });
+}
+
 }  // namespace
 
 Result<std::vector<OwedGroup>> group_owed_work(const OwedView& view,
@@ -117,6 +125,7 @@ Result<std::vector<OwedGroup>> group_owed_work(const OwedView& view,
       }
     }
   }
+  for (OwedGroup& group : groups) group.reaches_other_groups = reaches_other_groups(group, groups);
   // What needs nobody's help must not push the rest off the list.
   std::ranges::stable_sort(groups, {}, [](const OwedGroup& group) {
     return std::tuple(group.advice.action == runner::OwedAdvice::Action::Wait, -group.last);

@@ -20,8 +20,9 @@ struct OwedGroup {
   std::uint64_t times = 0;
   std::int64_t first = INT64_MAX;
   std::int64_t last = 0;
-  bool has_all_entries = true;  // Of its jobs, so that a command needs no period.
-  state::OwedEntry example{};   // The latest of its first job.
+  bool has_all_entries = true;        // Of its jobs, so that a command needs no period.
+  bool reaches_other_groups = false;  // Its command selects all jobs, and so more than its times.
+  state::OwedEntry example{};         // The latest of its first job.
   runner::OwedAdvice advice{};
 };
 

@@ -16,7 +16,9 @@ Result<Reply> get_job(const Flags& flags) {
 Result<Reply> delete_jobs(const Flags& flags) {
   const ApiClient client = client_of(flags);
   return change_each(flags, "job", "deleted", [&client](const std::string& name) -> Result<void> {
-    DK_TRY(client.call("DELETE", job_path(name)));
+    DK_ASSIGN(const auto response, client.ask("DELETE", job_path(name)));
+    if (!ApiClient::is_success(response)) return ApiClient::failure(response);
+    print_warning_of(response);
     print_line("job " + name + " deleted");
     return {};
   });

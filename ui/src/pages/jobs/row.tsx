@@ -191,7 +191,7 @@ export const JobRow = memo(function JobRow({
               text: 'Delete',
               isDangerous: true,
               isWrite: true,
-              action: () => void actions.remove(job.name),
+              action: () => void actions.remove(job),
             },
           ]}
         >
