@@ -24,6 +24,7 @@ import type {
 import { withoutHash } from '../lib/cron';
 import { schedulesOf } from '../lib/draft';
 import { parseMetrics } from '../lib/metrics';
+import { Pace } from '../lib/pace';
 
 export const useJob = (name: string) =>
   useQuery({
@@ -33,24 +34,17 @@ export const useJob = (name: string) =>
     enabled: name !== '',
   });
 
-// How long the server thought about a list. Of many jobs some filters take seconds: those are asked rarely.
-const durations = new Map<string, number>();
-const RARELY = 20;
+const listPace = new Pace(); // With many jobs, some filters take seconds.
 const ROW_POLL_MS = 30_000; // What each row of a list asks for itself.
 
 /** `search` is the query string of GET /v1/jobs without the range. */
 export const jobsPage = (search: string, start: number, end: number) => ({
   queryKey: ['jobs', search, start, end],
-  queryFn: async ({ signal }: { signal: AbortSignal }) => {
-    const begin = performance.now();
-    const page = await getPage<Job>(
-      `v1/jobs?${search}&_start=${start}&_end=${end}&with_troubles=true`,
-      signal,
-    );
-    durations.set(search, performance.now() - begin);
-    return page;
-  },
-  refetchInterval: () => Math.max(pollInterval(), RARELY * (durations.get(search) ?? 0)),
+  queryFn: ({ signal }: { signal: AbortSignal }) =>
+    listPace.measure(`${search} ${start} ${end}`, () =>
+      getPage<Job>(`v1/jobs?${search}&_start=${start}&_end=${end}&with_troubles=true`, signal),
+    ),
+  refetchInterval: () => Math.max(pollInterval(), listPace.idleMs(`${search} ${start} ${end}`)),
 });
 export const useJobs = (search: string, start: number, end: number) =>
   useQuery({ ...jobsPage(search, start, end), placeholderData: keepPreviousData });
