@@ -222,10 +222,8 @@ test('a token finishes only the jobs that it may run, and is never denied', asyn
   await page.goto(`${node.address}/ui/#/jobs/theirs/show`);
   await page.getByRole('heading', { name: 'Owed work' }).waitFor();
   expect(await page.getByRole('button', { name: /Finish|Other actions/ }).count()).toBe(0);
-  await Promise.all([
-    page.waitForResponse(/owed\?job=step/),
-    page.goto(`${node.address}/ui/#/jobs/step/show`),
-  ]);
+  await page.goto(`${node.address}/ui/#/jobs/step/show`);
+  await page.getByText('Owed work is not shown').waitFor();
   expect(await node.call('GET', '/v1/audit?result=denied&caller=team')).toEqual([]);
   await finish(seen);
 });

@@ -104,6 +104,12 @@ class QueuedRuns(PipelineTest):
         self.assertGreaterEqual(canceled["count"], 2)
         self.assertGreater(self.ran()[1].split()[1], canceled["until"])
 
+    def test_a_cancellation_names_a_backfill_that_has_no_run_just_now(self):
+        self.step("root", schedule="@yearly", timezone="UTC")
+        self.dkron("scheduler pause")
+        self.dkron("job backfill root --from=2020-01-01 --to=2021-01-01")
+        self.assertIn("dkron job backfill root --cancel", self.dkron("job cancel --all").stderr)
+
     def test_a_cancellation_names_what_starts_further_runs(self):
         self.step("root", schedule="@yearly", timezone="UTC")
         self.step("load", "root", self.until_gate)
@@ -151,7 +157,10 @@ class QueuedRuns(PipelineTest):
         agent.signal(signal.SIGCONT)
         eventually(lambda: self.runs("load", "running"), "its return")
         self.assert_shown("pipeline show root", "load +running")
-        self.assert_shown("pipeline list root", "1 running")
+        self.assert_shown("pipeline show root", "of root: running")
+        self.assert_shown("pipeline list root", " running +1 running")
+        self.assert_shown("pipeline list", " running ")
+        self.assertEqual((self.latest("root")["status"], self.latest("root")["still_running"]), ("failed", True))
         step = self.latest("root")["steps"][1]
         self.assertEqual((step["outcome"], step["still_running"]), ("failed", True))
         self.gate.touch()

@@ -36,5 +36,5 @@ export function useOwed(job: string) {
   const entries = pages.flatMap((page) => page.entries);
   // The times of a step belong to its root.
   const mayChange = [useMayOnJob(job), useMayOnJob(entries[0]?.job ?? job)].every((may) => may('run'));
-  return { query, entries, mayChange, closed: pages[0]?.closed ?? [] };
+  return { query, entries, mayChange, closed: pages[0]?.closed ?? [], isHidden: !!pages[0]?.has_hidden_root };
 }

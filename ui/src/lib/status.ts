@@ -64,6 +64,10 @@ export const resultState = (result: State | keyof typeof RESULT_STATES, httpErro
     ? 'doubtful'
     : (RESULT_STATES[result as keyof typeof RESULT_STATES] ?? result);
 
+/** A pipeline run keeps its status while the node of a lost step, which has returned, still runs it. */
+export const pipelineState = (run: { status: State; still_running?: boolean }): State =>
+  run.still_running ? 'running' : run.status;
+
 export const isRunning = (execution: Execution) => !isTime(execution.finished_at);
 
 export function executionState(execution: Execution): State {

@@ -7,7 +7,7 @@ import type { Job, Schemas } from '../api/types';
 import { useView } from '../api/view';
 import { pipelineAddress } from '../lib/addresses';
 import { useZone } from '../lib/preferences';
-import { jobState, type State, STATE_NAMES } from '../lib/status';
+import { jobState, pipelineState, type State, STATE_NAMES } from '../lib/status';
 import { formatTime } from '../lib/time';
 import { describeSchedule } from '../lib/words';
 import { StateBadge, StateIcon } from '../parts/icon';
@@ -75,7 +75,7 @@ function Row({ pipeline }: { pipeline: Schemas['Pipeline'] & { root?: Job } }) {
         </small>
       </div>
       <div className="two">
-        <StateBadge state={idle ?? latest?.status ?? 'new'} />
+        <StateBadge state={idle ?? (latest ? pipelineState(latest) : 'new')} />
         {latest && (
           <small>
             <When at={latest.started_at} /> ·{' '}
@@ -91,10 +91,10 @@ function Row({ pipeline }: { pipeline: Schemas['Pipeline'] & { root?: Job } }) {
       </small>
       <div className="latest-runs">
         {runs.map((run) => {
-          const title = `${formatTime(run.scheduled_at ?? run.started_at, zone)}: ${STATE_NAMES[run.status]}`;
+          const title = `${formatTime(run.scheduled_at ?? run.started_at, zone)}: ${STATE_NAMES[pipelineState(run)]}`;
           return (
             <Link key={run.id} to={pipelineAddress(job, run.id)} title={title} aria-label={title}>
-              <StateIcon state={run.status} label={false} />
+              <StateIcon state={pipelineState(run)} label={false} />
             </Link>
           );
         })}

@@ -265,6 +265,17 @@ Result<bool> PipelineView::is_still_running(const PipelineStep& step) const {
   return reopened.has_value();
 }
 
+Result<bool> PipelineView::has_returned_step() const {
+  if (state::is_running(pipeline_.run())) return false;
+  for (StepId id = 0; id < pipeline_.graph().size(); ++id) {
+    if (pipeline_.phase(id) != StepPhase::Failed) continue;
+    DK_ASSIGN(const auto step, id < steps_.size() ? steps_[id] : read_step(id));
+    DK_ASSIGN(const bool has_returned, is_still_running(step));
+    if (has_returned) return true;
+  }
+  return false;
+}
+
 Result<std::string> PipelineView::find_cause() const {
   const store::PipelineRun& run = pipeline_.run();
   if (state::has_succeeded(run)) return "";

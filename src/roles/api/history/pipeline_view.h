@@ -49,6 +49,8 @@ class PipelineView {
   Result<std::string> cause_of(const store::PipelineStep& step) const;
   // Whether it was recorded as lost, but its node has returned and is still running it.
   Result<bool> is_still_running(const store::PipelineStep& step) const;
+  // Whether the run has ended, and that holds for one of its steps.
+  Result<bool> has_returned_step() const;
   // "step load failed". Empty if no step is unsuccessful.
   Result<std::string> find_cause() const;
   // Why the plan leaves steps out: at most 20 sentences.

@@ -65,7 +65,8 @@ Result<void> write_pipeline_summary(JsonWriter& json, const PipelineView& view) 
                        : state::has_succeeded(run) ? "success"
                        : is_canceled               ? "cancelled"
                                                    : "failed");
-  json.field("is_backfill", run.is_backfill());
+  DK_ASSIGN(const bool has_returned_step, view.has_returned_step());
+  json.field_if_set("still_running", has_returned_step).field("is_backfill", run.is_backfill());
   json.field("scheduled_at", stored_time_json(run.scheduled_at()));
   json.field("started_at", nanos_or_null(run.root().group()));
   json.field("finished_at", nanos_or_null(state::index_time(end)));

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/runner/due/canceled_backlog.h"
+#include "core/state/backfill/backfill_rows.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "lib/base/assert.h"
@@ -55,11 +56,9 @@ Result<bool> has_queued_runs(const state::JobIndex& index, const store::Reader& 
 }
 
 // Of the jobs that are meant, those with a run that is in progress or queued.
-Result<std::set<std::string>> find_busy(const Exchange& exchange, const state::JobIndex& index,
-                                        const store::Reader& reader, Instant now) {
-  DK_TRY(check_filters(exchange));
-  DK_ASSIGN(const auto meant, find_jobs(exchange, index, reader, now, auth::Capability::Cancel));
-  const std::string_view node = exchange.query("node");
+Result<std::set<std::string>> find_busy(const state::IndexPage& meant, std::string_view node,
+                                        const state::JobIndex& index, const store::Reader& reader,
+                                        Instant now) {
   DK_ASSIGN(auto busy, state::find_busy_jobs(reader, node));
   if (node.empty()) {
     DK_ASSIGN(const auto triggers, state::list_messages<store::FollowUp>(reader, "f/"));
@@ -73,6 +72,21 @@ Result<std::set<std::string>> find_busy(const Exchange& exchange, const state::J
     if (is_queued || busy.contains(job.name)) found.insert(job.name);
   }
   return found;
+}
+
+// A backfill or a repair that is between two of its runs has none to cancel, but continues.
+Result<void> add_continuing(const state::IndexPage& meant, const state::JobIndex& index,
+                            const store::Reader& reader, std::set<std::string>* jobs) {
+  DK_ASSIGN(const auto backfills, state::list_running_backfills(reader));
+  std::set<std::uint64_t> uids;
+  for (const store::Backfill& backfill : backfills) uids.insert(backfill.uid());
+  index.visit_owing([&uids](const state::JobSummary& job) {
+    if (job.is_finishing_owed) uids.insert(job.uid);
+  });
+  for (const state::JobRef& job : meant.jobs) {
+    if (uids.contains(job.uid)) jobs->insert(job.name);
+  }
+  return {};
 }
 
 // Cancels the runs of a few jobs at a time, so that no number of jobs overflows the write queues.
@@ -145,12 +159,18 @@ class BulkCancel : public std::enable_shared_from_this<BulkCancel> {
 };
 
 Reply cancel_matching(const Services& services, const ExchangePtr& exchange) {
-  DK_ASSIGN(auto jobs, find_busy(*exchange, services.index, *services.store.snapshot(),
-                                 services.clock.wall()));
-  const store::Reader& reader = services.store.reader();
-  auto warnings = find_filter_faults(*exchange, reader, {"node", "all", "by", "pretty"});
+  DK_TRY(check_filters(*exchange));
+  const Instant now = services.clock.wall();
+  const auto reader = services.store.snapshot();
+  DK_ASSIGN(const auto meant,
+            find_jobs(*exchange, services.index, *reader, now, auth::Capability::Cancel));
+  const std::string_view node = exchange->query("node");
+  DK_ASSIGN(auto jobs, find_busy(meant, node, services.index, *reader, now));
+  std::set<std::string> concerned = jobs;
+  if (node.empty()) DK_TRY(add_continuing(meant, services.index, *reader, &concerned));
+  auto warnings = find_filter_faults(*exchange, *reader, {"node", "all", "by", "pretty"});
   DK_ASSIGN(const auto continuing,
-            warn_of_continuing_work(reader, exchange->grant().principal(), jobs));
+            warn_of_continuing_work(*reader, exchange->grant().principal(), concerned));
   warnings.insert(warnings.end(), continuing.begin(), continuing.end());
   add_warning_header(exchange, warnings);
   const auto cancel = std::make_shared<BulkCancel>(services, exchange, std::move(jobs));

@@ -22,8 +22,12 @@ constexpr std::string_view kOwnFailures[] = {"failed",  "partially_failed", "can
                                              "skipped", "missed",           "unknown"};
 
 // Programs get the outcome that was recorded when the node was lost.
-bool is_shown_as_running(const json::object& step) {
-  return is_true(step, "still_running") && prints_to_terminal();
+bool is_shown_as_running(const json::object& step_or_run) {
+  return is_true(step_or_run, "still_running") && prints_to_terminal();
+}
+
+std::string run_status_text(const json::object& run) {
+  return is_shown_as_running(run) ? "running" : text_or_dash(run, "status");
 }
 
 std::string step_outcome_cell(const json::object& step) {
@@ -61,6 +65,10 @@ json::object latest_run_of(const json::object& root) {
   return !runs.empty() && runs[0].is_object() ? runs[0].get_object() : json::object();
 }
 
+std::string latest_status_cell(const json::object& root) {
+  return run_status_text(latest_run_of(root));
+}
+
 std::string latest_steps_cell(const json::object& root) {
   const json::object run = latest_run_of(root);
   return run.empty() ? "-" : step_counts_text(run);
@@ -78,7 +86,7 @@ constexpr Column kPipelineColumns[] = {
     {"ACTIVE", "active_runs max_active_runs", active_runs_cell},
     {"LATEST-RUN", "runs/0/id", text_or_dash},
     {"STARTED", "runs/0/started_at", time_of},
-    {"STATUS", "runs/0/status", text_or_dash},
+    {"STATUS", "runs/0/status runs/0/still_running", latest_status_cell},
     {"STEPS", "runs/0/counts", latest_steps_cell},
     {"NOTE", "runs/0/cause failed_pipeline_run", pipeline_note_cell}};
 constexpr Column kPipelineRunColumns[] = {
@@ -86,7 +94,7 @@ constexpr Column kPipelineRunColumns[] = {
     {"ROOT", "job"},
     {"SCHEDULED", "scheduled_at", time_of},
     {"STARTED", "started_at", time_of},
-    {"STATUS", "status"},
+    {"STATUS", "status still_running", run_status_text},
     {"STEPS", "counts steps/0/outcome steps/0/still_running", step_counts_text}};
 constexpr Column kStepColumns[] = {{"STEP", "+label"},
                                    {"OUTCOME", "text still_running", step_outcome_cell},
@@ -215,7 +223,7 @@ std::string step_names_text(const std::vector<std::string>& names) {
 
 std::string pipeline_text(const json::object& run, const std::string& job) {
   std::string text = "Pipeline run " + text_of(run, "id") + " of " + text_of(run, "job") + ": " +
-                     text_of(run, "status") + "\nStarted at " + time_of(run, "started_at");
+                     run_status_text(run) + "\nStarted at " + time_of(run, "started_at");
   if (!text_of(run, "scheduled_at").empty())
     text += (is_true(run, "is_backfill") ? ", as a backfill of " : ", scheduled for ") +
             time_of(run, "scheduled_at");

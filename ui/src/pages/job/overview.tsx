@@ -253,13 +253,16 @@ function Facts({ job }: { job: Job }) {
 export function JobOverview({ job }: { job: Job }) {
   const executions = useExecutions(job.name, 100, 2_000).data?.rows ?? [];
   const runs = groupRuns(executions);
-  const { entries, closed, query } = useOwed(job.name);
+  const { entries, closed, query, isHidden } = useOwed(job.name);
   const owes = entries.length > 0 || (query.isError && job.troubles?.includes('owed'));
   return (
     <div className="columns">
       <div className="stack">
         <Alerts job={job} />
         {owes && <OwedCard job={job} />}
+        {isHidden && (
+          <p className="note">Owed work is not shown, because you may not read the root of this pipeline.</p>
+        )}
         <JobDeadlines job={job} />
         <WaitingNow job={job} />
         <RunningNow job={job} />

@@ -15,7 +15,7 @@ import { countOf } from '../../lib/count';
 import { isHidden, isUnsuccessful } from '../../lib/pipeline';
 import { useZone } from '../../lib/preferences';
 import { explainRow } from '../../lib/reasons';
-import { resultState, STATE_NAMES } from '../../lib/status';
+import { pipelineState, resultState, STATE_NAMES } from '../../lib/status';
 import { formatDuration, formatTime } from '../../lib/time';
 import { useActions } from '../../parts/actions';
 import { Allowed } from '../../parts/allowed';
@@ -159,7 +159,7 @@ function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepNam
         <h2>
           {run.is_backfill ? 'Backfill' : 'Run'} of <Moment at={run.scheduled_at ?? run.started_at} />
         </h2>
-        <StateBadge state={run.status} />
+        <StateBadge state={pipelineState(run)} />
         <span className="soft spring">
           <Took from={run.started_at} to={run.finished_at ?? undefined} />
           {run.expected_end && (
