@@ -258,6 +258,35 @@ class Owed(ServerTest):
             self.assertEqual(self.node.call("GET", "/v1/owed?" + query).status, status, query)
 
 
+class BeforeTheList(ServerTest):
+    def test_the_advice_for_steps_that_a_catch_up_has_stranded_runs_them_once(self):
+        node = self.server(arguments=["--max-cluster-version=10"]).start()
+        work = Work(node.directory)
+        due = int(time.time()) + 3
+        work.add(node, "export", schedule=time.strftime("%S %M %H %d %m *", time.gmtime(due)), timezone="UTC",
+                 missed_runs={"policy": "skip"})
+        work.add(node, "pdf", parent_job="export")
+        work.add(node, "send", parent_job="pdf")
+        node.kill()
+        eventually(lambda: time.time() > due + 7, "the time is missed")
+        node.start()
+
+        def advice():
+            return {entry["job"]: entry["next_step"] for entry in node.get("/v1/attention")["entries"] if "job" in entry}
+
+        def dkron(line):
+            result = run_dkron(*line.split(), "--api-addr", node.address, stdin="")
+            self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+
+        self.assertIn("--include-dependents", eventually(lambda: advice().get("pdf"), "the step is blocked"))
+        dkron("catch-up export --yes")
+        step = eventually(lambda: "--from-step" in (text := advice()["pdf"]) and text, "the root has succeeded")
+        self.assertNotIn("`", advice()["send"])
+        dkron(step.split("`")[1].removeprefix("dkron ") + " --wait")
+        self.assertEqual([line[:2] for line in work.done()], [(name, stamp(due)) for name in ("export", "pdf", "send")])
+        eventually(lambda: not advice(), "nothing needs attention")
+
+
 class Teams(ClusterTest):
     def test_a_team_sees_and_changes_only_its_own_work_through_a_follower(self):
         nodes = self.cluster(servers=2)

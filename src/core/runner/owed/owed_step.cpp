@@ -33,11 +33,14 @@ Result<void> plan_adoption(const store::Reader& reader, const state::FoundJob& r
   }
   DK_ASSIGN(const auto mark, state::find_message<store::UncertainTimes>(
                                  reader, state::note_key(state::kUncertainTimesRows, step->uid)));
-  if (mark && rows.state.owed().uncertain_times() == 0) {
+  if (mark) {
     DK_ASSIGN(const auto job, state::require_job(reader, rows.state.name()));
     DK_ASSIGN(const auto ranges,
               state::list_undecided(reader, job, model::get_time(mark->first()), now, zone));
     for (const state::UndecidedRange& range : ranges) {
+      DK_ASSIGN(const auto listed,
+                state::find_owed_around(reader, step->uid, range.first.unix_nanos()));
+      if (listed) continue;
       store::LedgerRow& row = *command.add_undecided();
       model::set_time(row.mutable_first(), range.first);
       model::set_time(row.mutable_last(), range.last);

@@ -26,7 +26,6 @@ class SkipWatch {
   explicit SkipWatch(const Services& services);
 
   void on_change(const state::InstantsSkipped& change);
-  void on_change(const state::ClusterVersionRaised&) { find_jobs_soon(); }
 
  private:
   struct Verdicts;

@@ -322,6 +322,41 @@ TEST_F(OwedAfterUpgrade, is_what_needs_attention_until_it_is_dismissed) {
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(OwedAfterUpgrade, is_not_forestalled_by_a_new_entry) {
+  pass_without_leader(46);
+  step_down();
+  bench_.raise_version(state::kOwedVersion);
+  store::MissCommand miss;
+  miss.set_uid(bench_.state("a").uid());
+  miss.set_schedule_revision(bench_.definition("a").schedule_revision());
+  *miss.mutable_first() = *miss.mutable_last() = *miss.mutable_now() = bench_.state("a").next();
+  miss.set_count(1);
+  miss.set_reason(store::LedgerRow::RESTORED);
+  ASSERT_EQ(bench_.apply(state::Kind::Miss, miss).code, ErrorCode::Ok);
+  fail_over();
+  pass_second();
+  EXPECT_EQ(owed(), "10+1 failed, 20+3 missed, 50+1 may_have_run");
+}
+
+TEST_F(OwedAfterUpgrade, may_have_run_if_it_is_from_before_a_recovery) {
+  apply<store::RecordRecoveryCommand>(
+      state::Kind::RecordRecovery,
+      "recovery <epoch: 1 at <seconds: " + std::to_string(kStart + 11) + ">>");
+  upgrade();
+  EXPECT_EQ(owed(), "10+1 may_have_run");
+}
+
+TEST_F(OwedAfterUpgrade, includes_nothing_that_an_earlier_release_would_not_have_stored) {
+  save("b", "stop_on_failure: true");
+  run("b");
+  fail("b");
+  ASSERT_NE(bench_.state("b").disabled_reason(), "");
+  apply<store::SetJobCommand>(
+      state::Kind::SetJob,
+      "definition <name: 'b' schedule: '@daily' disabled: true> next_if_enabled <seconds: 1>");
+  EXPECT_FALSE(bench_.state("b").has_disabled_from());
+}
+
 TEST_F(OwedAfterUpgrade, is_nothing_of_a_job_that_has_recovered) {
   pass_until(20);
   end("a");

@@ -162,7 +162,8 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   adopt_failure_options(before, definition, get_time(command.now()), &state);
   if (activations_moved) {
     DK_TRY(owe_disabled_times(txn, before, get_time(command.now()), &state));
-    if (command.has_next_if_enabled() && !state.disabled_reason().empty())
+    if (cluster_version_of(cluster_state) >= kOwedVersion && command.has_next_if_enabled() &&
+        !state.disabled_reason().empty())
       *state.mutable_disabled_from() = command.next_if_enabled();
   }
   DK_TRY(follow_disabling(txn, before, definition.disabled(), get_time(command.now()), &state));

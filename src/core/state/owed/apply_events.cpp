@@ -83,16 +83,6 @@ Result<void> list_time_early(OwedList& list, const store::Time& scheduled_at) {
   return list.add_times(undone_times(row));
 }
 
-// Whether the cluster has gone back to an earlier state since that time.
-Result<bool> has_lost_history_since(Txn& txn, Instant time) {
-  DK_ASSIGN(const auto restore, txn.read<store::RestoreState>(store::keys::kRestore));
-  DK_ASSIGN(const auto recoveries, read_recoveries(txn.batch()));
-  return model::get_time(restore.decided_until()) >= time ||
-         std::ranges::any_of(recoveries.list(), [time](const store::Recovery& recovery) {
-           return model::get_time(recovery.at()) >= time;
-         });
-}
-
 Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedSource source) {
   if (run.kind() == store::OpenGroup::BACKFILL && source != OwedSource::Correction)
     DK_TRY(list_time_early(list, run.scheduled_at()));
@@ -327,7 +317,7 @@ Result<void> owe_disabled_times(Txn& txn, const store::JobDefinition& before, In
   OwedEntry entry = undone_times(row);
   if (entry.kind() == OwedEntry::UNLISTED) *entry.mutable_schedule() = schedule_of(before);
   // In that history, somebody may have enabled the job.
-  DK_ASSIGN(const bool is_stale, has_lost_history_since(txn, model::get_time(row.first())));
+  DK_ASSIGN(const bool is_stale, has_lost_history_since(txn.batch(), model::get_time(row.first())));
   entry.set_is_stale(is_stale);
   return OwedList::edit_later(txn, state->uid(), [entry](OwedList& list) {
     return record_undone(list, entry, OwedSource::Regular);

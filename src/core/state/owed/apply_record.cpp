@@ -6,7 +6,7 @@
 #include "core/state/history/run_index.h"
 #include "core/state/owed/blocking_run.h"
 #include "core/state/owed/rules.h"
-#include "core/state/pipelines/pipeline.h"
+#include "core/state/owed/undone.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
@@ -148,6 +148,16 @@ Result<void> record_manual_pipeline(OwedList& list, const OwedEntry& entry, Owed
   return entry.is_separate() ? list.put(entry) : Result<void>();
 }
 
+// The leader derives entries only for a job that has none, so a new one must not forestall that.
+Result<void> adopt_times_before(OwedList& list, std::int64_t time) {
+  if (list.job().state.has_owed() || !must_each_succeed(list.job().definition)) return {};
+  DK_ASSIGN(auto entries, undone_by_attention(list.reader(), list.job().state));
+  for (OwedEntry& entry : entries) {
+    if (entry.last() < time) DK_TRY(record_undone(list, std::move(entry), OwedSource::Adoption));
+  }
+  return {};
+}
+
 }  // namespace
 
 store::JobDefinition schedule_of(const store::JobDefinition& definition) {
@@ -206,7 +216,8 @@ Result<void> record_undone(OwedList& list, OwedEntry entry, OwedSource source,
   if (is_never_owed || !model::parents_of(definition).empty() ||
       (source == OwedSource::Manual && (entry.pipeline_run() == 0 || !entry.is_separate())))
     return {};
-  const bool is_each = must_each_succeed(definition) || entry.is_separate() || is_uncertain(entry);
+  if (source == OwedSource::Regular) DK_TRY(adopt_times_before(list, entry.first()));
+  const bool is_each = must_each_succeed(definition) || entry.is_separate() || entry.is_lost();
   if (!is_each) {
     DK_ASSIGN(const bool is_bad, is_bad_time(list, entry));
     if (!is_bad) return {};

@@ -10,6 +10,7 @@
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "domain/model/run_limit.h"
 
@@ -174,6 +175,15 @@ Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& read
   return std::optional(std::move(run));
 }
 
+Result<bool> has_lost_history_since(const store::Reader& reader, Instant time) {
+  DK_ASSIGN(const auto restore, read_restore(reader));
+  DK_ASSIGN(const auto recoveries, read_recoveries(reader));
+  return model::get_time(restore.decided_until()) >= time ||
+         std::ranges::any_of(recoveries.list(), [time](const store::Recovery& recovery) {
+           return model::get_time(recovery.at()) >= time;
+         });
+}
+
 Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
                                                    const store::JobState& job) {
   std::vector<OwedEntry> entries;
@@ -204,6 +214,12 @@ Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
   if (pipeline && !is_running(pipeline->run()) && !pipeline->run().is_manual()) {
     DK_ASSIGN(auto entry, undone_pipeline(*pipeline));
     if (entry) entries.push_back(std::move(*entry));
+  }
+  for (OwedEntry& entry : entries) {
+    const Instant undone_at =
+        std::max(Instant::from_unix_nanos(entry.first()), model::get_time(entry.changed_at()));
+    DK_ASSIGN(const bool is_stale, has_lost_history_since(reader, undone_at));
+    entry.set_is_stale(is_stale);
   }
   // Of two entries for one time the first counts, and that of a run says more.
   std::ranges::stable_sort(entries, {}, [](const OwedEntry& entry) {

@@ -21,6 +21,8 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline);
 // step.
 Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& reader,
                                                        std::uint64_t uid, std::int64_t group);
+// Whether the cluster has gone back to an earlier state since that time.
+Result<bool> has_lost_history_since(const store::Reader& reader, Instant time);
 // What the job needs attention for, oldest first.
 Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
                                                    const store::JobState& job);

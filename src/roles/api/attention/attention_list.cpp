@@ -87,11 +87,7 @@ Result<void> follow_owed_advice(const OwedView& view, std::uint64_t root, Instan
     DK_ASSIGN(const auto step, describe_next_step(view, *group, now));
     advice->next_step = step.text;
   }
-  DK_ASSIGN(const auto run,
-            state::find_pipeline(view.reader(), state::pipeline_root(root, advice->pipeline_run)));
-  if (advice->pipeline_run == 0 || run) return {};
-  advice->pipeline_run = 0;  // The root has missed that time.
-  advice->action = "finish";
+  if (advice->lacks_pipeline_run) advice->action = "finish";
   return {};
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "backfill.pb.h"
 #include "core/runner/deadlines/deadline_list.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/pipeline.h"
@@ -90,11 +91,7 @@ Result<JobAdvice> JobAdviser::advise_unheld(const state::FoundJob& job, Trouble 
     case Trouble::DeadlineAtRisk: return on_deadline(state);
     case Trouble::Failing: return on_failure(state);
     case Trouble::PipelineFailed: return on_failed_pipeline(state);
-    case Trouble::Blocked: {
-      const std::string above = is_shown(state.blocked_by()) ? state.blocked_by() : "(hidden)";
-      return with_resume({"step " + above + " failed or did not run", {}, {}}, state,
-                         state.blocked_run());
-    }
+    case Trouble::Blocked: return on_blocked(job);
     case Trouble::Overdue:
       return JobAdvice{"no success within " +
                            format_duration(Duration(job.definition.expect_success_within_ns())),
@@ -172,6 +169,37 @@ Result<JobAdvice> JobAdviser::on_failed_pipeline(const store::JobState& root) {
     advice.next_step = "If that step is needed, run " + job_command("enable", job->state) +
                        ", and then `dkron pipeline resume " + root.name() + " " +
                        std::to_string(id) + "`";
+  return advice;
+}
+
+Result<JobAdvice> JobAdviser::on_blocked(const state::FoundJob& job) const {
+  const std::string& name = job.state.blocked_by();
+  const std::int64_t id = job.state.blocked_run();
+  JobAdvice advice{
+      "step " + (is_shown(name) ? name : "(hidden)") + " failed or did not run", {}, {}};
+  DK_ASSIGN(const auto above, state::find_job_rows(context_.reader, name));
+  const std::uint64_t uid = above ? above->state.uid() : 0;
+  DK_ASSIGN(const auto run, state::find_pipeline(context_.reader, state::pipeline_root(uid, id)));
+  if (run || !above || !model::parents_of(above->definition).empty())
+    return with_resume(std::move(advice), job.state, id);
+  // The root has missed that time, so there is no pipeline run to resume.
+  advice.time = Instant::from_unix_nanos(id);
+  advice.action = "inspect";
+  advice.lacks_pipeline_run = true;
+  DK_ASSIGN(const auto root_run, state::read_message<store::BackfilledRun>(
+                                     context_.reader, store::keys::backfilled(uid, advice.time)));
+  const std::string time = format_rfc3339(advice.time);
+  const std::string backfill =
+      "Run `dkron job backfill " + name + " --from " + time + " --to " + time;
+  if (!is_shown(name)) {
+    advice.next_step = "Ask the owner of its pipeline";
+  } else if (root_run.result() != "success") {
+    advice.next_step = backfill + " --missed-only --include-dependents`";
+  } else if (model::parents_of(job.definition) == std::vector{name}) {
+    advice.next_step = backfill + " --from-step " + job.state.name() + "`";
+  } else {
+    advice.next_step = "Follow the next step of the job above it";
+  }
   return advice;
 }
 

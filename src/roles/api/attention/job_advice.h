@@ -19,8 +19,9 @@ struct JobAdvice {
   Instant time{};           // Of the run or the scheduled time that it is about.
   std::int64_t run = 0;
   std::int64_t pipeline_run = 0;
-  Instant since{};               // Set if a catch-up must look back further than by default.
-  std::uint64_t owing_root = 0;  // Set if a deadline is about a time that this job owes.
+  Instant since{};                  // Set if a catch-up must look back further than by default.
+  std::uint64_t owing_root = 0;     // Set if a deadline is about a time that this job owes.
+  bool lacks_pipeline_run = false;  // The root has missed the time.
 };
 
 class JobAdviser {
@@ -42,6 +43,7 @@ class JobAdviser {
   Result<JobAdvice> advise_unheld(const state::FoundJob& job, Trouble trouble);
   Result<JobAdvice> on_failure(const store::JobState& job);
   Result<JobAdvice> on_failed_pipeline(const store::JobState& root);
+  Result<JobAdvice> on_blocked(const state::FoundJob& job) const;
   Result<JobAdvice> on_deadline(const store::JobState& job);
   Result<JobAdvice> on_delay(const store::JobState& job);
   Result<JobAdvice> on_missed_time(const state::FoundJob& job) const;

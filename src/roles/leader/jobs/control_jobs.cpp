@@ -223,7 +223,7 @@ Result<raft::Command> LeaderControl::make_set_command(const model::SharedJob& jo
                                                       const std::string& by) const {
   // The version matters only for an edit, which is planned on a worker thread.
   state::ClusterVersion version = state::kMaxClusterVersion;
-  if (stored != nullptr && job->jitter > Duration(0)) {
+  if (stored != nullptr && (job->jitter > Duration(0) || job->disabled)) {
     DK_ASSIGN(version,
               state::read_cluster(services_.runner.store.reader()).map(state::cluster_version_of));
   }
