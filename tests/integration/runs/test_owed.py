@@ -265,8 +265,9 @@ class BeforeTheList(ServerTest):
         due = int(time.time()) + 3
         work.add(node, "export", schedule=time.strftime("%S %M %H %d %m *", time.gmtime(due)), timezone="UTC",
                  missed_runs={"policy": "skip"})
-        work.add(node, "pdf", parent_job="export")
-        work.add(node, "send", parent_job="pdf")
+        for name, parent in (("pdf", "export"), ("send", "pdf")):  # They use no values, which that version loses.
+            node.set_job(name, parent_job=parent, executor_config={
+                "shell": "true", "command": f"echo {name},$DKRON_PIPELINE_SCHEDULED_AT >> {work.directory}/done"})
         node.kill()
         eventually(lambda: time.time() > due + 7, "the time is missed")
         node.start()
