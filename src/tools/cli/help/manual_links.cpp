@@ -54,7 +54,7 @@ constexpr SectionRow kCommandSections[] = {
     {"job logs", "docs/jobs.md#executions-and-output"},
     {"job next", "docs/schedules.md"},
     {"job release", "docs/jobs.md#holding-a-job"},
-    {"job replay", "docs/jobs.md#replaying-a-run"},
+    {"job replay", "docs/reference/repair-commands.md#job-replay"},
     {"job rollback", "docs/jobs-as-code.md#rolling-back"},
     {"job run", "docs/jobs.md#running-a-job-manually"},
     {"job schema", "docs/jobs-as-code.md#job-files"},
