@@ -322,6 +322,28 @@ TEST_F(OwedAfterUpgrade, is_what_needs_attention_until_it_is_dismissed) {
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(OwedAfterUpgrade, is_every_failure_since_the_last_success) {
+  pass_until(20);
+  end("a");
+  for (const int second : {30, 40}) {
+    pass_until(second);
+    fail("a");
+  }
+  upgrade();
+  EXPECT_EQ(owed(), "30+1 failed, 40+1 failed");
+}
+
+TEST_F(OwedAfterUpgrade, is_every_pipeline_run_that_a_hold_has_stopped) {
+  step("b", "a");
+  hold("b");
+  for (const int second : {20, 30, 40}) {
+    pass_until(second);
+    end("a");
+  }
+  upgrade();
+  EXPECT_EQ(owed(), "20+1 missed, 30+1 missed, 40+1 missed");
+}
+
 TEST_F(OwedAfterUpgrade, is_not_forestalled_by_a_new_entry) {
   pass_without_leader(46);
   step_down();

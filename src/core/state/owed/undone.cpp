@@ -8,6 +8,7 @@
 #include "core/state/history/run_index.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/run_history.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -76,6 +77,55 @@ Result<void> name_undone_step(const Pipeline& pipeline, StepId id, OwedEntry* en
     entry->set_cause(OwedEntry::CANCELED);
   } else {
     entry->set_cause(phase == StepPhase::Failed ? OwedEntry::FAILED : OwedEntry::MISSED);
+  }
+  return {};
+}
+
+// With `looks_back`, also the failures before that which the job shows, since its last success.
+Result<void> add_failed_runs(const store::Reader& reader, const store::JobState& job,
+                             bool looks_back, std::vector<OwedEntry>* entries) {
+  if (job.status().empty() || job.status() == "success" || job.status_group() == job.settled_run())
+    return {};
+  std::set<std::int64_t> groups{job.status_group()};
+  if (looks_back) {
+    DK_ASSIGN(const auto runs,
+              list_runs(reader, job.uid(), index_time(model::get_time(job.last_success()))));
+    for (const RunRecord& run : runs) {
+      if (run.work == Work::Started && !run.is_in_progress() && run.outcome != RunSummary::SUCCESS)
+        groups.insert(run.group);
+    }
+  }
+  for (const std::int64_t group : groups) {
+    DK_ASSIGN(const auto run, find_plain_run(reader, job.uid(), group));
+    if (!run || !is_scheduled(*run)) continue;
+    DK_ASSIGN(auto entry, undone_run(reader, *run));
+    // A backfill does not change the job's status.
+    const auto key = store::keys::backfilled(job.uid(), model::get_time(run->scheduled_at()));
+    DK_ASSIGN(const auto backfilled, read_message<store::BackfilledRun>(reader, key));
+    if (backfilled.result() != "success") entries->push_back(std::move(entry));
+  }
+  return {};
+}
+
+// The same for the regular pipeline runs of a root.
+Result<void> add_failed_pipelines(const store::Reader& reader, const store::JobState& job,
+                                  bool looks_back, std::vector<OwedEntry>* entries) {
+  if (job.pipelines().failed_run() == 0) return {};
+  std::set<std::int64_t> ids;
+  const auto add = [&ids](std::string_view, const store::PipelineRun& run) {
+    if (!run.has_scheduled_at() || run.is_backfill() || run.graph_id() == 0) return true;
+    if (has_succeeded(run) && run.revision() == 0) ids.clear();
+    if (!run.failed_step().empty() && run.superseded_by() == 0 && !run.is_dismissed())
+      ids.insert(run.root().group());
+    return true;
+  };
+  if (looks_back) DK_TRY(scan_prefix<store::PipelineRun>(reader, pipelines_of(job.uid()), add));
+  ids.insert(job.pipelines().failed_run());
+  for (const std::int64_t id : ids) {
+    DK_ASSIGN(const auto pipeline, Pipeline::find(reader, pipeline_root(job.uid(), id)));
+    if (!pipeline || is_running(pipeline->run()) || pipeline->run().is_manual()) continue;
+    DK_ASSIGN(auto entry, undone_pipeline(*pipeline));
+    if (entry) entries->push_back(std::move(*entry));
   }
   return {};
 }
@@ -198,23 +248,10 @@ Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
                                     return true;
                                   }));
   }
-  if (!job.status().empty() && job.status() != "success" &&
-      job.status_group() != job.settled_run()) {
-    DK_ASSIGN(const auto run, find_plain_run(reader, job.uid(), job.status_group()));
-    if (run && is_scheduled(*run)) {
-      DK_ASSIGN(auto entry, undone_run(reader, *run));
-      // A backfill does not change the job's status.
-      const auto key = store::keys::backfilled(job.uid(), model::get_time(run->scheduled_at()));
-      DK_ASSIGN(const auto backfilled, read_message<store::BackfilledRun>(reader, key));
-      if (backfilled.result() != "success") entries.push_back(std::move(entry));
-    }
-  }
-  const store::Root failed = pipeline_root(job.uid(), job.pipelines().failed_run());
-  DK_ASSIGN(const auto pipeline, Pipeline::find(reader, failed));
-  if (pipeline && !is_running(pipeline->run()) && !pipeline->run().is_manual()) {
-    DK_ASSIGN(auto entry, undone_pipeline(*pipeline));
-    if (entry) entries.push_back(std::move(*entry));
-  }
+  // The job shows only its latest failure. A user may have decided about the earlier ones.
+  DK_ASSIGN(const auto closures, reader.get(owed_closures_key(job.uid())));
+  DK_TRY(add_failed_runs(reader, job, !closures, &entries));
+  DK_TRY(add_failed_pipelines(reader, job, !closures, &entries));
   for (OwedEntry& entry : entries) {
     const Instant undone_at =
         std::max(Instant::from_unix_nanos(entry.first()), model::get_time(entry.changed_at()));

@@ -23,7 +23,7 @@ Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& read
                                                        std::uint64_t uid, std::int64_t group);
 // Whether the cluster has gone back to an earlier state since that time.
 Result<bool> has_lost_history_since(const store::Reader& reader, Instant time);
-// What the job needs attention for, oldest first.
+// What the job needs attention for, with the like failures since its last success, oldest first.
 Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
                                                    const store::JobState& job);
 
