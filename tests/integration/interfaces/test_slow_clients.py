@@ -1,6 +1,7 @@
 """A thousand clients that read slowly, say half of what they want, or too much: runs start in time all the same."""
 
 import contextlib
+import os
 import pathlib
 import resource
 import socket
@@ -52,6 +53,7 @@ class SlowClients(ServerTest):
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 4096), hard))
         self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, (soft, hard))
+        os.sync()  # Every start waits for the disk, which must not still be writing the files of the build.
         self.server_ = s = self.server().start()
         for i in range(JOBS):
             s.set_job(f"job{i}")
