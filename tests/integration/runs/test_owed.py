@@ -6,7 +6,7 @@ import time
 
 import cases
 from cluster import ClusterTest
-from harness import ServerTest, eventually, run_dkron, soon
+from harness import ServerTest, eventually, parse_time, run_dkron, soon
 from owed_jobs import Work, stamp
 from secured import Secured
 
@@ -180,6 +180,63 @@ class Owed(ServerTest):
             groups = self.node.get("/v1/attention?" + query)["owed"]["groups"]
             self.assertEqual(sorted(group["jobs"][0] for group in groups), jobs, query)
 
+    def test_an_ephemeral_job_stays_until_its_requested_times_are_finished(self):
+        self.work.fail("once")
+        first = int(time.time()) + 2
+        self.add("once", schedule="* * * * * *", starts_at=stamp(first), expires_at=stamp(first + 2),
+                 must_succeed="each", ephemeral=True)
+        self.wait_owed(3)
+        self.work.repair()
+        self.assertIn("Finished.", self.dkron("owed", "finish", "once", "--wait"))
+        self.assertEqual(self.work.done(), self.work.expected(["once"], map(stamp, range(first, first + 3))))
+        self.assertEqual(self.node.call("GET", "/v1/jobs/once").status, 404)
+
+    def test_the_advice_finishes_a_root_outside_its_period_and_repeats_no_step(self):
+        self.add("export", **DAILY)
+        self.add("pdf", parent_job="export")
+        self.node.set_job("log", parent_job="export", on_parent="always")
+        self.work.fail("export")
+        self.backfill("export", 1, "--include-dependents")
+        self.work.repair()
+        self.follow_advice()
+        eventually(lambda: "its steps have not run" in self.dkron("status"), "the root has succeeded")
+        self.follow_advice()
+        self.wait_green()
+        self.assertEqual(self.work.done(), self.work.expected(["export", "pdf"], [day(0)]))
+        self.assertEqual(len(self.node.executions("log")), 1)
+
+    def test_the_advice_for_an_unmet_need_names_the_needed_work(self):
+        schedule = soon(3)
+        self.work.fail("load")
+        self.add("load", schedule=schedule)
+        self.add("report", schedule=schedule, needs=[{"job": "load", "within": "1h"}], max_wait="1s")
+        self.wait_owed(2)
+        self.assertIn("First finish that work, which `dkron owed load` lists", self.dkron("status"))
+        self.dkron("owed", "dismiss", "load")
+        group, = self.attention()["owed"]["groups"]
+        self.dkron(*group["next_step"].split("`")[1].split()[1:])
+        self.follow_advice()
+        self.wait_green()
+        self.assertEqual([line[0] for line in self.work.done()], ["report"])
+
+    def test_times_after_the_failure_limit_stay_listed_when_a_calendar_drops_their_days(self):
+        def open_days(first):
+            days = [datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(n) for n in (first, 9)]
+            self.assertEqual(self.node.call("PUT", "/v1/calendars/days", {"dates": ["%s..%s" % tuple(days)]}).status, 200)
+
+        open_days(0)
+        self.work.fail("load")
+        self.add("load", schedule="* * * * * *", timezone="UTC", only_on=["days"], must_succeed="each",
+                 stop_on_failure=True)
+        eventually(lambda: self.node.get("/v1/jobs/load")["disabled"], "it is disabled")
+        later = time.time() + 3
+        eventually(lambda: time.time() > later, "further times pass")
+        open_days(5)
+        self.dkron("job", "enable", "load")
+        counted = eventually(lambda: [one for one in self.node.get("/v1/owed")["entries"] if "counted" in one["cause"]],
+                             "they are counted")
+        self.assertGreaterEqual(parse_time(counted[0]["last"]).timestamp(), later)
+
     def test_no_resume_is_advised_that_would_be_refused(self):
         self.add("load")
         self.add("undo", parent_job="load", on_parent="failure")
@@ -307,6 +364,11 @@ class Teams(ClusterTest):
         team.ok(server, "POST", "/v1/jobs/team-b/mark", {"reason": "done manually"})
         self.assertEqual(team.ok(server, "POST", "/v1/owed/dismiss", {"all": True, "reason": "obsolete"})["times"], 1)
         self.assertEqual([one["job"] for one in admin.ok(server, "GET", "/v1/owed")["entries"]], ["other"])
+        self.assertNotIn("has_hidden_root", team.ok(server, "GET", "/v1/owed"))
+        admin.ok(leader, "POST", "/v1/jobs", {"name": "team-step", "parent_job": "other", "executor": "shell",
+                                              "executor_config": {"command": "false"}})
+        admin.ok(leader, "POST", "/v1/jobs/other/mark", {"reason": "done manually"})
+        eventually(lambda: team.ok(server, "GET", "/v1/owed").get("has_hidden_root"), "its step's work is hidden")
         eventually(lambda: "obsolete" in json.dumps(admin.ok(leader, "GET", "/v1/audit")), "the dismissal is audited")
 
 

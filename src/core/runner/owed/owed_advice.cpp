@@ -110,11 +110,14 @@ Result<OwedObstacle> find_run_in_the_way(const store::Reader& reader, const stor
   return waits ? find_stuck_rival(reader, job.uid(), now) : OwedObstacle();
 }
 
-Result<OwedAdvice> advise_on_blocked(const store::Reader& reader, const state::FinishPlan& plan) {
+Result<OwedAdvice> advise_on_blocked(const store::Reader& reader, const state::FinishPlan& plan,
+                                     Instant now) {
   DK_ASSIGN(const auto step, state::find_job_rows(reader, plan.step));
   if (step && step->state.has_hold()) return OwedAdvice{AdvisedAction::Release, plan.step};
   if (step && step->definition.disabled()) return OwedAdvice{AdvisedAction::Enable, plan.step};
-  return OwedAdvice{AdvisedAction::Inspect, plan.step, 0, plan.cause};
+  const bool is_root = step && model::parents_of(step->definition).empty();
+  return OwedAdvice{AdvisedAction::Inspect, plan.step, 0, plan.cause,
+                    is_root && state::is_outside_period(step->definition, now)};
 }
 
 }  // namespace
@@ -128,7 +131,7 @@ Result<OwedAdvice> advise_on_owed(const store::Reader& reader, const state::Foun
     return OwedAdvice{.action = AdvisedAction::Dismiss, .detail = plan.cause};
   if (entry.kind() == state::OwedEntry::UNLISTED)
     return OwedAdvice{.action = AdvisedAction::Wait, .detail = plan.cause};
-  if (plan.action == PlannedAction::Blocked) return advise_on_blocked(reader, plan);
+  if (plan.action == PlannedAction::Blocked) return advise_on_blocked(reader, plan, now);
   if (plan.reason == store::LedgerRow::HELD)
     return OwedAdvice{AdvisedAction::Release, job.state.name()};
   // The times that its failure limit has cost are listed only then.

@@ -26,6 +26,8 @@ struct OwedAdvice {
   std::string target{};  // A job or a pool.
   std::int64_t target_run = 0;
   std::string detail{};  // A clause for people. It names no job.
+  // With Inspect: a resume cannot start the root outside its period, but a backfill can.
+  bool can_backfill_root = false;
 };
 
 Result<OwedAdvice> advise_on_owed(const store::Reader& reader, const state::FoundJob& job,

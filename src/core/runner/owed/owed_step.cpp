@@ -76,10 +76,18 @@ Result<void> plan_listing(const store::Reader& reader, const TimeZone& zone, Owe
   command.set_uid(step->uid);
   command.mutable_range()->set_first(range->first());
   command.mutable_range()->set_last(range->last());
+  // A failure limit can last until a calendar has dropped its past days, and so the range's times.
+  const Instant first = Instant::from_unix_nanos(range->first());
+  if (range->reason() == store::LedgerRow::DISABLED && !job.only_on.empty() &&
+      schedule->kind() == cron::Schedule::Kind::Fields &&
+      schedule->next_after(first - nanoseconds(1)) != first) {
+    command.set_is_mismatch(true);
+    return {};
+  }
   const Instant last = Instant::from_unix_nanos(range->last());
   std::int64_t previous = 0;
   std::uint64_t count = 0;
-  for (Instant time = Instant::from_unix_nanos(range->first()); !time.is_zero() && time <= last;
+  for (Instant time = first; !time.is_zero() && time <= last;
        time = cron::following(*schedule, time)) {
     if (!job.expires_at.is_zero() && time > job.expires_at) return {};
     if (count++ == state::kListedTimesLimit || command.times_size() == kListedEntriesPerCommand) {

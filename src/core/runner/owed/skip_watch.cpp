@@ -88,7 +88,8 @@ void SkipWatch::check_within(std::uint64_t uid, Duration delay) {
   const auto [known, is_new] = due_of_.try_emplace(uid, due);
   if (!is_new && known->second <= due) return;
   checks_.erase({std::exchange(known->second, due), uid});
-  if (checks_.emplace(due, uid).first == checks_.begin()) schedule_round();
+  checks_.emplace(due, uid);
+  if (checks_.begin()->second == uid) schedule_round();
 }
 
 void SkipWatch::schedule_round() {

@@ -53,6 +53,8 @@ Result<void> erase_ephemeral_job(Txn& txn, const EndedRun& ended) {
   if (ended.state.dependent_jobs_size() > 0 || ended.state.open_groups() > 0 ||
       ended.had_queued_run || !ended.state.needed_by().empty() || ended.state.waiting_times() > 0)
     return {};
+  // A user has asked to finish further times.
+  if (ended.state.owed().requested() > (ended.run.finishes_owed() ? 1U : 0U)) return {};
   DK_TRY(attach_job_to_results(txn, ended));
   DK_TRY(discount_settled_entry(txn, ended));
   return erase_job(txn, ended.definition);

@@ -127,6 +127,7 @@ Result<std::string> why_unmarkable(const store::Reader& reader, const FoundJob& 
 // A time that is not owed must be one of the schedule, and must not have succeeded.
 Result<void> check_unlisted_time(const PrepareContext& context, const model::Job& job,
                                  Instant time) {
+  if (time > context.now) return invalid("a time in the future cannot be marked as done");
   store::BackfillRequest request;
   model::set_time(request.mutable_from(), time);
   model::set_time(request.mutable_to(), time);

@@ -45,8 +45,7 @@ Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint6
 // pipeline run then takes over the time, provided that it repeats no success.
 Result<bool> needs_new_pipeline(const store::Reader& reader, const store::JobDefinition& job,
                                 const OwedEntry& entry, Instant now) {
-  const bool is_inactive = job.disabled() || now < model::get_time(job.starts_at()) ||
-                           (job.has_expires_at() && now > model::get_time(job.expires_at()));
+  const bool is_inactive = job.disabled() || is_outside_period(job, now);
   if (!is_inactive || entry.kind() == OwedEntry::MANUAL) return false;
   DK_ASSIGN(const auto pipeline,
             Pipeline::find(reader, pipeline_root(job.uid(), entry.pipeline_run())));
@@ -61,6 +60,11 @@ Result<bool> needs_new_pipeline(const store::Reader& reader, const store::JobDef
 }
 
 }  // namespace
+
+bool is_outside_period(const store::JobDefinition& job, Instant now) {
+  return now < model::get_time(job.starts_at()) ||
+         (job.has_expires_at() && now > model::get_time(job.expires_at()));
+}
 
 Result<TimesInProgress> TimesInProgress::read(const store::Reader& reader,
                                               const store::JobState& job) {

@@ -49,6 +49,8 @@ struct FinishPlan {
   std::vector<std::string> resumed{};  // The steps that start again.
 };
 
+// Whether the job's starts_at has not come, or it has expired.
+bool is_outside_period(const store::JobDefinition& job, Instant now);
 // It assumes the user's consent, and leaves needs and nodes to the leader.
 Result<FinishPlan> plan_finish(const store::Reader& reader, const FoundJob& job,
                                const TimesInProgress& running, const OwedEntry& entry, Instant now);

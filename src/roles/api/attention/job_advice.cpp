@@ -196,8 +196,8 @@ Result<JobAdvice> JobAdviser::on_blocked(const state::FoundJob& job) const {
   } else if (root_run.result() != "success") {
     advice.next_step = backfill + " --missed-only --include-dependents`";
   } else if (model::parents_of(job.definition) == std::vector{name}) {
-    advice.next_step = backfill + " --from-step " + job.state.name() +
-                       "`. Any values that " + name + " gave for that time were not kept";
+    advice.next_step = backfill + " --from-step " + job.state.name() + "`. Any values that " +
+                       name + " gave for that time were not kept";
   } else {
     advice.next_step = "Follow the next step of the job above it";
   }

@@ -6,6 +6,7 @@
 #include "core/state/needs/judge.h"
 #include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
 #include "lib/base/assert.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
@@ -68,6 +69,21 @@ OwedNextStep advise_command(const std::string& start, const CommandWords& words)
   return {start + command_text(words), {words}};
 }
 
+Result<std::string> advise_on_needed_time(const OwedView& view, const store::NeedStatus& need) {
+  if (!need.has_time()) return "Check its schedule. ";
+  const std::string& name = need.need().job();
+  const Instant time = model::get_time(need.time());
+  DK_ASSIGN(const auto root,
+            state::find_job_rows(view.reader(), need.root().empty() ? name : need.root()));
+  DK_ASSIGN(const auto entry, state::find_owed_around(view.reader(), root ? root->state.uid() : 0,
+                                                      time.unix_nanos()));
+  if (entry) return "First finish that work, which `dkron owed " + name + "` lists. ";
+  return fmt::format(
+      "First repeat that time with a backfill, or accept it with `dkron owed mark {} {} --reason "
+      "TEXT`. ",
+      name, format_rfc3339(time));
+}
+
 // "It needs ...". Empty if its needs are met, or will be without anybody's help.
 Result<std::string> describe_unmet_need(const OwedView& view, const OwedGroup& group, Instant now) {
   if (group.job_count > 1 || group.example.pipeline_run() != 0) return "";
@@ -81,8 +97,8 @@ Result<std::string> describe_unmet_need(const OwedView& view, const OwedGroup& g
                                  TimeZone::local(), now));
   if (needs.state == state::NeedsState::Met || state::may_still_succeed(needs.unmet)) return "";
   if (!view.is_shown(needs.unmet.need().job())) return "A job that it needs has not succeeded. ";
-  return "A need is not met: " + state::describe_need(needs.unmet) +
-         ". Finish that work, or mark it as done. ";
+  DK_ASSIGN(const auto remedy, advise_on_needed_time(view, needs.unmet));
+  return "A need is not met: " + state::describe_need(needs.unmet) + ". " + remedy;
 }
 
 OwedNextStep advise_finish(const OwedGroup& group) {
@@ -159,6 +175,16 @@ Result<OwedNextStep> describe_next_step(const OwedView& view, const OwedGroup& g
   if (advice.action == OwedAction::Dismiss)
     return advise_command("Run a backfill for those that you need, then ",
                           owed_command("dismiss", group));
+  if (advice.can_backfill_root && group.example.kind() != OwedEntry::MANUAL &&
+      !state::needs_consent(group.example)) {
+    const std::string time =
+        group_time(group.example.kind() == OwedEntry::LATEST ? group.last : group.first);
+    OwedNextStep step =
+        advise_command("Fix any cause. To start the job outside its period, run ",
+                       {"job", "backfill", advice.target, "--from", time, "--to", time});
+    step.text += ", and check the status again when it has ended";
+    return step;
+  }
   if (advice.action == OwedAction::Inspect)
     return OwedNextStep{(advice.target.empty() ? "It cannot be finished"
                                                : "Step " + advice.target + " cannot start") +

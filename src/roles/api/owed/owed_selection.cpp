@@ -35,6 +35,24 @@ Result<bool> add_roots_of(const store::Reader& reader, const auth::Principal& ca
   return has_root;
 }
 
+// Whether one of the roots owes a time because of a step that the caller may read.
+Result<bool> stops_at_shown_step(const store::Reader& reader, const auth::Principal& caller,
+                                 const std::vector<std::string>& roots) {
+  constexpr std::size_t kExaminedLimit = 2'000;  // Of roots and entries.
+  std::size_t examined = 0;
+  bool is_found = false;
+  for (auto name = roots.begin(); name != roots.end() && !is_found && examined++ < kExaminedLimit;
+       ++name) {
+    DK_ASSIGN(const auto root, state::find_job_rows(reader, *name));
+    if (!root || root->state.owed().steps() == 0) continue;
+    DK_TRY(state::visit_owed(reader, root->state.uid(), "", [&](const OwedEntry& entry) {
+      is_found = !entry.step().empty() && auth::may(caller, auth::Capability::Read, entry.step());
+      return !is_found && examined++ < kExaminedLimit;
+    }));
+  }
+  return is_found;
+}
+
 Result<bool> has_undone_step(const store::Reader& reader, const store::JobState& root,
                              const std::set<std::string>& named, const OwedEntry& entry) {
   if (named.contains(root.name())) return true;
@@ -87,8 +105,14 @@ Result<OwedRoots> find_owed_roots(const store::Reader& reader, const state::JobI
   if (!selection.jobs.empty()) return roots;
   DK_TRY(index.check_loaded());
   index.visit_owing([&roots](const state::JobSummary& job) { roots[job.name].insert(job.name); });
-  std::erase_if(roots,
-                [&](const auto& root) { return !auth::may(caller, capability, root.first); });
+  std::vector<std::string> hidden;
+  for (const auto& [name, named] : roots) {
+    if (!auth::may(caller, capability, name)) hidden.push_back(name);
+  }
+  for (const std::string& name : hidden) roots.erase(name);
+  if (is_hidden != nullptr) {
+    DK_ASSIGN(*is_hidden, stops_at_shown_step(reader, caller, hidden));
+  }
   return roots;
 }
 

@@ -31,7 +31,8 @@ Result<void> read_owed_time(const std::string& name, std::string_view text, std:
 // The jobs that can have selected entries, each with the named jobs that led to it.
 using OwedRoots = std::map<std::string, std::set<std::string>>;
 // A named job must exist, and the caller needs the capability on it. If it has that on none of the
-// job's roots, `is_hidden` is set, or without that the request is denied.
+// job's roots, `is_hidden` is set, or without that the request is denied. Without named jobs, it is
+// set if a root that is left out owes a time because of a step that the caller may read.
 Result<OwedRoots> find_owed_roots(const store::Reader& reader, const state::JobIndex& index,
                                   const auth::Principal& caller, auth::Capability capability,
                                   const OwedSelection& selection, bool* is_hidden = nullptr);

@@ -144,11 +144,14 @@ std::string owed_list_path(const json::object& selection) {
   return path;
 }
 
-Result<json::array> fetch_owed(const ApiClient& client, const std::string& path) {
+// Work that the caller may not see is an error only for a named job.
+Result<json::array> fetch_owed(const ApiClient& client, const std::string& path,
+                               bool* has_hidden_root = nullptr) {
   json::array entries;
   for (std::string after;;) {
     DK_ASSIGN(const auto page, object_from(client.call("GET", path + after)));
-    if (is_true(page, "has_hidden_root"))
+    if (is_true(page, "has_hidden_root") && has_hidden_root != nullptr) *has_hidden_root = true;
+    if (is_true(page, "has_hidden_root") && path.find("&job=") != path.npos)
       return invalid("owed work belongs to the root of a pipeline, which you may not read");
     for (const json::value& entry : array_in(page, "entries")) {
       if (entry.is_object()) entries.push_back(entry);
@@ -166,16 +169,23 @@ Result<Reply> list_owed_work(const Flags& flags) {
     DK_ASSIGN(const auto page, object_from(client.call("GET", owed_list_path(selection))));
     return Reply{.data = array_in(page, "closed"), .table = &kOwedClosureTable};
   }
-  DK_ASSIGN(auto entries, fetch_owed(client, owed_list_path(selection)));
+  bool has_hidden_root = false;
+  DK_ASSIGN(auto entries, fetch_owed(client, owed_list_path(selection), &has_hidden_root));
   const bool is_empty = entries.empty();
-  return Reply{.data = std::move(entries),
-               .text = is_empty ? "Nothing is owed." : "",
-               .omits_table = is_empty};
+  Reply reply{.data = std::move(entries),
+              .text = is_empty && !has_hidden_root ? "Nothing is owed." : "",
+              .omits_table = is_empty};
+  if (has_hidden_root)
+    reply.notes.emplace_back(
+        "Work is owed at steps of yours whose root you may not read. `dkron status` shows them.");
+  return reply;
 }
 
-// Whether an error in reading the list was only that of a failover or a restart.
-bool may_pass(const ApiClient& client, const json::object& selection) {
-  const auto response = client.ask("GET", owed_list_path(selection));
+// Whether an error in reading the list was only that of a failover or a restart, or of an
+// ephemeral job that its success has deleted. The selection then no longer names its jobs.
+bool may_pass(const ApiClient& client, json::object* selection) {
+  const auto response = client.ask("GET", owed_list_path(*selection));
+  if (response && response->status == 404) return selection->erase("jobs") > 0;
   return is_server_away(response) || (response && ApiClient::is_success(*response));
 }
 
@@ -208,7 +218,7 @@ Result<int> await_owed_work(const ApiClient& client, json::object selection,
     const Duration asked_at = system_clock().steady();
     auto entries = fetch_owed(client, owed_list_path(selection) + "&consistent=true");
     if (!entries) {
-      if (system_clock().steady() > answered_at + kOwedOutageLimit || !may_pass(client, selection))
+      if (system_clock().steady() > answered_at + kOwedOutageLimit || !may_pass(client, &selection))
         return fail(entries.error());
       continue;
     }
@@ -277,7 +287,7 @@ Result<Reply> change_owed_work(const Flags& flags, const OwedVerb& verb) {
     print_line(verb.result + " " + owed_amount(change) + ".");
   }
   change["dry_run"] = flags.is_on("dry-run");
-  Reply reply = flags.is_on("wait")
+  Reply reply = flags.is_on("wait") && !array_in(change, "entries").empty()
                     ? after_waiting(change, await_owed_work(client, request, change))
                     : Reply{.data = change};
   if (owed_number(change, "left_out") == 0) return reply;
