@@ -190,6 +190,7 @@ class Owed(ServerTest):
         self.assertIn("Finished.", self.dkron("owed", "finish", "once", "--wait"))
         self.assertEqual(self.work.done(), self.work.expected(["once"], map(stamp, range(first, first + 3))))
         self.assertEqual(self.node.call("GET", "/v1/jobs/once").status, 404)
+        self.assertIn("\ndkron_owed_times_deleted_total 0\n", self.node.call("GET", "/metrics").text)
 
     def test_the_advice_finishes_a_root_outside_its_period_and_repeats_no_step(self):
         self.add("export", **DAILY)

@@ -298,6 +298,27 @@ TEST_P(WhatIsOwed, a_time_that_a_replay_takes_from_an_unfinished_run) {
   EXPECT_EQ(owed(), "10+1 failed");
 }
 
+TEST_P(WhatIsOwed, no_dismissed_time_after_the_executions_are_cleared) {
+  start("missed_runs <policy: SKIP>");
+  pass_without_leader(17);
+  succeed_at(20);
+  change_owed("action: DISMISS");
+  apply<store::DeleteExecutionsCommand>(state::Kind::DeleteExecutions, "name: 'a'");
+  pass_without_leader(37);
+  pass_until(39);
+  EXPECT_EQ(owed(), "30+1 missed");
+}
+
+TEST_P(WhatIsOwed, no_run_of_a_step_that_a_user_had_disabled_when_it_reaches_its_failure_limit) {
+  start();
+  step("b", "a", "disabled: true stop_on_failure: true");
+  succeed_at(10);
+  toggle("b");
+  succeed_at(20);
+  fail("b");
+  EXPECT_EQ(owed(), "20+1 failed");
+}
+
 class OwedAfterUpgrade : public testing_support::OwedFixture {
  protected:
   OwedAfterUpgrade() : OwedFixture(state::kOwedVersion - 1) {
@@ -344,6 +365,18 @@ TEST_F(OwedAfterUpgrade, is_every_pipeline_run_that_a_hold_has_stopped) {
   EXPECT_EQ(owed(), "20+1 missed, 30+1 missed, 40+1 missed");
 }
 
+TEST_F(OwedAfterUpgrade, is_no_pipeline_run_before_a_manual_success) {
+  step("b", "a");
+  pass_until(20);
+  fail("a");
+  run("a");
+  end("ab");
+  pass_until(30);
+  fail("a");
+  upgrade();
+  EXPECT_EQ(owed(), "30+1 failed");
+}
+
 TEST_F(OwedAfterUpgrade, is_not_forestalled_by_a_new_entry) {
   pass_without_leader(46);
   step_down();
@@ -357,7 +390,7 @@ TEST_F(OwedAfterUpgrade, is_not_forestalled_by_a_new_entry) {
   ASSERT_EQ(bench_.apply(state::Kind::Miss, miss).code, ErrorCode::Ok);
   fail_over();
   pass_second();
-  EXPECT_EQ(owed(), "10+1 failed, 20+3 missed, 50+1 may_have_run");
+  EXPECT_EQ(owed(), "10+1 may_have_run, 20+3 may_have_run, 50+1 may_have_run");
 }
 
 TEST_F(OwedAfterUpgrade, may_have_run_if_it_is_from_before_a_recovery) {

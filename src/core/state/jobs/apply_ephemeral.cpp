@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/state/history/run_index.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/runs/open_run.h"
@@ -32,11 +33,16 @@ Result<void> attach_job_to_results(Txn& txn, const EndedRun& ended) {
 // The job is gone before its success could close the entry, which would then count as lost work.
 Result<void> discount_settled_entry(Txn& txn, const EndedRun& ended) {
   if (!ended.state.has_owed()) return {};
-  DK_ASSIGN(const auto entry, find_owed_from(txn.batch(), ended.state.uid(), OwedEntry::LATEST));
-  const Instant time = model::get_time(ended.run.scheduled_at());
-  if (!entry ||
-      (must_each_succeed(ended.definition) && Instant::from_unix_nanos(entry->last()) != time))
-    return {};
+  const std::uint64_t uid = ended.state.uid();
+  const std::int64_t time = index_time(model::get_time(ended.run.scheduled_at()));
+  const bool is_each = must_each_succeed(ended.definition);
+  DK_ASSIGN(auto entry, find_owed_time(txn.batch(), uid, time));
+  if (entry) {
+    entry = times_within(*entry, time, time);
+  } else if (!is_each) {
+    DK_ASSIGN(entry, find_owed_from(txn.batch(), uid, OwedEntry::LATEST));
+  }
+  if (!entry) return {};
   store::JobState state = ended.state;
   count_owed(*entry, false, state.mutable_owed());
   txn.put(store::keys::state(state.uid()), state);

@@ -149,11 +149,16 @@ Result<void> record_manual_pipeline(OwedList& list, const OwedEntry& entry, Owed
 }
 
 // The leader derives entries only for a job that has none, so a new one must not forestall that.
-Result<void> adopt_times_before(OwedList& list, std::int64_t time) {
+Result<void> adopt_times_before(OwedList& list, const OwedEntry& first) {
   if (list.job().state.has_owed() || !must_each_succeed(list.job().definition)) return {};
+  DK_ASSIGN(const auto closures, list.reader().get(owed_closures_key(list.uid())));
+  if (closures) return {};  // It has had entries before.
   DK_ASSIGN(auto entries, undone_by_attention(list.reader(), list.job().state));
   for (OwedEntry& entry : entries) {
-    if (entry.last() < time) DK_TRY(record_undone(list, std::move(entry), OwedSource::Adoption));
+    if (entry.last() >= first.first()) continue;
+    // A restore loses its runs before it records its own time.
+    entry.set_is_stale(entry.is_stale() || first.is_lost());
+    DK_TRY(record_undone(list, std::move(entry), OwedSource::Adoption));
   }
   return {};
 }
@@ -216,7 +221,7 @@ Result<void> record_undone(OwedList& list, OwedEntry entry, OwedSource source,
   if (is_never_owed || !model::parents_of(definition).empty() ||
       (source == OwedSource::Manual && (entry.pipeline_run() == 0 || !entry.is_separate())))
     return {};
-  if (source == OwedSource::Regular) DK_TRY(adopt_times_before(list, entry.first()));
+  if (source == OwedSource::Regular) DK_TRY(adopt_times_before(list, entry));
   const bool is_each = must_each_succeed(definition) || entry.is_separate() || entry.is_lost();
   if (!is_each) {
     DK_ASSIGN(const bool is_bad, is_bad_time(list, entry));

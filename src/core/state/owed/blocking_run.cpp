@@ -50,9 +50,7 @@ Result<bool> is_listed_or_closed(const store::Reader& reader, std::uint64_t uid,
                                  std::int64_t time) {
   DK_ASSIGN(const auto listed, find_owed_from(reader, uid, OwedEntry::LATEST, time));
   DK_ASSIGN(const auto closures, read_message<store::OwedClosures>(reader, owed_closures_key(uid)));
-  return listed || std::ranges::any_of(closures.list(), [time](const auto& closure) {
-           return closure.first() <= time && time <= closure.last();
-         });
+  return listed || was_closed(closures, time, time);
 }
 
 }  // namespace

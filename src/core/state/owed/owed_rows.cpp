@@ -16,6 +16,12 @@ std::string owed_closures_key(std::uint64_t uid) {
   return note_key(kOwedClosureRows, uid);
 }
 
+bool was_closed(const store::OwedClosures& closures, std::int64_t first, std::int64_t last) {
+  return std::ranges::any_of(closures.list(), [first, last](const auto& closure) {
+    return closure.first() <= last && first <= closure.last();
+  });
+}
+
 std::string owed_position(OwedEntry::Kind kind, std::int64_t last) {
   std::string position(1, static_cast<char>(kind));
   const bool is_only_one = kind == OwedEntry::LATEST || kind == OwedEntry::MERGED;

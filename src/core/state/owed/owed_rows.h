@@ -69,5 +69,7 @@ Result<std::optional<OwedEntry>> find_owed_around(const store::Reader& reader, s
 Result<std::optional<OwedEntry>> find_requested(const store::Reader& reader,
                                                 const store::JobState& job);
 std::string owed_closures_key(std::uint64_t uid);
+// Whether a user has marked or dismissed any time of that period.
+bool was_closed(const store::OwedClosures& closures, std::int64_t first, std::int64_t last);
 
 }  // namespace dkron::state

@@ -7,6 +7,7 @@
 #include "backfill.pb.h"
 #include "core/state/history/run_index.h"
 #include "core/state/reasons.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/runs/run_outcome.h"
@@ -113,9 +114,10 @@ Result<void> add_failed_pipelines(const store::Reader& reader, const store::JobS
   if (job.pipelines().failed_run() == 0) return {};
   std::set<std::int64_t> ids;
   const auto add = [&ids](std::string_view, const store::PipelineRun& run) {
-    if (!run.has_scheduled_at() || run.is_backfill() || run.graph_id() == 0) return true;
+    if (run.is_backfill() || run.graph_id() == 0) return true;
     if (has_succeeded(run) && run.revision() == 0) ids.clear();
-    if (!run.failed_step().empty() && run.superseded_by() == 0 && !run.is_dismissed())
+    if (run.has_scheduled_at() && !run.failed_step().empty() && run.superseded_by() == 0 &&
+        !run.is_dismissed())
       ids.insert(run.root().group());
     return true;
   };
@@ -125,7 +127,9 @@ Result<void> add_failed_pipelines(const store::Reader& reader, const store::JobS
     DK_ASSIGN(const auto pipeline, Pipeline::find(reader, pipeline_root(job.uid(), id)));
     if (!pipeline || is_running(pipeline->run()) || pipeline->run().is_manual()) continue;
     DK_ASSIGN(auto entry, undone_pipeline(*pipeline));
-    if (entry) entries->push_back(std::move(*entry));
+    // Only the step's present state says whether a user or its failure limit had disabled it.
+    if (entry && (entry->reason() != LedgerRow::DISABLED || id == job.pipelines().failed_run()))
+      entries->push_back(std::move(*entry));
   }
   return {};
 }
@@ -249,9 +253,16 @@ Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,
                                   }));
   }
   // The job shows only its latest failure. A user may have decided about the earlier ones.
-  DK_ASSIGN(const auto closures, reader.get(owed_closures_key(job.uid())));
-  DK_TRY(add_failed_runs(reader, job, !closures, &entries));
-  DK_TRY(add_failed_pipelines(reader, job, !closures, &entries));
+  DK_ASSIGN(const auto closures,
+            read_message<store::OwedClosures>(reader, owed_closures_key(job.uid())));
+  DK_TRY(add_failed_runs(reader, job, closures.list().empty(), &entries));
+  DK_TRY(add_failed_pipelines(reader, job, closures.list().empty(), &entries));
+  DK_ASSIGN(const auto notes, read_ledger_notes(reader, job.uid()));
+  std::erase_if(entries, [&](const OwedEntry& entry) {
+    const Instant last = Instant::from_unix_nanos(entry.last());
+    return was_closed(closures, entry.first(), entry.last()) ||
+           find_dismissal(notes, last, last) != nullptr;
+  });
   for (OwedEntry& entry : entries) {
     const Instant undone_at =
         std::max(Instant::from_unix_nanos(entry.first()), model::get_time(entry.changed_at()));

@@ -181,12 +181,21 @@ Result<Reply> list_owed_work(const Flags& flags) {
   return reply;
 }
 
-// Whether an error in reading the list was only that of a failover or a restart, or of an
-// ephemeral job that its success has deleted. The selection then no longer names its jobs.
-bool may_pass(const ApiClient& client, json::object* selection) {
-  const auto response = client.ask("GET", owed_list_path(*selection));
-  if (response && response->status == 404) return selection->erase("jobs") > 0;
+// Whether an error in reading the list was only that of a failover or a restart.
+bool may_pass(const ApiClient& client, const json::object& selection) {
+  const auto response = client.ask("GET", owed_list_path(selection));
   return is_server_away(response) || (response && ApiClient::is_success(*response));
+}
+
+// The success of an ephemeral job deletes it, so a wait must not name it. The plan still selects
+// the entries to wait for.
+json::object selection_to_await(const ApiClient& client, json::object selection) {
+  const auto is_ephemeral = [&client](const json::value& name) {
+    const auto job = object_from(client.call("GET", job_path(std::string(name.as_string()))));
+    return job && is_true(*job, "ephemeral");
+  };
+  if (std::ranges::any_of(array_in(selection, "jobs"), is_ephemeral)) selection.erase("jobs");
+  return selection;
 }
 
 // Only the beginning of a very long plan is known, so every entry then counts.
@@ -218,7 +227,7 @@ Result<int> await_owed_work(const ApiClient& client, json::object selection,
     const Duration asked_at = system_clock().steady();
     auto entries = fetch_owed(client, owed_list_path(selection) + "&consistent=true");
     if (!entries) {
-      if (system_clock().steady() > answered_at + kOwedOutageLimit || !may_pass(client, &selection))
+      if (system_clock().steady() > answered_at + kOwedOutageLimit || !may_pass(client, selection))
         return fail(entries.error());
       continue;
     }
@@ -273,6 +282,7 @@ Result<Reply> change_owed_work(const Flags& flags, const OwedVerb& verb) {
     print_line("and " + text_of(change, "more_entries") + " more");
   // What becomes owed from now on was not in the plan.
   if (change.contains("until")) request["until"] = change.at("until");
+  const json::object awaited = flags.is_on("wait") ? selection_to_await(client, request) : request;
   if (owed_number(change, "times") == 0) {
     print_line("Nothing to " + verb.infinitive + ".");
   } else if (flags.is_on("dry-run")) {
@@ -288,7 +298,7 @@ Result<Reply> change_owed_work(const Flags& flags, const OwedVerb& verb) {
   }
   change["dry_run"] = flags.is_on("dry-run");
   Reply reply = flags.is_on("wait") && !array_in(change, "entries").empty()
-                    ? after_waiting(change, await_owed_work(client, request, change))
+                    ? after_waiting(change, await_owed_work(client, awaited, change))
                     : Reply{.data = change};
   if (owed_number(change, "left_out") == 0) return reply;
   reply.notes.push_back(left_out_note(change));
