@@ -4,6 +4,7 @@ Needs to mount a small tmpfs: as root, else in a user namespace of its own. Wher
 ordinary container), ctest shows the test as skipped.
 """
 
+import contextlib
 import os
 import pathlib
 import shutil
@@ -218,8 +219,10 @@ class FullNode(ClusterTest):
 
         def is_named():
             # Log compaction frees space. What is left suffices for the store, but not for a log segment.
-            with ballast.open("ab") as file:
-                file.write(bytes(max(0, shutil.disk_usage(data).free - (6 << 20))))
+            with ballast.open("ab", buffering=0) as file:
+                size = file.tell()
+                with contextlib.suppress(OSError):  # The server may take the space after it was measured.
+                    os.posix_fallocate(file.fileno(), size, shutil.disk_usage(data).free - (6 << 20))
             return leader.call("POST", "/v1/jobs", job, timeout=30).status != 201 and "cannot_commit" in codes()
 
         eventually(is_named, "writes fail, and status says why", 60)
