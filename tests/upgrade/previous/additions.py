@@ -1,9 +1,10 @@
-"""Keeps new routes, commands and flags from failing the previous release's tests.
+"""Keeps new routes, job fields, commands and flags from failing the previous release's tests.
 
 Some tests ask the program for everything that it offers, and look up in a table what to expect of each item.
 released_tree.py copies this module to the release's test support, and applies it to those lists and tables.
 """
 
+import ast
 import pathlib
 import runpy
 from collections.abc import Callable
@@ -22,6 +23,16 @@ def with_new_routes(released: dict[str, str], current_table: str) -> dict[str, s
     for row, routes in runpy.run_path(current_table)["REST"].items():
         table.setdefault(row, []).extend(route for route in split(routes) if route not in known)
     return {row: ", ".join(routes) for row, routes in table.items() if routes}
+
+
+def with_new_fields(released: list[dict[str, Any]], current_test: str) -> list[dict[str, Any]]:
+    """Adds the fields that no released example has, as today's example of the same name has them."""
+    module = ast.parse(pathlib.Path(current_test).read_text())
+    current, = (ast.literal_eval(node.value) for node in module.body
+                if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == "EVERY_FIELD")
+    known = {field for job in released for field in job}
+    new = {job["name"]: {field: value for field, value in job.items() if field not in known} for job in current}
+    return [{**job, **new.get(job["name"], {})} for job in released]
 
 
 def only_released_pages(list_pages: ListPages, interface: str) -> ListPages:

@@ -14,6 +14,8 @@ import subprocess
 FILES_OF_THE_BUILD = ("docs/reference/job-file.schema.json", "packaging/dkron.yml")
 HEADING = re.compile(r"^#+ .*$", re.MULTILINE)
 SUPPORT = "tests/integration/support"
+TEST_OF_EVERY_FIELD = "tests/integration/jobs/test_job_files.py"
+MAIN = 'if __name__ == "__main__":'
 
 
 def find_previous_release(root: pathlib.Path) -> tuple[str, str]:
@@ -43,6 +45,9 @@ def adapt(root: pathlib.Path, version: str, tree: pathlib.Path) -> None:
             ("access_table.py", f"REST = additions.with_new_routes(REST, {str(table)!r})"),
             ("help_pages.py", f"help_pages = additions.only_released_pages(help_pages, {str(interface)!r})")):
         append(tree / SUPPORT / module, ["import additions", statement])
+    statement = f"EVERY_FIELD = additions.with_new_fields(EVERY_FIELD, {str(root / TEST_OF_EVERY_FIELD)!r})"
+    test = tree / TEST_OF_EVERY_FIELD
+    test.write_text(test.read_text().replace(MAIN, f"import additions\n{statement}\n{MAIN}"))
 
 
 def add_new_headings(current: pathlib.Path, released: pathlib.Path) -> None:

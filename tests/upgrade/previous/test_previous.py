@@ -174,6 +174,11 @@ class Additions(TemporaryTest):
         self.assertEqual(additions.with_new_routes({"..": "GET /a", "u.": "GET /b, GET /removed"}, str(current)),
                          {"..": "GET /a, GET /new", "u.": "GET /b, GET /removed", "ff": "PUT /new"})
 
+    def test_a_new_job_field_is_added_and_a_released_one_keeps_its_value(self):
+        current = self.write("test.py", 'OTHER = 1\nEVERY_FIELD = [{"name": "a", "old": 2, "moved": 2, "new": 2}]')
+        self.assertEqual(additions.with_new_fields([{"name": "a", "old": 1}, {"name": "b", "moved": 1}], str(current)),
+                         [{"name": "a", "old": 1, "new": 2}, {"name": "b", "moved": 1}])
+
     def test_new_commands_and_flags_are_left_out_of_the_help(self):
         interface = self.write("interface.txt", "command dkron\ncommand dkron job\nflag dkron --help bool\n"
                                                 "flag dkron job --all bool\n")
@@ -197,6 +202,7 @@ class Tree(TemporaryTest):
             self.write(f"root/{name}", "released")
         self.write("root/docs/guide.md", "# Guide\nreleased\n")
         self.write(f"root/{released_tree.SUPPORT}/access_table.py", "")
+        self.write(f"root/{released_tree.TEST_OF_EVERY_FIELD}", "")
         self.commit(root)
         for name in (*kept, *released_tree.FILES_OF_THE_BUILD):
             self.write(f"root/{name}", "current")
