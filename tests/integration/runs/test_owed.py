@@ -167,7 +167,8 @@ class Owed(ServerTest):
         self.wait_owed(1)
         self.assertIn("delete_after deletes the job", self.dkron("status"))
         self.assertIn("still owed 1 scheduled time", self.dkron("job", "delete", "load"))
-        eventually(lambda: "\ndkron_owed_times_deleted_total 1\n" in self.node.call("GET", "/metrics").text, "its count")
+        eventually(lambda: "\ndkron_owed_times_deleted_total 1\n" in self.node.call("GET", "/metrics").text,
+                   "its count")
 
     def test_a_filter_selects_among_the_owing_jobs(self):
         for name in ("load", "sync"):
@@ -223,7 +224,8 @@ class Owed(ServerTest):
     def test_times_after_the_failure_limit_stay_listed_when_a_calendar_drops_their_days(self):
         def open_days(first):
             days = [datetime.datetime.now(datetime.timezone.utc).date() + datetime.timedelta(n) for n in (first, 9)]
-            self.assertEqual(self.node.call("PUT", "/v1/calendars/days", {"dates": ["%s..%s" % tuple(days)]}).status, 200)
+            response = self.node.call("PUT", "/v1/calendars/days", {"dates": [f"{days[0]}..{days[1]}"]})
+            self.assertEqual(response.status, 200)
 
         open_days(0)
         self.work.fail("load")
@@ -331,7 +333,7 @@ class BeforeTheList(ServerTest):
         node.start()
 
         def advice():
-            return {entry["job"]: entry["next_step"] for entry in node.get("/v1/attention")["entries"] if "job" in entry}
+            return {one["job"]: one["next_step"] for one in node.get("/v1/attention")["entries"] if "job" in one}
 
         def dkron(line):
             result = run_dkron(*line.split(), "--api-addr", node.address, stdin="")

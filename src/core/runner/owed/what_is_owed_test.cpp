@@ -394,9 +394,9 @@ TEST_F(OwedAfterUpgrade, is_not_forestalled_by_a_new_entry) {
 }
 
 TEST_F(OwedAfterUpgrade, may_have_run_if_it_is_from_before_a_recovery) {
-  apply<store::RecordRecoveryCommand>(
-      state::Kind::RecordRecovery,
-      "recovery <epoch: 1 at <seconds: " + std::to_string(kStart + 11) + ">>");
+  const std::string later = std::to_string(leader_.clock.wall().unix_seconds() + 1);
+  apply<store::RecordRecoveryCommand>(state::Kind::RecordRecovery,
+                                      "recovery <epoch: 1 at <seconds: " + later + ">>");
   upgrade();
   EXPECT_EQ(owed(), "10+1 may_have_run");
 }
