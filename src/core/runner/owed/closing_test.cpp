@@ -271,6 +271,20 @@ TEST_F(ClosingOwed, a_time_that_is_running_or_queued_cannot_be_marked) {
   EXPECT_EQ(mark(20), ErrorCode::Conflict);
 }
 
+TEST_F(ClosingOwed, dismissing_the_latest_failed_pipeline_run_shows_the_one_before) {
+  each();
+  step("b", "a");
+  for (const int second : {10, 20}) {
+    pass_until(second);
+    end("a");
+    fail("b");
+  }
+  change_owed("action: DISMISS", 20, 20);
+  EXPECT_EQ(bench_.state("a").pipelines().failed_run(), pipeline(0).run().root().group());
+  change_owed("action: DISMISS");
+  EXPECT_EQ(attention(), "");
+}
+
 TEST_F(ClosingOwed, latest_ends_the_attention_for_all_of_its_pipeline_runs) {
   latest();
   step("b", "a");

@@ -6,6 +6,7 @@
 #include "core/state/history/run_index.h"
 #include "core/state/owed/rules.h"
 #include "core/state/pipelines/pipeline.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/run_outcome.h"
 #include "domain/model/rows.h"
@@ -65,13 +66,12 @@ Result<void> settle_pipeline(OwedList& list, std::int64_t id, OwedEnd end) {
     DK_ASSIGN(const auto row, pipeline->step(step));
     if (row.uid() != list.uid()) DK_TRY(settle_step(list.txn(), run, row));
   }
-  if (list.job().state.pipelines().failed_run() == id) {
-    list.edit_state().mutable_pipelines()->clear_failed_run();
-    list.edit_state().mutable_pipelines()->clear_failed_step();
+  if (end == OwedEnd::Dismissed) {
+    pipeline->run().set_is_dismissed(true);
+    DK_TRY(pipeline->write(list.txn().batch()));
   }
-  if (end != OwedEnd::Dismissed) return {};
-  pipeline->run().set_is_dismissed(true);
-  return pipeline->write(list.txn().batch());
+  if (list.job().state.pipelines().failed_run() != id) return {};
+  return find_failed_run(list.reader(), list.uid(), list.edit_state().mutable_pipelines());
 }
 
 // An entry that counts its times names at most the last of their pipeline runs.

@@ -27,30 +27,26 @@ void count_active(Txn& txn, bool is_active, PipelineRun* run, store::JobState::P
   txn.batch().put(active_run_key(run->root()), std::string(1, static_cast<char>(kind_of(*run))));
 }
 
+bool awaits_attention(const PipelineRun& run) {
+  return !run.failed_step().empty() && run.superseded_by() == 0 && !run.is_dismissed();
+}
+
+void show_failed_run(const PipelineRun& run, store::JobState::Pipelines* counts) {
+  counts->set_failed_run(run.root().group());
+  counts->set_failed_step(run.failed_step());
+}
+
 // A failed run needs attention until it, or a later regular run, succeeds.
 Result<void> update_attention(Txn& txn, const PipelineRun& run,
                               store::JobState::Pipelines* counts) {
-  const auto needs_attention = [](const PipelineRun& one) {
-    return !one.failed_step().empty() && one.superseded_by() == 0 && !one.is_dismissed();
-  };
-  const auto show = [counts](const PipelineRun& one) {
-    counts->set_failed_run(one.root().group());
-    counts->set_failed_step(one.failed_step());
-  };
   const std::int64_t shown = counts->failed_run();
   if (run.root().group() < shown) return {};
-  if (needs_attention(run)) {
-    show(run);
+  if (awaits_attention(run)) {
+    show_failed_run(run, counts);
     return {};
   }
   if (shown == 0 || (shown != run.root().group() && !has_succeeded(run))) return {};
-  show({});
-  return scan_prefix<PipelineRun>(
-      txn.batch(), pipelines_of(run.root().uid()), [&](std::string_view, const PipelineRun& kept) {
-        if (needs_attention(kept)) show(kept);
-        if (!kept.is_backfill() && kept.graph_id() != 0 && has_succeeded(kept)) show({});
-        return true;
-      });
+  return find_failed_run(txn.batch(), run.root().uid(), counts);
 }
 
 // The time counts as run once its root has. What is left of it then belongs to a resume.
@@ -94,6 +90,18 @@ Result<void> record_left_out_steps(Txn& txn, Pipeline* pipeline) {
 }
 
 }  // namespace
+
+Result<void> find_failed_run(const store::Reader& reader, std::uint64_t uid,
+                             store::JobState::Pipelines* counts) {
+  show_failed_run({}, counts);
+  return scan_prefix<PipelineRun>(
+      reader, pipelines_of(uid), [counts](std::string_view, const PipelineRun& kept) {
+        if (awaits_attention(kept)) show_failed_run(kept, counts);
+        if (!kept.is_backfill() && kept.graph_id() != 0 && has_succeeded(kept))
+          show_failed_run({}, counts);
+        return true;
+      });
+}
 
 Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now) {
   PipelineRun& run = pipeline->run();

@@ -74,6 +74,9 @@ Result<void> block_below_missed_time(Txn& txn, std::uint64_t uid, const std::str
                                      const store::LedgerRow& row);
 
 // apply_finish.cpp
+// Sets the run for which the root needs attention, when the one that it has shown no longer does.
+Result<void> find_failed_run(const store::Reader& reader, std::uint64_t uid,
+                             store::JobState::Pipelines* counts);
 // Stores an advanced run, with what follows for its root if it has begun or finished.
 Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now);
 
