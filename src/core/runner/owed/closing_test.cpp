@@ -218,6 +218,22 @@ TEST_F(ClosingOwed, a_mark_starts_the_steps_once_and_within_max_active_runs) {
   EXPECT_EQ(owed(), "20+1 missed");
 }
 
+TEST_F(ClosingOwed, a_mark_that_restarts_a_finally_step_repeats_the_one_below_it) {
+  each();
+  step("b", "a");
+  step("p", "b", "on_parent: 'failure'");
+  step("t", "p", "on_parent: 'finally'");
+  step("u", "t", "on_parent: 'finally'");
+  hold("b");
+  pass_until(10);
+  end("a");
+  fail("t");
+  end("u");
+  resume_run("marked_step: 'b'");
+  end("t");
+  EXPECT_EQ(started(), "atutu");
+}
+
 TEST_F(ClosingOwed, a_mark_of_a_step_is_recorded) {
   each();
   step("b", "a");

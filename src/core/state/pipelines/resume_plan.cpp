@@ -14,6 +14,8 @@
 namespace dkron::state {
 namespace {
 
+constexpr ClusterVersion kRepeatedCleanupVersion = 11;
+
 // Empty unless a backfill or a restart has taken the run's scheduled time without a pipeline run.
 Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipeline& pipeline,
                                       bool names_step) {
@@ -225,6 +227,11 @@ class StepReopener {
           "--include-may-have-run";
     }
     if (is_stopped) return {};
+    // A failed cleanup step starts again after a mark, so those below it run again too.
+    if (graph_.is_finally(id) && is_unsuccessful(pipeline_.phase(id))) {
+      DK_ASSIGN(const auto cluster, read_cluster(reader_));
+      marks_[id].follows_start |= cluster_version_of(cluster) >= kRepeatedCleanupVersion;
+    }
     plan_.following.push_back(graph_[id].job());
     return wait_again(id, &pipeline_);
   }
