@@ -67,6 +67,18 @@ class PipelineFixture : public RulesFixture {
     for (const std::string& job : plan(request, number).jobs) text += " jobs: '" + job + "'";
     apply<store::ResumePipelineCommand>(state::Kind::ResumePipeline, text);
   }
+  ErrorCode replay_first(const std::string& name) {
+    const auto rows = state::list_messages<store::Execution>(
+        bench_.store.reader(), store::keys::executions_of(bench_.state(name).uid()));
+    store::ManualRunCommand command;
+    command.set_name(name);
+    command.add_targets("n1");
+    command.set_group(groups_.next());
+    command.set_repeats(model::to_execution(rows->at(0), {}).id());
+    const ErrorCode code = bench_.apply(state::Kind::ManualRun, command).code;
+    settle();
+    return code;
+  }
   void cancel_run(std::size_t number = 0) {
     apply<store::CancelPipelineCommand>(state::Kind::CancelPipeline, root_text(number));
   }

@@ -23,18 +23,6 @@ class PipelineSteps : public testing_support::PipelineFixture {
     return "success: true values <key: '" + name + "' value: '" + value + "'>";
   }
   model::Values last_values() const { return leader_.nodes.dispatched.back().pipeline->values; }
-  ErrorCode replay_first(const std::string& name) {
-    const auto rows = state::list_messages<store::Execution>(
-        bench_.store.reader(), store::keys::executions_of(bench_.state(name).uid()));
-    store::ManualRunCommand command;
-    command.set_name(name);
-    command.add_targets("n1");
-    command.set_group(groups_.next());
-    command.set_repeats(model::to_execution(rows->at(0), {}).id());
-    const ErrorCode code = bench_.apply(state::Kind::ManualRun, command).code;
-    settle();
-    return code;
-  }
 };
 
 TEST_F(PipelineSteps, a_resume_repeats_no_step_that_succeeded) {

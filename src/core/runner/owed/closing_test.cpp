@@ -78,6 +78,55 @@ TEST_F(ClosingOwed, an_owed_pipeline_run_keeps_its_values_beyond_the_retention) 
   EXPECT_EQ(owed(), "");
 }
 
+class ReplayingOwed : public testing_support::OwedFixture {
+ protected:
+  ReplayingOwed() {
+    each();
+    step("b", "a");
+  }
+};
+
+TEST_F(ReplayingOwed, a_request_waits_for_the_replay_and_then_runs_only_the_other_branch) {
+  step("c", "b");
+  step("d", "a");
+  pass_until(10);
+  end("ab");
+  fail("c");
+  fail("d");
+  replay_first("b");
+  finish_owed();
+  EXPECT_EQ(started(), "abdcb");
+  end("bc");
+  pass_second();
+  end("d");
+  EXPECT_EQ(started(), "abdcbcd");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ReplayingOwed, the_handler_of_a_failure_that_was_made_up_for_is_not_owed) {
+  step("c", "b");
+  step("d", "c", "on_parent: 'failure'");
+  pass_until(10);
+  end("ab");
+  fail("c");
+  fail("d");
+  replay_first("b");
+  end("bc");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ReplayingOwed, a_run_from_before_the_replay_does_not_stand_for_its_step) {
+  step("c", "b", "concurrency: 'forbid'");
+  pass_until(10);
+  end("ab");
+  fail("c");
+  resume_run();
+  replay_first("b");
+  end("bc");
+  EXPECT_EQ(owed(), "");
+  EXPECT_EQ(bench_.state("b").pipelines().failed_step(), "c");
+}
+
 class ResumingOwed : public testing_support::OwedFixture {
  protected:
   void expect_next_time_to_wait(const std::string& next_ends) {

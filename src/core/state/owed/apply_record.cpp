@@ -71,6 +71,14 @@ Result<bool> is_bad_time(const OwedList& list, const OwedEntry& entry) {
   return !is_outdated;
 }
 
+// A request to finish the earlier entry applies to the one that takes its place.
+void keep_request(const OwedEntry& earlier, OwedEntry* entry) {
+  if (earlier.progress() != OwedEntry::REQUESTED || needs_consent(*entry)) return;
+  entry->set_progress(OwedEntry::REQUESTED);
+  entry->set_requested_by(earlier.requested_by());
+  *entry->mutable_requested_at() = earlier.requested_at();
+}
+
 Result<void> add_to_latest(OwedList& list, const OwedEntry& entry) {
   DK_ASSIGN(const auto earlier, find_owed_from(list.reader(), list.uid(), OwedEntry::LATEST));
   const bool is_newest = !earlier || entry.last() > earlier->last();
@@ -84,11 +92,7 @@ Result<void> add_to_latest(OwedList& list, const OwedEntry& entry) {
   latest.set_first(std::min(entry.first(), earlier->first()));
   latest.set_count(entry.count() + earlier->count());
   latest.set_count_is_minimum(entry.count_is_minimum() || earlier->count_is_minimum());
-  if (is_newest && earlier->progress() == OwedEntry::REQUESTED && !needs_consent(entry)) {
-    latest.set_progress(OwedEntry::REQUESTED);
-    latest.set_requested_by(earlier->requested_by());
-    *latest.mutable_requested_at() = earlier->requested_at();
-  }
+  if (is_newest) keep_request(*earlier, &latest);
   return list.put(latest);
 }
 
@@ -111,6 +115,7 @@ OwedEntry updated_entry(const OwedEntry& earlier, OwedEntry entry, OwedSource so
   entry.set_is_root_only(earlier.is_root_only() && entry.pipeline_run() == 0);
   if (earlier.has_root_success() && entry.run() == 0)
     *entry.mutable_root_success() = earlier.root_success();
+  if (is_correction) keep_request(earlier, &entry);
   if (source == OwedSource::Manual) {
     entry.clear_inputs();
     if (earlier.has_inputs()) *entry.mutable_inputs() = earlier.inputs();

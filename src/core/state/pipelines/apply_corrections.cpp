@@ -1,7 +1,10 @@
-// What the real result of a lost attempt changes in a pipeline, when its run has already ended.
+// What changes the outcome of a step that has already ended: the real result of a lost attempt, or
+// a success for the same time in another pipeline run.
 #include <algorithm>
 #include <utility>
+#include <vector>
 
+#include "core/state/definitions/job_rows.h"
 #include "core/state/features.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/version9/rules.h"
@@ -12,6 +15,8 @@
 
 namespace dkron::state {
 namespace {
+
+constexpr ClusterVersion kSharedSuccessVersion = 11;
 
 // The run was recorded as failed because an attempt was lost, and has now turned out to be a
 // success.
@@ -64,7 +69,88 @@ Result<void> take_late_result(Txn& txn, const store::Execution& lost,
   return save_and_advance(txn, &*pipeline, model::get_time(result.now()), id);
 }
 
+// The other pipeline runs for the time of a step's run. None if several scheduled roots have that
+// time, because the work of one is not that of another.
+Result<std::vector<store::PipelineRun>> find_other_pipelines(Txn& txn, const EndedRun& ended) {
+  const Instant time = model::get_time(ended.run.step().scheduled_at());
+  DK_ASSIGN(const auto above, with_ancestors(txn.batch(), model::parents_of(ended.definition)));
+  std::vector<store::PipelineRun> others;
+  std::size_t scheduled_roots = 0;
+  for (const std::string& name : above) {
+    DK_ASSIGN(const auto job, find_job_rows(txn.batch(), name));
+    DK_ASSIGN(auto run, find_pipeline_at(txn.batch(), job ? job->state.uid() : 0, time));
+    if (!job || !run) continue;
+    if (model::parents_of(job->definition).empty()) ++scheduled_roots;
+    if (run->root().group() != root_of(ended.run).group()) others.push_back(std::move(*run));
+  }
+  if (scheduled_roots > 1) others.clear();
+  return others;
+}
+
+// Whether a success of the step in run `group` is all that this pipeline run lacks of it.
+Result<bool> can_take_success(const Pipeline& pipeline, StepId id, std::int64_t group) {
+  const PipelineGraph& graph = pipeline.graph();
+  // The steps below a replaced one have been judged as not needed.
+  if (!is_unsuccessful(pipeline.phase(id)) || pipeline.phase(id) == StepPhase::Replaced ||
+      graph.is_repeating(id))
+    return false;
+  // Such a child follows that success in the other pipeline run.
+  if (std::ranges::any_of(graph.children(id), [&](StepId child) {
+        return graph.is_repeating(child) && !pipeline.has(child, StepFlag::Done);
+      }))
+    return false;
+  // It must have been able to use what the steps above it have produced.
+  for (const StepId parent : graph[id].parents()) {
+    DK_ASSIGN(const auto above, pipeline.step(parent));
+    if (above.group() > group) return false;
+  }
+  DK_ASSIGN(const auto verdict, pipeline.judge(id));
+  return verdict.phase == StepPhase::Triggered;
+}
+
+// No resume would start an unsuccessful handler of a failure that has been made up for.
+Result<void> drop_needless_steps(Txn& txn, StepId above, Pipeline* pipeline) {
+  for (StepId id = above + 1; id < pipeline->graph().size(); ++id) {
+    if (!is_unsuccessful(pipeline->phase(id))) continue;
+    DK_ASSIGN(const auto verdict, pipeline->judge(id));
+    if (verdict.phase != StepPhase::NotNeeded) continue;
+    DK_TRY(pipeline->put(id, verdict));
+    DK_TRY(show_blocked(txn, pipeline->run(), pipeline->graph()[id].job(), ""));
+  }
+  return {};
+}
+
+Result<void> take_success(Txn& txn, const store::PipelineRun& other, const EndedRun& ended) {
+  DK_ASSIGN(auto pipeline, Pipeline::read(txn.batch(), other));
+  const auto id = pipeline.graph().find(ended.state.name());
+  if (!id) return {};
+  DK_ASSIGN(const bool is_enough, can_take_success(pipeline, *id, ended.run.group()));
+  if (!is_enough) return {};
+  store::PipelineStep step;
+  step.set_job(ended.state.name());
+  step.set_uid(ended.state.uid());
+  step.set_outcome(store::RunSummary::SUCCESS);
+  step.set_succeeded_runs(1);
+  step.set_group(ended.run.group());
+  step.set_deciding_group(ended.run.group());
+  model::set_time(step.mutable_finished_at(), ended.end);
+  *step.mutable_values() = ended.run.step().produced();
+  DK_TRY(pipeline.put(*id, std::move(step)));
+  DK_TRY(drop_needless_steps(txn, *id, &pipeline));
+  return save_and_advance(txn, &pipeline, ended.end, id);
+}
+
 }  // namespace
+
+Result<void> share_success(Txn& txn, const EndedRun& ended) {
+  const store::OpenGroup& run = ended.run;
+  if (!run.step().has_scheduled_at() || outcome_of(run) != store::RunSummary::SUCCESS) return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kSharedSuccessVersion) return {};
+  DK_ASSIGN(const auto others, find_other_pipelines(txn, ended));
+  for (const store::PipelineRun& other : others) DK_TRY(take_success(txn, other, ended));
+  return {};
+}
 
 Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
                               const store::DoneCommand& result, const store::Execution& row) {

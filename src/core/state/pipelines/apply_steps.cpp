@@ -204,6 +204,9 @@ Result<void> end_step(Txn& txn, const EndedRun& ended) {
   if (!is_current || !run.has_step()) return version9::end_step(txn, ended);
   DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root_of(run)));
   const auto id = pipeline ? pipeline->graph().find(ended.state.name()) : std::nullopt;
+  // A regular run is the first of its time, and reads nothing for this.
+  if (!id || pipeline->run().is_manual() || pipeline->run().revision() > 0 || run.finishes_owed())
+    DK_TRY(share_success(txn, ended));
   if (!id) return {};
   store::PipelineStep end;
   end.set_group(run.group());

@@ -50,6 +50,9 @@ Result<void> end_deleted_steps(Txn& txn, const store::JobState& state);
 // The real result of a lost attempt has arrived after its run ended. No children follow.
 Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
                               const store::DoneCommand& result, const store::Execution& row);
+// A replay of a step that has succeeded begins a second pipeline run for its scheduled time. A
+// success in one of them then counts in the other, so that no repair repeats it.
+Result<void> share_success(Txn& txn, const EndedRun& ended);
 
 // apply_advance.cpp
 // Stores the run, and has it advanced below `changed`, or else as a whole. `ended` is the run of
