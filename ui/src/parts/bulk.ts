@@ -33,6 +33,7 @@ export async function namesOf(search: string): Promise<string[]> {
 export interface Plan {
   count: number;
   sample: string[];
+  warning?: string;
   run(onProgress: (done: number) => void, signal: AbortSignal): Promise<{ text: string; isError: boolean }>;
 }
 
@@ -83,15 +84,15 @@ export const planByName = (action: BulkAction, names: string[]): Plan => ({
 
 /** The server selects the jobs, and refuses if their number has changed since the dry run. */
 export async function planByFilter(action: BulkAction, search: string): Promise<Plan> {
-  const send = async (rest: string) =>
-    (await change<Schemas['BulkResult']>('POST', `v1/bulk/jobs/${action}?${search || 'all=true'}&${rest}`))
-      .value;
-  const { matched: count, sample } = await send('dry_run=true');
+  const send = (rest: string) =>
+    change<Schemas['BulkResult']>('POST', `v1/bulk/jobs/${action}?${search || 'all=true'}&${rest}`);
+  const { value, warning } = await send('dry_run=true');
+  const { matched: count, sample } = value;
   const run: Plan['run'] = async (onProgress, signal) => {
     const tally = new Tally();
     try {
       for (let rest = `expect=${count}`; rest && !tally.stopped && !signal.aborted;) {
-        const part = await send(rest);
+        const { value: part } = await send(rest);
         tally.succeeded += part.succeeded;
         tally.unchanged += part.unchanged;
         tally.failures.push(...part.errors.map(({ job, error }) => `${job} (${error})`));
@@ -105,5 +106,5 @@ export async function planByFilter(action: BulkAction, search: string): Promise<
     }
     return tally.summary(action, count);
   };
-  return { count, sample, run };
+  return { count, sample, warning, run };
 }

@@ -6,6 +6,7 @@
 #include "core/state/deadlines/deadline_rows.h"
 #include "core/state/history/run_index.h"
 #include "core/state/machine.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/finish_by.h"
 #include "domain/model/rows.h"
@@ -97,6 +98,7 @@ class DeadlineReviewer {
       if (is_valid(deadline)) DK_TRY(review(deadline));
     }
     DK_TRY(open_due_times());
+    DK_TRY(drop_dismissed_miss());
     if (last_) review_.views.insert(review_.views.begin(), *last_);
     review_.has_open = !row_.open().empty();
     if (row_.SerializeAsString() != before ||
@@ -181,7 +183,7 @@ class DeadlineReviewer {
     return add_forecast(*forecast, now_, view);
   }
 
-  // A missed deadline needs attention until the work is done.
+  // A missed deadline needs attention until the work is done or dismissed.
   Result<void> review_last() {
     if (!is_valid(row_.last())) row_.clear_last();
     if (!row_.has_last()) return {};
@@ -192,6 +194,17 @@ class DeadlineReviewer {
         state::is_last_unfinished(row_) && view.finished_at == view.finish_by;
     if (is_marked_late) set_finished(now_, &view);
     decide(row_.last(), view);
+    return {};
+  }
+
+  Result<void> drop_dismissed_miss() {
+    if (!state::is_last_unfinished(row_)) return {};
+    DK_ASSIGN(const bool is_dismissed,
+              state::was_dismissed(forecaster_.reader(), row_.last().root_uid(),
+                                   row_.last().scheduled_at()));
+    if (!is_dismissed) return {};
+    row_.clear_last();
+    last_.reset();
     return {};
   }
 

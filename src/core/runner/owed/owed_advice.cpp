@@ -143,9 +143,8 @@ Result<OwedAdvice> advise_on_owed(const store::Reader& reader, const state::Foun
   DK_ASSIGN(auto obstacle, find_run_in_the_way(reader, job.state, entry, waits || is_running, now));
   if (obstacle) return std::move(*obstacle);
   if (is_running)
-    return OwedAdvice{
-        .action = AdvisedAction::Wait,
-        .detail = "it is running. If it hangs, end it with `dkron job cancel JOB RUN`"};
+    return OwedAdvice{.action = AdvisedAction::Wait,
+                      .detail = "it is in progress; see `dkron runs --outcome running,waiting`"};
   DK_ASSIGN(const auto pool, state::find_pool(reader, job.definition.pool()));
   if (plan.action == PlannedAction::Launch && pool && pool->has_pause())
     return OwedAdvice{AdvisedAction::ResumePool, pool->name()};

@@ -107,11 +107,7 @@ Result<void> plan_listing(const store::Reader& reader, const TimeZone& zone, Owe
 // All times of a request share one max_wait, which a long repair of the needed job would use up.
 Result<bool> is_need_coming(const store::Reader& reader, const store::NeedStatus& need) {
   if (state::may_still_succeed(need)) return true;
-  DK_ASSIGN(const auto root,
-            state::find_job_rows(reader, need.root().empty() ? need.need().job() : need.root()));
-  if (!root || !need.has_time()) return false;
-  DK_ASSIGN(const auto entry, state::find_owed_time(reader, root->state.uid(),
-                                                    model::get_time(need.time()).unix_nanos()));
+  DK_ASSIGN(const auto entry, state::find_owed_need(reader, need));
   return entry && entry->progress() != OwedEntry::IDLE;
 }
 

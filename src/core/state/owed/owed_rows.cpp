@@ -5,6 +5,7 @@
 
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
 
 namespace dkron::state {
 
@@ -20,6 +21,17 @@ bool was_closed(const store::OwedClosures& closures, std::int64_t first, std::in
   return std::ranges::any_of(closures.list(), [first, last](const auto& closure) {
     return closure.first() <= last && first <= closure.last();
   });
+}
+
+Result<bool> was_dismissed(const store::Reader& reader, std::uint64_t uid, std::int64_t time) {
+  DK_ASSIGN(const auto closures, read_message<store::OwedClosures>(reader, owed_closures_key(uid)));
+  if (std::ranges::none_of(closures.list(), [time](const auto& closure) {
+        return !closure.is_mark() && closure.first() <= time && time <= closure.last();
+      }))
+    return false;
+  // A dismissal by cause can leave times within its period.
+  DK_ASSIGN(const auto entry, find_owed_around(reader, uid, time));
+  return !entry.has_value();
 }
 
 std::string owed_position(OwedEntry::Kind kind, std::int64_t last) {
@@ -147,6 +159,15 @@ Result<std::optional<OwedEntry>> find_owed_around(const store::Reader& reader, s
     if (entry && entry->first() <= time) return entry;
   }
   return std::nullopt;
+}
+
+Result<std::optional<OwedEntry>> find_owed_need(const store::Reader& reader,
+                                                const store::NeedStatus& need) {
+  if (!need.has_time()) return std::nullopt;
+  DK_ASSIGN(const auto root,
+            find_job_rows(reader, need.root().empty() ? need.need().job() : need.root()));
+  if (!root) return std::nullopt;
+  return find_owed_around(reader, root->state.uid(), model::get_time(need.time()).unix_nanos());
 }
 
 Result<std::optional<OwedEntry>> find_requested(const store::Reader& reader,

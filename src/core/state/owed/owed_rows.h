@@ -65,11 +65,16 @@ Result<std::optional<OwedEntry>> find_owed_time(const store::Reader& reader, std
 // The same, or any entry whose range includes the time without listing it.
 Result<std::optional<OwedEntry>> find_owed_around(const store::Reader& reader, std::uint64_t uid,
                                                   std::int64_t time);
+// The same for the time that a need waits for.
+Result<std::optional<OwedEntry>> find_owed_need(const store::Reader& reader,
+                                                const store::NeedStatus& need);
 // The first one that a user has asked to finish.
 Result<std::optional<OwedEntry>> find_requested(const store::Reader& reader,
                                                 const store::JobState& job);
 std::string owed_closures_key(std::uint64_t uid);
 // Whether a user has marked or dismissed any time of that period.
 bool was_closed(const store::OwedClosures& closures, std::int64_t first, std::int64_t last);
+// Whether a user has given up that time of the job, and it has not become owed again.
+Result<bool> was_dismissed(const store::Reader& reader, std::uint64_t uid, std::int64_t time);
 
 }  // namespace dkron::state

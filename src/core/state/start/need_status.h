@@ -38,7 +38,7 @@ std::string describe_need(const store::NeedStatus& status);
 std::string advise_on_need(const store::NeedStatus& status);
 // Completes "It was skipped ...". A max_wait of 0 means that too many times were already waiting.
 std::string describe_skip_for_need(const store::NeedStatus& status, const std::string& job,
-                                   Instant time);
+                                   Instant time, const std::string& advice);
 Alert unmet_need_alert(const store::JobState& job, const store::NeedStatus& status, Instant time,
                        Instant now);
 

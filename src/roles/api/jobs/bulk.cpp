@@ -12,6 +12,7 @@
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
 #include "roles/api/jobs/bulk_selection.h"
+#include "roles/api/jobs/deletion_warning.h"
 #include "roles/api/jobs/load_wait.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/pipelines/step_starts.h"
@@ -72,6 +73,7 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
     const auto done = [self = shared_from_this(), &job](const auto& result) {
       self->services_.loop.post(
           [self, &job, outcome = result ? Result<void>() : fail(result.error())] {
+            if (outcome) self->deleted_times_ += job.owed_times;
             self->record(job.name, outcome);
             self->advance();
           });
@@ -123,6 +125,8 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
     if (action_ == BulkAction::Run && std::ranges::any_of(selection_.first, is_step))
       add_warning_header(exchange_, {"some of these jobs are steps of a pipeline, and a manual run "
                                      "gets no values from the steps above it"});
+    const std::uint64_t owed = is_dry_run_ ? selection_.owed_times : deleted_times_;
+    add_warning_header(exchange_, deletion_warnings("this selection", owed, is_dry_run_));
     const std::size_t remaining = is_dry_run_ ? 0 : selection_.matched - submitted_;
     auto json = JsonWriter::object();
     json.field("dry_run", is_dry_run_).field("matched", selection_.matched);
@@ -148,6 +152,7 @@ class BulkChange : public std::enable_shared_from_this<BulkChange> {
   const Duration deadline_;
   std::size_t submitted_ = 0, pending_ = 0;
   std::size_t succeeded_ = 0, unchanged_ = 0, failed_ = 0, unknown_ = 0;
+  std::uint64_t deleted_times_ = 0;  // That were owed.
   JsonWriter errors_ = JsonWriter::array();
   std::string stopped_;
 };

@@ -67,7 +67,7 @@ Result<BulkJob> read_bulk_cursor(std::string_view text) {
 }  // namespace
 
 Result<BulkSelection> select_bulk_jobs(const Services& services, const Exchange& exchange,
-                                       auth::Capability capability, bool children_first) {
+                                       auth::Capability capability, bool is_deletion) {
   DK_TRY(check_bulk_request(exchange, services.store.reader()));
   DK_ASSIGN(const BulkJob after, read_bulk_cursor(exchange.query("cursor")));
   const auto expected = whole_number(exchange.query("expect"));
@@ -84,8 +84,9 @@ Result<BulkSelection> select_bulk_jobs(const Services& services, const Exchange&
   for (state::JobRef& ref : page.jobs) {
     if (!reads_all && !exchange.grant().allows(auth::Capability::Read, ref.name)) continue;
     BulkJob job{0, std::move(ref.name), ref.uid};
-    if (children_first && services.index.find(job.uid, &summary) &&
-        (summary.has_parent || has_needs)) {
+    const bool is_deleted = is_deletion && services.index.find(job.uid, &summary);
+    if (is_deleted) job.owed_times = summary.owed.total();
+    if (is_deleted && (summary.has_parent || has_needs)) {
       DK_ASSIGN(job.depth, find_job_depth(reader, job.name, &depths));
     }
     if (is_handled_before(after, job)) jobs.push_back(std::move(job));
@@ -97,6 +98,7 @@ Result<BulkSelection> select_bulk_jobs(const Services& services, const Exchange&
   }
   BulkSelection selection{jobs.size(), std::vector<BulkJob>(std::min(jobs.size(), kBulkJobsLimit))};
   std::ranges::partial_sort_copy(jobs, selection.first, is_handled_before);
+  for (const BulkJob& job : jobs) selection.owed_times += job.owed_times;
   return selection;
 }
 

@@ -5,11 +5,13 @@
 #include "coordination/cluster/version_gate.h"
 #include "core/state/calendars/calendars.h"
 #include "core/state/command_table.h"
+#include "core/state/definitions/job_rows.h"
 #include "core/state/pools/pools.h"
 #include "domain/model/jobs/job_size.h"
 #include "extensions/executor/file_settings.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
+#include "roles/api/jobs/deletion_warning.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -34,7 +36,14 @@ Reply try_delete_job(const Services& services, const ExchangePtr& exchange) {
   const std::string& name = exchange->parameter(0);
   DK_TRY(authorize_as(exchange, {auth::on_job(auth::Capability::Write), bit(auth::Verb::Delete),
                                  "/v1/jobs/" + auth::as_one_segment(name), name}));
-  return answer_dry_run(services, {}, {});
+  return on_worker(services, exchange, [&services, name](const ExchangePtr& e) -> Reply {
+    DK_ASSIGN(const auto job, state::find_job_rows(services.store.reader(), name));
+    state::JobSummary summary;
+    if (job) services.index.find(job->state.uid(), &summary);
+    return on_loop(services, e, [&services, owed = summary.owed.total()] {
+      return answer_dry_run(services, {}, deletion_warnings("it", owed, true));
+    });
+  });
 }
 
 Reply try_set_calendar(const Services& services, const ExchangePtr& exchange) {

@@ -11,6 +11,7 @@
 #include "lib/base/log.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
+#include "roles/api/jobs/deletion_warning.h"
 #include "roles/api/jobs/dry_run.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/jobs/routes.h"
@@ -204,14 +205,6 @@ Reply get_job(const Services& services, const ExchangePtr& exchange) {
   return response;
 }
 
-void warn_of_deleted_work(const ExchangePtr& exchange, const std::string& job,
-                          std::uint64_t owed_times) {
-  if (owed_times == 0) return;
-  add_warning_header(exchange, {"job " + job + " still owed " + std::to_string(owed_times) +
-                                (owed_times == 1 ? " scheduled time" : " scheduled times") +
-                                ", which will never be finished"});
-}
-
 Reply delete_job(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto options, read_write_options(*exchange));
   return on_worker(services, exchange, [&services, options](const ExchangePtr& e) {
@@ -222,7 +215,7 @@ Reply delete_job(const Services& services, const ExchangePtr& exchange) {
     const std::uint64_t owed = summary.owed.total();
     return on_loop(services, e, [&services, e, options, owed, job = std::move(*job)] {
       return submit_write(services, e, state::DeleteJob{job.name, options}, [e, job, owed] {
-        warn_of_deleted_work(e, job.name, owed);
+        add_warning_header(e, deletion_warnings("job " + job.name, owed, false));
         return answer_stored(e, 200, job);
       });
     });
@@ -276,7 +269,9 @@ Reply submit_run(const Services& services, const ExchangePtr& exchange,
 
 Reply start_run(const Services& services, const ExchangePtr& exchange,
                 const state::RunJob& request) {
-  if (!has_parent(services.index, request.name)) return submit_run(services, exchange, request, 0);
+  const bool needs_review = has_parent(services.index, request.name) ||
+                            (request.repeats.empty() && owes_work(services.index, request.name));
+  if (!needs_review) return submit_run(services, exchange, request, 0);
   return compute(
       services, exchange, true,
       [&services, exchange, request] {

@@ -4,6 +4,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/definitions/job_rows.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/replay_check.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/typed_rows.h"
@@ -82,6 +83,11 @@ bool has_parent(const state::JobIndex& index, const std::string& job) {
   return index.find(job, &ref) && index.find(ref.uid, &summary) && summary.has_parent;
 }
 
+bool owes_work(const state::JobIndex& index, const std::string& job) {
+  state::JobRef ref;
+  return index.find(job, &ref) && index.flags_of(ref.uid).owes;
+}
+
 Result<StepStart> review_step_start(const store::Reader& reader, const auth::Principal& caller,
                                     const std::string& job, const std::string& repeats,
                                     Instant now) {
@@ -106,6 +112,10 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
              ? "a manual run gets no values from the steps above it"
              : "this replay gets no values, because none are known for that execution") +
         advice);
+  } else if (!is_step && repeats.empty()) {
+    if (found->state.has_owed() && state::must_each_succeed(found->definition))
+      start.warnings.push_back("a manual run does not finish the scheduled times that job " + job +
+                               " owes; `dkron owed finish " + job + "` does");
   } else if (start.continued_run == 0 && !found->state.dependent_jobs().empty()) {
     start.warnings.push_back("the jobs below " + job + " run again too, in a new pipeline run");
   }

@@ -19,6 +19,7 @@ Result<std::string> read_named_step(const Exchange& exchange, const JsonFields& 
                                     const std::string& field);
 
 bool has_parent(const state::JobIndex& index, const std::string& job);
+bool owes_work(const state::JobIndex& index, const std::string& job);
 
 struct StepStart {
   std::vector<std::string> warnings{};

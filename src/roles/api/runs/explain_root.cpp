@@ -12,6 +12,7 @@
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 #include "roles/api/runs/explain_entry.h"
+#include "roles/api/runs/explain_start.h"
 
 namespace dkron::api {
 namespace {
@@ -85,7 +86,8 @@ Result<std::vector<UnstartedRoot>> find_unstarted_roots(const store::Reader& rea
     if (auth::may(caller, auth::Capability::Read, name)) {
       hide_blocker(caller, &entry->row);
       text.append(name).append(", which was due at ").append(format_rfc3339(time));
-      text.append(". That job").append(explain_entry(*entry, root, time, launching), 2);
+      DK_ASSIGN(const auto advice, read_need_advice(reader, entry->row.need()));
+      text.append(". That job").append(explain_entry(*entry, root, time, launching, advice), 2);
     } else {
       text += "a job that you may not read.";
     }

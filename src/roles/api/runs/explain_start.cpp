@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/state/needs/judge.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/start/policy.h"
 #include "lib/base/try.h"
 #include "roles/api/runs/explain_entry.h"
@@ -23,6 +24,20 @@ Result<std::string> explain_coming_skip(const store::Reader& reader, std::uint64
   return " As things stand, it will not run, because " + std::string(verdict.cause) + ".";
 }
 
+Result<std::string> read_need_advice(const store::Reader& reader, const store::NeedStatus& need) {
+  std::string advice = state::advise_on_need(need);
+  DK_ASSIGN(const auto entry, state::find_owed_need(reader, need));
+  if (advice.empty() || !entry || entry->kind() == state::OwedEntry::MERGED) return advice;
+  const std::string& name = need.need().job();
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
+  const bool ends_with_any_success = entry->kind() == state::OwedEntry::LATEST && job &&
+                                     !state::must_each_succeed(job->definition);
+  if (ends_with_any_success) return advice;
+  return std::string(" That time is owed: ") +
+         (job && job->state.has_hold() ? "end the hold, and " : "") + "run `dkron owed finish " +
+         name + "`.";
+}
+
 Result<std::string> explain_needs(const store::Reader& reader, const auth::Principal& caller,
                                   const model::Job& job, Instant time, Instant now) {
   DK_ASSIGN(const auto rows, state::find_job_rows(reader, job.uid));
@@ -31,9 +46,10 @@ Result<std::string> explain_needs(const store::Reader& reader, const auth::Princ
             state::preview_needs(reader, rows->definition, time, TimeZone::local(), now));
   if (needs.state == state::NeedsState::Met) return std::string();
   hide_need(caller, &needs.unmet);
+  DK_ASSIGN(const auto advice, read_need_advice(reader, needs.unmet));
   return " It is skipped unless its need is met by " +
          format_rfc3339(needs.deadline.floor_seconds()) + ": " + state::describe_need(needs.unmet) +
-         "." + state::advise_on_need(needs.unmet);
+         "." + advice;
 }
 
 }  // namespace dkron::api

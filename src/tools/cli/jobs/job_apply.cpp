@@ -138,14 +138,21 @@ Reply show_job_plan(const Flags& flags, const jobfile::Plan& plan, const JobStor
   return {.status = changes.empty() ? 0 : 1};
 }
 
-bool is_prune_confirmed(const jobfile::Plan& plan) {
+bool is_prune_confirmed(const jobfile::Plan& plan, const JobStore& store) {
   std::set<std::string> names;
+  std::vector<std::string> warnings;
   for (const jobfile::JobStep& step : plan.jobs) {
-    if (step.action == Action::Delete) names.insert(step.name);
+    if (step.action != Action::Delete) continue;
+    names.insert(step.name);
+    // The deletion itself reports a refusal.
+    for (const std::string& warning : store.try_out(step).value_or(std::vector<std::string>()))
+      warnings.push_back("job " + step.name + ": " + warning);
   }
   if (names.empty()) return true;
   print_line(fmt::format("These jobs are in the set, but not in the files:\n  {}",
                          fmt::join(names, "\n  ")));
+  std::fflush(stdout);
+  print_warnings(warnings);
   return says_yes("Delete them and their executions?");
 }
 
@@ -276,7 +283,7 @@ Result<Reply> apply_job_files(const Flags& flags) {
     if (const auto tried = try_job_plan(*plan, store); !tried) reply.error = tried.error();
     return reply;
   }
-  if (must_ask && !is_prune_confirmed(*plan))
+  if (must_ask && !is_prune_confirmed(*plan, store))
     return fail(ErrorCode::Canceled, "not confirmed; nothing was changed");
   auto reply = apply_job_plan(*plan, store);
   print_warnings(store.further_notices(), "notice: ");

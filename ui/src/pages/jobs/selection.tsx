@@ -82,6 +82,11 @@ export function SelectionBar(props: {
             {action === 'run' && (
               <p className="note">A job that has a parent starts without the values of its pipeline.</p>
             )}
+            {action === 'delete' && (
+              <p className="note">
+                {plan.warning || 'Any work that these jobs still owe will never be finished.'}
+              </p>
+            )}
           </>
         ),
         action: `${text} ${what}`,
