@@ -2,11 +2,13 @@
 
 import datetime
 import json
+import select
+import subprocess
 import time
 
 import cases
-from cluster import ClusterTest
-from harness import ServerTest, eventually, parse_time, run_dkron, soon
+from cluster import ClusterTest, start_together
+from harness import BINARY, ServerTest, eventually, parse_time, run_dkron, soon
 from owed_jobs import Work, stamp
 from secured import Secured
 
@@ -161,6 +163,84 @@ class Owed(ServerTest):
                             "the deadline is at risk")
         self.assertEqual(entry["next_step"], "Fix the cause, then run `dkron owed finish load`")
 
+    def replay_first(self, name, *flags, status=0):
+        first = min(self.node.executions(name), key=lambda one: parse_time(one["started_at"]))
+        return self.dkron("job", "replay", name, first["id"], *flags, status=status)
+
+    def test_a_replay_above_the_failed_step_finishes_the_time(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("send")
+        self.backfill("export", 1, "--include-dependents")
+        self.work.repair()
+        self.replay_first("pdf")
+        self.wait_green()
+        self.assertIn("Nothing to finish", self.dkron("owed", "finish", "export"))
+        self.assertEqual([line[0] for line in self.work.done()], ["export", "pdf", "pdf", "send"])
+
+    def test_finishing_a_time_also_settles_a_replay_that_failed_again(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("send")
+        self.backfill("export", 1, "--include-dependents")
+        self.replay_first("pdf")
+        self.node.wait_finished("send", 2)
+        self.work.repair()
+        self.assertEqual(self.node.get("/v1/jobs/pdf")["failed_pipeline_step"], "send")
+        self.dkron("owed", "finish", "export", "--wait")
+        self.assertFalse(self.node.get("/v1/jobs/pdf").get("failed_pipeline_step"))
+        self.assertNotIn("pipeline resume", self.dkron("status"))
+
+    def test_a_marked_time_of_a_backfill_is_not_replayed(self):
+        self.add("load", **DAILY)
+        self.work.fail("load")
+        self.backfill("load", 1)
+        self.dkron("owed", "mark", "load", "--reason", "by hand")
+        self.assertIn("marked as done", self.replay_first("load", status=1))
+
+    def test_a_time_in_progress_is_not_dismissed(self):
+        self.add("load", **DAILY)
+        self.work.fail("load")
+        self.backfill("load", 1)
+        self.work.repair()
+        self.work.hang_once("load")
+        self.dkron("owed", "finish", "load")
+        eventually(lambda: self.node.get("/v1/busy"), "it runs")
+        self.assertIn("cancel its run first", self.dkron("owed", "dismiss", "load", status=1))
+
+    def test_a_mark_needs_the_values_of_a_step_that_has_never_succeeded(self):
+        self.add("export", **DAILY)
+        self.node.set_job("pdf", "false", parent_job="export")
+        self.node.set_job("send", "echo $DKRON_VALUE_file", parent_job="pdf")
+        self.backfill("export", 1, "--include-dependents")
+        self.assertIn("--value file=VALUE", self.dkron("owed", "mark", "pdf", "--reason", "by hand", status=1))
+
+    def test_nothing_offers_a_manual_run_in_place_of_an_owed_time(self):
+        schedule = soon(3)
+        self.work.fail("load")
+        self.add("load", schedule=schedule, must_succeed="each")
+        self.add("report", schedule=schedule, needs=[{"job": "load", "within": "1h"}])
+        self.wait_owed(1)
+        row, = eventually(lambda: self.node.ledger("report"), "it waits")
+        self.assertIn("`dkron owed finish load`", self.dkron("job", "explain", "report", row["scheduled_at"]))
+        self.assertIn("a manual run does not finish", self.dkron("job", "run", "load"))
+
+    def test_a_dismissal_ends_the_attention_for_a_missed_deadline(self):
+        self.work.fail("export")
+        self.add("export", schedule=soon(2))
+        self.add("pdf", parent_job="export", finish_by="1s")
+        eventually(lambda: self.node.get("/v1/jobs/pdf").get("deadline_status") == "missed", "the deadline is missed")
+        self.dkron("owed", "dismiss", "export")
+        self.wait_green()
+
+    def test_a_deletion_of_several_jobs_warns_of_their_owed_work_first(self):
+        self.work.fail("load")
+        self.add("load", schedule=soon(2))
+        self.wait_owed(1)
+        self.assertEqual(self.node.call("DELETE", "/v1/dry-run/jobs/load").json["warnings"],
+                         ["it still owes 1 scheduled time, which would never be finished"])
+        self.assertIn("still owes 1 scheduled time", self.dkron("job", "delete", "--all", "--dry-run"))
+        self.assertIn("still owed 1 scheduled time",
+                      self.node.call("POST", "/v1/bulk/jobs/delete?all=true").headers["X-Dkron-Warning"])
+
     def test_deleting_owed_work_is_announced_and_counted(self):
         self.work.fail("load")
         self.add("load", schedule=soon(2), delete_after="1h")
@@ -281,6 +361,31 @@ class Owed(ServerTest):
         self.wait_green()
         self.assertEqual(self.work.done(), self.work.expected(["load"], [day(0), day(1)]))
 
+    def test_consent_for_a_row_extends_to_no_other_row(self):
+        self.add_pipeline(**DAILY)
+        for name, number in (("pdf", 0), ("send", 1), ("pdf", 2)):
+            self.work.fail(name, day(number))
+        self.backfill("export", 3, "--include-dependents")
+        snapshot = str(self.node.directory / "owed.snap")
+        self.dkron("snapshot", "save", snapshot)
+        self.dkron("snapshot", "restore", snapshot, "--yes")
+        for group in eventually(lambda: self.attention().get("owed", {}).get("groups"), "the list is loaded"):
+            self.assertIn(f"would finish {group['times']} time", self.dkron(*group["commands"][0], "--dry-run"))
+
+    def test_a_wait_explains_its_silence_and_fails_if_the_work_is_dismissed(self):
+        self.add("load", schedule=soon(2), tags={"kind": "absent:1"}, must_succeed="each")
+        self.wait_owed(1)
+        command = [BINARY, "owed", "finish", "load", "--wait", "--api-addr", self.node.address]
+        with subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              text=True) as waiter:
+            try:
+                self.assertTrue(select.select([waiter.stderr], [], [], 30)[0], "it stays silent")
+                self.assertIn("`dkron status` says what it waits for", waiter.stderr.readline())
+            finally:
+                self.dkron("owed", "dismiss", "load")
+            self.assertIn("Dismissed meanwhile", waiter.stdout.read())
+        self.assertEqual(waiter.returncode, 1)
+
     def test_a_mark_needs_consent_if_the_later_steps_may_have_run(self):
         self.add_pipeline(**DAILY)
         self.work.fail("pdf")
@@ -348,6 +453,18 @@ class BeforeTheList(ServerTest):
         eventually(lambda: not advice(), "nothing needs attention")
 
 
+class WithoutLeader(ClusterTest):
+    def test_the_list_does_not_claim_to_be_empty(self):
+        nodes = self.cluster(servers=2)
+        start_together(nodes.servers)
+        leader = nodes.wait_leader()
+        server, = (node for node in nodes.servers if node is not leader)
+        eventually(lambda: "Nothing is owed" in run_dkron("owed", "--api-addr", server.address).stdout, "it is empty")
+        leader.kill()
+        result = run_dkron("owed", "--api-addr", server.address)
+        self.assertEqual((result.returncode, result.stdout), (1, ""))
+
+
 class Teams(ClusterTest):
     def test_a_team_sees_and_changes_only_its_own_work_through_a_follower(self):
         nodes = self.cluster(servers=2)
@@ -363,10 +480,13 @@ class Teams(ClusterTest):
         eventually(lambda: len(admin.ok(server, "GET", "/v1/owed?consistent=true")["entries"]) == 3, "all have failed")
         for path in ("/v1/owed", "/v1/attention"):
             self.assertNotRegex(json.dumps(team.ok(server, "GET", path)), '"other"|private-output')
+        monitor = ("status", "--fail-on", "owed", f"--api-addr=https://{server.ip}:8080")
+        self.assertEqual(secured.dkron(team, *monitor).returncode, 1)
         self.assertEqual(team.request(server, "POST", "/v1/owed/finish", {"jobs": ["other"]})[0], 403)
         team.ok(server, "POST", "/v1/jobs/team-b/mark", {"reason": "done manually"})
         self.assertEqual(team.ok(server, "POST", "/v1/owed/dismiss", {"all": True, "reason": "obsolete"})["times"], 1)
         self.assertEqual([one["job"] for one in admin.ok(server, "GET", "/v1/owed")["entries"]], ["other"])
+        self.assertEqual(secured.dkron(team, *monitor).returncode, 0)
         self.assertNotIn("has_hidden_root", team.ok(server, "GET", "/v1/owed"))
         admin.ok(leader, "POST", "/v1/jobs", {"name": "team-step", "parent_job": "other", "executor": "shell",
                                               "executor_config": {"command": "false"}})

@@ -253,7 +253,8 @@ Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command)
     DK_TRY(begin_pipeline_after_root(txn, definition, run.root().group(), time, std::move(root)));
   }
   // A time that has succeeded as a whole before keeps its pipeline run.
-  if (!listed || !listed->is_root_only()) DK_TRY(claim_time(txn, run, true));
+  DK_ASSIGN(const auto whole, find_pipeline_at(txn.batch(), command.uid(), time));
+  if (has_steps || !whole) DK_TRY(claim_time(txn, run, true));
   DK_TRY(call_hooks(&Hooks::step_marked, txn, command.uid(), run.root(), time, now));
   DK_TRY(note_marked_deadline(txn, command.uid(), time, now));
   if (!has_steps) DK_TRY(record_owed_mark(txn, command));  // Otherwise note_marked_step() does.

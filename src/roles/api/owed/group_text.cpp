@@ -72,16 +72,12 @@ OwedNextStep advise_command(const std::string& start, const CommandWords& words)
 Result<std::string> advise_on_needed_time(const OwedView& view, const store::NeedStatus& need) {
   if (!need.has_time()) return "Check its schedule. ";
   const std::string& name = need.need().job();
-  const Instant time = model::get_time(need.time());
-  DK_ASSIGN(const auto root,
-            state::find_job_rows(view.reader(), need.root().empty() ? name : need.root()));
-  DK_ASSIGN(const auto entry, state::find_owed_around(view.reader(), root ? root->state.uid() : 0,
-                                                      time.unix_nanos()));
+  DK_ASSIGN(const auto entry, state::find_owed_need(view.reader(), need));
   if (entry) return "First finish that work, which `dkron owed " + name + "` lists. ";
   return fmt::format(
       "First repeat that time with a backfill, or accept it with `dkron owed mark {} {} --reason "
       "TEXT`. ",
-      name, format_rfc3339(time));
+      name, format_rfc3339(model::get_time(need.time())));
 }
 
 // "It needs ...". Empty if its needs are met, or will be without anybody's help.
@@ -218,7 +214,8 @@ Result<void> write_owed_group(JsonWriter& json, OwedView& view, const OwedGroup&
   DK_ASSIGN(const auto cause, view.cause_of(*job, group.example));
   DK_ASSIGN(const auto step, describe_next_step(view, group, now));
   json.begin_object().field("title", group_title(group));
-  json.field("code", state::cause_name(group.example)).field("cause", cause);
+  json.field("code", state::cause_name(group.example));
+  json.field("cause", group.is_mixed ? "several causes, most recently: " + cause : cause);
   json.field("times", group.times).field("job_count", group.job_count).field("jobs", group.jobs);
   json.field("first", group_time(group.first)).field("last", group_time(group.last));
   if (group.job_count == 1) view.write_run(json, group.example);

@@ -73,7 +73,7 @@ Result<state::Write> plan_step_mark(const Exchange& exchange, const PipelineView
   DK_ASSIGN(const auto plan, state::plan_resume(view.reader(), run, now, mark));
   *warnings = view.obstacles_in(plan);
   if (!plan.refusal.empty()) return fail(ErrorCode::Conflict, warnings->front());
-  DK_TRY(check_mark_values(view, mark, warnings));
+  DK_TRY(check_mark_values(view, mark, UnknownValues::Refuse, warnings));
   store::ResumePipelineCommand command;
   *command.mutable_root() = run.root();
   *command.mutable_request() = mark;

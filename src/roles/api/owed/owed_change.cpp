@@ -88,6 +88,7 @@ class OwedPlanner {
   }
 
   OwedChange take() {
+    change_.planned_at = now_;
     change_.entries_json = json_.take();
     return std::move(change_);
   }
@@ -102,6 +103,9 @@ class OwedPlanner {
                               ? entry.last() - kLatestDrift.count() > selection_.until
                               : entry.first() < selection_.since || entry.last() > selection_.until;
       if (is_cut) return EntryPlan{false, true, "blocked", "can only be dismissed as a whole"};
+      DK_ASSIGN(const bool is_running, running.has(entry));
+      if (is_running)
+        return EntryPlan{false, true, "blocked", "is in progress; cancel its run first"};
       return EntryPlan{};
     }
     DK_ASSIGN(const auto plan, state::plan_finish(view_.reader(), job, running, entry, now_));
@@ -140,6 +144,7 @@ std::string OwedChange::to_json(bool is_dry_run) const {
   auto json = JsonWriter::object();
   json.field("dry_run", is_dry_run).field("times", times).field("jobs", jobs);
   json.field("left_out", left_out).field("entries", RawJson{entries_json});
+  json.field("planned_at", planned_at);
   if (until != 0) json.field("until", Instant::from_unix_nanos(until));
   return json.field_if_set("more_entries", entries - std::min(entries, kShownChangesLimit)).take();
 }

@@ -21,6 +21,7 @@ struct OwedChange {
   std::uint64_t left_out = 0;
   std::uint64_t entries = 0;
   std::int64_t until = 0;
+  Instant planned_at{};
   std::string entries_json{};
 
   std::string to_json(bool is_dry_run) const;

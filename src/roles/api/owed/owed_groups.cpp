@@ -43,6 +43,33 @@ OwedCause owed_cause_of(const OwedView& view, const OwedEntry& entry, bool is_ru
           entry.kind() == OwedEntry::LATEST ? OwedEntry::TIMES : entry.kind()};
 }
 
+bool can_run_twice(const OwedCause& cause) {
+  return cause.is_uncertain && !cause.is_requested && cause.uncommon_kind < OwedEntry::UNLISTED;
+}
+
+// A command selects times by their period, so consent for one of these groups would extend to the
+// others. The user must then check them all.
+void merge_interleaved(std::map<OwedCause, OwedGroup>* groups) {
+  std::vector<std::map<OwedCause, OwedGroup>::iterator> uncertain;
+  for (auto at = groups->begin(); at != groups->end(); ++at) {
+    if (can_run_twice(at->first)) uncertain.push_back(at);
+  }
+  std::ranges::stable_sort(uncertain, {}, [](const auto& at) { return at->second.first; });
+  OwedGroup* open = nullptr;
+  for (const auto& at : uncertain) {
+    OwedGroup& group = at->second;
+    if (open == nullptr || open->last < group.first) {
+      open = &group;
+      continue;
+    }
+    open->times += group.times;
+    open->is_mixed = true;
+    if (group.last > open->last) open->example = std::move(group.example);
+    open->last = std::max(open->last, group.last);
+    groups->erase(at);
+  }
+}
+
 Result<std::map<OwedCause, OwedGroup>> group_entries_of(const OwedView& view,
                                                         const state::FoundJob& job, Instant now) {
   DK_ASSIGN(const auto running, state::TimesInProgress::read(view.reader(), job.state));
@@ -64,6 +91,7 @@ Result<std::map<OwedCause, OwedGroup>> group_entries_of(const OwedView& view,
     group.last = std::max(group.last, entry.last());
     group.example = std::move(entry);
   }
+  merge_interleaved(&groups);
   for (auto& [cause, group] : groups) group.has_all_entries = groups.size() == 1;
   return groups;
 }
@@ -71,7 +99,7 @@ Result<std::map<OwedCause, OwedGroup>> group_entries_of(const OwedView& view,
 // A failure is about one job, and so is a time that it skipped for its own runs or needs.
 bool can_share_group(const OwedGroup& group) {
   const OwedEntry& entry = group.example;
-  return entry.cause() == OwedEntry::MISSED && entry.step().empty() &&
+  return !group.is_mixed && entry.cause() == OwedEntry::MISSED && entry.step().empty() &&
          entry.kind() != OwedEntry::MERGED && group.advice.target.empty() &&
          entry.reason() != store::LedgerRow::NEEDS_UNMET &&
          !state::has_trait(entry.reason(), state::kOverlaps);
@@ -88,10 +116,14 @@ void add_to_group(const OwedGroup& part, OwedGroup* group) {
 }
 
 bool reaches_other_groups(const OwedGroup& group, const std::vector<OwedGroup>& groups) {
-  return group.job_count > group.jobs.size() &&
-         std::ranges::any_of(groups, [&group](const OwedGroup& other) {
+  const auto is_selected = [&group](const OwedGroup& other) {
+    return group.job_count > group.jobs.size() ||
+           std::ranges::find_first_of(other.jobs, group.jobs) != other.jobs.end();
+  };
+  return group.job_count > 1 && std::ranges::any_of(groups, [&](const OwedGroup& other) {
            return &other != &group && other.first <= group.last && group.first <= other.last &&
-                  state::cause_name(other.example) == state::cause_name(group.example);
+                  state::cause_name(other.example) == state::cause_name(group.example) &&
+                  is_selected(other);
          });
 }
 

@@ -21,7 +21,8 @@ struct OwedGroup {
   std::int64_t first = INT64_MAX;
   std::int64_t last = 0;
   bool has_all_entries = true;        // Of its jobs, so that a command needs no period.
-  bool reaches_other_groups = false;  // Its command selects all jobs, and so more than its times.
+  bool reaches_other_groups = false;  // Its command selects more than its times.
+  bool is_mixed = false;              // Its times may have run, and have several causes.
   state::OwedEntry example{};         // The latest of its first job.
   runner::OwedAdvice advice{};
 };

@@ -100,7 +100,7 @@ Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
   }
   if (!request.marked_step().empty()) {
     // The steps below it follow as they would after its run, so they need no permission.
-    DK_TRY(check_mark_values(view, request, &change.warnings));
+    DK_TRY(check_mark_values(view, request, UnknownValues::Warn, &change.warnings));
   } else {
     DK_TRY(authorize_resume(view, plan));
     // Version 9 cannot leave out the steps that may have run.

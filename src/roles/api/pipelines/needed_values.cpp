@@ -208,7 +208,7 @@ std::string some_times_text(const std::vector<Instant>& times) {
 }  // namespace
 
 Result<void> check_mark_values(const PipelineView& view, const state::ResumeRequest& mark,
-                               std::vector<std::string>* warnings) {
+                               UnknownValues unknown, std::vector<std::string>* warnings) {
   const state::PipelineGraph& graph = view.pipeline().graph();
   const state::StepId marked = graph.find(mark.marked_step()).value_or(graph.size());
   DK_ASSERT(marked < graph.size());
@@ -230,7 +230,8 @@ Result<void> check_mark_values(const PipelineView& view, const state::ResumeRequ
     const std::string job = find_step_without(graph, steps, name);
     if (job.empty()) continue;
     const std::string use = "job " + view.name_of(job) + " uses DKRON_VALUE_" + name;
-    if (produced.contains(name)) {
+    if (produced.contains(name) ||
+        (produced.empty() && unknown == UnknownValues::Refuse && view.is_shown(job))) {
       uses.push_back(use);
       flags.push_back("--value " + name + "=VALUE");
     } else if (view.is_shown(job)) {

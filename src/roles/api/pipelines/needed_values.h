@@ -10,10 +10,14 @@
 
 namespace dkron::api {
 
-// Conflict if the marked job is known to produce a missing value. Any other missing value is a
-// warning. The marked step must be one of the run's.
+// What a missing value leads to if no value of the marked job is known, as before its first
+// success.
+enum class UnknownValues : std::uint8_t { Warn, Refuse };
+
+// Conflict if the marked job is known to produce a missing value. If it produces only others, that
+// is a warning. The marked step must be one of the run's.
 Result<void> check_mark_values(const PipelineView& view, const state::ResumeRequest& mark,
-                               std::vector<std::string>* warnings);
+                               UnknownValues unknown, std::vector<std::string>* warnings);
 // The same for the root, at a time that has no pipeline run.
 Result<void> check_root_mark_values(const store::Reader& reader, const auth::Principal& caller,
                                     const state::ResumeRequest& mark);

@@ -142,12 +142,31 @@ constexpr std::array kStatusOptions{
                      "With the value owed, also exit with status 1 if any work is owed"}};
 
 // A team's token may read its jobs, but not the health of the cluster.
+std::string own_attention_text(const ApiClient& client, const json::object& attention) {
+  return text_of(attention, "headline") + "\n" +
+         attention_text(attention, without_credentials(client.base_url()));
+}
+
 void print_own_attention(const ApiClient& client) {
   const auto attention = object_from(client.call("GET", "/v1/attention"));
   if (!attention) return;
-  print_line(text_of(*attention, "headline") + "\n" +
-             attention_text(*attention, without_credentials(client.base_url())));
+  print_line(own_attention_text(client, *attention));
   std::fflush(stdout);
+}
+
+Reply failing_on_owed(Reply reply, const json::object* attention) {
+  const json::object* owed = codec::find_object(attention, "owed");
+  if (owed == nullptr) reply.notes.emplace_back("Error: the server cannot tell yet what is owed");
+  if (owed == nullptr || text_of(*owed, "times") != "0") reply.status = kExitDegraded;
+  return reply;
+}
+
+Result<Reply> fetch_own_owed_status(const ApiClient& client) {
+  DK_ASSIGN(const auto attention, object_from(client.call("GET", "/v1/attention?consistent=true")));
+  return failing_on_owed({.data = json::object{{"attention", attention}},
+                          .text = own_attention_text(client, attention),
+                          .notes = {"note: this token may not read the health of the cluster"}},
+                         &attention);
 }
 
 Result<Reply> fetch_cluster_status(const Flags& flags) {
@@ -155,6 +174,7 @@ Result<Reply> fetch_cluster_status(const Flags& flags) {
     return invalid("--fail-on must be owed");
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto response, client.ask("GET", "/v1/cluster/health?with_attention=true"));
+  if (response.status == 403 && flags.has("fail-on")) return fetch_own_owed_status(client);
   if (response.status == 403 && shows_text(flags)) print_own_attention(client);
   if (!ApiClient::is_success(response)) return ApiClient::failure(response, ErrorCode::Io);
   const std::string& body = response.body;
@@ -166,10 +186,7 @@ Result<Reply> fetch_cluster_status(const Flags& flags) {
   const std::string status = text_of(*health, "status");
   if (status != "healthy") reply.status = status == "degraded" ? kExitDegraded : kExitUnavailable;
   if (reply.status != 0 || !flags.has("fail-on")) return reply;
-  const json::object* owed = codec::find_object(codec::find_object(health, "attention"), "owed");
-  if (owed == nullptr) reply.notes.emplace_back("Error: the server cannot tell yet what is owed");
-  if (owed == nullptr || text_of(*owed, "times") != "0") reply.status = kExitDegraded;
-  return reply;
+  return failing_on_owed(std::move(reply), codec::find_object(health, "attention"));
 }
 
 Result<Reply> run_status(const Flags& flags) {

@@ -5,6 +5,7 @@
 #include <array>
 #include <boost/json.hpp>
 #include <cstdio>
+#include <set>
 #include <utility>
 
 #include "lib/base/clock.h"
@@ -22,10 +23,13 @@ namespace dkron::cli {
 namespace {
 
 constexpr Duration kOwedPollInterval = milliseconds(300);
+constexpr Duration kOwedSilenceLimit = seconds(5);
 constexpr Duration kOwedOutageLimit = minutes(2);
 
-constexpr Option kOwedSince{"since", Type::String, "",
-                            "Only scheduled times from this one on, such as 2h or a date"};
+constexpr Option kOwedSince{
+    "since", Type::String, "",
+    "Only scheduled times from this one on, such as 2h or a date. It is in the\n"
+    "job's time zone if you name one job, and otherwise in this machine's"};
 constexpr Option kOwedUntil{"until", Type::String, "",
                             "Only scheduled times up to this one. A date includes its whole day"};
 constexpr Option kOwedCause{"cause", Type::String, "",
@@ -47,7 +51,7 @@ constexpr std::array kOwedFinishOptions{
     Option{"include-may-have-run", Type::Bool, "",
            "Also run work that may have run, or that succeeded on some nodes"},
     Option{"wait", Type::Bool, "",
-           "Wait for the runs, and exit with status 1 if a time stays owed"}};
+           "Wait for the runs, and exit with status 1 if a time stays owed or is dismissed"}};
 constexpr std::array kOwedCancelOptions{kApiAddr,   kOwedAll,   kOwedSince,
                                         kOwedUntil, kOwedCause, kOwedDryRun};
 constexpr std::array kOwedDismissOptions{
@@ -171,13 +175,18 @@ Result<Reply> list_owed_work(const Flags& flags) {
   }
   bool has_hidden_root = false;
   DK_ASSIGN(auto entries, fetch_owed(client, owed_list_path(selection), &has_hidden_root));
+  // A server without a leader cannot know what has come due.
+  if (entries.empty()) {
+    DK_ASSIGN(entries, fetch_owed(client, owed_list_path(selection) + "&consistent=true"));
+  }
   const bool is_empty = entries.empty();
   Reply reply{.data = std::move(entries),
               .text = is_empty && !has_hidden_root ? "Nothing is owed." : "",
               .omits_table = is_empty};
   if (has_hidden_root)
     reply.notes.emplace_back(
-        "Work is owed at steps of yours whose root you may not read. `dkron status` shows them.");
+        "Work is owed at steps of yours whose root you may not read. Ask its owner, or find the "
+        "runs with `dkron pipeline list STEP`, and resume them.");
   return reply;
 }
 
@@ -198,18 +207,52 @@ json::object selection_to_await(const ApiClient& client, json::object selection)
   return selection;
 }
 
+bool overlaps_plan(const json::object& entry, const json::object& plan) {
+  return std::ranges::any_of(array_in(plan, "entries"), [&entry](const json::value& other) {
+    const json::object* one = other.if_object();
+    return one != nullptr && text_of(*one, "job") == text_of(entry, "job") &&
+           instant_of(*one, "first") <= instant_of(entry, "last") &&
+           instant_of(entry, "first") <= instant_of(*one, "last");
+  });
+}
+
+// The dismissals that may have closed times of the plan. A deleted job has none.
+json::array fetch_dismissals(const ApiClient& client, const json::object& plan) {
+  std::set<std::string> jobs;
+  for (const json::value& entry : array_in(plan, "entries")) {
+    if (entry.is_object()) jobs.insert(text_of(entry.get_object(), "job"));
+  }
+  json::array dismissals;
+  for (const std::string& job : jobs) {
+    const auto page =
+        object_from(client.call("GET", "/v1/owed?limit=1&job=" + net::encode_query(job)));
+    if (!page) continue;
+    for (const json::value& value : array_in(*page, "closed")) {
+      const json::object* one = value.if_object();
+      if (one != nullptr && text_of(*one, "action") == "dismissed" && overlaps_plan(*one, plan) &&
+          instant_of(*one, "at") > instant_of(plan, "planned_at"))
+        dismissals.push_back(value);
+    }
+  }
+  return dismissals;
+}
+
+// Returns the exit status.
+int report_end_of_wait(const json::array& still_owed, const json::array& dismissals) {
+  if (!dismissals.empty())
+    print("Dismissed meanwhile:\n" + table_text(kOwedClosureTable, dismissals));
+  if (!still_owed.empty()) print("Still owed:\n" + table_text(kOwedTable, still_owed));
+  if (!dismissals.empty() || !still_owed.empty()) return 1;
+  print_line("Finished.");
+  return 0;
+}
+
 // Only the beginning of a very long plan is known, so every entry then counts.
 json::array planned_entries(const json::array& entries, const json::object& plan) {
   if (plan.contains("more_entries")) return entries;
   json::array planned;
   for (const json::value& value : entries) {
-    const auto overlaps = [&entry = value.get_object()](const json::value& other) {
-      const json::object* one = other.if_object();
-      return one != nullptr && text_of(*one, "job") == text_of(entry, "job") &&
-             instant_of(*one, "first") <= instant_of(entry, "last") &&
-             instant_of(entry, "first") <= instant_of(*one, "last");
-    };
-    if (std::ranges::any_of(array_in(plan, "entries"), overlaps)) planned.push_back(value);
+    if (overlaps_plan(value.get_object(), plan)) planned.push_back(value);
   }
   return planned;
 }
@@ -219,9 +262,8 @@ Result<int> await_owed_work(const ApiClient& client, json::object selection,
                             const json::object& plan) {
   selection.erase("code");  // A time can end with another cause.
   std::fflush(stdout);
-  const auto is_idle = [](const json::value& one) {
-    return text_of(one.get_object(), "state") == "owed";
-  };
+  const auto state_of = [](const json::value& one) { return text_of(one.get_object(), "state"); };
+  Duration explains_at = system_clock().steady() + kOwedSilenceLimit;
   Duration pause = kOwedPollInterval;
   for (Duration answered_at = system_clock().steady();; let_pass(pause)) {
     const Duration asked_at = system_clock().steady();
@@ -235,9 +277,13 @@ Result<int> await_owed_work(const ApiClient& client, json::object selection,
     // A long list costs the server more, so it is polled less often.
     pause = std::clamp<Duration>((answered_at - asked_at) * 20, kOwedPollInterval, seconds(10));
     entries = planned_entries(*entries, plan);
-    if (!std::ranges::all_of(*entries, is_idle)) continue;
-    print(entries->empty() ? "Finished.\n" : "Still owed:\n" + table_text(kOwedTable, *entries));
-    return entries->empty() ? 0 : 1;
+    if (std::cmp_equal(std::ranges::count(*entries, "owed", state_of), entries->size()))
+      return report_end_of_wait(*entries, fetch_dismissals(client, plan));
+    if (std::ranges::count(*entries, "running", state_of) > 0) explains_at = Duration::max();
+    if (answered_at < explains_at) continue;
+    explains_at = Duration::max();
+    print_notes("note: ",
+                {"nothing has been seen to start; `dkron status` says what it waits for"});
   }
 }
 
@@ -392,7 +438,7 @@ Command owed_command() {
       {"mark",
        "Accept work that was done in another way",
        "Counts one scheduled time of a job or step as a success: later steps start, and needs and\n"
-       "deadlines are met. TIME is optional if the job owes only one.",
+       "deadlines are met. TIME is in the job's time zone, and optional if it owes only one.",
        {"JOB [TIME]", "expected a job name and an optional time"},
        kOwedMarkOptions,
        mark_owed_time}};
