@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import re
 import select
 import subprocess
 import time
@@ -222,6 +223,19 @@ class Owed(ServerTest):
         row, = eventually(lambda: self.node.ledger("report"), "it waits")
         self.assertIn("`dkron owed finish load`", self.dkron("job", "explain", "report", row["scheduled_at"]))
         self.assertIn("a manual run does not finish", self.dkron("job", "run", "load"))
+
+    def test_explaining_a_skip_advises_only_what_is_still_undone(self):
+        schedule = soon(3)
+        self.work.fail("load")
+        self.add("load", schedule=schedule, must_succeed="each")
+        self.add_pipeline(schedule=schedule, needs=[{"job": "load", "within": "1h"}], max_wait="1s")
+        self.wait_owed(2)
+        self.work.repair()
+        for commands in (["owed finish load", "owed finish export"], ["owed finish export"]):
+            text = self.dkron("job", "explain", "export", self.node.ledger("export")[0]["scheduled_at"])
+            self.assertEqual(re.findall("`dkron (.*?)`", text), commands)
+            self.dkron(*commands[0].split(), "--wait")
+        self.assertEqual([line[0] for line in self.work.done()], ["export", "load", "pdf", "send"])
 
     def test_a_dismissal_ends_the_attention_for_a_missed_deadline(self):
         self.work.fail("export")

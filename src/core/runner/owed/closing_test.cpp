@@ -1,5 +1,6 @@
 // Finishing, marking and dismissing owed times.
 #include "core/runner/owed/owed_fixture.h"
+#include "core/state/pipelines/replay_check.h"
 #include "reports.pb.h"
 
 namespace dkron::runner {
@@ -101,6 +102,34 @@ TEST_F(ReplayingOwed, a_request_waits_for_the_replay_and_then_runs_only_the_othe
   end("d");
   EXPECT_EQ(started(), "abdcbcd");
   EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ReplayingOwed, neither_a_resume_nor_a_mark_nor_a_replay_starts_a_step_beside_it) {
+  step("c", "b");
+  pass_until(10);
+  end("ab");
+  fail("c");
+  replay_first("b");
+  EXPECT_TRUE(plan().awaits_replay);
+  EXPECT_TRUE(plan("marked_step: 'c'").awaits_replay);
+  const auto failed = state::list_messages<store::Execution>(
+      bench_.store.reader(), store::keys::executions_of(bench_.state("c").uid()));
+  EXPECT_THAT(state::why_replay_is_duplicate(bench_.store.reader(), bench_.definition("c"),
+                                             model::to_execution(failed->at(0), {}).id())
+                  .value(),
+              testing::HasSubstr("another pipeline run"));
+}
+
+TEST_F(ReplayingOwed, the_rest_gets_the_values_of_the_replay) {
+  step("c", "b");
+  pass_until(10);
+  end("ab");
+  fail("c");
+  replay_first("b");
+  end("b", kOwedSuccess);
+  fail("c");
+  finish_owed();
+  EXPECT_EQ(last_context().values.at("FILE"), "x");
 }
 
 TEST_F(ReplayingOwed, the_handler_of_a_failure_that_was_made_up_for_is_not_owed) {

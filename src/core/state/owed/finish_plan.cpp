@@ -13,25 +13,10 @@ namespace {
 
 using FinishAction = FinishPlan::Action;
 
-// The replay of a step that has succeeded runs those below it, in a pipeline run of its own.
-Result<bool> is_being_replayed(const Pipeline& pipeline) {
-  if (!pipeline.run().has_scheduled_at()) return false;
-  const Instant time = model::get_time(pipeline.run().scheduled_at());
-  const PipelineGraph& graph = pipeline.graph();
-  for (StepId id = kRootStep + 1; id < graph.size(); ++id) {
-    if (pipeline.phase(id) != StepPhase::Succeeded || graph.children(id).empty()) continue;
-    DK_ASSIGN(const auto replay, find_pipeline_at(pipeline.reader(), graph[id].uid(), time));
-    if (replay && is_running(*replay)) return true;
-  }
-  return false;
-}
-
 Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint64_t uid,
                                          const OwedEntry& entry, Instant now) {
   DK_ASSIGN(const auto pipeline, Pipeline::find(reader, pipeline_root(uid, entry.pipeline_run())));
   if (!pipeline) return FinishPlan{FinishAction::Blocked, "its pipeline run is no longer kept"};
-  DK_ASSIGN(const bool is_replayed, is_being_replayed(*pipeline));
-  if (is_replayed) return FinishPlan{FinishAction::Wait, "the replay of one of its steps to end"};
   FinishPlan plan{FinishAction::Resume};
   plan.request.set_include_may_have_run(needs_consent(entry));
   const bool marks_root = entry.has_root_success() && is_unsuccessful(pipeline->phase(kRootStep));
@@ -45,6 +30,8 @@ Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint6
   if (resume.is_at_limit)
     return FinishPlan{FinishAction::Wait, "a pipeline run to finish (max_active_runs)",
                       store::LedgerRow::ACTIVE_RUNS};
+  if (resume.awaits_replay)
+    return FinishPlan{FinishAction::Wait, "the replay of one of its steps to end"};
   if (!resume.refusal.empty()) return FinishPlan{FinishAction::Blocked, resume.refusal};
   plan.resumed = std::move(resume.jobs);
   if (marks_root || !plan.resumed.empty()) return plan;

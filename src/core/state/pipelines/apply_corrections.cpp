@@ -2,10 +2,9 @@
 // a success for the same time in another pipeline run.
 #include <algorithm>
 #include <utility>
-#include <vector>
 
-#include "core/state/definitions/job_rows.h"
 #include "core/state/features.h"
+#include "core/state/pipelines/replay_runs.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/late_outcome.h"
@@ -15,8 +14,6 @@
 
 namespace dkron::state {
 namespace {
-
-constexpr ClusterVersion kSharedSuccessVersion = 11;
 
 // The run was recorded as failed because an attempt was lost, and has now turned out to be a
 // success.
@@ -69,29 +66,13 @@ Result<void> take_late_result(Txn& txn, const store::Execution& lost,
   return save_and_advance(txn, &*pipeline, model::get_time(result.now()), id);
 }
 
-// The other pipeline runs for the time of a step's run. None if several scheduled roots have that
-// time, because the work of one is not that of another.
-Result<std::vector<store::PipelineRun>> find_other_pipelines(Txn& txn, const EndedRun& ended) {
-  const Instant time = model::get_time(ended.run.step().scheduled_at());
-  DK_ASSIGN(const auto above, with_ancestors(txn.batch(), model::parents_of(ended.definition)));
-  std::vector<store::PipelineRun> others;
-  std::size_t scheduled_roots = 0;
-  for (const std::string& name : above) {
-    DK_ASSIGN(const auto job, find_job_rows(txn.batch(), name));
-    DK_ASSIGN(auto run, find_pipeline_at(txn.batch(), job ? job->state.uid() : 0, time));
-    if (!job || !run) continue;
-    if (model::parents_of(job->definition).empty()) ++scheduled_roots;
-    if (run->root().group() != root_of(ended.run).group()) others.push_back(std::move(*run));
-  }
-  if (scheduled_roots > 1) others.clear();
-  return others;
-}
-
-// Whether a success of the step in run `group` is all that this pipeline run lacks of it.
+// Whether a success of the step in run `group` can stand for it in this pipeline run. It also takes
+// the place of an earlier success, so that later steps get values that belong together.
 Result<bool> can_take_success(const Pipeline& pipeline, StepId id, std::int64_t group) {
   const PipelineGraph& graph = pipeline.graph();
+  const StepPhase phase = pipeline.phase(id);
   // The steps below a replaced one have been judged as not needed.
-  if (!is_unsuccessful(pipeline.phase(id)) || pipeline.phase(id) == StepPhase::Replaced ||
+  if ((!is_unsuccessful(phase) && phase != StepPhase::Succeeded) || phase == StepPhase::Replaced ||
       graph.is_repeating(id))
     return false;
   // Such a child follows that success in the other pipeline run.
@@ -99,6 +80,8 @@ Result<bool> can_take_success(const Pipeline& pipeline, StepId id, std::int64_t 
         return graph.is_repeating(child) && !pipeline.has(child, StepFlag::Done);
       }))
     return false;
+  DK_ASSIGN(const auto own, pipeline.step(id));
+  if (phase == StepPhase::Succeeded && own.group() > group) return false;
   // It must have been able to use what the steps above it have produced.
   for (const StepId parent : graph[id].parents()) {
     DK_ASSIGN(const auto above, pipeline.step(parent));
@@ -145,10 +128,12 @@ Result<void> take_success(Txn& txn, const store::PipelineRun& other, const Ended
 Result<void> share_success(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& run = ended.run;
   if (!run.step().has_scheduled_at() || outcome_of(run) != store::RunSummary::SUCCESS) return {};
-  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  if (version < kSharedSuccessVersion) return {};
-  DK_ASSIGN(const auto others, find_other_pipelines(txn, ended));
-  for (const store::PipelineRun& other : others) DK_TRY(take_success(txn, other, ended));
+  const Instant time = model::get_time(run.step().scheduled_at());
+  DK_ASSIGN(const auto runs, find_runs_above(txn.batch(), ended.definition, time));
+  for (const store::PipelineRun& other : runs) {
+    if (other.root().group() != root_of(run).group() && !has_succeeded(other))
+      DK_TRY(take_success(txn, other, ended));
+  }
   return {};
 }
 

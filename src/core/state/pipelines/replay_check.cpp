@@ -8,6 +8,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/pipelines/pipeline.h"
+#include "core/state/pipelines/replay_runs.h"
 #include "core/state/runs/execution_id.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
@@ -36,6 +37,8 @@ Result<std::string> describe_step_repair(const Pipeline& pipeline, const std::st
   if (!id) return "";
   const std::string place = " in pipeline run " + std::to_string(pipeline.run().root().group());
   if (pipeline.phase(*id) <= StepPhase::Started) return "its step is running or waiting" + place;
+  DK_ASSIGN(const bool is_pending, is_pending_in_other_run(pipeline, {job}));
+  if (is_pending) return "its step is running or waiting in another pipeline run for that time";
   DK_ASSIGN(const auto step, pipeline.step(*id));
   if (step.outcome() != store::RunSummary::SUCCESS) return "";
   return (step.marked_by().empty() ? "its step has since succeeded"

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/pipelines/replay_runs.h"
 #include "core/state/pipelines/version9/verdicts.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
@@ -318,7 +319,15 @@ Result<ResumePlan> plan_resume(const store::Reader& reader, const store::Pipelin
     const auto find_obstacle = [&](StepId id) {
       return find_job_obstacle(reader, pipeline.graph(), id, now);
     };
-    return reopen_steps(reader, {request, find_obstacle}, &pipeline);
+    DK_ASSIGN(auto plan, reopen_steps(reader, {request, find_obstacle}, &pipeline));
+    std::vector<std::string> changed = plan.jobs;
+    if (!request.marked_step().empty()) changed.push_back(request.marked_step());
+    DK_ASSIGN(const bool is_pending, is_pending_in_other_run(pipeline, changed));
+    if (!is_pending || !plan.refusal.empty()) return plan;
+    return ResumePlan{.refusal =
+                          "a replay has begun a second pipeline run for its time, and the "
+                          "other run has yet to finish these steps",
+                      .awaits_replay = true};
   }
   DK_ASSIGN(auto plan, version9::select_steps(reader, run, now));
   for (const std::string& job : plan.jobs) {

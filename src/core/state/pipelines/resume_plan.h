@@ -24,6 +24,7 @@ struct ResumePlan {
   // Set if the request is refused as a whole. Completes "The run cannot be changed, because ...".
   std::string refusal{};
   bool is_at_limit = false;    // Only max_active_runs is the reason for that.
+  bool awaits_replay = false;  // Only another run for its time is (replay_runs.h).
   bool needs_consent = false;  // The refusal goes away with include_may_have_run.
 };
 

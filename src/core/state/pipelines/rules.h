@@ -50,8 +50,7 @@ Result<void> end_deleted_steps(Txn& txn, const store::JobState& state);
 // The real result of a lost attempt has arrived after its run ended. No children follow.
 Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
                               const store::DoneCommand& result, const store::Execution& row);
-// A replay of a step that has succeeded begins a second pipeline run for its scheduled time. A
-// success in one of them then counts in the other, so that no repair repeats it.
+// Counts a step's success in the other unsuccessful pipeline runs of its time (replay_runs.h).
 Result<void> share_success(Txn& txn, const EndedRun& ended);
 
 // apply_advance.cpp

@@ -101,13 +101,16 @@ std::string advise_on_need(const NeedStatus& status) {
          "` before its next scheduled time.";
 }
 
-std::string describe_skip_for_need(const NeedStatus& status, const std::string& job, Instant time,
-                                   const std::string& advice) {
+std::string describe_skip_for_need(const NeedStatus& status) {
   const Duration wait(status.need().max_wait_ns());
   return (wait == Duration(0) ? "without a wait, because too many times were waiting"
                               : "after its max_wait of " + format_duration(wait)) +
-         ": " + describe_need(status) + "." + advice + " Once the need is met, `dkron catch-up " +
-         job + " --since " + format_rfc3339(time) + "` runs the skipped time.";
+         ": " + describe_need(status) + ".";
+}
+
+std::string advise_on_skip(const std::string& job, Instant time) {
+  return " Once the need is met, `dkron catch-up " + job + " --since " + format_rfc3339(time) +
+         "` runs the skipped time.";
 }
 
 Alert unmet_need_alert(const store::JobState& job, const NeedStatus& status, Instant time,
@@ -119,8 +122,8 @@ Alert unmet_need_alert(const store::JobState& job, const NeedStatus& status, Ins
           .scheduled_at = time,
           .reason = "the needed job " + status.need().job() + " did not succeed",
           .text = "The run of job " + job.name() + " for " + format_rfc3339(time) +
-                  " was skipped " +
-                  describe_skip_for_need(status, job.name(), time, advise_on_need(status)),
+                  " was skipped " + describe_skip_for_need(status) + advise_on_need(status) +
+                  advise_on_skip(job.name(), time),
           .page = "/jobs/" + job.name() + "/show/executions"};
 }
 

@@ -37,8 +37,9 @@ std::string describe_need(const store::NeedStatus& status);
 // A sentence with a leading space that says how to meet the need. Empty if it only takes time.
 std::string advise_on_need(const store::NeedStatus& status);
 // Completes "It was skipped ...". A max_wait of 0 means that too many times were already waiting.
-std::string describe_skip_for_need(const store::NeedStatus& status, const std::string& job,
-                                   Instant time, const std::string& advice);
+std::string describe_skip_for_need(const store::NeedStatus& status);
+// A sentence with a leading space that says how to run the job for that time.
+std::string advise_on_skip(const std::string& job, Instant time);
 Alert unmet_need_alert(const store::JobState& job, const store::NeedStatus& status, Instant time,
                        Instant now);
 

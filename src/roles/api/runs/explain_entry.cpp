@@ -103,7 +103,7 @@ std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Insta
                ? "It has waited for its needs, and is now waiting for its turn."
                : "It is waiting for job " + row.need().need().job() + ", which it needs.";
   if (row.reason() == LedgerRow::NEEDS_UNMET)
-    return "It was skipped " + state::describe_skip_for_need(row.need(), job.name, at, need_advice);
+    return "It was skipped " + state::describe_skip_for_need(row.need()) + need_advice;
   if (row.reason() == LedgerRow::QUEUED && row.has_no_start() && row.blocked_by() == 0) {
     return std::string("It is waiting to be launched again") +
            (scheduler.has_pause() ? " when the paused scheduler is resumed." : ".");

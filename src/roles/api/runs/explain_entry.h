@@ -11,7 +11,7 @@ namespace dkron::api {
 
 // Completes "It did not run because ", up to the full stop, and adds the advice.
 std::string explain_reason(store::LedgerRow::Reason reason);
-// For an entry without a run, the text starts with "It ". See read_need_advice() for the last.
+// For an entry without a run, the text starts with "It ". See read_skip_advice() for the last.
 std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Instant at,
                           const store::SchedulerState& scheduler, const std::string& need_advice);
 // Completes "The run ...".

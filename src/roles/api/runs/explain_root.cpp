@@ -86,7 +86,7 @@ Result<std::vector<UnstartedRoot>> find_unstarted_roots(const store::Reader& rea
     if (auth::may(caller, auth::Capability::Read, name)) {
       hide_blocker(caller, &entry->row);
       text.append(name).append(", which was due at ").append(format_rfc3339(time));
-      DK_ASSIGN(const auto advice, read_need_advice(reader, entry->row.need()));
+      DK_ASSIGN(const auto advice, read_skip_advice(reader, root, entry->row, time));
       text.append(". That job").append(explain_entry(*entry, root, time, launching, advice), 2);
     } else {
       text += "a job that you may not read.";

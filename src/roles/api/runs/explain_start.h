@@ -14,8 +14,9 @@ namespace dkron::api {
 Result<std::string> explain_coming_skip(const store::Reader& reader, std::uint64_t uid,
                                         state::RunKind kind, Instant time, Instant now);
 
-// Like state::advise_on_need(), but it knows when a manual run would leave the needed time owed.
-Result<std::string> read_need_advice(const store::Reader& reader, const store::NeedStatus& need);
+// How to meet the need for which a time was skipped, and then run it. Empty for any other row.
+Result<std::string> read_skip_advice(const store::Reader& reader, const model::Job& job,
+                                     const store::LedgerRow& row, Instant time);
 // Sentences about the needs that are not met for a time that is waiting or still to come.
 Result<std::string> explain_needs(const store::Reader& reader, const auth::Principal& caller,
                                   const model::Job& job, Instant time, Instant now);
