@@ -58,7 +58,7 @@ function GroupRow({ group }: { group: OwedGroup }) {
           <strong>
             <Times of={{ ...group, count: job ? times : 1 }} />
           </strong>{' '}
-          · {group.cause}
+          · {group.outage && !mayHaveRun ? `due in an outage: ${group.outage.cause}` : group.cause}
         </small>
         {!job && <JobLinks group={group} />}
         <NextStep text={group.next_step} />
