@@ -68,7 +68,7 @@ Result<void> take_late_result(Txn& txn, const store::Execution& lost,
 
 // Whether a success of the step in run `group` can stand for it in this pipeline run. It also takes
 // the place of an earlier success, so that later steps get values that belong together.
-Result<bool> can_take_success(const Pipeline& pipeline, StepId id, std::int64_t group) {
+Result<bool> can_share_success(const Pipeline& pipeline, StepId id, std::int64_t group) {
   const PipelineGraph& graph = pipeline.graph();
   const StepPhase phase = pipeline.phase(id);
   // The steps below a replaced one have been judged as not needed.
@@ -103,11 +103,11 @@ Result<void> drop_needless_steps(Txn& txn, StepId above, Pipeline* pipeline) {
   return {};
 }
 
-Result<void> take_success(Txn& txn, const store::PipelineRun& other, const EndedRun& ended) {
+Result<void> add_shared_success(Txn& txn, const store::PipelineRun& other, const EndedRun& ended) {
   DK_ASSIGN(auto pipeline, Pipeline::read(txn.batch(), other));
   const auto id = pipeline.graph().find(ended.state.name());
   if (!id) return {};
-  DK_ASSIGN(const bool is_enough, can_take_success(pipeline, *id, ended.run.group()));
+  DK_ASSIGN(const bool is_enough, can_share_success(pipeline, *id, ended.run.group()));
   if (!is_enough) return {};
   store::PipelineStep step;
   step.set_job(ended.state.name());
@@ -132,7 +132,7 @@ Result<void> share_success(Txn& txn, const EndedRun& ended) {
   DK_ASSIGN(const auto runs, find_runs_above(txn.batch(), ended.definition, time));
   for (const store::PipelineRun& other : runs) {
     if (other.root().group() != root_of(run).group() && !has_succeeded(other))
-      DK_TRY(take_success(txn, other, ended));
+      DK_TRY(add_shared_success(txn, other, ended));
   }
   return {};
 }

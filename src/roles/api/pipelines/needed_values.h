@@ -3,6 +3,7 @@
 // Worker threads only.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 

@@ -270,8 +270,9 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
     DK_ASSIGN(const auto cause, no_target_cause(reader, job, entry->row, at));
     DK_ASSIGN(const bool has_turn, is_awaiting_launch(reader, job, entry->row, at));
     DK_ASSIGN(const auto advice, read_skip_advice(reader, job, entry->row, at));
-    text = (has_turn && !scheduler.has_pause() ? std::string(kTurnText)
-                                               : explain_entry(*entry, job, at, scheduler, advice)) +
+    text = (has_turn && !scheduler.has_pause()
+                ? std::string(kTurnText)
+                : explain_entry(*entry, job, at, scheduler, advice)) +
            cause + explain_past_wait(entry->row) + (backfilled ? "" : explain_no_start(*entry));
     const PastOutage* outage = outage_of(*entry, outages, at, at);
     if (outage != nullptr) *text += " It was due in " + outage->text() + ".";
