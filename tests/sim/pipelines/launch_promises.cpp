@@ -48,13 +48,31 @@ class RepeatPromise final : public PipelinePromise {
       Step& known = steps_[{t.after.id(), name}];
       const bool is_named =
           name == request.from_step() || name == request.marked_step() || t.launched.contains(name);
-      if (is_named || step.ancestors.contains(request.from_step()) || step.is_cleanup)
+      const bool is_replayed = is_repeated_by_replay(t, name);
+      if (is_named || is_replayed || step.ancestors.contains(request.from_step()) ||
+          step.is_cleanup)
         known.has_succeeded = false;
-      if (is_named || request.include_may_have_run()) known.last_group = 0;
+      if (is_named || is_replayed || request.include_may_have_run()) known.last_group = 0;
       // A repeating step may still be launched for parents that had not finished.
       if (known.has_succeeded && t.before.is_finished())
         t.expect(step.is(RunSummary::SUCCESS), name, "a resume reopens a step that has succeeded");
     }
+  }
+
+  // See `job replay` in the manual: the steps below a replayed success run again, except those that
+  // also need a parent on another branch.
+  static bool is_repeated_by_replay(const Transition& t, const std::string& name) {
+    if (!t.is(state::Kind::ManualRun)) return false;
+    if (name == decode<store::ManualRunCommand>(t.command.payload).name()) {
+      // A run of cluster version 9 has no graph yet, so `t.before` lacks its steps.
+      const std::string key = state::step_key(t.after.run.root(), name);
+      return must(state::read_message<store::PipelineStep>(t.reader_before, key)).outcome() ==
+             RunSummary::SUCCESS;
+    }
+    const StepRows& step = t.after.steps.at(name);
+    const auto repeated = std::ranges::count_if(
+        step.parents, [&t](const std::string& parent) { return is_repeated_by_replay(t, parent); });
+    return repeated > 0 && (step.node.needs_any() || repeated == std::ssize(step.parents));
   }
 
   void check_launch(const Transition& t, const std::string& name, const store::OpenGroup& run) {

@@ -71,7 +71,7 @@ Result<bool> is_bad_time(const OwedList& list, const OwedEntry& entry) {
   return !is_outdated;
 }
 
-// A request to finish the earlier entry applies to the one that takes its place.
+// A request that has launched nothing yet applies to the entry that replaces its own.
 void keep_request(const OwedEntry& earlier, OwedEntry* entry) {
   if (earlier.progress() != OwedEntry::REQUESTED || needs_consent(*entry)) return;
   entry->set_progress(OwedEntry::REQUESTED);
@@ -115,7 +115,7 @@ OwedEntry updated_entry(const OwedEntry& earlier, OwedEntry entry, OwedSource so
   entry.set_is_root_only(earlier.is_root_only() && entry.pipeline_run() == 0);
   if (earlier.has_root_success() && entry.run() == 0)
     *entry.mutable_root_success() = earlier.root_success();
-  if (is_correction) keep_request(earlier, &entry);
+  keep_request(earlier, &entry);
   if (source == OwedSource::Manual) {
     entry.clear_inputs();
     if (earlier.has_inputs()) *entry.mutable_inputs() = earlier.inputs();

@@ -30,8 +30,6 @@ Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint6
   if (resume.is_at_limit)
     return FinishPlan{FinishAction::Wait, "a pipeline run to finish (max_active_runs)",
                       store::LedgerRow::ACTIVE_RUNS};
-  if (resume.awaits_replay)
-    return FinishPlan{FinishAction::Wait, "the replay of one of its steps to end"};
   if (!resume.refusal.empty()) return FinishPlan{FinishAction::Blocked, resume.refusal};
   plan.resumed = std::move(resume.jobs);
   if (marks_root || !plan.resumed.empty()) return plan;

@@ -8,7 +8,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/pipelines/pipeline.h"
-#include "core/state/pipelines/replay_runs.h"
+#include "core/state/pipelines/replay_plan.h"
 #include "core/state/runs/execution_id.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
@@ -19,26 +19,12 @@ namespace {
 
 using AttemptsByRun = std::map<std::int64_t, std::vector<store::Execution>>;
 
-// The pipeline run that now stands for that of the execution.
-Result<std::optional<Pipeline>> find_current_pipeline(const store::Reader& reader,
-                                                      const store::Execution& failed) {
-  if (failed.root_uid() == 0) return std::nullopt;
-  if (failed.step().has_scheduled_at()) {
-    DK_ASSIGN(const auto latest, find_pipeline_at(reader, failed.root_uid(),
-                                                  model::get_time(failed.step().scheduled_at())));
-    if (latest) return Pipeline::find(reader, latest->root());
-  }
-  return Pipeline::find(reader, root_of(failed));
-}
-
 // Like the next two functions, it completes "The execution failed, but ...".
 Result<std::string> describe_step_repair(const Pipeline& pipeline, const std::string& job) {
   const auto id = pipeline.graph().find(job);
   if (!id) return "";
   const std::string place = " in pipeline run " + std::to_string(pipeline.run().root().group());
   if (pipeline.phase(*id) <= StepPhase::Started) return "its step is running or waiting" + place;
-  DK_ASSIGN(const bool is_pending, is_pending_in_other_run(pipeline, {job}));
-  if (is_pending) return "its step is running or waiting in another pipeline run for that time";
   DK_ASSIGN(const auto step, pipeline.step(*id));
   if (step.outcome() != store::RunSummary::SUCCESS) return "";
   return (step.marked_by().empty() ? "its step has since succeeded"
@@ -105,7 +91,9 @@ Result<std::string> why_replay_is_duplicate(const store::Reader& reader,
   };
   DK_TRY(scan_prefix<store::Execution>(reader, store::keys::executions_of(job.uid()), add));
   if (failed.group() == 0 || failed.success()) return "";
-  DK_ASSIGN(const auto pipeline, find_current_pipeline(reader, failed));
+  DK_ASSIGN(const auto pipeline,
+            failed.root_uid() == 0 ? std::optional<Pipeline>()
+                                   : find_current_pipeline(reader, root_of(failed), failed.step()));
   DK_ASSIGN(std::string repair, pipeline ? describe_step_repair(*pipeline, job.name())
                                          : describe_time_repair(reader, job.uid(), failed));
   if (repair.empty()) {

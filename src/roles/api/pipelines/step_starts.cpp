@@ -6,10 +6,12 @@
 #include "core/state/definitions/job_rows.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/replay_check.h"
+#include "core/state/pipelines/replay_plan.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 #include "roles/api/history/pipeline_view.h"
 
 namespace dkron::api {
@@ -37,16 +39,58 @@ Result<std::string> advise_resume(const store::Reader& reader, const auth::Princ
   return "";
 }
 
-// 0 if the replay would not continue it. The apply rule decides whether that is an error.
-Result<std::int64_t> find_continued_run(const store::Reader& reader, const store::Root& root,
-                                        const std::string& job) {
-  DK_ASSIGN(auto found, state::Pipeline::find(reader, root));
-  if (!found) return 0;
-  state::Pipeline& pipeline = *found;
-  const auto id = pipeline.graph().find(job);
-  if (!id || !state::is_unsuccessful(pipeline.phase(*id))) return 0;
-  DK_ASSIGN(const auto plan, state::reopen_one_step(*id, false, &pipeline));
-  return plan.jobs.empty() ? 0 : root.group();
+// Whether the replay gets other values than the step would get from its pipeline run now.
+Result<bool> has_outdated_values(const state::Pipeline& pipeline, const store::JobDefinition& job,
+                                 const state::ReplayedStep& replayed) {
+  const auto id = pipeline.graph().find(job.name());
+  DK_ASSERT(id.has_value());
+  if (*id == state::kRootStep || !replayed.context) return false;
+  store::OpenGroup current;
+  DK_TRY(state::add_step_context(pipeline, *id, job, &current));
+  const auto& now = current.step().received();
+  const auto& then = replayed.context->received();
+  return std::ranges::any_of(then, [&now](const auto& value) {
+    return now.contains(value.first) && now.at(value.first) != value.second;
+  });
+}
+
+Result<bool> starts_other_jobs(const store::Reader& reader, const state::FoundJob& job) {
+  if (job.state.dependent_jobs().empty()) return false;
+  DK_ASSIGN(const auto graph, state::read_current_graph(reader, job.state.name()));
+  return std::ranges::any_of(graph->children(state::kRootStep),
+                             [&graph](state::StepId child) { return graph->is_reachable(child); });
+}
+
+// Warnings about the effect of a manual run or a replay on the steps around it.
+Result<std::vector<std::string>> warn_of_other_steps(const store::Reader& reader,
+                                                     const state::FoundJob& job,
+                                                     const state::ReplayedStep& replayed,
+                                                     const state::ReplayPlan& plan) {
+  const std::string& name = job.state.name();
+  const std::string run =
+      std::to_string(plan.continued ? plan.continued->run().root().group() : plan.bypassed_run);
+  const std::string resume = "`dkron pipeline resume " + name + " " + run + " --from " + name + "`";
+  std::vector<std::string> warnings;
+  if (plan.continued) {
+    DK_ASSIGN(const bool is_outdated,
+              has_outdated_values(*plan.continued, job.definition, replayed));
+    if (is_outdated)
+      warnings.push_back("the replay gets the values of that execution, but a step above has " +
+                         ("produced others since; " + resume) + " would use those");
+    if (plan.repeats_success && !plan.resume.following.empty())
+      warnings.push_back("the replay continues pipeline run " + run + ", so the jobs below " +
+                         name + " run again too");
+    return warnings;
+  }
+  DK_ASSIGN(const bool starts_others, starts_other_jobs(reader, job));
+  if (starts_others)
+    warnings.push_back("the jobs below " + name + " run again too, in a new pipeline run");
+  if (plan.bypassed_run != 0)
+    warnings.push_back("the replay does not count for pipeline run " + run +
+                       ", which has not finished its steps, so their work may be done twice or " +
+                       "with the earlier values; once that run has ended, " + resume +
+                       " repeats the step in it");
+  return warnings;
 }
 
 // The ID of a pipeline run selects the step's latest execution. If that has repaired a failure, the
@@ -99,9 +143,8 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
   if (!repeats.empty() && state::cluster_version_of(cluster) >= state::kPipelineGraphVersion) {
     DK_ASSIGN(replayed, state::find_replayed_step(reader, found->definition, repeats));
   }
-  if (replayed.root) {
-    DK_ASSIGN(start.continued_run, find_continued_run(reader, *replayed.root, job));
-  }
+  DK_ASSIGN(const auto plan, state::plan_replay(reader, found->definition, replayed));
+  if (plan.continued) start.continued_run = plan.continued->run().root().group();
   const bool is_step = !model::parents_of(found->definition).empty();
   const bool was_triggered = replayed.root && replayed.root->uid() != found->definition.uid();
   if (is_step && (!replayed.context || (!was_triggered && replayed.context->received().empty()))) {
@@ -116,8 +159,8 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
     if (found->state.has_owed() && state::must_each_succeed(found->definition))
       start.warnings.push_back("a manual run does not finish the scheduled times that job " + job +
                                " owes; `dkron owed finish " + job + "` does");
-  } else if (start.continued_run == 0 && !found->state.dependent_jobs().empty()) {
-    start.warnings.push_back("the jobs below " + job + " run again too, in a new pipeline run");
+  } else {
+    DK_ASSIGN(start.warnings, warn_of_other_steps(reader, *found, replayed, plan));
   }
   return start;
 }
