@@ -178,17 +178,68 @@ class Owed(ServerTest):
         self.assertIn("Nothing to finish", self.dkron("owed", "finish", "export"))
         self.assertEqual([line[0] for line in self.work.done()], ["export", "pdf", "pdf", "send"])
 
-    def test_finishing_a_time_also_settles_a_replay_that_failed_again(self):
+    def test_a_mark_after_a_replay_that_failed_again_leaves_no_advice(self):
+        self.add_pipeline(**DAILY)
+        self.add("file", parent_job="send")
+        self.work.fail("send")
+        self.backfill("export", 1, "--include-dependents")
+        self.assertIn("continues pipeline run", self.replay_first("pdf"))
+        self.node.wait_finished("send", 2)
+        self.dkron("owed", "mark", "send", "--reason", "by hand")
+        self.wait_green()
+        self.assertNotIn("pipeline resume", self.dkron("status"))
+        self.assertEqual([line[0] for line in self.work.done()], ["export", "file", "pdf", "pdf"])
+
+    def test_a_replay_warns_if_it_does_not_count_for_an_unfinished_run(self):
         self.add_pipeline(**DAILY)
         self.work.fail("send")
         self.backfill("export", 1, "--include-dependents")
-        self.replay_first("pdf")
-        self.node.wait_finished("send", 2)
         self.work.repair()
-        self.assertEqual(self.node.get("/v1/jobs/pdf")["failed_pipeline_step"], "send")
-        self.dkron("owed", "finish", "export", "--wait")
-        self.assertFalse(self.node.get("/v1/jobs/pdf").get("failed_pipeline_step"))
-        self.assertNotIn("pipeline resume", self.dkron("status"))
+        self.work.hang_once("send")
+        self.dkron("owed", "finish", "export")
+        eventually(lambda: self.node.get("/v1/busy"), "it runs")
+        self.assertIn("does not count for pipeline run", self.replay_first("pdf"))
+
+    def test_the_replay_of_one_branch_does_not_hide_a_failed_join_from_a_resume(self):
+        self.add_pipeline(**DAILY)
+        self.add("csv", parent_job="export")
+        self.add("zip", parents=["pdf", "csv"])
+        self.work.fail("zip")
+        self.backfill("export", 1, "--include-dependents")
+        self.work.repair()
+        self.assertNotIn("run again too", self.replay_first("csv", "--wait"))
+        self.dkron("pipeline", "resume", "zip", "--wait")
+        self.wait_green()
+
+    def test_a_replay_warns_of_values_that_are_out_of_date(self):
+        self.add("export", **DAILY)
+        self.node.set_job("pdf", parent_job="export",
+                          executor_config={"command": 'echo "file=$$" > "$DKRON_OUTPUT"', "shell": "true"})
+        self.add("send", parent_job="pdf")
+        self.work.fail("send")
+        self.backfill("export", 1, "--include-dependents")
+        self.assertNotIn("has produced others", self.replay_first("send", "--wait", status=1))
+        self.replay_first("pdf")
+        self.node.wait_finished("send", 3)
+        self.assertIn("has produced others", self.replay_first("send"))
+
+    def test_deleting_an_owed_step_warns(self):
+        self.add_pipeline(**DAILY)
+        self.add("csv", parent_job="export")
+        self.work.fail("pdf")
+        self.backfill("export", 2, "--include-dependents")
+        self.assertNotIn("owed", self.dkron("job", "delete", "csv"))
+        self.assertIn("an unfinished step of 2 owed pipeline runs", self.dkron("job", "delete", "send"))
+
+    def test_a_finished_time_is_explained_without_advice(self):
+        self.add("load", schedule=soon(3), must_succeed="each")
+        self.dkron("job", "hold", "load", "--reason", "test")
+        self.wait_owed(1)
+        time_due = self.node.get("/v1/owed")["entries"][0]["last"]
+        self.assertIn("Release the job", self.dkron("job", "explain", "load", time_due))
+        self.dkron("job", "release", "load")
+        self.dkron("owed", "finish", "load", "--wait")
+        self.assertNotIn("Release the job", self.dkron("job", "explain", "load", time_due))
 
     def test_a_marked_time_of_a_backfill_is_not_replayed(self):
         self.add("load", **DAILY)
