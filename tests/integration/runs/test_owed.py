@@ -200,16 +200,30 @@ class Owed(ServerTest):
         eventually(lambda: self.node.get("/v1/busy"), "it runs")
         self.assertIn("does not count for pipeline run", self.replay_first("pdf"))
 
-    def test_the_replay_of_one_branch_does_not_hide_a_failed_join_from_a_resume(self):
+    def test_the_replay_of_one_branch_does_not_hide_a_join_from_a_resume(self):
         self.add_pipeline(**DAILY)
         self.add("csv", parent_job="export")
         self.add("zip", parents=["pdf", "csv"])
-        self.work.fail("zip")
+        self.add("file", parent_job="zip")
+        self.work.fail("file")
         self.backfill("export", 1, "--include-dependents")
         self.work.repair()
         self.assertNotIn("run again too", self.replay_first("csv", "--wait"))
-        self.dkron("pipeline", "resume", "zip", "--wait")
+        self.dkron("pipeline", "resume", "file", "--wait")
         self.wait_green()
+
+    def test_nothing_needs_attention_after_a_failed_backfill_of_a_failed_time_is_finished(self):
+        self.work.fail("pdf")
+        first = int(time.time()) + 3
+        self.add_pipeline(schedule="* * * * * *", starts_at=stamp(first), expires_at=stamp(first), must_succeed="each")
+        self.wait_owed(1)
+        self.assertIn("still owed", self.dkron("job", "explain", "export", stamp(first)))
+        self.dkron("job", "backfill", "export", "--from", stamp(first), "--to", stamp(first), "--include-dependents",
+                   "--wait", status=1)
+        self.work.repair()
+        self.dkron("owed", "finish", "export", "--wait")
+        self.wait_green()
+        self.assertNotIn("still owed", self.dkron("job", "explain", "export", stamp(first)))
 
     def test_a_replay_warns_of_values_that_are_out_of_date(self):
         self.add("export", **DAILY)
@@ -230,6 +244,11 @@ class Owed(ServerTest):
         self.backfill("export", 2, "--include-dependents")
         self.assertNotIn("owed", self.dkron("job", "delete", "csv"))
         self.assertIn("an unfinished step of 2 owed pipeline runs", self.dkron("job", "delete", "send"))
+        self.work.repair()
+        self.dkron("owed", "finish", "export", "--wait")
+        for _ in range(2):
+            self.dkron(*re.search(r"`dkron (pipeline mark .*?)`", self.dkron("status")).group(1).split())
+        self.wait_green()
 
     def test_a_finished_time_is_explained_without_advice(self):
         self.add("load", schedule=soon(3), must_succeed="each")

@@ -161,6 +161,8 @@ class StepOrderPromise final : public PipelinePromise {
     if (t.is_resume() || t.is_recall()) ordered_.erase(t.after.id());
     if (!ordered_.contains(t.after.id())) return;
     for (const auto& [name, step] : t.after.steps) {
+      // A step that a backfill leaves out keeps the outcome that the time had before.
+      if (t.after.is_outside_backfill(name)) continue;
       t.expect(!t.decides(name) || step.row.reason() != store::LedgerRow::CONCURRENCY, name,
                "a step of a catch-up or a backfill is skipped for concurrency");
       if (!t.launched.contains(name) || step.is_finally() || step.parents.empty()) continue;

@@ -78,6 +78,24 @@ TEST_F(ClosingOwed, an_owed_pipeline_run_keeps_its_values_beyond_the_retention) 
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(ClosingOwed, a_step_no_longer_shows_a_failure_from_before_a_backfill_of_its_time) {
+  each();
+  step("b", "a");
+  step("c", "b");
+  pass_until(10);
+  end("a");
+  fail("b");
+  backfill_time(10, "include_dependents: true");
+  end("a");
+  fail("b");
+  EXPECT_NE(bench_.state("b").settled_run(), bench_.state("b").status_group());
+  finish_owed();
+  end("bc");
+  EXPECT_EQ(owed(), "");
+  EXPECT_EQ(bench_.state("b").settled_run(), bench_.state("b").status_group());
+  EXPECT_EQ(bench_.state("c").blocked_by(), "");
+}
+
 class ResumingOwed : public testing_support::OwedFixture {
  protected:
   void expect_next_time_to_wait(const std::string& next_ends) {

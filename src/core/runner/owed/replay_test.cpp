@@ -31,7 +31,9 @@ class ReplayingOwed : public testing_support::OwedFixture {
     const store::Reader& reader = bench_.store.reader();
     const store::JobDefinition job = bench_.definition(name);
     const auto replayed = state::find_replayed_step(reader, job, first_execution(name)).value();
-    return state::plan_replay(reader, job, replayed)->bypassed_run;
+    const auto replay = state::plan_replay(reader, job, replayed).value();
+    const auto run = state::find_bypassed_run(reader, job, replayed, replay).value();
+    return run ? run->root().group() : 0;
   }
   std::size_t pipeline_runs() const { return bench_.count("y/p/"); }
 };
@@ -144,21 +146,92 @@ TEST_F(ReplayingOwed, a_join_that_was_blocked_follows) {
   EXPECT_EQ(owed(), "");
 }
 
-TEST_F(ReplayingOwed, a_failed_join_that_it_does_not_reach_keeps_its_values) {
+TEST_F(ReplayingOwed, a_join_that_another_branch_blocks_gets_the_new_values_later) {
   step("d", "a");
   step("e", "cd");
   pass_until(10);
   end("a");
   succeed_with("b", "old");
-  end("cd");
-  fail("e");
+  end("c");
+  fail("d");
+  replay_first("b");
+  succeed_with("b", "new");
+  end("c");
+  finish_owed();
+  end("d");
+  EXPECT_EQ(started(), "abdcbcde");
+  EXPECT_EQ(last_context().values.at("b"), "new");
+}
+
+TEST_F(ReplayingOwed, a_step_below_a_join_that_has_succeeded_keeps_the_values_of_that_join) {
+  step("d", "a");
+  step("e", "cd");
+  step("f", "e");
+  pass_until(10);
+  end("a");
+  succeed_with("b", "old");
+  end("cde");
+  fail("f");
   EXPECT_EQ(bypassed_run("b"), pipeline().run().root().group());
   replay_first("b");
   succeed_with("b", "new");
   end("c");
   finish_owed();
-  EXPECT_EQ(started(), "abdcebce");
+  EXPECT_EQ(started(), "abdcefbcf");
   EXPECT_EQ(last_context().values.at("b"), "old");
+}
+
+TEST_F(ReplayingOwed, values_from_before_a_backfill_do_not_enter_its_run) {
+  pass_until(10);
+  end("a");
+  succeed_with("b", "old");
+  fail("c");
+  backfill_time(10, "include_dependents: true");
+  end("a");
+  succeed_with("b", "new");
+  fail("c");
+  EXPECT_EQ(bypassed_run("c"), pipeline(1).run().root().group());
+  replay_first("c");
+  end("c");
+  EXPECT_EQ(owed(), "10+1 failed");
+}
+
+TEST_F(ReplayingOwed, a_dismissed_time_does_not_become_owed_again) {
+  fail_at_c();
+  change_owed("action: DISMISS");
+  EXPECT_EQ(bypassed_run("b"), 0);
+  replay_first("b");
+  fail("b");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ReplayingOwed, a_disabled_step_is_no_work_that_is_left) {
+  toggle("c");
+  pass_until(10);
+  end("ab");
+  replay_first("b");
+  fail("b");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(ReplayingOwed, a_request_does_not_undo_the_cancellation_of_a_replay) {
+  fail_at_c();
+  replay_first("b");
+  finish_owed();
+  cancel_run();
+  fail("b");
+  pass_second();
+  EXPECT_EQ(started(), "abcb");
+}
+
+TEST_F(ReplayingOwed, a_dependency_that_was_added_since_is_respected) {
+  step("d", "b");
+  fail_at_c();
+  end("d");
+  step("c", "bd");
+  replay_first("b");
+  end("b");
+  EXPECT_THAT(open_runs("c"), testing::IsEmpty());
 }
 
 TEST_F(ReplayingOwed, it_is_not_refused_while_a_step_below_is_running) {

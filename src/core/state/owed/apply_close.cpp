@@ -37,21 +37,72 @@ Result<bool> has_status_of(const OwedList& list, const OwedEntry& entry) {
          stands_for(entry, index_time(model::get_time(time)));
 }
 
+// What a step shows because of the entry's time.
+struct ShownTroubles {
+  bool is_failing = false;
+  bool is_blocked = false;
+  Instant missed_until{};
+};
+
+void settle_troubles(Txn& txn, const ShownTroubles& shown, FoundJob* job) {
+  store::JobState& state = job->state;
+  const Instant missed = model::get_time(state.last_missed());
+  const bool has_missed =
+      missed > model::get_time(state.last_success()) && missed <= shown.missed_until;
+  if (!shown.is_failing && !shown.is_blocked && !has_missed) return;
+  if (shown.is_failing) state.set_settled_run(state.status_group());
+  if (shown.is_blocked) state.clear_blocked_by();
+  if (has_missed) *state.mutable_settled_missed() = state.last_missed();
+  txn.put_state(job->definition, &state);
+}
+
 Result<void> settle_step(Txn& txn, const store::PipelineRun& run, const store::PipelineStep& step) {
   DK_ASSIGN(auto job, txn.find_job(step.uid()));
   if (!job) return {};
-  store::JobState& state = job->state;
+  const store::JobState& state = job->state;
   const bool is_failing =
       shows_failure(state) && state.status_group() <= std::max(step.group(), run.root().group());
-  const bool is_blocked = state.blocked_run() == run.root().group();
-  const Instant missed = model::get_time(state.last_missed());
-  const bool has_missed = missed > model::get_time(state.last_success()) &&
-                          missed <= model::get_time(run.finished_at());
-  if (!is_failing && !is_blocked && !has_missed) return {};
-  if (is_failing) state.set_settled_run(state.status_group());
-  if (is_blocked) state.clear_blocked_by();
-  if (has_missed) *state.mutable_settled_missed() = state.last_missed();
-  txn.put_state(job->definition, &state);
+  settle_troubles(
+      txn,
+      {is_failing, state.blocked_run() == run.root().group(), model::get_time(run.finished_at())},
+      &*job);
+  return {};
+}
+
+Result<ShownTroubles> find_earlier_troubles(const OwedList& list, const OwedEntry& entry,
+                                            const store::JobState& step) {
+  const auto is_of_entry = [&entry](const store::Time& time) {
+    return stands_for(entry, index_time(model::get_time(time)));
+  };
+  ShownTroubles shown;
+  if (shows_failure(step)) {
+    DK_ASSIGN(const auto attempts, read_attempts(list.reader(), step.uid(), step.status_group()));
+    shown.is_failing = !attempts.empty() && attempts.front().root_uid() == list.uid() &&
+                       is_of_entry(attempts.front().step().scheduled_at());
+  }
+  if (!step.blocked_by().empty()) {
+    DK_ASSIGN(const auto run,
+              find_pipeline(list.reader(), pipeline_root(list.uid(), step.blocked_run())));
+    shown.is_blocked = run && run->superseded_by() != 0 && is_of_entry(run->scheduled_at());
+  }
+  if (index_time(model::get_time(step.last_missed())) >= entry.first())
+    shown.missed_until = Instant::from_unix_nanos(entry.pipeline_run());
+  return shown;
+}
+
+// A backfill does not change the status of its jobs, and a mark changes only that of its own run.
+// So a step can still show how it ended in a pipeline run that the entry's has taken over from.
+Result<void> settle_earlier_runs(OwedList& list, const OwedEntry& entry) {
+  DK_ASSIGN(const auto pipeline,
+            Pipeline::find(list.reader(), pipeline_root(list.uid(), entry.pipeline_run())));
+  if (!pipeline || (!pipeline->run().is_backfill() && !pipeline->run().is_manual())) return {};
+  for (StepId id = kRootStep + 1; id < pipeline->graph().size(); ++id) {
+    if (pipeline->phase(id) < StepPhase::Succeeded) continue;
+    DK_ASSIGN(auto job, list.txn().find_job(pipeline->graph()[id].job()));
+    if (!job || job->state.uid() == list.uid()) continue;
+    DK_ASSIGN(const auto shown, find_earlier_troubles(list, entry, job->state));
+    settle_troubles(list.txn(), shown, &*job);
+  }
   return {};
 }
 
@@ -123,7 +174,10 @@ Result<void> settle_attention(OwedList& list, const OwedEntry& entry, OwedEnd en
     *list.edit_state().mutable_settled_missed() = state.last_missed();
   if (entry.kind() >= OwedEntry::LATEST && state.pipelines().failed_run() != 0)
     DK_TRY(settle_counted_pipelines(list, entry));
-  if (entry.pipeline_run() != 0) DK_TRY(settle_pipeline(list, entry.pipeline_run(), end));
+  if (entry.pipeline_run() != 0) {
+    DK_TRY(settle_pipeline(list, entry.pipeline_run(), end));
+    DK_TRY(settle_earlier_runs(list, entry));
+  }
   const bool may_block =
       has_trait(entry.reason(), kBlocksSteps) || entry.kind() >= OwedEntry::LATEST;
   return may_block ? unblock_below_root(list, entry) : Result<void>();

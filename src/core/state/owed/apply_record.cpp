@@ -71,9 +71,12 @@ Result<bool> is_bad_time(const OwedList& list, const OwedEntry& entry) {
   return !is_outdated;
 }
 
-// A request that has launched nothing yet applies to the entry that replaces its own.
+// A request that has launched nothing yet applies to the entry that replaces its own, but must not
+// undo a cancellation.
 void keep_request(const OwedEntry& earlier, OwedEntry* entry) {
-  if (earlier.progress() != OwedEntry::REQUESTED || needs_consent(*entry)) return;
+  if (earlier.progress() != OwedEntry::REQUESTED || needs_consent(*entry) ||
+      entry->cause() == OwedEntry::CANCELED)
+    return;
   entry->set_progress(OwedEntry::REQUESTED);
   entry->set_requested_by(earlier.requested_by());
   *entry->mutable_requested_at() = earlier.requested_at();

@@ -138,14 +138,13 @@ Result<std::optional<Pipeline>> resume_with_replay(Txn& txn, const store::JobDef
   return std::move(plan.continued);
 }
 
-Result<bool> resume_with_recalled_run(Txn& txn, StepId id, Pipeline* pipeline) {
-  if (!is_unsuccessful(pipeline->phase(id))) return false;
+Result<void> resume_with_recalled_run(Txn& txn, StepId id, Pipeline* pipeline) {
+  if (!is_unsuccessful(pipeline->phase(id))) return {};
   Pipeline resumed = *pipeline;
   DK_ASSIGN(const auto plan, reopen_one_step(id, true, &resumed));
-  if (plan.jobs.empty()) return false;
+  if (plan.jobs.empty()) return {};
   *pipeline = std::move(resumed);
-  DK_TRY(record_resume(txn, plan, "unknown", pipeline));
-  return true;
+  return record_resume(txn, plan, "unknown", pipeline);
 }
 
 }  // namespace dkron::state

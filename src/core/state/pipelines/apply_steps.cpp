@@ -90,12 +90,7 @@ Result<std::optional<Pipeline>> prepare_replay(Txn& txn, const store::JobDefinit
     root.classify(run);
   }
   if (run->has_step()) withhold_from_request(definition, run);
-  if (!run->is_recalled()) {
-    DK_ASSIGN(pipeline, resume_with_replay(txn, definition, replayed));
-  } else {
-    DK_ASSIGN(const bool is_resumed, id ? resume_with_recalled_run(txn, *id, &*pipeline) : false);
-    if (!is_resumed) return std::nullopt;
-  }
+  DK_ASSIGN(pipeline, resume_with_replay(txn, definition, replayed));
   if (pipeline) *run->mutable_root() = pipeline->run().root();
   return pipeline;
 }

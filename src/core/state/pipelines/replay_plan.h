@@ -5,7 +5,6 @@
 // Reads the disk: worker threads and the Raft thread only.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -17,15 +16,22 @@ namespace dkron::state {
 struct ReplayPlan {
   std::optional<Pipeline> continued{};  // With its steps reset as `resume` says, but not stored.
   ResumePlan resume{};
-  bool repeats_success = false;  // The step has succeeded in that run.
+  bool repeats_success = false;      // The step has succeeded in that run.
+  bool repeats_uncertain = false;    // A step that follows may have run, or may still be running.
+  bool has_outdated_values = false;  // A step above has produced others since the execution.
   // Set if the replay must not start. Completes "It cannot continue its run, because ...".
   std::string refusal{};
-  // Without `continued`: the run that has yet to finish this step or one below it, if any.
-  std::int64_t bypassed_run = 0;
 };
 
 Result<ReplayPlan> plan_replay(const store::Reader& reader, const store::JobDefinition& job,
                                const ReplayedStep& replayed);
+
+// A pipeline run for the same time that the replay does not continue, although it has yet to finish
+// the step or one below it.
+Result<std::optional<store::PipelineRun>> find_bypassed_run(const store::Reader& reader,
+                                                            const store::JobDefinition& job,
+                                                            const ReplayedStep& replayed,
+                                                            const ReplayPlan& plan);
 
 // The pipeline run that now stands for the scheduled time of that one. `context` is of its step.
 Result<std::optional<Pipeline>> find_current_pipeline(const store::Reader& reader,

@@ -63,7 +63,8 @@ class StepReopener {
       DK_TRY(visit(id));
       if (marks_[id].is_affected) pipeline_.update_flags(id);
     }
-    if (plan_.refusal.empty() && !plan_.jobs.empty() && !choice_.has_started) {
+    if (plan_.refusal.empty() && (!plan_.jobs.empty() || restarts_cleanup_) &&
+        !choice_.has_started) {
       DK_ASSIGN(plan_.refusal, check_start());
       plan_.is_at_limit = !plan_.refusal.empty();
     }
@@ -238,7 +239,8 @@ class StepReopener {
     // A failed cleanup step starts again after a mark, so those below it run again too.
     if (graph_.is_finally(id) && is_unsuccessful(pipeline_.phase(id))) {
       DK_ASSIGN(const auto cluster, read_cluster(reader_));
-      marks_[id].follows_start |= cluster_version_of(cluster) >= kRepeatedCleanupVersion;
+      if (cluster_version_of(cluster) >= kRepeatedCleanupVersion)
+        marks_[id].follows_start = restarts_cleanup_ = true;
     }
     plan_.following.push_back(graph_[id].job());
     return wait_again(id, &pipeline_);
@@ -283,6 +285,7 @@ class StepReopener {
   const std::optional<StepId> marked_;
   std::vector<Marks> marks_;
   ResumePlan plan_;
+  bool restarts_cleanup_ = false;  // It may be all that a mark starts.
 };
 
 Result<std::string> find_job_obstacle(const store::Reader& reader, const PipelineGraph& graph,

@@ -109,8 +109,8 @@ Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunC
 // The pipeline run that the replay continues, if any. The caller stores it.
 Result<std::optional<Pipeline>> resume_with_replay(Txn& txn, const store::JobDefinition& job,
                                                    const ReplayedStep& replayed);
-// Resumes the run from a step that the lost servers have started. Returns whether it could.
-Result<bool> resume_with_recalled_run(Txn& txn, StepId id, Pipeline* pipeline);
+// Resumes the run from a step that the lost servers have started, if it is unsuccessful here.
+Result<void> resume_with_recalled_run(Txn& txn, StepId id, Pipeline* pipeline);
 
 // apply_cancel.cpp
 Result<void> prepare_cancel_pipeline(const PrepareContext& context,

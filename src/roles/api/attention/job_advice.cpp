@@ -169,6 +169,10 @@ Result<JobAdvice> JobAdviser::on_failed_pipeline(const store::JobState& root) {
     advice.next_step = "If that step is needed, run " + job_command("enable", job->state) +
                        ", and then `dkron pipeline resume " + root.name() + " " +
                        std::to_string(id) + "`";
+  if (!job && is_shown(name))
+    advice.next_step = "To go on without that step, run `dkron pipeline mark " + name + " " +
+                       std::to_string(id) + " --pipeline " + root.name() +
+                       " --done --reason deleted`";
   return advice;
 }
 

@@ -58,9 +58,10 @@ Result<std::vector<std::string>> read_deletion_warnings(const store::Reader& rea
   DK_ASSIGN(const std::size_t runs, count_runs_that_owe(reader, job->definition));
   if (runs > 0) {
     warnings.push_back(fmt::format(
-        "{} an unfinished step of {} owed pipeline run{}, which cannot be finished without it; "
-        "see `dkron owed`",
-        is_dry_run ? "it is" : "job " + name + " was", runs, runs == 1 ? "" : "s"));
+        "{} an unfinished step of {} owed pipeline run{}, and cannot run for {} once it is "
+        "deleted",
+        is_dry_run ? "it is" : "job " + name + " was", runs, runs == 1 ? "" : "s",
+        runs == 1 ? "it" : "them"));
   }
   return warnings;
 }

@@ -11,7 +11,6 @@
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
-#include "lib/base/assert.h"
 #include "roles/api/history/pipeline_view.h"
 
 namespace dkron::api {
@@ -39,26 +38,43 @@ Result<std::string> advise_resume(const store::Reader& reader, const auth::Princ
   return "";
 }
 
-// Whether the replay gets other values than the step would get from its pipeline run now.
-Result<bool> has_outdated_values(const state::Pipeline& pipeline, const store::JobDefinition& job,
-                                 const state::ReplayedStep& replayed) {
-  const auto id = pipeline.graph().find(job.name());
-  DK_ASSERT(id.has_value());
-  if (*id == state::kRootStep || !replayed.context) return false;
-  store::OpenGroup current;
-  DK_TRY(state::add_step_context(pipeline, *id, job, &current));
-  const auto& now = current.step().received();
-  const auto& then = replayed.context->received();
-  return std::ranges::any_of(then, [&now](const auto& value) {
-    return now.contains(value.first) && now.at(value.first) != value.second;
-  });
-}
-
 Result<bool> starts_other_jobs(const store::Reader& reader, const state::FoundJob& job) {
   if (job.state.dependent_jobs().empty()) return false;
   DK_ASSIGN(const auto graph, state::read_current_graph(reader, job.state.name()));
   return std::ranges::any_of(graph->children(state::kRootStep),
                              [&graph](state::StepId child) { return graph->is_reachable(child); });
+}
+
+std::string resume_from_command(const std::string& job, const store::PipelineRun& run) {
+  return "`dkron pipeline resume " + job + " " + std::to_string(run.root().group()) + " --from " +
+         job + "`";
+}
+
+std::vector<std::string> warn_of_continued_run(const std::string& job,
+                                               const state::ReplayPlan& plan) {
+  const store::PipelineRun& run = plan.continued->run();
+  std::vector<std::string> warnings;
+  if (plan.has_outdated_values)
+    warnings.push_back(
+        "the replay gets the values of that execution, but a step above has produced others "
+        "since, which later steps get; " +
+        resume_from_command(job, run) + " gives the new ones to all");
+  if (plan.repeats_success && !plan.resume.following.empty())
+    warnings.push_back("the replay continues pipeline run " + std::to_string(run.root().group()) +
+                       ", so the jobs below " + job + " run again too" +
+                       (plan.repeats_uncertain
+                            ? ", including one that may have run, or may still be running"
+                            : ""));
+  return warnings;
+}
+
+std::string warn_of_bypassed_run(const std::string& job, const store::PipelineRun& run) {
+  const bool is_running = state::is_running(run);
+  return "the replay does not count for pipeline run " + std::to_string(run.root().group()) +
+         (is_running ? ", which is in progress" : ", which has not succeeded") +
+         ", so steps may run in both. To repeat " + job + " and all steps below it in that run " +
+         "instead, " + (is_running ? "wait for its end and " : "") + "use " +
+         resume_from_command(job, run);
 }
 
 // Warnings about the effect of a manual run or a replay on the steps around it.
@@ -67,29 +83,13 @@ Result<std::vector<std::string>> warn_of_other_steps(const store::Reader& reader
                                                      const state::ReplayedStep& replayed,
                                                      const state::ReplayPlan& plan) {
   const std::string& name = job.state.name();
-  const std::string run =
-      std::to_string(plan.continued ? plan.continued->run().root().group() : plan.bypassed_run);
-  const std::string resume = "`dkron pipeline resume " + name + " " + run + " --from " + name + "`";
   std::vector<std::string> warnings;
-  if (plan.continued) {
-    DK_ASSIGN(const bool is_outdated,
-              has_outdated_values(*plan.continued, job.definition, replayed));
-    if (is_outdated)
-      warnings.push_back("the replay gets the values of that execution, but a step above has " +
-                         ("produced others since; " + resume) + " would use those");
-    if (plan.repeats_success && !plan.resume.following.empty())
-      warnings.push_back("the replay continues pipeline run " + run + ", so the jobs below " +
-                         name + " run again too");
-    return warnings;
-  }
-  DK_ASSIGN(const bool starts_others, starts_other_jobs(reader, job));
-  if (starts_others)
+  if (plan.continued) warnings = warn_of_continued_run(name, plan);
+  DK_ASSIGN(const bool begins_run, plan.continued ? false : starts_other_jobs(reader, job));
+  if (begins_run)
     warnings.push_back("the jobs below " + name + " run again too, in a new pipeline run");
-  if (plan.bypassed_run != 0)
-    warnings.push_back("the replay does not count for pipeline run " + run +
-                       ", which has not finished its steps, so their work may be done twice or " +
-                       "with the earlier values; once that run has ended, " + resume +
-                       " repeats the step in it");
+  DK_ASSIGN(const auto bypassed, state::find_bypassed_run(reader, job.definition, replayed, plan));
+  if (bypassed) warnings.push_back(warn_of_bypassed_run(name, *bypassed));
   return warnings;
 }
 

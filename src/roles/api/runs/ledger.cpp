@@ -321,7 +321,8 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
                                      ? std::string()
                                      : explain_unscheduled_run(reader, job, at));
   DK_ASSIGN(const auto unscheduled, explain_unscheduled_wait(reader, job));
-  *text += last_run + unscheduled;
+  DK_ASSIGN(const auto owed_steps, explain_owed_steps(reader, job, at));
+  *text += last_run + unscheduled + owed_steps;
   auto json = JsonWriter::object();
   json.field("at", at);
   json.field("outcome", entry ? outcome_name(*entry) : "none");
