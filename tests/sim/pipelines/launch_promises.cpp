@@ -235,7 +235,9 @@ class InheritancePromise final : public PipelinePromise {
                             const store::OpenGroup& run) {
     const store::JobDefinition job = t.find_job(name)->definition;
     if (must(state::read_cluster(t.reader)).cluster_version() < 11) return;
-    const auto& roots = t.after.run.inputs().env();
+    // The replay of a step that does not declare an input has it only among its values.
+    Values roots(t.after.run.inputs().env().begin(), t.after.run.inputs().env().end());
+    roots.insert(t.after.run.inherited().begin(), t.after.run.inherited().end());
     for (const auto& [input, declared] : job.inputs()) {
       const bool is_given = roots.contains(input) && roots.at(input) == "given";
       t.expect(run.inputs().env().at(input) == (is_given ? "given" : declared.default_value()),
