@@ -225,6 +225,26 @@ class Owed(ServerTest):
         self.wait_green()
         self.assertNotIn("still owed", self.dkron("job", "explain", "export", stamp(first)))
 
+    def test_the_advice_after_a_failed_replay_keeps_its_time_and_values(self):
+        self.add_pipeline(**DAILY)
+        self.backfill("export", 1, "--include-dependents")
+        self.work.fail("send")
+        self.replay_first("send", "--wait", status=1)
+        self.work.repair()
+        self.dkron(*re.search(r"`dkron (.*?)`", self.attention()["entries"][0]["next_step"]).group(1).split())
+        self.wait_green()
+        self.assertEqual(self.work.done(), self.work.expected(["export", "pdf", "send", "send"], [day(0)]))
+
+    def test_a_backfill_from_a_step_gets_the_values_of_a_backfill_of_the_root(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("export")
+        self.backfill("export", 1, "--include-dependents")
+        self.work.repair()
+        self.backfill("export", 1)
+        self.backfill("export", 1, "--from-step", "pdf")
+        self.wait_green()
+        self.assertEqual(self.work.done(), self.work.expected(["export", "pdf", "send"], [day(0)]))
+
     def test_a_replay_warns_of_values_that_are_out_of_date(self):
         self.add("export", **DAILY)
         self.node.set_job("pdf", parent_job="export",

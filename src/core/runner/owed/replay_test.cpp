@@ -271,5 +271,31 @@ TEST_F(ReplayingOwed, a_time_that_has_succeeded_is_not_owed_if_a_replay_fails) {
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(ReplayingOwed, a_failed_replay_is_not_resumed_after_a_backfill_has_done_its_work) {
+  pass_until(10);
+  end("abc");
+  replay_first("b");
+  end("b");
+  fail("c");
+  EXPECT_EQ(bench_.state("b").pipelines().failed_step(), "c");
+  backfill_time(10, "include_dependents: true from_step: 'b'");
+  end("bc");
+  EXPECT_EQ(bench_.state("b").pipelines().failed_step(), "");
+  EXPECT_EQ(bench_.state("c").settled_run(), bench_.state("c").status_group());
+  EXPECT_THAT(plan("", 2).refusal, testing::HasSubstr("taken over"));
+}
+
+TEST_F(ReplayingOwed, a_backfill_makes_up_for_the_failed_replay_of_a_last_step) {
+  pass_until(10);
+  end("abc");
+  replay_first("c");
+  fail("c");
+  backfill_time(10, "include_dependents: true");
+  end("ab");
+  EXPECT_NE(bench_.state("c").settled_run(), bench_.state("c").status_group());
+  end("c");
+  EXPECT_EQ(bench_.state("c").settled_run(), bench_.state("c").status_group());
+}
+
 }  // namespace
 }  // namespace dkron::runner

@@ -25,6 +25,11 @@ bool stands_for(const OwedEntry& entry, std::int64_t time) {
   return time <= entry.last() && (entry.kind() == OwedEntry::LATEST || time >= entry.first());
 }
 
+std::int64_t scheduled_time_of(const store::Execution& run) {
+  return index_time(
+      model::get_time(run.has_scheduled_at() ? run.scheduled_at() : run.step().scheduled_at()));
+}
+
 // Whether the run that gave the root its status was one for the entry.
 Result<bool> has_status_of(const OwedList& list, const OwedEntry& entry) {
   const std::int64_t group = list.job().state.status_group();
@@ -32,9 +37,8 @@ Result<bool> has_status_of(const OwedList& list, const OwedEntry& entry) {
   DK_ASSIGN(const auto attempts, read_attempts(list.reader(), list.uid(), group));
   if (attempts.empty()) return false;
   const store::Execution& run = attempts.front();
-  const store::Time& time = run.has_scheduled_at() ? run.scheduled_at() : run.step().scheduled_at();
   return (entry.pipeline_run() != 0 && run.root_group() == entry.pipeline_run()) ||
-         stands_for(entry, index_time(model::get_time(time)));
+         stands_for(entry, scheduled_time_of(run));
 }
 
 // What a step shows because of the entry's time.
@@ -159,7 +163,57 @@ Result<void> unblock_below_root(OwedList& list, const OwedEntry& entry) {
   return {};
 }
 
+// `id` is the step whose replay may have begun a run.
+Result<void> take_over_from_replay(Txn& txn, const Pipeline& pipeline, StepId id) {
+  const store::PipelineRun& run = pipeline.run();
+  DK_ASSIGN(auto replay, find_pipeline_at(txn.batch(), pipeline.graph()[id].uid(),
+                                          model::get_time(run.scheduled_at())));
+  const auto failed = replay ? pipeline.graph().find(replay->failed_step()) : std::nullopt;
+  if (!failed || is_running(*replay) || replay->superseded_by() != 0) return {};
+  DK_ASSIGN(const auto step, pipeline.step(*failed));
+  if (step.group() < replay->root().group()) return {};
+  replay->set_superseded_by(run.root().group());
+  txn.put(pipeline_key(replay->root()), *replay);
+  DK_ASSIGN(auto list, OwedList::open(txn, replay->root().uid()));
+  if (!list) return {};
+  DK_TRY(settle_pipeline(*list, replay->root().group(), OwedEnd::Succeeded));
+  return list->save();
+}
+
 }  // namespace
+
+Result<void> settle_backfilled_failure(Txn& txn, const EndedRun& ended) {
+  const store::OpenGroup& run = ended.run;
+  if (run.kind() != store::OpenGroup::BACKFILL || !shows_failure(ended.state) ||
+      outcome_of(run) != store::RunSummary::SUCCESS || run.group() < ended.state.status_group())
+    return {};
+  const auto settle =
+      [time = index_time(model::get_time(run.scheduled_at()))](OwedList& list) -> Result<void> {
+    const std::int64_t shown = list.job().state.status_group();
+    DK_ASSIGN(const auto attempts, read_attempts(list.reader(), list.uid(), shown));
+    // The failure of a time that the job owes is settled with its entry.
+    DK_ASSIGN(const auto entry, find_owed_time(list.reader(), list.uid(), time));
+    if (!entry && !attempts.empty() && scheduled_time_of(attempts.front()) == time)
+      list.edit_state().set_settled_run(shown);
+    return {};
+  };
+  return OwedList::edit_later(txn, ended.state.uid(), settle);
+}
+
+Result<void> settle_outdated_replays(Txn& txn, const store::PipelineRun& run) {
+  // A regular run is the first of its time, and reads nothing for this.
+  if (!run.has_scheduled_at() || (!run.is_backfill() && !run.is_manual() && run.revision() == 0))
+    return {};
+  const auto settle = [root = run.root()](OwedList& list) -> Result<void> {
+    DK_ASSIGN(const auto pipeline, Pipeline::find(list.reader(), root));
+    for (StepId id = kRootStep + 1; pipeline && id < pipeline->graph().size(); ++id) {
+      if (!pipeline->graph().children(id).empty())
+        DK_TRY(take_over_from_replay(list.txn(), *pipeline, id));
+    }
+    return {};
+  };
+  return OwedList::edit_later(txn, run.root().uid(), settle);
+}
 
 Result<void> settle_attention(OwedList& list, const OwedEntry& entry, OwedEnd end) {
   const store::JobState& state = list.job().state;

@@ -13,6 +13,7 @@
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 
 namespace dkron::state {
 namespace {
@@ -97,7 +98,9 @@ Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedS
   } else if (run.kind() == store::OpenGroup::BACKFILL && !run.finishes_owed()) {
     DK_ASSIGN(const bool repeats, is_full_backfill(list));
     entry.set_is_separate(repeats);
-    entry.set_is_root_only(repeats);
+    // If nothing was owed when it started, it has collected no values for the steps.
+    const bool lacks_values = !run.has_step() && !list.job().state.dependent_jobs().empty();
+    entry.set_is_root_only(repeats || lacks_values);
   }
   return record_undone(list, std::move(entry), source);
 }
@@ -129,6 +132,23 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
   return record_undone(list, std::move(*entry), source);
 }
 
+// The root has succeeded outside of any pipeline run, so the new one cannot have copied that.
+Result<void> keep_root_success(Txn& txn, const OwedEntry& entry, Pipeline* pipeline) {
+  DK_ASSERT(entry.has_root_success());
+  store::PipelineStep root;
+  root.set_job(pipeline->run().job());
+  root.set_uid(pipeline->run().root().uid());
+  root.set_outcome(store::RunSummary::SUCCESS);
+  root.set_succeeded_runs(1);
+  root.set_group(entry.root_success().run());
+  root.set_deciding_group(root.group());
+  *root.mutable_values() = entry.root_success().values();
+  DK_TRY(pipeline->put(kRootStep, std::move(root)));
+  // The other steps that the backfill leaves out stay owed.
+  pipeline->run().set_unstarted_root(entry.reason());
+  return pipeline->write(txn.batch());
+}
+
 }  // namespace
 
 // The steps that stay owed after this run will need its values.
@@ -145,6 +165,7 @@ Result<void> note_opening_run(Txn&, const store::JobDefinition&, store::JobState
 
 Result<void> note_closed_run(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& run = ended.run;
+  DK_TRY(settle_backfilled_failure(txn, ended));
   if (!may_owe(ended.state) &&
       (!run.has_scheduled_at() || outcome_of(run) == store::RunSummary::SUCCESS))
     return {};
@@ -217,6 +238,7 @@ Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string&
 Result<void> note_finished_pipeline(Txn& txn, const store::JobState& root, store::PipelineRun* run,
                                     bool is_correction) {
   const bool is_success = has_succeeded(*run);
+  if (is_success) DK_TRY(settle_outdated_replays(txn, *run));
   if ((is_success && !root.has_owed()) || run->superseded_by() != 0 || run->is_dismissed())
     return {};
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
@@ -253,9 +275,11 @@ Result<void> note_unstarted_root(Txn& txn, const store::Backfill&,
   if (version < kOwedVersion) return {};
   const std::uint64_t uid = command.uid();
   DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), pipeline_root(uid, command.group())));
-  if (!pipeline || pipeline->phase(kRootStep) != StepPhase::LeftOut) return {};
+  if (!pipeline) return {};
   const Instant time = model::get_time(command.scheduled_at());
   DK_ASSIGN(const auto entry, find_owed_time(txn.batch(), uid, index_time(time)));
+  if (entry && entry->has_root_success()) return keep_root_success(txn, *entry, &*pipeline);
+  if (pipeline->phase(kRootStep) != StepPhase::LeftOut) return {};
   DK_ASSIGN(const auto row, find_outcome(txn.batch(), uid, time));
   DK_ASSIGN(auto work, read_work(txn.batch(), uid));
   const bool was_missed = row && row->group() == 0 && work[time] != Work::Started &&

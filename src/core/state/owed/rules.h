@@ -39,6 +39,11 @@ enum class OwedEnd : std::uint8_t {
 Result<void> close_owed_time(OwedList& list, std::int64_t time, OwedEnd end);
 // For an entry that has been taken from the list: its jobs no longer need attention for it.
 Result<void> settle_attention(OwedList& list, const OwedEntry& entry, OwedEnd end);
+// A backfill run sets no status, but its success makes up for a failure of the same time.
+Result<void> settle_backfilled_failure(Txn& txn, const EndedRun& ended);
+// For a pipeline run that has succeeded. It takes over from the runs that replays of its steps have
+// begun for its time, if it has done their failed work since.
+Result<void> settle_outdated_replays(Txn& txn, const store::PipelineRun& run);
 
 // apply_events.cpp
 Result<void> note_opening_run(Txn& txn, const store::JobDefinition& definition,

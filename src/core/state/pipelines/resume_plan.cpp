@@ -37,7 +37,8 @@ Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipelin
                            backfilled.no_start().lost_attempts() > 0;
   if (backfilled.group() <= std::max(root.group(), run.root().group()) || !may_be_done) return "";
   return "a backfill has run its first job for this time, without the other steps. To run those, "
-         "mark the first job as done with `dkron pipeline mark`";
+         "use `dkron owed finish`, or if the time is not owed, mark the first job as done with "
+         "`dkron pipeline mark`";
 }
 
 // One pass over the graph, from the root down.

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "core/state/definitions/job_rows.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/values.h"
 #include "lib/base/assert.h"
@@ -281,17 +282,26 @@ Result<std::vector<std::string>> check_backfill_values(const store::Reader& read
   std::erase_if(above, [&](const std::string& job) { return job == step || !graph->find(job); });
   std::vector<Instant> unknown, incomplete;
   for (const Instant time : times) {
-    DK_ASSIGN(const auto run,
-              state::find_pipeline_at(reader, (*graph)[state::kRootStep].uid(), time));
-    if (!run) {
+    const std::uint64_t uid = (*graph)[state::kRootStep].uid();
+    DK_ASSIGN(const auto run, state::find_pipeline_at(reader, uid, time));
+    DK_ASSIGN(const auto owed, state::find_owed_time(reader, uid, time.unix_nanos()));
+    const bool has_root_success = owed && owed->has_root_success();
+    if (!run && !has_root_success) {
       unknown.push_back(time);
       continue;
     }
-    DK_ASSIGN(const bool is_complete, have_all_succeeded(reader, *run, above));
-    if (is_complete && run->from_step().empty()) continue;
-    if (!is_complete) incomplete.push_back(time);
+    std::set<std::string> needed = above;
     std::vector<StepValues> kept = steps;
-    DK_TRY(supply_kept_values(reader, *run, *graph, is_left_out, &kept));
+    if (has_root_success) {
+      needed.erase(root);
+      for (const auto& [name, value] : owed->root_success().values())
+        kept[state::kRootStep].supplied.insert(name);
+    }
+    DK_ASSIGN(const bool is_complete,
+              run ? have_all_succeeded(reader, *run, needed) : needed.empty());
+    if (is_complete && !has_root_success && run->from_step().empty()) continue;
+    if (!is_complete) incomplete.push_back(time);
+    if (run) DK_TRY(supply_kept_values(reader, *run, *graph, is_left_out, &kept));
     DK_TRY(require_named_values(caller, *graph, kept, time));
   }
   std::vector<std::string> warnings;

@@ -1,6 +1,7 @@
 #include "roles/api/pipelines/step_starts.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/definitions/job_rows.h"
@@ -68,12 +69,17 @@ std::vector<std::string> warn_of_continued_run(const std::string& job,
   return warnings;
 }
 
-std::string warn_of_bypassed_run(const std::string& job, const store::PipelineRun& run) {
-  const bool is_running = state::is_running(run);
-  return "the replay does not count for pipeline run " + std::to_string(run.root().group()) +
-         (is_running ? ", which is in progress" : ", which has not succeeded") +
-         ", so steps may run in both. To repeat " + job + " and all steps below it in that run " +
-         "instead, " + (is_running ? "wait for its end and " : "") + "use " +
+Result<std::string> warn_of_bypassed_run(const store::Reader& reader, const std::string& job,
+                                         const store::PipelineRun& run, Instant now) {
+  const std::string warning =
+      "the replay does not count for pipeline run " + std::to_string(run.root().group()) +
+      (state::is_running(run) ? ", which is in progress" : ", which has not succeeded") +
+      ", so steps may run in both";
+  state::ResumeRequest request;
+  request.set_from_step(job);
+  DK_ASSIGN(const auto plan, state::plan_resume(reader, run, now, request));
+  if (plan.jobs.empty()) return warning;
+  return warning + ". To repeat " + job + " and all steps below it in that run instead, use " +
          resume_from_command(job, run);
 }
 
@@ -81,7 +87,7 @@ std::string warn_of_bypassed_run(const std::string& job, const store::PipelineRu
 Result<std::vector<std::string>> warn_of_other_steps(const store::Reader& reader,
                                                      const state::FoundJob& job,
                                                      const state::ReplayedStep& replayed,
-                                                     const state::ReplayPlan& plan) {
+                                                     const state::ReplayPlan& plan, Instant now) {
   const std::string& name = job.state.name();
   std::vector<std::string> warnings;
   if (plan.continued) warnings = warn_of_continued_run(name, plan);
@@ -89,7 +95,9 @@ Result<std::vector<std::string>> warn_of_other_steps(const store::Reader& reader
   if (begins_run)
     warnings.push_back("the jobs below " + name + " run again too, in a new pipeline run");
   DK_ASSIGN(const auto bypassed, state::find_bypassed_run(reader, job.definition, replayed, plan));
-  if (bypassed) warnings.push_back(warn_of_bypassed_run(name, *bypassed));
+  if (!bypassed) return warnings;
+  DK_ASSIGN(auto warning, warn_of_bypassed_run(reader, name, *bypassed, now));
+  warnings.push_back(std::move(warning));
   return warnings;
 }
 
@@ -160,7 +168,7 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
       start.warnings.push_back("a manual run does not finish the scheduled times that job " + job +
                                " owes; `dkron owed finish " + job + "` does");
   } else {
-    DK_ASSIGN(start.warnings, warn_of_other_steps(reader, *found, replayed, plan));
+    DK_ASSIGN(start.warnings, warn_of_other_steps(reader, *found, replayed, plan, now));
   }
   return start;
 }
