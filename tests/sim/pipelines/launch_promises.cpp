@@ -3,6 +3,7 @@
 #include <tuple>
 
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"

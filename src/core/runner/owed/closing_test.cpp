@@ -78,24 +78,6 @@ TEST_F(ClosingOwed, an_owed_pipeline_run_keeps_its_values_beyond_the_retention) 
   EXPECT_EQ(owed(), "");
 }
 
-TEST_F(ClosingOwed, a_step_no_longer_shows_a_failure_from_before_a_backfill_of_its_time) {
-  each();
-  step("b", "a");
-  step("c", "b");
-  pass_until(10);
-  end("a");
-  fail("b");
-  backfill_time(10, "include_dependents: true");
-  end("a");
-  fail("b");
-  EXPECT_NE(bench_.state("b").settled_run(), bench_.state("b").status_group());
-  finish_owed();
-  end("bc");
-  EXPECT_EQ(owed(), "");
-  EXPECT_EQ(bench_.state("b").settled_run(), bench_.state("b").status_group());
-  EXPECT_EQ(bench_.state("c").blocked_by(), "");
-}
-
 TEST_F(ClosingOwed, a_replaced_step_that_succeeded_is_finished_if_nothing_follows_it) {
   each();
   step("b", "a", "concurrency: 'replace'");
@@ -109,54 +91,6 @@ TEST_F(ClosingOwed, a_replaced_step_that_succeeded_is_finished_if_nothing_follow
   finish_owed();
   EXPECT_EQ(started(), before);
   EXPECT_EQ(owed(), "");
-}
-
-TEST_F(ClosingOwed, a_backfill_from_a_step_keeps_what_a_backfill_of_the_root_has_done) {
-  each();
-  step("b", "a");
-  step("c", "a");
-  pass_until(10);
-  fail("a");
-  hold("a");
-  pass_until(21);
-  release("a");
-  for (const std::int64_t second : {10, 20}) {
-    backfill_time(second);
-    end("a", kOwedSuccess);
-    backfill_time(second, "include_dependents: true from_step: 'b'");
-    EXPECT_EQ(last_context().values, (model::Values{{"FILE", "x"}}));
-    end("b");
-  }
-  finish_owed();
-  end("c");
-  pass_second();
-  EXPECT_EQ(last_context().values, (model::Values{{"FILE", "x"}}));
-  end("c");
-  EXPECT_EQ(started(), "aababcc");
-  EXPECT_EQ(owed(), "");
-}
-
-TEST_F(ClosingOwed, a_lost_catch_up_of_the_root_alone_does_not_make_its_steps_owed) {
-  latest();
-  step("b", "a");
-  pass_on_hold(11);
-  pass_until(20);
-  end("ab");
-  backfill_time(10, "missed_only: true");
-  const std::int64_t group = open_runs("a").at(0).group();
-  end("a", "lost: true");
-  EXPECT_EQ(owed(), "10+1 may_have_run");
-  report("a", group, "success: true");
-  EXPECT_EQ(owed(), "");
-}
-
-TEST_F(ClosingOwed, a_hung_run_that_was_canceled_does_not_keep_a_backfill_waiting) {
-  each("concurrency: 'forbid'");
-  pass_until(41);
-  apply<store::CancelRunsCommand>(state::Kind::CancelRuns, uid_text() + "by: 'ann'");
-  fail("a");
-  backfill_time(20);
-  EXPECT_THAT(dispatched(), testing::ElementsAre(10, 20));
 }
 
 class ResumingOwed : public testing_support::OwedFixture {

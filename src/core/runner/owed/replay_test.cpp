@@ -285,6 +285,31 @@ TEST_F(ReplayingOwed, a_failed_replay_is_not_resumed_after_a_backfill_has_done_i
   EXPECT_THAT(plan("", 2).refusal, testing::HasSubstr("taken over"));
 }
 
+TEST_F(ReplayingOwed, a_failed_replay_needs_attention_while_any_of_its_failures_is_not_redone) {
+  step("d", "b");
+  pass_until(10);
+  end("abcd");
+  replay_first("b");
+  end("b");
+  fail("cd");
+  resume_run("from_step: '" + bench_.state("b").pipelines().failed_step() + "'");
+  end(bench_.state("b").pipelines().failed_step());
+  EXPECT_NE(bench_.state("b").pipelines().failed_step(), "");
+}
+
+TEST_F(ReplayingOwed, it_runs_a_step_that_its_failure_limit_had_disabled_in_the_owed_run) {
+  step("c", "b", "stop_on_failure: true");
+  run("c");
+  fail("c");
+  pass_until(10);
+  end("ab");
+  EXPECT_EQ(owed(), "10+1 missed");
+  toggle("c");
+  replay_first("b");
+  end("bc");
+  EXPECT_EQ(owed(), "");
+}
+
 TEST_F(ReplayingOwed, a_backfill_makes_up_for_the_failed_replay_of_a_last_step) {
   pass_until(10);
   end("abc");

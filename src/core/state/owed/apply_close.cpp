@@ -41,7 +41,7 @@ Result<bool> has_status_of(const OwedList& list, const OwedEntry& entry) {
          stands_for(entry, scheduled_time_of(run));
 }
 
-// What a step shows because of the entry's time.
+// What a step shows because of one scheduled time.
 struct ShownTroubles {
   bool is_failing = false;
   bool is_blocked = false;
@@ -89,7 +89,9 @@ Result<ShownTroubles> find_earlier_troubles(const OwedList& list, const OwedEntr
               find_pipeline(list.reader(), pipeline_root(list.uid(), step.blocked_run())));
     shown.is_blocked = run && run->superseded_by() != 0 && is_of_entry(run->scheduled_at());
   }
-  if (index_time(model::get_time(step.last_missed())) >= entry.first())
+  // A skip does not record its scheduled time, so it may belong to any other entry.
+  if (list.job().state.owed().entries() == 0 &&
+      index_time(model::get_time(step.last_missed())) >= entry.first())
     shown.missed_until = Instant::from_unix_nanos(entry.pipeline_run());
   return shown;
 }
@@ -108,25 +110,6 @@ Result<void> settle_earlier_runs(OwedList& list, const OwedEntry& entry) {
     settle_troubles(list.txn(), shown, &*job);
   }
   return {};
-}
-
-Result<void> settle_pipeline(OwedList& list, std::int64_t id, OwedEnd end) {
-  DK_ASSIGN(auto pipeline, Pipeline::find(list.reader(), pipeline_root(list.uid(), id)));
-  if (!pipeline || is_running(pipeline->run()) || has_succeeded(pipeline->run())) return {};
-  const store::PipelineRun& run = pipeline->run();
-  // A run that is left with only disabled steps keeps the attention that it has without an entry.
-  if (end != OwedEnd::Dismissed && run.superseded_by() == 0) return {};
-  for (StepId step = kRootStep + 1; step < pipeline->graph().size(); ++step) {
-    if (!is_unsuccessful(pipeline->phase(step))) continue;
-    DK_ASSIGN(const auto row, pipeline->step(step));
-    if (row.uid() != list.uid()) DK_TRY(settle_step(list.txn(), run, row));
-  }
-  if (end == OwedEnd::Dismissed) {
-    pipeline->run().set_is_dismissed(true);
-    DK_TRY(pipeline->write(list.txn().batch()));
-  }
-  if (list.job().state.pipelines().failed_run() != id) return {};
-  return find_failed_run(list.reader(), list.uid(), list.edit_state().mutable_pipelines());
 }
 
 // An entry that counts its times names at most the last of their pipeline runs.
@@ -163,56 +146,31 @@ Result<void> unblock_below_root(OwedList& list, const OwedEntry& entry) {
   return {};
 }
 
-// `id` is the step whose replay may have begun a run.
-Result<void> take_over_from_replay(Txn& txn, const Pipeline& pipeline, StepId id) {
-  const store::PipelineRun& run = pipeline.run();
-  DK_ASSIGN(auto replay, find_pipeline_at(txn.batch(), pipeline.graph()[id].uid(),
-                                          model::get_time(run.scheduled_at())));
-  const auto failed = replay ? pipeline.graph().find(replay->failed_step()) : std::nullopt;
-  if (!failed || is_running(*replay) || replay->superseded_by() != 0) return {};
-  DK_ASSIGN(const auto step, pipeline.step(*failed));
-  if (step.group() < replay->root().group()) return {};
-  replay->set_superseded_by(run.root().group());
-  txn.put(pipeline_key(replay->root()), *replay);
-  DK_ASSIGN(auto list, OwedList::open(txn, replay->root().uid()));
-  if (!list) return {};
-  DK_TRY(settle_pipeline(*list, replay->root().group(), OwedEnd::Succeeded));
-  return list->save();
-}
-
 }  // namespace
 
-Result<void> settle_backfilled_failure(Txn& txn, const EndedRun& ended) {
-  const store::OpenGroup& run = ended.run;
-  if (run.kind() != store::OpenGroup::BACKFILL || !shows_failure(ended.state) ||
-      outcome_of(run) != store::RunSummary::SUCCESS || run.group() < ended.state.status_group())
-    return {};
-  const auto settle =
-      [time = index_time(model::get_time(run.scheduled_at()))](OwedList& list) -> Result<void> {
-    const std::int64_t shown = list.job().state.status_group();
-    DK_ASSIGN(const auto attempts, read_attempts(list.reader(), list.uid(), shown));
-    // The failure of a time that the job owes is settled with its entry.
-    DK_ASSIGN(const auto entry, find_owed_time(list.reader(), list.uid(), time));
-    if (!entry && !attempts.empty() && scheduled_time_of(attempts.front()) == time)
-      list.edit_state().set_settled_run(shown);
-    return {};
-  };
-  return OwedList::edit_later(txn, ended.state.uid(), settle);
+Result<std::int64_t> find_failed_time(const store::Reader& reader, const store::JobState& job) {
+  if (!shows_failure(job)) return 0;
+  DK_ASSIGN(const auto attempts, read_attempts(reader, job.uid(), job.status_group()));
+  return attempts.empty() ? 0 : scheduled_time_of(attempts.front());
 }
 
-Result<void> settle_outdated_replays(Txn& txn, const store::PipelineRun& run) {
-  // A regular run is the first of its time, and reads nothing for this.
-  if (!run.has_scheduled_at() || (!run.is_backfill() && !run.is_manual() && run.revision() == 0))
-    return {};
-  const auto settle = [root = run.root()](OwedList& list) -> Result<void> {
-    DK_ASSIGN(const auto pipeline, Pipeline::find(list.reader(), root));
-    for (StepId id = kRootStep + 1; pipeline && id < pipeline->graph().size(); ++id) {
-      if (!pipeline->graph().children(id).empty())
-        DK_TRY(take_over_from_replay(list.txn(), *pipeline, id));
-    }
-    return {};
-  };
-  return OwedList::edit_later(txn, run.root().uid(), settle);
+Result<void> settle_pipeline(OwedList& list, std::int64_t id, OwedEnd end) {
+  DK_ASSIGN(auto pipeline, Pipeline::find(list.reader(), pipeline_root(list.uid(), id)));
+  if (!pipeline || is_running(pipeline->run()) || has_succeeded(pipeline->run())) return {};
+  const store::PipelineRun& run = pipeline->run();
+  // A run that is left with only disabled steps keeps the attention that it has without an entry.
+  if (end != OwedEnd::Dismissed && run.superseded_by() == 0) return {};
+  for (StepId step = kRootStep + 1; step < pipeline->graph().size(); ++step) {
+    if (!is_unsuccessful(pipeline->phase(step))) continue;
+    DK_ASSIGN(const auto row, pipeline->step(step));
+    if (row.uid() != list.uid()) DK_TRY(settle_step(list.txn(), run, row));
+  }
+  if (end == OwedEnd::Dismissed) {
+    pipeline->run().set_is_dismissed(true);
+    DK_TRY(pipeline->write(list.txn().batch()));
+  }
+  if (list.job().state.pipelines().failed_run() != id) return {};
+  return find_failed_run(list.reader(), list.uid(), list.edit_state().mutable_pipelines());
 }
 
 Result<void> settle_attention(OwedList& list, const OwedEntry& entry, OwedEnd end) {

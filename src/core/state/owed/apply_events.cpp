@@ -38,6 +38,17 @@ Result<void> close_by_manual_success(OwedList& list, const store::Root& run,
   return {};
 }
 
+// A mark can start steps of the entry's pipeline run, in which the root stays unsuccessful.
+Result<void> pass_on_root_values(OwedList& list, const OwedEntry& entry) {
+  DK_ASSIGN(auto pipeline,
+            Pipeline::find(list.reader(), pipeline_root(list.uid(), entry.pipeline_run())));
+  if (!pipeline || !is_unsuccessful(pipeline->phase(kRootStep))) return {};
+  DK_ASSIGN(auto root, pipeline->step(kRootStep));
+  *root.mutable_values() = entry.root_success().values();
+  DK_TRY(pipeline->put(kRootStep, std::move(root)));
+  return pipeline->write(list.txn().batch());
+}
+
 // A run without a pipeline run leaves the steps of its time owed.
 Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   if (!run.has_scheduled_at()) {
@@ -58,6 +69,7 @@ Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   *entry.mutable_root_success()->mutable_values() = run.step().produced();
   entry.clear_is_partial();
   if (!may_have_run(entry.reason())) entry.clear_is_lost();
+  DK_TRY(pass_on_root_values(list, entry));
   return list.put(entry);
 }
 
@@ -121,6 +133,8 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
   DK_TRY(list.keep_pipeline(id, false));  // An entry that names it keeps it again.
   DK_ASSIGN(auto entry, undone_pipeline(*pipeline));
   if (!entry) return record_pipeline_success(list, run);
+  DK_ASSIGN(const bool stays_dismissed, has_only_dismissed_failures(*pipeline, entry->last()));
+  if (stays_dismissed) return settle_pipeline(list, id, OwedEnd::Dismissed);
   if (run.is_backfill() && !run.finishes_owed() && !entry->is_separate()) {
     DK_ASSIGN(const bool repeats, is_full_backfill(list));
     entry->set_is_separate(repeats);
@@ -130,23 +144,6 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
                             : is_correction ? OwedSource::Correction
                                             : OwedSource::Regular;
   return record_undone(list, std::move(*entry), source);
-}
-
-// The root has succeeded outside of any pipeline run, so the new one cannot have copied that.
-Result<void> keep_root_success(Txn& txn, const OwedEntry& entry, Pipeline* pipeline) {
-  DK_ASSERT(entry.has_root_success());
-  store::PipelineStep root;
-  root.set_job(pipeline->run().job());
-  root.set_uid(pipeline->run().root().uid());
-  root.set_outcome(store::RunSummary::SUCCESS);
-  root.set_succeeded_runs(1);
-  root.set_group(entry.root_success().run());
-  root.set_deciding_group(root.group());
-  *root.mutable_values() = entry.root_success().values();
-  DK_TRY(pipeline->put(kRootStep, std::move(root)));
-  // The other steps that the backfill leaves out stay owed.
-  pipeline->run().set_unstarted_root(entry.reason());
-  return pipeline->write(txn.batch());
 }
 
 }  // namespace
@@ -249,49 +246,6 @@ Result<void> note_finished_pipeline(Txn& txn, const store::JobState& root, store
                               [id = run->root().group(), is_correction](OwedList& list) {
                                 return record_pipeline(list, id, is_correction);
                               });
-}
-
-Result<void> note_skipped_backfill_time(Txn& txn, const store::Backfill& backfill, Instant time) {
-  // A catch-up has only times that the ledger has recorded already.
-  if (backfill.request().missed_only()) return {};
-  LedgerRow row;
-  model::set_time(row.mutable_first(), time);
-  model::set_time(row.mutable_last(), time);
-  row.set_reason(LedgerRow::NEEDS_UNMET);
-  OwedEntry entry = undone_times(row);
-  entry.set_is_separate(true);
-  entry.set_is_root_only(!backfill.request().include_dependents());
-  // What has succeeded for this time before is not undone.
-  return OwedList::edit_later(txn, backfill.uid(), [entry, time](OwedList& list) -> Result<void> {
-    DK_ASSIGN(const auto row_of_time, find_outcome(list.reader(), list.uid(), time));
-    if (row_of_time && work_of(*row_of_time) == Work::Started) return {};
-    return record_undone(list, entry, OwedSource::Adoption);
-  });
-}
-
-Result<void> note_unstarted_root(Txn& txn, const store::Backfill&,
-                                 const store::BackfillRunCommand& command) {
-  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  if (version < kOwedVersion) return {};
-  const std::uint64_t uid = command.uid();
-  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), pipeline_root(uid, command.group())));
-  if (!pipeline) return {};
-  const Instant time = model::get_time(command.scheduled_at());
-  DK_ASSIGN(const auto entry, find_owed_time(txn.batch(), uid, index_time(time)));
-  if (entry && entry->has_root_success()) return keep_root_success(txn, *entry, &*pipeline);
-  if (pipeline->phase(kRootStep) != StepPhase::LeftOut) return {};
-  DK_ASSIGN(const auto row, find_outcome(txn.batch(), uid, time));
-  DK_ASSIGN(auto work, read_work(txn.batch(), uid));
-  const bool was_missed = row && row->group() == 0 && work[time] != Work::Started &&
-                          has_trait(row->reason(), kOwed | kOwedIfEach);
-  // An entry with a pipeline run is about the steps that this run has copied from that one.
-  if (entry && !entry->is_root_only() && entry->pipeline_run() == 0) {
-    const bool would_lose_doubt = is_uncertain(*entry) && !may_have_run(entry->reason());
-    pipeline->run().set_unstarted_root(would_lose_doubt ? LedgerRow::RESTORED : entry->reason());
-  } else if (was_missed) {
-    pipeline->run().set_unstarted_root(row->reason());
-  }
-  return pipeline->write(txn.batch());
 }
 
 // Somebody may have finished any entry on the lost servers.

@@ -116,7 +116,8 @@ OwedEntry updated_entry(const OwedEntry& earlier, OwedEntry entry, OwedSource so
   entry.set_is_stale(earlier.is_stale() && is_correction);
   entry.set_is_separate(earlier.is_separate() || entry.is_separate());
   entry.set_is_root_only(earlier.is_root_only() && entry.pipeline_run() == 0);
-  if (earlier.has_root_success() && entry.run() == 0)
+  // A mark of a step leaves the root's earlier failure as the cause of the pipeline run.
+  if (earlier.has_root_success() && entry.run() < earlier.root_success().run())
     *entry.mutable_root_success() = earlier.root_success();
   keep_request(earlier, &entry);
   if (source == OwedSource::Manual) {

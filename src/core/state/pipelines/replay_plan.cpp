@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/state/definitions/job_rows.h"
+#include "core/state/pipelines/turned_off.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -41,16 +42,15 @@ StepSet collect_steps_below(const PipelineGraph& graph, StepId first) {
   return collect_steps_from(graph, first, [](StepId, bool) { return true; });
 }
 
-// Nobody waits for a dismissed run, for a disabled or deleted step, or for the steps it blocks.
+// Nobody waits for a dismissed run, for a step that is turned off, or for the steps it blocks.
 Result<bool> has_work_left(const Pipeline& pipeline, const StepSet& steps) {
   if (pipeline.run().is_dismissed()) return false;
   for (StepId id = 0; id < steps.size(); ++id) {
     if (!steps[id] || pipeline.phase(id) >= StepPhase::Succeeded) continue;
     DK_ASSIGN(const auto step, pipeline.step(id));
-    DK_ASSIGN(const auto cause,
-              pipeline.step(pipeline.graph().find(step.blocked_by()).value_or(id)));
-    if (cause.reason() != store::LedgerRow::DISABLED && cause.reason() != store::LedgerRow::DELETED)
-      return true;
+    const StepId cause = pipeline.graph().find(step.blocked_by()).value_or(id);
+    DK_ASSIGN(const bool is_off, is_step_turned_off(pipeline, cause));
+    if (!is_off) return true;
   }
   return false;
 }
@@ -112,9 +112,11 @@ Result<bool> has_newer_values(const Pipeline& pipeline, StepId id, const store::
   if (id == kRootStep || !replayed.context) return false;
   store::OpenGroup current;
   DK_TRY(add_step_context(pipeline, id, job, &current));
-  const auto& values = current.step().received();
-  return std::ranges::any_of(replayed.context->received(), [&values](const auto& value) {
-    return values.contains(value.first) && values.at(value.first) != value.second;
+  const auto& earlier = replayed.context->received();
+  // A repeating step also runs before all of its parents have supplied their values.
+  const bool expects_all = !pipeline.graph().is_repeating(id);
+  return std::ranges::any_of(current.step().received(), [&](const auto& value) {
+    return earlier.contains(value.first) ? earlier.at(value.first) != value.second : expects_all;
   });
 }
 

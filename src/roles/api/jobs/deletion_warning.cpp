@@ -57,11 +57,10 @@ Result<std::vector<std::string>> read_deletion_warnings(const store::Reader& rea
       deletion_warnings(is_dry_run ? "it" : "job " + name, summary.owed.total(), is_dry_run);
   DK_ASSIGN(const std::size_t runs, count_runs_that_owe(reader, job->definition));
   if (runs > 0) {
-    warnings.push_back(fmt::format(
-        "{} an unfinished step of {} owed pipeline run{}, and cannot run for {} once it is "
-        "deleted",
-        is_dry_run ? "it is" : "job " + name + " was", runs, runs == 1 ? "" : "s",
-        runs == 1 ? "it" : "them"));
+    warnings.push_back(
+        fmt::format("job {} {} never run for {} owed pipeline run{} in which it has "
+                    "not succeeded",
+                    name, is_dry_run ? "would" : "will", runs, runs == 1 ? "" : "s"));
   }
   return warnings;
 }

@@ -57,9 +57,9 @@ std::vector<std::string> warn_of_continued_run(const std::string& job,
   std::vector<std::string> warnings;
   if (plan.has_outdated_values)
     warnings.push_back(
-        "the replay gets the values of that execution, but a step above has produced others "
-        "since, which later steps get; " +
-        resume_from_command(job, run) + " gives the new ones to all");
+        "a step above has produced other values since that execution. The replay gets the old "
+        "ones, and later steps the new ones; to use only the new ones, run " +
+        resume_from_command(job, run));
   if (plan.repeats_success && !plan.resume.following.empty())
     warnings.push_back("the replay continues pipeline run " + std::to_string(run.root().group()) +
                        ", so the jobs below " + job + " run again too" +

@@ -1,6 +1,7 @@
 // Says in a sentence what became of one entry of a job's ledger. Pure functions, thread-safe.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
