@@ -104,6 +104,21 @@ class Repairs(OwedTest):
         self.dkron(*backfill, "--wait")
         self.assertIn("run before their parents", self.dkron(*backfill, "--from-step", "pdf", "--dry-run"))
 
+    def test_a_failed_replay_of_an_owed_time_gets_no_advice_of_its_own(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("send")
+        self.backfill("export", 1, "--include-dependents")
+        self.work.fail("pdf")
+        self.assertIn("only some steps are owed", self.dkron("job", "backfill", "export", "--from", day(0), "--to",
+                                                             day(0), "--include-dependents", "--wait", status=1))
+        self.assertIn("does not count", self.replay_first("send", "--wait", status=1))
+        self.assertNotIn("job replay", self.dkron("status"))
+        replay = max(self.node.executions("send"), key=lambda one: parse_time(one["started_at"]))
+        self.work.repair()
+        self.follow_advice()
+        self.wait_green()
+        self.assertIn("has since succeeded", self.dkron("job", "replay", "send", replay["id"], status=1))
+
     def test_a_replay_warns_of_values_that_are_out_of_date(self):
         self.add("export", **DAILY)
         self.node.set_job("pdf", parent_job="export",

@@ -181,7 +181,7 @@ TEST_F(ReplayingOwed, a_step_below_a_join_that_has_succeeded_keeps_the_values_of
   EXPECT_EQ(last_context().values.at("b"), "old");
 }
 
-TEST_F(ReplayingOwed, values_from_before_a_backfill_do_not_enter_its_run) {
+TEST_F(ReplayingOwed, an_execution_from_before_a_backfill_counts_with_its_own_values) {
   pass_until(10);
   end("a");
   succeed_with("b", "old");
@@ -190,10 +190,10 @@ TEST_F(ReplayingOwed, values_from_before_a_backfill_do_not_enter_its_run) {
   end("a");
   succeed_with("b", "new");
   fail("c");
-  EXPECT_EQ(bypassed_run("c"), pipeline(1).run().root().group());
   replay_first("c");
+  EXPECT_EQ(last_context().values.at("b"), "old");
   end("c");
-  EXPECT_EQ(owed(), "10+1 failed");
+  EXPECT_EQ(owed(), "");
 }
 
 TEST_F(ReplayingOwed, a_dismissed_time_does_not_become_owed_again) {

@@ -19,6 +19,12 @@ namespace {
 
 using AttemptsByRun = std::map<std::int64_t, std::vector<store::Execution>>;
 
+// For an execution or an open run.
+template <class Run>
+Instant time_of_work(const Run& run) {
+  return model::get_time(run.has_scheduled_at() ? run.scheduled_at() : run.step().scheduled_at());
+}
+
 // Like the next two functions, it completes "The execution failed, but ...".
 Result<std::string> describe_step_repair(const Pipeline& pipeline, const std::string& job) {
   const auto id = pipeline.graph().find(job);
@@ -49,11 +55,12 @@ Result<std::string> describe_later_run(const store::Reader& reader, const store:
   DK_ASSERT(runs.contains(failed.group()));
   std::set<std::string> ids;  // A replay of any of these does the same work.
   if (!failed.repeats().empty()) ids.insert(failed.repeats());
-  const bool has_own_time = failed.has_scheduled_at() && model::parents_of(job).empty();
+  // The replay of a last step keeps its time, without being part of any pipeline run.
+  const bool has_own_time =
+      !time_of_work(failed).is_zero() && (model::parents_of(job).empty() || failed.root_uid() == 0);
   const auto is_same_work = [&](const auto& run) {
     return ids.contains(run.repeats()) ||
-           (has_own_time &&
-            model::get_time(run.scheduled_at()) == model::get_time(failed.scheduled_at()));
+           (has_own_time && time_of_work(run) == time_of_work(failed));
   };
   for (auto run = runs.find(failed.group()); run != runs.end(); ++run) {
     const auto& [group, attempts] = *run;
@@ -84,6 +91,7 @@ Result<std::string> why_replay_is_duplicate(const store::Reader& reader,
   const auto add = [&](std::string_view, store::Execution&& row) {
     if (has_execution_id(row, execution_id)) failed = row;
     row.clear_inputs();
+    if (row.step().has_scheduled_at()) *row.mutable_scheduled_at() = row.step().scheduled_at();
     row.clear_step();
     auto& attempts = runs[row.group()];
     attempts.push_back(std::move(row));

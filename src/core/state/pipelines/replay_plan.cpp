@@ -159,14 +159,11 @@ Result<ReplayPlan> plan_replay(const store::Reader& reader, const store::JobDefi
   const auto id = pipeline ? pipeline->graph().find(job.name()) : std::nullopt;
   if (!id) return plan;
   const StepPhase phase = pipeline->phase(*id);
-  const bool is_own_failure =
-      is_unsuccessful(phase) && pipeline->run().root().group() == replayed.root->group();
   DK_ASSIGN(plan.has_outdated_values, has_newer_values(*pipeline, *id, job, replayed));
-  // Later steps would get values that do not belong together.
-  if (plan.has_outdated_values && !is_own_failure) return plan;
   if (is_unsuccessful(phase)) {
     DK_ASSIGN(plan.resume, reopen_one_step(*id, false, &*pipeline));
-    if (is_own_failure && pipeline->run().superseded_by() == 0)
+    const store::PipelineRun& run = pipeline->run();
+    if (run.root().group() == replayed.root->group() && run.superseded_by() == 0)
       plan.refusal = plan.resume.refusal + plan.resume.stopped[job.name()];
   } else if (is_below_root && *id != kRootStep && phase == StepPhase::Succeeded) {
     DK_TRY(reopen_succeeded_step(*id, &*pipeline, &plan));

@@ -19,7 +19,8 @@ Result<std::int64_t> find_troubled_time(const store::Reader& reader, const store
   if (attempts.empty()) return 0;
   const store::Execution& run = attempts.front();
   if (run.root_uid() != 0) return run.root_group() != 0 ? run.root_group() : run.group();
-  return state::index_time(model::get_time(run.scheduled_at()));
+  return state::index_time(
+      model::get_time(run.has_scheduled_at() ? run.scheduled_at() : run.step().scheduled_at()));
 }
 
 Result<bool> owes_time(const store::Reader& reader, std::uint64_t uid, std::int64_t time) {

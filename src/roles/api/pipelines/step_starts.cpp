@@ -191,6 +191,21 @@ Result<StepStart> review_replay(const store::Reader& reader, const auth::Princip
   return start;
 }
 
+Result<std::vector<std::string>> warn_of_owed_progress(const store::Reader& reader,
+                                                       const model::Job& root,
+                                                       const std::vector<Instant>& times) {
+  std::size_t begun = 0;
+  for (const Instant time : times) {
+    DK_ASSIGN(const auto entry, state::find_owed_time(reader, root.uid, time.unix_nanos()));
+    if (entry && entry->pipeline_run() != 0 && entry->step() != root.name) ++begun;
+  }
+  if (begun == 0) return std::vector<std::string>();
+  return std::vector{"for " + std::to_string(begun) +
+                     " of these times, only some steps are owed. Once the backfill has started "
+                     "such a time, all are, even if you cancel it; `dkron owed finish " +
+                     root.name + "` runs only what is left"};
+}
+
 Result<std::vector<std::string>> list_runs_to_resume(const store::Reader& reader,
                                                      std::uint64_t root_uid, Instant since,
                                                      Instant until) {
