@@ -9,6 +9,7 @@
 #include "core/state/pipelines/rules.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/run_outcome.h"
+#include "core/state/runs/scheduled_time.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -25,11 +26,6 @@ bool stands_for(const OwedEntry& entry, std::int64_t time) {
   return time <= entry.last() && (entry.kind() == OwedEntry::LATEST || time >= entry.first());
 }
 
-std::int64_t scheduled_time_of(const store::Execution& run) {
-  return index_time(
-      model::get_time(run.has_scheduled_at() ? run.scheduled_at() : run.step().scheduled_at()));
-}
-
 // Whether the run that gave the root its status was one for the entry.
 Result<bool> has_status_of(const OwedList& list, const OwedEntry& entry) {
   const std::int64_t group = list.job().state.status_group();
@@ -38,7 +34,7 @@ Result<bool> has_status_of(const OwedList& list, const OwedEntry& entry) {
   if (attempts.empty()) return false;
   const store::Execution& run = attempts.front();
   return (entry.pipeline_run() != 0 && run.root_group() == entry.pipeline_run()) ||
-         stands_for(entry, scheduled_time_of(run));
+         stands_for(entry, index_time(scheduled_time_of(run)));
 }
 
 // What a step shows because of one scheduled time.
@@ -151,7 +147,7 @@ Result<void> unblock_below_root(OwedList& list, const OwedEntry& entry) {
 Result<std::int64_t> find_failed_time(const store::Reader& reader, const store::JobState& job) {
   if (!shows_failure(job)) return 0;
   DK_ASSIGN(const auto attempts, read_attempts(reader, job.uid(), job.status_group()));
-  return attempts.empty() ? 0 : scheduled_time_of(attempts.front());
+  return attempts.empty() ? 0 : index_time(scheduled_time_of(attempts.front()));
 }
 
 Result<void> settle_pipeline(OwedList& list, std::int64_t id, OwedEnd end) {

@@ -11,6 +11,7 @@
 #include "core/state/pipelines/replay_plan.h"
 #include "core/state/runs/execution_id.h"
 #include "core/state/runs/run_outcome.h"
+#include "core/state/runs/scheduled_time.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/assert.h"
 
@@ -18,12 +19,6 @@ namespace dkron::state {
 namespace {
 
 using AttemptsByRun = std::map<std::int64_t, std::vector<store::Execution>>;
-
-// For an execution or an open run.
-template <class Run>
-Instant time_of_work(const Run& run) {
-  return model::get_time(run.has_scheduled_at() ? run.scheduled_at() : run.step().scheduled_at());
-}
 
 // Like the next two functions, it completes "The execution failed, but ...".
 Result<std::string> describe_step_repair(const Pipeline& pipeline, const std::string& job) {
@@ -56,11 +51,11 @@ Result<std::string> describe_later_run(const store::Reader& reader, const store:
   std::set<std::string> ids;  // A replay of any of these does the same work.
   if (!failed.repeats().empty()) ids.insert(failed.repeats());
   // The replay of a last step keeps its time, without being part of any pipeline run.
-  const bool has_own_time =
-      !time_of_work(failed).is_zero() && (model::parents_of(job).empty() || failed.root_uid() == 0);
+  const bool has_own_time = !scheduled_time_of(failed).is_zero() &&
+                            (model::parents_of(job).empty() || failed.root_uid() == 0);
   const auto is_same_work = [&](const auto& run) {
     return ids.contains(run.repeats()) ||
-           (has_own_time && time_of_work(run) == time_of_work(failed));
+           (has_own_time && scheduled_time_of(run) == scheduled_time_of(failed));
   };
   for (auto run = runs.find(failed.group()); run != runs.end(); ++run) {
     const auto& [group, attempts] = *run;
