@@ -43,7 +43,8 @@ Result<ChosenRun> choose_run_to_resume(const store::Reader& reader, const std::s
   if (!runs.empty() && chosen.run.root().group() != runs.front().root().group()) {
     chosen.warning =
         "the later pipeline run " + std::to_string(runs.front().root().group()) +
-        " began at a step, without the rest of the pipeline, so it is used only if you give its ID";
+        " began at a step and has no values from above or from other branches, so it is used only "
+        "if you give its ID";
   }
   return chosen;
 }
