@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/state/pipelines/replay_check.h"
-#include "core/state/pipelines/replay_plan.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/pipelines/version9/rules.h"
@@ -123,28 +122,28 @@ Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunC
       (job.state.dependent_jobs().empty() && model::parents_of(job.definition).empty()))
     return {};
   DK_ASSIGN(const auto replayed, find_replayed_step(txn.batch(), job.definition, execution_id));
-  DK_ASSIGN(const auto plan, plan_replay(txn.batch(), job.definition, replayed));
-  if (!plan.refusal.empty())
+  if (!replayed.root) return {};
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), *replayed.root));
+  const auto id = pipeline ? pipeline->graph().find(job.state.name()) : std::nullopt;
+  if (!id || !is_unsuccessful(pipeline->phase(*id)) || pipeline->run().superseded_by() != 0)
+    return {};
+  DK_ASSIGN(auto plan, reopen_one_step(*id, false, &*pipeline));
+  const std::string cause = plan.refusal + plan.stopped[job.state.name()];
+  if (!cause.empty())
     *refusal = refuse(ErrorCode::Conflict, "the replay cannot continue pipeline run " +
                                                std::to_string(replayed.root->group()) +
-                                               ", because " + plan.refusal);
+                                               ", because " + cause);
   return {};
 }
 
-Result<std::optional<Pipeline>> resume_with_replay(Txn& txn, const store::JobDefinition& job,
-                                                   const ReplayedStep& replayed) {
-  DK_ASSIGN(auto plan, plan_replay(txn.batch(), job, replayed));
-  if (plan.continued) DK_TRY(record_resume(txn, plan.resume, "a replay", &*plan.continued));
-  return std::move(plan.continued);
-}
-
-Result<void> resume_with_recalled_run(Txn& txn, StepId id, Pipeline* pipeline) {
-  if (!is_unsuccessful(pipeline->phase(id))) return {};
+Result<bool> resume_with_run(Txn& txn, StepId id, const store::OpenGroup& run, Pipeline* pipeline) {
+  if (!is_unsuccessful(pipeline->phase(id))) return false;
   Pipeline resumed = *pipeline;
-  DK_ASSIGN(const auto plan, reopen_one_step(id, true, &resumed));
-  if (plan.jobs.empty()) return {};
+  DK_ASSIGN(const auto plan, reopen_one_step(id, run.is_recalled(), &resumed));
+  if (plan.jobs.empty()) return false;
   *pipeline = std::move(resumed);
-  return record_resume(txn, plan, "unknown", pipeline);
+  DK_TRY(record_resume(txn, plan, run.is_recalled() ? "unknown" : "a replay", pipeline));
+  return true;
 }
 
 }  // namespace dkron::state
