@@ -259,6 +259,8 @@ dkron_integration_test(attention TIMEOUT 120 CORES 0.2 SECONDS 20
   SOURCES roles/api/attention coordination/cluster/outages core/state/cluster)
 dkron_integration_test(owed TIMEOUT 120 CORES 0.5 SECONDS 25
   SOURCES core/state/owed core/runner/owed roles/api/owed roles/api/attention tools/cli/owed)
+dkron_integration_test(owed_repairs TIMEOUT 120 CORES 0.5 SECONDS 20
+  SOURCES core/state/owed core/state/pipelines roles/api/pipelines roles/api/attention)
 dkron_integration_test(status TIMEOUT 120 CORES 0.2 SECONDS 15 SMOKE
   SOURCES coordination/cluster/health agent/health roles/api/cluster tools/cli/cluster)
 dkron_integration_test(simulate TIMEOUT 120 CORES 0.3 SECONDS 12 SOURCES tools/simulate core/scheduler)

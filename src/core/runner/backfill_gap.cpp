@@ -39,7 +39,9 @@ Result<std::optional<Duration>> estimate_run_length(const store::Reader& reader,
   std::optional<Duration> longest;
   std::size_t counted = 0;
   for (auto run = runs.rbegin(); run != runs.rend() && counted < kRunsForEstimate; ++run) {
-    if (!run->has_node || run->length == Duration(0)) continue;
+    // A hung run that was canceled after hours would leave no gap long enough.
+    if (!run->has_node || run->length == Duration(0) || run->outcome == store::RunSummary::CANCELED)
+      continue;
     longest =
         std::max(longest.value_or(Duration(0)), std::min<Duration>(run->length, hours(24 * 365)));
     ++counted;

@@ -133,6 +133,19 @@ TEST_F(PipelineOverlap, a_catch_up_waits_for_the_limit) {
   EXPECT_EQ(started(), "ababababab");
 }
 
+TEST_F(PipelineOverlap, a_mark_that_restarts_only_a_cleanup_respects_the_limit) {
+  schedule("max_active_runs: 1");
+  step("b", "a");
+  step("c", "b", "on_parent: 'failure'");
+  step("d", "c", "on_parent: 'finally'");
+  pass_until(10);
+  end("a");
+  fail("bcd");
+  EXPECT_THAT(plan("marked_step: 'b'").jobs, testing::IsEmpty());
+  pass_until(20);
+  EXPECT_TRUE(plan("marked_step: 'b'").is_at_limit);
+}
+
 TEST_F(PipelineOverlap, a_backfill_at_the_limit_costs_no_regular_run) {
   schedule("max_active_runs: 1");
   step("b", "a");

@@ -11,52 +11,11 @@ import cases
 from cluster import ClusterTest, start_together
 from harness import BINARY, ServerTest, eventually, parse_time, run_dkron, soon
 from owed_jobs import Work, stamp
+from owed_server import DAILY, OwedTest, day
 from secured import Secured
 
-DAILY = {"schedule": "0 0 2 * * *", "timezone": "UTC", "starts_at": "2100-01-01T00:00:00Z"}
 
-
-def day(number):
-    return (datetime.date(2020, 1, 1) + datetime.timedelta(number)).isoformat() + "T02:00:00Z"
-
-
-class Owed(ServerTest):
-    def setUp(self):
-        self.node = self.server(arguments=["--enable-prometheus"]).start()
-        self.work = Work(self.node.directory)
-
-    def dkron(self, *arguments, status=0):
-        result = run_dkron(*arguments, "--api-addr", self.node.address, stdin="")
-        self.assertEqual(result.returncode, status, result.stdout + result.stderr)
-        return result.stdout + result.stderr
-
-    def add(self, name, **fields):
-        self.work.add(self.node, name, **fields)
-
-    def add_pipeline(self, **fields):
-        self.add("export", **fields)
-        self.add("pdf", parent_job="export")
-        self.add("send", parent_job="pdf")
-
-    def attention(self):
-        return self.node.get("/v1/attention")
-
-    def wait_owed(self, times):
-        eventually(lambda: self.attention()["owed"]["times"] == times, f"{times} times are owed")
-
-    def wait_green(self):
-        eventually(lambda: self.attention()["headline"] == "No jobs need attention", "nothing needs attention")
-
-    def follow_advice(self):
-        for group in self.attention()["owed"]["groups"]:
-            for command in group["commands"]:
-                self.assertIn(f"`dkron {' '.join(command)}`", group["next_step"])
-                self.dkron(*command)
-
-    def backfill(self, name, days, *flags):
-        self.dkron("job", "backfill", name, "--from", day(0), "--to", day(days - 1), *flags)
-        eventually(lambda: self.node.get(f"/v1/jobs/{name}/backfill")["status"] != "running", "the backfill ends", 90)
-
+class Owed(OwedTest):
     def test_the_advice_repeats_a_failed_run_with_its_time(self):
         self.work.fail("load")
         self.add("load", schedule=soon(2), must_succeed="each")
@@ -163,39 +122,6 @@ class Owed(ServerTest):
         entry, = eventually(lambda: [one for one in self.attention()["entries"] if one["code"] == "deadline_at_risk"],
                             "the deadline is at risk")
         self.assertEqual(entry["next_step"], "Fix the cause, then run `dkron owed finish load`")
-
-    def replay_first(self, name, *flags, status=0):
-        first = min(self.node.executions(name), key=lambda one: parse_time(one["started_at"]))
-        return self.dkron("job", "replay", name, first["id"], *flags, status=status)
-
-    def test_a_replay_above_the_failed_step_finishes_the_time(self):
-        self.add_pipeline(**DAILY)
-        self.work.fail("send")
-        self.backfill("export", 1, "--include-dependents")
-        self.work.repair()
-        self.replay_first("pdf")
-        self.wait_green()
-        self.assertIn("Nothing to finish", self.dkron("owed", "finish", "export"))
-        self.assertEqual([line[0] for line in self.work.done()], ["export", "pdf", "pdf", "send"])
-
-    def test_finishing_a_time_also_settles_a_replay_that_failed_again(self):
-        self.add_pipeline(**DAILY)
-        self.work.fail("send")
-        self.backfill("export", 1, "--include-dependents")
-        self.replay_first("pdf")
-        self.node.wait_finished("send", 2)
-        self.work.repair()
-        self.assertEqual(self.node.get("/v1/jobs/pdf")["failed_pipeline_step"], "send")
-        self.dkron("owed", "finish", "export", "--wait")
-        self.assertFalse(self.node.get("/v1/jobs/pdf").get("failed_pipeline_step"))
-        self.assertNotIn("pipeline resume", self.dkron("status"))
-
-    def test_a_marked_time_of_a_backfill_is_not_replayed(self):
-        self.add("load", **DAILY)
-        self.work.fail("load")
-        self.backfill("load", 1)
-        self.dkron("owed", "mark", "load", "--reason", "by hand")
-        self.assertIn("marked as done", self.replay_first("load", status=1))
 
     def test_a_time_in_progress_is_not_dismissed(self):
         self.add("load", **DAILY)

@@ -33,10 +33,10 @@ class OwedSimulation {
     }
     workload_.end_faults();
     const Instant calm_from = cluster_.now();
-    while (cluster_.now() < calm_from + kOwedCalm || has_work_left()) {
+    while (cluster_.now() < calm_from + kOwedCalm || !describe_work_left().empty()) {
       pass(200);
       if (cluster_.now() > calm_from + kOwedRepairLimit)
-        fail_simulation("the list does not become empty:" + operator_.describe_list());
+        fail_simulation("the list does not become empty:" + describe_work_left());
     }
     workload_.check_all_done(calm_from + kOwedCalm / 2);
     cluster_.check_invariants();
@@ -95,9 +95,13 @@ class OwedSimulation {
            (root.state.has_hold() || must(state::find_pool(reader(), kOwedPool))->has_pause());
   }
 
-  bool has_work_left() {
-    return !operator_.describe_list().empty() ||
-           !must(state::list_running_backfills(reader())).empty();
+  std::string describe_work_left() {
+    std::string text = operator_.describe_list();
+    for (const store::Backfill& backfill : must(state::list_running_backfills(reader()))) {
+      const state::FoundJob job = *must(state::find_job_rows(reader(), backfill.uid()));
+      text += "\n" + job.definition.ShortDebugString() + "\n  " + backfill.ShortDebugString();
+    }
+    return text;
   }
 
   void disturb(const JobFamily& family) {

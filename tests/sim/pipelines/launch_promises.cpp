@@ -3,6 +3,7 @@
 #include <tuple>
 
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -48,13 +49,31 @@ class RepeatPromise final : public PipelinePromise {
       Step& known = steps_[{t.after.id(), name}];
       const bool is_named =
           name == request.from_step() || name == request.marked_step() || t.launched.contains(name);
-      if (is_named || step.ancestors.contains(request.from_step()) || step.is_cleanup)
+      const bool is_replayed = is_repeated_by_replay(t, name);
+      if (is_named || is_replayed || step.ancestors.contains(request.from_step()) ||
+          step.is_cleanup)
         known.has_succeeded = false;
-      if (is_named || request.include_may_have_run()) known.last_group = 0;
+      if (is_named || is_replayed || request.include_may_have_run()) known.last_group = 0;
       // A repeating step may still be launched for parents that had not finished.
       if (known.has_succeeded && t.before.is_finished())
         t.expect(step.is(RunSummary::SUCCESS), name, "a resume reopens a step that has succeeded");
     }
+  }
+
+  // See `job replay` in the manual: the steps below a replayed success run again, except those that
+  // also need a parent on another branch.
+  static bool is_repeated_by_replay(const Transition& t, const std::string& name) {
+    if (!t.is(state::Kind::ManualRun)) return false;
+    if (name == decode<store::ManualRunCommand>(t.command.payload).name()) {
+      // A run of cluster version 9 has no graph yet, so `t.before` lacks its steps.
+      const std::string key = state::step_key(t.after.run.root(), name);
+      return must(state::read_message<store::PipelineStep>(t.reader_before, key)).outcome() ==
+             RunSummary::SUCCESS;
+    }
+    const StepRows& step = t.after.steps.at(name);
+    const auto repeated = std::ranges::count_if(
+        step.parents, [&t](const std::string& parent) { return is_repeated_by_replay(t, parent); });
+    return repeated > 0 && (step.node.needs_any() || repeated == std::ssize(step.parents));
   }
 
   void check_launch(const Transition& t, const std::string& name, const store::OpenGroup& run) {
@@ -143,6 +162,8 @@ class StepOrderPromise final : public PipelinePromise {
     if (t.is_resume() || t.is_recall()) ordered_.erase(t.after.id());
     if (!ordered_.contains(t.after.id())) return;
     for (const auto& [name, step] : t.after.steps) {
+      // A step that a backfill leaves out keeps the outcome that the time had before.
+      if (t.after.is_outside_backfill(name)) continue;
       t.expect(!t.decides(name) || step.row.reason() != store::LedgerRow::CONCURRENCY, name,
                "a step of a catch-up or a backfill is skipped for concurrency");
       if (!t.launched.contains(name) || step.is_finally() || step.parents.empty()) continue;
@@ -215,7 +236,9 @@ class InheritancePromise final : public PipelinePromise {
                             const store::OpenGroup& run) {
     const store::JobDefinition job = t.find_job(name)->definition;
     if (must(state::read_cluster(t.reader)).cluster_version() < 11) return;
-    const auto& roots = t.after.run.inputs().env();
+    // The replay of a step that does not declare an input has it only among its values.
+    Values roots(t.after.run.inputs().env().begin(), t.after.run.inputs().env().end());
+    roots.insert(t.after.run.inherited().begin(), t.after.run.inherited().end());
     for (const auto& [input, declared] : job.inputs()) {
       const bool is_given = roots.contains(input) && roots.at(input) == "given";
       t.expect(run.inputs().env().at(input) == (is_given ? "given" : declared.default_value()),

@@ -44,25 +44,9 @@ class OutcomePromise final : public PipelinePromise {
       const StepRows& earlier = t.before.steps.at(name);
       if (!earlier.has_outcome() || earlier.may_have_run()) continue;
       const bool may_run_again = step.repeats && !t.before.is_finished();
-      t.expect(may_run_again || step.is(earlier.row.outcome()) || is_made_up_for(t, name), name,
+      t.expect(may_run_again || step.is(earlier.row.outcome()), name,
                "a step gets a second outcome");
     }
-  }
-
-  // See `job replay` in the manual: the step has just succeeded for this time in another pipeline
-  // run, or is no longer needed because one above it has.
-  static bool is_made_up_for(const Transition& t, const std::string& name) {
-    const StepRows& step = t.after.steps.at(name);
-    if (!t.before.steps.at(name).is_unsuccessful()) return false;
-    if (step.is(RunSummary::NOT_NEEDED))
-      return std::ranges::any_of(step.parents,
-                                 [&t](const auto& above) { return is_made_up_for(t, above); });
-    const std::string key = store::keys::group(step.node.uid(), step.row.group());
-    const auto run = must(state::find_message<store::OpenGroup>(t.reader_before, key));
-    return step.is(RunSummary::SUCCESS) && !step.repeats && run && !must(t.reader.get(key)) &&
-           run->root().group() != t.after.id().second && t.after.run.has_scheduled_at() &&
-           model::get_time(run->step().scheduled_at()) ==
-               model::get_time(t.after.run.scheduled_at());
   }
 
   static void check_reason(const Transition& t, const std::string& name, const StepRows& step) {

@@ -49,6 +49,7 @@ struct PipelineUser {
     if (rows.empty()) return;
     leader.submit(state::RunJob{.name = step.job(),
                                 .respect_concurrency = random.below(2) == 0,
+                                .inputs = model::to_execution(rows.back(), {}).inputs,
                                 .repeats = model::to_execution(rows.back(), {}).id(),
                                 .scheduled_at = model::get_time(rows.back().scheduled_at())},
                   [](const auto&) {});

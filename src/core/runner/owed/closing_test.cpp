@@ -1,6 +1,5 @@
 // Finishing, marking and dismissing owed times.
 #include "core/runner/owed/owed_fixture.h"
-#include "core/state/pipelines/replay_check.h"
 #include "reports.pb.h"
 
 namespace dkron::runner {
@@ -79,81 +78,19 @@ TEST_F(ClosingOwed, an_owed_pipeline_run_keeps_its_values_beyond_the_retention) 
   EXPECT_EQ(owed(), "");
 }
 
-class ReplayingOwed : public testing_support::OwedFixture {
- protected:
-  ReplayingOwed() {
-    each();
-    step("b", "a");
-  }
-};
-
-TEST_F(ReplayingOwed, a_request_waits_for_the_replay_and_then_runs_only_the_other_branch) {
-  step("c", "b");
-  step("d", "a");
+TEST_F(ClosingOwed, a_replaced_step_that_succeeded_is_finished_if_nothing_follows_it) {
+  each();
+  step("b", "a", "concurrency: 'replace'");
+  step("c", "b", "on_parent: 'finally'");
   pass_until(10);
-  end("ab");
-  fail("c");
-  fail("d");
-  replay_first("b");
+  end("a");
+  pass_until(20);
+  end("abcbc");
+  EXPECT_EQ(owed(), "10+1 canceled");
+  const std::string before = started();
   finish_owed();
-  EXPECT_EQ(started(), "abdcb");
-  end("bc");
-  pass_second();
-  end("d");
-  EXPECT_EQ(started(), "abdcbcd");
+  EXPECT_EQ(started(), before);
   EXPECT_EQ(owed(), "");
-}
-
-TEST_F(ReplayingOwed, neither_a_resume_nor_a_mark_nor_a_replay_starts_a_step_beside_it) {
-  step("c", "b");
-  pass_until(10);
-  end("ab");
-  fail("c");
-  replay_first("b");
-  EXPECT_TRUE(plan().awaits_replay);
-  EXPECT_TRUE(plan("marked_step: 'c'").awaits_replay);
-  const auto failed = state::list_messages<store::Execution>(
-      bench_.store.reader(), store::keys::executions_of(bench_.state("c").uid()));
-  EXPECT_THAT(state::why_replay_is_duplicate(bench_.store.reader(), bench_.definition("c"),
-                                             model::to_execution(failed->at(0), {}).id())
-                  .value(),
-              testing::HasSubstr("another pipeline run"));
-}
-
-TEST_F(ReplayingOwed, the_rest_gets_the_values_of_the_replay) {
-  step("c", "b");
-  pass_until(10);
-  end("ab");
-  fail("c");
-  replay_first("b");
-  end("b", kOwedSuccess);
-  fail("c");
-  finish_owed();
-  EXPECT_EQ(last_context().values.at("FILE"), "x");
-}
-
-TEST_F(ReplayingOwed, the_handler_of_a_failure_that_was_made_up_for_is_not_owed) {
-  step("c", "b");
-  step("d", "c", "on_parent: 'failure'");
-  pass_until(10);
-  end("ab");
-  fail("c");
-  fail("d");
-  replay_first("b");
-  end("bc");
-  EXPECT_EQ(owed(), "");
-}
-
-TEST_F(ReplayingOwed, a_run_from_before_the_replay_does_not_stand_for_its_step) {
-  step("c", "b", "concurrency: 'forbid'");
-  pass_until(10);
-  end("ab");
-  fail("c");
-  resume_run();
-  replay_first("b");
-  end("bc");
-  EXPECT_EQ(owed(), "");
-  EXPECT_EQ(bench_.state("b").pipelines().failed_step(), "c");
 }
 
 class ResumingOwed : public testing_support::OwedFixture {

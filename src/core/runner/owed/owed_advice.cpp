@@ -5,9 +5,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/backfill/backfill_rows.h"
 #include "core/state/owed/blocking_run.h"
 #include "core/state/pools/pools.h"
 #include "core/state/runs/run_history.h"
+#include "core/state/start/policy.h"
 #include "core/state/start/rivals.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
@@ -110,6 +112,20 @@ Result<OwedObstacle> find_run_in_the_way(const store::Reader& reader, const stor
   return waits ? find_stuck_rival(reader, job.uid(), now) : OwedObstacle();
 }
 
+// A time counts as in progress while a backfill has yet to launch it, also if that cannot go on.
+Result<OwedObstacle> find_stop_of_backfill(const store::Reader& reader, const state::FoundJob& job,
+                                           const state::OwedEntry& entry, Instant now) {
+  const state::StartRequest request{state::RunKind::Backfill, now, now};
+  DK_ASSIGN(const auto facts, state::read_start_facts(reader, job.definition, job.state, request));
+  const store::LedgerRow::Reason reason = state::may_start(facts, request).reason;
+  if (reason != store::LedgerRow::HELD && reason != store::LedgerRow::PAUSED) return std::nullopt;
+  const Instant time = Instant::from_unix_nanos(state::time_to_finish(entry));
+  DK_ASSIGN(const bool is_pending, state::is_pending_in_backfill(reader, job.state.uid(), time));
+  if (!is_pending) return std::nullopt;
+  return reason == store::LedgerRow::HELD ? OwedAdvice{AdvisedAction::Release, job.state.name()}
+                                          : OwedAdvice{AdvisedAction::ResumeScheduler};
+}
+
 Result<OwedAdvice> advise_on_blocked(const store::Reader& reader, const state::FinishPlan& plan,
                                      Instant now) {
   DK_ASSIGN(const auto step, state::find_job_rows(reader, plan.step));
@@ -139,6 +155,10 @@ Result<OwedAdvice> advise_on_owed(const store::Reader& reader, const state::Foun
     return OwedAdvice{AdvisedAction::Enable, job.state.name()};
   if (plan.reason == store::LedgerRow::PAUSED) return OwedAdvice{AdvisedAction::ResumeScheduler};
   const bool is_running = plan.action == PlannedAction::InProgress;
+  if (is_running) {
+    DK_ASSIGN(auto stop, find_stop_of_backfill(reader, job, entry, now));
+    if (stop) return std::move(*stop);
+  }
   const bool waits = plan.action == PlannedAction::Wait;
   DK_ASSIGN(auto obstacle, find_run_in_the_way(reader, job.state, entry, waits || is_running, now));
   if (obstacle) return std::move(*obstacle);

@@ -46,6 +46,16 @@ TEST_F(AdviceOnOwed, first_enables_a_job_that_has_reached_its_failure_limit) {
   EXPECT_EQ(advice().action, Action::Enable);
 }
 
+TEST_F(AdviceOnOwed, names_the_hold_that_keeps_a_backfill_from_running_the_time) {
+  each();
+  pass_on_hold(21);
+  backfill_time(10, "missed_only: true");
+  end("a");
+  hold("a");
+  backfill_time(20, "missed_only: true");
+  EXPECT_EQ(advice().action, Action::Release);
+}
+
 TEST_F(AdviceOnOwed, lets_a_job_that_has_never_succeeded_finish_a_time) {
   each();
   pass_on_hold(11);

@@ -275,6 +275,21 @@ TEST_P(WhatIsOwed, no_disabled_step) {
   EXPECT_EQ(owed(), "");
 }
 
+TEST_P(WhatIsOwed, a_step_at_its_failure_limit_that_is_enabled_before_its_run_ends) {
+  start();
+  step("b", "a", "stop_on_failure: true");
+  step("c", "a");
+  pass_until(10);
+  end("ac");
+  fail("b");
+  change_owed("action: DISMISS");
+  pass_until(20);
+  end("a");
+  toggle("b");
+  end("c");
+  EXPECT_EQ(owed(), either("20+1 missed", ""));
+}
+
 TEST_P(WhatIsOwed, a_root_that_is_disabled_while_it_waits_for_a_slot) {
   fill_pool();
   start("pool: 'p'");

@@ -9,6 +9,7 @@
 #include "core/state/pipelines/rules.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/run_outcome.h"
+#include "core/state/runs/scheduled_time.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -32,46 +33,79 @@ Result<bool> has_status_of(const OwedList& list, const OwedEntry& entry) {
   DK_ASSIGN(const auto attempts, read_attempts(list.reader(), list.uid(), group));
   if (attempts.empty()) return false;
   const store::Execution& run = attempts.front();
-  const store::Time& time = run.has_scheduled_at() ? run.scheduled_at() : run.step().scheduled_at();
   return (entry.pipeline_run() != 0 && run.root_group() == entry.pipeline_run()) ||
-         stands_for(entry, index_time(model::get_time(time)));
+         stands_for(entry, index_time(scheduled_time_of(run)));
+}
+
+// What a step shows because of one scheduled time.
+struct ShownTroubles {
+  bool is_failing = false;
+  bool is_blocked = false;
+  Instant missed_until{};
+};
+
+void settle_troubles(Txn& txn, const ShownTroubles& shown, FoundJob* job) {
+  store::JobState& state = job->state;
+  const Instant missed = model::get_time(state.last_missed());
+  const bool has_missed =
+      missed > model::get_time(state.last_success()) && missed <= shown.missed_until;
+  if (!shown.is_failing && !shown.is_blocked && !has_missed) return;
+  if (shown.is_failing) state.set_settled_run(state.status_group());
+  if (shown.is_blocked) state.clear_blocked_by();
+  if (has_missed) *state.mutable_settled_missed() = state.last_missed();
+  txn.put_state(job->definition, &state);
 }
 
 Result<void> settle_step(Txn& txn, const store::PipelineRun& run, const store::PipelineStep& step) {
   DK_ASSIGN(auto job, txn.find_job(step.uid()));
   if (!job) return {};
-  store::JobState& state = job->state;
+  const store::JobState& state = job->state;
   const bool is_failing =
       shows_failure(state) && state.status_group() <= std::max(step.group(), run.root().group());
-  const bool is_blocked = state.blocked_run() == run.root().group();
-  const Instant missed = model::get_time(state.last_missed());
-  const bool has_missed = missed > model::get_time(state.last_success()) &&
-                          missed <= model::get_time(run.finished_at());
-  if (!is_failing && !is_blocked && !has_missed) return {};
-  if (is_failing) state.set_settled_run(state.status_group());
-  if (is_blocked) state.clear_blocked_by();
-  if (has_missed) *state.mutable_settled_missed() = state.last_missed();
-  txn.put_state(job->definition, &state);
+  settle_troubles(
+      txn,
+      {is_failing, state.blocked_run() == run.root().group(), model::get_time(run.finished_at())},
+      &*job);
   return {};
 }
 
-Result<void> settle_pipeline(OwedList& list, std::int64_t id, OwedEnd end) {
-  DK_ASSIGN(auto pipeline, Pipeline::find(list.reader(), pipeline_root(list.uid(), id)));
-  if (!pipeline || is_running(pipeline->run()) || has_succeeded(pipeline->run())) return {};
-  const store::PipelineRun& run = pipeline->run();
-  // A run that is left with only disabled steps keeps the attention that it has without an entry.
-  if (end != OwedEnd::Dismissed && run.superseded_by() == 0) return {};
-  for (StepId step = kRootStep + 1; step < pipeline->graph().size(); ++step) {
-    if (!is_unsuccessful(pipeline->phase(step))) continue;
-    DK_ASSIGN(const auto row, pipeline->step(step));
-    if (row.uid() != list.uid()) DK_TRY(settle_step(list.txn(), run, row));
+Result<ShownTroubles> find_earlier_troubles(const OwedList& list, const OwedEntry& entry,
+                                            const store::JobState& step) {
+  const auto is_of_entry = [&entry](const store::Time& time) {
+    return stands_for(entry, index_time(model::get_time(time)));
+  };
+  ShownTroubles shown;
+  if (shows_failure(step)) {
+    DK_ASSIGN(const auto attempts, read_attempts(list.reader(), step.uid(), step.status_group()));
+    shown.is_failing = !attempts.empty() && attempts.front().root_uid() == list.uid() &&
+                       is_of_entry(attempts.front().step().scheduled_at());
   }
-  if (end == OwedEnd::Dismissed) {
-    pipeline->run().set_is_dismissed(true);
-    DK_TRY(pipeline->write(list.txn().batch()));
+  if (!step.blocked_by().empty()) {
+    DK_ASSIGN(const auto run,
+              find_pipeline(list.reader(), pipeline_root(list.uid(), step.blocked_run())));
+    shown.is_blocked = run && run->superseded_by() != 0 && is_of_entry(run->scheduled_at());
   }
-  if (list.job().state.pipelines().failed_run() != id) return {};
-  return find_failed_run(list.reader(), list.uid(), list.edit_state().mutable_pipelines());
+  // A skip does not record its scheduled time, so it may belong to any other entry.
+  if (list.job().state.owed().entries() == 0 &&
+      index_time(model::get_time(step.last_missed())) >= entry.first())
+    shown.missed_until = Instant::from_unix_nanos(entry.pipeline_run());
+  return shown;
+}
+
+// A backfill does not change the status of its jobs, and a mark changes only that of its own run.
+// So a step can still show how it ended in a pipeline run that the entry's has taken over from.
+Result<void> settle_earlier_runs(OwedList& list, const OwedEntry& entry) {
+  DK_ASSIGN(const auto pipeline,
+            Pipeline::find(list.reader(), pipeline_root(list.uid(), entry.pipeline_run())));
+  if (!pipeline || (!pipeline->run().is_backfill() && !pipeline->run().is_manual())) return {};
+  for (StepId id = kRootStep + 1; id < pipeline->graph().size(); ++id) {
+    if (pipeline->phase(id) < StepPhase::Succeeded) continue;
+    DK_ASSIGN(auto job, list.txn().find_job(pipeline->graph()[id].job()));
+    if (!job || job->state.uid() == list.uid()) continue;
+    DK_ASSIGN(const auto shown, find_earlier_troubles(list, entry, job->state));
+    settle_troubles(list.txn(), shown, &*job);
+  }
+  return {};
 }
 
 // An entry that counts its times names at most the last of their pipeline runs.
@@ -110,6 +144,31 @@ Result<void> unblock_below_root(OwedList& list, const OwedEntry& entry) {
 
 }  // namespace
 
+Result<std::int64_t> find_failed_time(const store::Reader& reader, const store::JobState& job) {
+  if (!shows_failure(job)) return 0;
+  DK_ASSIGN(const auto attempts, read_attempts(reader, job.uid(), job.status_group()));
+  return attempts.empty() ? 0 : index_time(scheduled_time_of(attempts.front()));
+}
+
+Result<void> settle_pipeline(OwedList& list, std::int64_t id, OwedEnd end) {
+  DK_ASSIGN(auto pipeline, Pipeline::find(list.reader(), pipeline_root(list.uid(), id)));
+  if (!pipeline || is_running(pipeline->run()) || has_succeeded(pipeline->run())) return {};
+  const store::PipelineRun& run = pipeline->run();
+  // A run that is left with only disabled steps keeps the attention that it has without an entry.
+  if (end != OwedEnd::Dismissed && run.superseded_by() == 0) return {};
+  for (StepId step = kRootStep + 1; step < pipeline->graph().size(); ++step) {
+    if (!is_unsuccessful(pipeline->phase(step))) continue;
+    DK_ASSIGN(const auto row, pipeline->step(step));
+    if (row.uid() != list.uid()) DK_TRY(settle_step(list.txn(), run, row));
+  }
+  if (end == OwedEnd::Dismissed) {
+    pipeline->run().set_is_dismissed(true);
+    DK_TRY(pipeline->write(list.txn().batch()));
+  }
+  if (list.job().state.pipelines().failed_run() != id) return {};
+  return find_failed_run(list.reader(), list.uid(), list.edit_state().mutable_pipelines());
+}
+
 Result<void> settle_attention(OwedList& list, const OwedEntry& entry, OwedEnd end) {
   const store::JobState& state = list.job().state;
   if (shows_failure(state)) {
@@ -123,7 +182,10 @@ Result<void> settle_attention(OwedList& list, const OwedEntry& entry, OwedEnd en
     *list.edit_state().mutable_settled_missed() = state.last_missed();
   if (entry.kind() >= OwedEntry::LATEST && state.pipelines().failed_run() != 0)
     DK_TRY(settle_counted_pipelines(list, entry));
-  if (entry.pipeline_run() != 0) DK_TRY(settle_pipeline(list, entry.pipeline_run(), end));
+  if (entry.pipeline_run() != 0) {
+    DK_TRY(settle_pipeline(list, entry.pipeline_run(), end));
+    DK_TRY(settle_earlier_runs(list, entry));
+  }
   const bool may_block =
       has_trait(entry.reason(), kBlocksSteps) || entry.kind() >= OwedEntry::LATEST;
   return may_block ? unblock_below_root(list, entry) : Result<void>();

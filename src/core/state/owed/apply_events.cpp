@@ -13,6 +13,7 @@
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 
 namespace dkron::state {
 namespace {
@@ -37,6 +38,17 @@ Result<void> close_by_manual_success(OwedList& list, const store::Root& run,
   return {};
 }
 
+// A mark can start steps of the entry's pipeline run, in which the root stays unsuccessful.
+Result<void> pass_on_root_values(OwedList& list, const OwedEntry& entry) {
+  DK_ASSIGN(auto pipeline,
+            Pipeline::find(list.reader(), pipeline_root(list.uid(), entry.pipeline_run())));
+  if (!pipeline || !is_unsuccessful(pipeline->phase(kRootStep))) return {};
+  DK_ASSIGN(auto root, pipeline->step(kRootStep));
+  *root.mutable_values() = entry.root_success().values();
+  DK_TRY(pipeline->put(kRootStep, std::move(root)));
+  return pipeline->write(list.txn().batch());
+}
+
 // A run without a pipeline run leaves the steps of its time owed.
 Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   if (!run.has_scheduled_at()) {
@@ -57,6 +69,7 @@ Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   *entry.mutable_root_success()->mutable_values() = run.step().produced();
   entry.clear_is_partial();
   if (!may_have_run(entry.reason())) entry.clear_is_lost();
+  DK_TRY(pass_on_root_values(list, entry));
   return list.put(entry);
 }
 
@@ -97,7 +110,9 @@ Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedS
   } else if (run.kind() == store::OpenGroup::BACKFILL && !run.finishes_owed()) {
     DK_ASSIGN(const bool repeats, is_full_backfill(list));
     entry.set_is_separate(repeats);
-    entry.set_is_root_only(repeats);
+    // If nothing was owed when it started, it has collected no values for the steps.
+    const bool lacks_values = !run.has_step() && !list.job().state.dependent_jobs().empty();
+    entry.set_is_root_only(repeats || lacks_values);
   }
   return record_undone(list, std::move(entry), source);
 }
@@ -118,6 +133,8 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
   DK_TRY(list.keep_pipeline(id, false));  // An entry that names it keeps it again.
   DK_ASSIGN(auto entry, undone_pipeline(*pipeline));
   if (!entry) return record_pipeline_success(list, run);
+  DK_ASSIGN(const bool stays_dismissed, has_only_dismissed_failures(*pipeline, entry->last()));
+  if (stays_dismissed) return settle_pipeline(list, id, OwedEnd::Dismissed);
   if (run.is_backfill() && !run.finishes_owed() && !entry->is_separate()) {
     DK_ASSIGN(const bool repeats, is_full_backfill(list));
     entry->set_is_separate(repeats);
@@ -145,6 +162,7 @@ Result<void> note_opening_run(Txn&, const store::JobDefinition&, store::JobState
 
 Result<void> note_closed_run(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& run = ended.run;
+  DK_TRY(settle_backfilled_failure(txn, ended));
   if (!may_owe(ended.state) &&
       (!run.has_scheduled_at() || outcome_of(run) == store::RunSummary::SUCCESS))
     return {};
@@ -217,6 +235,7 @@ Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string&
 Result<void> note_finished_pipeline(Txn& txn, const store::JobState& root, store::PipelineRun* run,
                                     bool is_correction) {
   const bool is_success = has_succeeded(*run);
+  if (is_success) DK_TRY(settle_outdated_replays(txn, *run));
   if ((is_success && !root.has_owed()) || run->superseded_by() != 0 || run->is_dismissed())
     return {};
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
@@ -227,47 +246,6 @@ Result<void> note_finished_pipeline(Txn& txn, const store::JobState& root, store
                               [id = run->root().group(), is_correction](OwedList& list) {
                                 return record_pipeline(list, id, is_correction);
                               });
-}
-
-Result<void> note_skipped_backfill_time(Txn& txn, const store::Backfill& backfill, Instant time) {
-  // A catch-up has only times that the ledger has recorded already.
-  if (backfill.request().missed_only()) return {};
-  LedgerRow row;
-  model::set_time(row.mutable_first(), time);
-  model::set_time(row.mutable_last(), time);
-  row.set_reason(LedgerRow::NEEDS_UNMET);
-  OwedEntry entry = undone_times(row);
-  entry.set_is_separate(true);
-  entry.set_is_root_only(!backfill.request().include_dependents());
-  // What has succeeded for this time before is not undone.
-  return OwedList::edit_later(txn, backfill.uid(), [entry, time](OwedList& list) -> Result<void> {
-    DK_ASSIGN(const auto row_of_time, find_outcome(list.reader(), list.uid(), time));
-    if (row_of_time && work_of(*row_of_time) == Work::Started) return {};
-    return record_undone(list, entry, OwedSource::Adoption);
-  });
-}
-
-Result<void> note_unstarted_root(Txn& txn, const store::Backfill&,
-                                 const store::BackfillRunCommand& command) {
-  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  if (version < kOwedVersion) return {};
-  const std::uint64_t uid = command.uid();
-  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), pipeline_root(uid, command.group())));
-  if (!pipeline || pipeline->phase(kRootStep) != StepPhase::LeftOut) return {};
-  const Instant time = model::get_time(command.scheduled_at());
-  DK_ASSIGN(const auto entry, find_owed_time(txn.batch(), uid, index_time(time)));
-  DK_ASSIGN(const auto row, find_outcome(txn.batch(), uid, time));
-  DK_ASSIGN(auto work, read_work(txn.batch(), uid));
-  const bool was_missed = row && row->group() == 0 && work[time] != Work::Started &&
-                          has_trait(row->reason(), kOwed | kOwedIfEach);
-  // An entry with a pipeline run is about the steps that this run has copied from that one.
-  if (entry && !entry->is_root_only() && entry->pipeline_run() == 0) {
-    const bool would_lose_doubt = is_uncertain(*entry) && !may_have_run(entry->reason());
-    pipeline->run().set_unstarted_root(would_lose_doubt ? LedgerRow::RESTORED : entry->reason());
-  } else if (was_missed) {
-    pipeline->run().set_unstarted_root(row->reason());
-  }
-  return pipeline->write(txn.batch());
 }
 
 // Somebody may have finished any entry on the lost servers.

@@ -71,9 +71,12 @@ Result<bool> is_bad_time(const OwedList& list, const OwedEntry& entry) {
   return !is_outdated;
 }
 
-// A request to finish the earlier entry applies to the one that takes its place.
+// A request that has launched nothing yet applies to the entry that replaces its own, but must not
+// undo a cancellation.
 void keep_request(const OwedEntry& earlier, OwedEntry* entry) {
-  if (earlier.progress() != OwedEntry::REQUESTED || needs_consent(*entry)) return;
+  if (earlier.progress() != OwedEntry::REQUESTED || needs_consent(*entry) ||
+      entry->cause() == OwedEntry::CANCELED)
+    return;
   entry->set_progress(OwedEntry::REQUESTED);
   entry->set_requested_by(earlier.requested_by());
   *entry->mutable_requested_at() = earlier.requested_at();
@@ -113,9 +116,10 @@ OwedEntry updated_entry(const OwedEntry& earlier, OwedEntry entry, OwedSource so
   entry.set_is_stale(earlier.is_stale() && is_correction);
   entry.set_is_separate(earlier.is_separate() || entry.is_separate());
   entry.set_is_root_only(earlier.is_root_only() && entry.pipeline_run() == 0);
-  if (earlier.has_root_success() && entry.run() == 0)
+  // A mark of a step leaves the root's earlier failure as the cause of the pipeline run.
+  if (earlier.has_root_success() && entry.run() < earlier.root_success().run())
     *entry.mutable_root_success() = earlier.root_success();
-  if (is_correction) keep_request(earlier, &entry);
+  keep_request(earlier, &entry);
   if (source == OwedSource::Manual) {
     entry.clear_inputs();
     if (earlier.has_inputs()) *entry.mutable_inputs() = earlier.inputs();

@@ -13,6 +13,19 @@ namespace {
 
 using FinishAction = FinishPlan::Action;
 
+// A step that succeeded although it was replaced leaves only its children to run. If there is none
+// to start, its success only has to be recorded.
+Result<FinishPlan> plan_mark_of_replaced_step(const Pipeline& pipeline, const OwedEntry& entry) {
+  const auto id = pipeline.graph().find(entry.step());
+  DK_ASSIGN(const auto step, id ? pipeline.step(*id) : store::PipelineStep());
+  if (!step.is_replaced() || step.outcome() != store::RunSummary::SUCCESS)
+    return FinishPlan{FinishAction::Blocked, "none of its steps can start again"};
+  FinishPlan plan{FinishAction::Resume};
+  plan.request.set_marked_step(step.job());
+  plan.request.set_mark_reason("it succeeded in run " + std::to_string(step.group()));
+  return plan;
+}
+
 Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint64_t uid,
                                          const OwedEntry& entry, Instant now) {
   DK_ASSIGN(const auto pipeline, Pipeline::find(reader, pipeline_root(uid, entry.pipeline_run())));
@@ -30,15 +43,12 @@ Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint6
   if (resume.is_at_limit)
     return FinishPlan{FinishAction::Wait, "a pipeline run to finish (max_active_runs)",
                       store::LedgerRow::ACTIVE_RUNS};
-  if (resume.awaits_replay)
-    return FinishPlan{FinishAction::Wait, "the replay of one of its steps to end"};
   if (!resume.refusal.empty()) return FinishPlan{FinishAction::Blocked, resume.refusal};
   plan.resumed = std::move(resume.jobs);
   if (marks_root || !plan.resumed.empty()) return plan;
   auto stopped = resume.stopped.find(entry.step());
   if (stopped == resume.stopped.end()) stopped = resume.stopped.begin();
-  if (stopped == resume.stopped.end())
-    return FinishPlan{FinishAction::Blocked, "none of its steps can start again"};
+  if (stopped == resume.stopped.end()) return plan_mark_of_replaced_step(*pipeline, entry);
   return FinishPlan{
       .action = FinishAction::Blocked, .cause = stopped->second, .step = stopped->first};
 }

@@ -10,6 +10,7 @@
 
 #include "backfill.pb.h"
 #include "core/state/owed/owed_list.h"
+#include "core/state/pipelines/pipeline.h"
 #include "core/state/subject.h"
 
 namespace dkron::state {
@@ -39,6 +40,17 @@ enum class OwedEnd : std::uint8_t {
 Result<void> close_owed_time(OwedList& list, std::int64_t time, OwedEnd end);
 // For an entry that has been taken from the list: its jobs no longer need attention for it.
 Result<void> settle_attention(OwedList& list, const OwedEntry& entry, OwedEnd end);
+// The same for a pipeline run that is dismissed, or that another has taken over from.
+Result<void> settle_pipeline(OwedList& list, std::int64_t id, OwedEnd end);
+// The scheduled time of the failure for which the job needs attention, or 0.
+Result<std::int64_t> find_failed_time(const store::Reader& reader, const store::JobState& job);
+
+// apply_later_success.cpp
+// A backfill run sets no status, but its success makes up for a failure of the same time.
+Result<void> settle_backfilled_failure(Txn& txn, const EndedRun& ended);
+// For a pipeline run that has succeeded. It takes over from the runs that replays of its steps have
+// begun for its time, if it has done their failed work since.
+Result<void> settle_outdated_replays(Txn& txn, const store::PipelineRun& run);
 
 // apply_events.cpp
 Result<void> note_opening_run(Txn& txn, const store::JobDefinition& definition,
@@ -50,9 +62,6 @@ Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string&
                                  const store::LedgerRow& row);
 Result<void> note_finished_pipeline(Txn& txn, const store::JobState& root, store::PipelineRun* run,
                                     bool is_correction);
-Result<void> note_skipped_backfill_time(Txn& txn, const store::Backfill& backfill, Instant time);
-Result<void> note_unstarted_root(Txn& txn, const store::Backfill& backfill,
-                                 const store::BackfillRunCommand& command);
 Result<void> note_recovery(Txn& txn, const store::Recovery& recovery);
 // For an edit that disables or enables the job. The caller stores `state`.
 Result<void> follow_disabling(Txn& txn, const store::JobDefinition& before, bool is_disabled,
@@ -65,6 +74,14 @@ Result<void> owe_disabled_times(Txn& txn, const store::JobDefinition& before, In
 Result<void> note_reported_launch(Txn& txn, const store::JobState& job, Instant time);
 Result<void> note_reported_run(Txn& txn, const store::JobState& job,
                                const store::DoneCommand& last);
+
+// apply_backfills.cpp
+Result<void> note_skipped_backfill_time(Txn& txn, const store::Backfill& backfill, Instant time);
+Result<void> note_unstarted_root(Txn& txn, const store::Backfill& backfill,
+                                 const store::BackfillRunCommand& command);
+// Whether a backfill from a step has done its part, and has only copied failures that a user has
+// dismissed.
+Result<bool> has_only_dismissed_failures(const Pipeline& pipeline, std::int64_t time);
 
 // apply_requests.cpp
 Result<void> prepare_change_owed(const PrepareContext& context, store::ChangeOwedCommand* command);

@@ -6,6 +6,7 @@
 
 #include "backfill.pb.h"
 #include "core/state/history/run_index.h"
+#include "core/state/pipelines/turned_off.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/rules.h"
@@ -42,15 +43,6 @@ void keep_failed_attempt(const std::vector<store::Execution>& attempts, OwedEntr
   kept.clear_short_output();
 }
 
-// A step that its failure limit has disabled is still wanted, and so is the root in any case.
-Result<bool> is_turned_off(const Pipeline& pipeline, StepId id, const store::PipelineStep& step) {
-  if (id == kRootStep) return false;
-  if (step.reason() == LedgerRow::DELETED || has_trait(step.reason(), kOutsidePeriod)) return true;
-  if (step.reason() != LedgerRow::DISABLED) return false;
-  DK_ASSIGN(const auto job, find_job_rows(pipeline.reader(), step.job()));
-  return !job || job->state.disabled_reason().empty();
-}
-
 // For a blocked step. It stays blocked by a step that is marked as done if it cannot start itself.
 Result<bool> is_unwanted_step(const Pipeline& pipeline, StepId id,
                               const std::set<std::string>& turned_off) {
@@ -59,8 +51,7 @@ Result<bool> is_unwanted_step(const Pipeline& pipeline, StepId id,
   if (graph[id].needs_any() ? std::ranges::all_of(graph[id].parents(), is_off)
                             : std::ranges::any_of(graph[id].parents(), is_off))
     return true;
-  DK_ASSIGN(const auto job, find_job_rows(pipeline.reader(), graph[id].job()));
-  return !job || (job->definition.disabled() && job->state.disabled_reason().empty());
+  return is_job_turned_off(pipeline.reader(), graph[id].job());
 }
 
 Result<void> name_undone_step(const Pipeline& pipeline, StepId id, OwedEntry* entry) {
@@ -187,7 +178,7 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline) {
   for (StepId id = 0; id < pipeline.graph().size(); ++id) {
     if (!is_unsuccessful(pipeline.phase(id))) continue;
     DK_ASSIGN(const auto step, pipeline.step(id));
-    DK_ASSIGN(bool is_off, is_turned_off(pipeline, id, step));
+    DK_ASSIGN(bool is_off, is_step_turned_off(pipeline, id));
     const bool is_blocked = pipeline.phase(id) == StepPhase::Blocked;
     if (is_blocked && !first && !first_blocked) {
       DK_ASSIGN(is_off, is_unwanted_step(pipeline, id, turned_off));

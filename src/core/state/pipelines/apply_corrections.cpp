@@ -1,10 +1,8 @@
-// What changes the outcome of a step that has already ended: the real result of a lost attempt, or
-// a success for the same time in another pipeline run.
+// What the real result of a lost attempt changes in a pipeline, when its run has already ended.
 #include <algorithm>
 #include <utility>
 
 #include "core/state/features.h"
-#include "core/state/pipelines/replay_runs.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/late_outcome.h"
@@ -66,76 +64,7 @@ Result<void> take_late_result(Txn& txn, const store::Execution& lost,
   return save_and_advance(txn, &*pipeline, model::get_time(result.now()), id);
 }
 
-// Whether a success of the step in run `group` can stand for it in this pipeline run. It also takes
-// the place of an earlier success, so that later steps get values that belong together.
-Result<bool> can_share_success(const Pipeline& pipeline, StepId id, std::int64_t group) {
-  const PipelineGraph& graph = pipeline.graph();
-  const StepPhase phase = pipeline.phase(id);
-  // The steps below a replaced one have been judged as not needed.
-  if ((!is_unsuccessful(phase) && phase != StepPhase::Succeeded) || phase == StepPhase::Replaced ||
-      graph.is_repeating(id))
-    return false;
-  // Such a child follows that success in the other pipeline run.
-  if (std::ranges::any_of(graph.children(id), [&](StepId child) {
-        return graph.is_repeating(child) && !pipeline.has(child, StepFlag::Done);
-      }))
-    return false;
-  DK_ASSIGN(const auto own, pipeline.step(id));
-  if (phase == StepPhase::Succeeded && own.group() > group) return false;
-  // It must have been able to use what the steps above it have produced.
-  for (const StepId parent : graph[id].parents()) {
-    DK_ASSIGN(const auto above, pipeline.step(parent));
-    if (above.group() > group) return false;
-  }
-  DK_ASSIGN(const auto verdict, pipeline.judge(id));
-  return verdict.phase == StepPhase::Triggered;
-}
-
-// No resume would start an unsuccessful handler of a failure that has been made up for.
-Result<void> drop_needless_steps(Txn& txn, StepId above, Pipeline* pipeline) {
-  for (StepId id = above + 1; id < pipeline->graph().size(); ++id) {
-    if (!is_unsuccessful(pipeline->phase(id))) continue;
-    DK_ASSIGN(const auto verdict, pipeline->judge(id));
-    if (verdict.phase != StepPhase::NotNeeded) continue;
-    DK_TRY(pipeline->put(id, verdict));
-    DK_TRY(show_blocked(txn, pipeline->run(), pipeline->graph()[id].job(), ""));
-  }
-  return {};
-}
-
-Result<void> add_shared_success(Txn& txn, const store::PipelineRun& other, const EndedRun& ended) {
-  DK_ASSIGN(auto pipeline, Pipeline::read(txn.batch(), other));
-  const auto id = pipeline.graph().find(ended.state.name());
-  if (!id) return {};
-  DK_ASSIGN(const bool is_enough, can_share_success(pipeline, *id, ended.run.group()));
-  if (!is_enough) return {};
-  store::PipelineStep step;
-  step.set_job(ended.state.name());
-  step.set_uid(ended.state.uid());
-  step.set_outcome(store::RunSummary::SUCCESS);
-  step.set_succeeded_runs(1);
-  step.set_group(ended.run.group());
-  step.set_deciding_group(ended.run.group());
-  model::set_time(step.mutable_finished_at(), ended.end);
-  *step.mutable_values() = ended.run.step().produced();
-  DK_TRY(pipeline.put(*id, std::move(step)));
-  DK_TRY(drop_needless_steps(txn, *id, &pipeline));
-  return save_and_advance(txn, &pipeline, ended.end, id);
-}
-
 }  // namespace
-
-Result<void> share_success(Txn& txn, const EndedRun& ended) {
-  const store::OpenGroup& run = ended.run;
-  if (!run.step().has_scheduled_at() || outcome_of(run) != store::RunSummary::SUCCESS) return {};
-  const Instant time = model::get_time(run.step().scheduled_at());
-  DK_ASSIGN(const auto runs, find_runs_above(txn.batch(), ended.definition, time));
-  for (const store::PipelineRun& other : runs) {
-    if (other.root().group() != root_of(run).group() && !has_succeeded(other))
-      DK_TRY(add_shared_success(txn, other, ended));
-  }
-  return {};
-}
 
 Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
                               const store::DoneCommand& result, const store::Execution& row) {

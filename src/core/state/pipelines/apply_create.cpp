@@ -118,9 +118,6 @@ Result<std::optional<Pipeline>> create_pipeline(Txn& txn, const store::JobDefini
   run.set_is_catch_up(joins_catch_up(definition, root, state->mutable_pipelines()));
   const bool is_first = root.kind() == store::OpenGroup::SCHEDULED && !root.is_recalled();
   DK_ASSIGN(const auto earlier, take_over_time(txn, run, is_first));
-  // It has the inputs of that run, whose defaults must not count as given.
-  if (earlier && earlier->has_origins() && root.finishes_owed())
-    *run.mutable_origins() = earlier->origins();
   // A replay that takes the time from an unfinished run also takes over what that one owes.
   if (earlier && is_running(*earlier) && !earlier->is_manual()) run.clear_is_manual();
   return std::optional(std::move(pipeline));

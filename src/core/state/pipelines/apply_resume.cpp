@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state/pipelines/replay_check.h"
+#include "core/state/pipelines/replay_plan.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/pipelines/version9/rules.h"
@@ -122,28 +123,28 @@ Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunC
       (job.state.dependent_jobs().empty() && model::parents_of(job.definition).empty()))
     return {};
   DK_ASSIGN(const auto replayed, find_replayed_step(txn.batch(), job.definition, execution_id));
-  if (!replayed.root) return {};
-  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), *replayed.root));
-  const auto id = pipeline ? pipeline->graph().find(job.state.name()) : std::nullopt;
-  if (!id || !is_unsuccessful(pipeline->phase(*id)) || pipeline->run().superseded_by() != 0)
-    return {};
-  DK_ASSIGN(auto plan, reopen_one_step(*id, false, &*pipeline));
-  const std::string cause = plan.refusal + plan.stopped[job.state.name()];
-  if (!cause.empty())
+  DK_ASSIGN(const auto plan, plan_replay(txn.batch(), job.definition, replayed));
+  if (!plan.refusal.empty())
     *refusal = refuse(ErrorCode::Conflict, "the replay cannot continue pipeline run " +
                                                std::to_string(replayed.root->group()) +
-                                               ", because " + cause);
+                                               ", because " + plan.refusal);
   return {};
 }
 
-Result<bool> resume_with_run(Txn& txn, StepId id, const store::OpenGroup& run, Pipeline* pipeline) {
-  if (!is_unsuccessful(pipeline->phase(id))) return false;
+Result<std::optional<Pipeline>> resume_with_replay(Txn& txn, const store::JobDefinition& job,
+                                                   const ReplayedStep& replayed) {
+  DK_ASSIGN(auto plan, plan_replay(txn.batch(), job, replayed));
+  if (plan.continued) DK_TRY(record_resume(txn, plan.resume, "a replay", &*plan.continued));
+  return std::move(plan.continued);
+}
+
+Result<void> resume_with_recalled_run(Txn& txn, StepId id, Pipeline* pipeline) {
+  if (!is_unsuccessful(pipeline->phase(id))) return {};
   Pipeline resumed = *pipeline;
-  DK_ASSIGN(const auto plan, reopen_one_step(id, run.is_recalled(), &resumed));
-  if (plan.jobs.empty()) return false;
+  DK_ASSIGN(const auto plan, reopen_one_step(id, true, &resumed));
+  if (plan.jobs.empty()) return {};
   *pipeline = std::move(resumed);
-  DK_TRY(record_resume(txn, plan, run.is_recalled() ? "unknown" : "a replay", pipeline));
-  return true;
+  return record_resume(txn, plan, "unknown", pipeline);
 }
 
 }  // namespace dkron::state

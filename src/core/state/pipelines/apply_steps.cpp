@@ -90,10 +90,8 @@ Result<std::optional<Pipeline>> prepare_replay(Txn& txn, const store::JobDefinit
     root.classify(run);
   }
   if (run->has_step()) withhold_from_request(definition, run);
-  if (!id) return std::nullopt;
-  DK_ASSIGN(const bool is_resumed, resume_with_run(txn, *id, *run, &*pipeline));
-  if (!is_resumed) return std::nullopt;
-  *run->mutable_root() = *replayed.root;
+  DK_ASSIGN(pipeline, resume_with_replay(txn, definition, replayed));
+  if (pipeline) *run->mutable_root() = pipeline->run().root();
   return pipeline;
 }
 
@@ -113,7 +111,7 @@ Result<std::optional<Pipeline>> find_or_create_pipeline(Txn& txn,
 // Counts a run that no trigger has announced: that of a root, a replay, or one of the lost servers.
 Result<void> add_untriggered_run(Txn& txn, const store::OpenGroup& run, StepId id,
                                  store::JobState* state, Pipeline* pipeline) {
-  if (run.is_recalled()) DK_TRY(resume_with_run(txn, id, run, pipeline));
+  if (run.is_recalled()) DK_TRY(resume_with_recalled_run(txn, id, pipeline));
   const StepPhase phase = pipeline->phase(id);
   // If a trigger is still to come, the row that the recall has left will have it skipped.
   const bool expects_trigger =
@@ -204,9 +202,6 @@ Result<void> end_step(Txn& txn, const EndedRun& ended) {
   if (!is_current || !run.has_step()) return version9::end_step(txn, ended);
   DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root_of(run)));
   const auto id = pipeline ? pipeline->graph().find(ended.state.name()) : std::nullopt;
-  // A regular run is the first of its time, and reads nothing for this.
-  if (!id || pipeline->run().is_manual() || pipeline->run().revision() > 0 || run.finishes_owed())
-    DK_TRY(share_success(txn, ended));
   if (!id) return {};
   store::PipelineStep end;
   end.set_group(run.group());

@@ -8,9 +8,10 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/pipelines/pipeline.h"
-#include "core/state/pipelines/replay_runs.h"
+#include "core/state/pipelines/replay_plan.h"
 #include "core/state/runs/execution_id.h"
 #include "core/state/runs/run_outcome.h"
+#include "core/state/runs/scheduled_time.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/assert.h"
 
@@ -19,26 +20,12 @@ namespace {
 
 using AttemptsByRun = std::map<std::int64_t, std::vector<store::Execution>>;
 
-// The pipeline run that now stands for that of the execution.
-Result<std::optional<Pipeline>> find_current_pipeline(const store::Reader& reader,
-                                                      const store::Execution& failed) {
-  if (failed.root_uid() == 0) return std::nullopt;
-  if (failed.step().has_scheduled_at()) {
-    DK_ASSIGN(const auto latest, find_pipeline_at(reader, failed.root_uid(),
-                                                  model::get_time(failed.step().scheduled_at())));
-    if (latest) return Pipeline::find(reader, latest->root());
-  }
-  return Pipeline::find(reader, root_of(failed));
-}
-
 // Like the next two functions, it completes "The execution failed, but ...".
 Result<std::string> describe_step_repair(const Pipeline& pipeline, const std::string& job) {
   const auto id = pipeline.graph().find(job);
   if (!id) return "";
   const std::string place = " in pipeline run " + std::to_string(pipeline.run().root().group());
   if (pipeline.phase(*id) <= StepPhase::Started) return "its step is running or waiting" + place;
-  DK_ASSIGN(const bool is_pending, is_pending_in_other_run(pipeline, {job}));
-  if (is_pending) return "its step is running or waiting in another pipeline run for that time";
   DK_ASSIGN(const auto step, pipeline.step(*id));
   if (step.outcome() != store::RunSummary::SUCCESS) return "";
   return (step.marked_by().empty() ? "its step has since succeeded"
@@ -63,11 +50,12 @@ Result<std::string> describe_later_run(const store::Reader& reader, const store:
   DK_ASSERT(runs.contains(failed.group()));
   std::set<std::string> ids;  // A replay of any of these does the same work.
   if (!failed.repeats().empty()) ids.insert(failed.repeats());
-  const bool has_own_time = failed.has_scheduled_at() && model::parents_of(job).empty();
+  // The replay of a last step keeps its time, without being part of any pipeline run.
+  const bool has_own_time = !scheduled_time_of(failed).is_zero() &&
+                            (model::parents_of(job).empty() || failed.root_uid() == 0);
   const auto is_same_work = [&](const auto& run) {
     return ids.contains(run.repeats()) ||
-           (has_own_time &&
-            model::get_time(run.scheduled_at()) == model::get_time(failed.scheduled_at()));
+           (has_own_time && scheduled_time_of(run) == scheduled_time_of(failed));
   };
   for (auto run = runs.find(failed.group()); run != runs.end(); ++run) {
     const auto& [group, attempts] = *run;
@@ -98,6 +86,7 @@ Result<std::string> why_replay_is_duplicate(const store::Reader& reader,
   const auto add = [&](std::string_view, store::Execution&& row) {
     if (has_execution_id(row, execution_id)) failed = row;
     row.clear_inputs();
+    if (row.step().has_scheduled_at()) *row.mutable_scheduled_at() = row.step().scheduled_at();
     row.clear_step();
     auto& attempts = runs[row.group()];
     attempts.push_back(std::move(row));
@@ -105,7 +94,9 @@ Result<std::string> why_replay_is_duplicate(const store::Reader& reader,
   };
   DK_TRY(scan_prefix<store::Execution>(reader, store::keys::executions_of(job.uid()), add));
   if (failed.group() == 0 || failed.success()) return "";
-  DK_ASSIGN(const auto pipeline, find_current_pipeline(reader, failed));
+  DK_ASSIGN(const auto pipeline,
+            failed.root_uid() == 0 ? std::optional<Pipeline>()
+                                   : find_current_pipeline(reader, root_of(failed), failed.step()));
   DK_ASSIGN(std::string repair, pipeline ? describe_step_repair(*pipeline, job.name())
                                          : describe_time_repair(reader, job.uid(), failed));
   if (repair.empty()) {

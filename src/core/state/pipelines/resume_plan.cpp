@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/state/backfill/backfill_rows.h"
-#include "core/state/pipelines/replay_runs.h"
 #include "core/state/pipelines/version9/verdicts.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
@@ -38,7 +37,8 @@ Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipelin
                            backfilled.no_start().lost_attempts() > 0;
   if (backfilled.group() <= std::max(root.group(), run.root().group()) || !may_be_done) return "";
   return "a backfill has run its first job for this time, without the other steps. To run those, "
-         "mark the first job as done with `dkron pipeline mark`";
+         "use `dkron owed finish`, or if the time is not owed, mark the first job as done with "
+         "`dkron pipeline mark`";
 }
 
 // One pass over the graph, from the root down.
@@ -64,7 +64,8 @@ class StepReopener {
       DK_TRY(visit(id));
       if (marks_[id].is_affected) pipeline_.update_flags(id);
     }
-    if (plan_.refusal.empty() && !plan_.jobs.empty() && !choice_.has_started) {
+    if (plan_.refusal.empty() && (!plan_.jobs.empty() || restarts_cleanup_) &&
+        !choice_.has_started) {
       DK_ASSIGN(plan_.refusal, check_start());
       plan_.is_at_limit = !plan_.refusal.empty();
     }
@@ -84,6 +85,15 @@ class StepReopener {
     bool is_affected = false;    // It, or a step above it, is started or marked.
     bool follows_start = false;  // The same, without marks.
   };
+
+  bool is_repeated(StepId id) const {
+    return from_ && (choice_.repeated.empty() || choice_.repeated[id]);
+  }
+
+  bool has_consent(StepId id) const {
+    return choice_.request.include_may_have_run() || id == from_ || id == choice_.named ||
+           (!choice_.repeated.empty() && choice_.repeated[id]);
+  }
 
   void find_open_steps() {
     for (StepId id = graph_.size(); id-- > 0;) {
@@ -142,7 +152,7 @@ class StepReopener {
     if (id == marked_) return mark(id);
     if (id == from_) return start(id);
     if (is_untriggered(phase) || ((from_ || marked_) && !marks.is_affected)) return {};
-    if (marks.follows_start && (from_ || graph_.is_finally(id)) && !is_open(phase))
+    if (marks.follows_start && (is_repeated(id) || graph_.is_finally(id)) && !is_open(phase))
       return follow(id);
     if (phase == StepPhase::Replaced) {
       DK_ASSIGN(auto step, pipeline_.step(id));
@@ -183,8 +193,7 @@ class StepReopener {
     }
     // A cleanup step runs again in any case, provided that it is not running.
     const bool is_due = graph_.is_finally(id) && marks_[id].follows_start && step.group() == 0;
-    if (choice_.request.include_may_have_run() || id == from_ || id == choice_.named || is_due)
-      return false;
+    if (has_consent(id) || is_due) return false;
     plan_.stopped[step.job()] = "it may have run, or may still be running";
     plan_.uncertain.push_back(step.job());
     return true;
@@ -221,7 +230,7 @@ class StepReopener {
   Result<void> follow(StepId id) {
     DK_ASSIGN(const bool is_stopped, stop_if_uncertain(id));
     // Its late result would count, although it rests on what is now being repeated.
-    if (is_stopped && from_) {
+    if (is_stopped && is_repeated(id)) {
       plan_.needs_consent = true;
       plan_.refusal =
           "a step below that one may still be running. Wait for its result, or add "
@@ -231,7 +240,8 @@ class StepReopener {
     // A failed cleanup step starts again after a mark, so those below it run again too.
     if (graph_.is_finally(id) && is_unsuccessful(pipeline_.phase(id))) {
       DK_ASSIGN(const auto cluster, read_cluster(reader_));
-      marks_[id].follows_start |= cluster_version_of(cluster) >= kRepeatedCleanupVersion;
+      if (cluster_version_of(cluster) >= kRepeatedCleanupVersion)
+        marks_[id].follows_start = restarts_cleanup_ = true;
     }
     plan_.following.push_back(graph_[id].job());
     return wait_again(id, &pipeline_);
@@ -276,6 +286,7 @@ class StepReopener {
   const std::optional<StepId> marked_;
   std::vector<Marks> marks_;
   ResumePlan plan_;
+  bool restarts_cleanup_ = false;  // It may be all that a mark starts.
 };
 
 Result<std::string> find_job_obstacle(const store::Reader& reader, const PipelineGraph& graph,
@@ -307,6 +318,13 @@ bool is_cleanup_of_open_steps(const Pipeline& pipeline, const std::string& job) 
   return has_open_above[*cleanup];
 }
 
+ResumeChoice choose_only(StepId id) {
+  const auto find_obstacle = [id](StepId other) -> Result<std::string> {
+    return other == id ? "" : "it was not requested";
+  };
+  return {.find_obstacle = find_obstacle, .named = id};
+}
+
 }  // namespace
 
 Result<ResumePlan> plan_resume(const store::Reader& reader, const store::PipelineRun& run,
@@ -319,15 +337,7 @@ Result<ResumePlan> plan_resume(const store::Reader& reader, const store::Pipelin
     const auto find_obstacle = [&](StepId id) {
       return find_job_obstacle(reader, pipeline.graph(), id, now);
     };
-    DK_ASSIGN(auto plan, reopen_steps(reader, {request, find_obstacle}, &pipeline));
-    std::vector<std::string> changed = plan.jobs;
-    if (!request.marked_step().empty()) changed.push_back(request.marked_step());
-    DK_ASSIGN(const bool is_pending, is_pending_in_other_run(pipeline, changed));
-    if (!is_pending || !plan.refusal.empty()) return plan;
-    return ResumePlan{.refusal =
-                          "a replay has begun a second pipeline run for its time, and the "
-                          "other run has yet to finish these steps",
-                      .awaits_replay = true};
+    return reopen_steps(reader, {request, find_obstacle}, &pipeline);
   }
   DK_ASSIGN(auto plan, version9::select_steps(reader, run, now));
   for (const std::string& job : plan.jobs) {
@@ -346,10 +356,17 @@ Result<ResumePlan> reopen_steps(const store::Reader& reader, const ResumeChoice&
 }
 
 Result<ResumePlan> reopen_one_step(StepId id, bool has_started, Pipeline* pipeline) {
-  const auto find_obstacle = [id](StepId other) -> Result<std::string> {
-    return other == id ? "" : "it was not requested";
-  };
-  return reopen_steps(pipeline->reader(), {{}, find_obstacle, id, has_started}, pipeline);
+  ResumeChoice choice = choose_only(id);
+  choice.has_started = has_started;
+  return reopen_steps(pipeline->reader(), choice, pipeline);
+}
+
+Result<ResumePlan> reopen_from_step(StepId id, std::vector<bool> repeated, Pipeline* pipeline) {
+  DK_ASSERT(repeated.size() == pipeline->graph().size() && repeated[id]);
+  ResumeChoice choice = choose_only(id);
+  choice.request.set_from_step(pipeline->graph()[id].job());
+  choice.repeated = std::move(repeated);
+  return reopen_steps(pipeline->reader(), choice, pipeline);
 }
 
 Result<void> wait_again(StepId id, Pipeline* pipeline) {

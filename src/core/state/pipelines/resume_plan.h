@@ -24,7 +24,6 @@ struct ResumePlan {
   // Set if the request is refused as a whole. Completes "The run cannot be changed, because ...".
   std::string refusal{};
   bool is_at_limit = false;    // Only max_active_runs is the reason for that.
-  bool awaits_replay = false;  // Only another run for its time is (replay_runs.h).
   bool needs_consent = false;  // The refusal goes away with include_may_have_run.
 };
 
@@ -39,12 +38,17 @@ struct ResumeChoice {
   std::function<Result<std::string>(StepId)> find_obstacle{};
   std::optional<StepId> named{};  // It starts even if it may have run.
   bool has_started = false;       // That step is already running, so no limit applies.
+  // By step: which of those below `from_step` run again whatever their outcome. If it is empty, all
+  // do, except that one which may have run needs include_may_have_run.
+  std::vector<bool> repeated{};
 };
 // Resets the steps that run again. After a refusal, `pipeline` must be discarded.
 Result<ResumePlan> reopen_steps(const store::Reader& reader, const ResumeChoice& choice,
                                 Pipeline* pipeline);
 // The same for a run of one step, such as a replay.
 Result<ResumePlan> reopen_one_step(StepId id, bool has_started, Pipeline* pipeline);
+// The same for the replay of a step that has succeeded.
+Result<ResumePlan> reopen_from_step(StepId id, std::vector<bool> repeated, Pipeline* pipeline);
 
 // Has the step wait again, for those of its parents that are not done.
 Result<void> wait_again(StepId id, Pipeline* pipeline);

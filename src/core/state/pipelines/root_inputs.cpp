@@ -94,6 +94,8 @@ store::InputOrigins find_input_origins(const store::JobDefinition& job,
                                        const store::OpenGroup& root) {
   DK_ASSERT(!root.has_root());
   if (root.step().has_origins()) return root.step().origins();
+  // The inputs that it has kept are the defaults of a scheduled run.
+  if (root.finishes_owed()) return {};
   if (!root.repeats().empty() || root.is_recalled())
     return guess_origins(job, root.inputs(), root.has_scheduled_at());
   store::InputOrigins origins;

@@ -11,6 +11,7 @@
 
 #include "backfill.pb.h"
 #include "core/state/pipelines/resume_plan.h"
+#include "core/state/pipelines/step_context.h"
 #include "core/state/subject.h"
 #include "core/state/txn.h"
 
@@ -50,8 +51,6 @@ Result<void> end_deleted_steps(Txn& txn, const store::JobState& state);
 // The real result of a lost attempt has arrived after its run ended. No children follow.
 Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
                               const store::DoneCommand& result, const store::Execution& row);
-// Counts a step's success in the other unsuccessful pipeline runs of its time (replay_runs.h).
-Result<void> share_success(Txn& txn, const EndedRun& ended);
 
 // apply_advance.cpp
 // Stores the run, and has it advanced below `changed`, or else as a whole. `ended` is the run of
@@ -107,8 +106,11 @@ Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineComma
 // A replay that could not continue its pipeline run would leave the same steps for a resume.
 Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunCommand& command,
                           Outcome* refusal);
-// Resumes the run from one step that a replay or the lost servers start. Returns whether it could.
-Result<bool> resume_with_run(Txn& txn, StepId id, const store::OpenGroup& run, Pipeline* pipeline);
+// The pipeline run that the replay continues, if any. The caller stores it.
+Result<std::optional<Pipeline>> resume_with_replay(Txn& txn, const store::JobDefinition& job,
+                                                   const ReplayedStep& replayed);
+// Resumes the run from a step that the lost servers have started, if it is unsuccessful here.
+Result<void> resume_with_recalled_run(Txn& txn, StepId id, Pipeline* pipeline);
 
 // apply_cancel.cpp
 Result<void> prepare_cancel_pipeline(const PrepareContext& context,

@@ -136,8 +136,23 @@ Result<JobAdvice> JobAdviser::on_failure(const store::JobState& job) {
       return advice;
     }
     if (run && run->superseded_by() == 0) return with_resume(std::move(advice), job, id);
+    if (run) {
+      advice.action = "inspect";
+      advice.next_step = "A later pipeline run has taken over its time; see `dkron pipeline show " +
+                         job.name() + " " + std::to_string(run->superseded_by()) + "`";
+      return advice;
+    }
   }
-  if (!model::found_no_node(model::to_execution(*attempt, advice.cause))) return advice;
+  const model::Execution execution = model::to_execution(*attempt, advice.cause);
+  if (!model::found_no_node(execution)) {
+    // A manual run would get neither its scheduled time nor its values.
+    if (!attempt->repeats().empty() || attempt->step().has_scheduled_at()) {
+      advice.action = "inspect";
+      advice.next_step =
+          "Fix the cause, then run `dkron job replay " + job.name() + " " + execution.id() + "`";
+    }
+    return advice;
+  }
   DK_ASSIGN(const auto row, state::find_outcome(context_.reader, job.uid(),
                                                 model::get_time(attempt->scheduled_at())));
   if (row && row->reason() == store::LedgerRow::DRAINED) {
@@ -169,6 +184,10 @@ Result<JobAdvice> JobAdviser::on_failed_pipeline(const store::JobState& root) {
     advice.next_step = "If that step is needed, run " + job_command("enable", job->state) +
                        ", and then `dkron pipeline resume " + root.name() + " " +
                        std::to_string(id) + "`";
+  if (!job && is_shown(name))
+    advice.next_step = "To go on without that step, run `dkron pipeline mark " + name + " " +
+                       std::to_string(id) + " --pipeline " + root.name() +
+                       " --done --reason deleted`";
   return advice;
 }
 

@@ -267,6 +267,11 @@ Reply refuse_step_backfill(const store::Reader& reader, const auth::Grant& grant
 }
 
 // On a worker thread.
+bool may_repeat_owed_steps(const Services& services, const std::string& job,
+                           const store::BackfillRequest& request) {
+  return request.include_dependents() && !request.missed_only() && owes_work(services.index, job);
+}
+
 Reply preview_or_submit_backfill(const Services& services, const ExchangePtr& exchange,
                                  const model::Job& job, const BackfillBody& body, bool is_leader) {
   const auto reader = services.store.snapshot();
@@ -283,6 +288,10 @@ Reply preview_or_submit_backfill(const Services& services, const ExchangePtr& ex
   if (!request.from_step().empty()) {
     DK_ASSIGN(warnings, check_backfill_values(*reader, exchange->grant().principal(), job.name,
                                               request.from_step(), plan.times));
+  } else if (may_repeat_owed_steps(services, job.name, request)) {
+    // The leader decides whether the request is valid.
+    const auto times = state::plan_backfill(*reader, job, request, TimeZone::local(), now);
+    DK_ASSIGN(warnings, warn_of_owed_progress(*reader, job, times ? times->times : plan.times));
   }
   if (body.is_dry_run) {
     plan.warnings.insert(plan.warnings.end(), warnings.begin(), warnings.end());
@@ -300,7 +309,8 @@ Reply start_backfill(const Services& services, const ExchangePtr& exchange) {
         {state::kPipelineGraphVersion, "a backfill that starts at a step"},
         services.cluster.versions()));
   } else if (!body.is_dry_run && !body.from_day && !body.to_day &&
-             !has_parent(services.index, exchange->parameter(0))) {
+             !has_parent(services.index, exchange->parameter(0)) &&
+             !may_repeat_owed_steps(services, exchange->parameter(0), body.request)) {
     return submit_backfill(services, exchange, body.request, {});
   }
   const bool is_leader = services.control.is_leader();

@@ -2,9 +2,40 @@
 
 #include <fmt/format.h>
 
+#include "core/state/owed/owed_rows.h"
+#include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
 #include "lib/base/assert.h"
 
 namespace dkron::api {
+namespace {
+
+// The owed pipeline runs of all roots above the job in which it has not succeeded.
+Result<std::size_t> count_runs_that_owe(const store::Reader& reader,
+                                        const store::JobDefinition& step) {
+  DK_ASSIGN(const auto above, state::with_ancestors(reader, model::parents_of(step)));
+  std::vector<store::Root> runs;
+  for (const std::string& name : above) {
+    DK_ASSIGN(const auto root, state::find_job_rows(reader, name));
+    if (!root || !root->state.has_owed()) continue;
+    const std::uint64_t uid = root->state.uid();
+    DK_TRY(state::visit_owed(reader, uid, "", [&runs, uid](const state::OwedEntry& entry) {
+      if (entry.pipeline_run() != 0)
+        runs.push_back(state::pipeline_root(uid, entry.pipeline_run()));
+      return true;
+    }));
+  }
+  std::size_t count = 0;
+  for (const store::Root& run : runs) {
+    DK_ASSIGN(const auto row,
+              state::find_message<store::PipelineStep>(reader, state::step_key(run, step.name())));
+    if (row && state::is_unsuccessful(*row)) ++count;
+  }
+  return count;
+}
+
+}  // namespace
 
 std::vector<std::string> deletion_warnings(std::string_view owner, std::uint64_t owed_times,
                                            bool is_dry_run) {
@@ -13,6 +44,25 @@ std::vector<std::string> deletion_warnings(std::string_view owner, std::uint64_t
   return {fmt::format("{} still {} {} scheduled time{}, which {} never be finished", owner,
                       is_dry_run ? "owes" : "owed", owed_times, owed_times == 1 ? "" : "s",
                       is_dry_run ? "would" : "will")};
+}
+
+Result<std::vector<std::string>> read_deletion_warnings(const store::Reader& reader,
+                                                        const state::JobIndex& index,
+                                                        const std::string& name, bool is_dry_run) {
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
+  if (!job) return std::vector<std::string>();
+  state::JobSummary summary;
+  index.find(job->state.uid(), &summary);
+  auto warnings =
+      deletion_warnings(is_dry_run ? "it" : "job " + name, summary.owed.total(), is_dry_run);
+  DK_ASSIGN(const std::size_t runs, count_runs_that_owe(reader, job->definition));
+  if (runs > 0) {
+    warnings.push_back(
+        fmt::format("job {} {} never run for {} owed pipeline run{} in which it has "
+                    "not succeeded",
+                    name, is_dry_run ? "would" : "will", runs, runs == 1 ? "" : "s"));
+  }
+  return warnings;
 }
 
 }  // namespace dkron::api

@@ -37,11 +37,10 @@ Reply try_delete_job(const Services& services, const ExchangePtr& exchange) {
   DK_TRY(authorize_as(exchange, {auth::on_job(auth::Capability::Write), bit(auth::Verb::Delete),
                                  "/v1/jobs/" + auth::as_one_segment(name), name}));
   return on_worker(services, exchange, [&services, name](const ExchangePtr& e) -> Reply {
-    DK_ASSIGN(const auto job, state::find_job_rows(services.store.reader(), name));
-    state::JobSummary summary;
-    if (job) services.index.find(job->state.uid(), &summary);
-    return on_loop(services, e, [&services, owed = summary.owed.total()] {
-      return answer_dry_run(services, {}, deletion_warnings("it", owed, true));
+    DK_ASSIGN(auto warnings,
+              read_deletion_warnings(services.store.reader(), services.index, name, true));
+    return on_loop(services, e, [&services, warnings = std::move(warnings)] {
+      return answer_dry_run(services, {}, warnings);
     });
   });
 }

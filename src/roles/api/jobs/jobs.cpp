@@ -207,15 +207,14 @@ Reply get_job(const Services& services, const ExchangePtr& exchange) {
 
 Reply delete_job(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto options, read_write_options(*exchange));
-  return on_worker(services, exchange, [&services, options](const ExchangePtr& e) {
+  return on_worker(services, exchange, [&services, options](const ExchangePtr& e) -> Reply {
     auto job = state::require_job(services.store.reader(), e->parameter(0));
     if (!job) return retry_if_missing(services, e, job.error(), loop_handler(services, delete_job));
-    state::JobSummary summary;
-    services.index.find(job->uid, &summary);
-    const std::uint64_t owed = summary.owed.total();
-    return on_loop(services, e, [&services, e, options, owed, job = std::move(*job)] {
-      return submit_write(services, e, state::DeleteJob{job.name, options}, [e, job, owed] {
-        add_warning_header(e, deletion_warnings("job " + job.name, owed, false));
+    DK_ASSIGN(const auto warnings,
+              read_deletion_warnings(services.store.reader(), services.index, job->name, false));
+    return on_loop(services, e, [&services, e, options, warnings, job = std::move(*job)] {
+      return submit_write(services, e, state::DeleteJob{job.name, options}, [e, job, warnings] {
+        add_warning_header(e, warnings);
         return answer_stored(e, 200, job);
       });
     });

@@ -43,6 +43,8 @@ EntryPlan describe_finish(const OwedView& view, const state::FoundJob& job, cons
     return {false, true, "needs_consent", "is left out, because its work could be done twice"};
   if (plan.action == Action::Wait) return {true, false, "wait", "waits for " + plan.cause};
   if (entry.has_root_success()) return {true, false, "resume", "runs the steps below the job"};
+  if (plan.action == Action::Resume && plan.resumed.empty())
+    return {true, false, "resume", "counts the success of a step that was replaced"};
   if (plan.action == Action::Resume) {
     const auto shown = std::span(plan.resumed).first(std::min<std::size_t>(plan.resumed.size(), 5));
     return {true, false, "resume", "resumes from " + joined(shown, ", ", [&view](const auto& step) {

@@ -2,6 +2,7 @@
 
 #include "core/state/history/run_index.h"
 #include "core/state/runs/run_outcome.h"
+#include "core/state/runs/scheduled_time.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 
@@ -19,7 +20,7 @@ Result<std::int64_t> find_troubled_time(const store::Reader& reader, const store
   if (attempts.empty()) return 0;
   const store::Execution& run = attempts.front();
   if (run.root_uid() != 0) return run.root_group() != 0 ? run.root_group() : run.group();
-  return state::index_time(model::get_time(run.scheduled_at()));
+  return state::index_time(state::scheduled_time_of(run));
 }
 
 Result<bool> owes_time(const store::Reader& reader, std::uint64_t uid, std::int64_t time) {

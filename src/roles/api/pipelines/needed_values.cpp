@@ -4,6 +4,7 @@
 #include <set>
 
 #include "core/state/definitions/job_rows.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/values.h"
 #include "lib/base/assert.h"
@@ -200,6 +201,17 @@ Result<bool> have_all_succeeded(const store::Reader& reader, const store::Pipeli
   });
 }
 
+// Whether one of the steps has a parent that is neither among them nor the root.
+bool joins_other_branch(const state::PipelineGraph& graph, const std::vector<bool>& steps) {
+  for (state::StepId id = 0; id < graph.size(); ++id) {
+    if (steps[id] && std::ranges::any_of(graph[id].parents(), [&steps](state::StepId parent) {
+          return parent != state::kRootStep && !steps[parent];
+        }))
+      return true;
+  }
+  return false;
+}
+
 std::string some_times_text(const std::vector<Instant>& times) {
   return format_rfc3339(times.front()) +
          (times.size() > 1 ? " and " + std::to_string(times.size() - 1) + " more" : "");
@@ -279,19 +291,32 @@ Result<std::vector<std::string>> check_backfill_values(const store::Reader& read
   DK_ASSIGN(const auto steps, read_backfill_values(reader, *graph, will_run));
   DK_ASSIGN(auto above, state::with_ancestors(reader, {step}));
   std::erase_if(above, [&](const std::string& job) { return job == step || !graph->find(job); });
-  std::vector<Instant> unknown, incomplete;
+  const bool has_join = joins_other_branch(*graph, will_run);
+  std::vector<Instant> unknown, incomplete, early;
   for (const Instant time : times) {
-    DK_ASSIGN(const auto run,
-              state::find_pipeline_at(reader, (*graph)[state::kRootStep].uid(), time));
-    if (!run) {
+    const std::uint64_t uid = (*graph)[state::kRootStep].uid();
+    DK_ASSIGN(const auto run, state::find_pipeline_at(reader, uid, time));
+    DK_ASSIGN(const auto owed, state::find_owed_time(reader, uid, time.unix_nanos()));
+    const bool has_root_success = owed && owed->has_root_success();
+    if (!run && !has_root_success) {
       unknown.push_back(time);
+      if (owed) early.push_back(time);
       continue;
     }
-    DK_ASSIGN(const bool is_complete, have_all_succeeded(reader, *run, above));
-    if (is_complete && run->from_step().empty()) continue;
-    if (!is_complete) incomplete.push_back(time);
+    std::set<std::string> needed = above;
     std::vector<StepValues> kept = steps;
-    DK_TRY(supply_kept_values(reader, *run, *graph, is_left_out, &kept));
+    if (has_root_success) {
+      needed.erase(root);
+      for (const auto& [name, value] : owed->root_success().values())
+        kept[state::kRootStep].supplied.insert(name);
+    }
+    DK_ASSIGN(const bool is_complete,
+              run ? have_all_succeeded(reader, *run, needed) : needed.empty());
+    if (is_complete && !has_root_success && run->from_step().empty()) continue;
+    if (!is_complete) incomplete.push_back(time);
+    // With an earlier pipeline run, a join is blocked by the steps that have not succeeded in it.
+    if (owed && (!is_complete || (!run && has_join))) early.push_back(time);
+    if (run) DK_TRY(supply_kept_values(reader, *run, *graph, is_left_out, &kept));
     DK_TRY(require_named_values(caller, *graph, kept, time));
   }
   std::vector<std::string> warnings;
@@ -303,6 +328,10 @@ Result<std::vector<std::string>> check_backfill_values(const store::Reader& read
   if (!incomplete.empty())
     warnings.push_back("job " + step + " may lack values for " + some_times_text(incomplete) +
                        ", because a step above it has not succeeded");
+  if (!early.empty())
+    warnings.push_back("steps run before their parents for " + some_times_text(early) +
+                       ", and are not repeated when the rest is finished; `dkron owed finish " +
+                       root + "` runs them all in order");
   return warnings;
 }
 

@@ -1,11 +1,13 @@
 #include "roles/api/pipelines/step_starts.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/definitions/job_rows.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/replay_check.h"
+#include "core/state/pipelines/replay_plan.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -37,16 +39,66 @@ Result<std::string> advise_resume(const store::Reader& reader, const auth::Princ
   return "";
 }
 
-// 0 if the replay would not continue it. The apply rule decides whether that is an error.
-Result<std::int64_t> find_continued_run(const store::Reader& reader, const store::Root& root,
-                                        const std::string& job) {
-  DK_ASSIGN(auto found, state::Pipeline::find(reader, root));
-  if (!found) return 0;
-  state::Pipeline& pipeline = *found;
-  const auto id = pipeline.graph().find(job);
-  if (!id || !state::is_unsuccessful(pipeline.phase(*id))) return 0;
-  DK_ASSIGN(const auto plan, state::reopen_one_step(*id, false, &pipeline));
-  return plan.jobs.empty() ? 0 : root.group();
+Result<bool> starts_other_jobs(const store::Reader& reader, const state::FoundJob& job) {
+  if (job.state.dependent_jobs().empty()) return false;
+  DK_ASSIGN(const auto graph, state::read_current_graph(reader, job.state.name()));
+  return std::ranges::any_of(graph->children(state::kRootStep),
+                             [&graph](state::StepId child) { return graph->is_reachable(child); });
+}
+
+std::string resume_from_command(const std::string& job, const store::PipelineRun& run) {
+  return "`dkron pipeline resume " + job + " " + std::to_string(run.root().group()) + " --from " +
+         job + "`";
+}
+
+std::vector<std::string> warn_of_continued_run(const std::string& job,
+                                               const state::ReplayPlan& plan) {
+  const store::PipelineRun& run = plan.continued->run();
+  std::vector<std::string> warnings;
+  if (plan.has_outdated_values)
+    warnings.push_back(
+        "a step above has produced other values since that execution. The replay gets the old "
+        "ones, and later steps the new ones; to use only the new ones, run " +
+        resume_from_command(job, run));
+  if (plan.repeats_success && !plan.resume.following.empty())
+    warnings.push_back("the replay continues pipeline run " + std::to_string(run.root().group()) +
+                       ", so the jobs below " + job + " run again too" +
+                       (plan.repeats_uncertain
+                            ? ", including one that may have run, or may still be running"
+                            : ""));
+  return warnings;
+}
+
+Result<std::string> warn_of_bypassed_run(const store::Reader& reader, const std::string& job,
+                                         const store::PipelineRun& run, Instant now) {
+  const std::string warning =
+      "the replay does not count for pipeline run " + std::to_string(run.root().group()) +
+      (state::is_running(run) ? ", which is in progress" : ", which has not succeeded") +
+      ", so steps may run in both";
+  state::ResumeRequest request;
+  request.set_from_step(job);
+  DK_ASSIGN(const auto plan, state::plan_resume(reader, run, now, request));
+  if (plan.jobs.empty()) return warning;
+  return warning + ". To repeat " + job + " and all steps below it in that run instead, use " +
+         resume_from_command(job, run);
+}
+
+// Warnings about the effect of a manual run or a replay on the steps around it.
+Result<std::vector<std::string>> warn_of_other_steps(const store::Reader& reader,
+                                                     const state::FoundJob& job,
+                                                     const state::ReplayedStep& replayed,
+                                                     const state::ReplayPlan& plan, Instant now) {
+  const std::string& name = job.state.name();
+  std::vector<std::string> warnings;
+  if (plan.continued) warnings = warn_of_continued_run(name, plan);
+  DK_ASSIGN(const bool begins_run, plan.continued ? false : starts_other_jobs(reader, job));
+  if (begins_run)
+    warnings.push_back("the jobs below " + name + " run again too, in a new pipeline run");
+  DK_ASSIGN(const auto bypassed, state::find_bypassed_run(reader, job.definition, replayed, plan));
+  if (!bypassed) return warnings;
+  DK_ASSIGN(auto warning, warn_of_bypassed_run(reader, name, *bypassed, now));
+  warnings.push_back(std::move(warning));
+  return warnings;
 }
 
 // The ID of a pipeline run selects the step's latest execution. If that has repaired a failure, the
@@ -99,9 +151,8 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
   if (!repeats.empty() && state::cluster_version_of(cluster) >= state::kPipelineGraphVersion) {
     DK_ASSIGN(replayed, state::find_replayed_step(reader, found->definition, repeats));
   }
-  if (replayed.root) {
-    DK_ASSIGN(start.continued_run, find_continued_run(reader, *replayed.root, job));
-  }
+  DK_ASSIGN(const auto plan, state::plan_replay(reader, found->definition, replayed));
+  if (plan.continued) start.continued_run = plan.continued->run().root().group();
   const bool is_step = !model::parents_of(found->definition).empty();
   const bool was_triggered = replayed.root && replayed.root->uid() != found->definition.uid();
   if (is_step && (!replayed.context || (!was_triggered && replayed.context->received().empty()))) {
@@ -116,8 +167,8 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
     if (found->state.has_owed() && state::must_each_succeed(found->definition))
       start.warnings.push_back("a manual run does not finish the scheduled times that job " + job +
                                " owes; `dkron owed finish " + job + "` does");
-  } else if (start.continued_run == 0 && !found->state.dependent_jobs().empty()) {
-    start.warnings.push_back("the jobs below " + job + " run again too, in a new pipeline run");
+  } else {
+    DK_ASSIGN(start.warnings, warn_of_other_steps(reader, *found, replayed, plan, now));
   }
   return start;
 }
@@ -138,6 +189,21 @@ Result<StepStart> review_replay(const store::Reader& reader, const auth::Princip
                              ", so a replay does its work again");
   }
   return start;
+}
+
+Result<std::vector<std::string>> warn_of_owed_progress(const store::Reader& reader,
+                                                       const model::Job& root,
+                                                       const std::vector<Instant>& times) {
+  std::size_t begun = 0;
+  for (const Instant time : times) {
+    DK_ASSIGN(const auto entry, state::find_owed_time(reader, root.uid, time.unix_nanos()));
+    if (entry && entry->pipeline_run() != 0 && entry->step() != root.name) ++begun;
+  }
+  if (begun == 0) return std::vector<std::string>();
+  return std::vector{"for " + std::to_string(begun) +
+                     " of these times, only some steps are owed. Once the backfill has started "
+                     "such a time, all are, even if you cancel it; `dkron owed finish " +
+                     root.name + "` runs only what is left"};
 }
 
 Result<std::vector<std::string>> list_runs_to_resume(const store::Reader& reader,

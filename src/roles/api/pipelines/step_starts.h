@@ -8,6 +8,7 @@
 
 #include "core/state/index/job_index.h"
 #include "domain/model/execution.h"
+#include "domain/model/jobs/job.h"
 #include "roles/api/exchange.h"
 #include "roles/api/json_fields.h"
 #include "storage/store/store.h"
@@ -35,6 +36,11 @@ Result<StepStart> review_step_start(const store::Reader& reader, const auth::Pri
 Result<StepStart> review_replay(const store::Reader& reader, const auth::Principal& caller,
                                 const model::Execution& execution, const std::string& named,
                                 Instant now);
+
+// For a backfill of whole pipeline runs, which take the place of owed ones that have got further.
+Result<std::vector<std::string>> warn_of_owed_progress(const store::Reader& reader,
+                                                       const model::Job& root,
+                                                       const std::vector<Instant>& times);
 
 // The IDs of the failed runs for times in the range that a catch-up leaves to a resume.
 Result<std::vector<std::string>> list_runs_to_resume(const store::Reader& reader,

@@ -86,7 +86,8 @@ std::string explain_waiting(const WaitingRun& run) {
 }
 
 std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Instant at,
-                          const store::SchedulerState& scheduler, const std::string& need_advice) {
+                          const store::SchedulerState& scheduler,
+                          const std::optional<std::string>& advice) {
   const LedgerRow& row = entry.row;
   if (entry.awaits_first_slot())
     return "Run " + std::to_string(row.group()) + " " + explain_waiting(*entry.waiting);
@@ -103,7 +104,7 @@ std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Insta
                ? "It has waited for its needs, and is now waiting for its turn."
                : "It is waiting for job " + row.need().need().job() + ", which it needs.";
   if (row.reason() == LedgerRow::NEEDS_UNMET)
-    return "It was skipped " + state::describe_skip_for_need(row.need()) + need_advice;
+    return "It was skipped " + state::describe_skip_for_need(row.need()) + advice.value_or("");
   if (row.reason() == LedgerRow::QUEUED && row.has_no_start() && row.blocked_by() == 0) {
     return std::string("It is waiting to be launched again") +
            (scheduler.has_pause() ? " when the paused scheduler is resumed." : ".");
@@ -114,7 +115,7 @@ std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Insta
                    ? "It may have run in the lost region, or on servers that are now fenced."
                    : "It may have run before the cluster was restored or recovered with "
                      "data from before that time.") +
-           " It is not started again unless you backfill it or run the job.";
+           (advice ? " It is not started again unless you backfill it or run the job." : "");
   }
   if (row.reason() == LedgerRow::QUEUED) {
     return "It is waiting for " + name_blocker(row, job) + " to finish" +
@@ -126,8 +127,9 @@ std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Insta
   }
   if (row.reason() == LedgerRow::SUPERSEDED && row.has_no_start())
     return "It was not launched again, because a later scheduled time had come first.";
-  return "It did not run because " + explain_reason(row.reason()) +
-         explain_pause_in_wait(row, scheduler);
+  const std::string reason = advice ? explain_reason(row.reason())
+                                    : std::string(state::reason_row(row.reason()).sentence) + ".";
+  return "It did not run because " + reason + explain_pause_in_wait(row, scheduler);
 }
 
 bool is_uncertain(const LedgerEntry& entry) {

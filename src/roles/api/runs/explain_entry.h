@@ -1,6 +1,7 @@
 // Says in a sentence what became of one entry of a job's ledger. Pure functions, thread-safe.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -11,9 +12,11 @@ namespace dkron::api {
 
 // Completes "It did not run because ", up to the full stop, and adds the advice.
 std::string explain_reason(store::LedgerRow::Reason reason);
-// For an entry without a run, the text starts with "It ". See read_skip_advice() for the last.
+// For an entry without a run, the text starts with "It ". `advice` is that of
+// read_skip_advice(), or nullopt for a text without any advice.
 std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Instant at,
-                          const store::SchedulerState& scheduler, const std::string& need_advice);
+                          const store::SchedulerState& scheduler,
+                          const std::optional<std::string>& advice);
 // Completes "The run ...".
 std::string explain_waiting(const WaitingRun& run);
 

@@ -56,6 +56,17 @@ Result<std::string> read_skip_advice(const store::Reader& reader, const model::J
          "` runs the skipped time.";
 }
 
+Result<std::string> explain_owed_steps(const store::Reader& reader, const model::Job& job,
+                                       Instant time) {
+  if (job.dependent_jobs.empty()) return std::string();
+  DK_ASSIGN(const auto entry, state::find_owed_time(reader, job.uid, time.unix_nanos()));
+  if (!entry ||
+      (!entry->has_root_success() && (entry->step().empty() || entry->step() == job.name)))
+    return std::string();
+  return " A step below it has not succeeded, so that time is still owed; see `dkron owed " +
+         job.name + "`.";
+}
+
 Result<std::string> explain_needs(const store::Reader& reader, const auth::Principal& caller,
                                   const model::Job& job, Instant time, Instant now) {
   DK_ASSIGN(const auto rows, state::find_job_rows(reader, job.uid));

@@ -20,5 +20,8 @@ Result<std::string> read_skip_advice(const store::Reader& reader, const model::J
 // Sentences about the needs that are not met for a time that is waiting or still to come.
 Result<std::string> explain_needs(const store::Reader& reader, const auth::Principal& caller,
                                   const model::Job& job, Instant time, Instant now);
+// A sentence, after a space, if the time is owed although the job itself has done its part.
+Result<std::string> explain_owed_steps(const store::Reader& reader, const model::Job& job,
+                                       Instant time);
 
 }  // namespace dkron::api

@@ -269,7 +269,10 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
     DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
     DK_ASSIGN(const auto cause, no_target_cause(reader, job, entry->row, at));
     DK_ASSIGN(const bool has_turn, is_awaiting_launch(reader, job, entry->row, at));
-    DK_ASSIGN(const auto advice, read_skip_advice(reader, job, entry->row, at));
+    std::optional<std::string> advice;
+    if (!backfilled || has_never_started(*backfilled)) {
+      DK_ASSIGN(advice, read_skip_advice(reader, job, entry->row, at));
+    }
     text = (has_turn && !scheduler.has_pause()
                 ? std::string(kTurnText)
                 : explain_entry(*entry, job, at, scheduler, advice)) +
@@ -318,7 +321,8 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
                                      ? std::string()
                                      : explain_unscheduled_run(reader, job, at));
   DK_ASSIGN(const auto unscheduled, explain_unscheduled_wait(reader, job));
-  *text += last_run + unscheduled;
+  DK_ASSIGN(const auto owed_steps, explain_owed_steps(reader, job, at));
+  *text += last_run + unscheduled + owed_steps;
   auto json = JsonWriter::object();
   json.field("at", at);
   json.field("outcome", entry ? outcome_name(*entry) : "none");

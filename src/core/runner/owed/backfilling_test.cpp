@@ -1,0 +1,122 @@
+// Backfills of times that are owed, followed by other repairs.
+#include "core/runner/owed/owed_fixture.h"
+
+namespace dkron::runner {
+namespace {
+
+using BackfillingOwed = testing_support::OwedFixture;
+
+constexpr const char* kBackfilledSuccess = "success: true values <key: 'FILE' value: 'x'>";
+
+TEST_F(BackfillingOwed, a_step_no_longer_shows_a_failure_from_before_a_backfill_of_its_time) {
+  each();
+  step("b", "a");
+  step("c", "b");
+  pass_until(10);
+  end("a");
+  fail("b");
+  backfill_time(10, "include_dependents: true");
+  end("a");
+  fail("b");
+  EXPECT_NE(bench_.state("b").settled_run(), bench_.state("b").status_group());
+  finish_owed();
+  end("bc");
+  EXPECT_EQ(owed(), "");
+  EXPECT_EQ(bench_.state("b").settled_run(), bench_.state("b").status_group());
+  EXPECT_EQ(bench_.state("c").blocked_by(), "");
+}
+
+TEST_F(BackfillingOwed, a_backfill_from_a_step_keeps_what_a_backfill_of_the_root_has_done) {
+  each();
+  step("b", "a");
+  step("c", "a");
+  pass_until(10);
+  fail("a");
+  hold("a");
+  pass_until(21);
+  release("a");
+  for (const std::int64_t second : {10, 20}) {
+    backfill_time(second);
+    end("a", kBackfilledSuccess);
+    backfill_time(second, "include_dependents: true from_step: 'b'");
+    EXPECT_EQ(last_context().values, (model::Values{{"FILE", "x"}}));
+    end("b");
+  }
+  finish_owed();
+  end("c");
+  pass_second();
+  EXPECT_EQ(last_context().values, (model::Values{{"FILE", "x"}}));
+  end("c");
+  EXPECT_EQ(started(), "aababcc");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(BackfillingOwed, a_lost_catch_up_of_the_root_alone_does_not_make_its_steps_owed) {
+  latest();
+  step("b", "a");
+  pass_on_hold(11);
+  pass_until(20);
+  end("ab");
+  backfill_time(10, "missed_only: true");
+  const std::int64_t group = open_runs("a").at(0).group();
+  end("a", "lost: true");
+  EXPECT_EQ(owed(), "10+1 may_have_run");
+  report("a", group, "success: true");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(BackfillingOwed, a_hung_run_that_was_canceled_does_not_keep_a_backfill_waiting) {
+  each("concurrency: 'forbid'");
+  pass_until(41);
+  apply<store::CancelRunsCommand>(state::Kind::CancelRuns, uid_text() + "by: 'ann'");
+  fail("a");
+  backfill_time(20);
+  EXPECT_THAT(dispatched(), testing::ElementsAre(10, 20));
+}
+
+TEST_F(BackfillingOwed, the_default_of_a_root_that_failed_alone_stays_a_default) {
+  each("inputs <key: 'K' value <default_value: 'root'>>");
+  step("b", "a", "inputs <key: 'K' value <default_value: 'own'>>");
+  pass_on_hold(11);
+  backfill_time(10, "missed_only: true");
+  fail("a");
+  finish_owed();
+  end("a");
+  EXPECT_EQ(leader_.nodes.dispatched.back().inputs->env.at("K"), "own");
+}
+
+TEST_F(BackfillingOwed, a_mark_of_a_step_keeps_what_a_backfill_of_the_root_has_done) {
+  each();
+  step("b", "a");
+  step("c", "b");
+  pass_until(10);
+  fail("a");
+  backfill_time(10);
+  end("a", kBackfilledSuccess);
+  resume_run("marked_step: 'b'");
+  EXPECT_EQ(last_context().values, (model::Values{{"FILE", "x"}}));
+  fail("c");
+  finish_owed();
+  end("c");
+  EXPECT_EQ(started(), "aacc");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(BackfillingOwed, a_backfill_of_another_branch_does_not_undo_a_dismissal) {
+  each();
+  step("b", "a");
+  step("c", "a");
+  pass_until(10);
+  end("ab");
+  fail("c");
+  change_owed("action: DISMISS");
+  backfill_time(10, "include_dependents: true from_step: 'b'");
+  end("b");
+  EXPECT_EQ(owed() + attention(), "");
+  backfill_time(10, "include_dependents: true from_step: 'b'");
+  fail("b");
+  EXPECT_EQ(owed(), "10+1 failed");
+}
+
+}  // namespace
+}  // namespace dkron::runner

@@ -1,0 +1,99 @@
+// What a backfill that skips a time, or that starts at a step, means for the list.
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/state/backfill/backfill_plan.h"
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/history/run_index.h"
+#include "core/state/owed/rules.h"
+#include "core/state/owed/undone.h"
+#include "core/state/reasons.h"
+#include "core/state/runs/ledger_notes.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
+
+namespace dkron::state {
+namespace {
+
+using store::LedgerRow;
+
+// The root has succeeded outside of any pipeline run, so the new one cannot have copied that.
+Result<void> keep_root_success(Txn& txn, const OwedEntry& entry, Pipeline* pipeline) {
+  DK_ASSERT(entry.has_root_success());
+  store::PipelineStep root;
+  root.set_job(pipeline->run().job());
+  root.set_uid(pipeline->run().root().uid());
+  root.set_outcome(store::RunSummary::SUCCESS);
+  root.set_succeeded_runs(1);
+  root.set_group(entry.root_success().run());
+  root.set_deciding_group(root.group());
+  model::set_time(root.mutable_finished_at(),
+                  Instant::from_unix_nanos(pipeline->run().root().group()));
+  *root.mutable_values() = entry.root_success().values();
+  DK_TRY(pipeline->put(kRootStep, std::move(root)));
+  // The other steps that the backfill leaves out stay owed.
+  pipeline->run().set_unstarted_root(entry.reason());
+  return pipeline->write(txn.batch());
+}
+
+}  // namespace
+
+Result<void> note_skipped_backfill_time(Txn& txn, const store::Backfill& backfill, Instant time) {
+  // A catch-up has only times that the ledger has recorded already.
+  if (backfill.request().missed_only()) return {};
+  LedgerRow row;
+  model::set_time(row.mutable_first(), time);
+  model::set_time(row.mutable_last(), time);
+  row.set_reason(LedgerRow::NEEDS_UNMET);
+  OwedEntry entry = undone_times(row);
+  entry.set_is_separate(true);
+  entry.set_is_root_only(!backfill.request().include_dependents());
+  // What has succeeded for this time before is not undone.
+  return OwedList::edit_later(txn, backfill.uid(), [entry, time](OwedList& list) -> Result<void> {
+    DK_ASSIGN(const auto row_of_time, find_outcome(list.reader(), list.uid(), time));
+    if (row_of_time && work_of(*row_of_time) == Work::Started) return {};
+    return record_undone(list, entry, OwedSource::Adoption);
+  });
+}
+
+Result<void> note_unstarted_root(Txn& txn, const store::Backfill&,
+                                 const store::BackfillRunCommand& command) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kOwedVersion) return {};
+  const std::uint64_t uid = command.uid();
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), pipeline_root(uid, command.group())));
+  if (!pipeline || pipeline->phase(kRootStep) == StepPhase::Succeeded) return {};
+  const Instant time = model::get_time(command.scheduled_at());
+  DK_ASSIGN(const auto entry, find_owed_time(txn.batch(), uid, index_time(time)));
+  if (entry && entry->has_root_success()) return keep_root_success(txn, *entry, &*pipeline);
+  if (pipeline->phase(kRootStep) != StepPhase::LeftOut) return {};
+  DK_ASSIGN(const auto row, find_outcome(txn.batch(), uid, time));
+  DK_ASSIGN(auto work, read_work(txn.batch(), uid));
+  const bool was_missed = row && row->group() == 0 && work[time] != Work::Started &&
+                          has_trait(row->reason(), kOwed | kOwedIfEach);
+  // An entry with a pipeline run is about the steps that this run has copied from that one.
+  if (entry && !entry->is_root_only() && entry->pipeline_run() == 0) {
+    const bool would_lose_doubt = is_uncertain(*entry) && !may_have_run(entry->reason());
+    pipeline->run().set_unstarted_root(would_lose_doubt ? LedgerRow::RESTORED : entry->reason());
+  } else if (was_missed) {
+    pipeline->run().set_unstarted_root(row->reason());
+  }
+  return pipeline->write(txn.batch());
+}
+
+Result<bool> has_only_dismissed_failures(const Pipeline& pipeline, std::int64_t time) {
+  const auto first = pipeline.graph().find(pipeline.run().from_step());
+  if (!first || pipeline.run().revision() > 0) return false;
+  std::vector<bool> is_included(pipeline.graph().size());
+  for (StepId id = *first; id < pipeline.graph().size(); ++id) {
+    is_included[id] =
+        id == *first || std::ranges::any_of(pipeline.graph()[id].parents(),
+                                            [&](StepId one) -> bool { return is_included[one]; });
+    if (is_included[id] && is_unsuccessful(pipeline.phase(id))) return false;
+  }
+  return was_dismissed(pipeline.reader(), pipeline.run().root().uid(), time);
+}
+
+}  // namespace dkron::state

@@ -1,0 +1,18 @@
+// Which unsuccessful steps nobody waits for.
+// Reads the disk: worker threads and the Raft thread only.
+#pragma once
+
+#include <string>
+
+#include "core/state/pipelines/pipeline.h"
+
+namespace dkron::state {
+
+// Whether a user has deleted or disabled the job. One that its failure limit has disabled is still
+// wanted.
+Result<bool> is_job_turned_off(const store::Reader& reader, const std::string& job);
+// Whether the step was skipped because its job is turned off, or outside its period. The root is
+// wanted in any case.
+Result<bool> is_step_turned_off(const Pipeline& pipeline, StepId id);
+
+}  // namespace dkron::state

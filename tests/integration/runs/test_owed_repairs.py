@@ -1,0 +1,166 @@
+"""Replays, backfills and deletions around work that is owed."""
+
+import re
+import time
+
+import cases
+from harness import eventually, parse_time, soon
+from owed_jobs import stamp
+from owed_server import DAILY, OwedTest, day
+
+
+class Repairs(OwedTest):
+    def replay_first(self, name, *flags, status=0):
+        first = min(self.node.executions(name), key=lambda one: parse_time(one["started_at"]))
+        return self.dkron("job", "replay", name, first["id"], *flags, status=status)
+
+    def test_a_replay_above_the_failed_step_finishes_the_time(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("send")
+        self.backfill("export", 1, "--include-dependents")
+        self.work.repair()
+        self.replay_first("pdf")
+        self.wait_green()
+        self.assertIn("Nothing to finish", self.dkron("owed", "finish", "export"))
+        self.assertEqual([line[0] for line in self.work.done()], ["export", "pdf", "pdf", "send"])
+
+    def test_a_mark_after_a_replay_that_failed_again_leaves_no_advice(self):
+        self.add_pipeline(**DAILY)
+        self.add("file", parent_job="send")
+        self.work.fail("send")
+        self.backfill("export", 1, "--include-dependents")
+        self.assertIn("continues pipeline run", self.replay_first("pdf"))
+        self.node.wait_finished("send", 2)
+        self.dkron("owed", "mark", "send", "--reason", "by hand")
+        self.wait_green()
+        self.assertNotIn("pipeline resume", self.dkron("status"))
+        self.assertEqual([line[0] for line in self.work.done()], ["export", "file", "pdf", "pdf"])
+
+    def test_a_replay_warns_if_it_does_not_count_for_an_unfinished_run(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("send")
+        self.backfill("export", 1, "--include-dependents")
+        self.work.repair()
+        self.work.hang_once("send")
+        self.dkron("owed", "finish", "export")
+        eventually(lambda: self.node.get("/v1/busy"), "it runs")
+        self.assertIn("does not count for pipeline run", self.replay_first("pdf"))
+
+    def test_the_replay_of_one_branch_does_not_hide_a_join_from_a_resume(self):
+        self.add_pipeline(**DAILY)
+        self.add("csv", parent_job="export")
+        self.add("zip", parents=["pdf", "csv"])
+        self.add("file", parent_job="zip")
+        self.work.fail("file")
+        self.backfill("export", 1, "--include-dependents")
+        self.work.repair()
+        self.assertNotIn("run again too", self.replay_first("csv", "--wait"))
+        self.dkron("pipeline", "resume", "file", "--wait")
+        self.wait_green()
+
+    def test_nothing_needs_attention_after_a_failed_backfill_of_a_failed_time_is_finished(self):
+        self.work.fail("pdf")
+        first = int(time.time()) + 3
+        self.add_pipeline(schedule="* * * * * *", starts_at=stamp(first), expires_at=stamp(first), must_succeed="each")
+        self.wait_owed(1)
+        self.assertIn("still owed", self.dkron("job", "explain", "export", stamp(first)))
+        self.dkron("job", "backfill", "export", "--from", stamp(first), "--to", stamp(first), "--include-dependents",
+                   "--wait", status=1)
+        self.work.repair()
+        self.dkron("owed", "finish", "export", "--wait")
+        self.wait_green()
+        self.assertNotIn("still owed", self.dkron("job", "explain", "export", stamp(first)))
+
+    def test_the_advice_after_a_failed_replay_keeps_its_time_and_values(self):
+        self.add_pipeline(**DAILY)
+        self.backfill("export", 1, "--include-dependents")
+        self.work.fail("send")
+        self.replay_first("send", "--wait", status=1)
+        self.work.repair()
+        self.dkron(*re.search(r"`dkron (.*?)`", self.attention()["entries"][0]["next_step"]).group(1).split())
+        self.wait_green()
+        self.assertEqual(self.work.done(), self.work.expected(["export", "pdf", "send", "send"], [day(0)]))
+
+    def test_a_backfill_from_a_step_gets_the_values_of_a_backfill_of_the_root(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("export")
+        self.backfill("export", 1, "--include-dependents")
+        self.work.repair()
+        self.backfill("export", 1)
+        self.backfill("export", 1, "--from-step", "pdf")
+        self.wait_green()
+        self.assertEqual(self.work.done(), self.work.expected(["export", "pdf", "send"], [day(0)]))
+
+    def test_a_backfill_from_a_step_warns_if_a_join_runs_before_its_other_parent(self):
+        self.add("export", schedule=soon(3), must_succeed="each")
+        self.dkron("job", "hold", "export", "--reason", "test")
+        self.add("pdf", parent_job="export")
+        self.add("csv", parent_job="export")
+        self.add("zip", parents=["pdf", "csv"])
+        self.wait_owed(1)
+        self.dkron("job", "release", "export")
+        at = self.node.get("/v1/owed")["entries"][0]["last"]
+        backfill = ["job", "backfill", "export", "--from", at, "--to", at]
+        self.dkron(*backfill, "--wait")
+        self.assertIn("run before their parents", self.dkron(*backfill, "--from-step", "pdf", "--dry-run"))
+
+    def test_a_failed_replay_of_an_owed_time_gets_no_advice_of_its_own(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("send")
+        self.backfill("export", 1, "--include-dependents")
+        self.work.fail("pdf")
+        self.assertIn("only some steps are owed", self.dkron("job", "backfill", "export", "--from", day(0), "--to",
+                                                             day(0), "--include-dependents", "--wait", status=1))
+        self.assertIn("does not count", self.replay_first("send", "--wait", status=1))
+        self.assertNotIn("job replay", self.dkron("status"))
+        replay = max(self.node.executions("send"), key=lambda one: parse_time(one["started_at"]))
+        self.work.repair()
+        self.follow_advice()
+        self.wait_green()
+        self.assertIn("has since succeeded", self.dkron("job", "replay", "send", replay["id"], status=1))
+
+    def test_a_replay_warns_of_values_that_are_out_of_date(self):
+        self.add("export", **DAILY)
+        self.node.set_job("pdf", parent_job="export",
+                          executor_config={"command": 'echo "file=$$" > "$DKRON_OUTPUT"', "shell": "true"})
+        self.add("send", parent_job="pdf")
+        self.work.fail("send")
+        self.backfill("export", 1, "--include-dependents")
+        self.assertNotIn("has produced other values", self.replay_first("send", "--wait", status=1))
+        self.replay_first("pdf")
+        self.node.wait_finished("send", 3)
+        self.assertIn("has produced other values", self.replay_first("send"))
+
+    def test_deleting_an_owed_step_warns(self):
+        self.add_pipeline(**DAILY)
+        self.add("csv", parent_job="export")
+        self.work.fail("pdf")
+        self.backfill("export", 2, "--include-dependents")
+        self.assertNotIn("owed", self.dkron("job", "delete", "csv"))
+        self.assertIn("will never run for 2 owed pipeline runs", self.dkron("job", "delete", "send"))
+        self.work.repair()
+        self.dkron("owed", "finish", "export", "--wait")
+        for _ in range(2):
+            self.dkron(*re.search(r"`dkron (pipeline mark .*?)`", self.dkron("status")).group(1).split())
+        self.wait_green()
+
+    def test_a_finished_time_is_explained_without_advice(self):
+        self.add("load", schedule=soon(3), must_succeed="each")
+        self.dkron("job", "hold", "load", "--reason", "test")
+        self.wait_owed(1)
+        time_due = self.node.get("/v1/owed")["entries"][0]["last"]
+        self.assertIn("Release the job", self.dkron("job", "explain", "load", time_due))
+        self.dkron("job", "release", "load")
+        self.dkron("owed", "finish", "load", "--wait")
+        self.assertNotIn("Release the job", self.dkron("job", "explain", "load", time_due))
+
+    def test_a_marked_time_of_a_backfill_is_not_replayed(self):
+        self.add("load", **DAILY)
+        self.work.fail("load")
+        self.backfill("load", 1)
+        self.dkron("owed", "mark", "load", "--reason", "by hand")
+        self.assertIn("marked as done", self.replay_first("load", status=1))
+
+
+if __name__ == "__main__":
+    cases.main()
