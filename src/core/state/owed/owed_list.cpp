@@ -165,13 +165,15 @@ Result<void> OwedList::merge_into_counted(const OwedEntry& entry) {
 Result<void> OwedList::save() {
   if (!has_changed_) return {};
   store::JobState& state = job_.state;
+  std::string from;  // A scan from the start would pass over every erased row again.
   while (state.owed().entries() > kOwedEntriesLimit || state.owed().steps() > kOwedStepsLimit) {
     std::optional<OwedEntry> oldest;
-    DK_TRY(visit_owed(reader(), uid(), "", [&oldest](OwedEntry&& entry) {
+    DK_TRY(visit_owed(reader(), uid(), from, [&oldest](OwedEntry&& entry) {
       if (entry.kind() < OwedEntry::LATEST) oldest = std::move(entry);
       return false;
     }));
     if (!oldest) break;
+    from = owed_position(oldest->kind(), oldest->last());
     DK_TRY(erase(*oldest));
     DK_TRY(merge_into_counted(*oldest));
   }

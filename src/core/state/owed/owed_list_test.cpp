@@ -100,6 +100,45 @@ TEST_F(OwedEntries, beyond_the_limit_the_oldest_are_counted_until_they_are_dismi
   EXPECT_EQ(change(store::ChangeOwedCommand::DISMISS, false, OwedEntry::MERGED), 3U);
 }
 
+class ScanCounter final : public store::Reader {
+ public:
+  explicit ScanCounter(const store::Reader& base) : base_(base) {}
+  Result<std::optional<std::string>> get(std::string_view key) const override {
+    return base_.get(key);
+  }
+  Result<void> scan(std::string_view from, std::string_view to,
+                    const Visitor& visit) const override {
+    return base_.scan(from, to, [&](std::string_view key, std::string_view value) {
+      ++rows_;
+      return visit(key, value);
+    });
+  }
+  std::uint64_t rows() const { return rows_; }
+
+ private:
+  const store::Reader& base_;
+  mutable std::uint64_t rows_ = 0;
+};
+
+// After the clock has stepped back, the times of an @every job can fall between those it owes.
+TEST_F(OwedEntries, many_are_merged_without_reading_the_merged_ones_again) {
+  constexpr std::int64_t kAdded = 500;
+  edit([](OwedList& list) {
+    for (std::int64_t time = 1; time <= kOwedEntriesLimit; ++time)
+      ASSERT_TRUE(list.put(times(time)));
+  });
+  const ScanCounter counter(reader());
+  store::Overlay batch(counter);
+  Changes changes;
+  Txn txn(batch, bench_.machine->applied_index(), changes);
+  OwedList list = OwedList::open(txn, uid()).value().value();
+  for (std::int64_t time = 1; time <= kAdded; ++time)
+    ASSERT_TRUE(list.put(times(kOwedEntriesLimit + time)));
+  ASSERT_TRUE(list.save());
+  EXPECT_EQ(list.job().state.owed().entries(), kOwedEntriesLimit);
+  EXPECT_LT(counter.rows(), 3 * kAdded);
+}
+
 TEST_F(OwedEntries, their_steps_are_limited) {
   edit([](OwedList& list) {
     for (OwedEntry entry : {times(1), times(2), times(3)}) {
