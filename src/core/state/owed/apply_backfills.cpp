@@ -1,5 +1,4 @@
 // What a backfill that skips a time, or that starts at a step, means for the list.
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -8,6 +7,7 @@
 #include "core/state/history/run_index.h"
 #include "core/state/owed/rules.h"
 #include "core/state/owed/undone.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/views.h"
@@ -23,16 +23,9 @@ using store::LedgerRow;
 Result<void> keep_root_success(Txn& txn, const OwedEntry& entry, Pipeline* pipeline) {
   DK_ASSERT(entry.has_root_success());
   store::PipelineStep root;
-  root.set_job(pipeline->run().job());
-  root.set_uid(pipeline->run().root().uid());
-  root.set_outcome(store::RunSummary::SUCCESS);
-  root.set_succeeded_runs(1);
   root.set_group(entry.root_success().run());
-  root.set_deciding_group(root.group());
-  model::set_time(root.mutable_finished_at(),
-                  Instant::from_unix_nanos(pipeline->run().root().group()));
   *root.mutable_values() = entry.root_success().values();
-  DK_TRY(pipeline->put(kRootStep, std::move(root)));
+  DK_TRY(put_succeeded_root(std::move(root), pipeline));
   // The other steps that the backfill leaves out stay owed.
   pipeline->run().set_unstarted_root(entry.reason());
   return pipeline->write(txn.batch());
@@ -86,11 +79,8 @@ Result<void> note_unstarted_root(Txn& txn, const store::Backfill&,
 Result<bool> has_only_dismissed_failures(const Pipeline& pipeline, std::int64_t time) {
   const auto first = pipeline.graph().find(pipeline.run().from_step());
   if (!first || pipeline.run().revision() > 0) return false;
-  std::vector<bool> is_included(pipeline.graph().size());
+  const std::vector<bool> is_included = pipeline.graph().steps_from(*first);
   for (StepId id = *first; id < pipeline.graph().size(); ++id) {
-    is_included[id] =
-        id == *first || std::ranges::any_of(pipeline.graph()[id].parents(),
-                                            [&](StepId one) -> bool { return is_included[one]; });
     if (is_included[id] && is_unsuccessful(pipeline.phase(id))) return false;
   }
   return was_dismissed(pipeline.reader(), pipeline.run().root().uid(), time);

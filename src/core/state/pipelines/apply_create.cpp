@@ -161,6 +161,17 @@ Result<void> begin_backfill_at_step(Txn& txn, const store::Backfill& backfill,
   return save_and_advance(txn, &pipeline, now);
 }
 
+Result<void> put_succeeded_root(store::PipelineStep root, Pipeline* pipeline) {
+  const store::Root& id = pipeline->run().root();
+  root.set_job(pipeline->run().job());
+  root.set_uid(id.uid());
+  root.set_outcome(store::RunSummary::SUCCESS);
+  root.set_succeeded_runs(1);
+  root.set_deciding_group(root.group());
+  model::set_time(root.mutable_finished_at(), Instant::from_unix_nanos(id.group()));
+  return pipeline->put(kRootStep, std::move(root));
+}
+
 Result<void> begin_pipeline_after_root(Txn& txn, const store::JobDefinition& definition,
                                        std::int64_t id, Instant time, store::PipelineStep root) {
   store::OpenGroup first;
@@ -171,15 +182,8 @@ Result<void> begin_pipeline_after_root(Txn& txn, const store::JobDefinition& def
   pipeline.run().set_is_backfill(true);
   pipeline.run().set_finishes_owed(true);
   DK_TRY(take_over_time(txn, pipeline.run(), false));
-  const Instant now = Instant::from_unix_nanos(id);
-  root.set_job(definition.name());
-  root.set_uid(definition.uid());
-  root.set_outcome(store::RunSummary::SUCCESS);
-  root.set_succeeded_runs(1);
-  root.set_deciding_group(root.group());
-  model::set_time(root.mutable_finished_at(), now);
-  DK_TRY(pipeline.put(kRootStep, std::move(root)));
-  return save_and_advance(txn, &pipeline, now);
+  DK_TRY(put_succeeded_root(std::move(root), &pipeline));
+  return save_and_advance(txn, &pipeline, Instant::from_unix_nanos(id));
 }
 
 Result<void> note_dependency_edit(Txn& txn, const store::JobDefinition& before,

@@ -161,6 +161,17 @@ std::optional<StepId> PipelineGraph::find(std::string_view job) const {
   return found == ids_.end() ? std::nullopt : std::optional(found->second);
 }
 
+std::vector<bool> PipelineGraph::steps_from(StepId first) const {
+  DK_ASSERT(first < size());
+  std::vector<bool> steps(size());
+  steps[first] = true;
+  for (StepId id = first; id < size(); ++id) {
+    if (!steps[id]) continue;
+    for (const StepId child : children(id)) steps[child] = true;
+  }
+  return steps;
+}
+
 bool PipelineGraph::is_finally(StepId id) const {
   return (*this)[id].condition() == store::PipelineGraph::FINALLY;
 }

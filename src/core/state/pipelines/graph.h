@@ -36,6 +36,8 @@ class PipelineGraph {
   const Step& operator[](StepId id) const { return row_.steps(static_cast<int>(id)); }
   std::optional<StepId> find(std::string_view job) const;
   const std::vector<StepId>& children(StepId id) const { return links_[id].children; }
+  // By step: true for `first` and for the steps below it.
+  std::vector<bool> steps_from(StepId first) const;
 
   bool is_finally(StepId id) const;
   // Whether it is a `finally` step, or only follows such steps. A cancellation spares it.

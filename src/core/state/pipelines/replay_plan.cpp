@@ -38,10 +38,6 @@ StepSet collect_steps_from(const PipelineGraph& graph, StepId first, const Accep
   return steps;
 }
 
-StepSet collect_steps_below(const PipelineGraph& graph, StepId first) {
-  return collect_steps_from(graph, first, [](StepId, bool) { return true; });
-}
-
 // Nobody waits for a dismissed run, for a step that is turned off, or for the steps it blocks.
 Result<bool> has_work_left(const Pipeline& pipeline, const StepSet& steps) {
   if (pipeline.run().is_dismissed()) return false;
@@ -69,7 +65,7 @@ Result<bool> has_current_dependencies(const Pipeline& pipeline, StepId first,
                                       const StepSet& repeated) {
   const PipelineGraph& stored = pipeline.graph();
   DK_ASSIGN(const auto current, read_current_graph(pipeline.reader(), stored[first].job()));
-  const StepSet below = collect_steps_below(stored, first);
+  const StepSet below = stored.steps_from(first);
   const StepSet all(current->size(), true);
   std::ptrdiff_t reached = 1;
   for (StepId id = kRootStep + 1; id < current->size(); ++id) {
@@ -182,8 +178,7 @@ Result<std::optional<store::PipelineRun>> find_bypassed_run(const store::Reader&
   for (const Pipeline& pipeline : runs) {
     const auto id = pipeline.graph().find(job.name());
     if (!id || *id == kRootStep || pipeline.run().root().group() == continued) continue;
-    DK_ASSIGN(const bool is_unfinished,
-              has_work_left(pipeline, collect_steps_below(pipeline.graph(), *id)));
+    DK_ASSIGN(const bool is_unfinished, has_work_left(pipeline, pipeline.graph().steps_from(*id)));
     if (is_unfinished) return std::optional(pipeline.run());
   }
   return std::nullopt;

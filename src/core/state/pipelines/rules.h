@@ -24,8 +24,9 @@ Result<std::optional<Pipeline>> create_pipeline(Txn& txn, const store::JobDefini
                                                 store::JobState* state);
 Result<void> begin_backfill_at_step(Txn& txn, const store::Backfill& backfill,
                                     const store::BackfillRunCommand& command);
-// For a time whose root has succeeded outside of a pipeline run, or is marked as done. `root` has
-// its values, and its run or its mark.
+// Both are for a time whose root has succeeded outside of a pipeline run, or is marked as done.
+// `root` has its values, and its run or its mark.
+Result<void> put_succeeded_root(store::PipelineStep root, Pipeline* pipeline);
 Result<void> begin_pipeline_after_root(Txn& txn, const store::JobDefinition& definition,
                                        std::int64_t id, Instant time, store::PipelineStep root);
 // Later runs get new graphs if the dependencies differ. A job that does not exist has none.

@@ -289,9 +289,10 @@ Reply preview_or_submit_backfill(const Services& services, const ExchangePtr& ex
     DK_ASSIGN(warnings, check_backfill_values(*reader, exchange->grant().principal(), job.name,
                                               request.from_step(), plan.times));
   } else if (may_repeat_owed_steps(services, job.name, request)) {
-    // The leader decides whether the request is valid.
-    const auto times = state::plan_backfill(*reader, job, request, TimeZone::local(), now);
-    DK_ASSIGN(warnings, warn_of_owed_progress(*reader, job, times ? times->times : plan.times));
+    // The leader decides whether a request to start is valid.
+    if (!body.is_dry_run)
+      plan = state::plan_backfill(*reader, job, request, TimeZone::local(), now).value_or(plan);
+    DK_ASSIGN(warnings, warn_of_owed_progress(*reader, job, plan.times));
   }
   if (body.is_dry_run) {
     plan.warnings.insert(plan.warnings.end(), warnings.begin(), warnings.end());

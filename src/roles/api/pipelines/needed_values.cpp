@@ -47,18 +47,6 @@ StepValues scan_settings_for_values(const store::JobDefinition& job) {
   return values;
 }
 
-// True for the step and for those below it.
-std::vector<bool> find_steps_from(const state::PipelineGraph& graph, state::StepId first) {
-  std::vector<bool> is_included(graph.size());
-  for (state::StepId id = first; id < graph.size(); ++id) {
-    is_included[id] =
-        id == first || std::ranges::any_of(graph[id].parents(), [&](state::StepId parent) -> bool {
-          return is_included[parent];
-        });
-  }
-  return is_included;
-}
-
 std::vector<bool> find_steps_above(const state::PipelineGraph& graph, state::StepId last) {
   std::vector<bool> is_above(graph.size());
   for (state::StepId id = last; id > state::kRootStep; --id) {
@@ -72,7 +60,7 @@ std::vector<bool> find_steps_above(const state::PipelineGraph& graph, state::Ste
 Result<std::vector<StepValues>> read_step_values(const PipelineView& view, state::StepId marked) {
   const state::Pipeline& pipeline = view.pipeline();
   std::vector<StepValues> steps(pipeline.graph().size());
-  const std::vector<bool> is_below = find_steps_from(pipeline.graph(), marked);
+  const std::vector<bool> is_below = pipeline.graph().steps_from(marked);
   const std::vector<bool> is_above = find_steps_above(pipeline.graph(), marked);
   for (state::StepId id = 0; id < steps.size(); ++id) {
     const auto& node = pipeline.graph()[id];
@@ -285,7 +273,8 @@ Result<std::vector<std::string>> check_backfill_values(const store::Reader& read
                                                        const std::string& step,
                                                        const std::vector<Instant>& times) {
   DK_ASSIGN(const auto graph, state::read_current_graph(reader, root));
-  const auto will_run = find_steps_from(*graph, graph->find(step).value_or(graph->size()));
+  const auto first = graph->find(step);
+  const auto will_run = first ? graph->steps_from(*first) : std::vector<bool>(graph->size());
   std::vector<bool> is_left_out = will_run;
   is_left_out.flip();
   DK_ASSIGN(const auto steps, read_backfill_values(reader, *graph, will_run));
