@@ -36,6 +36,26 @@ class Repairs(OwedTest):
         self.assertNotIn("pipeline resume", self.dkron("status"))
         self.assertEqual([line[0] for line in self.work.done()], ["export", "file", "pdf", "pdf"])
 
+    def test_the_plan_names_a_disabled_step_that_it_gives_up(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("pdf")
+        self.backfill("export", 1, "--include-dependents")
+        self.assertNotIn("gives up", self.dkron("owed", "finish", "export", "--dry-run"))
+        self.dkron("job", "disable", "send")
+        self.assertIn("gives up step send", self.dkron("owed", "finish", "export", "--dry-run"))
+
+    def test_a_failed_backfill_of_the_root_is_finished_with_the_steps_of_its_time(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("send")
+        self.backfill("export", 1, "--include-dependents")
+        self.work.fail("export")
+        self.backfill("export", 1)
+        self.work.repair()
+        self.assertIn("a backfill of export is undone too", self.dkron("status"))
+        self.assertIn("then repeats export", self.dkron("owed", "finish", "export", "--wait"))
+        self.assertEqual([line[0] for line in self.work.done()], ["export", "export", "pdf", "send"])
+        self.wait_green()
+
     def test_a_replay_warns_if_it_does_not_count_for_an_unfinished_run(self):
         self.add_pipeline(**DAILY)
         self.work.fail("send")

@@ -118,5 +118,79 @@ TEST_F(BackfillingOwed, a_backfill_of_another_branch_does_not_undo_a_dismissal) 
   EXPECT_EQ(owed(), "10+1 failed");
 }
 
+TEST_F(BackfillingOwed, a_backfill_from_a_step_does_not_stand_for_a_failed_one_of_the_root) {
+  each();
+  step("b", "a");
+  pass_until(10);
+  end("ab");
+  backfill_time(10);
+  fail("a");
+  backfill_time(10, "include_dependents: true from_step: 'b'");
+  end("b");
+  EXPECT_EQ(owed(), "10+1 failed");
+  finish_owed();
+  end("a");
+  EXPECT_EQ(started(), "ababa");
+  EXPECT_EQ(owed(), "");
+}
+
+class FailedRepeatOfRoot : public testing_support::OwedFixture {
+ protected:
+  FailedRepeatOfRoot() {
+    each();
+    step("b", "a");
+    pass_until(10);
+    end("a");
+    fail("b");
+    backfill_time(10);
+    fail("a");
+  }
+};
+
+TEST_F(FailedRepeatOfRoot, is_finished_after_the_steps_of_its_time) {
+  finish_owed();
+  fail("b");
+  finish_owed();
+  end("b");
+  EXPECT_EQ(owed(), "10+1 failed");
+  pass_second();
+  end("a");
+  EXPECT_EQ(started(), "ababba");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(FailedRepeatOfRoot, is_settled_by_another_backfill_of_the_root) {
+  backfill_time(10);
+  end("a");
+  finish_owed();
+  end("b");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(FailedRepeatOfRoot, is_settled_by_a_backfill_of_the_pipeline) {
+  backfill_time(10, "include_dependents: true");
+  end("ab");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(BackfillingOwed, an_owed_step_stays_owed_if_a_repair_above_it_finds_it_disabled) {
+  each();
+  step("b", "a");
+  step("c", "b");
+  step("d", "c");
+  pass_until(10);
+  end("ab");
+  fail("c");
+  toggle("c");
+  backfill_time(10, "include_dependents: true from_step: 'b'");
+  end("b");
+  EXPECT_EQ(owed(), "10+1 missed");
+  toggle("c");
+  finish_owed();
+  end("cd");
+  EXPECT_EQ(started(), "abcbcd");
+  EXPECT_EQ(owed(), "");
+}
+
 }  // namespace
 }  // namespace dkron::runner

@@ -60,11 +60,12 @@ Result<void> record_plain_success(OwedList& list, const store::OpenGroup& run) {
   const OwedEnd end = run.finishes_owed() ? OwedEnd::Finished : OwedEnd::Succeeded;
   if (list.job().state.dependent_jobs().empty() || (listed && listed->is_root_only()))
     return close_owed_time(list, time, end);
-  if (!listed || (listed->pipeline_run() != 0 && listed->step() != list.job().state.name()))
-    return {};
+  if (!listed) return {};
   DK_ASSIGN(auto taken, list.take(listed->kind(), time, time));
   DK_ASSERT(taken.size() == 1);
   OwedEntry& entry = taken.front();
+  entry.clear_root_repeat();
+  if (entry.pipeline_run() != 0 && entry.step() != list.job().state.name()) return list.put(entry);
   entry.mutable_root_success()->set_run(run.group());
   *entry.mutable_root_success()->mutable_values() = run.step().produced();
   entry.clear_is_partial();
@@ -117,10 +118,46 @@ Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedS
   return record_undone(list, std::move(entry), source);
 }
 
-Result<void> record_pipeline_success(OwedList& list, const store::PipelineRun& run) {
-  if (run.has_scheduled_at())
-    return close_owed_time(list, index_time(model::get_time(run.scheduled_at())),
-                           run.finishes_owed() ? OwedEnd::Finished : OwedEnd::Succeeded);
+// An empty entry if the run's time is not owed.
+Result<OwedEntry> read_listed_time(const OwedList& list, const store::PipelineRun& run) {
+  if (!run.has_scheduled_at() || !list.job().state.has_owed()) return OwedEntry();
+  const std::int64_t time = index_time(model::get_time(run.scheduled_at()));
+  DK_ASSIGN(const auto entry, find_owed_time(list.reader(), list.uid(), time));
+  return entry ? times_within(*entry, time, time).value_or(OwedEntry()) : OwedEntry();
+}
+
+// A resume or a backfill from a step does not run the root, so it leaves a failed repeat undone.
+Result<std::optional<OwedEntry>> find_undone_repeat(const Pipeline& pipeline,
+                                                    const OwedEntry& listed) {
+  if (!listed.has_root_repeat() && !is_root_repeat(listed)) return std::nullopt;
+  OwedEntry repeat = listed.has_root_repeat() ? listed.root_repeat() : listed;
+  DK_ASSIGN(const auto root, pipeline.step(kRootStep));
+  const std::int64_t done_at =
+      root.marked_by().empty() ? root.group() : index_time(model::get_time(root.finished_at()));
+  if (pipeline.phase(kRootStep) == StepPhase::Succeeded &&
+      done_at > std::max(repeat.run(), index_time(model::get_time(repeat.changed_at()))))
+    return std::nullopt;
+  repeat.clear_progress();
+  repeat.set_is_stale(repeat.is_stale() || listed.is_stale());
+  return std::optional(std::move(repeat));
+}
+
+Result<void> close_time_of_pipeline(OwedList& list, const store::PipelineRun& run,
+                                    const OwedEntry& listed, std::optional<OwedEntry> repeat) {
+  if (repeat && is_root_repeat(listed)) return {};
+  DK_TRY(close_owed_time(list, index_time(model::get_time(run.scheduled_at())),
+                         run.finishes_owed() ? OwedEnd::Finished : OwedEnd::Succeeded));
+  if (!repeat) return {};
+  // The request to finish the time goes on, but its consent was only for the steps.
+  if (listed.progress() != OwedEntry::IDLE && !needs_consent(*repeat)) {
+    repeat->set_progress(OwedEntry::REQUESTED);
+    repeat->set_requested_by(listed.requested_by());
+    *repeat->mutable_requested_at() = listed.requested_at();
+  }
+  return list.add_times(std::move(*repeat));
+}
+
+Result<void> close_manual_pipeline(OwedList& list, const store::PipelineRun& run) {
   const std::int64_t id = index_time(Instant::from_unix_nanos(run.root().group()));
   DK_TRY(list.take(OwedEntry::MANUAL, id, id));
   return close_by_manual_success(list, run.root(), {});
@@ -131,8 +168,14 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
   if (!pipeline) return {};
   const store::PipelineRun& run = pipeline->run();
   DK_TRY(list.keep_pipeline(id, false));  // An entry that names it keeps it again.
-  DK_ASSIGN(auto entry, undone_pipeline(*pipeline));
-  if (!entry) return record_pipeline_success(list, run);
+  DK_ASSIGN(const OwedEntry listed, read_listed_time(list, run));
+  DK_ASSIGN(auto repeat, find_undone_repeat(*pipeline, listed));
+  DK_ASSIGN(auto entry, undone_pipeline(*pipeline, listed.step()));
+  if (!entry) {
+    return run.has_scheduled_at() ? close_time_of_pipeline(list, run, listed, std::move(repeat))
+                                  : close_manual_pipeline(list, run);
+  }
+  if (repeat && entry->step() != run.job()) *entry->mutable_root_repeat() = std::move(*repeat);
   DK_ASSIGN(const bool stays_dismissed, has_only_dismissed_failures(*pipeline, entry->last()));
   if (stays_dismissed) return settle_pipeline(list, id, OwedEnd::Dismissed);
   if (run.is_backfill() && !run.finishes_owed() && !entry->is_separate()) {

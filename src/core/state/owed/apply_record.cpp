@@ -100,13 +100,16 @@ Result<void> add_to_latest(OwedList& list, const OwedEntry& entry) {
 }
 
 // The entry of a time that has been tried again, or whose result has been corrected.
-OwedEntry updated_entry(const OwedEntry& earlier, OwedEntry entry, OwedSource source) {
+OwedEntry updated_entry(const std::string& root, const OwedEntry& earlier, OwedEntry entry,
+                        OwedSource source) {
   const bool is_correction = source == OwedSource::Correction;
   // A run of the root alone does not change what is left of the steps.
   if (entry.pipeline_run() == 0 && (earlier.pipeline_run() != 0 || earlier.has_root_success())) {
     OwedEntry kept = earlier;
     kept.set_is_lost(earlier.is_lost() || entry.is_lost());
     kept.clear_progress();
+    const bool has_root_undone = !earlier.has_root_success() && earlier.step() == root;
+    if (is_root_repeat(entry) && !has_root_undone) *kept.mutable_root_repeat() = std::move(entry);
     return kept;
   }
   entry.set_kind(earlier.kind());
@@ -135,7 +138,7 @@ Result<bool> update_listed(OwedList& list, OwedEntry* entry, OwedSource source) 
   if (source == OwedSource::Adoption) return true;
   DK_ASSIGN(const auto taken, list.take(earlier->kind(), time, time));
   DK_ASSERT(taken.size() == 1);
-  *entry = updated_entry(taken.front(), std::move(*entry), source);
+  *entry = updated_entry(list.job().state.name(), taken.front(), std::move(*entry), source);
   // It had an entry of its own only because it might have run.
   if (source == OwedSource::Correction && entry->kind() == OwedEntry::TIMES && earlier->is_lost() &&
       !is_uncertain(*entry))
@@ -153,7 +156,8 @@ Result<bool> update_listed(OwedList& list, OwedEntry* entry, OwedSource source) 
 
 Result<void> record_manual_pipeline(OwedList& list, const OwedEntry& entry, OwedSource source) {
   DK_ASSIGN(const auto earlier, list.take(OwedEntry::MANUAL, entry.last(), entry.last()));
-  if (!earlier.empty()) return list.put(updated_entry(earlier.front(), entry, source));
+  if (!earlier.empty())
+    return list.put(updated_entry(list.job().state.name(), earlier.front(), entry, source));
   return entry.is_separate() ? list.put(entry) : Result<void>();
 }
 

@@ -46,7 +46,8 @@ struct FinishPlan {
   store::LedgerRow::Reason reason = store::LedgerRow::NONE;  // Of a wait, if it has one.
   std::string step{};                                        // That is blocked, if it is one.
   ResumeRequest request{};
-  std::vector<std::string> resumed{};  // The steps that start again.
+  std::vector<std::string> resumed{};    // The steps that start again.
+  std::vector<std::string> following{};  // Those that may run after them.
 };
 
 // Whether the job's starts_at has not come, or it has expired.

@@ -62,6 +62,10 @@ bool is_valid(const OwedEntry& entry) {
          static_cast<std::uint64_t>(length / entry.interval_ns()) == entry.count() - 1;
 }
 
+bool is_root_repeat(const OwedEntry& entry) {
+  return entry.is_root_only() && entry.is_separate() && entry.kind() == OwedEntry::TIMES;
+}
+
 bool is_uncertain(const OwedEntry& entry) {
   return entry.is_lost() || entry.is_stale();
 }

@@ -40,6 +40,8 @@ std::string owed_key(std::uint64_t uid, const OwedEntry& entry);
 // Whether each of the job's times must succeed, rather than only its latest one.
 bool must_each_succeed(const store::JobDefinition& definition);
 bool is_valid(const OwedEntry& entry);
+// Whether it is about a backfill that was to repeat the root alone.
+bool is_root_repeat(const OwedEntry& entry);
 bool is_uncertain(const OwedEntry& entry);
 // Whether finishing it could repeat work.
 bool needs_consent(const OwedEntry& entry);

@@ -167,7 +167,8 @@ Result<OwedEntry> undone_run(const store::Reader& reader, const store::OpenGroup
   return entry;
 }
 
-Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline) {
+Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
+                                                 const std::string& owed_step) {
   const store::PipelineRun& run = pipeline.run();
   OwedEntry entry =
       entry_at(index_time(run.has_scheduled_at() ? model::get_time(run.scheduled_at())
@@ -179,6 +180,7 @@ Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline) {
     if (!is_unsuccessful(pipeline.phase(id))) continue;
     DK_ASSIGN(const auto step, pipeline.step(id));
     DK_ASSIGN(bool is_off, is_step_turned_off(pipeline, id));
+    if (step.job() == owed_step && step.reason() == LedgerRow::DISABLED) is_off = false;
     const bool is_blocked = pipeline.phase(id) == StepPhase::Blocked;
     if (is_blocked && !first && !first_blocked) {
       DK_ASSIGN(is_off, is_unwanted_step(pipeline, id, turned_off));

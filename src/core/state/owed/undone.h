@@ -15,8 +15,10 @@ namespace dkron::state {
 OwedEntry undone_times(const store::LedgerRow& row);
 // A finished run for a scheduled time, which has not succeeded and has no pipeline run.
 Result<OwedEntry> undone_run(const store::Reader& reader, const store::OpenGroup& run);
-// Nullopt if every step has succeeded, was not needed, or was turned off by a user.
-Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline);
+// Nullopt if every step has succeeded, was not needed, or was turned off by a user. The step at
+// which the time is already owed stays undone while it is disabled.
+Result<std::optional<OwedEntry>> undone_pipeline(const Pipeline& pipeline,
+                                                 const std::string& owed_step = "");
 // A finished run of the job, with its scheduled time. Nullopt if it has no executions, or is a
 // step.
 Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& reader,

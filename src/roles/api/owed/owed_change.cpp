@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "core/state/pipelines/turned_off.h"
 #include "lib/base/assert.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
@@ -59,6 +60,32 @@ EntryPlan describe_finish(const OwedView& view, const state::FoundJob& job, cons
               (job.definition.concurrency() == "replace" ? "; a regular run can replace it" : "")};
 }
 
+// The steps that a user has disabled. They do not run, and the time is closed without them.
+Result<std::vector<std::string>> list_disabled_steps(const store::Reader& reader,
+                                                     const store::JobState& root) {
+  std::vector<std::string> steps;
+  if (root.dependent_jobs().empty()) return steps;
+  DK_ASSIGN(const auto graph, state::read_current_graph(reader, root.name()));
+  for (state::StepId id = state::kRootStep + 1; id < graph->size(); ++id) {
+    if (!graph->is_reachable(id) || !graph->follows(id, true)) continue;
+    DK_ASSIGN(const bool is_off, state::is_job_turned_off(reader, (*graph)[id].job()));
+    if (is_off) steps.push_back((*graph)[id].job());
+  }
+  return steps;
+}
+
+std::string describe_left_out_steps(const OwedView& view, const OwedEntry& entry,
+                                    const state::FinishPlan& plan,
+                                    const std::vector<std::string>& disabled) {
+  if (entry.is_root_only()) return "";
+  const bool is_resume = plan.action == state::FinishPlan::Action::Resume;
+  const auto first = std::ranges::find_if(disabled, [&](const std::string& step) {
+    return !is_resume || std::ranges::count(plan.following, step) > 0;
+  });
+  if (first == disabled.end() || *first == entry.step()) return "";
+  return "; gives up step " + view.name_of(*first) + ", which is disabled, and the steps below it";
+}
+
 class OwedPlanner {
  public:
   OwedPlanner(OwedView& view, const OwedSelection& selection, const ChangeOwedCommand& request,
@@ -67,6 +94,9 @@ class OwedPlanner {
 
   Result<void> add_job(const state::FoundJob& job, const std::set<std::string>& named) {
     DK_ASSIGN(const auto running, state::TimesInProgress::read(view_.reader(), job.state));
+    if (request_.action() == ChangeOwedCommand::FINISH) {
+      DK_ASSIGN(disabled_steps_, list_disabled_steps(view_.reader(), job.state));
+    }
     const std::uint64_t times_before = change_.times;
     bool was_changed = false;
     const auto add = [&](const OwedEntry& entry, bool follows) -> Result<bool> {
@@ -111,7 +141,11 @@ class OwedPlanner {
       return EntryPlan{};
     }
     DK_ASSIGN(const auto plan, state::plan_finish(view_.reader(), job, running, entry, now_));
-    return describe_finish(view_, job, entry, plan, request_.include_may_have_run());
+    EntryPlan shown = describe_finish(view_, job, entry, plan, request_.include_may_have_run());
+    if (!shown.is_changed) return shown;
+    if (entry.has_root_repeat()) shown.text += ", then repeats " + view_.name_of(job.state.name());
+    shown.text += describe_left_out_steps(view_, entry, plan, disabled_steps_);
+    return shown;
   }
 
   void add_range(const store::JobState& job, const OwedEntry& entry, bool follows) {
@@ -137,7 +171,8 @@ class OwedPlanner {
   const Instant now_;
   OwedChange change_;
   JsonWriter json_ = JsonWriter::array();
-  std::uint64_t rows_ = 0;  // Of the last write.
+  std::uint64_t rows_ = 0;                   // Of the last write.
+  std::vector<std::string> disabled_steps_;  // Of the job that is being planned.
 };
 
 }  // namespace

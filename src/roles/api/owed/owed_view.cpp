@@ -44,7 +44,9 @@ Result<std::string> OwedView::describe_outcome(const state::FoundJob& job, const
 }
 
 Result<std::string> OwedView::cause_of(const state::FoundJob& job, const OwedEntry& entry) {
-  DK_ASSIGN(const auto text, describe_outcome(job, entry));
+  DK_ASSIGN(auto text, describe_outcome(job, entry));
+  if (entry.has_root_repeat())
+    text += "; a backfill of " + name_of(job.state.name()) + " is undone too";
   if (entry.is_lost()) return entry.attempt().lost() ? text : text + "; it may have run";
   return entry.is_stale() ? text + "; it may have been finished before the restore or recovery"
                           : text;
