@@ -42,7 +42,7 @@ class Repairs(OwedTest):
         self.backfill("export", 1, "--include-dependents")
         self.assertNotIn("gives up", self.dkron("owed", "finish", "export", "--dry-run"))
         self.dkron("job", "disable", "send")
-        self.assertIn("gives up step send", self.dkron("owed", "finish", "export", "--dry-run"))
+        self.assertIn("gives up the disabled step send", self.dkron("owed", "finish", "export", "--dry-run"))
 
     def test_a_failed_backfill_of_the_root_is_finished_with_the_steps_of_its_time(self):
         self.add_pipeline(**DAILY)

@@ -173,6 +173,44 @@ TEST_F(FailedRepeatOfRoot, is_settled_by_a_backfill_of_the_pipeline) {
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(FailedRepeatOfRoot, can_be_marked_while_the_steps_stay_owed) {
+  EXPECT_EQ(mark(10), ErrorCode::Ok);
+  finish_owed();
+  end("b");
+  EXPECT_EQ(started(), "abab");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(BackfillingOwed, no_later_success_stands_for_a_failed_repeat_of_the_root) {
+  latest();
+  step("b", "a");
+  pass_until(10);
+  end("a");
+  fail("b");
+  backfill_time(10);
+  fail("a");
+  pass_until(20);
+  end("ab");
+  EXPECT_EQ(owed(), "10+1 failed");
+}
+
+TEST_F(BackfillingOwed, a_mark_of_a_step_keeps_a_repeat_that_failed_after_a_success_of_the_root) {
+  each();
+  step("b", "a");
+  pass_until(10);
+  fail("a");
+  backfill_time(10);
+  end("a");
+  backfill_time(10);
+  fail("a");
+  resume_run("marked_step: 'b'");
+  finish_owed();
+  pass_second();
+  end("a");
+  EXPECT_EQ(started(), "aaaa");
+  EXPECT_EQ(owed(), "");
+}
+
 TEST_F(BackfillingOwed, an_owed_step_stays_owed_if_a_repair_above_it_finds_it_disabled) {
   each();
   step("b", "a");

@@ -132,10 +132,8 @@ Result<std::optional<OwedEntry>> find_undone_repeat(const Pipeline& pipeline,
   if (!listed.has_root_repeat() && !is_root_repeat(listed)) return std::nullopt;
   OwedEntry repeat = listed.has_root_repeat() ? listed.root_repeat() : listed;
   DK_ASSIGN(const auto root, pipeline.step(kRootStep));
-  const std::int64_t done_at =
-      root.marked_by().empty() ? root.group() : index_time(model::get_time(root.finished_at()));
   if (pipeline.phase(kRootStep) == StepPhase::Succeeded &&
-      done_at > std::max(repeat.run(), index_time(model::get_time(repeat.changed_at()))))
+      root.group() > std::max(repeat.run(), index_time(model::get_time(repeat.changed_at()))))
     return std::nullopt;
   repeat.clear_progress();
   repeat.set_is_stale(repeat.is_stale() || listed.is_stale());
@@ -175,7 +173,9 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
     return run.has_scheduled_at() ? close_time_of_pipeline(list, run, listed, std::move(repeat))
                                   : close_manual_pipeline(list, run);
   }
-  if (repeat && entry->step() != run.job()) *entry->mutable_root_repeat() = std::move(*repeat);
+  const bool will_run_root =
+      entry->step() == run.job() && entry->run() >= listed.root_success().run();
+  if (repeat && !will_run_root) *entry->mutable_root_repeat() = std::move(*repeat);
   DK_ASSIGN(const bool stays_dismissed, has_only_dismissed_failures(*pipeline, entry->last()));
   if (stays_dismissed) return settle_pipeline(list, id, OwedEnd::Dismissed);
   if (run.is_backfill() && !run.finishes_owed() && !entry->is_separate()) {

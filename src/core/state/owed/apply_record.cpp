@@ -144,8 +144,8 @@ Result<bool> update_listed(OwedList& list, OwedEntry* entry, OwedSource source) 
       !is_uncertain(*entry))
     return false;
   // No later success makes up for it any more.
-  if (entry->kind() == OwedEntry::LATEST && (entry->is_separate() || entry->is_lost()) &&
-      !is_timer(list.job().definition)) {
+  const bool is_each = entry->is_separate() || entry->is_lost() || entry->has_root_repeat();
+  if (entry->kind() == OwedEntry::LATEST && is_each && !is_timer(list.job().definition)) {
     keep_only_time(time, entry);
     DK_TRY(list.add_times(*entry));
     return true;

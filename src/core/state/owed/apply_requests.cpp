@@ -115,7 +115,7 @@ Result<std::string> why_unmarkable(const store::Reader& reader, const FoundJob& 
             read_message<store::LedgerRow>(reader, store::keys::ledger(uid, instant)));
   if (is_in_progress || (row.group() == 0 && has_trait(row.reason(), kStillWaits)))
     return "a run for that time is in progress, or is about to start";
-  if (listed && listed->is_root_only()) return "";
+  if (listed && (listed->is_root_only() || listed->has_root_repeat())) return "";
   DK_ASSIGN(const auto run, find_pipeline_at(reader, uid, instant));
   if (run || (listed && listed->pipeline_run() != 0))
     return "that time has a pipeline run; mark its step";
@@ -147,6 +147,17 @@ Result<void> check_unlisted_time(const PrepareContext& context, const model::Job
       }))
     return {};
   return fail(ErrorCode::Conflict, "job " + job.name + " has already succeeded for " + label);
+}
+
+// The steps of the time stay owed.
+Result<Outcome> mark_root_repeat(OwedList& list, const store::MarkTimeCommand& command,
+                                 OwedEntry entry) {
+  DK_ASSERT(entry.has_root_repeat());
+  entry.clear_root_repeat();
+  DK_TRY(list.put(entry));
+  DK_TRY(list.save());
+  DK_TRY(record_owed_mark(list.txn(), command));
+  return accept_owed(1);
 }
 
 }  // namespace
@@ -217,6 +228,8 @@ Result<void> check_markable(const PrepareContext& context, const store::MarkTime
   DK_ASSIGN(const auto obstacle, why_unmarkable(context.reader, *rows, command.time()));
   if (!obstacle.empty()) return fail(ErrorCode::Conflict, obstacle);
   DK_ASSIGN(const auto listed, find_owed_time(context.reader, command.uid(), command.time()));
+  if (listed && (is_root_repeat(*listed) || listed->has_root_repeat()) && !command.values().empty())
+    return invalid("the mark is for a backfill of the job alone, which passes on no values");
   if (listed) return {};
   return check_unlisted_time(context, *job, Instant::from_unix_nanos(command.time()));
 }
@@ -241,6 +254,7 @@ Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command)
   DK_ASSIGN(const auto rival, find_pipeline(txn.batch(), run.root()));
   if (rival) return refuse(ErrorCode::Conflict, "another request has just marked a time");
   DK_ASSIGN(const auto listed, find_owed_time(txn.batch(), command.uid(), command.time()));
+  if (listed && listed->has_root_repeat()) return mark_root_repeat(*list, command, *listed);
   const bool has_steps = !state.dependent_jobs().empty() && !(listed && listed->is_root_only());
   if (!has_steps) DK_TRY(close_owed_time(*list, command.time(), OwedEnd::Finished));
   DK_TRY(list->save());

@@ -98,7 +98,7 @@ Result<state::Write> plan_time_mark(const Exchange& exchange, const store::Reade
   *command.mutable_values() = mark.marked_values();
   DK_TRY(state::check_markable({reader, now, TimeZone::local(), ""}, command));
   DK_ASSIGN(const auto entry, state::find_owed_time(reader, job.uid, time));
-  if (!entry || !(entry->is_root_only() || entry->has_root_success()))
+  if (!entry || !(entry->is_root_only() || entry->has_root_success() || entry->has_root_repeat()))
     DK_TRY(check_root_mark_values(reader, exchange.grant().principal(), mark));
   return write_of(exchange, state::Kind::MarkTime, command);
 }
@@ -123,7 +123,10 @@ Reply mark_time(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto above, state::with_ancestors(*reader, {name}));
   OwedRoots roots;
   for (const std::string& job : above) roots[job] = {name};
-  DK_ASSIGN(const auto marked, find_marked_time(*reader, roots, name, time));
+  DK_ASSIGN(auto marked, find_marked_time(*reader, roots, name, time));
+  // The root has succeeded in the pipeline run, so only its backfill is left to mark.
+  DK_ASSIGN(const auto own, state::find_owed_time(*reader, named.uid, marked.time));
+  if (own && own->has_root_repeat()) marked = MarkedTime{marked.time};
   if (marked.hides_steps && !named.dependent_jobs.empty() && !has_consent)
     return fail(ErrorCode::Conflict, "a mark starts the steps below job " + name +
                                          ", and they may have run too. If they have, dismiss the "

@@ -1,6 +1,7 @@
 #include "roles/api/owed/owed_change.h"
 
 #include <algorithm>
+#include <iterator>
 #include <span>
 #include <utility>
 
@@ -28,6 +29,12 @@ struct EntryPlan {
   std::string text{};
 };
 
+std::string name_steps(const OwedView& view, std::span<const std::string> steps) {
+  const auto shown = steps.first(std::min<std::size_t>(steps.size(), 5));
+  return joined(shown, ", ", [&view](const auto& step) { return view.name_of(step); }) +
+         (shown.size() < steps.size() ? " and others" : "");
+}
+
 EntryPlan describe_finish(const OwedView& view, const state::FoundJob& job, const OwedEntry& entry,
                           const state::FinishPlan& plan, bool has_consent) {
   using Action = state::FinishPlan::Action;
@@ -46,12 +53,8 @@ EntryPlan describe_finish(const OwedView& view, const state::FoundJob& job, cons
   if (entry.has_root_success()) return {true, false, "resume", "runs the steps below the job"};
   if (plan.action == Action::Resume && plan.resumed.empty())
     return {true, false, "resume", "counts the success of a step that was replaced"};
-  if (plan.action == Action::Resume) {
-    const auto shown = std::span(plan.resumed).first(std::min<std::size_t>(plan.resumed.size(), 5));
-    return {true, false, "resume", "resumes from " + joined(shown, ", ", [&view](const auto& step) {
-                                     return view.name_of(step);
-                                   }) + (shown.size() < plan.resumed.size() ? " and others" : "")};
-  }
+  if (plan.action == Action::Resume)
+    return {true, false, "resume", "resumes from " + name_steps(view, plan.resumed)};
   const bool has_steps = !job.state.dependent_jobs().empty() && !entry.is_root_only();
   const bool is_latest = entry.kind() == OwedEntry::LATEST && entry.count() > 1;
   return {true, false, "launch",
@@ -79,11 +82,22 @@ std::string describe_left_out_steps(const OwedView& view, const OwedEntry& entry
                                     const std::vector<std::string>& disabled) {
   if (entry.is_root_only()) return "";
   const bool is_resume = plan.action == state::FinishPlan::Action::Resume;
-  const auto first = std::ranges::find_if(disabled, [&](const std::string& step) {
-    return !is_resume || std::ranges::count(plan.following, step) > 0;
+  std::vector<std::string> steps;
+  std::ranges::copy_if(disabled, std::back_inserter(steps), [&](const std::string& step) {
+    return step != entry.step() && (!is_resume || std::ranges::count(plan.following, step) > 0);
   });
-  if (first == disabled.end() || *first == entry.step()) return "";
-  return "; gives up step " + view.name_of(*first) + ", which is disabled, and the steps below it";
+  if (steps.empty()) return "";
+  return steps.size() == 1
+             ? "; gives up the disabled step " + name_steps(view, steps) + ", and those below it"
+             : "; gives up the disabled steps " + name_steps(view, steps) +
+                   ", and those below them";
+}
+
+std::string describe_root_repeat(const OwedEntry& entry, const std::string& root) {
+  if (!entry.has_root_repeat()) return "";
+  return entry.is_stale() || state::needs_consent(entry.root_repeat())
+             ? "; the backfill of " + root + " stays owed, because it may have run"
+             : ", then repeats " + root;
 }
 
 class OwedPlanner {
@@ -143,7 +157,7 @@ class OwedPlanner {
     DK_ASSIGN(const auto plan, state::plan_finish(view_.reader(), job, running, entry, now_));
     EntryPlan shown = describe_finish(view_, job, entry, plan, request_.include_may_have_run());
     if (!shown.is_changed) return shown;
-    if (entry.has_root_repeat()) shown.text += ", then repeats " + view_.name_of(job.state.name());
+    shown.text += describe_root_repeat(entry, view_.name_of(job.state.name()));
     shown.text += describe_left_out_steps(view_, entry, plan, disabled_steps_);
     return shown;
   }
