@@ -33,7 +33,7 @@ void OutageWatch::start(store::Outage saved) {
 // A recovery stops the server, and may do so before the cause has settled.
 void OutageWatch::stop() {
   if (!std::exchange(is_running_, false)) return;
-  if (!services_.view().has_leader) state::merge_outage_cause(services_.find_cause(), &gap_);
+  if (!services_.view().has_leader) note_cause();
   services_.save(gap_);
 }
 
@@ -55,7 +55,7 @@ void OutageWatch::look() {
   } else if (view.has_leader) {
     confirm_leader();
   } else if (now - watching_since_ >= kCauseSettlingTime) {
-    state::merge_outage_cause(services_.find_cause(), &gap_);
+    note_cause();
   }
   if (now - saved_at_ < seconds(1)) return;
   saved_at_ = now;
@@ -66,8 +66,7 @@ void OutageWatch::look() {
 bool OutageWatch::has_unrecorded_outage() const {
   if (!is_running_ || gap_.since_ns() == 0) return false;
   // After a suspension, another timer can fire before look() does.
-  const Duration gap = led_at_ ? services_.clock.steady() - *led_at_
-                               : services_.clock.wall() - Instant::from_unix_nanos(gap_.since_ns());
+  const Duration gap = gap_length();
   return gap >= state::kShortestOutage || std::ranges::any_of(reports_, [](const Report& report) {
            const store::Outage& outage = report.command.outage();
            return report.is_on_offer && report.offers_left == kOutageOffers - 1 &&
@@ -75,10 +74,24 @@ bool OutageWatch::has_unrecorded_outage() const {
          });
 }
 
+Duration OutageWatch::gap_length() const {
+  return led_at_ ? services_.clock.steady() - *led_at_
+                 : services_.clock.wall() - Instant::from_unix_nanos(gap_.since_ns());
+}
+
 void OutageWatch::blame_own_server(store::Outage::Cause cause) {
   store::Outage seen;
   seen.set_cause(cause);
   seen.add_servers(services_.own_name);
+  state::merge_outage_cause(seen, &gap_);
+}
+
+// A witness can be elected first when the servers return. That does not explain an outage for most
+// of which this server was stopped or suspended.
+void OutageWatch::note_cause() {
+  const store::Outage seen = services_.find_cause();
+  const Duration watched = services_.clock.steady() - watching_since_;
+  if (seen.cause() == store::Outage::WITNESS_LEADING && 2 * watched < gap_length()) return;
   state::merge_outage_cause(seen, &gap_);
 }
 

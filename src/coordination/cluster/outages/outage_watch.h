@@ -55,7 +55,9 @@ class OutageWatch {
     bool is_on_offer = false;
   };
 
+  Duration gap_length() const;
   void blame_own_server(store::Outage::Cause cause);
+  void note_cause();
   void note_leader(const View& view);
   void confirm_leader();
   void end_gap(const View& view);

@@ -142,5 +142,38 @@ TEST(OutageWatch, the_stored_outages_are_the_real_ones) {
   EXPECT_GT(world.outages(), 20U);
 }
 
+// The cause that a server reports if it starts after `stopped`, and a witness then leads first.
+store::Outage::Cause cause_after_restart(Duration stopped, Duration witness_leads) {
+  dkron::ManualClock clock{Instant::from_unix(1'000'000)};
+  testing_support::ManualClock loop_clock;
+  testing_support::ManualLoop loop{loop_clock};
+  OutageWatch::View view;
+  store::Outage seen;
+  seen.set_cause(store::Outage::WITNESS_LEADING);
+  store::Outage reported;
+  OutageWatch watch({loop, clock, "server", [&view] { return view; }, [&seen] { return seen; },
+                     [](const auto& done) { done(true); },
+                     [&reported](const auto& report, const auto& done) {
+                       reported = report.outage();
+                       done(true);
+                     },
+                     [](const store::Outage&) {}});
+  store::Outage saved;
+  saved.set_since_ns((clock.wall() - stopped).unix_nanos());
+  watch.start(saved);
+  for (; witness_leads > Duration(0); witness_leads -= seconds(1)) {
+    clock.advance(seconds(1));
+    watch.look();
+  }
+  view = {true, true, 2};
+  watch.look();
+  return reported.cause();
+}
+
+TEST(OutageWatch, a_witness_that_leads_briefly_after_a_long_stop_is_not_the_cause) {
+  EXPECT_EQ(cause_after_restart(seconds(3'600), seconds(5)), store::Outage::STOPPED);
+  EXPECT_EQ(cause_after_restart(seconds(5), seconds(60)), store::Outage::WITNESS_LEADING);
+}
+
 }  // namespace
 }  // namespace dkron::cluster
