@@ -110,7 +110,7 @@ void Guards::install(struct raft& raft, struct raft_io& io) {
     of(o).tick_ = on_tick;
     of(o).receive_ = on_receive;
     const auto guarded_tick = [](struct raft_io* i) noexcept {
-      ElectionShortcuts::probe_connections(i, of(i).original_.send);
+      ElectionShortcuts::probe_connections(i, transmit);
       of(i).tick(i);
     };
     const auto filter = [](struct raft_io* i, struct raft_message* message) noexcept {
@@ -260,6 +260,8 @@ bool Guards::may_receive(struct raft_io* io, struct raft_message* message) {
   // direction. That also matters to a follower, which may become the leader a moment later.
   if (message->type != RAFT_REQUEST_VOTE && !ElectionShortcuts::is_probe(*message))
     hooks_.on_message(message->server_id);
+  if (message->server_address != nullptr)
+    addresses_.on_message(message->server_id, message->server_address);
   learn_term(io, *message);
   if (!rollback_.admits(*static_cast<struct raft*>(io->data), *message)) return false;
   if (message->type == RAFT_REQUEST_VOTE_RESULT) {
@@ -291,7 +293,7 @@ void Guards::receive(struct raft_io* io, struct raft_message* message) {
   receive_(io, message);
   after_event(io);
   if (message->type == RAFT_APPEND_ENTRIES_RESULT)
-    ElectionShortcuts::repeat_timeout_now(io, original_.send, *message);
+    ElectionShortcuts::repeat_timeout_now(io, transmit, *message);
 }
 
 void Guards::receive_entries(struct raft_io* io, struct raft_message* message) {
@@ -388,10 +390,10 @@ int Guards::send(struct raft_io* io, struct raft_io_send* request,
     struct raft_message heartbeat = *message;
     heartbeat.append_entries.entries = nullptr;
     heartbeat.append_entries.n_entries = 0;
-    return original_.send(io, request, &heartbeat, cb);
+    return transmit(io, request, &heartbeat, cb);
   }
   if (message->type != RAFT_INSTALL_SNAPSHOT) {
-    return original_.send(io, request, message, cb);
+    return transmit(io, request, message, cb);
   }
   const auto& newest = static_cast<const struct raft*>(io->data)->trail.snapshot;
   if (message->install_snapshot.last_term != newest.term) return RAFT_NOCONNECTION;
@@ -416,12 +418,22 @@ int Guards::send(struct raft_io* io, struct raft_io_send* request,
     done->guards->peers_[done->peer].is_sending = false;
     done->callback(done->original, status);
   };
-  const int status = original_.send(io, &own->request, &fresh, on_sent);
+  const int status = transmit(io, &own->request, &fresh, on_sent);
   if (status != 0) return status;
   own.release();
   peer.is_sending = true;
   peer.sent_at_ms = now_ms;
   return 0;
+}
+
+int Guards::transmit(struct raft_io* io, struct raft_io_send* request,
+                     const struct raft_message* message, raft_io_send_cb cb) noexcept {
+  Guards& self = of(io);
+  const char* announced =
+      self.addresses_.find_announced(message->server_id, find_address(io, message->server_id));
+  struct raft_message addressed = *message;
+  if (announced != nullptr) addressed.server_address = announced;
+  return self.original_.send(io, request, &addressed, cb);
 }
 
 struct Guards::SnapshotPut {

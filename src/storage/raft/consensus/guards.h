@@ -53,6 +53,7 @@
 
 #include "lib/base/error.h"
 #include "storage/raft/consensus/election_shortcuts.h"
+#include "storage/raft/consensus/peer_addresses.h"
 #include "storage/raft/consensus/rollback_guard.h"
 #include "storage/raft/libraft.h"
 
@@ -133,6 +134,8 @@ class Guards {
                     unsigned end);
   int send(struct raft_io* io, struct raft_io_send* request, const struct raft_message* message,
            raft_io_send_cb cb);
+  static int transmit(struct raft_io* io, struct raft_io_send* request,
+                      const struct raft_message* message, raft_io_send_cb cb) noexcept;
   int snapshot_put(struct raft_io* io, unsigned trailing, struct raft_io_snapshot_put* request,
                    const struct raft_snapshot* snapshot, raft_io_snapshot_put_cb cb);
 
@@ -150,6 +153,7 @@ class Guards {
   std::optional<Error> tripped_;
   ElectionShortcuts shortcuts_;
   RollbackGuard rollback_;
+  PeerAddresses addresses_;
   std::unordered_map<raft_id, Peer> peers_;
   std::uint64_t dropped_installs_ = 0;
   std::uint64_t braked_installs_ = 0;
