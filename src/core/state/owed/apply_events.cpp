@@ -146,7 +146,7 @@ Result<void> close_time_of_pipeline(OwedList& list, const store::PipelineRun& ru
   DK_TRY(close_owed_time(list, index_time(model::get_time(run.scheduled_at())),
                          run.finishes_owed() ? OwedEnd::Finished : OwedEnd::Succeeded));
   if (!repeat) return {};
-  // The request to finish the time goes on, but its consent was only for the steps.
+  // The request to finish the time continues, but its consent was only for the steps.
   if (listed.progress() != OwedEntry::IDLE && !needs_consent(*repeat)) {
     repeat->set_progress(OwedEntry::REQUESTED);
     repeat->set_requested_by(listed.requested_by());
