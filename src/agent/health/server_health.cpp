@@ -19,6 +19,23 @@
 namespace dkron::agent {
 namespace {
 
+// A compaction may rewrite every file of the store before it deletes any.
+cluster::Finding describe_full_store(const std::string& name, const Path& data_directory) {
+  constexpr std::uintmax_t kWriteBuffersMib = 100;
+  std::uintmax_t bytes = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator file(data_directory / "store" / "db", error), end;
+       file != end; file.increment(error)) {
+    std::error_code is_gone;
+    const std::uintmax_t size = file->file_size(is_gone);
+    if (!is_gone) bytes += size;
+  }
+  return cluster::make_finding("disk_full", name, "the disk of " + name + " is full",
+                               "Make " + std::to_string(kWriteBuffersMib + (bytes >> 20U)) +
+                                   " MiB free in its data directory, which is enough to compact "
+                                   "its whole store. The server then continues by itself");
+}
+
 cluster::Findings check_waits(const leader::Leader& leader) {
   constexpr std::size_t kPoolsShown = 5;
   std::vector<std::string> places;
@@ -174,7 +191,7 @@ cluster::Findings ServerHealth::own_findings() const {
   cluster::Findings found = services_.core.own_findings();
   add_findings(&found, cluster::check_replication(name, services_.replica.raft().status(), now));
   if (services_.replica.store().is_out_of_space())
-    found.push_back(cluster::make_finding("disk_full", name, "the disk of " + name + " is full"));
+    found.push_back(describe_full_store(name, services_.core.config().data_dir));
   add_findings(&found, services_.drills.findings());
   add_findings(&found, services_.rescue.findings());
   if (backup_) add_findings(&found, backup_->findings(services_.replica.raft().status()));

@@ -44,15 +44,14 @@ class DatabaseLog final : public rocksdb::Logger {
 };
 
 // After a failed flush, RocksDB's own recovery waits until a whole write buffer would fit
-// uncompressed, and refuses Resume() meanwhile. A disk that was full only for a moment, as when the
-// Raft log tries to allocate a segment, would then stop the store although its files fit.
+// uncompressed, and after a failed compaction, until there is room for more than all of that. It
+// refuses Resume() meanwhile, so the store would stay stopped although its next files fit.
 class ManualRecovery final : public rocksdb::EventListener {
  public:
   void OnErrorRecoveryBegin(rocksdb::BackgroundErrorReason, rocksdb::Status error,
                             bool* is_automatic) override {
-    // A softer error refuses no write, so nothing would call Resume().
-    if (error.IsNoSpace() && error.severity() == rocksdb::Status::Severity::kHardError)
-      *is_automatic = false;
+    // A failed compaction refuses no write. It is tried again whenever it would fit.
+    if (error.IsNoSpace()) *is_automatic = false;
   }
 };
 

@@ -27,6 +27,20 @@
 namespace dkron::store {
 namespace {
 
+// If earlier background work fails during Resume(), RocksDB 7 loses the flush that it has queued,
+// and the next Resume() waits for that forever. So this lets all such work end first.
+rocksdb::Status resume(rocksdb::DB* db) {
+  if (auto paused = db->PauseBackgroundWork(); !paused.ok()) return paused;
+  if (auto continued = db->ContinueBackgroundWork(); !continued.ok()) return continued;
+  return db->Resume();
+}
+
+// A write is refused as incomplete if too many files wait for a compaction that has failed.
+bool lacks_space(const rocksdb::Status& status) {
+  return status.IsNoSpace() ||
+         (status.IsIncomplete() && status.ToString().find("No space") != std::string::npos);
+}
+
 // The caches and the write buffers grow by one step for this many jobs.
 constexpr std::size_t kJobsPerStep = 50'000;
 constexpr std::size_t kBlockCacheStepBytes = std::size_t{16} << 20;
@@ -258,7 +272,7 @@ class RocksStore final : public Store {
     rocksdb::Status status;
     row_cache_.write_through(batch_->changes, [&] {
       status = write(&batch);
-      if (status.IsNoSpace()) status = write_when_there_is_space(&batch, status);
+      if (lacks_space(status)) status = write_when_there_is_space(&batch, status);
       return status.ok();
     });
     batch_->changes.clear();
@@ -277,7 +291,7 @@ class RocksStore final : public Store {
 
   Result<void> flush() override {
     auto status = slot_->db()->Flush(rocksdb::FlushOptions());
-    if (status.IsNoSpace() && slot_->db()->Resume().ok())
+    if (status.IsNoSpace() && resume(slot_->db()).ok())
       status = slot_->db()->Flush(rocksdb::FlushOptions());
     if (!status.ok()) return failure(status);
     return {};
@@ -429,9 +443,9 @@ class RocksStore final : public Store {
                {{"error", status.ToString()}});
     is_out_of_space_ = true;
     std::unique_lock lock(mutex_);
-    while (status.IsNoSpace() &&
+    while (lacks_space(status) &&
            !wake_.wait_for(lock, kSpaceRecheck, [this] { return is_stopping_; })) {
-      if (const auto resumed = slot_->db()->Resume(); !resumed.ok()) continue;
+      if (const auto resumed = resume(slot_->db()); !resumed.ok()) continue;
       status = write(batch);
     }
     if (status.ok()) log::info("store: Disk space is available again");
