@@ -80,7 +80,9 @@ Result<net::FetchResult> S3Client::send(const S3Request& request) {
   for (int tries = 1;; ++tries, backoff_ms *= 2) {
     auto response = send_once(request);
     const std::optional<Error> error = response ? find_s3_error(*response) : response.error();
-    if (!error) return response;
+    // Google Cloud Storage responds so if the object is already gone, where S3 reports success.
+    if (!error || (request.method == "DELETE" && error->detail == ErrorDetail::NoSuchObject))
+      return response;
     // S3 names the bucket's region when it refuses a request that was signed for another one.
     const std::string region(response ? net::find_header(response->headers, "X-Amz-Bucket-Region")
                                       : "");

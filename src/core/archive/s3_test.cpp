@@ -60,6 +60,13 @@ TEST_F(S3Test, temporary_errors_are_retried) {
   EXPECT_EQ(header(2, "Content-MD5"), "mgNkuembtIDdJeHwKEyFVQ==");
 }
 
+TEST_F(S3Test, deleting_an_object_that_is_gone_succeeds_but_not_in_a_missing_bucket) {
+  on("DELETE /backups/gone", "<Error><Code>NoSuchKey</Code></Error>", 404);
+  on("DELETE /missing/file", "<Error><Code>NoSuchBucket</Code></Error>", 404);
+  EXPECT_TRUE(S3Client::open("backups").value().send({"DELETE", "gone"}));
+  EXPECT_FALSE(S3Client::open("missing").value().send({"DELETE", "file"}));
+}
+
 TEST_F(S3Test, an_object_that_differs_is_deleted) {
   on("PUT /backups/file", "");
   on("GET /backups/file", "damaged");
