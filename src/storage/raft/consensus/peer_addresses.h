@@ -1,9 +1,8 @@
 // PeerAddresses: one address for all messages to a server.
 //
 // libraft sends requests to the address in the configuration, and responses to the one that the
-// server has announced. They differ after the server has moved, until a leader updates the
-// configuration. At each change between them, libraft closes the connection and drops the messages
-// that wait for it, such as a vote request.
+// server has announced. They differ once the server has moved. At each change between them, libraft
+// closes the connection and drops the messages that wait for it, such as a vote request.
 //
 // Owned by Guards; raft thread only.
 #pragma once
