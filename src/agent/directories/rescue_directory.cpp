@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <linux/magic.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -20,7 +21,13 @@ namespace dkron::agent {
 std::vector<Path> rescue_paths(const config::Config& config) {
   if (!config.rescue_dir.empty()) return {config.rescue_dir};
   const std::string name = fmt::format("dkron-rescue-{}", ::geteuid());
-  return {"/var/tmp/" + name, "/tmp/" + name};
+  std::vector<Path> paths{"/var/tmp/" + name, "/tmp/" + name};
+  // The unit has systemd create it. With PrivateTmp, the others are deleted when the service stops.
+  const Path state_directory = "/var/lib/dkron-rescue";
+  struct stat status {};
+  if (::stat(state_directory.c_str(), &status) == 0 && status.st_uid == ::geteuid())
+    paths.insert(paths.begin(), state_directory / "server");
+  return paths;
 }
 
 RescueDirectory::RescueDirectory(const Path& directory, const Path& data_directory)

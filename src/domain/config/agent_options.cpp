@@ -220,7 +220,8 @@ constexpr std::array kOptions = {
            "Region of this node. Jobs run only on nodes in the active region."},
     Option{"rescue-dir", Type::String, "",
            "Directory in which a server saves its state if data-dir is removed or unmounted.\n"
-           "The default is /var/tmp/dkron-rescue-UID."},
+           "The default is /var/lib/dkron-rescue/server for the systemd service, and otherwise\n"
+           "/var/tmp/dkron-rescue-UID."},
     Option{"retry-interval", Type::String, "30s",
            "Maximum time between attempts to join the retry-join addresses"},
     Option{"retry-join", Type::Strings, "",

@@ -105,6 +105,20 @@ class LostServerData(ServerTest):
         server.stop()
         self.assertNotIn("lost its data", server.start().log())
 
+    @needs_root
+    def test_the_service_keeps_the_snapshot_although_its_temporary_files_are_private(self):
+        server = self.server(arguments=["--rescue-dir="])
+        state = server.directory / "state"
+        (state / "dkron-rescue").mkdir(parents=True)
+        mounts = f'mount --bind {state} /var/lib && mount -t tmpfs tmpfs /var/tmp && exec "$@"'
+        command = server.command
+        server.command = lambda: ["unshare", "--mount", "sh", "-c", mounts, "sh", *command()]
+        server.start().set_job("kept")
+        shutil.rmtree(server.directory / "data")
+        self.assertEqual(server.wait_exit(), 1)
+        self.assertTrue((state / saved_snapshot(server).relative_to("/var/lib")).exists())
+        server.start().wait_log("level=error.*started with an empty data directory")
+
     def test_the_directory_that_replaced_it_is_not_touched(self):
         server = self.server().start()
         server.set_job("old")
