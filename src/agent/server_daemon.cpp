@@ -146,7 +146,12 @@ class ServerDaemon final : public Daemon {
     leaderless_.emplace(cluster::Leaderless::Services{
         loop, system_clock(), raft, core_.peers(), name,
         [this](std::string why) { alerts_->on_lasting_outage(std::move(why)); },
-        [this](const std::string& server) { return health_->monitor().rpc_error(server); }});
+        [this](const std::string& server) { return health_->monitor().rpc_error(server); },
+        [this]() -> std::optional<cluster::Leaderless::Follower> {
+          const auto other = recovery_->guard.recent_follower();
+          if (!other) return std::nullopt;
+          return cluster::Leaderless::Follower{other->node_name, other->leader_address};
+        }});
     drills_.emplace(core_, *replica_, submit);
     alerts_.emplace(ServerAlerts::Services{core_, *replica_, *parts_, submit,
         [this] { return assess(); }, [this] { return health_->monitor().announced_keys(); },

@@ -51,6 +51,19 @@ Finding explain_missing_voters(const Leaderless::Services& services, const Voter
                           "down or it is cut off from a working cluster");
 }
 
+Finding explain_distant_leader(const std::string& own_name, const raft::Status& status,
+                               const Leaderless::Follower& follower) {
+  std::string leader = follower.leader_address;
+  for (const raft::Server& server : status.configuration) {
+    if (server.address == follower.leader_address) leader = server.node_name;
+  }
+  return make_finding("voters_unreachable", own_name,
+                      "no leader: this server is cut off from the leader " + leader + ", which " +
+                          follower.name + " still follows, so the cluster has its quorum",
+                      "Repair the connection to " + leader +
+                          ", and ask that server with `dkron status`. Do not recover the cluster");
+}
+
 }  // namespace
 
 Finding Leaderless::finding() const {
@@ -99,6 +112,11 @@ Finding Leaderless::finding() const {
   }
   const Voters voters = count_voters(status, services_.peers, name);
   if (!voters.have_majority()) return explain_missing_voters(services_, voters);
+  // For a moment after a leader has failed, the others still follow it.
+  const bool is_lasting = since_ && services_.clock.steady() - *since_ > kElectionLimit;
+  if (const auto follower =
+          is_lasting && services_.find_follower ? services_.find_follower() : std::nullopt)
+    return explain_distant_leader(name, status, *follower);
   return make_finding("election", "",
                       "no leader: quorum is available (" + describe(voters) +
                           ") and an election is in progress, unless servers have just failed");

@@ -28,6 +28,10 @@ class Leaderless {
   // An election takes less; behind it nobody waits for one any more.
   static constexpr Duration kElectionLimit = seconds(5);
 
+  struct Follower {
+    std::string name;
+    std::string leader_address;
+  };
   struct Services {
     TaskLoop& loop;
     const Clock& clock;
@@ -40,6 +44,8 @@ class Leaderless {
     std::function<std::string(const std::string&)> rpc_error = [](const std::string&) {
       return std::string();
     };
+    // Another server that has a leader; may be null.
+    std::function<std::optional<Follower>()> find_follower{};
   };
   explicit Leaderless(Services services);
 

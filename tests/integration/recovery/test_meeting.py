@@ -46,6 +46,15 @@ class Meetings(ClusterTest):
         self.assertEqual(merged.returncode, 0, merged.stderr)
         lone.get("/v1/jobs/acknowledged")
 
+    def test_a_server_that_is_cut_off_only_from_the_leader_says_so(self):
+        cluster = self.cluster(servers=3).start()
+        cluster.wait_voters({server.name for server in cluster.servers})
+        leader, (lone, follower) = cluster.wait_leader(), cluster.followers()
+        for sender, receiver in ((leader, lone), (lone, leader)):
+            sender.namespace.inside("ip", "route", "add", "blackhole", receiver.ip)
+        expected = f"cut off from the leader {leader.name}, which {follower.name} still follows"
+        eventually(lambda: expected in lone.call("GET", "/health/ready").text, "it names the leader", 60)
+
     def test_one_history_goes_on(self):
         print(f"SEED={SEED}, {ROUNDS} rounds")
         chance = random.Random(SEED)

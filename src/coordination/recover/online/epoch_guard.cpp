@@ -26,6 +26,7 @@ EpochGuard::EpochGuard(Services services)
               },
               [this](const std::string& address, const Result<rpc::Standing>& response) {
                 report_unverified(address, response);
+                if (response) note_if_following(*response);
                 if (response) record_if_fenced(*response);
                 forget_if_replaced(address, response);
               }}) {}
@@ -157,6 +158,21 @@ std::vector<std::string> EpochGuard::addresses_to_probe() const {
     addresses.push_back(server.address);
   for (const store::FencedServer& server : fenced_servers()) addresses.push_back(server.address());
   return addresses;
+}
+
+// The leader itself is not of interest here: a server that reaches it soon follows it.
+void EpochGuard::note_if_following(const rpc::Standing& other) {
+  const raft::Identity own = services_.raft.identity();
+  if (!other.has_leader || other.leader_address == other.address || other.fenced_by != 0 ||
+      other.cluster_id != own.cluster_id || other.recovery_epoch != own.recovery_epoch)
+    return;
+  follower_ = other;
+  follower_seen_at_ = services_.clock.steady();
+}
+
+std::optional<rpc::Standing> EpochGuard::recent_follower() const {
+  const Duration age = services_.clock.steady() - follower_seen_at_;
+  return age <= EpochWatch::kInterval + EpochWatch::kTimeout ? follower_ : std::nullopt;
 }
 
 bool EpochGuard::resets(const rpc::Standing& other) const {

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -69,6 +70,8 @@ class EpochGuard {
   std::vector<store::FencedServer> fenced_servers() const;
   // Of the servers that this server's recovery excluded, those that do not follow it.
   std::set<std::string> lost_servers() const;
+  // Another server that has just reported a leader, if there is one.
+  std::optional<rpc::Standing> recent_follower() const;
   // One sentence for each recovery that the state has been through, oldest first.
   std::vector<std::string> history() const;
   // Zero if the cluster was never recovered.
@@ -80,6 +83,7 @@ class EpochGuard {
   bool resets(const rpc::Standing& other) const;
   std::vector<store::FencedServer> recorded_servers() const;
   void report_unverified(const std::string& address, const Result<rpc::Standing>& response);
+  void note_if_following(const rpc::Standing& other);
   void record_if_fenced(const rpc::Standing& other);
   void forget_if_replaced(const std::string& address, const Result<rpc::Standing>& response);
   void submit(const store::FencedServer& server, bool forget);
@@ -90,6 +94,8 @@ class EpochGuard {
   std::vector<raft::Server> excluded_;         // By the recovery of this server.
   std::map<std::string, std::string> claims_;  // Members whose tags are being verified, by address.
   bool has_other_voters_ = false;
+  std::optional<rpc::Standing> follower_;
+  Duration follower_seen_at_{0};
   std::set<std::string> submitting_;  // Addresses of fenced servers whose record is being changed.
   // Fenced servers that the cluster refused to record, as it does below cluster version 3. They are
   // reported until kUnrecordedMemory after they were last seen. By address.
