@@ -127,6 +127,8 @@ struct Hooks {
   // A time of a backfill gets no run, because its needs were not met.
   Result<void> (*backfill_time_skipped)(Txn& txn, const store::Backfill& backfill,
                                         Instant time) = nullptr;
+  // A recovery or a restore is about to cancel the backfill.
+  Result<void> (*backfill_abandoned)(Txn& txn, const store::Backfill& backfill) = nullptr;
   // Ends queued runs of the job, and counts them in `answer`.
   Result<void> (*queue_canceled)(Txn& txn, std::uint64_t uid, Instant now,
                                  store::CancelRunsAnswer* answer) = nullptr;

@@ -129,7 +129,8 @@ class Txn {
     store::Root root;
     std::optional<std::uint32_t> step;  // Nullopt: any step may have changed.
     Instant now;
-    store::Root ended;  // The run of that step, if one has ended.
+    store::Root ended;                       // The run of that step, if one has ended.
+    std::vector<std::uint32_t> corrected{};  // The steps that a late result has made successes.
   };
   using ChangedPipelines = std::map<std::pair<std::uint64_t, std::int64_t>, ChangedPipeline>;
   ChangedPipelines& changed_pipelines() { return changed_pipelines_; }

@@ -10,6 +10,8 @@
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/invariants.h"
+#include "core/state/owed/owed_rows.h"
+#include "core/state/pipelines/pipeline.h"
 #include "core/state/reports/undecided.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -49,6 +51,7 @@ class CutLink {
     }
     check_catch_up(true);
     check_results();
+    check_owed_steps();
     dismiss_all();
     return fmt::format("{} runs; fingerprint {:016x}", started_.size(), time_.fingerprint());
   }
@@ -231,6 +234,27 @@ class CutLink {
         if (!must(state::read_message<store::Execution>(west_.store->reader(), key)).success())
           fail_simulation(fmt::format("the success of run {} of j{} is lost", run.group(), uid));
       }
+    }
+  }
+
+  // From the manual: a step that the old site has not run stays owed, and one that it has run is
+  // not owed as work that is known to be undone.
+  void check_owed_steps() const {
+    const store::Reader& east = east_.store->reader();
+    const store::Reader& west = west_.store->reader();
+    for (const auto& parent : must(state::list_messages<store::Execution>(
+             east, store::keys::executions_of(kParentUid)))) {
+      if (!parent.success()) continue;
+      const Instant time = model::get_time(parent.scheduled_at());
+      const auto entry = must(state::find_owed_around(west, kParentUid, time.unix_nanos()));
+      const auto run = must(state::find_pipeline_at(west, kParentUid, time));
+      const bool has_started = started_.contains({kChildUid, parent.group()});
+      if (!has_started && !entry && !(run && state::is_running(*run)))
+        fail_simulation("the child of " + format_rfc3339(time) + " is forgotten");
+      const auto own = must(state::find_pipeline(east, state::root_of(parent)));
+      if (own && state::has_succeeded(*own) && entry &&
+          (way_ != Way::OnlyAgents || !state::is_uncertain(*entry)))
+        fail_simulation("the finished time " + format_rfc3339(time) + " is owed");
     }
   }
 

@@ -312,6 +312,7 @@ Result<void> correct_backfill_run(Txn& txn, const store::JobState& state, const 
 Result<void> abandon_backfills(Txn& txn, const store::Time& now, const std::string& by) {
   DK_ASSIGN(auto running, list_running_backfills(txn.batch()));
   for (store::Backfill& backfill : running) {
+    DK_TRY(call_hooks(&Hooks::backfill_abandoned, txn, backfill));
     mark_canceled(now, by, &backfill);
     put_backfill(txn, backfill);
   }

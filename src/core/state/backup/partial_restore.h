@@ -14,7 +14,8 @@
 namespace dkron::state {
 
 // Of one command, which every server applies in memory.
-inline constexpr std::size_t kRestoredJobsLimit = 200;
+inline constexpr std::size_t kMergedJobsLimit = 1'000;
+inline constexpr std::size_t kRestoredJobsLimit = 200;  // What release 1.2.0 accepts.
 inline constexpr std::uint64_t kRestoredHistoryLimitBytes = std::uint64_t{128} << 20;
 
 // Tokens and policies are not, because a restore must never undo a revocation.

@@ -4,12 +4,48 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/start/waiting_times.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/cron/following.h"
 
 namespace dkron::state {
 namespace {
+
+// A time that the old servers of a recovery have run is listed as that run. If the first times of a
+// range are left out, it keeps its position, and `scheduled_at` has the first one that is left.
+Result<std::optional<store::RunSummary>> without_reported_times(const store::Reader& reader,
+                                                                store::RunSummary times) {
+  if (times.count() == 0 || (times.outcome() != store::RunSummary::UNKNOWN &&
+                             times.outcome() != store::RunSummary::MISSED))
+    return std::optional(std::move(times));
+  Instant first = Instant::from_unix_nanos(times.time());
+  const Instant last = first + Duration(times.length_ns());
+  std::map<std::string, store::ReportedTime, std::less<>> reported;
+  DK_TRY(scan_rows<store::ReportedTime>(reader, reported_time_key(times.uid(), last),
+                                        reported_time_key(times.uid(), first) + '\0',
+                                        [&reported](std::string_view key, const auto& launch) {
+                                          reported.emplace(key, launch);
+                                          return true;
+                                        }));
+  std::erase_if(reported, [&](const auto& row) {
+    return row.second.result().empty() &&
+           !has_run(reader, times.uid(), row.second.group()).value_or(false);
+  });
+  if (reported.empty()) return std::optional(std::move(times));
+  if (reported.size() >= times.count() && !times.count_is_minimum()) return std::nullopt;
+  times.set_count(times.count() -
+                  std::min(static_cast<std::uint32_t>(reported.size()), times.count() - 1));
+  DK_ASSIGN(const auto job, find_job(reader, times.uid()));
+  if (!job) return std::optional(std::move(times));
+  const auto schedule = model::parse_schedule(*job, TimeZone::local());
+  while (schedule && !first.is_zero() && reported.contains(reported_time_key(times.uid(), first)))
+    first = cron::following(*schedule, first);
+  if (!first.is_zero() && first <= last) times.set_scheduled_at(index_time(first));
+  return std::optional(std::move(times));
+}
 
 class RunSearch {
  public:
@@ -63,7 +99,10 @@ class RunSearch {
       return;
     if (!query_.outcomes.empty() && !query_.outcomes.contains(run.outcome())) return;
     if (open_.contains(position) || (query_.filter && !query_.filter(run))) return;
-    found_.emplace(position, run);
+    // If its reports cannot be read, the row stays as it was stored.
+    auto unreported = without_reported_times(reader_, run).value_or(run);
+    if (!unreported) return;
+    found_.emplace(position, std::move(*unreported));
     if (found_.size() > query_.limit + 1) found_.erase(std::prev(found_.end()));
   }
 

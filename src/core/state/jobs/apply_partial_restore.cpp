@@ -102,8 +102,8 @@ Result<RestoredJobPlan> plan_restored_job(const PrepareContext& context, const F
 Result<void> plan_restored_jobs(const PrepareContext& context, const store::Reader& snapshot,
                                 store::RestoreObjectsCommand* command) {
   const std::set<std::string> names(command->jobs().begin(), command->jobs().end());
-  if (names.size() > kRestoredJobsLimit || std::ssize(names) != command->jobs_size())
-    return invalid("jobs must have at most 200 names, and none twice");
+  if (names.size() > kMergedJobsLimit || std::ssize(names) != command->jobs_size())
+    return invalid("jobs must have at most 1000 names, and none twice");
   std::uint64_t total_bytes = 0;
   for (const std::string& name : command->jobs()) {
     DK_ASSIGN(const FoundJob archived, get_uploaded_job(snapshot, name));
@@ -242,6 +242,7 @@ Result<Outcome> apply_restore_objects(Txn& txn, const store::RestoreObjectsComma
   txn.deferred_dependents().reset();
   if (!saved.empty())
     DK_TRY(abandon_backfills(snapshot, saved.front()->save().now(), "a snapshot restore"));
+  DK_TRY(snapshot.run_deferred());
   // The history of a pipeline refers to its other jobs, so all of them need their uids first.
   for (const RestoredJobPlan* plan : saved) {
     DK_TRY_RULE(plan->replaced_uid() == 0 ? complete_added_job(txn, rows, *plan)

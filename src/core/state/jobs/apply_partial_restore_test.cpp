@@ -1,10 +1,12 @@
 #include <gmock/gmock.h>
 
+#include "core/state/cluster/run_reports.h"
 #include "core/state/invariants.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/pipelines/resume_plan.h"
 #include "core/state/pools/pools.h"
 #include "core/state/reports/undecided.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/test_support.h"
 #include "core/state/views.h"
 #include "storage/store/generations.h"
@@ -149,6 +151,20 @@ TEST_F(RestoredObjects, a_deleted_job_returns_with_its_history_and_repeats_no_ti
     EXPECT_EQ(gap.reason(), store::LedgerRow::RESTORED);
     EXPECT_EQ(gap.count(), 98U);
   }
+}
+
+TEST_F(RestoredObjects, no_run_report_covers_the_time_before_a_job_returned) {
+  start(kMaxClusterVersion);
+  save();
+  erase("a");
+  store::RunReports reports;
+  reports.set_is_complete(true);
+  reports.set_covers_from_ns(1);
+  bench_.store.batch().put(kRunReportsKey, reports.SerializeAsString());
+  ASSERT_TRUE(bench_.store.commit());
+  upload();
+  ASSERT_EQ(restore({"a"}), ErrorCode::Ok);
+  EXPECT_EQ(find_reports_start(store_->reader(), job().state.uid()).value(), at(kStart + 100));
 }
 
 TEST_F(RestoredObjects, a_time_that_a_faster_clock_launched_is_not_repeated) {

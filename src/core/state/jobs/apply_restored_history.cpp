@@ -12,6 +12,8 @@
 #include "core/state/jobs/rules.h"
 #include "core/state/needs/rules.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/reports/rules.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/rules.h"
 #include "core/state/subject_builder.h"
 #include "reports.pb.h"
@@ -122,6 +124,16 @@ store::JobState with_archived_results(store::JobState saved, store::JobState arc
   return archived;
 }
 
+// No report says what happened to the job between its copy and now.
+Result<void> note_copied_history(Txn& txn, std::uint64_t uid, Instant now) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kReportedStepsVersion) return {};
+  DK_ASSIGN(auto notes, read_ledger_notes(txn.batch(), uid));
+  model::set_time(notes.mutable_copied_at(), now);
+  txn.put(note_key(kLedgerNotesRows, uid), notes);
+  return {};
+}
+
 }  // namespace
 
 Result<void> adopt_history(Txn& txn, const store::Reader& snapshot, const std::string& name) {
@@ -138,6 +150,7 @@ Result<void> adopt_history(Txn& txn, const store::Reader& snapshot, const std::s
     if (kind->prefix == "l/") state.set_ledger_rows(static_cast<std::uint32_t>(rows.size()));
   }
   const Instant now = model::get_time(job->definition.changed_at());
+  DK_TRY(note_copied_history(txn, state.uid(), now));
   DK_TRY(arm_deadlines(txn, job->definition, job->definition, now, &state));
   txn.put_state(job->definition, &state);
   DK_TRY(adopt_needed_results(txn, state));

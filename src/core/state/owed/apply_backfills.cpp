@@ -1,4 +1,5 @@
-// What a backfill that skips a time, or that starts at a step, means for the list.
+// What a backfill that skips a time, starts at a step or is abandoned means for the list.
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -31,7 +32,40 @@ Result<void> keep_root_success(Txn& txn, const OwedEntry& entry, Pipeline* pipel
   return pipeline->write(txn.batch());
 }
 
+// Times that are equally far apart share an entry.
+void append_time(std::int64_t time, std::vector<OwedEntry>* entries) {
+  const bool fits =
+      !entries->empty() && (entries->back().count() == 1 ||
+                            time - entries->back().last() == entries->back().interval_ns());
+  OwedEntry& entry = fits ? entries->back() : entries->emplace_back();
+  fits ? entry.set_interval_ns(time - entry.last()) : entry.set_first(time);
+  entry.set_last(time);
+  entry.set_count(entry.count() + 1);
+}
+
 }  // namespace
+
+// The old servers, or the cluster after the snapshot, may have run any of its remaining times.
+Result<void> note_abandoned_backfill(Txn& txn, const store::Backfill& backfill) {
+  const store::BackfillRequest& request = backfill.request();
+  if (!has_pending(backfill) || request.missed_only()) return {};
+  DK_ASSIGN(const auto times, read_backfill_times(txn.batch(), backfill.uid()));
+  std::vector<OwedEntry> entries;
+  for (const Instant time : times | std::views::drop(backfill.launched()))
+    append_time(index_time(time), &entries);
+  for (OwedEntry& entry : entries) {
+    entry.set_cause(OwedEntry::MISSED);
+    entry.set_reason(LedgerRow::RESTORED);
+    entry.set_is_lost(true);
+    entry.set_is_separate(true);
+    entry.set_is_root_only(!request.include_dependents());
+    entry.set_from_step(request.from_step());
+  }
+  return OwedList::edit_later(txn, backfill.uid(), [entries](OwedList& list) -> Result<void> {
+    for (const OwedEntry& entry : entries) DK_TRY(list.add_times(entry));
+    return {};
+  });
+}
 
 Result<void> note_skipped_backfill_time(Txn& txn, const store::Backfill& backfill, Instant time) {
   // A catch-up has only times that the ledger has recorded already.

@@ -1,6 +1,5 @@
 // What runs, pipeline runs, ledger rows, edits and recoveries mean for the list.
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "core/state/backfill/backfill_plan.h"
@@ -173,6 +172,12 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
     return run.has_scheduled_at() ? close_time_of_pipeline(list, run, listed, std::move(repeat))
                                   : close_manual_pipeline(list, run);
   }
+  // The old servers may have got the result of a lost run, and have started the steps below it.
+  if (entry->is_lost() && entry->run() != 0) {
+    DK_ASSIGN(const bool is_stale,
+              has_lost_history_since(list.reader(), Instant::from_unix_nanos(entry->run())));
+    entry->set_is_stale(is_stale);
+  }
   const bool will_run_root =
       entry->step() == run.job() && entry->run() >= listed.root_success().run();
   if (repeat && !will_run_root) *entry->mutable_root_repeat() = std::move(*repeat);
@@ -240,22 +245,6 @@ Result<void> note_reported_run(Txn& txn, const store::JobState& job,
   return OwedList::edit_later(txn, job.uid(), record);
 }
 
-Result<void> note_reported_launch(Txn& txn, const store::JobState& job, Instant time) {
-  // A launch says nothing about the steps.
-  if (!job.has_owed() || !job.dependent_jobs().empty()) return {};
-  DK_ASSIGN(const auto reported, txn.read<store::ReportedTime>(reported_time_key(job.uid(), time)));
-  if (reported.result() != "success") return {};
-  const auto remove = [at = index_time(time)](OwedList& list) -> Result<void> {
-    const auto has_no_record = [](const OwedEntry& entry) {
-      return may_have_run(entry.reason()) && entry.pipeline_run() == 0 && !entry.has_root_success();
-    };
-    DK_TRY(list.take(OwedEntry::TIMES, at, at, has_no_record));
-    DK_TRY(list.take(OwedEntry::LATEST, at, at, has_no_record));
-    return {};
-  };
-  return OwedList::edit_later(txn, job.uid(), remove);
-}
-
 Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string&,
                                  const LedgerRow& row) {
   // A time for which a failure is recorded is owed as that run.
@@ -270,8 +259,17 @@ Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string&
   OwedEntry entry = undone_times(row);
   if (entry.kind() == OwedEntry::UNLISTED) *entry.mutable_schedule() = schedule_of(job->definition);
   const std::int64_t previous = index_time(model::get_time(job->state.last_instant()));
-  return OwedList::edit_later(txn, uid, [entry, previous](OwedList& list) {
-    return record_undone(list, entry, OwedSource::Regular, previous);
+  // What the old servers have reported for the time says more than this row.
+  bool is_reported = false;
+  if (may_have_run(row.reason()) && entry.first() == entry.last()) {
+    DK_ASSIGN(const auto reported,
+              txn.batch().get(reported_time_key(uid, model::get_time(row.last()))));
+    is_reported = reported.has_value();
+  }
+  const OwedSource source = is_reported ? OwedSource::Adoption : OwedSource::Regular;
+  return OwedList::edit_later(txn, uid, [=](OwedList& list) -> Result<void> {
+    DK_TRY(record_undone(list, entry, source, previous));
+    return entry.reason() == LedgerRow::FAILOVER ? clear_unreported(list) : Result<void>();
   });
 }
 
@@ -289,27 +287,6 @@ Result<void> note_finished_pipeline(Txn& txn, const store::JobState& root, store
                               [id = run->root().group(), is_correction](OwedList& list) {
                                 return record_pipeline(list, id, is_correction);
                               });
-}
-
-// Somebody may have finished any entry on the lost servers.
-Result<void> note_recovery(Txn& txn, const store::Recovery&) {
-  std::map<std::uint64_t, std::vector<OwedEntry>> by_job;
-  DK_TRY(scan_prefix<OwedEntry>(
-      txn.batch(), std::string(kOwedRows), [&by_job](std::string_view key, OwedEntry&& entry) {
-        by_job[store::keys::read_u64(key.substr(kOwedRows.size()))].push_back(std::move(entry));
-        return true;
-      }));
-  for (auto& [uid, entries] : by_job) {
-    for (OwedEntry& entry : entries) {
-      entry.set_is_stale(true);
-      entry.clear_progress();
-    }
-    DK_ASSIGN(auto list, OwedList::open(txn, uid));
-    if (!list) continue;
-    for (const OwedEntry& entry : entries) DK_TRY(list->put(entry));
-    DK_TRY(list->save());
-  }
-  return {};
 }
 
 Result<void> follow_disabling(Txn& txn, const store::JobDefinition& before, bool is_disabled,

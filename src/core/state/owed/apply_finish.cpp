@@ -114,6 +114,11 @@ Result<Outcome> apply_finish_owed(Txn& txn, const store::FinishOwedCommand& comm
   DK_TRY(list->save());
   if (gives_up) return Outcome{};
   if (plan.action == Action::Resume) return resume_owed(txn, command, entry, plan);
+  if (plan.action == Action::Launch && !entry.from_step().empty()) {
+    DK_TRY(finish_time_from_step(txn, job.definition, command.group(),
+                                 Instant::from_unix_nanos(command.time()), entry.from_step()));
+    return Outcome{};
+  }
   if (plan.action == Action::Launch) return launch_owed(txn, command, job, entry);
   return continue_owed(txn, command, job.definition, entry);
 }

@@ -116,7 +116,7 @@ OwedEntry updated_entry(const std::string& root, const OwedEntry& earlier, OwedE
   entry.set_first(earlier.first());
   entry.set_count(earlier.count());
   entry.set_count_is_minimum(earlier.count_is_minimum());
-  entry.set_is_stale(earlier.is_stale() && is_correction);
+  entry.set_is_stale(entry.is_stale() || (earlier.is_stale() && is_correction));
   entry.set_is_separate(earlier.is_separate() || entry.is_separate());
   entry.set_is_root_only(earlier.is_root_only() && entry.pipeline_run() == 0);
   // A mark of a step leaves the root's earlier failure as the cause of the pipeline run.

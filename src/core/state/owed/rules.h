@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -62,7 +63,6 @@ Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string&
                                  const store::LedgerRow& row);
 Result<void> note_finished_pipeline(Txn& txn, const store::JobState& root, store::PipelineRun* run,
                                     bool is_correction);
-Result<void> note_recovery(Txn& txn, const store::Recovery& recovery);
 // For an edit that disables or enables the job. The caller stores `state`.
 Result<void> follow_disabling(Txn& txn, const store::JobDefinition& before, bool is_disabled,
                               Instant now, store::JobState* state);
@@ -70,12 +70,24 @@ Result<void> follow_disabling(Txn& txn, const store::JobDefinition& before, bool
 // clears `disabled_from`. The caller stores `state`.
 Result<void> owe_disabled_times(Txn& txn, const store::JobDefinition& before, Instant now,
                                 store::JobState* state);
-// After a recovery: the lost servers have launched this time, or have finished this run.
-Result<void> note_reported_launch(Txn& txn, const store::JobState& job, Instant time);
+// The old servers of a recovery have finished this run.
 Result<void> note_reported_run(Txn& txn, const store::JobState& job,
                                const store::DoneCommand& last);
 
+// apply_recovery.cpp
+Result<void> note_recovery(Txn& txn, const store::Recovery& recovery);
+// The old servers have launched this time.
+Result<void> note_reported_launch(Txn& txn, std::uint64_t uid, Instant time);
+// A reported result may not be the last for its time, so what it leaves undone may have run. Call
+// it after the hooks have noted that result.
+Result<void> doubt_reported_time(Txn& txn, std::uint64_t uid, Instant time);
+// If the reports are complete, the work that they lack has not run, and is plainly owed.
+Result<void> clear_unreported(OwedList& list);
+// The jobs that have entries.
+Result<std::set<std::uint64_t>> list_owing_jobs(const store::Reader& reader);
+
 // apply_backfills.cpp
+Result<void> note_abandoned_backfill(Txn& txn, const store::Backfill& backfill);
 Result<void> note_skipped_backfill_time(Txn& txn, const store::Backfill& backfill, Instant time);
 Result<void> note_unstarted_root(Txn& txn, const store::Backfill& backfill,
                                  const store::BackfillRunCommand& command);

@@ -103,6 +103,7 @@ Subject owed_subject() {
                    .times_recorded = note_recorded_times,
                    .pipeline_finished = note_finished_pipeline,
                    .backfill_time_skipped = note_skipped_backfill_time,
+                   .backfill_abandoned = note_abandoned_backfill,
                    .backfill_started_at_step = note_unstarted_root,
                    .cluster_recovered = note_recovery};
   subject.hooks.step_marked = note_marked_step;

@@ -192,7 +192,7 @@ Result<void> save_and_advance(Txn& txn, Pipeline* pipeline, Instant now,
       {root.uid(), root.group()}, Txn::ChangedPipeline{root, changed, now, ended});
   if (!is_new) {
     if (change->second.step != changed) changed.reset();
-    change->second = {root, changed, now, ended};
+    change->second = {root, changed, now, ended, std::move(change->second.corrected)};
   }
   return pipeline->write(txn.batch());
 }
@@ -200,6 +200,8 @@ Result<void> save_and_advance(Txn& txn, Pipeline* pipeline, Instant now,
 Result<void> advance_pipelines(Txn& txn) {
   for (auto& pending = txn.changed_pipelines(); !pending.empty();) {
     const Txn::ChangedPipeline change = std::move(pending.extract(pending.begin()).mapped());
+    if (!change.corrected.empty())
+      DK_TRY(withdraw_failure_handlers(txn, change.root, change.corrected, change.now));
     DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), change.root));
     if (!pipeline || pipeline->run().is_behind()) continue;
     DK_TRY(StepSweep(txn, &*pipeline, change).run());

@@ -6,12 +6,16 @@
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/late_outcome.h"
+#include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_outcome.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 
 namespace dkron::state {
 namespace {
+
+constexpr ClusterVersion kWithdrawnHandlersVersion = 11;
 
 // The run was recorded as failed because an attempt was lost, and has now turned out to be a
 // success.
@@ -61,10 +65,75 @@ Result<void> take_late_result(Txn& txn, const store::Execution& lost,
   *step.mutable_finished_at() = result.finished_at();
   for (const auto& [name, value] : result.values()) (*step.mutable_values())[name] = value;
   DK_TRY(pipeline->put(*id, std::move(step)));
-  return save_and_advance(txn, &*pipeline, model::get_time(result.now()), id);
+  const Instant now = model::get_time(result.now());
+  if (!is_success || version < kWithdrawnHandlersVersion)
+    return save_and_advance(txn, &*pipeline, now, id);
+  DK_TRY(save_and_advance(txn, &*pipeline, now));
+  const store::Root& root = pipeline->run().root();
+  txn.changed_pipelines().at({root.uid(), root.group()}).corrected.push_back(*id);
+  return {};
+}
+
+Result<bool> is_needless_handler(const Pipeline& pipeline, StepId id) {
+  const PipelineGraph& graph = pipeline.graph();
+  if (graph.is_finally(id) || graph.follows(id, true)) return false;
+  DK_ASSIGN(const auto verdict, pipeline.judge(id));
+  DK_ASSIGN(const std::uint32_t triggers, pipeline.count_triggers(id));
+  return verdict.phase != StepPhase::Triggered && triggers == 0;
+}
+
+// Returns whether the step's only run was waiting for a slot, and has ended.
+Result<bool> cancel_waiting_handler(Txn& txn, const store::PipelineStep& step, Instant now) {
+  txn.open_groups().set_deferring(false);
+  DK_ASSIGN(const auto run,
+            txn.find<store::OpenGroup>(store::keys::group(step.uid(), step.group())));
+  if (step.open_runs() != 1 || !run || !is_unstarted(*run)) return false;
+  store::CancelRunsCommand cancel;
+  cancel.set_uid(step.uid());
+  cancel.set_group(step.group());
+  cancel.set_by("the late success of its parent");
+  model::set_time(cancel.mutable_now(), now);
+  DK_TRY(apply_cancel_runs(txn, cancel));
+  return true;
+}
+
+Result<void> withdraw_handler(Txn& txn, const store::Root& root, StepId id, Instant now) {
+  DK_ASSIGN(auto pipeline, Pipeline::find(txn.batch(), root));
+  DK_ASSERT(pipeline.has_value());
+  DK_ASSIGN(auto step, pipeline->step(id));
+  const StepPhase phase = pipeline->phase(id);
+  if (step.succeeded_runs() + step.failed_runs() > 0 || may_have_run(step)) return {};
+  if (phase == StepPhase::Started) {
+    DK_ASSIGN(const bool has_ended, cancel_waiting_handler(txn, step, now));
+    DK_ASSIGN(pipeline, Pipeline::find(txn.batch(), root));
+    if (!has_ended || !pipeline || is_open(pipeline->phase(id))) return {};
+  } else if (phase == StepPhase::Triggered) {
+    for (bool is_withdrawn = true; is_withdrawn && step.open_runs() > 0;) {
+      DK_ASSIGN(is_withdrawn, withdraw_trigger(txn, root, step.job()));
+      if (is_withdrawn) step.set_open_runs(step.open_runs() - 1);
+    }
+    DK_TRY(pipeline->put(id, step));
+  } else if (phase != StepPhase::Skipped) {
+    return {};
+  }
+  if (!is_open(pipeline->phase(id))) pipeline->reset(id, StepPhase::Waiting);
+  return pipeline->write(txn.batch());
 }
 
 }  // namespace
+
+Result<void> withdraw_failure_handlers(Txn& txn, const store::Root& root,
+                                       const std::vector<StepId>& corrected, Instant now) {
+  DK_ASSIGN(const auto pipeline, Pipeline::find(txn.batch(), root));
+  if (!pipeline) return {};
+  for (const StepId parent : corrected) {
+    for (const StepId id : pipeline->graph().children(parent)) {
+      DK_ASSIGN(const bool is_needless, is_needless_handler(*pipeline, id));
+      if (is_needless) DK_TRY(withdraw_handler(txn, root, id, now));
+    }
+  }
+  return {};
+}
 
 Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
                               const store::DoneCommand& result, const store::Execution& row) {

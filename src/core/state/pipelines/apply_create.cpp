@@ -96,6 +96,41 @@ Result<void> carry_over_step(Txn& txn, const std::optional<store::PipelineRun>& 
   return phase_of(step) > StepPhase::Started ? pipeline->put(id, std::move(step)) : Result<void>();
 }
 
+// Returns false, and stores no run, if the step has left the pipeline.
+Result<bool> begin_at_step(Txn& txn, const std::string& step, Pipeline pipeline) {
+  store::PipelineRun& run = pipeline.run();
+  run.set_is_backfill(true);
+  run.set_from_step(step);
+  const PipelineGraph& graph = pipeline.graph();
+  const auto first = graph.find(step);
+  if (!first) return false;
+  DK_ASSIGN(const auto earlier, take_over_time(txn, run, false));
+  if (earlier && earlier->has_inputs()) *run.mutable_inputs() = earlier->inputs();
+  if (earlier && earlier->has_origins()) *run.mutable_origins() = earlier->origins();
+  for (StepId id = 0; id < graph.size(); ++id) {
+    const bool is_below = std::ranges::any_of(graph[id].parents(), [&pipeline](StepId parent) {
+      return is_untriggered(pipeline.phase(parent));
+    });
+    if (id == first) {
+      pipeline.reset(id, StepPhase::Requested);
+    } else {
+      DK_TRY(is_below ? wait_again(id, &pipeline) : carry_over_step(txn, earlier, id, &pipeline));
+    }
+    pipeline.update_flags(id);
+  }
+  DK_TRY(save_and_advance(txn, &pipeline, Instant::from_unix_nanos(run.root().group())));
+  return true;
+}
+
+Result<Pipeline> new_pipeline_at(Txn& txn, const store::JobDefinition& definition, std::int64_t id,
+                                 Instant time) {
+  store::OpenGroup root;
+  root.set_uid(definition.uid());
+  root.set_group(id);
+  model::set_time(root.mutable_scheduled_at(), time);
+  return new_pipeline(txn, definition, root);
+}
+
 }  // namespace
 
 Result<std::optional<Pipeline>> create_pipeline(Txn& txn, const store::JobDefinition& definition,
@@ -127,38 +162,30 @@ Result<void> begin_backfill_at_step(Txn& txn, const store::Backfill& backfill,
                                     const store::BackfillRunCommand& command) {
   DK_ASSIGN(const auto job, txn.find_job(command.uid()));
   DK_ASSERT(job && !backfill.request().from_step().empty());
-  store::OpenGroup root;
-  root.set_uid(command.uid());
-  root.set_group(command.group());
-  *root.mutable_scheduled_at() = command.scheduled_at();
-  DK_ASSIGN(auto pipeline, new_pipeline(txn, job->definition, root));
-  store::PipelineRun& run = pipeline.run();
-  run.set_is_backfill(true);
-  run.set_backfill_id(backfill.id());
-  run.set_from_step(backfill.request().from_step());
-  const PipelineGraph& graph = pipeline.graph();
-  const Instant now = Instant::from_unix_nanos(command.group());
-  const auto first = graph.find(run.from_step());
-  if (!first) {  // The step has left the pipeline since the backfill began.
-    store::Time time;
-    model::set_time(&time, now);
-    return count_backfilled_time(txn, command.uid(), false, time);
-  }
-  DK_ASSIGN(const auto earlier, take_over_time(txn, run, false));
-  if (earlier && earlier->has_inputs()) *run.mutable_inputs() = earlier->inputs();
-  if (earlier && earlier->has_origins()) *run.mutable_origins() = earlier->origins();
-  for (StepId id = 0; id < graph.size(); ++id) {
-    const bool is_below = std::ranges::any_of(graph[id].parents(), [&pipeline](StepId parent) {
-      return is_untriggered(pipeline.phase(parent));
-    });
-    if (id == first) {
-      pipeline.reset(id, StepPhase::Requested);
-    } else {
-      DK_TRY(is_below ? wait_again(id, &pipeline) : carry_over_step(txn, earlier, id, &pipeline));
-    }
-    pipeline.update_flags(id);
-  }
-  return save_and_advance(txn, &pipeline, now);
+  DK_ASSIGN(auto pipeline, new_pipeline_at(txn, job->definition, command.group(),
+                                           model::get_time(command.scheduled_at())));
+  pipeline.run().set_backfill_id(backfill.id());
+  DK_ASSIGN(const bool has_begun,
+            begin_at_step(txn, backfill.request().from_step(), std::move(pipeline)));
+  if (has_begun) return {};
+  store::Time now;
+  model::set_time(&now, Instant::from_unix_nanos(command.group()));
+  return count_backfilled_time(txn, command.uid(), false, now);
+}
+
+Result<void> finish_time_from_step(Txn& txn, const store::JobDefinition& definition,
+                                   std::int64_t id, Instant time, const std::string& step) {
+  DK_ASSIGN(auto pipeline, new_pipeline_at(txn, definition, id, time));
+  pipeline.run().set_finishes_owed(true);
+  return begin_at_step(txn, step, std::move(pipeline)).map([](bool) {});
+}
+
+Result<Pipeline> create_reported_pipeline(Txn& txn, const store::JobDefinition& definition,
+                                          const store::OpenGroup& root) {
+  DK_ASSIGN(auto pipeline, new_pipeline(txn, definition, root));
+  pipeline.run().set_is_backfill(root.kind() == store::OpenGroup::BACKFILL);
+  DK_TRY(take_over_time(txn, pipeline.run(), false));
+  return pipeline;
 }
 
 Result<void> put_succeeded_root(store::PipelineStep root, Pipeline* pipeline) {
@@ -174,11 +201,7 @@ Result<void> put_succeeded_root(store::PipelineStep root, Pipeline* pipeline) {
 
 Result<void> begin_pipeline_after_root(Txn& txn, const store::JobDefinition& definition,
                                        std::int64_t id, Instant time, store::PipelineStep root) {
-  store::OpenGroup first;
-  first.set_uid(definition.uid());
-  first.set_group(id);
-  model::set_time(first.mutable_scheduled_at(), time);
-  DK_ASSIGN(auto pipeline, new_pipeline(txn, definition, first));
+  DK_ASSIGN(auto pipeline, new_pipeline_at(txn, definition, id, time));
   pipeline.run().set_is_backfill(true);
   pipeline.run().set_finishes_owed(true);
   DK_TRY(take_over_time(txn, pipeline.run(), false));

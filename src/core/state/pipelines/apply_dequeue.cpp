@@ -1,6 +1,7 @@
 // Canceling the runs of a job that have not been launched: the one in its queue, those whose turn
 // has come, and the steps that have been triggered.
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,13 @@ namespace {
 
 // Each can finish a pipeline run. Part of the replicated semantics.
 constexpr std::size_t kTriggersCanceledAtOnce = 128;
+
+void remove_child(Txn& txn, const std::string& name, store::FollowUp* row) {
+  auto& names = *row->mutable_children();
+  names.erase(std::ranges::find(names, name));
+  const std::string key = store::keys::follow_up(row->uid(), row->group());
+  names.empty() ? txn.batch().erase(key) : txn.put(key, *row);
+}
 
 // Removes the job from its follow-ups, and returns those.
 Result<std::vector<store::FollowUp>> take_follow_ups(Txn& txn, const FoundJob& job) {
@@ -27,12 +35,7 @@ Result<std::vector<store::FollowUp>> take_follow_ups(Txn& txn, const FoundJob& j
   DK_TRY(scan_rows<store::FollowUp>(
       txn.batch(), store::keys::follow_up(is_child ? 0 : job.state.uid(), INT64_MIN),
       store::keys::follow_up(is_child ? UINT64_MAX : job.state.uid(), INT64_MAX), add));
-  for (store::FollowUp& row : taken) {
-    auto& names = *row.mutable_children();
-    names.erase(std::ranges::find(names, name));
-    const std::string key = store::keys::follow_up(row.uid(), row.group());
-    names.empty() ? txn.batch().erase(key) : txn.put(key, row);
-  }
+  for (store::FollowUp& row : taken) remove_child(txn, name, &row);
   return taken;
 }
 
@@ -59,6 +62,39 @@ Result<void> end_dequeued_step(Txn& txn, const store::Root& root, const std::str
 }
 
 }  // namespace
+
+Result<bool> withdraw_trigger(Txn& txn, const store::Root& root, const std::string& name) {
+  DK_ASSIGN(auto job, txn.find_job(name));
+  if (!job) return false;
+  auto& [definition, state] = *job;
+  const auto is_its_root = [&root](const store::Root& other) {
+    return other.uid() == root.uid() && other.group() == root.group();
+  };
+  if (state.is_queued() && is_its_root(state.queued_root())) {
+    stop_waiting(&state);
+    txn.put_state(definition, &state);
+    return true;
+  }
+  std::optional<store::FollowUp> found;
+  const auto look = [&](std::string_view, store::FollowUp&& row) {
+    if (is_its_root(row.job_name() == name ? row.queued_root() : row.root()) &&
+        std::ranges::count(row.children(), name) > 0)
+      found = std::move(row);
+    return !found;
+  };
+  // A trigger is stored under its root, and a turn under its job.
+  for (const std::uint64_t uid : {root.uid(), state.uid()}) {
+    if (!found)
+      DK_TRY(scan_rows<store::FollowUp>(txn.batch(), store::keys::follow_up(uid, INT64_MIN),
+                                        store::keys::follow_up(uid, INT64_MAX), look));
+  }
+  if (!found) return false;
+  remove_child(txn, name, &*found);
+  if (found->job_name() != name) return true;
+  DK_TRY(give_turns(txn, definition, &state));
+  txn.put_state(definition, &state);
+  return true;
+}
 
 Result<void> cancel_queued_runs(Txn& txn, std::uint64_t uid, Instant now,
                                 store::CancelRunsAnswer* answer) {

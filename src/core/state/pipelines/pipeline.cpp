@@ -55,7 +55,9 @@ bool has_succeeded(const store::PipelineRun& run) {
 }
 
 bool may_have_run(const store::PipelineStep& step) {
-  return is_unsuccessful(step) && (step.is_lost() || may_have_run(step.reason()));
+  // Complete reports can show that the old servers have not started it either.
+  const bool is_cleared = step.reason() == store::LedgerRow::FAILOVER && step.never_started();
+  return is_unsuccessful(step) && (step.is_lost() || (may_have_run(step.reason()) && !is_cleared));
 }
 
 Pipeline::Pipeline(const store::Reader& reader, store::PipelineRun run, PipelineGraphPtr graph)

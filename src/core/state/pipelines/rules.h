@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "backfill.pb.h"
 #include "core/state/pipelines/resume_plan.h"
@@ -24,6 +25,13 @@ Result<std::optional<Pipeline>> create_pipeline(Txn& txn, const store::JobDefini
                                                 store::JobState* state);
 Result<void> begin_backfill_at_step(Txn& txn, const store::Backfill& backfill,
                                     const store::BackfillRunCommand& command);
+// The same for one time that is left of such a backfill. It does nothing if the step has left the
+// pipeline.
+Result<void> finish_time_from_step(Txn& txn, const store::JobDefinition& definition,
+                                   std::int64_t id, Instant time, const std::string& step);
+// A pipeline run that only the old servers of a recovery had. None of its steps is known yet.
+Result<Pipeline> create_reported_pipeline(Txn& txn, const store::JobDefinition& definition,
+                                          const store::OpenGroup& root);
 // Both are for a time whose root has succeeded outside of a pipeline run, or is marked as done.
 // `root` has its values, and its run or its mark.
 Result<void> put_succeeded_root(store::PipelineStep root, Pipeline* pipeline);
@@ -52,6 +60,26 @@ Result<void> end_deleted_steps(Txn& txn, const store::JobState& state);
 // The real result of a lost attempt has arrived after its run ended. No children follow.
 Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
                               const store::DoneCommand& result, const store::Execution& row);
+// Withdraws the steps that were to follow the failure of these, and have not started.
+Result<void> withdraw_failure_handlers(Txn& txn, const store::Root& root,
+                                       const std::vector<StepId>& corrected, Instant now);
+
+// apply_reports.cpp
+// A run that the old servers of a recovery have finished. Its executions are stored.
+struct ReportedStep {
+  store::Root root;
+  std::uint64_t uid = 0;
+  std::int64_t group = 0;
+  // Those of a success. Nullopt if they were lost.
+  std::optional<google::protobuf::Map<std::string, std::string>> values{};
+  Instant now{};
+};
+// Updates or creates its pipeline run, and starts nothing. The steps that could have followed are
+// recorded as "may have run".
+Result<void> record_reported_step(Txn& txn, const ReportedStep& reported);
+// For complete reports. Records that the unreported steps have not started, and returns true,
+// unless any step would stay in doubt.
+Result<bool> clear_unreported_steps(Txn& txn, Pipeline* pipeline);
 
 // apply_advance.cpp
 // Stores the run, and has it advanced below `changed`, or else as a whole. `ended` is the run of
@@ -125,6 +153,8 @@ Result<void> cancel_open_step(Txn& txn, const store::PipelineRun& run,
 // apply_dequeue.cpp
 Result<void> cancel_queued_runs(Txn& txn, std::uint64_t uid, Instant now,
                                 store::CancelRunsAnswer* answer);
+// Takes back one trigger of the step that has not led to a run yet. The caller updates the step.
+Result<bool> withdraw_trigger(Txn& txn, const store::Root& root, const std::string& name);
 
 // invariants.cpp
 Result<void> check_pipelines(InvariantCheck& check);

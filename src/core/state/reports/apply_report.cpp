@@ -1,15 +1,20 @@
 // Recording the launches of a run report, and who has reported.
 #include <algorithm>
 #include <map>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "core/state/cluster/run_reports.h"
+#include "core/state/index/due_index.h"
 #include "core/state/machine.h"
 #include "core/state/owed/rules.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/reports/report_filter.h"
 #include "core/state/reports/rules.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/scheduled_time.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 
@@ -41,9 +46,9 @@ Result<void> record_reported_time(Txn& txn, const store::ReportedLaunch& launch,
   DK_ASSIGN(const auto known, txn.batch().get(key));
   if (!known) notes->set_reported_times(notes->reported_times() + 1);
   txn.put(key, launch.run());
+  DK_TRY(note_reported_launch(txn, launch.uid(), time));
   if (launch.run().is_uncertain())
     return note_uncertain_times(txn, launch.uid(), launch.scheduled_at());
-  DK_TRY(note_reported_launch(txn, *state, time));
   // The ledger may have this run as lost.
   return call_hooks(&Hooks::start_reported, txn,
                     StartReport{launch.uid(), launch.run().group(), time, true});
@@ -89,6 +94,36 @@ void add_reporting_server(const store::ReportRunsCommand& report, const store::R
     reports->set_is_complete(true);
 }
 
+Result<void> doubt_reported_times(Txn& txn, const store::ReportRunsCommand& report) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kReportedStepsVersion) return {};
+  // The pipeline runs that finish must get their entries first.
+  DK_TRY(advance_pipelines(txn));
+  std::set<std::pair<std::uint64_t, Instant>> times;
+  for (const store::ReportedRun& run : report.runs()) {
+    if (run.attempts().empty()) continue;
+    DK_ASSIGN(const auto pipeline, find_pipeline(txn.batch(), run.root()));
+    times.emplace(run.has_root() ? run.root().uid() : run.uid(),
+                  pipeline ? model::get_time(pipeline->scheduled_at())
+                           : scheduled_time_of(run.attempts(0).row()));
+  }
+  for (const auto& [uid, time] : times) {
+    if (!time.is_zero()) DK_TRY(doubt_reported_time(txn, uid, time));
+  }
+  return {};
+}
+
+void note_report_gaps(const store::ReportRunsCommand& report, store::RunReports* reports) {
+  if (reports->covers_from_ns() == 0) return;
+  std::set<std::uint64_t> jobs(reports->repaired_jobs().begin(), reports->repaired_jobs().end());
+  jobs.insert(report.repaired_jobs().begin(), report.repaired_jobs().end());
+  if (report.has_gaps() || jobs.size() > kRepairedJobsLimit) {
+    reports->clear_covers_from_ns();
+    jobs.clear();
+  }
+  reports->mutable_repaired_jobs()->Assign(jobs.begin(), jobs.end());
+}
+
 Result<Outcome> record_reporter(Txn& txn, const store::ReportRunsCommand& report) {
   store::ReportRunsAnswer answer;
   if (!report.is_fenced_server() && report.is_last())
@@ -99,9 +134,47 @@ Result<Outcome> record_reporter(Txn& txn, const store::ReportRunsCommand& report
   DK_ASSIGN(auto reports, txn.read<store::RunReports>(kRunReportsKey));
   if (report.recovery_epoch() == recovery.old_epoch()) answer.set_since_ns(reports.since_ns());
   if (!report.is_last()) return accept(answer);
+  const bool was_complete = reports.is_complete();
   add_reporting_server(report, recovery, &reports);
+  if (!was_complete) note_report_gaps(report, &reports);
   txn.put(kRunReportsKey, reports);
+  if (was_complete || !reports.is_complete()) return accept(answer);
+  DK_ASSIGN(const auto owing, list_owing_jobs(txn.batch()));
+  for (const std::uint64_t uid : owing) DK_TRY(OwedList::edit_later(txn, uid, clear_unreported));
   return accept(answer);
+}
+
+// The newest scheduled time up to `until` that has an outcome, or an earlier one. Among very many
+// jobs, those that are not due for long are not read.
+Result<Instant> find_decided_time(const store::Reader& reader, ClusterVersion version,
+                                  Instant until) {
+  const std::size_t least_skipped = version >= kReportedStepsVersion ? 16'384 : SIZE_MAX;
+  Instant newest = Instant::from_unix(0);
+  const auto add = [&](std::string_view, const store::JobState& job) {
+    const Instant decided = model::get_time(job.last_instant());
+    if (decided <= until) newest = std::max(newest, decided);
+    return true;
+  };
+  DK_ASSIGN(const auto jobs, split_by_due_time(reader, until + hours(24), least_skipped));
+  if (jobs.later == 0) DK_TRY(scan_prefix<store::JobState>(reader, "s/", add));
+  for (const std::uint64_t uid : jobs.soon) {
+    DK_ASSIGN(const auto job, read_message<store::JobState>(reader, store::keys::state(uid)));
+    add({}, job);
+  }
+  return newest;
+}
+
+// The old servers of this recovery know nothing of what earlier ones have launched up to this time.
+Result<Instant> find_end_of_earlier_losses(const store::Reader& reader) {
+  DK_ASSIGN(const auto recoveries, read_recoveries(reader));
+  DK_ASSIGN(const auto scheduler, read_scheduler(reader));
+  const auto& list = recoveries.list();
+  Instant end = std::max(model::get_time(scheduler.takeover_at()), Instant::from_unix_nanos(1));
+  if (list.size() < 2) return end;
+  const Instant previous = model::get_time(list[list.size() - 2].at());
+  const bool is_still_paused =
+      scheduler.has_pause() && model::get_time(scheduler.pause().since()) <= previous;
+  return std::max(end, is_still_paused ? model::get_time(list.rbegin()->at()) : previous);
 }
 
 }  // namespace
@@ -122,25 +195,24 @@ Result<Outcome> apply_report_runs(Txn& txn, const store::ReportRunsCommand& comm
     DK_TRY(record_launches(txn, uid, launches, command.now()));
   for (const store::ReportedRun& run : command.runs())
     DK_TRY(record_reported_run(txn, command, run));
+  DK_TRY(doubt_reported_times(txn, command));
   return record_reporter(txn, command);
 }
 
 Result<void> expect_run_reports(Txn& txn, const store::Recovery& recovery) {
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version < kRunReportsVersion) return {};
-  const Instant recovered_at = model::get_time(recovery.at());
-  Instant since = Instant::from_unix(0);
-  DK_TRY(scan_prefix<store::JobState>(txn.batch(), "s/", [&](auto, const store::JobState& job) {
-    const Instant decided = model::get_time(job.last_instant());
-    if (decided <= recovered_at) since = std::max(since, decided);
-    return true;
-  }));
+  DK_ASSIGN(Instant since, find_decided_time(txn.batch(), version, model::get_time(recovery.at())));
   DK_TRY(scan_prefix<store::OpenGroup>(txn.batch(), "g/", [&](auto, const store::OpenGroup& run) {
     since = std::min(since, Instant::from_unix_nanos(run.group()));
     return true;
   }));
   store::RunReports reports;
   reports.set_since_ns(std::max(since - kClockBack, Instant::from_unix(0)).unix_nanos());
+  if (version >= kReportedStepsVersion) {
+    DK_ASSIGN(const Instant from, find_end_of_earlier_losses(txn.batch()));
+    reports.set_covers_from_ns(from.unix_nanos());
+  }
   txn.put(kRunReportsKey, reports);
   txn.batch().erase_range(kReportedNodeRows, store::keys::end_of(kReportedNodeRows));
   return {};

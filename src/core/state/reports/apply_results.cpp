@@ -1,12 +1,15 @@
 // Recording the attempts of a reported run. A result for an attempt that is open or lost takes the
-// path of any other result. The others only become executions.
+// path of any other result. The others become executions, and outcomes of their steps.
 #include <algorithm>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "core/state/deadlines/rules.h"
 #include "core/state/history/rules.h"
 #include "core/state/needs/rules.h"
 #include "core/state/owed/rules.h"
+#include "core/state/pipelines/rules.h"
 #include "core/state/reports/report_filter.h"
 #include "core/state/reports/rules.h"
 #include "core/state/runs/open_run.h"
@@ -77,9 +80,10 @@ Result<void> bar_children(Txn& txn, const store::OpenGroup& run, const store::Ti
   return {};
 }
 
-// A node delivers the results of its open attempts itself.
-Result<void> deliver_reported(Txn& txn, const store::ReportRunsCommand& report,
+// Returns whether a lost attempt got its result. A node delivers those of open attempts itself.
+Result<bool> deliver_reported(Txn& txn, const store::ReportRunsCommand& report,
                               const store::ReportedRun& run) {
+  bool is_corrected = false;
   for (const AttemptReport& attempt : run.attempts()) {
     DK_ASSIGN(const auto job, txn.find<store::JobState>(store::keys::state(run.uid())));
     if (!job || !attempt.row().has_finished_at() || attempt.row().lost()) continue;
@@ -87,14 +91,40 @@ Result<void> deliver_reported(Txn& txn, const store::ReportRunsCommand& report,
     if (record == AttemptRecord::Lost ||
         (record == AttemptRecord::Missing && report.is_fenced_server()))
       DK_TRY(apply_done(txn, reported_result(run, attempt, report.now())));
+    is_corrected |= record == AttemptRecord::Lost;
   }
-  return {};
+  return is_corrected;
 }
 
-Result<void> import_reported(Txn& txn, const store::ReportedRun& run, const store::Time& now) {
+// The root of its pipeline run, if any. A journal cannot show whether the job had children.
+Result<std::optional<store::Root>> find_reported_root(Txn& txn, const store::ReportedRun& run,
+                                                      bool is_fenced_server) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kReportedStepsVersion || !run.has_root()) return std::nullopt;
+  DK_ASSIGN(const auto root, txn.find<store::JobState>(store::keys::state(run.root().uid())));
+  if (!root || (!is_fenced_server && root->dependent_jobs().empty())) return std::nullopt;
+  return std::optional(run.root());
+}
+
+// Returns whether an execution from a journal has got its step.
+Result<bool> complete_reported(Txn& txn, const store::ReportedRun& run) {
+  bool is_completed = false;
+  for (const AttemptReport& attempt : run.attempts()) {
+    DK_ASSIGN(auto row, find_without_step(txn.batch(), run.uid(), attempt.row()));
+    if (!row) continue;
+    *row->mutable_step() = attempt.row().step();
+    txn.put(store::keys::execution(run.uid(), run.group(), row->node(), row->attempt()), *row);
+    is_completed = true;
+  }
+  return is_completed;
+}
+
+// Returns whether an attempt was new.
+Result<bool> import_reported(Txn& txn, const store::ReportedRun& run,
+                             const std::optional<store::Root>& root, const store::Time& now) {
   DK_ASSIGN(auto job, txn.find_job(run.uid()));
   DK_ASSIGN(const auto open, txn.batch().get(store::keys::group(run.uid(), run.group())));
-  if (!job || open || run.is_unfinished()) return {};
+  if (!job || open || (run.is_unfinished() && !(root && run.has_ended()))) return false;
   store::JobState& state = job->state;
   DK_ASSIGN(const bool was_known, has_run(txn.batch(), run.uid(), run.group()));
   std::optional<store::DoneCommand> last;
@@ -104,16 +134,18 @@ Result<void> import_reported(Txn& txn, const store::ReportedRun& run, const stor
     last = reported_result(run, attempt, now);
     store::Execution row = attempt.row();
     row.set_job_name(state.name());
-    row.clear_root_uid();  // Its pipeline run is not reported.
+    row.set_root_uid(root ? root->uid() : 0);
     DK_TRY(store_result(txn, *last, row, &state));
   }
-  if (!last) return {};
+  if (!last) return false;
   DK_ASSIGN(const auto attempts, read_attempts(txn.batch(), run.uid(), run.group()));
   const bool is_backfill = attempts.front().is_backfill();
   if (was_known) {
     DK_TRY(correct_indexed_run(txn, state, *last, attempts.back()));
   } else {
-    index_run(txn, summarize_attempts(run.uid(), state.name(), attempts));
+    store::RunSummary summary = summarize_attempts(run.uid(), state.name(), attempts);
+    if (root) *summary.mutable_pipeline() = *root;
+    index_run(txn, std::move(summary));
   }
   if (!is_backfill && run.group() >= state.status_group()) {
     set_job_status(job->definition, finished_run_of(attempts), &state);
@@ -125,7 +157,7 @@ Result<void> import_reported(Txn& txn, const store::ReportedRun& run, const stor
   DK_TRY(note_reported_run(txn, state, *last));
   DK_TRY(trim_executions(txn, *last, job->definition, &state, is_backfill));
   txn.put_state(job->definition, &state);
-  return {};
+  return true;
 }
 
 }  // namespace
@@ -145,8 +177,16 @@ Result<void> record_reported_run(Txn& txn, const store::ReportRunsCommand& repor
     if (!report.is_fenced_server()) return {};
     DK_TRY(bar_children(txn, *open, report.now()));
   }
-  DK_TRY(deliver_reported(txn, report, run));
-  return import_reported(txn, run, report.now());
+  DK_ASSIGN(const auto root, find_reported_root(txn, run, report.is_fenced_server()));
+  DK_ASSIGN(const bool is_corrected, deliver_reported(txn, report, run));
+  DK_ASSIGN(const bool is_imported, import_reported(txn, run, root, report.now()));
+  // The end of a run that was open here has advanced its pipeline run as usual.
+  if (!root || open) return {};
+  DK_ASSIGN(const bool is_completed, complete_reported(txn, run));
+  if (!is_corrected && !is_imported && !is_completed) return {};
+  ReportedStep step{*root, run.uid(), run.group(), run.values(), model::get_time(report.now())};
+  if (run.lacks_values()) step.values.reset();
+  return record_reported_step(txn, step);
 }
 
 }  // namespace dkron::state

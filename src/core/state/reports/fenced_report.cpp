@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state/history/run_index.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/reports/report_filter.h"
 #include "core/state/runs/open_run.h"
@@ -39,6 +40,18 @@ store::ReportedLaunch launch_of_run(std::uint64_t uid, const std::string& job, s
   return launch;
 }
 
+bool is_repair(store::OpenGroup::Kind kind, bool has_scheduled_time) {
+  return kind == store::OpenGroup::BACKFILL ||
+         (kind == store::OpenGroup::MANUAL && has_scheduled_time);
+}
+
+// A journal may report one of them as if it were the result of the run.
+bool has_several_attempts(const store::OpenGroup& run) {
+  return run.targets_size() > 1 || std::ranges::any_of(run.targets(), [](const auto& target) {
+           return target.attempt() > 1 || target.phase() == store::Target::RETRY_PENDING;
+         });
+}
+
 void add_open_attempts(const store::OpenGroup& open, store::ReportedRun* run) {
   for (int index = 0; index < open.targets_size(); ++index) {
     const store::Target& target = open.targets(index);
@@ -59,6 +72,8 @@ void add_open_attempts(const store::OpenGroup& open, store::ReportedRun* run) {
 Result<void> add_step_facts(const store::Reader& reader, const store::Execution& row,
                             store::ReportedRun* run) {
   const store::Root root = root_of(row);
+  *run->mutable_root() = root;
+  run->set_has_ended(true);
   DK_TRY(scan_rows<store::FollowUp>(
       reader, store::keys::follow_up(root.uid(), 0), store::keys::follow_up(root.uid(), INT64_MAX),
       [run](std::string_view, const store::FollowUp& pending) {
@@ -100,7 +115,28 @@ Result<store::ReportRunsCommand> FencedReport::next_page() {
     }
   }
   page.set_is_last(phase_ == Phase::Finished);
+  if (page.is_last()) DK_TRY(add_gaps(&page));
   return page;
+}
+
+// The launch of a time that already has an outcome may be taken for the known one, and a mark is
+// not reported at all.
+Result<void> FencedReport::add_gaps(store::ReportRunsCommand* page) {
+  DK_TRY(scan_prefix<store::OwedClosures>(
+      reader_, std::string(kOwedClosureRows), [this](std::string_view key, const auto& closures) {
+        if (std::ranges::any_of(closures.list(), [this](const auto& closure) {
+              return closure.is_mark() && index_time(model::get_time(closure.at())) >= since_ns_;
+            }))
+          repaired_.insert(store::keys::read_u64(key.substr(kOwedClosureRows.size())));
+        return true;
+      }));
+  DK_ASSIGN(const auto index, read_message<store::RunIndexState>(reader_, kRunIndexKey));
+  page->set_has_gaps(repaired_.size() > kRepairedJobsLimit ||
+                     std::ranges::any_of(index.series(), [this](const auto& series) {
+                       return series.complete_since() > since_ns_;
+                     }));
+  if (!page->has_gaps()) page->mutable_repaired_jobs()->Assign(repaired_.begin(), repaired_.end());
+  return {};
 }
 
 Result<bool> FencedReport::read_next_job() {
@@ -119,6 +155,8 @@ Result<void> FencedReport::read_launches() {
   for (const store::OpenGroup& run : open) {
     const bool has_started = std::ranges::any_of(run.targets(), &store::Target::has_started_at);
     open_groups.insert(run.group());
+    if (is_repair(run.kind(), run.has_scheduled_at()) || has_several_attempts(run))
+      repaired_.insert(root_of(run).uid());
     if (is_unstarted(run)) continue;
     store::ReportedLaunch launch = launch_of_run(uid, job_.name(), run.group());
     launch.mutable_run()->set_is_uncertain(!has_started);
@@ -157,6 +195,8 @@ Result<bool> FencedReport::read_next_index_row() {
 // The run index adds the results, and the runs without a ledger row: those of children, of
 // backfills, of trimmed rows, and of one-off jobs that were deleted after their run.
 Result<void> FencedReport::add_indexed_launch(const store::RunSummary& run) {
+  if (is_repair(run.kind(), run.scheduled_at() != 0))
+    repaired_.insert(run.has_pipeline() ? run.pipeline().uid() : run.uid());
   store::ReportedLaunch launch = launch_of_run(run.uid(), run.job(), run.time());
   if (run.has_pipeline() && run.pipeline().uid() != run.uid()) {
     *launch.mutable_root() = run.pipeline();
@@ -185,6 +225,7 @@ Result<void> FencedReport::add_indexed_success(const store::RunSummary& summary)
   run.set_job(summary.job());
   run.set_group(summary.time());
   run.set_lacks_values(true);
+  if (summary.has_pipeline()) *run.mutable_root() = summary.pipeline();
   store::Execution row;
   row.set_group(summary.time());
   row.set_attempt(summary.attempts());

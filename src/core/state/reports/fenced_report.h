@@ -25,7 +25,7 @@ class FencedReport {
   FencedReport(const store::Reader& reader, std::int64_t since_ns)
       : reader_(reader), since_ns_(since_ns) {}
 
-  // Sets the launches, the runs and `is_last`.
+  // Sets the launches, the runs, `is_last` and what the last page adds.
   Result<store::ReportRunsCommand> next_page();
 
  private:
@@ -38,6 +38,7 @@ class FencedReport {
   Result<void> read_launches();
   Result<void> add_indexed_launch(const store::RunSummary& run);
   Result<void> add_indexed_success(const store::RunSummary& summary);
+  Result<void> add_gaps(store::ReportRunsCommand* page);
   Result<void> read_groups();
   Result<store::ReportedRun> read_run(std::int64_t group) const;
 
@@ -49,6 +50,7 @@ class FencedReport {
   std::deque<store::ReportedLaunch> launches_;
   std::deque<store::ReportedRun> runs_;
   std::set<std::int64_t> groups_;  // The runs of `job_` that are still to be read.
+  std::set<std::uint64_t> repaired_;
 };
 
 }  // namespace dkron::state

@@ -38,6 +38,11 @@ store::ReportedRun run_in_journal(const model::KnownRun& known, const std::strin
   run.set_job(job);
   run.set_group(known.key.group);
   run.set_lacks_values(known.has_values);
+  const bool is_step = known.origin.root_uid != 0;
+  if (is_step || known.origin.cause == model::RunOrigin::Cause::Schedule) {
+    run.mutable_root()->set_uid(is_step ? known.origin.root_uid : known.key.uid);
+    run.mutable_root()->set_group(is_step ? known.origin.root_group : known.key.group);
+  }
   auto& attempt = *run.add_attempts();
   attempt.set_output(std::string(kUnreportedOutput));
   store::Execution& row = *attempt.mutable_row();

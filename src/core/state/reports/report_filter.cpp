@@ -47,7 +47,8 @@ class ReportFilter {
   Result<bool> is_new(const store::JobState& job, const store::ReportedRun& run) const {
     for (const auto& attempt : run.attempts()) {
       DK_ASSIGN(const auto record, find_attempt_record(reader_, job, attempt.row()));
-      if (record != AttemptRecord::Final) return true;
+      DK_ASSIGN(const auto partial, find_without_step(reader_, job.uid(), attempt.row()));
+      if (record != AttemptRecord::Final || partial) return true;
     }
     return false;
   }
@@ -114,6 +115,17 @@ Result<AttemptRecord> find_attempt_record(const store::Reader& reader, const sto
   const bool may_be_trimmed = group <= std::max(job.oldest_group(), job.erased_group()) ||
                               (reported.is_backfill() && job.oldest_group() != 0);
   return may_be_trimmed && !open ? AttemptRecord::Final : AttemptRecord::Missing;
+}
+
+Result<std::optional<store::Execution>> find_without_step(const store::Reader& reader,
+                                                          std::uint64_t uid,
+                                                          const store::Execution& reported) {
+  if (!reported.has_step()) return std::nullopt;
+  DK_ASSIGN(auto row, find_message<store::Execution>(
+                          reader, store::keys::execution(uid, reported.group(), reported.node(),
+                                                         reported.attempt())));
+  if (row && (row->has_step() || row->root_uid() == 0)) row.reset();
+  return row;
 }
 
 Result<void> remove_known(const store::Reader& reader, Instant now,

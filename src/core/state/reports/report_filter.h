@@ -1,6 +1,8 @@
 // Which parts of a run report the state lacks. Reads the disk: worker threads and the Raft thread.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string_view>
 
 #include "lib/base/time.h"
@@ -11,6 +13,8 @@ namespace dkron::state {
 
 // Launches and runs in one command.
 inline constexpr int kReportPageLimit = 1'000;
+// Of one recovery. Part of the replicated semantics.
+inline constexpr std::size_t kRepairedJobsLimit = 1'000;
 inline constexpr std::string_view kUnreportedOutput =
     "the output of this run was lost in an outage";
 
@@ -23,6 +27,12 @@ enum class AttemptRecord {
 };
 Result<AttemptRecord> find_attempt_record(const store::Reader& reader, const store::JobState& job,
                                           const store::Execution& reported);
+
+// The stored execution of the attempt, if a journal gave it, and so it lacks what `reported` has
+// about its step.
+Result<std::optional<store::Execution>> find_without_step(const store::Reader& reader,
+                                                          std::uint64_t uid,
+                                                          const store::Execution& reported);
 
 // Also removes the runs of other jobs: the uid of a job that a recovery lost may have been reused.
 Result<void> remove_known(const store::Reader& reader, Instant now,

@@ -2,8 +2,8 @@
 //
 // After a recovery, fenced servers and nodes report the runs that the state lacks. A reported
 // launch keeps its scheduled time or its trigger from being launched again. A reported run is
-// recorded as history: unless the state has it open, no retry, child or notification follows from
-// it. All commands are idempotent.
+// recorded as history, in its pipeline run and in the list of owed work: unless the state has it
+// open, no retry, child or notification follows from it. All commands are idempotent.
 #pragma once
 
 #include "core/state/subject.h"
@@ -11,6 +11,8 @@
 #include "reports.pb.h"
 
 namespace dkron::state {
+
+inline constexpr ClusterVersion kReportedStepsVersion = 11;
 
 // apply_report.cpp
 Result<void> prepare_report_runs(const PrepareContext& context, store::ReportRunsCommand* command);

@@ -23,6 +23,7 @@ struct UndecidedSearch {
   const Result<cron::Schedule>& schedule;
   const std::map<Instant, Work>& work;
   const store::LedgerNotes& notes;
+  std::optional<Instant> reports_start;
 
   void add_if_undecided(Instant time, UndecidedRange* range) const {
     const auto known = work.find(time);
@@ -58,7 +59,9 @@ struct UndecidedSearch {
       if (at->second == Work::Started) ++started;
       if (at->second == Work::Unknown) add_if_undecided(at->first, &range);
     }
-    if (work_of(row) == Work::NotStarted) return range;
+    const bool is_unreported = row.reason() == store::LedgerRow::FAILOVER && row.group() == 0 &&
+                               reports_start && first > *reports_start;
+    if (work_of(row) == Work::NotStarted || is_unreported) return range;
     const bool is_inside = from <= first && last <= to;
     if (!is_inside || started > 0 || !notes.dismissals().empty()) {
       if (const auto checked = check_each_time(row)) return *checked;
@@ -103,7 +106,8 @@ Result<std::vector<UndecidedRange>> list_undecided(const store::Reader& reader,
   DK_ASSIGN(const auto work, read_work(reader, job.uid));
   DK_ASSIGN(const auto notes, read_ledger_notes(reader, job.uid));
   const auto schedule = model::parse_schedule(job, server_zone);
-  const UndecidedSearch search{from, to, schedule, work, notes};
+  DK_ASSIGN(const auto reports_start, find_reports_start(reader, job.uid));
+  const UndecidedSearch search{from, to, schedule, work, notes, reports_start};
   DK_TRY(scan_prefix<store::LedgerRow>(
       reader, store::keys::ledger_of(job.uid), [&](auto, const store::LedgerRow& row) {
         const auto range = work_of(row) == Work::Started ? UndecidedRange() : search.check_row(row);

@@ -290,6 +290,16 @@ Result<bool> take_recalled_trigger(Txn& txn, const store::Root& root, Instant no
   return false;
 }
 
+void forget_recalled_trigger(Txn& txn, std::uint64_t uid, const store::Root& root,
+                             std::int64_t group) {
+  txn.batch().erase(trigger_key(uid, root, group));
+}
+
+Result<bool> has_recalled_trigger(const store::Reader& reader, std::uint64_t uid,
+                                  const store::Root& root) {
+  return has_rows(reader, trigger_key(uid, root, 0), trigger_key(uid, root, INT64_MAX));
+}
+
 Result<void> remember_erased_run(Txn& txn, std::int64_t group, store::JobState* state) {
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   if (version >= 9) state->set_erased_group(std::max(state->erased_group(), group));

@@ -1,8 +1,11 @@
 #include "core/state/runs/ledger_notes.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "core/state/cluster/run_reports.h"
 #include "core/state/txn.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -38,6 +41,19 @@ const store::LedgerNotes::Dismissal* find_dismissal(const store::LedgerNotes& no
       return &dismissal;
   }
   return nullptr;
+}
+
+Result<std::optional<Instant>> find_reports_start(const store::Reader& reader, std::uint64_t uid) {
+  DK_ASSIGN(const auto reports, read_message<store::RunReports>(reader, kRunReportsKey));
+  if (!reports.is_complete() || reports.covers_from_ns() == 0 ||
+      std::ranges::count(reports.repaired_jobs(), uid) > 0)
+    return std::nullopt;
+  DK_ASSIGN(const auto notes, read_ledger_notes(reader, uid));
+  if (notes.reported_times() >= kReportedTimesLimit) return std::nullopt;
+  DK_ASSIGN(const auto restore, read_restore(reader));
+  return std::optional(
+      std::max({Instant::from_unix_nanos(reports.covers_from_ns()),
+                model::get_time(restore.decided_until()), model::get_time(notes.copied_at())}));
 }
 
 Result<void> note_uncertain_times(Txn& txn, std::uint64_t uid, const store::Time& first) {

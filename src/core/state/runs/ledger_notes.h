@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -38,6 +39,10 @@ Result<store::LedgerNotes> read_ledger_notes(const store::Reader& reader, std::u
 // One that covers the whole range, or null.
 const store::LedgerNotes::Dismissal* find_dismissal(const store::LedgerNotes& notes, Instant first,
                                                     Instant last);
+
+// The time after which the old servers of the last recovery have launched nothing for the job that
+// they have not reported. Nullopt unless that is certain.
+Result<std::optional<Instant>> find_reports_start(const store::Reader& reader, std::uint64_t uid);
 
 // Records that scheduled times of the job from `first` on may have run.
 Result<void> note_uncertain_times(Txn& txn, std::uint64_t uid, const store::Time& first);

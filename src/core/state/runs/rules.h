@@ -127,6 +127,12 @@ void remember_recalled_trigger(Txn& txn, const store::Root& root, std::int64_t g
 // Whether they have already launched the job for this trigger. Each of their runs counts once.
 Result<bool> take_recalled_trigger(Txn& txn, const store::Root& root, Instant now,
                                    store::JobState* state);
+// For a run whose result is known, and which no trigger is to come for.
+void forget_recalled_trigger(Txn& txn, std::uint64_t uid, const store::Root& root,
+                             std::int64_t group);
+// Whether any run is left. Unlike take_recalled_trigger(), it leaves the run to be counted.
+Result<bool> has_recalled_trigger(const store::Reader& reader, std::uint64_t uid,
+                                  const store::Root& root);
 // Keeps a run whose executions are deleted from being recalled.
 Result<void> remember_erased_run(Txn& txn, std::int64_t group, store::JobState* state);
 

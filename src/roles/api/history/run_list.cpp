@@ -188,7 +188,8 @@ void write_run_summary(JsonWriter& json, const RunSelection& selection, const Ru
   };
   const bool is_run = run.count() == 0;
   const bool has_ended = run.outcome() > RunSummary::RUNNING;
-  const bool has_own_time = is_run || run.kind() >= store::OpenGroup::DEPENDENT;
+  const bool has_own_time =
+      is_run || run.kind() >= store::OpenGroup::DEPENDENT || run.scheduled_at() != 0;
   const std::int64_t end = run.time() + run.length_ns();
   json.field("job", run.job()).field("time", Instant::from_unix_nanos(run.time()));
   json.field("run_id", is_run ? std::optional(std::to_string(run.time())) : std::nullopt);
