@@ -119,6 +119,12 @@ Result<std::unique_ptr<store::Reader>> read_committed_state(const store::Store& 
   const std::uint64_t last = last_index_of(*log, extent);
   if (!has_commands(*log, *applied, last)) return state;
   if (auto checked = check_not_half_restored(*state); !checked) return fail(checked.error());
+  // Linking the files is far faster than copying the rows, but the server may replace a file.
+  if (auto linked = open_copy(data, *log, (*scratch)->path() / "linked")) {
+    const auto linked_index = read_applied_index((*linked)->reader());
+    if (linked_index && *linked_index <= last)
+      return catch_up(std::move(*scratch), std::move(*linked), *log, last);
+  }
   auto store = store::Store::open((*scratch)->path());
   if (!store) return fail(store.error());
   if (auto copied = copy(*state, store->get()); !copied) return fail(copied.error());

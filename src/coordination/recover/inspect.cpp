@@ -292,7 +292,11 @@ std::string verdict(const Inspection& found) {
     return "not usable: " + found.state_problem + ". Use another survivor or a backup";
   if (found.last_index == 0 && !found.backup.empty())
     return "empty since a recovery reset this server; its previous data is in " + found.backup;
-  if (found.last_index == 0) return "empty: there is nothing to recover here";
+  if (found.last_index == 0) {
+    return "empty: there is nothing to recover here. If no other server has data, restore a backup "
+           "with `dkron init --restore LOCATION`, or without a recovery kit, with `dkron snapshot "
+           "restore LOCATION --as-new-cluster`";
+  }
   std::string text = "usable: has all entries up to index " + std::to_string(found.last_index) +
                      " of term " + std::to_string(found.last_term);
   if (found.missing_up_to > found.last_index) {

@@ -9,6 +9,7 @@
 #include "core/runner/deadlines/deadline_list.h"
 #include "core/runner/node_waits.h"
 #include "core/scheduler/plan.h"
+#include "core/state/backfill/backfill_rows.h"
 #include "core/state/cluster/backlog.h"
 #include "core/state/cluster/regions.h"
 #include "core/state/subject.h"
@@ -78,32 +79,34 @@ Result<void> read_deadlines(const store::Reader& state, Instant now, Outlook* ou
 }
 
 Result<void> read_pending(const store::Reader& state, Outlook* outlook) {
-  const auto add = [outlook](const std::string& job, const char* kind) {
-    if (++outlook->pending_total <= kOutlookJobsLimit) outlook->pending.push_back({job, kind});
-  };
-  DK_ASSIGN(const auto work, state::list_open_work(state));
-  outlook->is_paused = work.scheduler.has_pause();
-  for (const store::FollowUp& follow_up : work.follow_ups) {
-    for (const std::string& job : follow_up.children())
-      add(job, job == follow_up.job_name() ? "queued run" : "child run");
+  DK_ASSIGN(const auto pause, state::read_scheduler_pause(state));
+  outlook->is_paused = pause.has_value();
+  DK_ASSIGN(outlook->pending, runner::list_pending_runs(state));
+  outlook->pending_total = outlook->pending.size();
+  outlook->pending.resize(std::min(outlook->pending.size(), kOutlookJobsLimit));
+  return {};
+}
+
+Result<void> read_backfills(const store::Reader& state, Outlook* outlook) {
+  DK_ASSIGN(const auto running, state::list_running_backfills(state));
+  for (const store::Backfill& backfill : running) {
+    if (!state::has_pending(backfill) || ++outlook->backfills_total > kOutlookJobsLimit) continue;
+    DK_ASSIGN(const auto job, state.get(store::keys::name_of(backfill.uid())));
+    outlook->backfills.push_back(
+        {job.value_or(""), backfill.total() - backfill.launched(), backfill.total()});
   }
-  std::set<std::uint64_t> retrying;
-  std::set<std::uint64_t> waiting;
-  for (const store::OpenGroup& group : work.groups) {
-    if (std::ranges::count(group.targets(), store::Target::RETRY_PENDING, &store::Target::phase) >
-        0)
-      retrying.insert(group.uid());
-    if (std::ranges::count(group.targets(), store::Target::WAITING, &store::Target::phase) > 0)
-      waiting.insert(group.uid());
+  return {};
+}
+
+void parse_backfills(Members* fields, Outlook* outlook) {
+  if (fields->value("backfills").is_null()) return;
+  for (const json::value& element : fields->list("backfills")) {
+    Members entry(element);
+    outlook->backfills.push_back(
+        {entry.text("job"), entry.number("remaining"), entry.number("total")});
+    fields->take_error(entry);
   }
-  return state::scan_prefix<store::JobState>(state, "s/", [&](std::string_view, const auto& job) {
-    // Otherwise the times that wait for `needs` are among the due jobs.
-    const bool awaits_needs = outlook->is_paused && job.waiting_times() > 0;
-    if (job.is_queued() || awaits_needs || waiting.contains(job.uid()))
-      add(job.name(), "queued run");
-    if (retrying.contains(job.uid())) add(job.name(), "retry");
-    return true;
-  });
+  outlook->backfills_total = fields->number("backfills_total");
 }
 
 Result<void> read_endangered(const store::Reader& state, runner::ForecastOptions::Resume resume,
@@ -138,11 +141,19 @@ void parse_endangered(Members* fields, Outlook* outlook) {
 Result<void> count_objects(const store::Reader& state, Outlook* outlook) {
   for (const state::RowKind* kind : state::object_kinds())
     outlook->objects[std::string(kind->json_name)] = 0;
-  return state::visit_objects(state, "", [outlook](std::string_view key, std::string_view value) {
+  // Jobs can be very many, and are counted faster by themselves.
+  DK_ASSIGN(outlook->objects["jobs"], state::count_jobs(state));
+  const std::string jobs = store::keys::definition("");
+  const std::string after_jobs = store::keys::end_of(jobs);
+  const auto add = [outlook](std::string_view key, std::string_view value) {
     ++outlook->objects[std::string(state::find_row_kind(key)->json_name)];
     state::count_secret(key, value, &outlook->secrets);
     return true;
-  });
+  };
+  DK_TRY(state::visit_objects(state, "", [&](std::string_view key, std::string_view value) {
+    return key < jobs && add(key, value);
+  }));
+  return state::visit_objects(state, after_jobs, add);
 }
 
 std::map<std::string, std::uint64_t> read_counts(Members* fields, std::string_view name) {
@@ -209,6 +220,16 @@ std::string describe_pending(const Outlook& outlook) {
          limited_lines(lines, outlook.pending_total);
 }
 
+std::string describe_backfills(const Outlook& outlook) {
+  if (outlook.backfills.empty()) return {};
+  std::vector<std::string> lines;
+  lines.reserve(outlook.backfills.size());
+  for (const auto& [job, remaining, total] : outlook.backfills)
+    lines.push_back(fmt::format("{}: {} of {} times are left", job, remaining, total));
+  return "Backfills that the recovery cancels (`dkron owed` then lists what is left of them):\n" +
+         limited_lines(lines, outlook.backfills_total);
+}
+
 std::string describe_endangered(const Outlook& outlook) {
   if (outlook.endangered.empty()) return {};
   std::vector<std::string> lines;
@@ -252,10 +273,9 @@ std::string describe_takeover(const Outlook& outlook, const Outlook::Takeover& t
                     format_rfc3339(job.first_due));
   }
   std::string text = "Jobs that may have run in region " + takeover.from +
-                     " (these times run again only if you backfill them):\n" +
+                     " (`dkron owed` then lists these times):\n" +
                      (lines.empty() ? "  none are due\n" : limited_lines(lines, outlook.due_total));
-  if (!lines.empty())
-    text += "  Their child jobs may have run too. A backfill does not start those.\n";
+  if (!lines.empty()) text += "  Their child jobs may have run too.\n";
   if (std::ranges::count(outlook.pending, "queued run", &Outlook::Pending::kind) > 0)
     text += "  The same holds for the queued runs below, if they are for a scheduled time.\n";
   if (outlook.is_paused)
@@ -300,6 +320,7 @@ Result<Outlook> read_outlook(const store::Reader& state, const std::vector<raft:
     if (!names.empty()) outlook.busy_jobs[server.node_name] = std::move(names);
   }
   DK_TRY(read_pending(state, &outlook));
+  DK_TRY(read_backfills(state, &outlook));
   DK_TRY(count_objects(state, &outlook));
   outlook.read_at = now;
   DK_TRY(read_endangered(state, runner::ForecastOptions::Resume::ByPolicy, &outlook));
@@ -322,10 +343,10 @@ Result<void> read_takeover(const store::Reader& state, const std::string& surviv
   outlook->deadlines.clear();
   DK_TRY(read_endangered(state, runner::ForecastOptions::Resume::SkipsDue, outlook));
   for (runner::DueJob& job : outlook->due_jobs) job.runs = 0;
-  return state::scan_prefix<store::JobState>(state, "s/", [&](std::string_view, const auto& job) {
-    if (job.open_groups() > 0) takeover.running.push_back(job.name());
-    return takeover.running.size() < kOutlookJobsLimit;
-  });
+  DK_ASSIGN(const auto running, state::find_busy_jobs(state, ""));
+  takeover.running.assign(running.begin(), running.end());
+  takeover.running.resize(std::min(running.size(), kOutlookJobsLimit));
+  return {};
 }
 
 json::value to_value(const Outlook& outlook) {
@@ -349,7 +370,13 @@ json::value to_value(const Outlook& outlook) {
       {"paused", outlook.is_paused},
       {"objects", json::value_from(outlook.objects)},
       {"secrets_by_key", json::value_from(outlook.secrets)}};
-  json::array endangered;
+  json::array backfills, endangered;
+  for (const auto& [job, remaining, total] : outlook.backfills)
+    backfills.push_back({{"job", job}, {"remaining", remaining}, {"total", total}});
+  if (!backfills.empty()) {
+    fields["backfills"] = std::move(backfills);
+    fields["backfills_total"] = outlook.backfills_total;
+  }
   for (const auto& [job, finish_by, cause] : outlook.endangered)
     endangered.push_back(
         {{"job", job}, {"finish_by", format_rfc3339(finish_by)}, {"cause", cause}});
@@ -381,6 +408,7 @@ Result<Outlook> parse_outlook(const json::value& value) {
     fields.take_error(run);
   }
   read_later_fields(&fields, &outlook);
+  parse_backfills(&fields, &outlook);
   parse_endangered(&fields, &outlook);
   if (auto read = fields.result(); !read) return fail(read.error());
   return outlook;
@@ -412,10 +440,11 @@ std::string describe_objects(const Outlook& outlook) {
 std::string describe(const Outlook& outlook, const std::vector<raft::Server>& lost, Instant now) {
   if (outlook.takeover)
     return describe_takeover(outlook, *outlook.takeover) + describe_pending(outlook) +
-           describe_endangered(outlook);
+           describe_backfills(outlook) + describe_endangered(outlook);
   if (outlook.is_known) {
     return describe_due_jobs(outlook, now) + describe_pending(outlook) +
-           describe_interrupted(outlook, lost) + describe_endangered(outlook);
+           describe_interrupted(outlook, lost) + describe_backfills(outlook) +
+           describe_endangered(outlook);
   }
   return "Jobs that will run at once:\n  unknown; to check them first, recover with --paused\n";
 }

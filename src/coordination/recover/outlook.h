@@ -38,12 +38,16 @@ struct Outlook {
   std::map<std::string, std::vector<std::string>> busy_jobs{};  // With unfinished runs, by server.
   // By due job: if the scheduler starts later than this, the job may get fewer runs.
   std::map<std::string, Instant> deadlines{};
-  struct Pending {
-    std::string job;
-    std::string kind;  // "child run", "queued run" or "retry".
-  };
+  using Pending = runner::PendingRun;
   std::vector<Pending> pending{};
   std::uint64_t pending_total = 0;
+  struct Backfill {
+    std::string job;
+    std::uint64_t remaining = 0;  // Times that it has not launched.
+    std::uint64_t total = 0;
+  };
+  std::vector<Backfill> backfills{};  // That the recovery cancels.
+  std::uint64_t backfills_total = 0;
   struct EndangeredDeadline {
     std::string job;
     Instant finish_by;
@@ -66,7 +70,7 @@ struct Outlook {
   std::optional<Takeover> takeover{};
 };
 
-// Reads every job, and so blocks on the disk.
+// Blocks on the disk.
 Result<Outlook> read_outlook(const store::Reader& state, const std::vector<raft::Server>& servers,
                              Instant now);
 

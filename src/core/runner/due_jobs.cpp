@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "core/runner/node_waits.h"
@@ -10,10 +11,13 @@
 #include "core/state/cluster/backlog.h"
 #include "core/state/cluster/run_reports.h"
 #include "core/state/cluster/scheduler_pause.h"
+#include "core/state/index/due_index.h"
 #include "core/state/machine.h"
 #include "core/state/needs/judge.h"
+#include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/start/policy.h"
+#include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/json_writer.h"
@@ -125,6 +129,40 @@ Result<void> add_due_needs(const store::Reader& reader, const state::FoundJob& j
   return {};
 }
 
+// The jobs that have a run in progress, or may have one that waits. A queued run waits for a run
+// of its job, of its concurrency key or of its pipeline.
+Result<std::set<std::uint64_t>> list_busy_jobs(const store::Reader& reader,
+                                               const state::OpenWork& work) {
+  std::set<std::uint64_t> uids(work.jobs_awaiting_needs.begin(), work.jobs_awaiting_needs.end());
+  for (const store::OpenGroup& run : work.groups) uids.insert(run.uid());
+  for (const store::FollowUp& follow_up : work.follow_ups) uids.insert(follow_up.uid());
+  DK_ASSIGN(const auto active, state::list_active_runs(reader, std::string(state::kActiveRunRows)));
+  for (const state::ActiveRun& run : active) {
+    uids.insert(run.root.uid());
+    DK_ASSIGN(const auto steps, state::list_steps(reader, run.root));
+    for (const store::PipelineStep& step : steps) {
+      if (step.open_runs() > 0) uids.insert(step.uid());
+    }
+  }
+  std::set<std::string> keys;
+  for (const store::DeletedRun& run : work.deleted_runs.list()) {
+    keys.insert(run.concurrency_key());
+    DK_ASSIGN(const auto successor, state::find_job_rows(reader, run.job_name()));
+    if (successor) uids.insert(successor->state.uid());
+  }
+  for (const std::uint64_t uid : uids) {
+    DK_ASSIGN(const auto job, state::find_job_rows(reader, uid));
+    if (job) keys.insert(job->definition.concurrency_key());
+  }
+  keys.erase("");
+  for (const std::string& key : keys) {
+    DK_ASSIGN(const auto rivals,
+              state::read_message<store::KeyedJobs>(reader, store::keys::keyed_jobs(key)));
+    uids.insert(rivals.uids().begin(), rivals.uids().end());
+  }
+  return uids;
+}
+
 std::string due_line(const DueJob& job) {
   std::string line = "  " + job.name + (job.is_one_off ? " (one-off): " : ": ");
   line += job.runs == 0   ? "will not run"
@@ -157,36 +195,58 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
                 is_restore_valid ? work.decided_until : Instant()});
   const auto admitted = list_admitted(work, now);
 
+  DK_ASSIGN(auto uids, list_busy_jobs(reader, work));
+  DK_ASSIGN(const auto by_time, state::split_by_due_time(reader, now, 0));
+  uids.insert(by_time.soon.begin(), by_time.soon.end());
+
   std::vector<DueJob> jobs;
-  Result<std::optional<state::FoundJob>> rows;
-  Result<void> judged;
-  DK_TRY(state::visit_jobs(reader, [&](model::Job job) {
-    const auto waiting = admitted.find(job.uid);
-    const bool is_due = !job.next.is_zero() && job.next <= now;
-    const bool may_be_queued =
-        job.open_groups > 0 || job.waiting_times > 0 || !job.concurrency_key.empty();
-    if (job.disabled || (!is_due && !may_be_queued && waiting == admitted.end())) return true;
+  for (const std::uint64_t uid : uids) {
+    DK_ASSIGN(auto job, state::find_job(reader, uid));
+    if (!job || job->disabled) continue;
     // The launcher leaves out a job whose schedule it cannot parse, too.
-    const auto schedule = model::parse_schedule(job, server_zone);
-    rows = state::find_job_rows(reader, job.uid);
-    if (!schedule || !rows || !*rows) return rows.has_value();
-    facts.job = state::facts_of((*rows)->definition, (*rows)->state);
+    const auto schedule = model::parse_schedule(*job, server_zone);
+    DK_ASSIGN(const auto rows, state::find_job_rows(reader, uid));
+    if (!schedule || !rows) continue;
+    facts.job = state::facts_of(rows->definition, rows->state);
     facts.job.is_at_active_limit = false;  // Like a rival, an active run can finish at any moment.
-    job.missed_runs = state::missed_runs_at(job, work.scheduler.backlog(), now);
+    job->missed_runs = state::missed_runs_at(*job, work.scheduler.backlog(), now);
     std::vector<Instant> launches;
-    DueJob due = assess_job(job, *schedule, facts, barred_until, now, &launches);
-    if (!job.needs.empty() || job.waiting_times > 0)
-      judged = add_due_needs(reader, **rows, facts, launches, server_zone, now, &due);
-    if (waiting != admitted.end()) add_admitted(waiting->second, facts, &due);
-    if (const store::JobState& row = (*rows)->state; row.has_queued_instant())
+    DueJob due = assess_job(*job, *schedule, facts, barred_until, now, &launches);
+    if (!job->needs.empty() || job->waiting_times > 0)
+      DK_TRY(add_due_needs(reader, *rows, facts, launches, server_zone, now, &due));
+    if (const auto waiting = admitted.find(uid); waiting != admitted.end())
+      add_admitted(waiting->second, facts, &due);
+    if (const store::JobState& row = rows->state; row.has_queued_instant())
       add_admitted({{state::RunKind::Queued, model::get_time(row.queued_instant()), now}}, facts,
                    &due);
     if (due.due_count > 0) jobs.push_back(std::move(due));
-    return judged.has_value();
-  }));
-  DK_TRY(rows);
-  DK_TRY(judged);
+  }
+  std::ranges::sort(jobs, {}, &DueJob::name);
   return jobs;
+}
+
+Result<std::vector<PendingRun>> list_pending_runs(const store::Reader& reader) {
+  std::vector<PendingRun> runs;
+  DK_ASSIGN(const auto work, state::list_open_work(reader));
+  for (const store::FollowUp& follow_up : work.follow_ups) {
+    for (const std::string& job : follow_up.children())
+      runs.push_back({job, job == follow_up.job_name() ? "queued run" : "child run"});
+  }
+  std::set<std::pair<std::uint64_t, store::Target::Phase>> phases;
+  for (const store::OpenGroup& run : work.groups) {
+    for (const store::Target& target : run.targets()) phases.emplace(run.uid(), target.phase());
+  }
+  DK_ASSIGN(const auto uids, list_busy_jobs(reader, work));
+  for (const std::uint64_t uid : uids) {
+    DK_ASSIGN(const auto job,
+              state::read_message<store::JobState>(reader, store::keys::state(uid)));
+    // Otherwise the times that wait for `needs` are among the due jobs.
+    const bool awaits_needs = work.scheduler.has_pause() && job.waiting_times() > 0;
+    if (job.is_queued() || awaits_needs || phases.contains({uid, store::Target::WAITING}))
+      runs.push_back({job.name(), "queued run"});
+    if (phases.contains({uid, store::Target::RETRY_PENDING})) runs.push_back({job.name(), "retry"});
+  }
+  return runs;
 }
 
 std::string due_jobs_json(const std::vector<DueJob>& jobs) {

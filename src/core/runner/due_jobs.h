@@ -1,7 +1,7 @@
 // Due jobs: what the scheduler would launch if it started now.
 //
-// Shown before a paused scheduler is resumed and before a recovery is applied. Reads every job, so
-// call it on a worker thread or on a store that was opened offline.
+// Shown before a paused scheduler is resumed and before a recovery is applied. It skips the jobs
+// that the due index rules out. Call it on a worker thread, or on a store that was opened offline.
 #pragma once
 
 #include <cstddef>
@@ -30,6 +30,13 @@ struct DueJob {
 // will be in progress, or whether a node matches.
 Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant now,
                                           const TimeZone& server_zone);
+
+struct PendingRun {
+  std::string job;
+  std::string kind;  // "child run", "queued run" or "retry".
+};
+// What waits to start for another reason than a scheduled time that has no outcome yet.
+Result<std::vector<PendingRun>> list_pending_runs(const store::Reader& reader);
 
 // [{"name", "first_due", "due_count", "count_is_minimum", "runs", "one_off"}, ...]
 std::string due_jobs_json(const std::vector<DueJob>& jobs);

@@ -8,6 +8,7 @@ import { DeadlinesAfterResume } from './deadlines';
 import { DueJobs } from './due-jobs';
 import { Choice } from './fields';
 import { Dialog } from './overlay';
+import { ShortList } from './short-list';
 import { Moment } from './time';
 import { WriteButton } from './write-button';
 
@@ -46,6 +47,15 @@ function Resume() {
               ]}
             />
             <DueJobs jobs={status.due_jobs ?? []} skipsAll={missed === 'skip'} />
+            {status.pending && (
+              <section>
+                <h3>Runs that wait, and start with the resume</h3>
+                <ShortList
+                  items={status.pending.map((run) => `${run.job}: ${run.kind}`)}
+                  className="names mono"
+                />
+              </section>
+            )}
             <DeadlinesAfterResume missed={missed} />
             {status.may_have_run && (
               <p className="note">

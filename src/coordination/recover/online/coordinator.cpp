@@ -227,11 +227,28 @@ void Coordinator::merge(const std::string& server, std::vector<std::string> ids,
     if (!sides) return done(fail(sides.error()));
     compare(*sides, [this, ids, done, sides](const Result<StateDiff>& diff) {
       if (!diff) return done(fail(diff.error()));
-      auto steps = plan_merge(*diff, ids);
-      if (!steps) return done(fail(steps.error()));
-      send_steps(*sides, std::make_shared<std::vector<MergeStep>>(std::move(*steps)), 0, done);
+      if (const auto steps = plan_merge(*diff, ids); !steps) return done(fail(steps.error()));
+      read_merged_jobs(*sides, std::make_shared<Merge>(Merge{*diff, ids, done}), 0);
     });
   });
+}
+
+void Coordinator::read_merged_jobs(const Sides& sides, const std::shared_ptr<Merge>& merge,
+                                   std::size_t next) {
+  const std::string_view prefix = "jobs/";
+  while (next < merge->ids.size() && !merge->ids[next].starts_with(prefix)) ++next;
+  if (next == merge->ids.size() || merge->diff.has_only_jobs) {
+    auto steps = plan_merge(merge->diff, merge->ids);
+    if (!steps) return merge->done(fail(steps.error()));
+    return send_steps(sides, std::make_shared<std::vector<MergeStep>>(std::move(*steps)), 0,
+                      merge->done);
+  }
+  read_objects(sides.fenced.address, {.next = job_rows_key(merge->ids[next].substr(prefix.size()))},
+               [this, sides, merge, next](Result<rpc::ObjectPage> page) {
+                 if (!page) return merge->done(fail(page.error()));
+                 merge->diff.job_rows.merge(page->rows);
+                 read_merged_jobs(sides, merge, next + 1);
+               });
 }
 
 void Coordinator::send_steps(const Sides& sides,
@@ -240,10 +257,14 @@ void Coordinator::send_steps(const Sides& sides,
   if (next == steps->size()) return done(sides.fenced.node_name);
   const auto on_response = [this, sides, steps, next, done](const auto& response) {
     if (response) return send_steps(sides, steps, next + 1, done);
-    const std::string copied = joined(std::span(*steps).first(next), ", ", &MergeStep::what);
-    done(fail(response.error().code, "copying " + (*steps)[next].what + ": " +
-                                         response.error().message +
-                                         (copied.empty() ? "" : ". Already copied: " + copied)));
+    std::vector<std::string> copied;
+    for (const MergeStep& step : std::span(*steps).first(next)) {
+      if (!step.what.empty()) copied.push_back(step.what);
+    }
+    const std::string& what = (*steps)[next].what;
+    done(fail(response.error().code,
+              "copying " + (what.empty() ? "the jobs" : what) + ": " + response.error().message +
+                  (copied.empty() ? "" : ". Already copied: " + joined(copied))));
   };
   services_.client.send(sides.leader_address, std::move((*steps)[next].request), on_response);
 }

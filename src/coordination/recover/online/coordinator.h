@@ -89,6 +89,13 @@ class Coordinator {
   void find_sides(const std::string& server, std::function<void(Result<Sides>)> done);
   void compare(const Sides& sides, std::function<void(Result<StateDiff>)> done);
   void read_objects(const std::string& address, rpc::ObjectPage read, rpc::OnObjectPage done);
+  struct Merge {
+    StateDiff diff;
+    std::vector<std::string> ids;
+    OnServer done;
+  };
+  // Adds the rows of the jobs among the IDs from `next` on, and then sends the steps.
+  void read_merged_jobs(const Sides& sides, const std::shared_ptr<Merge>& merge, std::size_t next);
   void send_steps(const Sides& sides, const std::shared_ptr<std::vector<MergeStep>>& steps,
                   std::size_t next, const OnServer& done);
   bool is_self(const std::string& address) const { return address == standing().address; }

@@ -9,6 +9,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/job_needs.h"
 #include "domain/model/rows.h"
+#include "lib/base/random.h"
 #include "lib/base/try.h"
 
 namespace dkron::recover {
@@ -67,7 +68,19 @@ MergeStep copy_step(const std::string& id, const Difference& difference) {
   return {id, difference.kind->copy(difference.name, *difference.fenced)};
 }
 
-// Only a job that exists can be held, so a new one is disabled until it has its hold.
+void add_restore_steps(const StateDiff& diff, const std::vector<model::Job>& jobs,
+                       std::vector<MergeStep>* steps) {
+  std::vector<MergedJob> merged;
+  merged.reserve(jobs.size());
+  for (const model::Job& job : jobs) merged.push_back({job.name, is_new_job(diff, job.name)});
+  for (auto& request : plan_job_restore(merged, diff.job_rows, system_random().next() | 1U)) {
+    const bool saves = std::holds_alternative<state::Write>(request);
+    steps->push_back({saves ? "the jobs" : "", std::move(request)});
+  }
+}
+
+// For a fenced server that lists only definitions. Only a job that exists can be held, so a new one
+// is disabled until it has its hold.
 void add_job_steps(const StateDiff& diff, std::vector<model::Job> jobs,
                    std::vector<MergeStep>* steps) {
   std::vector<MergeStep> holds;
@@ -147,6 +160,7 @@ json::object difference_fields(const Difference& difference) {
 
 Result<rpc::ObjectPage> read_object_page(const store::Reader& state, const std::string& from,
                                          std::size_t limit_bytes, Instant now) {
+  if (is_job_rows_key(from)) return read_job_rows(state, from, limit_bytes);
   // Covers the computed fields that a job carries on the wire.
   constexpr std::size_t kJobOverheadBytes = 256;
   rpc::ObjectPage page{.has_restrictions = true};
@@ -212,7 +226,11 @@ Result<std::vector<MergeStep>> plan_merge(const StateDiff& diff,
     }
   }
   DK_ASSIGN(auto ordered, order_jobs(diff, std::move(jobs)));
-  if (!ordered.empty()) add_job_steps(diff, std::move(ordered), &steps);
+  if (!diff.job_rows.empty()) {
+    add_restore_steps(diff, ordered, &steps);
+  } else if (!ordered.empty()) {
+    add_job_steps(diff, std::move(ordered), &steps);
+  }
   if (last) steps.push_back(std::move(*last));
   return steps;
 }

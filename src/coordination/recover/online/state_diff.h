@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "coordination/recover/online/merged_jobs.h"
 #include "coordination/rpc/recovery_calls.h"
 #include "core/state/request.h"
 #include "core/state/subject.h"
@@ -31,6 +32,7 @@ struct StateDiff {
   bool has_only_jobs = false;                       // One side cannot list anything else.
   std::map<std::string, Difference> differences{};  // By state::object_id().
   bool has_restrictions = false;                    // Both sides list them.
+  JobRows job_rows{};  // Of the fenced side's jobs that are to be merged, if it lists them.
 };
 
 // The objects from the key `from` on. Blocks on the disk.
@@ -41,7 +43,7 @@ StateDiff compare_states(std::string fenced_server, const rpc::ObjectPage& fence
                          const rpc::ObjectPage& cluster);
 
 struct MergeStep {
-  std::string what;
+  std::string what;  // Empty if it copies nothing by itself.
   state::Request request;
 };
 // The writes that copy the fenced side's objects: one for each, and one for all jobs. A job that

@@ -1,4 +1,5 @@
 // /v1/scheduler: pausing and resuming scheduled launches; see state/scheduler_pause.h.
+#include <algorithm>
 #include <boost/json.hpp>
 #include <optional>
 #include <string>
@@ -72,18 +73,30 @@ struct SchedulerStatus {
   std::optional<store::SchedulerPause> pause;
   std::vector<runner::DueJob> due_jobs{};  // Only while it is paused.
   bool awaits_reports = false;
+  std::vector<runner::PendingRun> pending{};
 };
+
+std::string pending_runs_json(const std::vector<runner::PendingRun>& runs) {
+  auto json = JsonWriter::array();
+  for (const auto& [job, kind] : runs)
+    json.begin_object().field("job", job).field("kind", kind).end();
+  return json.take();
+}
 
 // Made on a worker thread, because the list can be long.
 struct DueJobsJson {
   explicit DueJobsJson(const SchedulerStatus& status = {})
-      : list(runner::due_jobs_json(status.due_jobs)), may_have_run(status.awaits_reports) {}
+      : list(runner::due_jobs_json(status.due_jobs)),
+        pending(status.pending.empty() ? "" : pending_runs_json(status.pending)),
+        may_have_run(status.awaits_reports) {}
 
   std::string complete(JsonWriter head) const {
+    if (!pending.empty()) head.field("pending", RawJson{pending});
     return head.field("due_jobs", RawJson{list}).field_if_set("may_have_run", may_have_run).take();
   }
 
   std::string list;
+  std::string pending;
   bool may_have_run;
 };
 
@@ -97,7 +110,14 @@ Result<SchedulerStatus> read_scheduler_status(const Services& services, const au
     return !grant.allows(auth::Capability::Read, job.name);
   });
   DK_ASSIGN(const bool awaits_reports, state::awaits_run_reports(*reader));
-  return SchedulerStatus{std::move(pause), std::move(due_jobs), awaits_reports};
+  DK_ASSIGN(auto pending, runner::list_pending_runs(*reader));
+  // A queued run for a scheduled time is among the due jobs.
+  std::erase_if(pending, [&](const runner::PendingRun& run) {
+    return !grant.allows(auth::Capability::Read, run.job) ||
+           (run.kind == "queued run" &&
+            std::ranges::binary_search(due_jobs, run.job, {}, &runner::DueJob::name));
+  });
+  return SchedulerStatus{std::move(pause), std::move(due_jobs), awaits_reports, std::move(pending)};
 }
 
 Reply submit_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed,

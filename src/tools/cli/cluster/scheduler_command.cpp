@@ -1,4 +1,5 @@
 // `dkron scheduler`: pausing and resuming scheduled launches, over the REST API.
+#include <algorithm>
 #include <array>
 #include <boost/json.hpp>
 #include <cstdlib>
@@ -44,6 +45,18 @@ std::vector<json::object*> due_jobs_in(json::object& response) {
   return jobs;
 }
 
+std::string pending_runs_report(const json::object& response) {
+  const json::array runs = array_in(response, "pending");
+  std::string text = runs.empty() ? "" : "Runs that wait, and start when the scheduler runs:\n";
+  const std::size_t shown = std::min(runs.size(), runner::kDueJobLinesLimit);
+  for (std::size_t index = 0; index < shown; ++index) {
+    if (const json::object* run = runs[index].if_object())
+      text += "  " + text_of(*run, "job") + ": " + text_of(*run, "kind") + "\n";
+  }
+  if (shown < runs.size()) text += "  and " + std::to_string(runs.size() - shown) + " more\n";
+  return text;
+}
+
 std::string due_jobs_report(json::object& response, const std::string& heading) {
   std::vector<runner::DueJob> jobs;
   for (const json::object* job : due_jobs_in(response)) {
@@ -55,13 +68,14 @@ std::string due_jobs_report(json::object& response, const std::string& heading) 
                     number("due_count"), is_true(*job, "count_is_minimum"), number("runs"),
                     is_true(*job, "one_off"), text_of(*job, "needs")});
   }
-  if (jobs.empty()) return "No job is due.\n";
+  const std::string pending = pending_runs_report(response);
+  if (jobs.empty()) return pending.empty() ? "No job is due.\n" : pending;
   std::string text = heading + "\n" + with_shown_times(runner::due_jobs_text(jobs));
   if (is_true(response, "may_have_run"))
     text +=
         "These times may have run: the old servers have not reported their runs. After the\n"
-        "resume, run or dismiss them with `dkron catch-up`.\n";
-  return text;
+        "resume, `dkron owed` lists them.\n";
+  return text + pending;
 }
 
 std::string pause_origin(const json::object& response) {

@@ -124,6 +124,14 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
         <Outlook outlook={plan.outlook} />
       )}
       <Listing
+        title="Backfills that are canceled"
+        text="What is left of them is then listed as owed."
+        items={(plan.outlook?.backfills ?? []).map(
+          (backfill) => `${backfill.job}: ${backfill.remaining} of ${backfill.total} times are left`,
+        )}
+        total={plan.outlook?.backfills_total}
+      />
+      <Listing
         title="Due jobs that may be missed"
         text="These run only if scheduling starts by the given time."
         items={(plan.outlook?.deadlines ?? [])

@@ -1,0 +1,157 @@
+"""An operator settles the work after each kind of recovery, with old servers that return early, late or never.
+
+The survivor misses the last seconds. The operator reads only the list of owed work, and looks at what a step has done
+only if the list says that it may have run. Every step of every time must then have succeeded exactly once, with its
+own time and value.
+"""
+
+import random
+import time
+
+import cases
+from cluster import ClusterTest, start_together
+from fencing import wait_fenced, wait_no_leader
+from harness import SEED, eventually, parse_time, run_dkron
+from managed import succeed
+from owed_jobs import Work, stamp
+from sites import Sites, cli
+
+SECONDS = 24
+STEPS = ["export", "send"]
+NODE = {"tags": {"kind": "worker:1"}}
+FLAGS = ["--lost-run-timeout=2s"]
+
+
+def wait_until(moment):
+    eventually(lambda: time.time() > moment, "time passes", 60)
+
+
+class Operator(ClusterTest):
+    def begin(self, nodes):
+        self.nodes, self.work, self.choices = nodes, Work(nodes.directory), random.Random(SEED)
+        self.first = int(time.time()) + 3
+        leader = nodes.wait_leader()
+        self.work.add(leader, "export", schedule="* * * * * *", starts_at=stamp(self.first), must_succeed="each",
+                      expires_at=stamp(self.first + SECONDS), missed_runs={"policy": "skip"}, **NODE)
+        self.work.add(leader, "send", parent_job="export", **NODE)
+        # Some steps fail before the loss, and some in the seconds that the survivor misses.
+        for second in self.choices.sample(range(9), 4):
+            self.work.fail(self.choices.choice(STEPS), stamp(self.first + second))
+        wait_until(self.first + 4 + self.choices.random())
+
+    def lose(self, survivor, lost):
+        survivor.kill()
+        wait_until(time.time() + 4 + self.choices.random())
+        for node in lost:
+            node.kill()
+
+    def bring_back(self, nodes):
+        start_together(nodes)
+        servers = [node for node in nodes if node.is_server]
+        wait_fenced(servers)
+        for server in servers:
+            server.wait_log("The cluster has recorded the runs of this server")
+
+    def settle_time(self, server, entry):
+        at = stamp(parse_time(entry["first"]).timestamp())
+        only = ["export", "--since", at, "--until", at]
+        if entry["code"] != "may_have_run":
+            return cli(server, "owed", "finish", *only, "--yes", "--wait")
+        done = [step for step in STEPS if (step, at, at) in self.work.done()]
+        if done == STEPS:
+            return cli(server, "owed", "dismiss", *only, "--reason", "it has run", "--yes")
+        if done and entry.get("step", "export") == "export":
+            return cli(server, "owed", "mark", "export", at, "--reason", "it has run", "--value", f"batch={at}",
+                       "--include-may-have-run")
+        return cli(server, "owed", "finish", *only, "--include-may-have-run", "--yes", "--wait")
+
+    def is_settled(self, server):
+        if server.get("/v1/runs?outcome=running,waiting")["runs"]:
+            return False
+        entries = server.get("/v1/owed")["entries"]
+        if entries and entries[0]["state"] == "owed":
+            print(entries[0], self.settle_time(server, entries[0]), flush=True)
+        return not entries
+
+    def settle(self, server, lost=(), returns="never"):
+        if returns == "early":
+            self.bring_back(lost)
+        cli(server, "scheduler", "resume")
+        wait_until(self.first + SECONDS + 3)
+        if returns == "late":
+            self.bring_back(lost)
+        self.work.repair()
+        eventually(lambda: self.is_settled(server), "nothing is owed", 120)
+        self.assertEqual(self.work.done(),
+                         self.work.expected(STEPS, map(stamp, range(self.first, self.first + SECONDS + 1))))
+
+
+class Takeovers(Operator):
+    cluster_class = Sites
+
+    def take_over(self, returns):
+        self.begin(self.cluster(arguments=FLAGS).start())
+        west, lost = self.nodes["west-1"], self.nodes.site("east")
+        self.lose(west, lost)
+        west.start()
+        wait_no_leader([west])
+        cli(west, "recover", "--yes")
+        self.settle(west, lost, returns)
+
+    def test_early(self):
+        self.take_over("early")
+
+    def test_late(self):
+        self.take_over("late")
+
+    def test_never(self):
+        self.take_over("never")
+
+
+class Recoveries(Operator):
+    def recover(self, is_online, returns):
+        self.begin(self.cluster_with_worker(3, arguments=FLAGS))
+        survivor = self.nodes.followers()[0]
+        lost = [server for server in self.nodes.servers if server is not survivor]
+        self.lose(survivor, lost)
+        if is_online:
+            survivor.start()
+            wait_no_leader([survivor])
+            cli(survivor, "recover", "--yes", "--paused")
+        else:
+            data, plan = survivor.directory / "data", survivor.directory / "plan.json"
+            succeed(run_dkron("recover", "plan", str(data), f"--out={plan}"))
+            succeed(run_dkron("recover", "apply", f"--plan={plan}", f"--data-dir={data}", "--paused"))
+            survivor.start()
+        self.nodes.wait_leader([survivor])
+        self.settle(survivor, lost, returns)
+
+    def test_online_early(self):
+        self.recover(True, "early")
+
+    def test_online_late(self):
+        self.recover(True, "late")
+
+    def test_online_never(self):
+        self.recover(True, "never")
+
+    def test_offline_early(self):
+        self.recover(False, "early")
+
+    def test_offline_late(self):
+        self.recover(False, "late")
+
+    def test_offline_never(self):
+        self.recover(False, "never")
+
+    def test_restore(self):
+        self.begin(self.cluster_with_worker(1, arguments=FLAGS))
+        server, file = self.nodes.wait_leader(), str(self.nodes.directory / "snapshot")
+        cli(server, "snapshot", "save", file)
+        wait_until(time.time() + 4)
+        cli(server, "snapshot", "restore", file, "--yes")
+        self.settle(server)
+
+
+if __name__ == "__main__":
+    cases.main()
