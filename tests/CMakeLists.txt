@@ -184,6 +184,9 @@ dkron_integration_test(dkron4_data TIMEOUT 120 CORES 0.3 SECONDS 10 SOURCES tool
 dkron_integration_test(recovery TIMEOUT 600 CORES 0.5 SECONDS 80
   SOURCES coordination/recover agent/recovery tests/golden/recovery)
 dkron_integration_test(online_recovery TIMEOUT 400 CORES 0.6 SECONDS 30 SOURCES coordination/recover agent/recovery)
+dkron_integration_test(settled_work TIMEOUT 300 CORES 0.5 SECONDS 25
+  SOURCES core/state/reports core/state/owed core/state/pipelines coordination/recover)
+dkron_integration_test(restore_location TIMEOUT 120 CORES 0.3 SECONDS 20 SOURCES core/archive tools/cli/backup)
 dkron_integration_test(partial_restore TIMEOUT 300 CORES 0.4 SECONDS 10
   SOURCES core/state/backup roles/api/backup tools/cli/backup)
 dkron_integration_test(newer_backup TIMEOUT 300 CORES 0.4 SECONDS 20
@@ -321,6 +324,7 @@ endforeach()
 foreach(part RANGE 1 20)
   dkron_soak_test(owed.${part} owed_operator)
 endforeach()
+dkron_soak_test(recovery_operator recovery_operator)
 dkron_soak_test(recovery_kill recovery_kill ARGUMENTS --all)
 dkron_soak_test(newer_backup newer_backup ENVIRONMENT SILENT_STORE=1)
 dkron_soak_test(guarantee guarantee ENVIRONMENT ROUNDS=40)

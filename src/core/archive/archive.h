@@ -49,6 +49,8 @@ struct Meta {
   std::uint64_t tenure = 0;          // See state::Lineage.
   std::uint64_t key_generation = 0;  // See trust::key_generation().
   std::string written_by{};          // The leader of that tenure, for people.
+  // The pauses and drains that were in force, for people. The rows do not have them.
+  std::string restrictions{};
   // The last index of each of the latest tenures before it.
   static constexpr std::size_t kEarlierTenuresLimit = 100;
   std::map<std::uint64_t, std::uint64_t> earlier_tenures{};

@@ -66,6 +66,7 @@ std::string to_json(const Meta& meta) {
     for (const auto& [id, index] : meta.earlier_tenures) out.field(std::to_string(id), index);
     out.end().field("written_by", meta.written_by);
   }
+  out.field_if_set("restrictions", meta.restrictions);
   out.field("index", meta.index).field("term", meta.term);
   out.field("jobs", meta.jobs).field("executions", meta.executions);
   out.key("servers").begin_array();
@@ -103,6 +104,7 @@ Result<Meta> parse_meta(std::string_view text) {
   meta.time = *time;
   meta.version = codec::string_of(object, "version");
   meta.region = codec::string_of(object, "region");
+  meta.restrictions = codec::string_of(object, "restrictions");
   read_number(object, "tenure", &meta.tenure);
   read_number(object, "key_generation", &meta.key_generation);
   meta.written_by = codec::string_of(object, "written_by");

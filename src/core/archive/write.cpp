@@ -1,3 +1,4 @@
+#include <ranges>
 #include <functional>
 
 #include "core/archive/archive.h"
@@ -8,6 +9,8 @@
 #include "core/state/backup/lineage.h"
 #include "core/state/cluster/regions.h"
 #include "core/state/subject.h"
+#include "core/state/views.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
 #include "storage/store/row_bytes.h"
@@ -29,6 +32,21 @@ Result<void> visit_archived(
   return scanned ? visited : scanned;
 }
 
+Result<std::string> describe_restrictions(const store::Reader& state) {
+  constexpr int kNamedDrainsLimit = 20;
+  std::vector<std::string> parts;
+  DK_ASSIGN(const auto pause, state::read_scheduler_pause(state));
+  if (pause) parts.emplace_back("the scheduler was paused");
+  DK_ASSIGN(const auto cluster, state::read_cluster(state));
+  if (cluster.paused()) parts.emplace_back("job submissions were paused");
+  DK_ASSIGN(const auto drained, state::read_drained_nodes(state));
+  for (const store::DrainedNode& node : drained.list() | std::views::take(kNamedDrainsLimit))
+    parts.push_back("node " + node.name() + " was drained");
+  if (const int others = drained.list_size() - kNamedDrainsLimit; others > 0)
+    parts.push_back(std::to_string(others) + " more nodes were drained");
+  return joined(parts);
+}
+
 // The size of state.bin, which stands in front of it; and the counts.
 Result<std::uint64_t> measure(const store::Reader& state, Meta* meta) {
   auto applied = state.get(store::keys::kApplied);
@@ -36,6 +54,7 @@ Result<std::uint64_t> measure(const store::Reader& state, Meta* meta) {
   meta->index = *applied ? store::keys::read_u64(**applied) : 0;
   DK_ASSIGN(const auto regions, state::read_regions(state));
   meta->region = regions.active();
+  DK_ASSIGN(meta->restrictions, describe_restrictions(state));
   DK_ASSIGN(const auto lineage, state::Lineage::read(state));
   meta->tenure = lineage.current().id();
   meta->key_generation = lineage.tenures().key_generation();

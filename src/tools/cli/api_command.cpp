@@ -13,6 +13,7 @@
 #include "lib/base/try.h"
 #include "lib/codec/json_fields.h"
 #include "tools/cli/contexts.h"
+#include "tools/cli/help/manual_links.h"
 #include "tools/cli/credentials.h"
 #include "tools/cli/default_addresses.h"
 #include "tools/cli/jobs/job_files.h"
@@ -40,12 +41,17 @@ ApiClient client_of(const Flags& flags) {
       flags.has("api-addr") ? flags.get("api-addr", kPlainOptions) : selected.value_or("");
   if (address.empty() && !flags.has("api-addr")) address = local_api_address(flags);
   ApiClient client = client_for(address, flags);
-  client.set_advice(
-      "Check that the server is running, or set another address with --api-addr or DKRON_API_ADDR");
-  if (uses_context(flags)) {
-    client.set_advice("Check that the server of the context " + current_context_name() +
-                      " is running, or see `dkron context --help`");
-  }
+  std::string advice =
+      uses_context(flags) ? "Check that the server of the context " + current_context_name() +
+                                " is running, or see `dkron context --help`"
+                          : "Check that the server is running, or set another address with "
+                            "--api-addr or DKRON_API_ADDR";
+  advice +=
+      ". If the servers are lost, follow " + offline_link("docs/operations/outage-recovery.md");
+  if (const auto context = read_context(current_context_name());
+      context && context->covers(address) && !context->backup.empty())
+    advice += ". The cluster's backup is in " + context->backup;
+  client.set_advice(std::move(advice));
   // A broken context must not send the request to the default address.
   if (!selected)
     client.set_authorization(

@@ -91,14 +91,16 @@ Result<ClusterContext> read_context(const std::string& name) {
         file.string() + " is damaged; repair it, or run `dkron context delete " + name + "`");
   }
   return ClusterContext{name, text_of(*fields, "api_addr"), text_of(*fields, "trusted_ca_file"),
-                        text_of(*fields, "token")};
+                        text_of(*fields, "token"), text_of(*fields, "backup")};
 }
 
 Result<void> save_context(const ClusterContext& context) {
   DK_ASSIGN(const Path file, context_file(context.name));
-  const std::string text = json::serialize(json::object{{"api_addr", context.addresses},
-                                                        {"trusted_ca_file", context.trusted_file},
-                                                        {"token", context.token}});
+  json::object fields{{"api_addr", context.addresses},
+                      {"trusted_ca_file", context.trusted_file},
+                      {"token", context.token}};
+  if (!context.backup.empty()) fields["backup"] = context.backup;
+  const std::string text = json::serialize(fields);
   if (text.size() >= kContextLimitBytes) return invalid("the context is larger than 64 KiB");
   if (!parse(text)) return invalid("a context's addresses and paths must be valid UTF-8");
   DK_TRY(make_directories(file.parent_path()));

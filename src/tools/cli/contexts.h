@@ -14,6 +14,7 @@ struct ClusterContext {
   std::string addresses{};     // As for --api-addr.
   std::string trusted_file{};  // Empty: the system's CAs.
   std::string token{};
+  std::string backup{};  // The location of the cluster's backup, if it is known.
 
   // Whether every one of these addresses belongs to the context.
   bool covers(const std::string& others) const;

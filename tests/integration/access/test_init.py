@@ -327,6 +327,22 @@ class Setup(ServerTest):
         self.assertRegex(new.start().ok("secret", "list", DKRON_TOKEN=server.token()), "password .* yes")
         eventually(lambda: "scheduler_paused" in new.run("status").stdout, "the scheduler is paused")
 
+    def test_init_turns_on_a_backup_that_a_new_server_restores(self):
+        server, new = self.machine(), self.machine("new1")
+        location = server.directory / "backup"
+        server.refuses("s3://", "init", "--backup=gs://bucket")
+        server.ok("init", "--backup", location)
+        server.start().ok("secret", "set", "password", stdin="correct horse")
+        eventually(lambda: "password" in server.run("snapshot", "log", location).stdout, "the backup has the secret")
+        server.kill()
+        server.refuses(f"outage-recovery.md. The cluster's backup is in {location}", "job", "list")
+
+        restore = ("init", "--restore", location, "--recovery-kit", server.kit)
+        self.assertIn("Dry run", new.ok(*restore, "--dry-run"))
+        self.assertEqual(new.files(), {})
+        new.ok(*restore)
+        self.assertRegex(new.start().ok("secret", "list"), "password .* yes")
+
 
 if __name__ == "__main__":
     cases.main()

@@ -7,12 +7,10 @@
 
 #include "coordination/trust/key_set.h"
 #include "core/archive/continuous/catalog.h"
-#include "core/archive/continuous/timeline_choice.h"
 #include "core/archive/new_cluster.h"
-#include "core/archive/snapshot_destination.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
-#include "tools/cli/backup/snapshot_continuous.h"
+#include "tools/cli/backup/backup_state.h"
 #include "tools/cli/backup/snapshot_location.h"
 #include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/backup/snapshot_support.h"
@@ -25,32 +23,6 @@ namespace {
 constexpr Duration kDrillHorizon = hours(24);
 // No further chain is begun after this time. A week of a busy cluster can take hours to replay.
 constexpr Duration kDrillHistoryTime = minutes(5);
-// A snapshot that is newer by this much shows that the continuous backup has stopped.
-constexpr Duration kStoppedBackupAge = minutes(1);
-
-bool is_in_past_of(const archive::Meta& later, const archive::Meta& earlier) {
-  if (earlier.cluster_id != later.cluster_id) return false;
-  if (earlier.tenure == later.tenure) return true;
-  const auto& known = later.earlier_tenures;
-  const auto tenure = known.find(earlier.tenure);
-  if (tenure != known.end()) return earlier.index <= tenure->second;
-  return known.size() == archive::Meta::kEarlierTenuresLimit;
-}
-
-Result<void> check_single_history(const std::vector<archive::StoredSnapshot>& snapshots) {
-  const archive::StoredSnapshot& newest = snapshots.back();
-  for (auto other = snapshots.rbegin(); newest.meta && other != snapshots.rend(); ++other) {
-    if (!other->meta || is_in_past_of(*newest.meta, *other->meta) ||
-        is_in_past_of(*other->meta, *newest.meta))
-      continue;
-    return invalid(
-        fmt::format("the snapshots are from different clusters, or from a cluster and its "
-                    "copy. Name the file to drill:\n  {}  {}\n  {}  {}",
-                    other->file.path.string(), other->meta->written_by, newest.file.path.string(),
-                    newest.meta->written_by));
-  }
-  return {};
-}
 
 class Drill {
  public:
@@ -60,11 +32,12 @@ class Drill {
 
   Result<std::string> build() {
     DK_ASSIGN(scratch_, Scratch::make());
-    DK_ASSIGN(std::string source, fetch_latest());
-    DK_ASSIGN(const auto contents, archive::decode(file_));
+    DK_ASSIGN(backup_, fetch_backup_state(repository_, input_.location, input_.timeline, {}));
+    std::string source = backup_.source;
+    DK_ASSIGN(const auto contents, archive::decode(backup_.file));
     meta_ = contents.meta;
     // The state of an idle cluster stays current after its last change.
-    meta_->time = std::max(meta_->time, chosen_.end().time);
+    meta_->time = std::max(meta_->time, backup_.chosen.end().time);
     if (!meta_->written_by.empty()) source += " (written by " + meta_->written_by + ")";
     for (const auto& [key, count] : contents.secrets) secrets_ += count;
     return fmt::format("index {} of {}, from {} ({})", meta_->index, source,
@@ -73,7 +46,7 @@ class Drill {
   }
 
   Result<std::string> check() {
-    DK_ASSIGN(const auto verified, archive::verify(file_, {}, archive::Depth::Invariants));
+    DK_ASSIGN(const auto verified, archive::verify(backup_.file, {}, archive::Depth::Invariants));
     // The warnings are about jobs that would never run.
     for (const auto* found :
          {&verified.report.problems, &verified.violations, &verified.report.warnings}) {
@@ -90,7 +63,7 @@ class Drill {
       return invalid("the state has " + count_text(secrets_, "secret") +
                      ". Add --recovery-kit or --secrets-key-file");
     }
-    DK_ASSIGN(const auto problem, check_secrets(file_, keys.secrets));
+    DK_ASSIGN(const auto problem, check_secrets(backup_.file, keys.secrets));
     if (!problem.empty()) return fail(ErrorCode::Conflict, problem);
     std::string text = "decrypted " + count_text(secrets_, "secret");
     if (meta_->key_generation == 0)
@@ -100,7 +73,7 @@ class Drill {
   }
 
   Result<std::string> restore() {
-    DK_TRY(archive::make_cluster(file_, scratch_->path() / "data", "drill", system_clock(),
+    DK_TRY(archive::make_cluster(backup_.file, scratch_->path() / "data", "drill", system_clock(),
                                  archive::Jobs::AsTheyWere));
     return "created the data directory of a new cluster";
   }
@@ -118,13 +91,15 @@ class Drill {
 
   Result<std::string> replay_history() {
     scratch_.reset();
-    if (timelines_.empty()) return "a snapshot has no earlier moments";
+    backup_.scratch.reset();
+    if (backup_.timelines.empty()) return "a snapshot has no earlier moments";
     DK_TRY(check_spare_snapshot());
     const Duration deadline = system_clock().steady() + kDrillHistoryTime;
     std::size_t replayed = 0, left = 0, gaps = 0;
-    for (auto timeline = timelines_.rbegin(); timeline != timelines_.rend(); ++timeline) {
+    for (auto timeline = backup_.timelines.rbegin(); timeline != backup_.timelines.rend();
+         ++timeline) {
       // What a copy has left behind is no part of this cluster's past.
-      if (chosen_.lineage.find(timeline->writer().tenure) == nullptr) continue;
+      if (backup_.chosen.lineage.find(timeline->writer().tenure) == nullptr) continue;
       if (timeline->bases.empty()) DK_TRY(archive::find_range(*timeline, {}));
       for (std::size_t chain = timeline->bases.size(); chain-- > 0;) {
         if (system_clock().steady() > deadline) {
@@ -145,50 +120,11 @@ class Drill {
   }
 
  private:
-  // Sets file_, and returns what it was made from.
-  Result<std::string> fetch_latest() {
-    std::string name = input_.location;
-    if (config::is_s3_url(name)) DK_TRY(config::parse_s3_url(name));
-    const auto snapshots = archive::SnapshotDestination(name, {}, nullptr)
-                               .list()
-                               .value_or(std::vector<archive::StoredSnapshot>());
-    const auto folders = archive::list_folders(repository_);
-    if (!input_.timeline.empty() || (folders && !folders->empty())) {
-      DK_ASSIGN(timelines_, select_settled_timelines(repository_, input_.timeline));
-      DK_ASSIGN(chosen_, archive::choose_timeline(timelines_, {}));
-      if (!input_.timeline.empty() || snapshots.empty() || !snapshots.back().meta ||
-          snapshots.back().meta->time < chosen_.end().time + kStoppedBackupAge) {
-        file_ = scratch_->path() / "snapshot";
-        DK_TRY(save_backup_moment(repository_, chosen_, {}, file_));
-        if (!snapshots.empty()) spare_snapshot_ = snapshots.back().file.path;
-        return "timeline " + chosen_.name();
-      }
-    }
-    if (!snapshots.empty()) {
-      DK_TRY(folders);
-      DK_TRY(check_single_history(snapshots));
-      name = snapshots.back().file.path;
-    } else if (is_backup_location(name)) {
-      DK_TRY(folders);
-      return fail(ErrorCode::NotFound,
-                  name + " has no continuous backup and no automatic snapshot");
-    }
-    DK_ASSIGN(fetched_, SnapshotLocation::fetch(name));
-    file_ = fetched_.file();
-    if (config::is_s3_url(name)) return name;
-    // The leader may delete an automatic snapshot at any time.
-    DK_TRY(archive::Reader::open(file_));
-    file_ = scratch_->path() / file_.filename();
-    std::error_code error;
-    if (!std::filesystem::copy_file(name, file_, error)) return fail_errno(name, error.value());
-    return name;
-  }
-
   // Any other error may only mean that the leader has deleted it since the listing.
   Result<void> check_spare_snapshot() const {
-    if (spare_snapshot_.empty()) return {};
+    if (backup_.spare_snapshot.empty()) return {};
     const auto read =
-        SnapshotLocation::fetch(spare_snapshot_).and_then([](const SnapshotLocation& found) {
+        SnapshotLocation::fetch(backup_.spare_snapshot).and_then([](const SnapshotLocation& found) {
           return archive::decode(found.file());
         });
     if (read || read.error().code != ErrorCode::Corrupt) return {};
@@ -203,7 +139,7 @@ class Drill {
       return invalid(
           fmt::format("the saved recovery kit is from before a key rotation. {}", advice));
     if (!keys.kit) return {};
-    DK_ASSIGN(const bool lacks_ca, lacks_authority(file_, *keys.kit));
+    DK_ASSIGN(const bool lacks_ca, lacks_authority(backup_.file, *keys.kit));
     if (!lacks_ca && trust::key_generation(*keys.kit) >= meta_->key_generation) return {};
     return invalid(fmt::format(
         "the recovery kit is outdated by a key rotation, or is from another cluster. {}", advice));
@@ -220,11 +156,7 @@ class Drill {
   const DrillInput& input_;
   archive::Repository repository_;
   std::unique_ptr<Scratch> scratch_;
-  std::vector<archive::Timeline> timelines_;
-  archive::Timeline chosen_;    // Empty without a continuous backup.
-  std::string spare_snapshot_;  // The newest one, if the state came from the continuous backup.
-  SnapshotLocation fetched_;
-  Path file_;
+  BackupState backup_;
   std::optional<archive::Meta> meta_;
   std::uint64_t secrets_ = 0;
 };

@@ -398,7 +398,9 @@ Command snapshot_command() {
       "Atomically replaces the jobs, calendars, pools, secrets and history of a running cluster\n"
       "with those in a snapshot. The set of servers does not change. The command first saves\n"
       "the current state next to FILE, shows what will change, and asks for confirmation.\n"
-      "With --only or --deleted, it restores chosen objects and changes nothing else.",
+      "With --only or --deleted, it restores chosen objects and changes nothing else.\n"
+      "FILE may also be the directory or S3 prefix of a backup. It then restores the latest\n"
+      "state, or that of --until, and saves the current one there.",
       restore_options(), restore_snapshot);
   restoring.operands.usage = "FILE [NAME...]";
   restoring.rules = {{"data-dir", FlagRule::Kind::Requires, "as-new-cluster"},

@@ -27,26 +27,13 @@ constexpr std::size_t kBackupLogLimit = 100'000;
 constexpr Duration kTimelineSettleTime = seconds(12);
 constexpr std::size_t kListedSegmentsRead = 1'000;
 constexpr std::size_t kListedSegmentsDownloaded = 100;
-constexpr std::array kSnapshotBuildOptions{
-    kTimeline, Option{"until", Type::String, "",
-                      "Last moment to include: an index, a time, a date, or an age such as 15m"}};
+constexpr std::array kSnapshotBuildOptions{kTimeline, kUntilMoment};
 constexpr std::array kSnapshotLogOptions{
     Option{"limit", Type::Int, "1000", "Show only this many of the latest changes"},
     Option{"match", Type::String, "",
            "Only changes whose WHO or WHAT contains this text (case-sensitive)"},
     Option{"since", Type::String, "", "First moment to include, in the same form as --until"},
-    kTimeline, kSnapshotBuildOptions[1]};
-
-Result<archive::Moment> read_backup_moment(const Flags& flags, const std::string& name,
-                                           archive::Moment otherwise = {}) {
-  if (!flags.has(name)) return otherwise;
-  const std::string text = flags.get(name, kSnapshotLogOptions);
-  if (const auto index = whole_number(text)) return archive::Moment{.index = index};
-  if (const auto time = read_time_argument(text)) return archive::Moment{.time = *time};
-  return usage_error(
-      "--" + name +
-      " must be an index, a time such as 2026-03-01T09:30:00Z, or an age such as 15m");
-}
+    kTimeline, kUntilMoment};
 
 void print_backup_note(const std::string& text) {
   std::fputs((escape_control_characters(text) + "\n").c_str(), stderr);
@@ -240,6 +227,17 @@ Result<std::string> list_continuous_backup(const std::string& location, json::ar
   return rows.empty()
              ? ""
              : format_table({"TIMELINE", "STATE", "FROM", "UNTIL", "INDEXES", "WRITER"}, rows);
+}
+
+Result<archive::Moment> read_backup_moment(const Flags& flags, const std::string& name,
+                                           archive::Moment otherwise) {
+  if (!flags.has(name)) return otherwise;
+  const std::string text = flags.get(name, kSnapshotLogOptions);
+  if (const auto index = whole_number(text)) return archive::Moment{.index = index};
+  if (const auto time = read_time_argument(text)) return archive::Moment{.time = *time};
+  return usage_error(
+      "--" + name +
+      " must be an index, a time such as 2026-03-01T09:30:00Z, or an age such as 15m");
 }
 
 bool is_backup_location(const std::string& name) {

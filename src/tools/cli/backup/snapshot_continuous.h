@@ -14,6 +14,13 @@ namespace dkron::cli {
 inline constexpr Option kTimeline{
     "timeline", Type::String, "",
     "Timeline of the continuous backup, as `dkron snapshot list` shows it"};
+inline constexpr Option kUntilMoment{
+    "until", Type::String, "",
+    "Last moment to include: an index, a time, a date, or an age such as 15m"};
+
+// The value of the flag --since or --until.
+Result<archive::Moment> read_backup_moment(const Flags& flags, const std::string& name,
+                                           archive::Moment otherwise = {});
 
 Command snapshot_build_command();
 Command snapshot_log_command();

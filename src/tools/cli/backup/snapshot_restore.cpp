@@ -22,7 +22,9 @@
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "tools/cli/api_addresses.h"
+#include "tools/cli/backup/backup_state.h"
 #include "tools/cli/backup/restore_upload.h"
+#include "tools/cli/backup/snapshot_continuous.h"
 #include "tools/cli/backup/snapshot_location.h"
 #include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/backup/snapshot_support.h"
@@ -36,6 +38,9 @@ namespace {
 constexpr std::array kRestoreOptions{
     kApiAddr,
     Option{"yes", Type::Bool, "", "Do not ask for confirmation"},
+    Option{"dry-run", Type::Bool, "", "Show what would be restored, and change nothing"},
+    kTimeline,
+    kUntilMoment,
     Option{"only", Type::Bool, "",
            "Restore only the names after FILE: jobs, calendars/NAME, pools/NAME or secrets/NAME"},
     Option{"deleted", Type::Bool, "",
@@ -131,7 +136,7 @@ Result<void> show_difference(const Path& before, const Path& after,
   print_differences(difference, meta.cluster_id != present.meta.cluster_id);
   print_line(
       "Running backfills are canceled. The snapshot's unfinished runs are recorded as lost,\n"
-      "and its queued runs are skipped.");
+      "and its queued runs are skipped. `dkron owed` then lists what is left of its work.");
   return {};
 }
 
@@ -219,15 +224,18 @@ bool is_free(const Path& data) {
          });
 }
 
+Result<void> check_free(const Path& data) {
+  if (is_free(data)) return {};
+  return fail(
+      ErrorCode::Conflict,
+      data.string() + " is not empty: a new cluster requires a new or empty data directory");
+}
+
 // Whole or not at all, also when the directory is a mount: by the switch that recoveries use.
 Result<std::uint64_t> fill_directory(const Path& file, const Path& data,
                                      const std::string& node_name, archive::Jobs jobs,
                                      bool is_paused) {
-  if (!is_free(data)) {
-    return fail(
-        ErrorCode::Conflict,
-        data.string() + " is not empty: a new cluster requires a new or empty data directory");
-  }
+  DK_TRY(check_free(data));
   DK_TRY(recover::give_up(data));
   auto cluster =
       archive::make_cluster(file, recover::preparation(data), node_name, system_clock(), jobs,
@@ -250,6 +258,14 @@ Result<Reply> make_new_cluster(const Path& file, const Flags& flags) {
   DK_ASSIGN(const auto contents, check(file));
   if (!keys && !contents.secrets.empty()) keys = find_own_keys(directory, flags);
   DK_TRY(warn_about_secrets(file, contents, keys, nullptr));
+  warn_about_restrictions(contents.meta);
+  if (flags.is_on("dry-run")) {
+    DK_TRY(check_free(directory));
+    return Reply{.data = json::object{{"data_dir", directory}, {"restored", false}},
+                 .text = "would restore " + count_text(contents.meta.jobs, "job") + " from " +
+                         readable_time(contents.meta.time) + " into " + directory +
+                         "\nDry run: nothing was changed."};
+  }
   DK_ASSIGN(const NodeUser user, NodeUser::of_data(directory));
   std::unique_ptr<Scratch> scratch;
   DK_ASSIGN(const Path readable, user.readable_copy(file, &scratch));
@@ -289,14 +305,20 @@ std::span<const Option> restore_options() {
 }
 
 Result<Reply> restore_snapshot(const Flags& flags) {
-  DK_ASSIGN(const auto source, file_to_restore(flags).and_then(SnapshotLocation::fetch));
-  const Path& file = source.file();
+  DK_ASSIGN(const std::string name, file_to_restore(flags));
+  DK_ASSIGN(const auto source, fetch_restored_state(name, flags));
+  const Path& file = source.file;
   if (config::read_bool(flags.get("as-new-cluster", kRestoreOptions)))
     return make_new_cluster(file, flags);
   DK_ASSIGN(const auto keys, read_key_file(flags));
   DK_ASSIGN(const auto contents, check(file));
   const ApiClient servers = client_of(flags);
-  DK_ASSIGN(const auto reserved, reserve_safety_file(source.name()));
+  const bool is_dry_run = flags.is_on("dry-run");
+  DK_ASSIGN(const auto scratch, Scratch::make());
+  const std::string stem =
+      source.source == name ? name : name + (name.ends_with('/') ? "state" : "/state");
+  DK_ASSIGN(const auto reserved,
+            reserve_safety_file(is_dry_run ? (scratch->path() / "state").string() : stem));
   const Path& safety = reserved.file();
   std::error_code ignored;
   const auto present = save_snapshot(servers, safety, false);
@@ -309,13 +331,14 @@ Result<Reply> restore_snapshot(const Flags& flags) {
   const std::string target = "cluster " + std::to_string(present->meta.cluster_id) + " at " +
                              without_credentials(client.base_url());
   std::fprintf(stderr, "Target: %s\n", target.c_str());
-  json::object result{{"file", source.name()}, {"restored", false}};
+  json::object result{{"file", name}, {"restored", false}};
   const auto plan = plan_restore(file, contents, safety, *present, flags);
   if (!plan || (plan->selection && plan->selection->steps.empty())) {
     std::filesystem::remove(safety, ignored);
     return plan.map([&result](const RestorePlan&) { return Reply{.data = result}; });
   }
   DK_TRY(warn_about_secrets(plan->file, plan->contents, keys, &client));
+  if (is_dry_run) return Reply{.data = result, .text = "Dry run: nothing was changed."};
   const auto confirmed = is_confirmed(flags);
   if (!confirmed || !*confirmed) {
     std::filesystem::remove(safety, ignored);
@@ -335,11 +358,11 @@ Result<Reply> restore_snapshot(const Flags& flags) {
     const std::size_t count = plan->selection->keys.size();
     result["objects"] = count;
     return Reply{.data = result,
-                 .text = "restored " + count_text(count, "object") + " from " + source.name()};
+                 .text = "restored " + count_text(count, "object") + " from " + name};
   }
   DK_TRY(upload_whole_snapshot(client, file));
   return Reply{.data = result,
-               .text = "restored " + source.name(),
+               .text = "restored " + name,
                .notes = {"Replaced the state of " + target}};
 }
 

@@ -175,6 +175,10 @@ std::string error_link(const Found& found, const config::Flags& flags, const Err
     if (client.ask("GET", "/health/live", {}, ApiClient::kProbeTimeout))
       return manual_url(without_credentials(client.base_url()), section);
   }
+  return offline_link(section);
+}
+
+std::string offline_link(const std::string& section) {
   const std::string link = installed_link(section);
   return link.empty() ? section : link;
 }

@@ -16,5 +16,7 @@ std::string help_link(const Found& found, const config::Flags& flags);
 // To the section about the error's cause, or else to that of the command. Of several servers, it
 // picks one that responds.
 std::string error_link(const Found& found, const config::Flags& flags, const Error& error);
+// A link that needs no server: to the installed manual, or else the section's path.
+std::string offline_link(const std::string& section);
 
 }  // namespace dkron::cli

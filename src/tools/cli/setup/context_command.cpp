@@ -20,6 +20,8 @@ namespace {
 
 constexpr std::array kContextAddOptions{
     Option{"api-addr", Type::String, "", kApiAddr.usage},
+    Option{"backup", Type::String, "",
+           "Location of the cluster's backup, which is shown when no server responds"},
     Option{
         "token", Type::String, "",
         "Secret of an ACL token, or - to read it from standard input\n(environment: DKRON_TOKEN)"},
@@ -49,6 +51,7 @@ Result<Reply> add_context(const Flags& flags) {
   DK_ASSIGN(auto context,
             is_new ? ClusterContext{name, api_address_variable()} : read_context(name));
   if (flags.has("api-addr")) context.addresses = given_value(flags, "api-addr");
+  if (flags.has("backup")) context.backup = backup_location(flags);
   if (context.addresses.empty()) return usage_error("set --api-addr to the servers' addresses");
   const auto urls = split_api_addresses(context.addresses);
   DK_TRY(check_api_addresses(urls));
@@ -81,10 +84,13 @@ Result<Reply> add_context(const Flags& flags) {
 
 // Without its token, and without the passwords in its addresses.
 json::object shown_context(const ClusterContext& context) {
-  return {{"name", context.name},
-          {"current", context.name == current_context_name()},
-          {"api_addr", joined(split_api_addresses(context.addresses), ",", without_credentials)},
-          {"trusted_ca_file", context.trusted_file}};
+  json::object shown{
+      {"name", context.name},
+      {"current", context.name == current_context_name()},
+      {"api_addr", joined(split_api_addresses(context.addresses), ",", without_credentials)},
+      {"trusted_ca_file", context.trusted_file}};
+  if (!context.backup.empty()) shown["backup"] = context.backup;
+  return shown;
 }
 
 Result<Reply> show_context(const Flags& flags) {

@@ -14,24 +14,29 @@
 #include "domain/auth/token.h"
 #include "domain/config/address.h"
 #include "domain/config/file.h"
+#include "lib/base/assert.h"
 #include "lib/base/host_name.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
-#include "tools/cli/backup/snapshot_location.h"
+#include "tools/cli/backup/backup_state.h"
+#include "tools/cli/backup/snapshot_continuous.h"
 #include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/contexts.h"
 #include "tools/cli/setup/kit_file.h"
 #include "tools/cli/setup/node_files.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
 
 struct RestoreSource {
   std::unique_ptr<Scratch> scratch{};
-  SnapshotLocation location{};
+  BackupState backup{};
   Path snapshot{};  // The node's user can read it.
   Instant time{};
+  std::uint64_t jobs = 0;
   std::string region{};
   store::RecoveryKit kit{};
   bool lacks_authority = false;  // The snapshot's nodes use a CA that is not in the kit.
@@ -40,13 +45,14 @@ struct RestoreSource {
 Result<RestoreSource> open_restore_source(const Flags& flags, const NodeUser& user) {
   RestoreSource source;
   DK_ASSIGN(source.kit, read_kit_file(given_value(flags, "recovery-kit")));
-  DK_ASSIGN(source.location, SnapshotLocation::fetch(given_value(flags, "restore")));
-  source.snapshot = source.location.file();
+  DK_ASSIGN(source.backup, fetch_restored_state(given_value(flags, "restore"), flags));
+  source.snapshot = source.backup.file;
   DK_ASSIGN(const auto verified, archive::verify(source.snapshot));
   if (!verified.report.problems.empty())
     return fail(ErrorCode::Corrupt,
                 "the snapshot cannot be restored: " + verified.report.problems.front());
   source.time = verified.contents.meta.time;
+  source.jobs = verified.contents.meta.jobs;
   source.region = verified.contents.meta.region;
   DK_ASSIGN(const auto keys, secrets::Keyring::parse(trust::secrets_keys_text(source.kit.keys())));
   DK_ASSIGN(const std::string problem, check_secrets(source.snapshot, keys));
@@ -56,7 +62,8 @@ Result<RestoreSource> open_restore_source(const Flags& flags, const NodeUser& us
                 "cluster, or from before a rotation of the secrets key");
   }
   DK_ASSIGN(source.lacks_authority, lacks_authority(source.snapshot, source.kit.keys()));
-  DK_ASSIGN(source.snapshot, user.readable_copy(source.location.file(), &source.scratch));
+  DK_ASSIGN(source.snapshot, user.readable_copy(source.backup.file, &source.scratch));
+  warn_about_restrictions(verified.contents.meta);
   return source;
 }
 
@@ -103,6 +110,7 @@ class ClusterInit {
     DK_TRY(check_unused());
     DK_TRY(choose_context());
     if (!source_) DK_TRY(check_kit_file());
+    if (flags_.is_on("dry-run")) return preview();
     DK_TRY(write_files());
     return report();
   }
@@ -161,6 +169,7 @@ class ClusterInit {
     DK_ASSIGN(context_.addresses, own_api_address(flags_));
     context_.trusted_file = files_.credentials_dir() / config::ManagedCredentials::kTrustedFile;
     context_.token = auth::random_uuid();
+    context_.backup = backup_location(flags_);
     context_.name = flags_.has("context") ? given_value(flags_, "context") : "default";
     for (int number = 2;; ++number) {
       DK_ASSIGN(context_file_, context_file(context_.name));
@@ -233,6 +242,14 @@ class ClusterInit {
                                          recover::preparation(files_.data_dir), system_clock());
   }
 
+  Reply preview() const {
+    DK_ASSERT(source_.has_value());
+    return Reply{.data = json::object{{"node_name", name_}, {"restored", false}},
+                 .text = "Would restore " + count_text(source_->jobs, "job") + " from " +
+                         readable_time(source_->time) + " into " + files_.data_dir.string() +
+                         ".\nDry run: nothing was changed."};
+  }
+
   Result<Reply> report() const {
     print_line(std::string(source_ ? "Restored the" : "Created a secured") +
                " cluster with the server " + name_ + ".");
@@ -240,6 +257,7 @@ class ClusterInit {
     print_line("  API and web UI:    " + context_.addresses);
     print_line("  Management token:  in " + context_file_.string() + ", now the current context");
     if (!source_) print_line("  Recovery kit:      " + kit_file_.string());
+    if (!context_.backup.empty()) print_line("  Continuous backup: " + context_.backup);
     print_line(kServerExecutorsNote);
     DK_ASSIGN(const bool is_started, files_.start(flags_));
     if (source_) {
@@ -266,6 +284,10 @@ class ClusterInit {
         "\nTo add nodes, create a token, and run `dkron join TOKEN` on each of them:\n"
         "  dkron join-token create --server --uses 2\n"
         "  dkron join-token create --agent");
+    if (!context_.backup.empty())
+      print_line("Only the leader writes the backup, so give each server the same --backup.");
+    if (config::is_s3_url(context_.backup))
+      print_line("Each server needs credentials for the bucket in its environment, or a role.");
     if (is_started) DK_TRY(wait_for_service(context_));
     return Reply{.data = json::object{{"node_name", name_},
                                       {"config_file", files_.config_file().string()},
@@ -295,11 +317,16 @@ Command init_command() {
       {{"cert-lifetime", Type::Duration, "",
         "Lifetime of node certificates. Defaults to 2160h (90 days), or to that of the kit."},
        {"context", Type::String, "", "Name of the context to save. Defaults to \"default\"."},
+       {"dry-run", Type::Bool, "",
+        "With --restore, check the backup and the kit, and change nothing"},
        {"paused", Type::Bool, "", "With --restore, start with the scheduler paused"},
        {"recovery-kit", Type::String, "",
         "File to write the recovery kit to, by default recovery-kit in --config-dir.\n"
         "With --restore, the kit to read."},
-       {"restore", Type::String, "", "Snapshot to start from: a file or an s3:// URL"}});
+       {"restore", Type::String, "",
+        "What to start from: a snapshot, or the directory or S3 prefix of a backup"},
+       kTimeline,
+       kUntilMoment});
   Command command;
   command.name = "init";
   command.summary = "Create a secured cluster with this machine as its first server";
@@ -314,8 +341,11 @@ Command init_command() {
   command.options = kOptions;
   command.is_ours = true;
   command.rules = {{"restore", FlagRule::Kind::Requires, "recovery-kit"},
-                   {"paused", FlagRule::Kind::Requires, "restore"}};
-  command.target_flags = {"config-dir", "data-dir", "job-dir", "restore", "recovery-kit"};
+                   {"dry-run", FlagRule::Kind::Requires, "restore"},
+                   {"paused", FlagRule::Kind::Requires, "restore"},
+                   {"timeline", FlagRule::Kind::Requires, "restore"},
+                   {"until", FlagRule::Kind::Requires, "restore"}};
+  command.target_flags = {"backup", "config-dir", "data-dir", "job-dir", "restore", "recovery-kit"};
   command.run = [](const Flags& flags) -> Result<Reply> {
     DK_ASSIGN(NodeFiles files, NodeFiles::from(flags));
     return ClusterInit(flags, std::move(files)).run();

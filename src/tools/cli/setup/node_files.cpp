@@ -12,6 +12,7 @@
 #include "agent/addresses.h"
 #include "agent/start_checks.h"
 #include "domain/config/file.h"
+#include "domain/config/s3_location.h"
 #include "lib/base/paths.h"
 #include "lib/base/scratch.h"
 #include "lib/base/text/lists.h"
@@ -90,7 +91,10 @@ Result<void> check_config_text(const std::string& text) {
 std::vector<Option> setup_options(std::vector<Option> own) {
   own.insert(
       own.end(),
-      {{"config-dir", Type::String, "",
+      {{"backup", Type::String, "",
+        "For a server: directory or s3://BUCKET/PREFIX for the continuous backup and\n"
+        "the snapshots, which weekly drills then prove"},
+       {"config-dir", Type::String, "",
         "Directory for dkron.yml and the credentials.\n"
         "Defaults to /etc/dkron for root, and otherwise to ~/.dkron."},
        {"data-dir", Type::String, "",
@@ -106,6 +110,13 @@ std::vector<Option> setup_options(std::vector<Option> own) {
       own.push_back(option);
   }
   return own;
+}
+
+std::string backup_location(const Flags& flags) {
+  const std::string location = given_value(flags, "backup");
+  return location.empty() || location.find("://") != std::string::npos
+             ? location
+             : absolute_path(location).string();
 }
 
 std::string given_value(const Flags& flags, std::string_view name) {
@@ -212,6 +223,11 @@ Result<std::string> make_config(const NodeFiles& files, const Flags& flags, cons
     return usage_error("--node-name must have 1 to 200 bytes, and no control characters");
   if (given_value(flags, "federation-mode") == "passive" && !flags.has("region"))
     return usage_error("--federation-mode passive requires --region");
+  const std::string backup = backup_location(flags);
+  if (flags.has("backup") && (!is_server || is_witness))
+    return usage_error("--backup is only for a server that is not a witness");
+  if (flags.has("backup") && (backup.empty() || backup.find("://") != std::string::npos))
+    DK_TRY(config::parse_s3_url(backup));
   using Names = config::ManagedCredentials;
   std::string text = "# Configuration of this node. `dkron agent --help` lists the settings.\n";
   const auto set = [&text](const std::string& key, const std::string& value) {
@@ -238,8 +254,10 @@ Result<std::string> make_config(const NodeFiles& files, const Flags& flags, cons
     set("cert-lifetime", given_value(flags, "cert-lifetime"));
     text += "\n";
     set("audit-file", files.data_dir / "audit.log");
+    set("snapshot-dir", backup);
+    text += backup.empty() ? "# Set snapshot-dir to keep the snapshots off this machine.\n"
+                           : "snapshot-continuous: true\n";
     text +=
-        "# Set snapshot-dir to keep the snapshots off this machine.\n"
         "snapshot-interval: 1h\n"
         "drill-interval: 168h\n"
         "# A shell job on a server could read the cluster's keys.\n"

@@ -19,6 +19,8 @@ inline constexpr std::array kCopiedSettings{
 std::vector<Option> setup_options(std::vector<Option> own);
 // Empty if the flag was not given.
 std::string given_value(const Flags& flags, std::string_view name);
+// The value of --backup, with a directory made absolute.
+std::string backup_location(const Flags& flags);
 
 // True also for a broken link.
 bool is_present(const Path& path);
