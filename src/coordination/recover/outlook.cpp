@@ -285,7 +285,8 @@ std::string describe_takeover(const Outlook& outlook, const Outlook::Takeover& t
   if (takeover.running.empty()) return text;
   return text +
          "Jobs that were running (until lost-run-timeout they count as running; then they may be "
-         "retried):\n" +
+         "retried,\nor start their failure and `finally` steps, unless the old servers have "
+         "reported):\n" +
          limited_lines(takeover.running, takeover.running.size());
 }
 

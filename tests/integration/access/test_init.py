@@ -331,6 +331,7 @@ class Setup(ServerTest):
         server, new = self.machine(), self.machine("new1")
         location = server.directory / "backup"
         server.refuses("s3://", "init", "--backup=gs://bucket")
+        server.refuses("not a directory", "init", "--backup=/dev/null/backup")
         server.ok("init", "--backup", location)
         server.start().ok("secret", "set", "password", stdin="correct horse")
         eventually(lambda: "password" in server.run("snapshot", "log", location).stdout, "the backup has the secret")

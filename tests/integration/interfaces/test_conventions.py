@@ -29,6 +29,7 @@ REQUIRED_FLAGS = {"job backfill": "--from=3h --to=now --dry-run", "job hold": "-
                   "acl token create": "--name=test", "job create": "--schedule=@daily --url=http://example.invalid"}
 NOTHING_TO_LIST = {"keys list": "the cluster manages its gossip keys", "recover diff": "fenced"}
 TIME_FLAG = re.compile(r"--(since|until|at|expires) |--(from|to) string .*range")
+KIT = ROOT / "tests/upgrade/fixtures/1.2.0/managed/recovery-kit"
 
 
 def misspelled(name):
@@ -96,6 +97,16 @@ class Conventions(unittest.TestCase):
         elif word:
             flags = [flag for flag in flags if not flag.startswith(f"{word}=")] + [f"{word}={value}"]
         return [*page.words, *values, *flags]
+
+    def time_line(self, page, flag, value):
+        """A restore takes a time only with the location of a backup."""
+        if page.name == "snapshot restore":
+            return [*page.words, self.backups, "--dry-run", f"{flag}={value}"]
+        if page.name == "init":
+            new = self.server.directory / "new"
+            return ["init", f"--restore={self.backups}", f"--recovery-kit={KIT}", "--dry-run", f"{flag}={value}",
+                    f"--config-dir={new}/etc", f"--data-dir={new}/data"]
+        return self.line(page, flag, value)
 
     def named_operands(self):
         return [(page, word, name) for page in self.commands for word in [*page.arguments, *page.flags]
@@ -205,9 +216,9 @@ class Conventions(unittest.TestCase):
                 if TIME_FLAG.match(f"{flag} {usage}") and "The same as --" not in usage:
                     with self.subTest(page.name, flag=flag):
                         job = ["export"] if page.name.startswith(("pipeline list", "owed ")) else []
-                        self.assertIn("--help", self.dkron(*self.line(page, flag, "2x"), *job).stderr)
-                        result = self.dkron(*self.line(page, flag, "2h"), *job)
-                        if page.name == "snapshot build":
+                        self.assertIn("--help", self.dkron(*self.time_line(page, flag, "2x"), *job).stderr)
+                        result = self.dkron(*self.time_line(page, flag, "2h"), *job)
+                        if page.name in ("snapshot build", "snapshot restore", "init"):
                             self.assertIn("the backup starts later", result.stderr)
                         else:
                             self.assertEqual(result.returncode, 0, result.stderr)

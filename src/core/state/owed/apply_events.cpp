@@ -96,6 +96,20 @@ Result<void> list_time_early(OwedList& list, const store::Time& scheduled_at) {
   return list.add_times(undone_times(row));
 }
 
+// If the run began before a recovery, the old servers may have had its result, and somebody may
+// have finished the time there. `listed_run` is the one for which the time is listed already.
+Result<void> record_undone_run(OwedList& list, OwedEntry entry, OwedSource source,
+                               std::int64_t listed_run) {
+  bool is_stale = false;
+  if (entry.run() != 0 && (entry.run() != listed_run || entry.is_lost())) {
+    DK_ASSIGN(is_stale,
+              has_lost_history_since(list.reader(), Instant::from_unix_nanos(entry.run())));
+  }
+  entry.set_is_stale(is_stale);
+  DK_TRY(record_undone(list, std::move(entry), source));
+  return is_stale ? clear_unreported(list) : Result<void>();
+}
+
 Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedSource source) {
   if (run.kind() == store::OpenGroup::BACKFILL && source != OwedSource::Correction)
     DK_TRY(list_time_early(list, run.scheduled_at()));
@@ -114,7 +128,7 @@ Result<void> record_plain_run(OwedList& list, const store::OpenGroup& run, OwedS
     const bool lacks_values = !run.has_step() && !list.job().state.dependent_jobs().empty();
     entry.set_is_root_only(repeats || lacks_values);
   }
-  return record_undone(list, std::move(entry), source);
+  return record_undone_run(list, std::move(entry), source, 0);
 }
 
 // An empty entry if the run's time is not owed.
@@ -172,12 +186,6 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
     return run.has_scheduled_at() ? close_time_of_pipeline(list, run, listed, std::move(repeat))
                                   : close_manual_pipeline(list, run);
   }
-  // The old servers may have got the result of a lost run, and have started the steps below it.
-  if (entry->is_lost() && entry->run() != 0) {
-    DK_ASSIGN(const bool is_stale,
-              has_lost_history_since(list.reader(), Instant::from_unix_nanos(entry->run())));
-    entry->set_is_stale(is_stale);
-  }
   const bool will_run_root =
       entry->step() == run.job() && entry->run() >= listed.root_success().run();
   if (repeat && !will_run_root) *entry->mutable_root_repeat() = std::move(*repeat);
@@ -191,7 +199,7 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
   const OwedSource source = run.is_manual() ? OwedSource::Manual
                             : is_correction ? OwedSource::Correction
                                             : OwedSource::Regular;
-  return record_undone(list, std::move(*entry), source);
+  return record_undone_run(list, std::move(*entry), source, listed.run());
 }
 
 }  // namespace

@@ -1,12 +1,13 @@
 // What the runs that the old servers of a recovery have finished change in their pipeline runs.
 //
 // Reports come in any order and may stay incomplete, so they start nothing. A step whose turn they
-// show to have come is skipped with the reason FAILOVER, until its own run is reported.
+// show to have come is skipped with the reason RESTORED, until its own run is reported.
 #include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "core/state/pipelines/rules.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_outcome.h"
@@ -23,7 +24,7 @@ using store::RunSummary;
 
 void mark_unreported(store::PipelineStep* step) {
   step->set_outcome(RunSummary::SKIPPED);
-  step->set_reason(LedgerRow::FAILOVER);
+  step->set_reason(LedgerRow::RESTORED);
   step->clear_blocked_by();
   step->clear_never_started();
   step->clear_finished_at();
@@ -31,13 +32,24 @@ void mark_unreported(store::PipelineStep* step) {
 
 // Its trigger was skipped here, because the old servers are known to have launched it.
 bool was_launched_elsewhere(const store::PipelineStep& step) {
-  return step.reason() == LedgerRow::FAILOVER && step.has_finished_at();
+  return may_have_run(step.reason()) && step.has_finished_at();
 }
 
 // No step may start without the values of those above it. So such a success stays in doubt until
 // a user marks it with them, or nothing is left below it.
 bool is_success_without_values(const store::PipelineStep& step) {
   return step.reason() == LedgerRow::FAILOVER && step.group() != 0 && step.open_runs() == 0;
+}
+
+// Records the step on its job, unless a later run of this report turns out to be its own.
+void record_if_unstarted(Txn& txn, const store::Root& root, const std::string& job, Instant now) {
+  txn.defer([root, job, now](Txn& later) -> Result<void> {
+    DK_ASSIGN(const auto run, find_pipeline(later.batch(), root));
+    DK_ASSIGN(const auto step, later.read<store::PipelineStep>(step_key(root, job)));
+    if (!run || step.group() != 0 || !is_unsuccessful(step)) return {};
+    DK_TRY(record_unstarted_step(later, *run, step, now));
+    return show_blocked(later, *run, job, step.blocked_by());
+  });
 }
 
 Result<std::optional<Pipeline>> create_for_report(Txn& txn, const ReportedStep& reported,
@@ -63,6 +75,7 @@ Result<std::optional<Pipeline>> create_for_report(Txn& txn, const ReportedStep& 
   DK_ASSIGN(auto first, pipeline.step(kRootStep));
   mark_unreported(&first);
   DK_TRY(pipeline.put(kRootStep, std::move(first)));
+  record_if_unstarted(txn, reported.root, job->state.name(), reported.now);
   return std::optional(std::move(pipeline));
 }
 
@@ -97,10 +110,13 @@ class ReportedSteps {
         pipeline_.phase(id) == StepPhase::Succeeded || is_success_without_values(step);
     const bool is_outdated =
         reported.group < step.group() || reported.root.group() != pipeline_.run().root().group();
+    // Only a repeating step can still get the trigger for which the old servers launched the run.
+    if (!graph_.is_repeating(id) || !is_running(pipeline_.run()))
+      forget_recalled_trigger(txn_, reported.uid, reported.root, reported.group);
     if (pipeline_.phase(id) == StepPhase::Started || !step.marked_by().empty() ||
         (has_succeeded && !is_counted && !graph_.is_repeating(id)) || (!is_success && is_outdated))
       return false;
-    DK_TRY(forget_trigger(id, reported, &step));
+    DK_TRY(use_trigger(reported, &step));
     if (!is_counted) {
       if (!graph_.is_repeating(id)) step.clear_failed_runs();
       is_success ? step.set_succeeded_runs(step.succeeded_runs() + 1)
@@ -117,7 +133,10 @@ class ReportedSteps {
   Result<void> judge_steps_below(StepId changed) {
     std::vector<bool> is_below(graph_.size());
     for (StepId id = 0; id < graph_.size(); ++id) {
+      const bool was_undecided = pipeline_.phase(id) <= StepPhase::Started;
       if (is_below[id] || (id != kRootStep && is_new_)) DK_TRY(judge_step(id));
+      if (was_undecided && is_unsuccessful(pipeline_.phase(id)))
+        record_if_unstarted(txn_, pipeline_.run().root(), graph_[id].job(), now_);
       if (id == changed && graph_.is_repeating(id)) DK_TRY(judge_step(id));
       pipeline_.update_flags(id);
       if (id != changed && !is_below[id]) continue;
@@ -127,16 +146,13 @@ class ReportedSteps {
   }
 
  private:
-  // The reported run has used up a trigger, and no longer stands for one that is to come.
-  Result<void> forget_trigger(StepId id, const ReportedStep& reported, store::PipelineStep* step) {
-    const store::Root& root = pipeline_.run().root();
-    bool is_withdrawn = false;
-    if (step->open_runs() > 0) {
-      DK_ASSIGN(is_withdrawn, withdraw_trigger(txn_, root, step->job()));
-      if (is_withdrawn) step->set_open_runs(step->open_runs() - 1);
-    }
-    if (!graph_.is_repeating(id) || is_withdrawn || !is_running(pipeline_.run()))
-      forget_recalled_trigger(txn_, reported.uid, reported.root, reported.group);
+  // The reported run takes the place of one that is still to be launched here.
+  Result<void> use_trigger(const ReportedStep& reported, store::PipelineStep* step) {
+    if (step->open_runs() == 0) return {};
+    DK_ASSIGN(const bool is_withdrawn, withdraw_trigger(txn_, pipeline_.run().root(), step->job()));
+    if (!is_withdrawn) return {};
+    step->set_open_runs(step->open_runs() - 1);
+    forget_recalled_trigger(txn_, reported.uid, reported.root, reported.group);
     return {};
   }
 
@@ -158,6 +174,7 @@ class ReportedSteps {
     if (reported.values) *step->mutable_values() = *reported.values;
     if (!is_success || reported.values || has_values) return;
     mark_unreported(step);
+    step->set_reason(LedgerRow::FAILOVER);
     *step->mutable_finished_at() = attempts.back().finished_at();
     step->set_warning("it succeeded, but the values that it passed on were lost in an outage");
   }
@@ -263,7 +280,7 @@ Result<bool> clear_unreported_steps(Txn& txn, Pipeline* pipeline) {
     DK_ASSIGN(const bool was_launched,
               has_recalled_trigger(txn.batch(), step.uid(), cleared.run().root()));
     const bool is_unreported = id != kRootStep && step.group() == 0 &&
-                               step.reason() == LedgerRow::FAILOVER &&
+                               step.reason() == LedgerRow::RESTORED &&
                                !was_launched_elsewhere(step);
     if (is_unreported) step.set_never_started(true);
     if (was_launched || may_have_run(step)) return false;

@@ -56,7 +56,7 @@ bool has_succeeded(const store::PipelineRun& run) {
 
 bool may_have_run(const store::PipelineStep& step) {
   // Complete reports can show that the old servers have not started it either.
-  const bool is_cleared = step.reason() == store::LedgerRow::FAILOVER && step.never_started();
+  const bool is_cleared = step.never_started() && !step.has_finished_at();
   return is_unsuccessful(step) && (step.is_lost() || (may_have_run(step.reason()) && !is_cleared));
 }
 

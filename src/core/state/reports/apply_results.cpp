@@ -2,7 +2,6 @@
 // path of any other result. The others become executions, and outcomes of their steps.
 #include <algorithm>
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include "core/state/deadlines/rules.h"
@@ -143,9 +142,7 @@ Result<bool> import_reported(Txn& txn, const store::ReportedRun& run,
   if (was_known) {
     DK_TRY(correct_indexed_run(txn, state, *last, attempts.back()));
   } else {
-    store::RunSummary summary = summarize_attempts(run.uid(), state.name(), attempts);
-    if (root) *summary.mutable_pipeline() = *root;
-    index_run(txn, std::move(summary));
+    index_run(txn, summarize_attempts(run.uid(), state.name(), attempts));
   }
   if (!is_backfill && run.group() >= state.status_group()) {
     set_job_status(job->definition, finished_run_of(attempts), &state);

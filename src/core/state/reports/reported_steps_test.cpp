@@ -258,6 +258,28 @@ TEST_F(ReportedPipelines, a_fenced_server_adds_the_values_that_a_journal_lacked)
   EXPECT_EQ(pipeline().step(0)->values().size() + pipeline().step(1)->values().size(), 2U);
 }
 
+TEST_F(ReportedPipelines, a_failure_that_its_node_delivers_again_may_have_been_finished) {
+  run_events(0, 3);
+  cut();
+  take_over();
+  end_step("b", false);
+  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
+  report_all();
+  EXPECT_THAT(owed_steps(), ElementsAre("b failed"));
+}
+
+TEST_F(ReportedPipelines, a_step_that_both_sides_have_run_does_not_skip_a_later_trigger) {
+  run_events(0, 2);
+  cut();
+  run_events(2, 4);
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  run_events(2, 4);
+  report();
+  EXPECT_EQ(bench_.count("w/"), 0U);
+}
+
 TEST_F(ReportedPipelines, a_success_without_its_values_starts_no_step) {
   cut();
   take_over();
@@ -326,6 +348,7 @@ TEST_F(ReportedPipelines, a_reported_time_is_listed_once) {
   query.filter = [](const store::RunSummary& run) { return run.job() == "a"; };
   const auto runs = search_runs(reader(), query).value().runs;
   std::vector<std::pair<std::int64_t, store::RunSummary::Outcome>> rows;
+  rows.reserve(runs.size());
   for (const store::RunSummary& run : runs) rows.emplace_back(run.scheduled_at(), run.outcome());
   EXPECT_THAT(rows, testing::Contains(std::pair(group_at(10), store::RunSummary::SUCCESS)));
   EXPECT_EQ(std::ranges::count(runs, 2U, &store::RunSummary::count), 0);

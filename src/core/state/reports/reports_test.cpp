@@ -94,6 +94,20 @@ TEST_F(RunReports, complete_reports_leave_only_what_was_launched_in_doubt) {
   EXPECT_EQ(census().times, 1U);
 }
 
+TEST_F(RunReports, only_a_failure_that_the_old_site_could_have_seen_is_in_doubt) {
+  job_.set_must_succeed("each");
+  bench_.set_job(job_);
+  launch(10);
+  cut();
+  take_over();
+  end(End::Failure);
+  bench_.resume(30);
+  launch(40);
+  end(End::Failure);
+  EXPECT_EQ(bench_.state("a").owed().uncertain_times(), 1U);
+  EXPECT_EQ(bench_.state("a").owed().failed_times(), 1U);
+}
+
 TEST_F(RunReports, a_success_replaces_its_lost_record) {
   launch(10);
   cut();

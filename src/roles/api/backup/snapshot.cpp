@@ -9,6 +9,7 @@
 
 #include "coordination/recover/committed_state.h"
 #include "core/archive/verify.h"
+#include "core/state/backup/partial_restore.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
@@ -130,6 +131,8 @@ Result<store::RestoreObjectsCommand> read_restored_objects(const Exchange& excha
   if (!fields.contains("jobs")) return command;
   const auto names = boost::json::try_value_to<std::vector<std::string>>(fields.at("jobs"));
   if (!names) return invalid("jobs must be a list of names");
+  if (names->size() > state::kRestoredJobsLimit)
+    return invalid("jobs must have at most 200 names");
   command.mutable_jobs()->Assign(names->begin(), names->end());
   return command;
 }

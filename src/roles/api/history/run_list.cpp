@@ -142,8 +142,18 @@ bool is_superseded(const RunSummary& run) {
   return run.count() == 0 && run.reason() == store::LedgerRow::LOST;
 }
 
-// Such a run did no work, so its row only leads to its execution.
+// Whether a step that was listed as unknown has had its run reported since.
+bool is_reported_since(const store::Reader& reader, const RunSummary& run) {
+  if (run.outcome() != RunSummary::UNKNOWN || !run.has_pipeline()) return false;
+  const auto step =
+      state::read_message<store::PipelineStep>(reader, state::step_key(run.pipeline(), run.job()));
+  return step && step->reason() != store::LedgerRow::RESTORED && step->group() != 0 &&
+         step->group() < run.time();
+}
+
+// A superseded run did no work, so its row only leads to its execution.
 bool is_obsolete(const store::Reader& reader, const RunSummary& run) {
+  if (is_reported_since(reader, run)) return true;
   if (!is_superseded(run)) return false;
   const std::string rows = store::keys::executions_from(run.uid(), run.time());
   return !state::has_rows(reader, rows, store::keys::end_of(rows)).value_or(true);

@@ -86,6 +86,18 @@ Result<void> check_config_text(const std::string& text) {
   return {};
 }
 
+// A directory need not exist yet.
+Result<void> check_backup_location(const std::string& location) {
+  if (location.empty() || location.find("://") != std::string::npos)
+    return config::parse_s3_url(location).map([](const config::S3Location&) {});
+  std::error_code ignored;
+  Path existing = location;
+  while (!std::filesystem::exists(existing, ignored) && existing.has_relative_path())
+    existing = existing.parent_path();
+  if (std::filesystem::is_directory(existing, ignored)) return {};
+  return invalid("cannot use --backup: " + existing.string() + " is not a directory");
+}
+
 }  // namespace
 
 std::vector<Option> setup_options(std::vector<Option> own) {
@@ -226,8 +238,7 @@ Result<std::string> make_config(const NodeFiles& files, const Flags& flags, cons
   const std::string backup = backup_location(flags);
   if (flags.has("backup") && (!is_server || is_witness))
     return usage_error("--backup is only for a server that is not a witness");
-  if (flags.has("backup") && (backup.empty() || backup.find("://") != std::string::npos))
-    DK_TRY(config::parse_s3_url(backup));
+  if (flags.has("backup")) DK_TRY(check_backup_location(backup));
   using Names = config::ManagedCredentials;
   std::string text = "# Configuration of this node. `dkron agent --help` lists the settings.\n";
   const auto set = [&text](const std::string& key, const std::string& value) {
