@@ -67,6 +67,14 @@ Result<void> OwedList::keep_pipeline(std::int64_t id, bool is_kept) {
   if (id == 0) return {};
   DK_ASSIGN(auto run, find_pipeline(reader(), pipeline_root(uid(), id)));
   if (!run || run->is_owed() == is_kept) return {};
+  // After a recovery, a time can be both the last of the LATEST entry and an entry of its own.
+  for (const auto kind : {OwedEntry::TIMES, OwedEntry::LATEST}) {
+    if (is_kept || !run->has_scheduled_at()) break;
+    const std::int64_t time = model::get_time(run->scheduled_at()).unix_nanos();
+    DK_ASSIGN(const auto other,
+              txn_->find<OwedEntry>(owed_rows_of(uid()) + owed_position(kind, time)));
+    if (other && other->pipeline_run() == id) return {};
+  }
   run->set_is_owed(is_kept);
   txn_->put(pipeline_key(run->root()), *run);
   return {};
