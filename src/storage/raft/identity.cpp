@@ -108,7 +108,7 @@ Result<std::optional<StoredIdentity>> read_identity(const Path& raft_directory,
                     ", or rename the server with a raft/peers.json that lists the new name. If "
                     "other servers have a leader, empty the directory instead and run `dkron raft "
                     "remove-peer --peer-id " +
-                    stored_name + "`");
+                    stored_name + " --rpc-addr LEADER`");
   }
   return found;
 }

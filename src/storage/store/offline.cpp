@@ -6,8 +6,10 @@
 
 #include <cerrno>
 
+#include "lib/base/try.h"
 #include "storage/store/generations.h"
 #include "storage/store/rocks_reads.h"
+#include "storage/store/table_verifier.h"
 
 namespace dkron::store {
 namespace {
@@ -75,7 +77,10 @@ Result<std::unique_ptr<Reader>> open_offline(const Path& database) {
 Result<void> verify_offline(const Path& database) {
   auto db = open_for_reading(database);
   if (!db) return fail(db.error());
-  if (const auto status = (*db)->VerifyChecksum(); !status.ok()) return failure(status);
+  static TableVerifier verifier;
+  std::vector<rocksdb::LiveFileMetaData> tables;
+  (*db)->GetLiveFilesMetaData(&tables);
+  for (const auto& table : tables) DK_TRY(verifier.verify(database / table.relative_filename));
   return {};
 }
 
