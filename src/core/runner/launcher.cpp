@@ -136,7 +136,7 @@ void Launcher::on_change(const state::SchedulerChanged& change) {
   boost::unordered::erase_if(
       cache_, [](const auto& entry) { return !entry.second.job->concurrency_key.empty(); });
   // The backlog of a pause is replayed at the same pace and in the same order as that of an outage.
-  timetable_.start();
+  timetable_.restart();
 }
 
 void Launcher::on_change(const state::LaunchesReported& change) {

@@ -1,6 +1,9 @@
 #include "core/runner/due/timetable.h"
 
+#include <algorithm>
 #include <utility>
+
+#include "lib/base/assert.h"
 
 namespace dkron::runner {
 namespace {
@@ -40,6 +43,15 @@ std::size_t Timetable::start() {
   return overdue;
 }
 
+void Timetable::restart() {
+  DK_ASSERT(is_running());
+  const Instant now = clock_.wall();
+  index_.visit_notable(
+      std::max(now, postponed_at_) + kDistant,
+      [this, now](const state::JobSummary& job) { place(job.uid, job.next, now); });
+  scheduler_.start();
+}
+
 void Timetable::stop() {
   scheduler_.stop();
   scheduler_.clear();
@@ -47,6 +59,11 @@ void Timetable::stop() {
 
 void Timetable::set(std::uint64_t uid, Instant next) {
   if (is_running()) place(uid, next, clock_.wall());
+}
+
+void Timetable::postpone(std::uint64_t uid, Instant until) {
+  postponed_at_ = std::max(postponed_at_, clock_.wall());
+  scheduler_.set(uid, until);
 }
 
 void Timetable::place(std::uint64_t uid, Instant next, Instant now) {

@@ -31,11 +31,13 @@ class Timetable {
 
   // Schedules every job of the index, and returns the number of overdue ones.
   std::size_t start();
+  // The same for a running timetable, but it leaves the distant jobs as they are.
+  void restart();
   void stop();
   // `next` is the job's time in the index. Zero removes the job.
   void set(std::uint64_t uid, Instant next);
   // Reports the job at another time than its own. Zero: not until set() is called.
-  void postpone(std::uint64_t uid, Instant until) { scheduler_.set(uid, until); }
+  void postpone(std::uint64_t uid, Instant until);
 
   bool is_running() const { return scheduler_.is_running(); }
   Instant awake_since() const { return scheduler_.awake_since(); }
@@ -51,6 +53,7 @@ class Timetable {
   const state::JobIndex& index_;
   const OnDue on_due_;
   scheduler::Scheduler scheduler_;
+  Instant postponed_at_;  // The latest, in case the clock has stepped back since.
 };
 
 }  // namespace dkron::runner

@@ -34,5 +34,23 @@ TEST(Timetable, DistantJobsShareEntriesAndAreDueOnTime) {
   EXPECT_TRUE(reported == expected);
 }
 
+TEST(Timetable, ARestartBringsBackAPostponedJobAfterTheClockSteppedBack) {
+  testing_support::Leader leader;
+  std::vector<std::uint64_t> reported;
+  const auto on_due = [&](const std::vector<std::uint64_t>& uids) { reported = uids; };
+  const auto on_clock_back = [] {};
+  Timetable timetable(leader.services(), on_due, on_clock_back, seconds(1));
+  state::JobSummary job;
+  job.uid = 1;
+  job.name = "a";
+  job.next = leader.clock.wall();
+  leader.index.apply(state::JobChanged{job});
+  timetable.start();
+  timetable.postpone(1, Instant());
+  leader.clock.wall_now = job.next - hours(1);
+  timetable.restart();
+  EXPECT_EQ(timetable.nearest(), job.next);
+}
+
 }  // namespace
 }  // namespace dkron::runner
