@@ -16,7 +16,7 @@ namespace {
 
 tl::unexpected<Error> restorable_only_until(std::uint64_t index, const Error& error) {
   return fail(error.code,
-              fmt::format("{}. `dkron snapshot build --until {}` restores the state before that",
+              fmt::format("{}. `dkron snapshot restore --until {}` restores the state before that",
                           error.message, index));
 }
 
@@ -145,7 +145,7 @@ Result<RestorableRange> find_range(const Timeline& timeline, const Moment& momen
                                  {ErrorCode::NotFound, timeline.explain_gap(range)});
   if (!timeline.head) {
     return invalid(
-        fmt::format("{}, so the end of the backup is unknown. `dkron snapshot build --until {}` "
+        fmt::format("{}, so the end of the backup is unknown. `dkron snapshot restore --until {}` "
                     "restores all that is there",
                     timeline.head.error().message, range.last_index));
   }

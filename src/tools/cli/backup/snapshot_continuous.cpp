@@ -297,7 +297,7 @@ Command snapshot_log_command() {
   Command command = snapshot_subcommand(
       "log", "List who changed what in a continuous backup",
       "Lists the changes that users made, oldest first. For the state before a change, pass its\n"
-      "index minus 1 to `dkron snapshot build --until`. Needs no running server.",
+      "index minus 1 to `dkron snapshot restore --until`. Needs no running server.",
       kSnapshotLogOptions, show_backup_log);
   command.operands = {"LOCATION", "expected one directory or s3:// prefix"};
   command.output = list_of(kChangeTable);

@@ -195,7 +195,7 @@ std::string describe(const recover::Applied& applied, const recover::Plan& plan)
     text = is_trial ? "This server would be reset.\n" : "This server was reset.\n";
     text += "After a reset, it resyncs from " + plan.chosen.node + " when it starts.\n";
   }
-  if (is_trial) return text + "This was a dry run. Nothing was changed.\n";
+  if (is_trial) return text;
   if (!applied.start_by.is_zero()) {
     text += "If it starts after " + exact_time(applied.start_by) +
             ", runs that the plan promised may be missed.\n";

@@ -247,7 +247,7 @@ class ClusterInit {
     return Reply{.data = json::object{{"node_name", name_}, {"restored", false}},
                  .text = "Would restore " + count_text(source_->jobs, "job") + " from " +
                          readable_time(source_->time) + " into " + files_.data_dir.string() +
-                         ".\nDry run: nothing was changed."};
+                         ".\nThe recovery kit fits the backup.\nDry run: nothing was changed."};
   }
 
   Result<Reply> report() const {
@@ -258,6 +258,8 @@ class ClusterInit {
     print_line("  Management token:  in " + context_file_.string() + ", now the current context");
     if (!source_) print_line("  Recovery kit:      " + kit_file_.string());
     if (!context_.backup.empty()) print_line("  Continuous backup: " + context_.backup);
+    if (context_.backup.empty() && source_)
+      print_line("  Continuous backup: off, because --backup was not given");
     print_line(kServerExecutorsNote);
     DK_ASSIGN(const bool is_started, files_.start(flags_));
     if (source_) {
