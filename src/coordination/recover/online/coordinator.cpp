@@ -27,6 +27,12 @@ Error inspection_error(const std::string& server, const Error& error) {
           "cannot inspect the data of " + server + ": " + error.message + ". Try again"};
 }
 
+// An upload that is left open would block other restores until it expires.
+bool ends_upload(const state::Request& request) {
+  const auto* restore = std::get_if<state::RestoreSnapshot>(&request);
+  return restore != nullptr && restore->step.kind == state::RestoreStep::Kind::GiveUp;
+}
+
 Result<rpc::Standing> find_fenced(const Survey& survey, std::string name) {
   const rpc::Standing& own = survey.reachable.front();
   if (name.empty() && own.fenced_by != 0) name = own.node_name;
@@ -257,6 +263,10 @@ void Coordinator::send_steps(const Sides& sides,
   if (next == steps->size()) return done(sides.fenced.node_name);
   const auto on_response = [this, sides, steps, next, done](const auto& response) {
     if (response) return send_steps(sides, steps, next + 1, done);
+    for (MergeStep& step : std::span(*steps).subspan(next + 1)) {
+      if (ends_upload(step.request))
+        services_.client.send(sides.leader_address, std::move(step.request), [](const auto&) {});
+    }
     std::vector<std::string> copied;
     for (const MergeStep& step : std::span(*steps).first(next)) {
       if (!step.what.empty()) copied.push_back(step.what);
