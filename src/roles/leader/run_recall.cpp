@@ -4,6 +4,7 @@
 
 #include "core/state/cluster/regions.h"
 #include "core/state/runs/node_reports.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/checksum.h"
 #include "lib/base/log.h"
@@ -27,14 +28,18 @@ void RunRecall::start(OnDone done) {
   stop();
   term_.begin();
   if (!is_recent()) return done({});
-  // Which runs to ask for depends on all jobs.
-  if (services_.runner.index.is_loading())
-    return term_.after(kRetryPause, [this, done] { start(done); });
+  services_.runner.index.visit(
+      [this](const state::JobSummary& job) { since_ = std::max(since_, job.last_instant); });
+  // While jobs are still loading, that time can be too early. It must not reach back to the runs
+  // that a restore has undone.
+  if (services_.runner.index.is_loading()) {
+    const auto restore = state::read_restore(services_.runner.store.reader());
+    if (!restore || since_ <= model::get_time(restore->decided_until()) + kMargin)
+      return term_.after(kRetryPause, [this, done] { start(done); });
+  }
   is_asking_ = true;
   is_collecting_ = true;
   done_ = std::move(done);
-  services_.runner.index.visit(
-      [this](const state::JobSummary& job) { since_ = std::max(since_, job.last_instant); });
   if (!since_.is_zero()) since_ = std::min(since_, services_.own.recovered_at()) - kMargin;
   take(services_.own.node, services_.own.list_runs(since_));
   for (const auto& [name, peer] : services_.peers.all()) on_peer_change(name);

@@ -92,6 +92,18 @@ TEST_F(RunRecallTest, takes_unknown_runs_into_the_state_and_decides_what_was_due
   EXPECT_EQ(model::get_time(runs[0].scheduled_at()), at(kStart - 60));
 }
 
+TEST_F(RunRecallTest, waits_for_loading_jobs_only_until_one_shows_a_launch) {
+  leader_.index.begin_loading(leader_.bench.store.snapshot(), 1);
+  start();
+  EXPECT_TRUE(client_.lists.empty());
+  state::JobSummary job;
+  ASSERT_TRUE(leader_.index.find(1, &job));
+  job.last_instant = at(kStart - 100);
+  leader_.index.apply(state::JobChanged{job});
+  leader_.loop.pass(RunRecall::kRetryPause);
+  EXPECT_EQ(client_.lists.size(), 2U);
+}
+
 TEST_F(RunRecallTest, does_not_wait_for_a_node_that_hangs_and_takes_its_run_all_the_same) {
   start();
   answer({});
