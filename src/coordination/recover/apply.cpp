@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "core/state/index/due_index.h"
 #include "core/state/views.h"
 #include "lib/base/host_name.h"
 #include "lib/base/try.h"

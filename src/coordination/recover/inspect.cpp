@@ -11,6 +11,7 @@
 #include "coordination/recover/witness/witness.h"
 #include "core/state/backup/manifest.h"
 #include "core/state/command_teller.h"
+#include "core/state/index/due_index.h"
 #include "core/state/views.h"
 #include "lib/base/checksum.h"
 #include "lib/base/scratch.h"

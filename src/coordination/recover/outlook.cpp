@@ -12,6 +12,8 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/cluster/backlog.h"
 #include "core/state/cluster/regions.h"
+#include "core/state/index/due_index.h"
+#include "core/state/start/facts.h"
 #include "core/state/subject.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"

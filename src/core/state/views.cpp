@@ -397,10 +397,6 @@ Result<OpenWork> list_open_work(const store::Reader& reader) {
   return work;
 }
 
-Result<std::uint64_t> count_jobs(const store::Reader& reader) {
-  return count_rows(reader, keys::definition(""));
-}
-
 Result<store::Recoveries> read_recoveries(const store::Reader& reader) {
   return read_message<store::Recoveries>(reader, keys::kRecoveries);
 }

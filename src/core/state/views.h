@@ -30,7 +30,6 @@ Result<store::KeyedJobs> read_keyed_jobs(const store::Reader& reader,
 // NotFound if there is no such job.
 Result<model::Job> require_job(const store::Reader& reader, const std::string& name);
 
-Result<std::uint64_t> count_jobs(const store::Reader& reader);
 
 // Calls back for each job in the order of names, from the name `from` on, until it returns false.
 Result<void> visit_jobs(const store::Reader& reader, const std::function<bool(model::Job)>& visit,

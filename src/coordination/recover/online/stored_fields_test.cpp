@@ -57,7 +57,7 @@ std::vector<StoredSample> stored_samples() {
 constexpr std::string_view kUncomparedRows =
     "m/drills m/tenures m/run-reports m/run-reports/ y/counters y/d/ y/g/ y/l/ y/o/ y/t/ y/u/ "
     "a/ b/ d/ e/ f/ g/ h/ k/ l/ n/ o/ p/ q/ r/ t/ u/ v/!usage w/ x/ y/index y/p/ y/r/ y/s/ "
-    "y/e/ y/f/ y/nc/ y/nm/ y/nr/ y/nw/ y/due/ y/w/ y/wc/ "
+    "y/e/ y/f/ y/nc/ y/nm/ y/nr/ y/nw/ y/due/ y/job-count y/w/ y/wc/ "
     "m/applied m/audit m/audit/ m/deleted-runs/ m/deleted-until m/fenced m/recoveries m/restore "
     "m/regions m/revoked m/revoked/ m/revoked-at/ z/n/ z/r/ m/join/ m/outbox/ m/findings y/outages";
 

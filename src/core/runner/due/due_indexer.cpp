@@ -80,7 +80,12 @@ struct DueIndexer::Page {
       DK_ASSIGN(const auto next_row, find_key_number(reader, state::kDueRows, block));
       block = std::min({uid / kDueBlockJobs, next_row, end});
     }
-    is_last = block >= end;
+    DK_ASSIGN(const auto count, state::read_message<store::JobCount>(reader, state::kJobCountKey));
+    const std::uint64_t uncounted = cluster.last_uid() - count.last_uid();
+    command.set_counts_jobs(adds_rows && uncounted >= kDueBlockJobs &&
+                            state::cluster_version_of(cluster) >= state::kJobCountVersion);
+    is_last = block >= end &&
+              (!command.counts_jobs() || uncounted <= state::kDueBlocksAtOnce * kDueBlockJobs);
     return {};
   }
 };
@@ -125,7 +130,7 @@ void DueIndexer::read_page() {
 }
 
 void DueIndexer::propose(const Page& page) {
-  if (page.command.blocks().empty()) return turn(page);
+  if (page.command.blocks().empty() && !page.command.counts_jobs()) return turn(page);
   term_.propose(
       {state::make_command(state::Kind::IndexDueTimes, page.command)},
       [this, page](const Result<std::vector<raft::Outcome>>& outcomes) {

@@ -2,7 +2,8 @@
 //
 // With many jobs, it adds the row of each block whose uids are all assigned, whether its jobs are
 // new, restored or from an earlier release. Once an hour, it renews the rows that would make a
-// restart read jobs needlessly. Only the speed of a restart depends on it. Main loop's thread.
+// restart read jobs needlessly. Only the speed of a restart and of a recovery depends on it.
+// Main loop's thread.
 #pragma once
 
 #include <cstddef>

@@ -185,6 +185,26 @@ TEST_F(Restart, rows_are_renewed_for_deleted_jobs_but_not_for_runs) {
   EXPECT_THAT(due_soon(), testing::IsEmpty());
 }
 
+TEST_F(Restart, the_number_of_jobs_is_stored_and_follows_deletions) {
+  const auto count_jobs = [this] { return state::count_jobs(bench_.store.reader()).value(); };
+  bench_.raise_version(state::kJobCountVersion - 1);
+  index_due_times();
+  EXPECT_EQ(bench_.count(state::kJobCountKey), 0U);
+  bench_.raise_version(state::kJobCountVersion);
+  for (std::uint64_t uid = kTimers + 1; uid <= 5'000; ++uid) save(name_of(uid), kFar);
+  remove("t1");
+  index_due_times();
+  leader_.loop.pass(seconds(1));
+  save("uncounted", kFar);
+  save("gone", kFar);
+  for (const char* name : {"t2", "t4000", "t5000", "gone"}) remove(name);
+  EXPECT_EQ(count_jobs(), due_.size());
+  EXPECT_THAT(state::check_invariants(bench_.store.reader()).value(), testing::IsEmpty());
+
+  bench_.store.batch().erase(store::keys::name_of(3));
+  EXPECT_EQ(state::count_jobs(bench_.store.batch()).value(), due_.size()) << "it reads every job";
+}
+
 TEST_F(Restart, the_invariant_finds_a_job_that_the_index_would_hide) {
   bench_.raise_version(state::kDueIndexVersion);
   index_due_times();

@@ -6,6 +6,24 @@
 #include "due_index.pb.h"
 
 namespace dkron::state {
+namespace {
+
+Result<void> extend_job_count(Txn& txn, std::uint64_t last_uid) {
+  DK_ASSIGN(auto count, txn.read<store::JobCount>(kJobCountKey));
+  const std::uint64_t limit = count.jobs() + kDueBlocksAtOnce * kDueBlockJobs;
+  const auto add = [&count, limit](std::string_view key, std::string_view) {
+    count.set_last_uid(store::keys::read_u64(key.substr(store::keys::kKindBytes)));
+    count.set_jobs(count.jobs() + 1);
+    return count.jobs() < limit;
+  };
+  DK_TRY(txn.batch().scan(store::keys::name_of(count.last_uid() + 1),
+                          store::keys::name_of(last_uid + 1), add));
+  if (count.jobs() < limit) count.set_last_uid(last_uid);
+  txn.put(kJobCountKey, count);
+  return {};
+}
+
+}  // namespace
 
 Result<Outcome> apply_index_due_times(Txn& txn, const store::IndexDueTimesCommand& command) {
   if (command.blocks_size() > kDueBlocksAtOnce)
@@ -27,7 +45,17 @@ Result<Outcome> apply_index_due_times(Txn& txn, const store::IndexDueTimesComman
     const std::string key = due_block_key(block);
     row.minutes().empty() ? txn.batch().erase(key) : txn.put(key, row);
   }
+  if (command.counts_jobs() && cluster_version_of(cluster) >= kJobCountVersion)
+    DK_TRY(extend_job_count(txn, cluster.last_uid()));
   return Outcome{};
+}
+
+Result<void> uncount_job(Txn& txn, std::uint64_t uid) {
+  DK_ASSIGN(auto count, txn.read<store::JobCount>(kJobCountKey));
+  if (uid > count.last_uid()) return {};
+  count.set_jobs(count.jobs() - 1);
+  txn.put(kJobCountKey, count);
+  return {};
 }
 
 Result<void> set_next_time(Txn& txn, store::JobState* state, const store::Time& proposed) {

@@ -54,4 +54,15 @@ Result<DueSplit> split_by_due_time(const store::Reader& reader, Instant until,
   return split;
 }
 
+Result<std::uint64_t> count_jobs(const store::Reader& reader) {
+  DK_ASSIGN(const auto counted, read_message<store::JobCount>(reader, kJobCountKey));
+  std::uint64_t jobs = counted.jobs();
+  DK_TRY(reader.scan(store::keys::name_of(counted.last_uid() + 1), store::keys::name_of(UINT64_MAX),
+                     [&jobs](std::string_view, std::string_view) {
+                       ++jobs;
+                       return true;
+                     }));
+  return jobs;
+}
+
 }  // namespace dkron::state

@@ -1,6 +1,7 @@
 // The due index: which jobs a starting server must read before it can schedule.
 //
 //   y/due/<block 8>   DueBlock: for 256 consecutive uids, the minute before which each is not due
+//   y/job-count       JobCount: the number of jobs up to some uid, so that few are left to count
 //
 // An entry is a lower bound, and a job without one may be due at any time. So creating, running and
 // deleting a job write nothing here, and only an edit that makes a time earlier does. The leader
@@ -21,6 +22,8 @@ namespace dkron::state {
 
 inline constexpr ClusterVersion kDueIndexVersion = 10;
 inline constexpr std::string_view kDueRows = "y/due/";
+inline constexpr ClusterVersion kJobCountVersion = 11;
+inline constexpr std::string_view kJobCountKey = "y/job-count";
 // These are part of the replicated semantics.
 inline constexpr std::uint64_t kDueBlockJobs = 256;
 inline constexpr int kDueBlocksAtOnce = 16;
@@ -38,5 +41,7 @@ struct DueSplit {
 // Returns an empty split, and reads no job, if the index excludes fewer than `least_later` jobs.
 Result<DueSplit> split_by_due_time(const store::Reader& reader, Instant until,
                                    std::size_t least_later);
+
+Result<std::uint64_t> count_jobs(const store::Reader& reader);
 
 }  // namespace dkron::state

@@ -10,6 +10,8 @@ class IndexDueTimesCommand;
 namespace dkron::state {
 
 Result<Outcome> apply_index_due_times(Txn& txn, const store::IndexDueTimesCommand& command);
+// For a job that is being erased.
+Result<void> uncount_job(Txn& txn, std::uint64_t uid);
 
 // The only way for a rule to give a job its next time. The caller then stores the state.
 //

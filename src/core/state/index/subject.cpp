@@ -19,6 +19,13 @@ Result<void> check_due_entry(InvariantCheck& check, const FoundJob& job) {
   return {};
 }
 
+Result<void> check_job_count(InvariantCheck& check) {
+  DK_ASSIGN(const std::uint64_t counted, count_jobs(check.reader));
+  DK_ASSIGN(const std::uint64_t stored, count_rows(check.reader, store::keys::definition("")));
+  check.expect(counted == stored, "the stored number of jobs is wrong");
+  return {};
+}
+
 }  // namespace
 
 Subject due_index_subject() {
@@ -29,7 +36,11 @@ Subject due_index_subject() {
   // The leader computes the rows again after a restore, so those of an archive need no trust.
   subject.rows = {{.prefix = kDueRows,
                    .is_readable = is_row_of<store::DueBlock, kDueRows.size() + 8>,
+                   .restore = Restore::Dropped},
+                  {.prefix = kJobCountKey,
+                   .is_readable = is_row_of<store::JobCount, kJobCountKey.size()>,
                    .restore = Restore::Dropped}};
+  subject.check = check_job_count;
   subject.check_job = check_due_entry;
   return subject;
 }

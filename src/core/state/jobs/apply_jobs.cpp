@@ -226,6 +226,7 @@ Result<void> erase_job(Txn& txn, const store::JobDefinition& definition) {
     if (kind->owner == Owner::Job) txn.batch().erase_range(key, keys::end_of(key));
   }
   DK_TRY(erase_steps_of_root(txn, uid));
+  DK_TRY(uncount_job(txn, uid));
   txn.batch().erase(keys::definition(definition.name()));
   txn.publish(JobDeleted{uid, definition.name(), owed_times_of(state).total()});
   DK_TRY(move_to_calendars(txn, &definition, nullptr, std::nullopt));
