@@ -32,6 +32,7 @@ void bench_failovers(const BenchOptions& options);
 void bench_timers(const BenchOptions& options);
 void bench_run_index(const BenchOptions& options);
 void bench_recovery(const BenchOptions& options);
+void bench_restore(const BenchOptions& options);
 void bench_costs(const BenchOptions& options);
 
 }  // namespace dkron::bench

@@ -49,9 +49,11 @@ pid_t start_child(const std::vector<std::string>& command, int fd, int child_fd)
   return pid;
 }
 
-void wait_for_child(pid_t pid) {
-  ::waitpid(pid, nullptr, 0);
+bool wait_for_child(pid_t pid) {
+  int status = -1;
+  ::waitpid(pid, &status, 0);
   running_children().erase(pid);
+  return status == 0;
 }
 
 std::filesystem::path make_temporary_directory() {

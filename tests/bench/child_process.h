@@ -15,7 +15,8 @@ namespace dkron::bench {
 
 // Starts `command` with `fd` as its descriptor `child_fd`. A failure is fatal.
 pid_t start_child(const std::vector<std::string>& command, int fd, int child_fd);
-void wait_for_child(pid_t pid);
+// Returns whether it exited with status 0.
+bool wait_for_child(pid_t pid);
 
 // The caller removes it.
 std::filesystem::path make_temporary_directory();

@@ -142,6 +142,7 @@ class LostCluster {
 
   double time_resume() const {
     wait_until_ready(*survivor_);
+    wait_until_settled(*survivor_);  // It loads the distant jobs after the recovery.
     if (post("/v1/scheduler/pause", "{}").empty()) fatal("the pause was refused");
     const double asked_at = now_seconds();
     if (post("/v1/scheduler/resume", "{}").empty()) fatal("the resume was refused");
