@@ -80,10 +80,10 @@ Result<void> read_deadlines(const store::Reader& state, Instant now, Outlook* ou
   return {};
 }
 
-Result<void> read_pending(const store::Reader& state, Outlook* outlook) {
+Result<void> read_pending(const store::Reader& state, Instant now, Outlook* outlook) {
   DK_ASSIGN(const auto pause, state::read_scheduler_pause(state));
   outlook->is_paused = pause.has_value();
-  DK_ASSIGN(outlook->pending, runner::list_pending_runs(state));
+  DK_ASSIGN(outlook->pending, runner::list_pending_runs(state, now));
   outlook->pending_total = outlook->pending.size();
   outlook->pending.resize(std::min(outlook->pending.size(), kOutlookJobsLimit));
   return {};
@@ -178,7 +178,8 @@ void read_later_fields(Members* fields, Outlook* outlook) {
   }
   for (const json::value& element : fields->list("pending")) {
     Members entry(element);
-    outlook->pending.push_back({entry.text("job"), entry.text("kind")});
+    outlook->pending.push_back(
+        {entry.text("job"), entry.text("kind"), entry.value("may_have_run") == true});
     fields->take_error(entry);
   }
   outlook->pending_total = fields->number("pending_total");
@@ -191,6 +192,7 @@ void read_later_fields(Members* fields, Outlook* outlook) {
                              parse_rfc3339(entry.text("synced_at")).value_or(Instant())};
   if (auto jobs = json::try_value_to<std::vector<std::string>>(entry.value("running")))
     takeover.running = std::move(*jobs);
+  takeover.skips_steps = entry.value("skips_steps") == true;
   outlook->takeover = std::move(takeover);
   fields->take_error(entry);
 }
@@ -217,7 +219,7 @@ std::string describe_pending(const Outlook& outlook) {
   if (outlook.pending.empty()) return {};
   std::vector<std::string> lines;
   lines.reserve(outlook.pending.size());
-  for (const Outlook::Pending& run : outlook.pending) lines.push_back(run.job + ": " + run.kind);
+  for (const Outlook::Pending& run : outlook.pending) lines.push_back(runner::describe(run));
   return "Pending runs, which start unless a reachable node has run them (--paused holds them):\n" +
          limited_lines(lines, outlook.pending_total);
 }
@@ -287,8 +289,10 @@ std::string describe_takeover(const Outlook& outlook, const Outlook::Takeover& t
   if (takeover.running.empty()) return text;
   return text +
          "Jobs that were running (until lost-run-timeout they count as running; then they may be "
-         "retried,\nor start their failure and `finally` steps, unless the old servers have "
-         "reported):\n" +
+         "retried,\n" +
+         (takeover.skips_steps ? "and their next steps are owed,"
+                               : "or start their failure and `finally` steps,") +
+         " unless the old servers have reported):\n" +
          limited_lines(takeover.running, takeover.running.size());
 }
 
@@ -322,7 +326,7 @@ Result<Outlook> read_outlook(const store::Reader& state, const std::vector<raft:
     names.resize(std::min(names.size(), kOutlookJobsLimit));
     if (!names.empty()) outlook.busy_jobs[server.node_name] = std::move(names);
   }
-  DK_TRY(read_pending(state, &outlook));
+  DK_TRY(read_pending(state, now, &outlook));
   DK_TRY(read_backfills(state, &outlook));
   DK_TRY(count_objects(state, &outlook));
   outlook.read_at = now;
@@ -346,6 +350,10 @@ Result<void> read_takeover(const store::Reader& state, const std::string& surviv
   outlook->deadlines.clear();
   DK_TRY(read_endangered(state, runner::ForecastOptions::Resume::SkipsDue, outlook));
   for (runner::DueJob& job : outlook->due_jobs) job.runs = 0;
+  DK_ASSIGN(const auto cluster, state::read_cluster(state));
+  takeover.skips_steps = state::cluster_version_of(cluster) >= state::kUnreportedStepsVersion;
+  for (Outlook::Pending& run : outlook->pending)
+    run.may_have_run = takeover.skips_steps && run.is_step;
   DK_ASSIGN(const auto running, state::find_busy_jobs(state, ""));
   takeover.running.assign(running.begin(), running.end());
   takeover.running.resize(std::min(running.size(), kOutlookJobsLimit));
@@ -361,8 +369,10 @@ json::value to_value(const Outlook& outlook) {
   json::array deadlines, pending;
   for (const auto& [job, deadline] : outlook.deadlines)
     deadlines.push_back({{"job", job}, {"at", format_rfc3339(deadline)}});
-  for (const Outlook::Pending& run : outlook.pending)
+  for (const Outlook::Pending& run : outlook.pending) {
     pending.push_back({{"job", run.job}, {"kind", run.kind}});
+    if (run.may_have_run) pending.back().as_object()["may_have_run"] = true;
+  }
   json::object fields{
       {"due_jobs", parse_json(runner::due_jobs_json(outlook.due_jobs)).value_or(nullptr)},
       {"due_total", outlook.due_total},
@@ -391,7 +401,8 @@ json::value to_value(const Outlook& outlook) {
     fields["takeover"] = {{"from", takeover->from},
                           {"to", takeover->to},
                           {"synced_at", format_rfc3339(takeover->synced_at)},
-                          {"running", json::value_from(takeover->running)}};
+                          {"running", json::value_from(takeover->running)},
+                          {"skips_steps", takeover->skips_steps}};
   }
   return fields;
 }

@@ -66,6 +66,7 @@ struct Outlook {
     std::string to;
     Instant synced_at;                   // Later changes may be missing.
     std::vector<std::string> running{};  // Jobs with unfinished runs.
+    bool skips_steps = false;            // Those that are to follow in unfinished pipeline runs.
   };
   std::optional<Takeover> takeover{};
 };

@@ -14,7 +14,7 @@
 #include "core/state/index/due_index.h"
 #include "core/state/machine.h"
 #include "core/state/needs/judge.h"
-#include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/pipelines/trigger.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
@@ -225,12 +225,21 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
   return jobs;
 }
 
-Result<std::vector<PendingRun>> list_pending_runs(const store::Reader& reader) {
+std::string describe(const PendingRun& run) {
+  return run.job + ": " + run.kind +
+         (run.may_have_run ? "; it may have run in the lost region, so it is owed instead" : "");
+}
+
+Result<std::vector<PendingRun>> list_pending_runs(const store::Reader& reader, Instant now) {
   std::vector<PendingRun> runs;
   DK_ASSIGN(const auto work, state::list_open_work(reader));
   for (const store::FollowUp& follow_up : work.follow_ups) {
-    for (const std::string& job : follow_up.children())
-      runs.push_back({job, job == follow_up.job_name() ? "queued run" : "child run"});
+    for (const std::string& job : follow_up.children()) {
+      DK_ASSIGN(const auto trigger, state::read_trigger(reader, follow_up, job, now));
+      const bool is_step = trigger.pipeline && trigger.request.kind != state::RunKind::Queued;
+      runs.push_back({job, job == follow_up.job_name() ? "queued run" : "child run",
+                      is_step && trigger.request.is_unreported, is_step});
+    }
   }
   std::set<std::pair<std::uint64_t, store::Target::Phase>> phases;
   for (const store::OpenGroup& run : work.groups) {

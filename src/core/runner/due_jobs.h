@@ -33,10 +33,14 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
 
 struct PendingRun {
   std::string job;
-  std::string kind;  // "child run", "queued run" or "retry".
+  std::string kind;           // "child run", "queued run" or "retry".
+  bool may_have_run = false;  // In a lost region, so it is skipped.
+  bool is_step = false;       // Of a pipeline run.
 };
+// "report: child run"
+std::string describe(const PendingRun& run);
 // What waits to start for another reason than a scheduled time that has no outcome yet.
-Result<std::vector<PendingRun>> list_pending_runs(const store::Reader& reader);
+Result<std::vector<PendingRun>> list_pending_runs(const store::Reader& reader, Instant now);
 
 // [{"name", "first_due", "due_count", "count_is_minimum", "runs", "one_off"}, ...]
 std::string due_jobs_json(const std::vector<DueJob>& jobs);

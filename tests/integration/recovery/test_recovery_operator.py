@@ -5,6 +5,7 @@ only if the list says that it may have run. Every step of every time must then h
 own time and value.
 """
 
+import json
 import random
 import time
 
@@ -17,7 +18,8 @@ from owed_jobs import Work, stamp
 from sites import Sites, cli
 
 SECONDS = 24
-STEPS = ["export", "send"]
+STEPS = ["export", "pdf", "send"]
+STEP_SECONDS = 0.3  # One step is always in progress.
 NODE = {"tags": {"kind": "worker:1"}}
 FLAGS = ["--lost-run-timeout=2s"]
 
@@ -32,8 +34,10 @@ class Operator(ClusterTest):
         self.first = int(time.time()) + 3
         leader = nodes.wait_leader()
         self.work.add(leader, "export", schedule="* * * * * *", starts_at=stamp(self.first), must_succeed="each",
-                      expires_at=stamp(self.first + SECONDS), missed_runs={"policy": "skip"}, **NODE)
-        self.work.add(leader, "send", parent_job="export", **NODE)
+                      expires_at=stamp(self.first + SECONDS), missed_runs={"policy": "skip"}, seconds=STEP_SECONDS,
+                      **NODE)
+        for parent, step in zip(STEPS, STEPS[1:]):
+            self.work.add(leader, step, parent_job=parent, seconds=STEP_SECONDS, **NODE)
         # Some steps fail before the loss, and some in the seconds that the survivor misses.
         for second in self.choices.sample(range(9), 4):
             self.work.fail(self.choices.choice(STEPS), stamp(self.first + second))
@@ -57,12 +61,10 @@ class Operator(ClusterTest):
         only = ["export", "--since", at, "--until", at]
         if entry["code"] != "may_have_run":
             return cli(server, "owed", "finish", *only, "--yes", "--wait")
-        done = [step for step in STEPS if (step, at, at) in self.work.done()]
-        if done == STEPS:
-            return cli(server, "owed", "dismiss", *only, "--reason", "it has run", "--yes")
-        if done and entry.get("step", "export") == "export":
-            return cli(server, "owed", "mark", "export", at, "--reason", "it has run", "--value", f"batch={at}",
-                       "--include-may-have-run")
+        step = entry.get("step", "export")
+        if (step, at, at) in self.work.done():
+            values = ["--value", f"batch={at}"] if step == "export" else []
+            return cli(server, "owed", "mark", step, at, "--reason", "it has run", *values)
         return cli(server, "owed", "finish", *only, "--include-may-have-run", "--yes", "--wait")
 
     def is_settled(self, server):
@@ -109,17 +111,20 @@ class Takeovers(Operator):
 
 
 class Recoveries(Operator):
-    def recover(self, is_online, returns):
+    def recover(self, way, returns):
         self.begin(self.cluster_with_worker(3, arguments=FLAGS))
         survivor = self.nodes.followers()[0]
         lost = [server for server in self.nodes.servers if server is not survivor]
         self.lose(survivor, lost)
-        if is_online:
+        data, plan = survivor.directory / "data", survivor.directory / "plan.json"
+        if way == "online":
             survivor.start()
             wait_no_leader([survivor])
             cli(survivor, "recover", "--yes", "--paused")
+        elif way == "peers.json":
+            (data / "raft" / way).write_text(json.dumps([{"id": survivor.name, "address": survivor.rpc}]))
+            survivor.start()
         else:
-            data, plan = survivor.directory / "data", survivor.directory / "plan.json"
             succeed(run_dkron("recover", "plan", str(data), f"--out={plan}"))
             succeed(run_dkron("recover", "apply", f"--plan={plan}", f"--data-dir={data}", "--paused"))
             survivor.start()
@@ -127,22 +132,25 @@ class Recoveries(Operator):
         self.settle(survivor, lost, returns)
 
     def test_online_early(self):
-        self.recover(True, "early")
+        self.recover("online", "early")
 
     def test_online_late(self):
-        self.recover(True, "late")
+        self.recover("online", "late")
 
     def test_online_never(self):
-        self.recover(True, "never")
+        self.recover("online", "never")
 
     def test_offline_early(self):
-        self.recover(False, "early")
+        self.recover("offline", "early")
 
     def test_offline_late(self):
-        self.recover(False, "late")
+        self.recover("offline", "late")
 
     def test_offline_never(self):
-        self.recover(False, "never")
+        self.recover("offline", "never")
+
+    def test_peers_file_late(self):
+        self.recover("peers.json", "late")
 
     def test_restore(self):
         self.begin(self.cluster_with_worker(1, arguments=FLAGS))

@@ -80,6 +80,26 @@ class Takeover(ClusterTest):
         eventually(lambda: not self.owed(), "the time is finished")
         self.assertEqual(self.work.done(), self.work.expected(["export", "send"], [stamp(due)]))
 
+    @cases.takes(25)
+    def test_a_returning_node_does_not_continue_a_time_that_was_finished(self):
+        due = int(time.time()) + 7
+        self.add_pipeline(due)
+        self.work.add(self.east, "rollback", parent_job="export", on_parent="failure", **NODE)
+        self.work.fail("export")
+        self.cut()
+        self.assertLess(time.time(), due, "the standby may know of the run")
+        cli(self.east, "job", "hold", "rollback", "--reason", "maintenance")
+        self.east.wait_finished("export")
+        self.take_over()
+        cli(self.west, "scheduler", "resume")
+        eventually(self.owed, "the time may have run")
+        self.work.repair()
+        cli(self.west, "owed", "finish", "export", "--include-may-have-run", "--yes", "--wait")
+        self.sites["east-agent"].start()
+        eventually(lambda: self.west.get("/v1/runs?outcome=failed")["runs"], "the node has reported its run")
+        self.assertEqual([run["status"] for run in self.west.get("/v1/jobs/export/pipeline-runs")], ["success"])
+        self.assertEqual((self.owed(), self.work.done()), ([], self.work.expected(["export", "send"], [stamp(due)])))
+
     @cases.takes(20)
     def test_a_rollback_is_previewed_and_withdrawn_by_the_reported_success(self):
         gate = self.sites.directory / "gate"
@@ -92,7 +112,7 @@ class Takeover(ClusterTest):
         gate.touch()
         self.east.wait_finished("deploy")
         self.take_over()
-        eventually(lambda: "rollback: child run" in cli(self.west, "scheduler", "resume", "--dry-run"),
+        eventually(lambda: "rollback: child run; it may have run" in cli(self.west, "scheduler", "resume", "--dry-run"),
                    "the preview lists the step", 60)
         self.let_east_report()
         self.assertIn("No job is due", cli(self.west, "scheduler", "resume"))

@@ -326,15 +326,17 @@ class Owed(OwedTest):
             self.assertIn("Dismissed meanwhile", waiter.stdout.read())
         self.assertEqual(waiter.returncode, 1)
 
-    def test_a_mark_needs_consent_if_the_later_steps_may_have_run(self):
+    def test_a_mark_leaves_the_later_steps_owed_if_they_may_have_run(self):
         self.add_pipeline(**DAILY)
         self.work.fail("pdf")
         self.backfill("export", 1, "--include-dependents")
         snapshot = str(self.node.directory / "owed.snap")
         self.dkron("snapshot", "save", snapshot)
         self.dkron("snapshot", "restore", snapshot, "--yes")
-        self.assertIn("may have run too", self.dkron("owed", "mark", "pdf", "--reason", "printed", status=1))
-        self.dkron("owed", "mark", "pdf", "--reason", "printed", "--include-may-have-run")
+        self.assertIn("may have run", self.dkron("owed", "mark", "pdf", "--reason", "printed"))
+        entry, = self.node.get("/v1/owed")["entries"]
+        self.assertEqual((entry["step"], entry["code"]), ("send", "may_have_run"))
+        self.dkron("owed", "finish", "export", "--include-may-have-run", "--yes")
         self.wait_green()
         self.assertEqual(self.work.done(), self.work.expected(["export", "send"], [day(0)]))
 

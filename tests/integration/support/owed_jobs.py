@@ -5,6 +5,7 @@ import time
 SCRIPT = """cd {directory}; at=${{DKRON_PIPELINE_SCHEDULED_AT:-$DKRON_SCHEDULED_AT}}
 if [ -e {name}.fail ] || [ -e "{name}$at.fail" ]; then echo broken; exit 1; fi
 if [ -e {name}.hang ] && rm {name}.hang; then exec sleep 600; fi
+{pause}
 {pass_on}
 echo "{name},$at,{value}" >> done
 """
@@ -20,9 +21,10 @@ class Work:
         self.directory.mkdir()
         (self.directory / "done").touch()
 
-    def add(self, server, name, **fields):
+    def add(self, server, name, seconds=0, **fields):
         is_step = "parent_job" in fields
         command = SCRIPT.format(directory=self.directory, name=name, value="$DKRON_VALUE_batch" if is_step else "$at",
+                                pause=f"sleep {seconds}" if seconds else "",
                                 pass_on="" if is_step else 'echo "batch=$at" > "${DKRON_OUTPUT:-/dev/null}"')
         server.set_job(name, executor_config={"command": command, "shell": "true"}, **fields)
 

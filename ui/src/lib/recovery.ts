@@ -4,6 +4,9 @@ import { countOf, formatCount } from './count';
 
 export const undoesRecovery = (plan: RecoveryPlan) => plan.overruled_epoch !== '0';
 
+export const describePendingRun = (run: { job: string; kind: string; may_have_run?: boolean }) =>
+  `${run.job}: ${run.kind}${run.may_have_run ? '; it may have run in the lost region, so it is owed instead' : ''}`;
+
 /** How a survivor that will be reset differs from the chosen one. */
 export function describeFollower(plan: RecoveryPlan, other: RecoveryPlan['others'][number]): string {
   const entries = (count: number) => countOf(count, 'log entry', 'log entries');

@@ -2,6 +2,7 @@
 import { useState } from 'react';
 import { change } from '../api/client';
 import { useScheduler } from '../api/cluster';
+import { describePendingRun } from '../lib/recovery';
 import { makeStore } from '../lib/store';
 import { useActions } from './actions';
 import { DeadlinesAfterResume } from './deadlines';
@@ -51,7 +52,7 @@ function Resume() {
               <section>
                 <h3>Runs that wait, and start with the resume</h3>
                 <ShortList
-                  items={status.pending.map((run) => `${run.job}: ${run.kind}`)}
+                  items={status.pending.map(describePendingRun)}
                   className="names mono"
                 />
               </section>

@@ -1,4 +1,5 @@
 // Writing and trimming the run index.
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <utility>
@@ -11,9 +12,12 @@
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/runs/run_outcome.h"
+#include "domain/model/rows.h"
 
 namespace dkron::state {
 namespace {
+
+constexpr ClusterVersion kCorrectedLengthVersion = 11;
 
 // The size of each series. These limits are part of the replicated semantics.
 constexpr std::uint64_t kSeriesBytesPerJob = 8'192;
@@ -180,7 +184,15 @@ Result<void> correct_indexed_run(Txn& txn, const store::JobState& state, const s
   DK_ASSIGN(const auto outcome, find_corrected_outcome(txn, state.uid(), result));
   if (!outcome) return {};
   DK_ASSIGN(const auto finished, read_finished_run(txn.batch(), state.uid(), result.group()));
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto attempts, read_attempts(txn.batch(), state.uid(), result.group()));
+  std::int64_t end = 0;
+  for (const store::Execution& attempt : attempts)
+    end = std::max(end, index_time(model::get_time(attempt.finished_at())));
   return edit_indexed_run(txn, state.uid(), result.group(), [&](store::RunSummary& run) {
+    // Its length included the wait for this result. Its series does not allow a longer one.
+    if (version >= kCorrectedLengthVersion && end - run.time() > run.wait_ns())
+      run.set_length_ns(std::min(run.length_ns(), end - run.time()));
     run.set_outcome(*outcome);
     run.set_http_error(http_error_of(finished));
   });

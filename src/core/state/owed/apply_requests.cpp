@@ -264,7 +264,8 @@ Result<Outcome> apply_mark_time(Txn& txn, const store::MarkTimeCommand& command)
     root.set_mark_reason(command.reason());
     if (listed) *root.mutable_values() = listed->root_success().values();
     for (const auto& [name, value] : command.values()) (*root.mutable_values())[name] = value;
-    DK_TRY(begin_pipeline_after_root(txn, definition, run.root().group(), time, std::move(root)));
+    DK_TRY(begin_pipeline_after_root(txn, definition, run.root().group(), time, std::move(root),
+                                     command.doubts_steps()));
   }
   // A time that has succeeded as a whole before keeps its pipeline run.
   DK_ASSIGN(const auto whole, find_pipeline_at(txn.batch(), command.uid(), time));

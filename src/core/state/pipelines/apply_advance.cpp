@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/pipelines/lost_region.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
@@ -58,6 +59,8 @@ class StepSweep {
     return is_left;
   }
 
+  StepChange change_of(StepId id) const { return {id, txn_.index(), change_.now}; }
+
   Result<void> visit(StepId id) {
     if (pipeline_.has(id, StepFlag::Done)) return {};
     if (is_canceled(pipeline_.run()) && !graph_.is_cleanup(id)) return cancel(id);
@@ -72,12 +75,14 @@ class StepSweep {
       pipeline_.reset(id, StepPhase::Waiting);
     } else {
       DK_TRY(pipeline_.put(id, verdict));
+      DK_TRY(claim_by_parents(change_of(id), &pipeline_));
     }
     if (verdict.phase != StepPhase::Blocked)
       return was_blocked ? show_blocked(txn_, pipeline_.run(), graph_[id].job(), "")
                          : Result<void>();
     DK_ASSIGN(auto step, pipeline_.step(id));
-    if (pipeline_.run().stop() == PipelineRun::RESTORED) {
+    DK_ASSIGN(const bool is_doubtful, may_have_run_elsewhere(pipeline_, id, change_.now));
+    if (is_doubtful || pipeline_.run().stop() == PipelineRun::RESTORED) {
       model::set_time(step.mutable_finished_at(), change_.now);
       DK_TRY(pipeline_.put(id, step));
     }
@@ -91,7 +96,8 @@ class StepSweep {
     DK_ASSIGN(auto state, txn_.read<store::JobState>(store::keys::state(graph_[id].uid())));
     DK_TRY(take_recalled_trigger(txn_, pipeline_.run().root(), change_.now, &state));
     DK_ASSIGN(const std::uint32_t triggers, pipeline_.count_triggers(id));
-    return trigger(id, triggers);
+    DK_TRY(trigger(id, triggers));
+    return claim_by_request(change_of(id), &pipeline_);
   }
 
   Result<void> trigger_repeating(StepId id) {
@@ -123,7 +129,8 @@ class StepSweep {
     step.set_open_runs(step.open_runs() + 1);
     follow_up_.add_children(step.job());
     if (follow_up_.children_size() == kChildrenPerFollowUp) DK_TRY(flush_triggers());
-    return pipeline_.put(id, std::move(step));
+    DK_TRY(pipeline_.put(id, std::move(step)));
+    return claim_by_parents(change_of(id), &pipeline_);
   }
 
   Result<void> flush_triggers() {
@@ -144,14 +151,17 @@ class StepSweep {
     }
     DK_ASSIGN(const auto verdict, pipeline_.judge(id));
     if (phase != StepPhase::Requested &&
-        (!graph_.follows(id, true) || verdict.phase == StepPhase::NotNeeded))
-      return pipeline_.put(id, Pipeline::Verdict{StepPhase::NotNeeded});
-    step.set_outcome(store::RunSummary::CANCELED);
-    step.set_reason(store::LedgerRow::CANCELED);
-    step.set_never_started(true);
-    model::set_time(step.mutable_finished_at(), change_.now);
-    DK_TRY(record_unstarted_step(txn_, pipeline_.run(), step, change_.now));
-    return pipeline_.put(id, std::move(step));
+        (!graph_.follows(id, true) || verdict.phase == StepPhase::NotNeeded)) {
+      DK_TRY(pipeline_.put(id, Pipeline::Verdict{StepPhase::NotNeeded}));
+    } else {
+      step.set_outcome(store::RunSummary::CANCELED);
+      step.set_reason(store::LedgerRow::CANCELED);
+      step.set_never_started(true);
+      model::set_time(step.mutable_finished_at(), change_.now);
+      DK_TRY(record_unstarted_step(txn_, pipeline_.run(), step, change_.now));
+      DK_TRY(pipeline_.put(id, std::move(step)));
+    }
+    return claim_by_parents(change_of(id), &pipeline_);
   }
 
   Txn& txn_;

@@ -102,7 +102,9 @@ Result<void> withdraw_handler(Txn& txn, const store::Root& root, StepId id, Inst
   DK_ASSERT(pipeline.has_value());
   DK_ASSIGN(auto step, pipeline->step(id));
   const StepPhase phase = pipeline->phase(id);
-  if (step.succeeded_runs() + step.failed_runs() > 0 || may_have_run(step)) return {};
+  if (step.succeeded_runs() + step.failed_runs() > 0 ||
+      (may_have_run(step) && !is_unreported(step)))
+    return {};
   if (phase == StepPhase::Started) {
     DK_ASSIGN(const bool has_ended, cancel_waiting_handler(txn, step, now));
     DK_ASSIGN(pipeline, Pipeline::find(txn.batch(), root));

@@ -32,7 +32,7 @@ void mark_unreported(store::PipelineStep* step) {
 
 // Its trigger was skipped here, because the old servers are known to have launched it.
 bool was_launched_elsewhere(const store::PipelineStep& step) {
-  return may_have_run(step.reason()) && step.has_finished_at();
+  return may_have_run(step.reason()) && step.has_finished_at() && !is_unreported(step);
 }
 
 // No step may start without the values of those above it. So such a success stays in doubt until
@@ -272,17 +272,19 @@ Result<void> record_reported_step(Txn& txn, const ReportedStep& reported) {
 }
 
 Result<bool> clear_unreported_steps(Txn& txn, Pipeline* pipeline) {
-  if (is_running(pipeline->run())) return false;
+  // The old servers know a run that began with a mark here under another ID, if at all.
+  DK_ASSIGN(const auto root, pipeline->step(kRootStep));
+  if (is_running(pipeline->run()) || (root.group() == 0 && !root.marked_by().empty())) return false;
   Pipeline cleared = *pipeline;
   for (StepId id = 0; id < cleared.graph().size(); ++id) {
     if (!is_unsuccessful(cleared.phase(id))) continue;
     DK_ASSIGN(auto step, cleared.step(id));
     DK_ASSIGN(const bool was_launched,
               has_recalled_trigger(txn.batch(), step.uid(), cleared.run().root()));
-    const bool is_unreported = id != kRootStep && step.group() == 0 &&
-                               step.reason() == LedgerRow::RESTORED &&
-                               !was_launched_elsewhere(step);
-    if (is_unreported) step.set_never_started(true);
+    if (id != kRootStep && is_unreported(step)) {
+      step.set_never_started(true);
+      step.clear_finished_at();
+    }
     if (was_launched || may_have_run(step)) return false;
     if (cleared.phase(id) == StepPhase::Blocked) step.clear_finished_at();
     DK_TRY(cleared.put(id, std::move(step)));

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/pipelines/lost_region.h"
 #include "core/state/pipelines/root_inputs.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/step_context.h"
@@ -217,6 +218,8 @@ Result<void> end_step(Txn& txn, const EndedRun& ended) {
     end.set_never_started(!end.is_lost() && (run.targets().empty() || no_start_of(run)));
   }
   *end.mutable_values() = run.step().produced();
+  if (is_open(pipeline->phase(*id)) && !pipeline->graph().children(*id).empty())
+    DK_TRY(claim_by_result({*id, txn.index(), ended.end}, run.group(), &*pipeline));
   return close_step_run(txn, end, ended.end, *id, &*pipeline);
 }
 

@@ -51,8 +51,8 @@ Result<void> skip_trigger(Txn& txn, const Trigger& trigger, const std::string& j
                       : Result<void>();
 }
 
-// Records a run that does not start now. A run that may have run elsewhere, or that only returns to
-// the queue, is not reported as skipped.
+// Records a run that does not start now. A run that has its record from the lost servers or for its
+// time, or that only returns to the queue, is not reported as skipped.
 Result<void> record_unstarted(Txn& txn, const store::DependentRunCommand& command,
                               const Trigger& trigger, const Verdict& verdict, FoundJob* job) {
   auto& [definition, state] = *job;
@@ -60,15 +60,19 @@ Result<void> record_unstarted(Txn& txn, const store::DependentRunCommand& comman
   const LedgerRow::Reason reason = verdict.reason;
   const bool is_queued = verdict.action == Verdict::Action::Queue;
   const bool had_turn = request.turn_ticket != 0;
-  const bool is_reported = !may_have_run(reason) && !(had_turn && is_queued);
+  const bool is_unreported_step = reason == LedgerRow::FAILOVER && request.kind != RunKind::Queued;
+  const bool is_reported =
+      (!may_have_run(reason) || is_unreported_step) && !(had_turn && is_queued);
   if (!is_queued && !lacks_node(reason)) DK_TRY(skip_trigger(txn, trigger, state.name(), reason));
   const Holder holder =
       reason == LedgerRow::CANCELED ? Holder{"", trigger.root->group()} : verdict.holder;
-  // The ledger of a job that has got a schedule since must stay in the order of its times.
-  if (is_reported && (!had_turn || trigger.pipeline) && !is_queued && !state.has_next())
+  // The ledger of a job that has got a schedule since must stay in the order of its times,
+  // and a report could not take a row back.
+  const bool has_ledger_row = !state.has_next() && !is_unreported_step;
+  if (is_reported && (!had_turn || trigger.pipeline) && !is_queued && has_ledger_row)
     DK_TRY(add_skipped_child(txn, Instant::from_unix_nanos(command.group()), command.now(), reason,
                              holder, &state));
-  if (is_reported && trigger.pipeline && !is_queued && state.has_next() && !lacks_node(reason))
+  if (is_reported && trigger.pipeline && !is_queued && !has_ledger_row && !lacks_node(reason))
     DK_TRY(record_unstarted_step(txn, trigger.pipeline->run(), skipped_step(state.name(), reason),
                                  request.now));
   if (had_turn && (!is_queued || waits_for_active_run(definition, state)))

@@ -60,6 +60,12 @@ bool may_have_run(const store::PipelineStep& step) {
   return is_unsuccessful(step) && (step.is_lost() || (may_have_run(step.reason()) && !is_cleared));
 }
 
+bool is_unreported(const store::PipelineStep& step) {
+  return step.group() == 0 &&
+         (step.reason() == store::LedgerRow::FAILOVER ||
+          (step.reason() == store::LedgerRow::RESTORED && !step.has_finished_at()));
+}
+
 Pipeline::Pipeline(const store::Reader& reader, store::PipelineRun run, PipelineGraphPtr graph)
     : reader_(&reader), run_(std::move(run)), graph_(std::move(graph)) {
   DK_ASSERT(graph_ != nullptr);

@@ -57,6 +57,8 @@ bool is_running(const store::PipelineRun& run);
 bool has_succeeded(const store::PipelineRun& run);
 // Whether the step has no known result, so that its work may be done or still in progress.
 bool may_have_run(const store::PipelineStep& step);
+// Whether its turn may have come on the old servers of a recovery, but no launch is known.
+bool is_unreported(const store::PipelineStep& step);
 
 class Pipeline {
  public:

@@ -84,6 +84,7 @@ class StepReopener {
     bool has_open_cleanup_below = false;
     bool is_affected = false;    // It, or a step above it, is started or marked.
     bool follows_start = false;  // The same, without marks.
+    bool is_needless = false;    // After a mark, its turn never comes.
   };
 
   bool is_repeated(StepId id) const {
@@ -152,6 +153,8 @@ class StepReopener {
     if (id == marked_) return mark(id);
     if (id == from_) return start(id);
     if (is_untriggered(phase) || ((from_ || marked_) && !marks.is_affected)) return {};
+    if (phase == StepPhase::Blocked && choice_.request.doubts_blocked_steps())
+      DK_TRY(doubt_blocked_step(id));
     if (marks.follows_start && (is_repeated(id) || graph_.is_finally(id)) && !is_open(phase))
       return follow(id);
     if (phase == StepPhase::Replaced) {
@@ -163,10 +166,31 @@ class StepReopener {
       if (may_run) return start(id);
     }
     if (!marks.is_affected) return {};
-    if (is_unsuccessful(phase)) return follow(id);
+    if (is_unsuccessful(phase)) {
+      DK_ASSIGN(marks_[id].is_needless, is_needless(id));
+      return marks.is_needless ? wait_again(id, &pipeline_) : follow(id);
+    }
     if (phase != StepPhase::NotNeeded) return ignore_affected_parents(id);
     DK_ASSIGN(const bool is_needed, is_allowed_by_parents(id));
     return is_needed ? start(id) : follow(id);
+  }
+
+  // A step that is in doubt only because its parent was, such as a rollback, is cleared with it.
+  Result<bool> is_needless(StepId id) const {
+    if (!marked_ || graph_.is_finally(id)) return false;
+    DK_ASSIGN(const auto cluster, read_cluster(reader_));
+    DK_ASSIGN(const auto step, pipeline_.step(id));
+    DK_ASSIGN(const bool is_uncertain, pipeline_.is_uncertain(id));
+    const bool is_blocked = pipeline_.phase(id) == StepPhase::Blocked;
+    if (cluster_version_of(cluster) < kUnreportedStepsVersion ||
+        !(is_blocked || (is_uncertain && is_unreported(step))))
+      return false;
+    const auto& parents = graph_[id].parents();
+    const auto needless = std::ranges::count_if(
+        parents, [this](StepId parent) { return marks_[parent].is_needless; });
+    if (graph_[id].needs_any() ? needless == parents.size() : needless > 0) return true;
+    DK_ASSIGN(const auto verdict, pipeline_.judge(id));
+    return !is_blocked && verdict.phase == StepPhase::NotNeeded;
   }
 
   // It succeeded although a newer run had replaced it, so only its children are left.
@@ -174,6 +198,14 @@ class StepReopener {
     if (choice_.named) return {};
     step.clear_is_replaced();
     marks_[id].is_affected = true;
+    return pipeline_.put(id, std::move(step));
+  }
+
+  // See Pipeline::is_uncertain().
+  Result<void> doubt_blocked_step(StepId id) {
+    DK_ASSIGN(auto step, pipeline_.step(id));
+    DK_ASSIGN(const auto cause, pipeline_.step(graph_.find(step.blocked_by()).value_or(id)));
+    *step.mutable_finished_at() = cause.finished_at();
     return pipeline_.put(id, std::move(step));
   }
 

@@ -1,6 +1,7 @@
 #include "core/state/pipelines/trigger.h"
 
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/pipelines/lost_region.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/pipelines/step_context.h"
 #include "core/state/typed_rows.h"
@@ -53,6 +54,7 @@ Result<void> add_pipeline_facts(const store::Reader& reader, const Pipeline& pip
   if (run.is_backfill()) request->kind = RunKind::BackfillStep;
   if (is_canceled(run) && !graph.is_cleanup(id)) request->withdrawal = Withdrawal::PipelineCanceled;
   request->is_catching_up = keeps_order || graph.is_finally(id);
+  DK_ASSIGN(request->is_unreported, may_have_run_elsewhere(pipeline, id, request->now));
   // Other runs wait for one that has its turn, so it must not wait for them.
   if (request->turn_ticket != 0 || graph.is_finally(id)) return {};
   DK_ASSIGN(const auto job,

@@ -2,6 +2,7 @@
 // path of any other result. The others become executions, and outcomes of their steps.
 #include <algorithm>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "core/state/deadlines/rules.h"
@@ -118,9 +119,10 @@ Result<bool> complete_reported(Txn& txn, const store::ReportedRun& run) {
   return is_completed;
 }
 
-// Returns whether an attempt was new.
+// Returns whether an attempt was new, and sets `summary` if the run was.
 Result<bool> import_reported(Txn& txn, const store::ReportedRun& run,
-                             const std::optional<store::Root>& root, const store::Time& now) {
+                             const std::optional<store::Root>& root, const store::Time& now,
+                             std::optional<store::RunSummary>* summary) {
   DK_ASSIGN(auto job, txn.find_job(run.uid()));
   DK_ASSIGN(const auto open, txn.batch().get(store::keys::group(run.uid(), run.group())));
   if (!job || open || (run.is_unfinished() && !(root && run.has_ended()))) return false;
@@ -142,7 +144,7 @@ Result<bool> import_reported(Txn& txn, const store::ReportedRun& run,
   if (was_known) {
     DK_TRY(correct_indexed_run(txn, state, *last, attempts.back()));
   } else {
-    index_run(txn, summarize_attempts(run.uid(), state.name(), attempts));
+    *summary = summarize_attempts(run.uid(), state.name(), attempts);
   }
   if (!is_backfill && run.group() >= state.status_group()) {
     set_job_status(job->definition, finished_run_of(attempts), &state);
@@ -155,6 +157,18 @@ Result<bool> import_reported(Txn& txn, const store::ReportedRun& run,
   DK_TRY(trim_executions(txn, *last, job->definition, &state, is_backfill));
   txn.put_state(job->definition, &state);
   return true;
+}
+
+// It names its pipeline run only if that has taken its result.
+Result<void> index_reported(Txn& txn, const std::optional<store::Root>& root,
+                            store::RunSummary summary) {
+  if (root) {
+    DK_ASSIGN(const auto step, txn.read<store::PipelineStep>(step_key(*root, summary.job())));
+    if (step.group() == summary.time() && step.outcome() == summary.outcome())
+      *summary.mutable_pipeline() = *root;
+  }
+  index_run(txn, std::move(summary));
+  return {};
 }
 
 }  // namespace
@@ -176,14 +190,16 @@ Result<void> record_reported_run(Txn& txn, const store::ReportRunsCommand& repor
   }
   DK_ASSIGN(const auto root, find_reported_root(txn, run, report.is_fenced_server()));
   DK_ASSIGN(const bool is_corrected, deliver_reported(txn, report, run));
-  DK_ASSIGN(const bool is_imported, import_reported(txn, run, root, report.now()));
+  std::optional<store::RunSummary> summary;
+  DK_ASSIGN(const bool is_imported, import_reported(txn, run, root, report.now(), &summary));
   // The end of a run that was open here has advanced its pipeline run as usual.
-  if (!root || open) return {};
-  DK_ASSIGN(const bool is_completed, complete_reported(txn, run));
-  if (!is_corrected && !is_imported && !is_completed) return {};
-  ReportedStep step{*root, run.uid(), run.group(), run.values(), model::get_time(report.now())};
-  if (run.lacks_values()) step.values.reset();
-  return record_reported_step(txn, step);
+  if (root && !open) {
+    DK_ASSIGN(const bool is_completed, complete_reported(txn, run));
+    ReportedStep step{*root, run.uid(), run.group(), run.values(), model::get_time(report.now())};
+    if (run.lacks_values()) step.values.reset();
+    if (is_corrected || is_imported || is_completed) DK_TRY(record_reported_step(txn, step));
+  }
+  return summary ? index_reported(txn, root, std::move(*summary)) : Result<void>();
 }
 
 }  // namespace dkron::state

@@ -110,6 +110,33 @@ class ReportedPipelines : public ReportFixture {
     model::set_time(finish.mutable_now(), at(kStart + 100));
     ASSERT_EQ(bench_.apply(Kind::FinishOwed, finish).code, ErrorCode::Ok);
   }
+  void mark_step(const std::string& job) {
+    store::ResumePipelineCommand command;
+    *command.mutable_root() = pipeline_root(uid(), owed().front().pipeline_run());
+    command.set_revision(find_pipeline(reader(), command.root()).value()->revision());
+    command.mutable_request()->set_marked_step(job);
+    command.mutable_request()->set_doubts_blocked_steps(true);
+    submit(Kind::ResumePipeline, command);
+  }
+  ErrorCode recall(const std::string& job, std::int64_t second) {
+    store::RecallRunCommand command;
+    command.set_uid(bench_.definition(job).uid());
+    command.set_group(group_at(second));
+    if (job == "a") model::set_time(command.mutable_scheduled_at(), at(kStart + second));
+    if (job != "a") *command.mutable_root() = pipeline_root(uid(), group_at(10));
+    command.add_attempts()->set_node("n2");
+    command.mutable_attempts(0)->set_attempt(1);
+    model::set_time(command.mutable_now(), later_);
+    return bench_.apply(Kind::RecallRun, command).code;
+  }
+  void mark_time() {
+    store::MarkTimeCommand mark;
+    mark.set_uid(uid());
+    mark.set_time(group_at(10));
+    mark.set_reason("it has run");
+    mark.set_doubts_steps(true);
+    submit(Kind::MarkTime, mark);
+  }
   void start_backfill(const store::BackfillRequest& request) {
     store::StartBackfillCommand command;
     command.set_uid(uid());
@@ -275,9 +302,213 @@ TEST_F(ReportedPipelines, a_step_that_both_sides_have_run_does_not_skip_a_later_
   take_over();
   bench_.resume(30);
   now_ = 30;
+  start_step("b");
+  finish_owed(10);
   run_events(2, 4);
   report();
   EXPECT_EQ(bench_.count("w/"), 0U);
+}
+
+TEST_F(ReportedPipelines, a_step_that_was_to_start_at_a_takeover_is_owed_instead) {
+  run_events(0, 2);
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  start_step("b");
+  EXPECT_EQ(bench_.state("b").open_groups(), 0U);
+  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
+  EXPECT_TRUE(pipeline().is_uncertain(2).value());
+  report_all();
+  EXPECT_THAT(owed_steps(), ElementsAre("b missed"));
+  finish_owed(10);
+  run_events(2, 6);
+  EXPECT_THAT(owed(), IsEmpty());
+}
+
+TEST_F(ReportedPipelines, it_starts_if_a_quorum_has_reported_before_the_resume) {
+  run_events(0, 2);
+  cut();
+  take_over();
+  report_all();
+  bench_.resume(30);
+  now_ = 30;
+  run_events(2, 6);
+  EXPECT_TRUE(has_succeeded(pipeline().run()));
+}
+
+TEST_F(ReportedPipelines, or_if_its_parent_was_still_running_on_a_node_that_survived) {
+  run_events(0, 1);
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  run_events(1, 6);
+  EXPECT_TRUE(has_succeeded(pipeline().run()));
+}
+
+TEST_F(ReportedPipelines, but_not_if_that_result_may_have_reached_the_old_leader_first) {
+  run_events(0, 1);
+  cut();
+  take_over();
+  bench_.resume(30);
+  store::DoneCommand done = bench_.done_of("a", 20, true);
+  done.set_group(group_at(10));
+  model::set_time(done.mutable_now(), at(kStart + 40));
+  ASSERT_EQ(bench_.apply(Kind::Done, done).code, ErrorCode::Ok);
+  now_ = 40;
+  start_step("b");
+  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
+}
+
+TEST_F(ReportedPipelines, a_cleanup_starts_below_a_step_that_was_not_needed_here) {
+  store::JobDefinition rollback = job_named("rollback", "b");
+  rollback.set_on_parent("failure");
+  bench_.set_job(rollback);
+  store::JobDefinition cleanup = job_named("cleanup", "rollback");
+  cleanup.set_on_parent("finally");
+  bench_.set_job(cleanup);
+  run_events(0, 1);
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  run_events(1, 6);
+  start_step("cleanup");
+  EXPECT_EQ(bench_.state("cleanup").open_groups(), 1U);
+}
+
+TEST_F(ReportedPipelines, a_mark_lets_no_step_of_another_branch_start) {
+  bench_.set_job(job_named("side", "a"));
+  store::JobDefinition rollback = job_named("rollback", "b");
+  rollback.set_on_parent("failure");
+  bench_.set_job(rollback);
+  run_events(0, 3);
+  const std::int64_t lost_run = group_;
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  start_step("side");
+  store::ResumePipelineCommand mark;
+  *mark.mutable_root() = pipeline_root(uid(), group_at(10));
+  mark.mutable_request()->set_marked_step("side");
+  submit(Kind::ResumePipeline, mark);
+  lose_step("b", lost_run);
+  start_step("rollback");
+  EXPECT_EQ(bench_.state("rollback").open_groups(), 0U);
+}
+
+TEST_F(ReportedPipelines, its_late_report_settles_it) {
+  run_events(0, 2);
+  cut();
+  run_events(2, 6);
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  start_step("b");
+  report();
+  EXPECT_THAT(owed(), IsEmpty());
+  EXPECT_TRUE(has_succeeded(pipeline().run()));
+}
+
+TEST_F(ReportedPipelines, the_rollback_of_a_step_in_the_lost_region_does_not_start) {
+  add_rollback();
+  launch(10);
+  cut();
+  end_step("a");
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  end(End::Lost);
+  start_step("rollback");
+  EXPECT_EQ(bench_.state("rollback").open_groups(), 0U);
+  EXPECT_THAT(owed_steps(), ElementsAre("a may_have_run"));
+  report_all();
+  EXPECT_THAT(owed_steps(), ElementsAre("b missed"));
+  EXPECT_EQ(pipeline().phase(*pipeline().graph().find("rollback")), StepPhase::NotNeeded);
+}
+
+TEST_F(ReportedPipelines, a_mark_of_that_step_clears_its_rollback_and_what_follows_that) {
+  add_rollback();
+  bench_.set_job(job_named("apology", "rollback"));
+  launch(10);
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  end(End::Lost);
+  start_step("rollback");
+  for (const char* step : {"a", "b", "c"}) mark_step(step);
+  EXPECT_THAT(owed(), IsEmpty());
+  EXPECT_TRUE(has_succeeded(pipeline().run()));
+}
+
+TEST_F(ReportedPipelines, a_returning_node_continues_a_time_that_is_still_owed) {
+  cut();
+  take_over();
+  lose_record(10, 10);
+  bench_.resume(30);
+  EXPECT_EQ(recall("a", 10), ErrorCode::Ok);
+}
+
+TEST_F(ReportedPipelines, but_not_one_that_was_finished_since) {
+  cut();
+  take_over();
+  lose_record(10, 10);
+  bench_.resume(30);
+  finish_owed(10);
+  EXPECT_EQ(recall("a", 10), ErrorCode::Conflict);
+  EXPECT_EQ(recall("b", 11), ErrorCode::Conflict);
+}
+
+TEST_F(ReportedPipelines, nor_one_that_was_marked_since) {
+  cut();
+  take_over();
+  lose_record(10, 10);
+  bench_.resume(30);
+  mark_time();
+  EXPECT_EQ(recall("a", 10), ErrorCode::Conflict);
+  EXPECT_EQ(recall("b", 11), ErrorCode::Conflict);
+}
+
+TEST_F(ReportedPipelines, nor_a_step_that_has_run_here_since) {
+  run_events(0, 2);
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  start_step("b");
+  finish_owed(10);
+  run_events(2, 4);
+  EXPECT_EQ(recall("b", 11), ErrorCode::Conflict);
+}
+
+TEST_F(ReportedPipelines, a_time_that_may_have_run_is_marked_step_by_step) {
+  cut();
+  take_over();
+  lose_record(10, 10);
+  bench_.resume(30);
+  mark_time();
+  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
+  mark_step("b");
+  EXPECT_THAT(owed_steps(), ElementsAre("c may_have_run"));
+  EXPECT_THAT(triggered(), IsEmpty());
+  finish_owed(10);
+  EXPECT_THAT(triggered(), ElementsAre("c"));
+}
+
+TEST_F(ReportedPipelines, so_is_a_failure_that_the_old_site_may_have_resumed) {
+  run_events(0, 1);
+  end_step("a", false);
+  cut();
+  take_over();
+  bench_.resume(30);
+  mark_step("a");
+  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
+  mark_step("b");
+  EXPECT_THAT(owed_steps(), ElementsAre("c may_have_run"));
+  EXPECT_THAT(triggered(), IsEmpty());
 }
 
 TEST_F(ReportedPipelines, a_success_without_its_values_starts_no_step) {
@@ -352,6 +583,9 @@ TEST_F(ReportedPipelines, a_reported_time_is_listed_once) {
   for (const store::RunSummary& run : runs) rows.emplace_back(run.scheduled_at(), run.outcome());
   EXPECT_THAT(rows, testing::Contains(std::pair(group_at(10), store::RunSummary::SUCCESS)));
   EXPECT_EQ(std::ranges::count(runs, 2U, &store::RunSummary::count), 0);
+  const auto success =
+      std::ranges::find(runs, store::RunSummary::SUCCESS, &store::RunSummary::outcome);
+  EXPECT_EQ(success->pipeline().group(), group_at(10));
 }
 
 }  // namespace

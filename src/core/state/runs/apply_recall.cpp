@@ -8,6 +8,7 @@
 #include <set>
 
 #include "core/state/machine.h"
+#include "core/state/reports/settled_work.h"
 #include "core/state/runs/node_reports.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"
@@ -223,6 +224,8 @@ Result<std::vector<raft::Command>> plan_recall(const store::Reader& reader,
       return std::ranges::any_of(open->targets(),
                                  std::bind_front(is_dispatched_as, std::cref(reported)));
     };
+    DK_ASSIGN(const bool is_settled, is_known ? false : is_settled_since_recovery(reader, run));
+    if (is_settled) continue;
     if (!is_known || (open && !std::ranges::all_of(run.attempts(), is_current)))
       commands.push_back(make_command(Kind::RecallRun, run));
   }
@@ -240,6 +243,8 @@ Result<Outcome> apply_recall_run(Txn& txn, const store::RecallRunCommand& comman
   if (is_known && (!group || group->is_reopened()))
     return refuse(ErrorCode::Conflict, "the run has already finished");
   if (!group) {
+    DK_ASSIGN(const bool is_settled, is_settled_since_recovery(txn.batch(), command));
+    if (is_settled) return refuse(ErrorCode::Conflict, "its work has been dealt with since");
     group = open_recalled_run(txn, command, &*job);
     DK_TRY(call_hooks(&Hooks::run_opening, txn, job->definition, &job->state, &*group));
   }

@@ -23,6 +23,8 @@ inline constexpr ClusterVersion kQueueOrderVersion = 11;
 inline constexpr ClusterVersion kDequeueVersion = 11;
 // The times of a pause queue for their concurrency key.
 inline constexpr ClusterVersion kQueuedAfterPauseVersion = 11;
+// A takeover bars the further steps of a pipeline run; see pipelines/lost_region.h.
+inline constexpr ClusterVersion kUnreportedStepsVersion = 11;
 
 enum class RunKind : std::uint8_t {
   Scheduled,
@@ -48,8 +50,9 @@ struct StartRequest {
   std::optional<Instant> waiting_since{};  // Set if it was launched, and waits for a slot.
   bool has_started = false;                // On another of its nodes.
   Withdrawal withdrawal = Withdrawal::None;
-  bool is_awaited = false;   // A regular run is queued behind this backfill run.
-  bool is_recalled = false;  // The servers that a recovery lost had launched it.
+  bool is_awaited = false;     // A regular run is queued behind this backfill run.
+  bool is_recalled = false;    // The servers that a recovery lost had launched it.
+  bool is_unreported = false;  // A lost region may have launched this step.
   bool ignores_rivals = false;
   bool is_catching_up = false;          // It would rather wait for a rival than be skipped.
   bool is_at_parallel_limit = false;    // Of its backfill.

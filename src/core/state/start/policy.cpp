@@ -34,6 +34,7 @@ constexpr Cell kWait10{Action::Wait, kStartRulesVersion};
 constexpr Cell kQueue10{Action::Queue, kStartRulesVersion};
 constexpr Cell kSkip10{Action::Skip, kStartRulesVersion};
 constexpr Cell kDeny10{Action::Refuse, kStartRulesVersion};
+constexpr Cell kSkip11{Action::Skip, kUnreportedStepsVersion};
 
 struct Obstacle {
   bool (*applies)(const StartFacts& facts, const StartRequest& run);
@@ -64,6 +65,10 @@ bool was_launched_by_lost_servers(const StartFacts& facts, const StartRequest& r
 bool is_in_recovery_pause(const StartFacts& facts, const StartRequest& run) {
   const auto& since = facts.scheduler.recovery_pause_since;
   return since && (run.kind != RunKind::Manual || run.time < *since);
+}
+
+bool is_step_of_lost_region(const StartFacts&, const StartRequest& run) {
+  return run.is_unreported;
 }
 
 template <Withdrawal Cause>
@@ -222,6 +227,9 @@ constexpr std::array kObstacles{
     Obstacle{is_in_recovery_pause, LedgerRow::PAUSED, "the scheduler is paused", kResume,
         {kDeny,    kWait9,  kWait9,   kGo,     kGo,     kWait9,  kWait,   kWait9},
         {kWait,    kWait,   kWait,    kWait,   kWait}},
+    Obstacle{is_step_of_lost_region, LedgerRow::FAILOVER, "it may have run in the lost region", "",
+        {kGo,      kGo,     kSkip11,  kGo,     kGo,     kGo,     kGo,     kSkip11},
+        {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_withdrawn<Withdrawal::BackfillCanceled>, LedgerRow::NONE,
              "its backfill was canceled", "",
         {kGo,      kGo,     kGo,      kGo,     kGo,     kGo,     kGo,     kSkip},

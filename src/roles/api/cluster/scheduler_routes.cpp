@@ -78,8 +78,10 @@ struct SchedulerStatus {
 
 std::string pending_runs_json(const std::vector<runner::PendingRun>& runs) {
   auto json = JsonWriter::array();
-  for (const auto& [job, kind] : runs)
-    json.begin_object().field("job", job).field("kind", kind).end();
+  for (const runner::PendingRun& run : runs) {
+    json.begin_object().field("job", run.job).field("kind", run.kind);
+    json.field_if_set("may_have_run", run.may_have_run).end();
+  }
   return json.take();
 }
 
@@ -110,7 +112,7 @@ Result<SchedulerStatus> read_scheduler_status(const Services& services, const au
     return !grant.allows(auth::Capability::Read, job.name);
   });
   DK_ASSIGN(const bool awaits_reports, state::awaits_run_reports(*reader));
-  DK_ASSIGN(auto pending, runner::list_pending_runs(*reader));
+  DK_ASSIGN(auto pending, runner::list_pending_runs(*reader, services.clock.wall()));
   // A queued run for a scheduled time is among the due jobs.
   std::erase_if(pending, [&](const runner::PendingRun& run) {
     return !grant.allows(auth::Capability::Read, run.job) ||

@@ -215,6 +215,7 @@ std::string PipelineView::describe(const PipelineStep& step) const {
   const std::string& cause = name_of(step.blocked_by());
   const PipelineStep* blocker = find(step.blocked_by());
   const std::string doubt = state::may_have_run(step) ? "; it may have run" : "";
+  const bool is_restored = !doubt.empty() && pipeline_.run().stop() == store::PipelineRun::RESTORED;
   if (step.is_replaced() && step.open_runs() == 0)
     return "replaced by a newer run" +
            (step.outcome() == RunSummary::SUCCESS ? ", although it succeeded" : doubt);
@@ -225,7 +226,7 @@ std::string PipelineView::describe(const PipelineStep& step) const {
       return "marked as done by " + step.marked_by() + ": " + step.mark_reason();
     case RunSummary::BLOCKED:
       if (blocker == nullptr || blocker->outcome() != RunSummary::SUCCESS || !doubt.empty())
-        return "blocked by " + cause + (doubt.empty() ? "" : " in a restored snapshot") + doubt;
+        return "blocked by " + cause + (is_restored ? " in a restored snapshot" : "") + doubt;
       return "blocked by " + cause +
              (pipeline_.run().revision() > 0
                   ? ", which has succeeded since"
@@ -298,9 +299,10 @@ std::vector<std::string> PipelineView::obstacles_in(const state::ResumePlan& pla
   std::vector<std::string> sentences;
   for (const std::string& job : plan.uncertain) {
     if (sentences.size() == kResumeObstaclesLimit) break;
-    sentences.push_back("job " + name_of(job) +
-                        " may have run, or may still be running. To start it anyway, resume with "
-                        "--include-may-have-run");
+    sentences.push_back(
+        "job " + name_of(job) +
+        " may have run, or may still be running. To start it anyway, finish or resume the run with "
+        "--include-may-have-run");
   }
   for (const auto& [job, reason] : plan.stopped) {
     if (sentences.size() == kResumeObstaclesLimit) break;

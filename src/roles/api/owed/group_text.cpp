@@ -102,9 +102,6 @@ OwedNextStep advise_finish(const OwedGroup& group) {
   const CommandWords finish = owed_command("finish", group);
   if (entry.is_partial() && !state::is_uncertain(entry))
     return advise_command("Fix the cause. To repeat it on all of its nodes, run ", finish);
-  if (state::needs_consent(entry) && (entry.is_stale() || entry.run() == 0))
-    return advise_command(
-        "Check whether all of the work was done. If so, dismiss it; if none was, run ", finish);
   if (state::needs_consent(entry))
     return advise_command("Check whether the work was done. If so, mark it as done; if not, run ",
                           finish);

@@ -96,6 +96,7 @@ Result<state::Write> plan_time_mark(const Exchange& exchange, const store::Reade
   command.set_time(time);
   command.set_reason(mark.mark_reason());
   *command.mutable_values() = mark.marked_values();
+  command.set_doubts_steps(mark.doubts_blocked_steps());
   DK_TRY(state::check_markable({reader, now, TimeZone::local(), ""}, command));
   DK_ASSIGN(const auto entry, state::find_owed_time(reader, job.uid, time));
   if (!entry || !(entry->is_root_only() || entry->has_root_success() || entry->has_root_repeat()))
@@ -127,10 +128,8 @@ Reply mark_time(const Services& services, const ExchangePtr& exchange) {
   // The root has succeeded in the pipeline run, so only its backfill is left to mark.
   DK_ASSIGN(const auto own, state::find_owed_time(*reader, named.uid, marked.time));
   if (own && own->has_root_repeat()) marked = MarkedTime{marked.time};
-  if (marked.hides_steps && !named.dependent_jobs.empty() && !has_consent)
-    return fail(ErrorCode::Conflict, "a mark starts the steps below job " + name +
-                                         ", and they may have run too. If they have, dismiss the "
-                                         "time; if not, add --include-may-have-run");
+  mark.set_doubts_blocked_steps(marked.hides_steps && !named.dependent_jobs.empty() &&
+                                !has_consent);
   const Instant at = Instant::from_unix_nanos(marked.time);
   auto json = JsonWriter::object();
   json.field("job", name).field("time", at);
@@ -142,6 +141,11 @@ Reply mark_time(const Services& services, const ExchangePtr& exchange) {
     json.field("pipeline_run", view.id());
   } else {
     DK_ASSIGN(write, plan_time_mark(*exchange, *reader, mark, marked.time, now));
+    if (mark.doubts_blocked_steps())
+      warnings.push_back("the steps below job " + name +
+                         " may have run too, so they do not start. They stay owed until you mark "
+                         "or finish them; see `dkron owed " +
+                         name + "`");
   }
   exchange->audit().detail =
       is_dry_run ? "dry run" : format_rfc3339(at) + " marked as done: " + mark.mark_reason();

@@ -27,6 +27,7 @@ struct OwedCause {
   bool is_requested = false;
   bool has_root_success = false;
   int uncommon_kind = 0;
+  bool is_canceled_backfill = false;
   friend auto operator<=>(const OwedCause&, const OwedCause&) = default;
 };
 
@@ -40,7 +41,8 @@ OwedCause owed_cause_of(const OwedView& view, const OwedEntry& entry, bool is_ru
           state::needs_consent(entry),
           is_running || entry.progress() != OwedEntry::IDLE,
           entry.has_root_success(),
-          entry.kind() == OwedEntry::LATEST ? OwedEntry::TIMES : entry.kind()};
+          entry.kind() == OwedEntry::LATEST ? OwedEntry::TIMES : entry.kind(),
+          is_canceled_backfill(entry)};
 }
 
 bool can_run_twice(const OwedCause& cause) {

@@ -9,6 +9,11 @@ namespace dkron::api {
 
 using state::OwedEntry;
 
+bool is_canceled_backfill(const OwedEntry& entry) {
+  return entry.is_separate() && entry.reason() == store::LedgerRow::RESTORED &&
+         entry.pipeline_run() == 0;
+}
+
 bool OwedView::is_shown(const std::string& job) const {
   return auth::may(caller_, auth::Capability::Read, job);
 }
@@ -24,9 +29,7 @@ const PastOutage* OwedView::outage_of(const OwedEntry& entry) const {
 Result<std::string> OwedView::describe_outcome(const state::FoundJob& job, const OwedEntry& entry) {
   if (entry.kind() == OwedEntry::MERGED) return "older times, which are only counted";
   if (entry.has_root_success()) return "the job has succeeded, but its steps have not run";
-  if (entry.is_separate() && entry.reason() == store::LedgerRow::RESTORED &&
-      entry.pipeline_run() == 0)
-    return "its backfill was canceled by a recovery or a restore";
+  if (is_canceled_backfill(entry)) return "its backfill was canceled by a recovery or a restore";
   if (const PastOutage* outage = outage_of(entry)) return "due in " + outage->text();
   const std::string& name = entry.step().empty() ? job.state.name() : entry.step();
   std::string text = name == job.state.name() ? "" : "step " + name_of(name) + " ";

@@ -37,4 +37,7 @@ class OwedView {
   RunCauses causes_;
 };
 
+// Whether a recovery or a restore has canceled the backfill of these times.
+bool is_canceled_backfill(const state::OwedEntry& entry);
+
 }  // namespace dkron::api

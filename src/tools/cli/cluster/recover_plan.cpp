@@ -111,7 +111,9 @@ Result<Reply> apply_recovery(const Flags& flags) {
   if (auto owned = become_owner(data); !owned) return fail(owned.error());
   const auto applied = recover::apply(*plan, data, options, system_clock());
   if (!applied) return failed(applied.error());
-  return Reply{.data = applied_json(*applied), .text = describe(*applied, *plan)};
+  return Reply{.data = applied_json(*applied),
+               .text = describe(*applied, *plan) +
+                       (options.is_trial ? "This was a dry run. Nothing was changed.\n" : "")};
 }
 
 }  // namespace dkron::cli

@@ -50,8 +50,11 @@ std::string pending_runs_report(const json::object& response) {
   std::string text = runs.empty() ? "" : "Runs that wait, and start when the scheduler runs:\n";
   const std::size_t shown = std::min(runs.size(), runner::kDueJobLinesLimit);
   for (std::size_t index = 0; index < shown; ++index) {
-    if (const json::object* run = runs[index].if_object())
-      text += "  " + text_of(*run, "job") + ": " + text_of(*run, "kind") + "\n";
+    if (const json::object* run = runs[index].if_object()) {
+      const runner::PendingRun pending{text_of(*run, "job"), text_of(*run, "kind"),
+                                       run->contains("may_have_run")};
+      text += "  " + runner::describe(pending) + "\n";
+    }
   }
   if (shown < runs.size()) text += "  and " + std::to_string(runs.size() - shown) + " more\n";
   return text;

@@ -1,6 +1,6 @@
 // What a recovery plan keeps, loses and launches.
 import type { RecoveryPlan } from '../../api/cluster';
-import { describeFollower, interruptedJobs, uncertainChanges, undoesRecovery } from '../../lib/recovery';
+import { describeFollower, describePendingRun, interruptedJobs, uncertainChanges, undoesRecovery } from '../../lib/recovery';
 import { formatDuration } from '../../lib/time';
 import { DueJobs } from '../../parts/due-jobs';
 import { Fact } from '../../parts/fact';
@@ -151,7 +151,7 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
       <Listing
         title="Pending runs"
         text="They start unless a reachable node has run them."
-        items={(plan.outlook?.pending ?? []).map(({ job, kind }) => `${job}: ${kind}`)}
+        items={(plan.outlook?.pending ?? []).map(describePendingRun)}
       />
       <Listing
         title={`Jobs that were running ${takeover ? `in ${takeover.from}` : 'on a lost server'}`}

@@ -44,7 +44,7 @@ export default function Restorable({ backup }: { backup: Backup }) {
         <Fact name="Lag">{formatDuration(backup.lag_seconds * 1000)}</Fact>
       </dl>
       <p className="soft">
-        To get a snapshot of any restorable moment, run <code>dkron snapshot build</code>.
+        To go back to a restorable moment, run <code>dkron snapshot restore LOCATION --until TIME</code>.
       </p>
     </section>
   );

@@ -36,7 +36,7 @@ export default function MarkTimeDialog({
     >
       <p className="soft">
         {isInRange ? 'One time' : <Moment at={time} zone={definition?.timezone} />} counts as a success
-        without running. {hasSteps ? 'The steps below it start.' : 'Jobs that wait for it can start.'}
+        without running. {hasSteps ? `The steps below it start${mayHaveRun ? ', unless they may have run' : ''}.` : 'Jobs that wait for it can start.'}
       </p>
       {isInRange && (
         <TextField
@@ -53,7 +53,7 @@ export default function MarkTimeDialog({
           label="Also start the steps that may have run"
           value={hasConsent}
           onChange={setConsent}
-          hint="If they have run, dismiss the time instead."
+          hint="Otherwise they stay owed, until you mark or finish them."
         />
       )}
     </MarkForm>

@@ -1,0 +1,115 @@
+#include "core/state/pipelines/lost_region.h"
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "core/state/cluster/run_reports.h"
+#include "core/state/cluster/scheduler_pause.h"
+#include "core/state/runs/ledger_notes.h"
+#include "core/state/runs/run_outcome.h"
+#include "core/state/start/facts.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+#include "lib/base/assert.h"
+#include "lib/base/try.h"
+
+namespace dkron::state {
+namespace {
+
+// A result that arrives later may have gone to the old leader first.
+constexpr Duration kPromptResult = seconds(2);
+
+// The takeover that interrupted the run, unless the lost region is known not to have continued it.
+Result<std::optional<store::Recovery>> find_unreported_takeover(const Pipeline& pipeline,
+                                                                Instant now) {
+  const store::Reader& reader = pipeline.reader();
+  const store::Root& root = pipeline.run().root();
+  DK_ASSIGN(const auto scheduler, read_scheduler(reader));
+  const Instant began_at = Instant::from_unix_nanos(root.group());
+  Instant limit = takeover_limit(scheduler, now);
+  if (scheduler.has_pause()) {
+    DK_ASSIGN(const bool awaits_reports, awaits_run_reports(reader));
+    if (awaits_reports) limit = now;  // As the resume will record.
+  }
+  if (began_at > limit) return std::nullopt;
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  DK_ASSIGN(const auto recoveries, read_recoveries(reader));
+  const auto& list = recoveries.list();
+  const auto takeover = std::find_if(list.rbegin(), list.rend(), [limit](const auto& recovery) {
+    return model::get_time(recovery.at()) <= limit;
+  });
+  if (cluster_version_of(cluster) < kUnreportedStepsVersion || takeover == list.rend() ||
+      began_at > model::get_time(takeover->at()))
+    return std::nullopt;
+  DK_ASSIGN(const auto reported_from, find_reports_start(reader, root.uid()));
+  if (reported_from && began_at > *reported_from) return std::nullopt;
+  return std::optional(*takeover);
+}
+
+// A claim from before the takeover was made by the region that is now lost.
+Result<bool> is_claimed(const Pipeline& pipeline, StepId id, const store::Recovery& takeover) {
+  DK_ASSIGN(const auto step, pipeline.step(id));
+  return step.claimed_index() > takeover.kept_index();
+}
+
+Result<bool> follows_claimed(const Pipeline& pipeline, StepId id, const store::Recovery& takeover) {
+  const PipelineGraph::Step& step = pipeline.graph()[id];
+  for (const StepId parent : step.parents()) {
+    if (pipeline.phase(parent) <= StepPhase::Started) continue;
+    DK_ASSIGN(const bool is_parent_claimed, is_claimed(pipeline, parent, takeover));
+    if (is_parent_claimed && !step.needs_any()) return true;
+    if (!is_parent_claimed && step.needs_any()) return false;
+  }
+  return step.needs_any();
+}
+
+Result<void> set_claim(const StepChange& change, bool is_set, Pipeline* pipeline) {
+  DK_ASSIGN(auto step, pipeline->step(change.id));
+  step.set_claimed_index(is_set ? change.index : 0);
+  return pipeline->put(change.id, std::move(step));
+}
+
+}  // namespace
+
+Result<bool> may_have_run_elsewhere(const Pipeline& pipeline, StepId id, Instant now) {
+  DK_ASSIGN(const auto takeover, find_unreported_takeover(pipeline, now));
+  if (!takeover) return false;
+  return is_claimed(pipeline, id, *takeover).map(std::logical_not());
+}
+
+Result<void> claim_by_parents(const StepChange& change, Pipeline* pipeline) {
+  DK_ASSERT(!is_untriggered(pipeline->phase(change.id)));
+  DK_ASSIGN(const auto takeover, find_unreported_takeover(*pipeline, change.now));
+  if (!takeover) return {};
+  DK_ASSIGN(const bool is_set, follows_claimed(*pipeline, change.id, *takeover));
+  return set_claim(change, is_set, pipeline);
+}
+
+Result<void> claim_by_request(const StepChange& change, Pipeline* pipeline) {
+  DK_ASSERT(!is_untriggered(pipeline->phase(change.id)));
+  DK_ASSIGN(const auto takeover, find_unreported_takeover(*pipeline, change.now));
+  return takeover ? set_claim(change, true, pipeline) : Result<void>();
+}
+
+Result<void> claim_by_result(const StepChange& change, std::int64_t run, Pipeline* pipeline) {
+  DK_ASSERT(!is_untriggered(pipeline->phase(change.id)));
+  DK_ASSIGN(const auto takeover, find_unreported_takeover(*pipeline, change.now));
+  // The claim of a repeating step is for all of its runs.
+  if (!takeover || pipeline->graph().is_repeating(change.id)) return {};
+  DK_ASSIGN(const auto step, pipeline->step(change.id));
+  DK_ASSIGN(const auto attempts, read_attempts(pipeline->reader(), step.uid(), run));
+  Instant last_end;
+  for (const store::Execution& attempt : attempts) {
+    const Instant end = model::get_time(attempt.finished_at());
+    // After such an attempt, the lost region may have run a retry of its own.
+    if (attempt.lost() || attempt.never_started() || end <= model::get_time(takeover->at()))
+      return {};
+    last_end = std::max(last_end, end);
+  }
+  return last_end + kPromptResult >= change.now ? set_claim(change, true, pipeline)
+                                                : Result<void>();
+}
+
+}  // namespace dkron::state
