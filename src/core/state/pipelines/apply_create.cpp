@@ -9,6 +9,7 @@
 #include "core/state/pipelines/root_inputs.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/runs/rules.h"
+#include "core/state/start/facts.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -149,6 +150,10 @@ Result<std::optional<Pipeline>> create_pipeline(Txn& txn, const store::JobDefini
   store::PipelineRun& run = pipeline.run();
   run.set_is_backfill(backfill.has_value() || root.finishes_owed());
   run.set_finishes_owed(root.finishes_owed());
+  if (root.is_recalled()) {
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    run.set_is_recalled(version >= kUnreportedStepsVersion);
+  }
   if (backfill) run.set_backfill_id(backfill->id());
   run.set_is_catch_up(joins_catch_up(definition, root, state->mutable_pipelines()));
   const bool is_first = root.kind() == store::OpenGroup::SCHEDULED && !root.is_recalled();

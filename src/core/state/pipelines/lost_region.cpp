@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "core/state/cluster/run_reports.h"
 #include "core/state/cluster/scheduler_pause.h"
@@ -41,7 +42,7 @@ Result<std::optional<store::Recovery>> find_unreported_takeover(const Pipeline& 
     return model::get_time(recovery.at()) <= limit;
   });
   if (cluster_version_of(cluster) < kUnreportedStepsVersion || takeover == list.rend() ||
-      began_at > model::get_time(takeover->at()))
+      (began_at > model::get_time(takeover->at()) && !pipeline.run().is_recalled()))
     return std::nullopt;
   DK_ASSIGN(const auto reported_from, find_reports_start(reader, root.uid()));
   if (reported_from && began_at > *reported_from) return std::nullopt;
@@ -54,15 +55,34 @@ Result<bool> is_claimed(const Pipeline& pipeline, StepId id, const store::Recove
   return step.claimed_index() > takeover.kept_index();
 }
 
-Result<bool> follows_claimed(const Pipeline& pipeline, StepId id, const store::Recovery& takeover) {
-  const PipelineGraph::Step& step = pipeline.graph()[id];
-  for (const StepId parent : step.parents()) {
-    if (pipeline.phase(parent) <= StepPhase::Started) continue;
-    DK_ASSIGN(const bool is_parent_claimed, is_claimed(pipeline, parent, takeover));
-    if (is_parent_claimed && !step.needs_any()) return true;
-    if (!is_parent_claimed && step.needs_any()) return false;
+// A `finally` step waits for every step above it.
+Result<bool> is_below_claimed(const Pipeline& pipeline, StepId id,
+                              const store::Recovery& takeover) {
+  std::vector<bool> is_above(id + 1);
+  for (StepId step = id + 1; step-- > 0;) {
+    if (step != id && !is_above[step]) continue;
+    DK_ASSIGN(const bool is_found, step == id ? false : is_claimed(pipeline, step, takeover));
+    if (is_found) return true;
+    for (const StepId parent : pipeline.graph()[step].parents()) is_above[parent] = true;
   }
-  return step.needs_any();
+  return false;
+}
+
+Result<bool> follows_claimed(const Pipeline& pipeline, StepId id, const store::Recovery& takeover) {
+  const PipelineGraph& graph = pipeline.graph();
+  if (graph.is_finally(id)) return is_below_claimed(pipeline, id, takeover);
+  DK_ASSIGN(const auto step, pipeline.step(id));
+  int claimed = 0;
+  int unclaimed = 0;
+  for (const StepId parent : graph[id].parents()) {
+    const StepPhase phase = pipeline.phase(parent);
+    if (is_untriggered(phase) || (is_open(phase) && !graph.is_repeating(parent)) ||
+        std::ranges::count(step.ignored_parents(), parent) > 0)
+      continue;
+    DK_ASSIGN(const bool is_parent_claimed, is_claimed(pipeline, parent, takeover));
+    ++(is_parent_claimed ? claimed : unclaimed);
+  }
+  return claimed > 0 && (unclaimed == 0 || !graph[id].needs_any());
 }
 
 Result<void> set_claim(const StepChange& change, bool is_set, Pipeline* pipeline) {

@@ -4,6 +4,7 @@
 #include "core/state/owed/finish_plan.h"
 #include "core/state/pipelines/pipeline.h"
 #include "core/state/reports/report_fixture.h"
+#include "core/state/runs/node_reports.h"
 
 namespace dkron::state::testing_support {
 namespace {
@@ -118,16 +119,19 @@ class ReportedPipelines : public ReportFixture {
     command.mutable_request()->set_doubts_blocked_steps(true);
     submit(Kind::ResumePipeline, command);
   }
-  ErrorCode recall(const std::string& job, std::int64_t second) {
+  store::RecallRunCommand recall_of(const std::string& job, std::int64_t second) {
     store::RecallRunCommand command;
     command.set_uid(bench_.definition(job).uid());
     command.set_group(group_at(second));
     if (job == "a") model::set_time(command.mutable_scheduled_at(), at(kStart + second));
     if (job != "a") *command.mutable_root() = pipeline_root(uid(), group_at(10));
-    command.add_attempts()->set_node("n2");
+    command.add_attempts()->set_node("n1");
     command.mutable_attempts(0)->set_attempt(1);
     model::set_time(command.mutable_now(), later_);
-    return bench_.apply(Kind::RecallRun, command).code;
+    return command;
+  }
+  ErrorCode recall(const std::string& job, std::int64_t second) {
+    return bench_.apply(Kind::RecallRun, recall_of(job, second)).code;
   }
   void mark_time() {
     store::MarkTimeCommand mark;
@@ -472,7 +476,66 @@ TEST_F(ReportedPipelines, nor_one_that_was_marked_since) {
   EXPECT_EQ(recall("b", 11), ErrorCode::Conflict);
 }
 
-TEST_F(ReportedPipelines, nor_a_step_that_has_run_here_since) {
+TEST_F(ReportedPipelines, nor_one_that_was_dismissed_since) {
+  cut();
+  take_over();
+  lose_record(10, 10);
+  bench_.resume(30);
+  ASSERT_EQ(dismiss(10, 10), 1U);
+  EXPECT_EQ(recall("a", 10), ErrorCode::Conflict);
+}
+
+TEST_F(ReportedPipelines, an_earlier_time_that_was_finished_does_not_part_a_step_from_its_root) {
+  cut();
+  take_over();
+  lose_record(5, 5);
+  bench_.resume(30);
+  finish_owed(5);
+  const auto commands = plan_recall(reader(), {recall_of("a", 10), recall_of("b", 11)}).value();
+  for (const raft::Command& command : commands) bench_.apply(command);
+  EXPECT_EQ(bench_.state("b").open_groups(), 1U);
+}
+
+TEST_F(ReportedPipelines, a_run_that_the_old_site_began_in_the_pause_starts_no_step_here) {
+  cut();
+  take_over();
+  lose_record(20, 20);
+  bench_.resume(30);
+  ASSERT_EQ(recall("a", 20), ErrorCode::Ok);
+  store::DoneCommand done = bench_.done_of("a", 20, true);
+  done.set_group(group_at(20));
+  model::set_time(done.mutable_now(), at(kStart + 40));
+  ASSERT_EQ(bench_.apply(Kind::Done, done).code, ErrorCode::Ok);
+  now_ = 40;
+  start_step("b");
+  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
+}
+
+TEST_F(ReportedPipelines, a_resume_repeats_the_cleanup_below_a_rollback_that_has_succeeded) {
+  add_rollback();
+  store::JobDefinition cleanup = job_named("cleanup", "rollback");
+  cleanup.set_on_parent("finally");
+  bench_.set_job(cleanup);
+  launch(10);
+  end_step("a", false);
+  for (const char* step : {"rollback", "cleanup"}) {
+    start_step(step);
+    end_step(step);
+  }
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  finish_owed(10);
+  for (const char* step : {"a", "b", "c"}) {
+    start_step(step);
+    end_step(step);
+  }
+  start_step("cleanup");
+  EXPECT_EQ(bench_.state("cleanup").open_groups(), 1U);
+}
+
+TEST_F(ReportedPipelines, a_returning_node_does_not_continue_a_step_that_has_run_here_since) {
   run_events(0, 2);
   cut();
   take_over();

@@ -5,6 +5,7 @@
 
 #include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/pipeline.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -38,6 +39,13 @@ class SettledWork {
   }
 
   Result<bool> has_closure(Instant first, Instant last) const {
+    // These dismissals have no date, so those of much earlier times may be of another recovery.
+    DK_ASSIGN(const auto notes, read_ledger_notes(reader_, root_.uid()));
+    const Instant since = std::max(first, last - minutes(1));
+    for (const auto& dismissal : notes.dismissals()) {
+      if (model::get_time(dismissal.first()) <= last && since <= model::get_time(dismissal.last()))
+        return true;
+    }
     DK_ASSIGN(const auto closures,
               read_message<store::OwedClosures>(reader_, owed_closures_key(root_.uid())));
     return std::ranges::any_of(closures.list(), [&](const auto& closure) {
@@ -48,11 +56,13 @@ class SettledWork {
 
   Result<bool> is_step_settled(const Pipeline& pipeline) const {
     const store::PipelineRun& run = pipeline.run();
-    if (run.superseded_by() != 0 || run.is_dismissed() ||
-        (has_succeeded(run) && model::get_time(run.finished_at()) > recovered_at_))
-      return true;
     DK_ASSIGN(const auto name, reader_.get(store::keys::name_of(run_.uid())));
     const auto id = pipeline.graph().find(name.value_or(""));
+    // Only the recall keeps a trigger from starting the step again.
+    if (id && pipeline.phase(*id) == StepPhase::Triggered) return false;
+    if (is_later_run(run.superseded_by()) || run.is_dismissed() ||
+        (has_succeeded(run) && model::get_time(run.finished_at()) > recovered_at_))
+      return true;
     if (!id) return false;
     DK_ASSIGN(const auto step, pipeline.step(*id));
     return !step.marked_by().empty() ||

@@ -224,8 +224,6 @@ Result<std::vector<raft::Command>> plan_recall(const store::Reader& reader,
       return std::ranges::any_of(open->targets(),
                                  std::bind_front(is_dispatched_as, std::cref(reported)));
     };
-    DK_ASSIGN(const bool is_settled, is_known ? false : is_settled_since_recovery(reader, run));
-    if (is_settled) continue;
     if (!is_known || (open && !std::ranges::all_of(run.attempts(), is_current)))
       commands.push_back(make_command(Kind::RecallRun, run));
   }
