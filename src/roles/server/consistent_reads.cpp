@@ -12,10 +12,20 @@ void ConsistentReads::wait(std::function<void(Result<void>)> done) {
 
 void ConsistentReads::ask() {
   current_ = std::exchange(next_, {});
-  services_.ask([this](Result<std::uint64_t> index) { on_index(std::move(index)); });
+  send_question(0);
 }
 
-void ConsistentReads::on_index(Result<std::uint64_t> index) {
+void ConsistentReads::send_question(int retries) {
+  services_.ask(
+      [this, retries](Result<std::uint64_t> index) { on_index(std::move(index), retries); });
+}
+
+void ConsistentReads::on_index(Result<std::uint64_t> index, int retries) {
+  if (!index && index.error().detail == ErrorDetail::NotLeader && retries < kRetries) {
+    // No log reaches this index, so the wait is a pause.
+    return services_.log.wait(UINT64_MAX, kRetryPause,
+                              [this, retries](bool) { send_question(retries + 1); });
+  }
   if (!index) return answer(fail(index.error()));
   services_.log.wait(*index, kLimit, [this](bool is_there) {
     answer(is_there ? Result<void>()

@@ -19,6 +19,9 @@ class ConsistentReads {
  public:
   static constexpr Duration kLimit = seconds(5);       // Until the log has come; then Timeout.
   static constexpr std::size_t kWaitingLimit = 4'096;  // Then Overloaded.
+  // A leader refuses questions while it takes up its work, which it does again after a restore.
+  static constexpr Duration kRetryPause = milliseconds(50);
+  static constexpr int kRetries = 20;
 
   struct Services {
     AppliedLog& log;
@@ -32,7 +35,8 @@ class ConsistentReads {
  private:
   using Waiting = std::vector<std::function<void(Result<void>)>>;
   void ask();
-  void on_index(Result<std::uint64_t> index);
+  void send_question(int retries);
+  void on_index(Result<std::uint64_t> index, int retries);
   void answer(const Result<void>& result);
 
   Services services_;

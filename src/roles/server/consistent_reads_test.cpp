@@ -38,6 +38,23 @@ TEST_F(ConsistentReadsTest, those_who_come_during_a_question_share_the_next_one)
   EXPECT_EQ(questions_.size(), 2U);
 }
 
+TEST_F(ConsistentReadsTest, a_leader_that_is_not_ready_is_asked_again_for_a_second) {
+  const auto refuse = [this] {
+    const auto answer = questions_.back();
+    answer(fail(rpc::not_leader_error()));
+    loop_.pass(ConsistentReads::kRetryPause + AppliedLog::kLookEvery);
+  };
+  read();
+  refuse();
+  questions_.at(1)(5);
+  loop_.pass(AppliedLog::kLookEvery);
+  EXPECT_EQ(answers_, std::vector{ErrorCode::Ok});
+
+  read();
+  for (int i = 0; i <= ConsistentReads::kRetries; ++i) refuse();
+  EXPECT_EQ(answers_, (std::vector{ErrorCode::Ok, rpc::not_leader_error().code}));
+}
+
 TEST_F(ConsistentReadsTest, a_server_that_stays_behind_does_not_answer_from_what_it_has) {
   read();
   questions_.at(0)(6);
