@@ -230,6 +230,12 @@ std::string describe(const PendingRun& run) {
          (run.may_have_run ? "; it may have run in the lost region, so it is owed instead" : "");
 }
 
+std::string describe_retry_risk(const std::vector<PendingRun>& runs) {
+  if (std::ranges::count(runs, "retry", &PendingRun::kind) == 0) return {};
+  return "  The lost servers may already have run these retries. If the work is done, stop the\n"
+         "  retry with `dkron job cancel JOB` while the scheduler is paused.\n";
+}
+
 Result<std::vector<PendingRun>> list_pending_runs(const store::Reader& reader, Instant now) {
   std::vector<PendingRun> runs;
   DK_ASSIGN(const auto work, state::list_open_work(reader));

@@ -120,6 +120,19 @@ class Takeover(ClusterTest):
         self.assertEqual((run["status"], self.work.done()), ("success", []))
 
     @cases.takes(20)
+    def test_a_pending_retry_is_announced_and_can_be_canceled(self):
+        self.work.fail("load")
+        self.work.add(self.east, "load", schedule=f"@at {stamp(time.time() + 2)}", retries=1, retry={"delay": "1h"},
+                      **NODE)
+        eventually(lambda: self.east.get("/v1/jobs/load")["error_count"], "the first attempt has failed")
+        self.cut()
+        self.assertIn("may already have run these retries", self.take_over())
+        self.assertIn("may already have run these retries", cli(self.west, "scheduler", "resume", "--dry-run"))
+        cli(self.west, "job", "cancel", "load")
+        self.assertNotIn("retr", cli(self.west, "scheduler", "resume"))
+        self.assertEqual(self.west.get("/v1/runs?outcome=running,waiting")["runs"], [])
+
+    @cases.takes(20)
     def test_the_plan_names_a_backfill_whose_days_are_then_owed(self):
         self.work.add(self.east, "history", schedule="@daily", timezone="UTC", starts_at="2100-01-01T00:00:00Z", **NODE)
         cli(self.east, "job", "hold", "history", "--reason", "maintenance")

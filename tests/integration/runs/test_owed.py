@@ -340,6 +340,15 @@ class Owed(OwedTest):
         self.wait_green()
         self.assertEqual(self.work.done(), self.work.expected(["export", "send"], [day(0)]))
 
+    def test_a_retry_that_waits_in_a_snapshot_may_have_run(self):
+        self.work.fail("load")
+        self.work.add(self.node, "load", schedule=f"@at {stamp(time.time() + 2)}", retries=1, retry={"delay": "1h"})
+        eventually(lambda: self.node.get("/v1/jobs/load")["error_count"], "the first attempt has failed")
+        snapshot = str(self.node.directory / "owed.snap")
+        self.dkron("snapshot", "save", snapshot)
+        self.dkron("snapshot", "restore", snapshot, "--yes")
+        self.assertEqual([entry["code"] for entry in self.node.get("/v1/owed")["entries"]], ["may_have_run"])
+
     def test_create_chooses_each_and_saving_suggests_it(self):
         self.assertIn("Must succeed: each", self.dkron(
             "job", "create", "load", "--schedule=@daily", "printenv", "DKRON_SCHEDULED_AT"))

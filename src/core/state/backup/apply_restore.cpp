@@ -11,6 +11,7 @@
 #include "core/state/backup/rules.h"
 #include "core/state/history/rules.h"
 #include "core/state/machine.h"
+#include "core/state/owed/rules.h"
 #include "core/state/pipelines/rules.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/pools/rules.h"
@@ -111,6 +112,8 @@ Result<void> lose_run(Txn& txn, store::OpenGroup group, Instant now) {
     txn.put_state(rival.definition, waiting);
   }
   DK_TRY(close_group(txn, *definition, group, &*state));
+  if (group.has_scheduled_at())
+    DK_TRY(doubt_restored_time(txn, group.uid(), get_time(group.scheduled_at())));
   return version9::block_below(txn, root_of(group), definition->name(), now);
 }
 

@@ -267,6 +267,11 @@ Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string&
   OwedEntry entry = undone_times(row);
   if (entry.kind() == OwedEntry::UNLISTED) *entry.mutable_schedule() = schedule_of(job->definition);
   const std::int64_t previous = index_time(model::get_time(job->state.last_instant()));
+  // A recovery cannot tell until when the lost servers went on launching.
+  DK_ASSIGN(
+      const bool is_stale,
+      entry.is_lost() ? false : has_lost_history_since(txn.batch(), model::get_time(row.first())));
+  entry.set_is_stale(is_stale);
   // What the old servers have reported for the time says more than this row.
   bool is_reported = false;
   if (may_have_run(row.reason()) && entry.first() == entry.last()) {
@@ -277,7 +282,8 @@ Result<void> note_recorded_times(Txn& txn, std::uint64_t uid, const std::string&
   const OwedSource source = is_reported ? OwedSource::Adoption : OwedSource::Regular;
   return OwedList::edit_later(txn, uid, [=](OwedList& list) -> Result<void> {
     DK_TRY(record_undone(list, entry, source, previous));
-    return entry.reason() == LedgerRow::FAILOVER ? clear_unreported(list) : Result<void>();
+    return is_stale || entry.reason() == LedgerRow::FAILOVER ? clear_unreported(list)
+                                                             : Result<void>();
   });
 }
 

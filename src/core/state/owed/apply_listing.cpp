@@ -59,7 +59,8 @@ Result<Outcome> apply_list_owed_times(Txn& txn, const store::ListOwedTimesComman
     range->set_first(command.next());
     DK_TRY(list->put(*range));
   }
-  if (range->reason() == store::LedgerRow::FAILOVER) DK_TRY(clear_unreported(*list));
+  if (range->is_stale() || range->reason() == store::LedgerRow::FAILOVER)
+    DK_TRY(clear_unreported(*list));
   DK_TRY(list->save());
   return Outcome{};
 }

@@ -87,6 +87,16 @@ Result<void> clear_times(OwedList& list, const OwedEntry& entry, std::int64_t fr
   return {};
 }
 
+// Returns whether the time is listed for a run.
+Result<bool> doubt_listed_run(OwedList& list, Instant time) {
+  DK_ASSIGN(auto entry, find_owed_time(list.reader(), list.uid(), index_time(time)));
+  if (!entry || (entry->run() == 0 && entry->pipeline_run() == 0)) return false;
+  entry->set_is_stale(true);
+  entry->clear_progress();
+  DK_TRY(list.put(*entry));
+  return true;
+}
+
 }  // namespace
 
 Result<std::set<std::uint64_t>> list_owing_jobs(const store::Reader& reader) {
@@ -123,13 +133,14 @@ Result<void> note_reported_launch(Txn& txn, std::uint64_t uid, Instant time) {
 
 Result<void> doubt_reported_time(Txn& txn, std::uint64_t uid, Instant time) {
   return OwedList::edit_later(txn, uid, [time](OwedList& list) -> Result<void> {
-    DK_ASSIGN(auto entry, find_owed_time(list.reader(), list.uid(), index_time(time)));
-    if (!entry || (entry->run() == 0 && entry->pipeline_run() == 0)) return {};
-    entry->set_is_stale(true);
-    entry->clear_progress();
-    DK_TRY(list.put(*entry));
-    return clear_unreported(list);
+    DK_ASSIGN(const bool is_listed, doubt_listed_run(list, time));
+    return is_listed ? clear_unreported(list) : Result<void>();
   });
+}
+
+Result<void> doubt_restored_time(Txn& txn, std::uint64_t uid, Instant time) {
+  return OwedList::edit_later(
+      txn, uid, [time](OwedList& list) { return doubt_listed_run(list, time).map([](bool) {}); });
 }
 
 Result<void> clear_unreported(OwedList& list) {

@@ -81,6 +81,8 @@ Result<void> note_reported_launch(Txn& txn, std::uint64_t uid, Instant time);
 // A reported result may not be the last for its time, so what it leaves undone may have run. Call
 // it after the hooks have noted that result.
 Result<void> doubt_reported_time(Txn& txn, std::uint64_t uid, Instant time);
+// The same for a run that a restore has ended, since it went on after the snapshot.
+Result<void> doubt_restored_time(Txn& txn, std::uint64_t uid, Instant time);
 // If the reports are complete, the work that they lack has not run, and is plainly owed.
 Result<void> clear_unreported(OwedList& list);
 // The jobs that have entries.

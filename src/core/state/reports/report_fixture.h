@@ -76,7 +76,8 @@ class ReportFixture : public LateFixture {
       end(End::Success);
     }
   }
-  void lose_record(std::int64_t first, std::int64_t last) {
+  void lose_record(std::int64_t first, std::int64_t last,
+                   store::LedgerRow::Reason reason = store::LedgerRow::FAILOVER) {
     bench_.aim_at("a", first);
     store::MissCommand miss;
     miss.set_uid(uid());
@@ -84,7 +85,7 @@ class ReportFixture : public LateFixture {
     model::set_time(miss.mutable_first(), at(kStart + first));
     model::set_time(miss.mutable_last(), at(kStart + last));
     miss.set_count(static_cast<std::uint32_t>(last - first + 1));
-    miss.set_reason(store::LedgerRow::FAILOVER);
+    miss.set_reason(reason);
     ASSERT_EQ(bench_.apply(Kind::Miss, miss).code, ErrorCode::Ok);
   }
   std::uint64_t dismiss(std::int64_t from, std::int64_t to) {

@@ -448,6 +448,17 @@ TEST_F(ReportedPipelines, a_mark_of_that_step_clears_its_rollback_and_what_follo
   EXPECT_TRUE(has_succeeded(pipeline().run()));
 }
 
+TEST_F(ReportedPipelines, a_time_that_was_missed_before_a_recovery_may_have_run_until_the_reports) {
+  cut();
+  take_over("east");
+  bench_.resume(30);
+  lose_record(10, 10, store::LedgerRow::OUTSIDE_WINDOW);
+  lose_record(40, 40, store::LedgerRow::OUTSIDE_WINDOW);
+  EXPECT_THAT(owed_steps(), ElementsAre(" may_have_run", " missed"));
+  report_all();
+  EXPECT_THAT(owed_steps(), testing::Each(" missed"));
+}
+
 TEST_F(ReportedPipelines, a_returning_node_continues_a_time_that_is_still_owed) {
   cut();
   take_over();

@@ -142,12 +142,13 @@ bool is_superseded(const RunSummary& run) {
   return run.count() == 0 && run.reason() == store::LedgerRow::LOST;
 }
 
-// Whether a step that was listed as unknown has had its run reported since, or is not needed.
+// Whether a step that was listed as unknown has had its run reported since, or is settled.
 bool is_reported_since(const store::Reader& reader, const RunSummary& run) {
   if (run.outcome() != RunSummary::UNKNOWN || !run.has_pipeline()) return false;
   const auto step =
       state::read_message<store::PipelineStep>(reader, state::step_key(run.pipeline(), run.job()));
-  if (step && step->outcome() == RunSummary::NOT_NEEDED) return true;
+  if (step && (step->outcome() == RunSummary::NOT_NEEDED || !step->marked_by().empty()))
+    return true;
   return step && step->reason() != store::LedgerRow::RESTORED && step->group() != 0 &&
          step->group() < run.time();
 }

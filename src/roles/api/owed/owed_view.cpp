@@ -53,7 +53,8 @@ Result<std::string> OwedView::cause_of(const state::FoundJob& job, const OwedEnt
   DK_ASSIGN(auto text, describe_outcome(job, entry));
   if (entry.has_root_repeat())
     text += "; a backfill of " + name_of(job.state.name()) + " is undone too";
-  if (entry.is_lost()) return entry.attempt().lost() ? text : text + "; it may have run";
+  const bool says_lost = entry.attempt().lost() && entry.cause() == OwedEntry::FAILED;
+  if (entry.is_lost()) return says_lost ? text : text + "; it may have run";
   return entry.is_stale() ? text + "; it may have been finished before the restore or recovery"
                           : text;
 }

@@ -46,17 +46,17 @@ std::vector<json::object*> due_jobs_in(json::object& response) {
 }
 
 std::string pending_runs_report(const json::object& response) {
-  const json::array runs = array_in(response, "pending");
+  std::vector<runner::PendingRun> runs;
+  for (const json::value& element : array_in(response, "pending")) {
+    if (const json::object* run = element.if_object())
+      runs.push_back({text_of(*run, "job"), text_of(*run, "kind"), run->contains("may_have_run")});
+  }
   std::string text = runs.empty() ? "" : "Runs that wait, and start when the scheduler runs:\n";
   const std::size_t shown = std::min(runs.size(), runner::kDueJobLinesLimit);
-  for (std::size_t index = 0; index < shown; ++index) {
-    if (const json::object* run = runs[index].if_object()) {
-      const runner::PendingRun pending{text_of(*run, "job"), text_of(*run, "kind"),
-                                       run->contains("may_have_run")};
-      text += "  " + runner::describe(pending) + "\n";
-    }
-  }
+  for (std::size_t index = 0; index < shown; ++index)
+    text += "  " + runner::describe(runs[index]) + "\n";
   if (shown < runs.size()) text += "  and " + std::to_string(runs.size() - shown) + " more\n";
+  if (is_true(response, "may_have_run")) text += runner::describe_retry_risk(runs);
   return text;
 }
 
