@@ -109,6 +109,8 @@ void OutageWatch::confirm_leader() {
     is_confirming_ = false;
     if (!is_running_ || !has_quorum || services_.clock.steady() - asked_at > kCauseSettlingTime)
       return;
+    // This server may have been elected in the meantime, which has ended that gap.
+    if (!is_in_gap_ || led_at_ > asked_at) return;
     if (const View view = services_.view(); view.has_leader) end_gap(view);
   });
 }

@@ -175,5 +175,28 @@ TEST(OutageWatch, a_witness_that_leads_briefly_after_a_long_stop_is_not_the_caus
   EXPECT_EQ(cause_after_restart(seconds(5), seconds(60)), store::Outage::WITNESS_LEADING);
 }
 
+TEST(OutageWatch, a_confirmation_that_arrives_after_this_server_was_elected_is_ignored) {
+  testing_support::ManualClock clock;
+  testing_support::ManualLoop loop{clock};
+  OutageWatch::View view{true, false, 1};
+  OutageWatch::OnAnswer confirm;
+  int reports = 0;
+  OutageWatch watch({loop, clock, "server", [&view] { return view; },
+                     [] { return store::Outage(); },
+                     [&confirm](const auto& done) { confirm = done; },
+                     [&reports](const auto&, const auto& done) {
+                       ++reports;
+                       done(true);
+                     },
+                     [](const store::Outage&) {}});
+  store::Outage saved;
+  saved.set_since_ns((clock.wall() - seconds(60)).unix_nanos());
+  watch.start(saved);
+  view = {true, true, 2};
+  watch.look();
+  confirm(true);
+  EXPECT_EQ(reports, 1);
+}
+
 }  // namespace
 }  // namespace dkron::cluster
