@@ -175,8 +175,7 @@ test('work from before a restore is finished only with consent', async () => {
   const { page } = seen;
   await choose(rows(page).first(), 'Mark as done');
   await page.getByLabel('Reason').fill('charged before');
-  await press(page, 'Mark as done');
-  await page.getByRole('dialog').getByRole('alert').waitFor();
+  await page.getByText('unless they may have run').waitFor();
   await page.getByLabel('Also start the steps that may have run').check();
   await press(page, 'Mark as done');
   await page.getByText('charge was marked as done.').waitFor();

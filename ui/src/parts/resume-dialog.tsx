@@ -51,10 +51,7 @@ function Resume() {
             {status.pending && (
               <section>
                 <h3>Runs that wait, and start with the resume</h3>
-                <ShortList
-                  items={status.pending.map(describePendingRun)}
-                  className="names mono"
-                />
+                <ShortList items={status.pending.map(describePendingRun)} className="names mono" />
               </section>
             )}
             <DeadlinesAfterResume missed={missed} />

@@ -1,6 +1,12 @@
 // What a recovery plan keeps, loses and launches.
 import type { RecoveryPlan } from '../../api/cluster';
-import { describeFollower, describePendingRun, interruptedJobs, uncertainChanges, undoesRecovery } from '../../lib/recovery';
+import {
+  describeFollower,
+  describePendingRun,
+  interruptedJobs,
+  uncertainChanges,
+  undoesRecovery,
+} from '../../lib/recovery';
 import { formatDuration } from '../../lib/time';
 import { DueJobs } from '../../parts/due-jobs';
 import { Fact } from '../../parts/fact';

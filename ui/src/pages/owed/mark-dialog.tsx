@@ -36,7 +36,10 @@ export default function MarkTimeDialog({
     >
       <p className="soft">
         {isInRange ? 'One time' : <Moment at={time} zone={definition?.timezone} />} counts as a success
-        without running. {hasSteps ? `The steps below it start${mayHaveRun ? ', unless they may have run' : ''}.` : 'Jobs that wait for it can start.'}
+        without running.{' '}
+        {hasSteps
+          ? `The steps below it start${mayHaveRun ? ', unless they may have run' : ''}.`
+          : 'Jobs that wait for it can start.'}
       </p>
       {isInRange && (
         <TextField
