@@ -21,8 +21,8 @@ Catalog<BenchOptions> list_benches() {
           {"million", bench_million},     {"gossip", bench_gossip}, {"cluster", bench_cluster},
           {"agents", bench_agents},       {"access", bench_access}, {"brokers", bench_brokers},
           {"plugin", bench_plugin},       {"growth", bench_growth}, {"simulate", bench_simulate},
-          {"failovers", bench_failovers}, {"costs", bench_costs},   {"recovery", bench_recovery}, {"restore", bench_restore},
-          {"index", bench_run_index},     {"timers", bench_timers}};
+          {"failovers", bench_failovers}, {"costs", bench_costs},   {"recovery", bench_recovery},
+          {"restore", bench_restore},     {"index", bench_run_index}, {"timers", bench_timers}};
 }
 
 Catalog<Comparison> list_measures() {

@@ -103,6 +103,9 @@ struct Hooks {
   Result<void> (*replay_requested)(Txn& txn, const FoundJob& job,
                                    const store::ManualRunCommand& command,
                                    raft::Outcome* refusal) = nullptr;
+  // Sets `is_settled` if a run that only its node knows must not continue.
+  Result<void> (*run_recalled)(Txn& txn, const store::RecallRunCommand& run,
+                               bool* is_settled) = nullptr;
   // The caller then stores the job's state and the run.
   Result<void> (*run_opening)(Txn& txn, const store::JobDefinition& definition,
                               store::JobState* state, store::OpenGroup* run) = nullptr;

@@ -15,8 +15,8 @@ namespace dkron::store {
 // NotFound: there is no database.
 Result<std::unique_ptr<Reader>> open_offline(const Path& database);
 
-// Reads every block and compares its checksum; Corrupt says where one differs. It skips a table that
-// this process has found intact in the last minutes, under any of its names.
+// Reads every block and compares its checksum; Corrupt says where one differs. It skips a table
+// that this process has found intact in the last minutes, under any of its names.
 Result<void> verify_offline(const Path& database);
 
 // Makes `copy`, which shares the tables with `database` (hard links, where the file system has

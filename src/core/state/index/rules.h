@@ -1,6 +1,8 @@
 // The apply rules of the due index (due_index.h).
 #pragma once
 
+#include <cstdint>
+
 #include "core/state/txn.h"
 
 namespace dkron::store {

@@ -106,12 +106,13 @@ class SettledWork {
 
 }  // namespace
 
-Result<bool> is_settled_since_recovery(const store::Reader& reader,
-                                       const store::RecallRunCommand& run) {
-  DK_ASSIGN(const auto cluster, read_cluster(reader));
-  DK_ASSIGN(const auto recoveries, read_recoveries(reader));
-  if (cluster_version_of(cluster) < kSettledWorkVersion || recoveries.list().empty()) return false;
-  return SettledWork(reader, run, model::get_time(recoveries.list().rbegin()->at())).is_settled();
+Result<void> find_settled_work(Txn& txn, const store::RecallRunCommand& run, bool* is_settled) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto recoveries, read_recoveries(txn.batch()));
+  if (version < kSettledWorkVersion || recoveries.list().empty()) return {};
+  const Instant recovered_at = model::get_time(recoveries.list().rbegin()->at());
+  DK_ASSIGN(*is_settled, SettledWork(txn.batch(), run, recovered_at).is_settled());
+  return {};
 }
 
 }  // namespace dkron::state

@@ -1,16 +1,12 @@
 // Whether the cluster has dealt with a time or a step since a recovery, without the old servers.
-// Reads the disk: worker threads and the Raft thread only.
 #pragma once
 
-#include "lib/base/error.h"
-#include "storage/store/store.h"
-#include "store.pb.h"
+#include "core/state/txn.h"
 
 namespace dkron::state {
 
-// Whether the work of this unknown run has since been started again, marked or dismissed. Such a
-// run must not continue with retries or further steps, so it is left to its node's run report.
-Result<bool> is_settled_since_recovery(const store::Reader& reader,
-                                       const store::RecallRunCommand& run);
+// Sets `is_settled` if the work of this unknown run has since been started again, marked or
+// dismissed. It must then get no retries or further steps, so it is left to its node's run report.
+Result<void> find_settled_work(Txn& txn, const store::RecallRunCommand& run, bool* is_settled);
 
 }  // namespace dkron::state

@@ -2,6 +2,7 @@
 #include "core/state/cluster/run_reports.h"
 #include "core/state/reasons.h"
 #include "core/state/reports/rules.h"
+#include "core/state/reports/settled_work.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/no_start.h"
 #include "core/state/subject_builder.h"
@@ -67,7 +68,8 @@ Subject reports_subject() {
        .is_readable = is_uncertain_times_row,
        .owner = Owner::JobOnce},
   };
-  subject.hooks = {.run_closed = note_lost_run,
+  subject.hooks = {.run_recalled = find_settled_work,
+                   .run_closed = note_lost_run,
                    .times_recorded = note_lost_record,
                    .cluster_recovered = expect_run_reports};
   subject.check_job = check_reported_times;

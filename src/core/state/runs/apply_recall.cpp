@@ -8,7 +8,6 @@
 #include <set>
 
 #include "core/state/machine.h"
-#include "core/state/reports/settled_work.h"
 #include "core/state/runs/node_reports.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"
@@ -241,7 +240,8 @@ Result<Outcome> apply_recall_run(Txn& txn, const store::RecallRunCommand& comman
   if (is_known && (!group || group->is_reopened()))
     return refuse(ErrorCode::Conflict, "the run has already finished");
   if (!group) {
-    DK_ASSIGN(const bool is_settled, is_settled_since_recovery(txn.batch(), command));
+    bool is_settled = false;
+    DK_TRY(call_hooks(&Hooks::run_recalled, txn, command, &is_settled));
     if (is_settled) return refuse(ErrorCode::Conflict, "its work has been dealt with since");
     group = open_recalled_run(txn, command, &*job);
     DK_TRY(call_hooks(&Hooks::run_opening, txn, job->definition, &job->state, &*group));

@@ -1,0 +1,284 @@
+// No step starts twice because the old servers, or a user since the recovery, have dealt with it.
+#include "core/state/reports/pipeline_fixture.h"
+#include "core/state/runs/node_reports.h"
+
+namespace dkron::state::testing_support {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+TEST_F(ReportedPipelines, a_step_that_was_to_start_at_a_takeover_is_owed_instead) {
+  run_events(0, 2);
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  start_step("b");
+  EXPECT_EQ(bench_.state("b").open_groups(), 0U);
+  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
+  EXPECT_TRUE(pipeline().is_uncertain(2).value());
+  report_all();
+  EXPECT_THAT(owed_steps(), ElementsAre("b missed"));
+  finish_owed(10);
+  run_events(2, 6);
+  EXPECT_THAT(owed(), IsEmpty());
+}
+
+TEST_F(ReportedPipelines, it_starts_if_a_quorum_has_reported_before_the_resume) {
+  run_events(0, 2);
+  cut();
+  take_over();
+  report_all();
+  bench_.resume(30);
+  now_ = 30;
+  run_events(2, 6);
+  EXPECT_TRUE(has_succeeded(pipeline().run()));
+}
+
+TEST_F(ReportedPipelines, or_if_its_parent_was_still_running_on_a_node_that_survived) {
+  run_events(0, 1);
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  run_events(1, 6);
+  EXPECT_TRUE(has_succeeded(pipeline().run()));
+}
+
+TEST_F(ReportedPipelines, but_not_if_that_result_may_have_reached_the_old_leader_first) {
+  run_events(0, 1);
+  cut();
+  take_over();
+  bench_.resume(30);
+  store::DoneCommand done = bench_.done_of("a", 20, true);
+  done.set_group(group_at(10));
+  model::set_time(done.mutable_now(), at(kStart + 40));
+  ASSERT_EQ(bench_.apply(Kind::Done, done).code, ErrorCode::Ok);
+  now_ = 40;
+  start_step("b");
+  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
+}
+
+TEST_F(ReportedPipelines, a_cleanup_starts_below_a_step_that_was_not_needed_here) {
+  store::JobDefinition rollback = job_named("rollback", "b");
+  rollback.set_on_parent("failure");
+  bench_.set_job(rollback);
+  store::JobDefinition cleanup = job_named("cleanup", "rollback");
+  cleanup.set_on_parent("finally");
+  bench_.set_job(cleanup);
+  run_events(0, 1);
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  run_events(1, 6);
+  start_step("cleanup");
+  EXPECT_EQ(bench_.state("cleanup").open_groups(), 1U);
+}
+
+TEST_F(ReportedPipelines, a_mark_lets_no_step_of_another_branch_start) {
+  bench_.set_job(job_named("side", "a"));
+  store::JobDefinition rollback = job_named("rollback", "b");
+  rollback.set_on_parent("failure");
+  bench_.set_job(rollback);
+  run_events(0, 3);
+  const std::int64_t lost_run = group_;
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  start_step("side");
+  store::ResumePipelineCommand mark;
+  *mark.mutable_root() = pipeline_root(uid(), group_at(10));
+  mark.mutable_request()->set_marked_step("side");
+  submit(Kind::ResumePipeline, mark);
+  lose_step("b", lost_run);
+  start_step("rollback");
+  EXPECT_EQ(bench_.state("rollback").open_groups(), 0U);
+}
+
+TEST_F(ReportedPipelines, its_late_report_settles_it) {
+  run_events(0, 2);
+  cut();
+  run_events(2, 6);
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  start_step("b");
+  report();
+  EXPECT_THAT(owed(), IsEmpty());
+  EXPECT_TRUE(has_succeeded(pipeline().run()));
+}
+
+TEST_F(ReportedPipelines, the_rollback_of_a_step_in_the_lost_region_does_not_start) {
+  add_rollback();
+  launch(10);
+  cut();
+  end_step("a");
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  end(End::Lost);
+  start_step("rollback");
+  EXPECT_EQ(bench_.state("rollback").open_groups(), 0U);
+  EXPECT_THAT(owed_steps(), ElementsAre("a may_have_run"));
+  report_all();
+  EXPECT_THAT(owed_steps(), ElementsAre("b missed"));
+  EXPECT_EQ(pipeline().phase(*pipeline().graph().find("rollback")), StepPhase::NotNeeded);
+}
+
+TEST_F(ReportedPipelines, a_mark_of_that_step_clears_its_rollback_and_what_follows_that) {
+  add_rollback();
+  bench_.set_job(job_named("apology", "rollback"));
+  launch(10);
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  end(End::Lost);
+  start_step("rollback");
+  for (const char* step : {"a", "b", "c"}) mark_step(step);
+  EXPECT_THAT(owed(), IsEmpty());
+  EXPECT_TRUE(has_succeeded(pipeline().run()));
+}
+
+TEST_F(ReportedPipelines, a_time_that_was_missed_before_a_recovery_may_have_run_until_the_reports) {
+  cut();
+  take_over("east");
+  bench_.resume(30);
+  lose_record(10, 10, store::LedgerRow::OUTSIDE_WINDOW);
+  lose_record(40, 40, store::LedgerRow::OUTSIDE_WINDOW);
+  EXPECT_THAT(owed_steps(), ElementsAre(" may_have_run", " missed"));
+  report_all();
+  EXPECT_THAT(owed_steps(), testing::Each(" missed"));
+}
+
+TEST_F(ReportedPipelines, a_returning_node_continues_a_time_that_is_still_owed) {
+  cut();
+  take_over();
+  lose_record(10, 10);
+  bench_.resume(30);
+  EXPECT_EQ(recall("a", 10), ErrorCode::Ok);
+}
+
+TEST_F(ReportedPipelines, but_not_one_that_was_finished_since) {
+  cut();
+  take_over();
+  lose_record(10, 10);
+  bench_.resume(30);
+  finish_owed(10);
+  EXPECT_EQ(recall("a", 10), ErrorCode::Conflict);
+  EXPECT_EQ(recall("b", 11), ErrorCode::Conflict);
+}
+
+TEST_F(ReportedPipelines, nor_one_that_was_marked_since) {
+  cut();
+  take_over();
+  lose_record(10, 10);
+  bench_.resume(30);
+  mark_time();
+  EXPECT_EQ(recall("a", 10), ErrorCode::Conflict);
+  EXPECT_EQ(recall("b", 11), ErrorCode::Conflict);
+}
+
+TEST_F(ReportedPipelines, nor_one_that_was_dismissed_since) {
+  cut();
+  take_over();
+  lose_record(10, 10);
+  bench_.resume(30);
+  ASSERT_EQ(dismiss(10, 10), 1U);
+  EXPECT_EQ(recall("a", 10), ErrorCode::Conflict);
+}
+
+TEST_F(ReportedPipelines, an_earlier_time_that_was_finished_does_not_part_a_step_from_its_root) {
+  cut();
+  take_over();
+  lose_record(5, 5);
+  bench_.resume(30);
+  finish_owed(5);
+  const auto commands = plan_recall(reader(), {recall_of("a", 10), recall_of("b", 11)}).value();
+  for (const raft::Command& command : commands) bench_.apply(command);
+  EXPECT_EQ(bench_.state("b").open_groups(), 1U);
+}
+
+TEST_F(ReportedPipelines, a_run_that_the_old_site_began_in_the_pause_starts_no_step_here) {
+  cut();
+  take_over();
+  lose_record(20, 20);
+  bench_.resume(30);
+  ASSERT_EQ(recall("a", 20), ErrorCode::Ok);
+  store::DoneCommand done = bench_.done_of("a", 20, true);
+  done.set_group(group_at(20));
+  model::set_time(done.mutable_now(), at(kStart + 40));
+  ASSERT_EQ(bench_.apply(Kind::Done, done).code, ErrorCode::Ok);
+  now_ = 40;
+  start_step("b");
+  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
+}
+
+TEST_F(ReportedPipelines, a_resume_repeats_the_cleanup_below_a_rollback_that_has_succeeded) {
+  add_rollback();
+  store::JobDefinition cleanup = job_named("cleanup", "rollback");
+  cleanup.set_on_parent("finally");
+  bench_.set_job(cleanup);
+  launch(10);
+  end_step("a", false);
+  for (const char* step : {"rollback", "cleanup"}) {
+    start_step(step);
+    end_step(step);
+  }
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  finish_owed(10);
+  for (const char* step : {"a", "b", "c"}) {
+    start_step(step);
+    end_step(step);
+  }
+  start_step("cleanup");
+  EXPECT_EQ(bench_.state("cleanup").open_groups(), 1U);
+}
+
+TEST_F(ReportedPipelines, a_returning_node_does_not_continue_a_step_that_has_run_here_since) {
+  run_events(0, 2);
+  cut();
+  take_over();
+  bench_.resume(30);
+  now_ = 30;
+  start_step("b");
+  finish_owed(10);
+  run_events(2, 4);
+  EXPECT_EQ(recall("b", 11), ErrorCode::Conflict);
+}
+
+TEST_F(ReportedPipelines, a_time_that_may_have_run_is_marked_step_by_step) {
+  cut();
+  take_over();
+  lose_record(10, 10);
+  bench_.resume(30);
+  mark_time();
+  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
+  mark_step("b");
+  EXPECT_THAT(owed_steps(), ElementsAre("c may_have_run"));
+  EXPECT_THAT(triggered(), IsEmpty());
+  finish_owed(10);
+  EXPECT_THAT(triggered(), ElementsAre("c"));
+}
+
+TEST_F(ReportedPipelines, so_is_a_failure_that_the_old_site_may_have_resumed) {
+  run_events(0, 1);
+  end_step("a", false);
+  cut();
+  take_over();
+  bench_.resume(30);
+  mark_step("a");
+  EXPECT_THAT(owed_steps(), ElementsAre("b may_have_run"));
+  mark_step("b");
+  EXPECT_THAT(owed_steps(), ElementsAre("c may_have_run"));
+  EXPECT_THAT(triggered(), IsEmpty());
+}
+
+}  // namespace
+}  // namespace dkron::state::testing_support
