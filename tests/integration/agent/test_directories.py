@@ -114,7 +114,7 @@ class LostServerData(ServerTest):
         command = server.command
         server.command = lambda: ["unshare", "--mount", "sh", "-c", mounts, "sh", *command()]
         server.start().set_job("kept")
-        shutil.rmtree(server.directory / "data")
+        shutil.rmtree(server.directory / "data", ignore_errors=True)  # The server is changing its files.
         self.assertEqual(server.wait_exit(), 1)
         self.assertTrue((state / saved_snapshot(server).relative_to("/var/lib")).exists())
         server.start().wait_log("level=error.*started with an empty data directory")
