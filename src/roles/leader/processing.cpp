@@ -8,6 +8,7 @@
 
 #include "core/state/outbox/events.h"
 #include "core/state/views.h"
+#include "lib/base/assert.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 
@@ -59,23 +60,25 @@ void Processing::process(std::uint64_t uid, model::Execution execution, OnProces
   if (!is_new) return;
   const Duration age = system_clock().wall() - execution.finished_at;
   const Duration patience = std::clamp<Duration>(kLimit - age, kLimitOfOld, kLimit);
+  item.late_at = system_clock().steady() + (slow_.contains(uid) ? Duration(0) : patience);
   if (!execution.success && has_outbox_())
     execution.alert_output = std::make_shared<const std::string>();
   item.execution = std::make_shared<const model::Execution>(std::move(execution));
-  item.timer = loop_.make_timer();
-  item.timer->start(slow_.contains(uid) ? Duration(0) : patience, [this, key] { on_late(key); });
   const auto work = [this, key, shared = item.execution] { start(key, shared); };
   const std::size_t size_bytes = item.execution->output.size();
-  if (!lanes_.try_post(kStoreLane, work, size_bytes)) answer(key, std::nullopt);
+  if (!lookups_.try_post(kStoreLane, work, size_bytes)) answer(key, std::nullopt);
 }
 
-// On a thread of the lanes.
+// On a thread of `lookups_`.
 void Processing::start(const Key& key, const ExecutionPtr& execution) {
   const auto found = state::find_job(store_.reader(), key.second.uid);
   // Otherwise a node could send any text to the processors of any job.
   const bool is_awaited =
       state::awaits_result(store_.reader(), key.second, key.first).value_or(false);
   model::Job job = is_awaited && found && *found ? **found : model::Job();
+  loop_.poster()([self = self_, key] {
+    if (*self != nullptr) (*self)->on_job_read(key);
+  });
   if (execution->alert_output != nullptr)
     std::erase_if(job.processors,
                   [](const auto& one) { return state::is_alert_processor(one.first); });
@@ -94,6 +97,15 @@ void Processing::start(const Key& key, const ExecutionPtr& execution) {
           if (*self != nullptr) (*self)->on_processed(key, began_at, std::move(note));
         });
       });
+}
+
+// A result that was recorded any earlier would no longer be awaited, and would skip its processors.
+void Processing::on_job_read(const Key& key) {
+  Item& item = items_.at(key);
+  DK_ASSERT(item.timer == nullptr);
+  item.timer = loop_.make_timer();
+  item.timer->start(std::max(item.late_at - system_clock().steady(), Duration(0)),
+                    [this, key] { on_late(key); });
 }
 
 void Processing::on_late(const Key& key) {

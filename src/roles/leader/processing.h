@@ -59,9 +59,11 @@ class Processing {
   struct Item {
     ExecutionPtr execution;
     std::vector<OnProcessed> waiting;
-    std::unique_ptr<net::Timer> timer;
+    Duration late_at{0};                // Steady time.
+    std::unique_ptr<net::Timer> timer;  // Null until the job has been read.
   };
   void start(const Key& key, const ExecutionPtr& execution);
+  void on_job_read(const Key& key);
   void on_late(const Key& key);
   void on_processed(const Key& key, Duration began_at, std::optional<std::string> note);
   void answer(const Key& key, std::optional<std::string> note);
@@ -75,7 +77,9 @@ class Processing {
   std::set<std::uint64_t> slow_;  // Jobs for which nobody waits.
   // Threads that come back when this object is gone find it so.
   std::shared_ptr<Processing*> self_ = std::make_shared<Processing*>(this);
-  net::Lanes lanes_{kBusyDestinations};  // Ends first.
+  net::Lanes lanes_{kBusyDestinations};
+  // Separate, so that destinations that hang delay no result. Ends first.
+  net::Lanes lookups_{1};
 };
 
 }  // namespace dkron::leader
