@@ -241,6 +241,7 @@ class ServerDaemon final : public Daemon {
         server::ApiBackend::Services{config().node_name,
                                      std::string(version()),
                                      core_.options().command_line,
+                                     core_.loop(),
                                      *replica_,
                                      *log_,
                                      *locator_,

@@ -20,7 +20,7 @@ api::Busy to_busy(rpc::ActiveRuns runs) {
 
 ApiBackend::ApiBackend(Services services)
     : services_(std::move(services)),
-      reads_({services_.log,
+      reads_({services_.loop, services_.log,
               [this](rpc::ServerService::OnIndex done) {
                 services_.rpc.read_index(false, std::move(done));
               }}),

@@ -33,6 +33,7 @@ class ApiBackend final : public api::ClusterBackend,
     std::string node_name;
     std::string version;
     std::vector<std::string> command_line;
+    TaskLoop& loop;
     const Replica& replica;
     AppliedLog& log;
     LeaderLocator& locator;

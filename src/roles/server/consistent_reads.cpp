@@ -21,11 +21,8 @@ void ConsistentReads::send_question(int retries) {
 }
 
 void ConsistentReads::on_index(Result<std::uint64_t> index, int retries) {
-  if (!index && index.error().detail == ErrorDetail::NotLeader && retries < kRetries) {
-    // No log reaches this index, so the wait is a pause.
-    return services_.log.wait(UINT64_MAX, kRetryPause,
-                              [this, retries](bool) { send_question(retries + 1); });
-  }
+  if (!index && index.error().detail == ErrorDetail::NotLeader && retries < kRetries)
+    return retry_timer_->start(kRetryPause, [this, retries] { send_question(retries + 1); });
   if (!index) return answer(fail(index.error()));
   services_.log.wait(*index, kLimit, [this](bool is_there) {
     answer(is_there ? Result<void>()

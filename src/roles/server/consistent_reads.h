@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -24,10 +25,12 @@ class ConsistentReads {
   static constexpr int kRetries = 20;
 
   struct Services {
+    TaskLoop& loop;
     AppliedLog& log;
     std::function<void(rpc::ServerService::OnIndex)> ask;  // The leader, or this server as such.
   };
-  explicit ConsistentReads(Services services) : services_(std::move(services)) {}
+  explicit ConsistentReads(Services services)
+      : services_(std::move(services)), retry_timer_(services_.loop.make_timer()) {}
 
   // Ok: what is read from now on is consistent.
   void wait(std::function<void(Result<void>)> done);
@@ -40,6 +43,7 @@ class ConsistentReads {
   void answer(const Result<void>& result);
 
   Services services_;
+  std::unique_ptr<Timer> retry_timer_;
   Waiting next_;     // For the next question.
   Waiting current_;  // For the one under way.
 };

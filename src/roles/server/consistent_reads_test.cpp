@@ -21,7 +21,8 @@ class ConsistentReadsTest : public testing::Test {
   AppliedLog log_{loop_, clock_, [this] { return applied_; }};
   std::deque<rpc::ServerService::OnIndex> questions_;
   std::vector<ErrorCode> answers_;
-  ConsistentReads reads_{{log_, [this](auto answer) { questions_.push_back(std::move(answer)); }}};
+  ConsistentReads reads_{
+      {loop_, log_, [this](auto answer) { questions_.push_back(std::move(answer)); }}};
 };
 
 TEST_F(ConsistentReadsTest, those_who_come_during_a_question_share_the_next_one) {
