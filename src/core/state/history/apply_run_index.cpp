@@ -183,9 +183,9 @@ Result<void> correct_indexed_run(Txn& txn, const store::JobState& state, const s
                                  const store::Execution& result) {
   DK_ASSIGN(const auto outcome, find_corrected_outcome(txn, state.uid(), result));
   if (!outcome) return {};
-  DK_ASSIGN(const auto finished, read_finished_run(txn.batch(), state.uid(), result.group()));
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   DK_ASSIGN(const auto attempts, read_attempts(txn.batch(), state.uid(), result.group()));
+  const store::OpenGroup finished = finished_run_of(attempts);
   std::int64_t end = 0;
   for (const store::Execution& attempt : attempts)
     end = std::max(end, index_time(model::get_time(attempt.finished_at())));

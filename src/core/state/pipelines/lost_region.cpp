@@ -94,6 +94,7 @@ Result<void> set_claim(const StepChange& change, bool is_set, Pipeline* pipeline
 }  // namespace
 
 Result<bool> may_have_run_elsewhere(const Pipeline& pipeline, StepId id, Instant now) {
+  DK_ASSERT(id < pipeline.graph().size());
   DK_ASSIGN(const auto takeover, find_unreported_takeover(pipeline, now));
   if (!takeover) return false;
   return is_claimed(pipeline, id, *takeover).map(std::logical_not());
