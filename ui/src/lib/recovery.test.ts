@@ -3,6 +3,7 @@ import type { DueJob, RecoveryPlan } from '../api/cluster';
 import {
   describeDifference,
   describeFollower,
+  describeRetryRisk,
   describeRuns,
   interruptedJobs,
   sortDueJobs,
@@ -22,6 +23,11 @@ const plan: RecoveryPlan = {
   forced: [],
   outlook: null,
 };
+
+test('warns that a pending retry may have run, and says nothing about other pending runs', () => {
+  expect(describeRetryRisk([{ kind: 'queued run' }, { kind: 'retry' }])).toMatch(/may already have run/);
+  expect(describeRetryRisk([{ kind: 'queued run' }])).toBe('');
+});
 
 test('a plan that overrules an epoch undoes a recovery', () => {
   expect(undoesRecovery(plan)).toBe(false);

@@ -7,6 +7,12 @@ export const undoesRecovery = (plan: RecoveryPlan) => plan.overruled_epoch !== '
 export const describePendingRun = (run: { job: string; kind: string; may_have_run?: boolean }) =>
   `${run.job}: ${run.kind}${run.may_have_run ? '; it may have run in the lost region, so it is owed instead' : ''}`;
 
+/** Empty if no retry is pending. */
+export const describeRetryRisk = (pending: { kind: string }[]) =>
+  pending.some((run) => run.kind === 'retry')
+    ? 'The lost servers may already have run these retries. If the work is done, cancel the run while the scheduler is paused.'
+    : '';
+
 /** How a survivor that will be reset differs from the chosen one. */
 export function describeFollower(plan: RecoveryPlan, other: RecoveryPlan['others'][number]): string {
   const entries = (count: number) => countOf(count, 'log entry', 'log entries');

@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { change } from '../api/client';
 import { useScheduler } from '../api/cluster';
-import { describePendingRun } from '../lib/recovery';
+import { describePendingRun, describeRetryRisk } from '../lib/recovery';
 import { makeStore } from '../lib/store';
 import { useActions } from './actions';
 import { DeadlinesAfterResume } from './deadlines';
@@ -21,6 +21,7 @@ function Resume() {
   const { data: status, error } = useScheduler();
   const [missed, setMissed] = useState<'policy' | 'skip'>('policy');
   const { attempt } = useActions();
+  const retryRisk = status?.may_have_run && describeRetryRisk(status.pending ?? []);
   const resume = () => {
     close();
     void attempt(
@@ -52,13 +53,14 @@ function Resume() {
               <section>
                 <h3>Runs that wait, and start with the resume</h3>
                 <ShortList items={status.pending.map(describePendingRun)} className="names mono" />
+                {retryRisk && <p className="note">{retryRisk}</p>}
               </section>
             )}
             <DeadlinesAfterResume missed={missed} />
             {status.may_have_run && (
               <p className="note">
                 These times may have run: the old servers have not reported their runs. After the resume,
-                catch them up or dismiss them on the Runs page.
+                they are listed as owed. Check what each job did before you finish them.
               </p>
             )}
             {missed === 'skip' && status.due_jobs?.some((job) => job.one_off) && (

@@ -3,6 +3,7 @@ import type { RecoveryPlan } from '../../api/cluster';
 import {
   describeFollower,
   describePendingRun,
+  describeRetryRisk,
   interruptedJobs,
   uncertainChanges,
   undoesRecovery,
@@ -59,6 +60,7 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
   const { chosen, others, stale_seconds: stale, continuous_backup: backup } = plan;
   const usesBackup = !!backup?.entries;
   const takeover = plan.outlook?.takeover;
+  const pending = plan.outlook?.pending ?? [];
   return (
     <>
       {undoesRecovery(plan) && (
@@ -122,7 +124,7 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
       {takeover ? (
         <Listing
           title={`Jobs that may have run in ${takeover.from}`}
-          text="Their scheduled times up to the takeover are not launched. You can backfill them."
+          text="Their scheduled times up to the takeover are not launched. They are then listed as owed."
           items={plan.outlook!.due_jobs.map((due) => due.name)}
           total={plan.outlook!.due_total}
         />
@@ -156,8 +158,8 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
       />
       <Listing
         title="Pending runs"
-        text="They start unless a reachable node has run them."
-        items={(plan.outlook?.pending ?? []).map(describePendingRun)}
+        text={`They start unless a reachable node has run them. ${describeRetryRisk(pending)}`}
+        items={pending.map(describePendingRun)}
       />
       <Listing
         title={`Jobs that were running ${takeover ? `in ${takeover.from}` : 'on a lost server'}`}
