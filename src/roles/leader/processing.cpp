@@ -76,8 +76,8 @@ void Processing::start(const Key& key, const ExecutionPtr& execution) {
   const bool is_awaited =
       state::awaits_result(store_.reader(), key.second, key.first).value_or(false);
   model::Job job = is_awaited && found && *found ? **found : model::Job();
-  loop_.poster()([self = self_, key] {
-    if (*self != nullptr) (*self)->on_job_read(key);
+  loop_.poster()([self = self_, key, execution] {
+    if (*self != nullptr) (*self)->on_job_read(key, execution);
   });
   if (execution->alert_output != nullptr)
     std::erase_if(job.processors,
@@ -91,18 +91,18 @@ void Processing::start(const Key& key, const ExecutionPtr& execution) {
         log::error("agent: A processor failed",
                    {{"processor", processor}, {"job_name", name}, {"error", error}});
       },
-      [self = self_, key, began_at = system_clock().steady(),
+      [self = self_, key, execution, began_at = system_clock().steady(),
        post = loop_.poster()](std::optional<std::string> note) {
-        post([self, key, began_at, note = std::move(note)]() mutable {
-          if (*self != nullptr) (*self)->on_processed(key, began_at, std::move(note));
+        post([self, key, execution, began_at, note = std::move(note)]() mutable {
+          if (*self != nullptr) (*self)->on_processed(key, execution, began_at, std::move(note));
         });
       });
 }
 
 // A result that was recorded any earlier would no longer be awaited, and would skip its processors.
-void Processing::on_job_read(const Key& key) {
+void Processing::on_job_read(const Key& key, const ExecutionPtr& execution) {
   Item& item = items_.at(key);
-  DK_ASSERT(item.timer == nullptr);
+  DK_ASSERT(item.execution == execution && item.timer == nullptr);
   item.timer = loop_.make_timer();
   item.timer->start(std::max(item.late_at - system_clock().steady(), Duration(0)),
                     [this, key] { on_late(key); });
@@ -116,14 +116,17 @@ void Processing::on_late(const Key& key) {
   answer(key, std::nullopt);
 }
 
-void Processing::on_processed(const Key& key, Duration began_at, std::optional<std::string> note) {
+void Processing::on_processed(const Key& key, const ExecutionPtr& execution, Duration began_at,
+                              std::optional<std::string> note) {
   if (system_clock().steady() - began_at < kLimit) slow_.erase(key.second.uid);
-  answer(key, std::move(note));
+  // If it was late, the key may now belong to a further delivery of the same result.
+  const auto found = items_.find(key);
+  if (found != items_.end() && found->second.execution == execution) answer(key, std::move(note));
 }
 
 void Processing::answer(const Key& key, std::optional<std::string> note) {
   const auto item = items_.extract(key);
-  if (item.empty()) return;  // Its time was over.
+  DK_ASSERT(!item.empty());
   model::Execution execution = *item.mapped().execution;
   if (note && execution.alert_output != nullptr)
     execution.alert_output = std::make_shared<const std::string>(execution.output);

@@ -63,9 +63,10 @@ class Processing {
     std::unique_ptr<net::Timer> timer;  // Null until the job has been read.
   };
   void start(const Key& key, const ExecutionPtr& execution);
-  void on_job_read(const Key& key);
+  void on_job_read(const Key& key, const ExecutionPtr& execution);
   void on_late(const Key& key);
-  void on_processed(const Key& key, Duration began_at, std::optional<std::string> note);
+  void on_processed(const Key& key, const ExecutionPtr& execution, Duration began_at,
+                    std::optional<std::string> note);
   void answer(const Key& key, std::optional<std::string> note);
 
   net::Loop& loop_;

@@ -120,5 +120,19 @@ TEST_F(ProcessingTest, a_result_that_does_not_wait_for_its_processors_still_reac
   for (int count = begun_; count < 3; count = begun_) begun_.wait(count);
 }
 
+TEST_F(ProcessingTest, a_late_processor_does_not_end_a_further_delivery_of_its_result) {
+  EXPECT_EQ(process("late", Processing::kLimit).get(), "");
+  begun_.wait(0);
+  std::unique_lock busy(lookups_);
+  auto first = process("n1");
+  auto second = process("n2");
+  auto again = process("late", Processing::kLimit);
+  release_.set_value();
+  EXPECT_EQ(again.wait_for(4 * Processing::kLimitOfOld), std::future_status::timeout);
+  busy.unlock();
+  again.get();
+  for (int count = begun_; count < 4; count = begun_) begun_.wait(count);
+}
+
 }  // namespace
 }  // namespace dkron::leader
