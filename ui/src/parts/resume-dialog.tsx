@@ -21,7 +21,7 @@ function Resume() {
   const { data: status, error } = useScheduler();
   const [missed, setMissed] = useState<'policy' | 'skip'>('policy');
   const { attempt } = useActions();
-  const retryRisk = status?.may_have_run && describeRetryRisk(status.pending ?? []);
+  const retryRisk = status?.lacks_reports && describeRetryRisk(status.pending ?? []);
   const resume = () => {
     close();
     void attempt(
@@ -59,8 +59,8 @@ function Resume() {
             <DeadlinesAfterResume missed={missed} />
             {status.may_have_run && (
               <p className="note">
-                These times may have run: the old servers have not reported their runs. After the resume,
-                they are listed as owed. Check what each job did before you finish them.
+                These times may have run: the old servers have not reported their runs. After the resume, they
+                are listed as owed. Check what each job did before you finish them.
               </p>
             )}
             {missed === 'skip' && status.due_jobs?.some((job) => job.one_off) && (

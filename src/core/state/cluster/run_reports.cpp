@@ -16,7 +16,7 @@ Result<bool> has_node_reported(const store::Reader& reader, const std::string& n
   return row.has_value();
 }
 
-Result<bool> awaits_run_reports(const store::Reader& reader) {
+Result<bool> is_paused_without_reports(const store::Reader& reader) {
   DK_ASSIGN(const auto cluster, read_cluster(reader));
   DK_ASSIGN(const auto scheduler, read_scheduler(reader));
   DK_ASSIGN(const auto recoveries, read_recoveries(reader));
@@ -24,9 +24,16 @@ Result<bool> awaits_run_reports(const store::Reader& reader) {
   if (cluster_version_of(cluster) < kRunReportsVersion || !scheduler.has_pause() ||
       recoveries.list().empty() || reports.is_complete())
     return false;
-  const Instant paused_at = model::get_time(scheduler.pause().since());
-  if (paused_at > model::get_time(recoveries.list().rbegin()->at())) return false;
+  return model::get_time(scheduler.pause().since()) <=
+         model::get_time(recoveries.list().rbegin()->at());
+}
 
+Result<bool> awaits_run_reports(const store::Reader& reader) {
+  DK_ASSIGN(const bool lacks_reports, is_paused_without_reports(reader));
+  if (!lacks_reports) return false;
+  DK_ASSIGN(const auto scheduler, read_scheduler(reader));
+  DK_ASSIGN(const auto reports, read_message<store::RunReports>(reader, kRunReportsKey));
+  const Instant paused_at = model::get_time(scheduler.pause().since());
   DK_ASSIGN(const auto fenced, read_fenced_servers(reader));
   DK_ASSIGN(const auto regions, read_regions(reader));
   const auto is_unreported = [&](const store::FencedServer& server) {

@@ -17,8 +17,11 @@ inline constexpr std::string_view kReportedNodeRows = "m/run-reports/";
 
 Result<bool> has_node_reported(const store::Reader& reader, const std::string& node);
 
-// Whether the scheduler is in the pause of a recovery, and a lost region or a fenced server may
-// have run its scheduled times without having reported that. A resume then launches none of them.
+// Whether the scheduler is in the pause of a recovery whose reports are not complete.
+Result<bool> is_paused_without_reports(const store::Reader& reader);
+
+// Whether, in addition, a lost region or a fenced server may have run the pause's scheduled times
+// without having reported that. A resume then launches none of them.
 Result<bool> awaits_run_reports(const store::Reader& reader);
 
 }  // namespace dkron::state

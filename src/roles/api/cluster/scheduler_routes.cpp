@@ -74,6 +74,7 @@ struct SchedulerStatus {
   std::vector<runner::DueJob> due_jobs{};  // Only while it is paused.
   bool awaits_reports = false;
   std::vector<runner::PendingRun> pending{};
+  bool lacks_reports = false;
 };
 
 std::string pending_runs_json(const std::vector<runner::PendingRun>& runs) {
@@ -90,16 +91,19 @@ struct DueJobsJson {
   explicit DueJobsJson(const SchedulerStatus& status = {})
       : list(runner::due_jobs_json(status.due_jobs)),
         pending(status.pending.empty() ? "" : pending_runs_json(status.pending)),
-        may_have_run(status.awaits_reports) {}
+        may_have_run(status.awaits_reports),
+        lacks_reports(status.lacks_reports) {}
 
   std::string complete(JsonWriter head) const {
     if (!pending.empty()) head.field("pending", RawJson{pending});
+    head.field_if_set("lacks_reports", lacks_reports);
     return head.field("due_jobs", RawJson{list}).field_if_set("may_have_run", may_have_run).take();
   }
 
   std::string list;
   std::string pending;
   bool may_have_run;
+  bool lacks_reports;
 };
 
 Result<SchedulerStatus> read_scheduler_status(const Services& services, const auth::Grant& grant) {
@@ -112,6 +116,7 @@ Result<SchedulerStatus> read_scheduler_status(const Services& services, const au
     return !grant.allows(auth::Capability::Read, job.name);
   });
   DK_ASSIGN(const bool awaits_reports, state::awaits_run_reports(*reader));
+  DK_ASSIGN(const bool lacks_reports, state::is_paused_without_reports(*reader));
   DK_ASSIGN(auto pending, runner::list_pending_runs(*reader, services.clock.wall()));
   // A queued run for a scheduled time is among the due jobs.
   std::erase_if(pending, [&](const runner::PendingRun& run) {
@@ -119,7 +124,8 @@ Result<SchedulerStatus> read_scheduler_status(const Services& services, const au
            (run.kind == "queued run" &&
             std::ranges::binary_search(due_jobs, run.job, {}, &runner::DueJob::name));
   });
-  return SchedulerStatus{std::move(pause), std::move(due_jobs), awaits_reports, std::move(pending)};
+  return SchedulerStatus{std::move(pause), std::move(due_jobs), awaits_reports, std::move(pending),
+                         lacks_reports};
 }
 
 Reply submit_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed,
