@@ -187,13 +187,15 @@ void RunRecall::propose(Result<std::vector<raft::Command>> commands) {
                    {{"error", outcomes.error()}});
       return term_.after(kRetryPause, [this] { record_batch(); });
     }
+    if (const auto count = std::ranges::count(*outcomes, ErrorCode::Ok, &raft::Outcome::code))
+      log::warning(
+          "dkron: Recovered executions from nodes; only the lost servers had recorded them",
+          {{"runs", static_cast<std::size_t>(count)}});
     batch_.clear();
     record();
   };
   if (!commands) return on_outcomes(fail(commands.error()));
   if (commands->empty()) return on_outcomes({});
-  log::warning("dkron: Recovered executions from nodes; only the lost servers had recorded them",
-               {{"runs", commands->size()}});
   term_.propose(std::move(*commands), on_outcomes);
 }
 
