@@ -159,5 +159,31 @@ class Takeover(ClusterTest):
         self.assertEqual([line[0] for line in self.work.done()], ["finished"])
 
 
+class LostQuorum(ClusterTest):
+    @cases.takes(25)
+    def test_nothing_that_the_lost_servers_may_have_run_is_repeated_without_a_warning(self):
+        cluster = self.cluster(servers=3).start()
+        survivor, work = cluster["server3"], Work(cluster.directory)
+        work.fail("load")
+        work.add(survivor, "load", schedule=f"@at {stamp(time.time() + 2)}", retries=1, retry={"delay": "1h"})
+        eventually(lambda: survivor.get("/v1/jobs/load")["error_count"], "the first attempt has failed")
+        due = int(time.time()) + 4
+        work.add(survivor, "bill", schedule=f"@at {stamp(due)}", missed_runs={"policy": "skip"})
+        eventually(lambda: "bill" in job_names(survivor, consistent=False), "the survivor has the job")
+        for node in cluster.servers[:2]:
+            node.kill()
+        self.assertLess(time.time(), due, "the job may have been launched")
+        wait_no_leader([survivor])
+        eventually(lambda: time.time() > due + 6, "the time is missed")
+        cli(survivor, "recover", "--yes", "--paused")
+        self.assertIn("may already have run these retries", cli(survivor, "scheduler", "resume"))
+
+        entry, = eventually(lambda: survivor.get("/v1/owed?job=bill")["entries"], "the time is owed")
+        self.assertEqual(entry["code"], "may_have_run")
+        self.assertRegex(entry["cause"], "; it may have run$")
+        self.assertIn("The old servers may have run MISSED times", cli(survivor, "catch-up", "bill", "--yes"))
+        eventually(lambda: work.done() == work.expected(["bill"], [stamp(due)]), "the catch-up has run the time")
+
+
 if __name__ == "__main__":
     cases.main()

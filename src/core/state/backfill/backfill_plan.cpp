@@ -147,6 +147,8 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
   DK_ASSIGN(const auto ledger, list_ledger(reader, uid, 0, UINT64_MAX));
   DK_ASSIGN(auto work_by_time, read_work(reader, uid));
   DK_ASSIGN(const auto notes, read_ledger_notes(reader, uid));
+  DK_ASSIGN(const Instant lost_until, find_lost_history_end(reader));
+  DK_ASSIGN(const auto reported_from, find_reports_start(reader, uid));
   std::size_t unrecorded = 0;
   auto row = ledger.rows.rbegin();
   std::vector<Instant> missed;
@@ -162,9 +164,16 @@ Result<void> keep_missed_times(const store::Reader& reader, const model::Job& jo
       continue;
     }
     missed.push_back(time);
-    if (work == Work::Unknown) plan->uncertain_times.insert(time);
+    if (work == Work::Unknown) {
+      plan->uncertain_times.insert(time);
+    } else if (time <= lost_until && !(reported_from && time > *reported_from)) {
+      ++plan->unconfirmed;
+    }
   }
   plan->times = std::move(missed);
+  if (plan->unconfirmed > 0)
+    plan->warnings.push_back("the old servers may have run " + times_text(plan->unconfirmed) +
+                             " from before a recovery or a restore; check the job's work first");
   if (unrecorded == 0) return {};
   plan->warnings.push_back(
       "left out " + times_text(unrecorded) +

@@ -19,6 +19,9 @@ struct BackfillPlan {
   std::vector<Instant> times;  // Oldest first. May be empty.
   std::vector<std::string> warnings;
   std::set<Instant> uncertain_times{};  // With `missed_only`: those of `times` that may have run.
+  // With `missed_only`: how many of the others precede a recovery or a restore, and are not covered
+  // by the reports of the old servers. They are recorded as missed, but may have run there.
+  std::size_t unconfirmed = 0;
 };
 
 // InvalidArgument for a request that is malformed or above the limits.

@@ -223,12 +223,8 @@ Result<std::optional<store::OpenGroup>> find_plain_run(const store::Reader& read
 }
 
 Result<bool> has_lost_history_since(const store::Reader& reader, Instant time) {
-  DK_ASSIGN(const auto restore, read_restore(reader));
-  DK_ASSIGN(const auto recoveries, read_recoveries(reader));
-  return model::get_time(restore.decided_until()) >= time ||
-         std::ranges::any_of(recoveries.list(), [time](const store::Recovery& recovery) {
-           return model::get_time(recovery.at()) >= time;
-         });
+  DK_ASSIGN(const Instant end, find_lost_history_end(reader));
+  return time <= end;
 }
 
 Result<std::vector<OwedEntry>> undone_by_attention(const store::Reader& reader,

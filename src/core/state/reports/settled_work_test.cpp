@@ -1,4 +1,5 @@
 // No step starts twice because the old servers, or a user since the recovery, have dealt with it.
+#include "core/state/backfill/backfill_plan.h"
 #include "core/state/reports/pipeline_fixture.h"
 #include "core/state/runs/node_reports.h"
 
@@ -149,9 +150,20 @@ TEST_F(ReportedPipelines, a_time_that_was_missed_before_a_recovery_may_have_run_
   bench_.resume(30);
   lose_record(10, 10, store::LedgerRow::OUTSIDE_WINDOW);
   lose_record(40, 40, store::LedgerRow::OUTSIDE_WINDOW);
+  const auto count_unconfirmed = [this] {
+    store::BackfillRequest request;
+    model::set_time(request.mutable_from(), at(kStart + 10));
+    model::set_time(request.mutable_to(), at(kStart + 40));
+    request.set_parallel(1);
+    request.set_missed_only(true);
+    const auto job = find_job(reader(), uid()).value();
+    return plan_backfill(reader(), *job, request, TimeZone::utc(), at(kStart + 50))->unconfirmed;
+  };
   EXPECT_THAT(owed_steps(), ElementsAre(" may_have_run", " missed"));
+  EXPECT_EQ(count_unconfirmed(), 1U);
   report_all();
   EXPECT_THAT(owed_steps(), testing::Each(" missed"));
+  EXPECT_EQ(count_unconfirmed(), 0U);
 }
 
 TEST_F(ReportedPipelines, a_returning_node_continues_a_time_that_is_still_owed) {

@@ -43,6 +43,15 @@ const store::LedgerNotes::Dismissal* find_dismissal(const store::LedgerNotes& no
   return nullptr;
 }
 
+Result<Instant> find_lost_history_end(const store::Reader& reader) {
+  DK_ASSIGN(const auto restore, read_restore(reader));
+  DK_ASSIGN(const auto recoveries, read_recoveries(reader));
+  Instant end = model::get_time(restore.decided_until());
+  for (const store::Recovery& recovery : recoveries.list())
+    end = std::max(end, model::get_time(recovery.at()));
+  return end;
+}
+
 Result<std::optional<Instant>> find_reports_start(const store::Reader& reader, std::uint64_t uid) {
   DK_ASSIGN(const auto reports, read_message<store::RunReports>(reader, kRunReportsKey));
   if (!reports.is_complete() || reports.covers_from_ns() == 0 ||

@@ -40,6 +40,9 @@ Result<store::LedgerNotes> read_ledger_notes(const store::Reader& reader, std::u
 const store::LedgerNotes::Dismissal* find_dismissal(const store::LedgerNotes& notes, Instant first,
                                                     Instant last);
 
+// Until when servers may have done work that a recovery or a restore has lost. Zero if none has.
+Result<Instant> find_lost_history_end(const store::Reader& reader);
+
 // The time after which the old servers of the last recovery have launched nothing for the job that
 // they have not reported. Nullopt unless that is certain.
 Result<std::optional<Instant>> find_reports_start(const store::Reader& reader, std::uint64_t uid);

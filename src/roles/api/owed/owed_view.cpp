@@ -34,7 +34,7 @@ Result<std::string> OwedView::describe_outcome(const state::FoundJob& job, const
   const std::string& name = entry.step().empty() ? job.state.name() : entry.step();
   std::string text = name == job.state.name() ? "" : "step " + name_of(name) + " ";
   if (entry.cause() == OwedEntry::MISSED) {
-    text += entry.is_lost() ? "has no known result: " : "did not run: ";
+    text += state::is_uncertain(entry) ? "has no known result: " : "did not run: ";
     DK_ASSIGN(const auto rival, state::find_blocking_run(reader_, job.state, entry));
     if (!rival) return text.append(state::reason_row(entry.reason()).sentence);
     return text + (rival->is_pipeline ? "pipeline run " : "run ") + std::to_string(rival->id) +
@@ -54,7 +54,8 @@ Result<std::string> OwedView::cause_of(const state::FoundJob& job, const OwedEnt
   if (entry.has_root_repeat())
     text += "; a backfill of " + name_of(job.state.name()) + " is undone too";
   const bool says_lost = entry.attempt().lost() && entry.cause() == OwedEntry::FAILED;
-  if (entry.is_lost()) return says_lost ? text : text + "; it may have run";
+  if (entry.is_lost() || (entry.is_stale() && entry.cause() == OwedEntry::MISSED))
+    return says_lost ? text : text + "; it may have run";
   return entry.is_stale() ? text + "; it may have been finished before the restore or recovery"
                           : text;
 }

@@ -42,6 +42,7 @@ struct MissedTimes {
   std::uint64_t may_have_run = 0;
   std::uint64_t pending = 0;
   std::uint64_t undecided = 0;
+  std::uint64_t unconfirmed = 0;
   Instant first;
   Instant last;
   Instant last_missed;
@@ -138,6 +139,7 @@ struct MissedSearch {
       planned.add(time, time, 1, is_uncertain,
                   missed_reason(has_row ? *row : disabled, is_uncertain));
     }
+    planned.unconfirmed = std::min<std::uint64_t>(plan->unconfirmed, planned.count);
     return planned;
   }
 
@@ -197,6 +199,7 @@ struct MissedSearch {
     JsonWriter& json = jobs->begin_object();
     json.field("job", job->name).field("count", times.count);
     json.field("may_have_run", times.may_have_run).field("undecided", times.undecided);
+    json.field_if_set("unconfirmed", times.unconfirmed);
     json.field("pending", times.pending).field("first", times.first).field("last", times.last);
     json.field("last_missed", times.count > 0 ? std::optional(times.last_missed) : std::nullopt);
     json.field("reasons", times.reasons).field("has_dependents", !job->dependent_jobs.empty());

@@ -106,12 +106,13 @@ constexpr Table kMissedTable{"MissedPage", kMissedColumns, "job", "jobs"};
 
 std::string catch_up_preview(const Flags& flags, const json::object& missed) {
   json::array rows = array_in(missed, "jobs");
-  bool has_uncertain = false, has_dependents = false;
+  bool has_uncertain = false, has_dependents = false, has_unconfirmed = false;
   for (json::value& value : rows) {
     json::object& job = value.get_object();
     job["+to_run"] = missed_number(job, "to_run");
     if (flags.is_on("dismiss")) job.erase("obstacle");
     has_uncertain |= unknown_times(job) > 0;
+    has_unconfirmed |= missed_number(job, "unconfirmed") > 0 && missed_number(job, "to_run") > 0;
     has_dependents |= is_true(job, "has_dependents");
   }
   const std::string range = "from " + time_of(missed, "since") + " to " + time_of(missed, "until");
@@ -126,6 +127,10 @@ std::string catch_up_preview(const Flags& flags, const json::object& missed) {
       text += "Outage from " + outage_text(outage.get_object()) + ".\n";
   }
   if (flags.is_on("dismiss")) return text;
+  if (has_unconfirmed)
+    text +=
+        "The old servers may have run MISSED times from before the recovery or restore, and a\n"
+        "catch-up would repeat them. `dkron owed finish` leaves such times out.\n";
   if (has_uncertain && !flags.is_on("include-may-have-run"))
     text +=
         "UNKNOWN times may have run. To run them anyway, add --include-may-have-run.\n"

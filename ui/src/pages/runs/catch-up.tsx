@@ -113,6 +113,10 @@ export default function CatchUpDialog({
           title="These pipelines started but failed, so resume them instead"
           items={data?.unfinished_pipelines?.map(({ job }) => job)}
         />
+        <Note
+          title="The old servers may have run missed times of these jobs, so check their work first"
+          items={chosen.filter((job) => job.unconfirmed).map(({ job }) => job)}
+        />
         {jobs.length > 0 && (
           <>
             <Choice
