@@ -24,6 +24,8 @@ namespace {
 
 using RestoredJobPlan = store::RestoreObjectsCommand::JobPlan;
 
+constexpr ClusterVersion kMovedTimerVersion = 11;
+
 // Nothing has checked that the uploaded rows fit together.
 Result<FoundJob> get_uploaded_job(const store::Reader& snapshot, const std::string& name) {
   FoundJob job;
@@ -57,7 +59,7 @@ Result<Instant> find_end_of_gap(const PrepareContext& context) {
   return end;
 }
 
-// The times since the snapshot may have run before the job was deleted.
+// The times since the snapshot may have run before the job was deleted or edited.
 Result<void> plan_gap(const PrepareContext& context, const model::Job& job, RestoredJobPlan* plan) {
   DK_ASSIGN(const auto schedule, model::parse_schedule(job, context.server_zone));
   DK_ASSIGN(const Instant end, find_end_of_gap(context));
@@ -95,7 +97,16 @@ Result<RestoredJobPlan> plan_restored_job(const PrepareContext& context, const F
                                           : context.by + ", restoring a snapshot");
   *stamp.mutable_changed_at() = plan.save().now();
   if (current) plan.set_replaced_uid(current->uid);
-  if (!current && !job.is_child()) DK_TRY(plan_gap(context, job, &plan));
+  if (job.is_child()) return plan;
+  // A recurring job continues as after an edit, but a timer has no later time.
+  DK_ASSIGN(const auto schedule, model::parse_schedule(job, context.server_zone));
+  using enum cron::Schedule::Kind;
+  const bool moves_timer = current && cluster_version_of(cluster) >= kMovedTimerVersion &&
+                           !current->has_same_schedule(job) &&
+                           (schedule.kind() == At || schedule.kind() == After);
+  if (moves_timer)
+    job.last_instant = std::max(job.last_instant, model::get_time(plan.save().overdue().last()));
+  if (!current || moves_timer) DK_TRY(plan_gap(context, job, &plan));
   return plan;
 }
 
@@ -171,11 +182,9 @@ Result<Outcome> save_restored_job(Txn& txn, Txn& snapshot, const RestoredJobPlan
   return saved;
 }
 
-Result<Outcome> complete_added_job(Txn& txn, const store::Reader& snapshot,
-                                   const RestoredJobPlan& plan) {
-  const std::string& name = plan.save().definition().name();
-  DK_TRY(adopt_history(txn, snapshot, name));
+Result<Outcome> record_restored_gap(Txn& txn, const RestoredJobPlan& plan) {
   if (!plan.has_gap()) return Outcome{};
+  const std::string& name = plan.save().definition().name();
   DK_ASSIGN(const auto job, txn.read<store::JobDefinition>(store::keys::definition(name)));
   store::MissCommand gap = plan.gap();
   gap.set_uid(job.uid());
@@ -245,8 +254,12 @@ Result<Outcome> apply_restore_objects(Txn& txn, const store::RestoreObjectsComma
   DK_TRY(snapshot.run_deferred());
   // The history of a pipeline refers to its other jobs, so all of them need their uids first.
   for (const RestoredJobPlan* plan : saved) {
-    DK_TRY_RULE(plan->replaced_uid() == 0 ? complete_added_job(txn, rows, *plan)
-                                          : complete_replaced_job(txn, rows, *plan));
+    if (plan->replaced_uid() == 0) {
+      DK_TRY(adopt_history(txn, rows, plan->save().definition().name()));
+    } else {
+      DK_TRY_RULE(complete_replaced_job(txn, rows, *plan));
+    }
+    DK_TRY_RULE(record_restored_gap(txn, *plan));
   }
   return accept(answer);
 }
