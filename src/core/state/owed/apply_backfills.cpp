@@ -1,5 +1,5 @@
 // What a backfill that skips a time, starts at a step or is abandoned means for the list.
-#include <ranges>
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -47,12 +47,18 @@ void append_time(std::int64_t time, std::vector<OwedEntry>* entries) {
 
 // The old servers, or the cluster after the snapshot, may have run any of its remaining times.
 Result<void> note_abandoned_backfill(Txn& txn, const store::Backfill& backfill) {
-  const store::BackfillRequest& request = backfill.request();
-  if (!has_pending(backfill) || request.missed_only()) return {};
+  if (!has_pending(backfill) || backfill.request().missed_only()) return {};
   DK_ASSIGN(const auto times, read_backfill_times(txn.batch(), backfill.uid()));
+  const std::size_t launched = std::min<std::size_t>(backfill.launched(), times.size());
+  return owe_backfill_times(txn, backfill, std::span(times).subspan(launched));
+}
+
+Result<void> owe_backfill_times(Txn& txn, const store::Backfill& backfill,
+                                std::span<const Instant> times) {
+  DK_ASSERT(std::ranges::is_sorted(times));
+  const store::BackfillRequest& request = backfill.request();
   std::vector<OwedEntry> entries;
-  for (const Instant time : times | std::views::drop(backfill.launched()))
-    append_time(index_time(time), &entries);
+  for (const Instant time : times) append_time(index_time(time), &entries);
   for (OwedEntry& entry : entries) {
     entry.set_cause(OwedEntry::MISSED);
     entry.set_reason(LedgerRow::RESTORED);

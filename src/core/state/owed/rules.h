@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -90,6 +91,9 @@ Result<std::set<std::uint64_t>> list_owing_jobs(const store::Reader& reader);
 
 // apply_backfills.cpp
 Result<void> note_abandoned_backfill(Txn& txn, const store::Backfill& backfill);
+// Lists these times of a backfill as work that may have run. They are ordered, oldest first.
+Result<void> owe_backfill_times(Txn& txn, const store::Backfill& backfill,
+                                std::span<const Instant> times);
 Result<void> note_skipped_backfill_time(Txn& txn, const store::Backfill& backfill, Instant time);
 Result<void> note_unstarted_root(Txn& txn, const store::Backfill& backfill,
                                  const store::BackfillRunCommand& command);

@@ -196,6 +196,8 @@ Result<Outcome> apply_report_runs(Txn& txn, const store::ReportRunsCommand& comm
   for (const store::ReportedRun& run : command.runs())
     DK_TRY(record_reported_run(txn, command, run));
   DK_TRY(doubt_reported_times(txn, command));
+  for (const store::ReportedBackfill& backfill : command.backfills())
+    DK_TRY(record_reported_backfill(txn, backfill));
   return record_reporter(txn, command);
 }
 

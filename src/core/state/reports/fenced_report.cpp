@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/backfill/backfill_rows.h"
 #include "core/state/history/run_index.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/pipeline_rows.h"
@@ -103,6 +104,9 @@ Result<store::ReportRunsCommand> FencedReport::next_page() {
       bytes += runs_.front().ByteSizeLong();
       *page.add_runs() = std::move(runs_.front());
       runs_.pop_front();
+    } else if (backfill_) {
+      bytes += backfill_->ByteSizeLong();
+      *page.add_backfills() = *std::exchange(backfill_, std::nullopt);
     } else if (!groups_.empty()) {
       DK_ASSIGN(auto run, read_run(groups_.extract(groups_.begin()).value()));
       runs_.push_back(std::move(run));
@@ -119,13 +123,13 @@ Result<store::ReportRunsCommand> FencedReport::next_page() {
   return page;
 }
 
-// The launch of a time that already has an outcome may be taken for the known one, and a mark is
-// not reported at all.
+// The launch of a time that already has an outcome may be taken for the known one, and marks and
+// dismissals are not reported at all.
 Result<void> FencedReport::add_gaps(store::ReportRunsCommand* page) {
   DK_TRY(scan_prefix<store::OwedClosures>(
       reader_, std::string(kOwedClosureRows), [this](std::string_view key, const auto& closures) {
         if (std::ranges::any_of(closures.list(), [this](const auto& closure) {
-              return closure.is_mark() && index_time(model::get_time(closure.at())) >= since_ns_;
+              return index_time(model::get_time(closure.at())) >= since_ns_;
             }))
           repaired_.insert(store::keys::read_u64(key.substr(kOwedClosureRows.size())));
         return true;
@@ -144,7 +148,21 @@ Result<bool> FencedReport::read_next_job() {
   if (!job) return false;
   job_ = std::move(*job);
   DK_TRY(phase_ == Phase::Ledgers ? read_launches() : read_groups());
+  if (phase_ == Phase::Ledgers) DK_TRY(read_backfill());
   return true;
+}
+
+// The times of a catch-up are owed in any case.
+Result<void> FencedReport::read_backfill() {
+  DK_ASSIGN(auto backfill, find_backfill(reader_, job_.uid()));
+  if (!backfill || !has_pending(*backfill) || backfill->request().missed_only()) return {};
+  DK_ASSIGN(const auto times, read_backfill_times(reader_, job_.uid()));
+  DK_ASSERT(backfill->launched() <= times.size());
+  store::ReportedBackfill& reported = backfill_.emplace();
+  reported.set_job(job_.name());
+  *reported.mutable_times() = encode_times({times.begin() + backfill->launched(), times.end()});
+  *reported.mutable_backfill() = std::move(*backfill);
+  return {};
 }
 
 // The last launches in the log may never have been committed, or dispatched.

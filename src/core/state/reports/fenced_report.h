@@ -25,7 +25,7 @@ class FencedReport {
   FencedReport(const store::Reader& reader, std::int64_t since_ns)
       : reader_(reader), since_ns_(since_ns) {}
 
-  // Sets the launches, the runs, `is_last` and what the last page adds.
+  // Sets the launches, the runs, the backfills, `is_last` and what the last page adds.
   Result<store::ReportRunsCommand> next_page();
 
  private:
@@ -36,6 +36,7 @@ class FencedReport {
   Result<bool> read_next_index_row();
 
   Result<void> read_launches();
+  Result<void> read_backfill();
   Result<void> add_indexed_launch(const store::RunSummary& run);
   Result<void> add_indexed_success(const store::RunSummary& summary);
   Result<void> add_gaps(store::ReportRunsCommand* page);
@@ -49,6 +50,7 @@ class FencedReport {
   store::JobState job_;
   std::deque<store::ReportedLaunch> launches_;
   std::deque<store::ReportedRun> runs_;
+  std::optional<store::ReportedBackfill> backfill_;
   std::set<std::int64_t> groups_;  // The runs of `job_` that are still to be read.
   std::set<std::uint64_t> repaired_;
 };

@@ -1,0 +1,60 @@
+// A backfill that only the old servers of a recovery knew leaves its remaining times owed.
+#include <algorithm>
+#include <functional>
+#include <vector>
+
+#include "core/state/backfill/backfill_rows.h"
+#include "core/state/cluster/run_reports.h"
+#include "core/state/history/run_index.h"
+#include "core/state/owed/rules.h"
+#include "core/state/reports/rules.h"
+#include "core/state/runs/ledger_notes.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+
+namespace dkron::state {
+namespace {
+
+// Beyond this limit, a second report of a backfill lists its times again.
+constexpr int kRememberedBackfillsLimit = 1'000;
+
+bool is_plausible_backfill(const std::vector<Instant>& times) {
+  return times.size() <= kBackfillTimesLimit &&
+         std::ranges::adjacent_find(times, std::greater_equal()) == times.end();
+}
+
+// Another old server may have been further ahead, or a user may have repeated the backfill here.
+Result<void> erase_launched_since(const store::Reader& reader, const store::Backfill& backfill,
+                                  std::vector<Instant>* times) {
+  const std::int64_t began_at = index_time(model::get_time(backfill.started_at()));
+  DK_ASSIGN(auto reported, list_reported_times(reader, backfill.uid()));
+  DK_ASSIGN(auto backfilled, list_backfilled_runs(reader, backfill.uid()));
+  std::erase_if(*times, [&](Instant time) {
+    return reported[time].group() >= began_at || backfilled[time].group() >= began_at;
+  });
+  return {};
+}
+
+}  // namespace
+
+Result<void> record_reported_backfill(Txn& txn, const store::ReportedBackfill& reported) {
+  const store::Backfill& backfill = reported.backfill();
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const auto recoveries, read_recoveries(txn.batch()));
+  DK_ASSIGN(const auto name, txn.batch().get(store::keys::name_of(backfill.uid())));
+  if (version < kReportedStepsVersion || recoveries.list().empty() || name != reported.job())
+    return {};
+  // The recovery itself has listed the times of a backfill that it found in the log.
+  DK_ASSIGN(auto reports, txn.read<store::RunReports>(kRunReportsKey));
+  if (backfill.id() <= recoveries.list().rbegin()->kept_index() ||
+      std::ranges::count(reports.backfills(), backfill.id()) > 0)
+    return {};
+  if (reports.backfills_size() < kRememberedBackfillsLimit) reports.add_backfills(backfill.id());
+  txn.put(kRunReportsKey, reports);
+  std::vector<Instant> times = decode_times(reported.times());
+  if (!is_plausible_backfill(times)) return {};
+  DK_TRY(erase_launched_since(txn.batch(), backfill, &times));
+  return owe_backfill_times(txn, backfill, times);
+}
+
+}  // namespace dkron::state
