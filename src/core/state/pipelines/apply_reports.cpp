@@ -127,6 +127,7 @@ class ReportedSteps {
       describe_run(reported, outcome, attempts, &step);
     DK_TRY(pipeline_.put(id, std::move(step)));
     DK_TRY(show_blocked(txn_, pipeline_.run(), graph_[id].job(), ""));
+    DK_TRY(settle_forgone_run(id));
     return true;
   }
 
@@ -146,6 +147,23 @@ class ReportedSteps {
   }
 
  private:
+  // The late success of a parent has recorded the step as missed, but it has run after all.
+  Result<void> settle_forgone_run(StepId id) {
+    DK_ASSIGN(auto job, txn_.find_job(graph_[id].job()));
+    if (!job || !job->state.has_last_missed()) return {};
+    const Instant missed_at = model::get_time(job->state.last_missed());
+    DK_ASSIGN(const auto row,
+              txn_.read<LedgerRow>(store::keys::ledger(job->state.uid(), missed_at)));
+    if (row.reason() != LedgerRow::PARENT_LOST) return {};
+    for (const StepId parent : graph_[id].parents()) {
+      DK_ASSIGN(const auto above, pipeline_.step(parent));
+      if (above.group() != row.blocked_by()) continue;
+      *job->state.mutable_settled_missed() = job->state.last_missed();
+      txn_.put_state(job->definition, &job->state);
+    }
+    return {};
+  }
+
   // The reported run takes the place of one that is still to be launched here.
   Result<void> use_trigger(const ReportedStep& reported, store::PipelineStep* step) {
     if (step->open_runs() == 0) return {};
