@@ -142,6 +142,31 @@ class Takeover(ClusterTest):
         self.assertEqual(self.owed(), [("history", "may_have_run", 59)])
 
     @cases.takes(20)
+    def test_the_days_of_a_backfill_that_only_the_old_site_knew_are_owed_once(self):
+        self.work.add(self.east, "history", schedule="@daily", timezone="UTC", starts_at="2100-01-01T00:00:00Z", **NODE)
+        cli(self.east, "job", "hold", "history", "--reason", "maintenance")
+        self.cut()
+        cli(self.east, "job", "backfill", "history", "--from", "2026-01-01", "--to", "2026-01-20")
+        self.take_over()
+        self.let_east_report()
+        self.assertEqual(self.owed(), [("history", "may_have_run", 20)])
+        cli(self.west, "owed", "dismiss", "history", "--yes")
+        self.east.kill()
+        self.let_east_report()
+        self.assertEqual(self.owed(), [])
+
+    @cases.takes(20)
+    def test_a_time_that_the_old_site_has_dismissed_stays_in_doubt(self):
+        self.work.fail("load")
+        self.work.add(self.east, "load", schedule=f"@at {stamp(time.time() + 2)}", **NODE)
+        eventually(lambda: self.east.get("/v1/owed")["entries"], "the time is owed")
+        self.cut()
+        cli(self.east, "owed", "dismiss", "load", "--yes")
+        self.take_over()
+        self.let_east_report()
+        self.assertEqual(self.owed(), [("load", "may_have_run", 1)])
+
+    @cases.takes(20)
     def test_a_merge_repeats_no_finished_timer_and_records_one_that_came_due(self):
         self.cut()
         self.work.add(self.east, "finished", schedule=f"@after {stamp(time.time())} <PT1H", **NODE)
@@ -169,20 +194,24 @@ class LostQuorum(ClusterTest):
         eventually(lambda: survivor.get("/v1/jobs/load")["error_count"], "the first attempt has failed")
         due = int(time.time()) + 4
         work.add(survivor, "bill", schedule=f"@at {stamp(due)}", missed_runs={"policy": "skip"})
-        eventually(lambda: "bill" in job_names(survivor, consistent=False), "the survivor has the job")
+        work.add(survivor, "late", schedule=f"@after {stamp(due)} <PT1H")
+        eventually(lambda: "late" in job_names(survivor, consistent=False), "the survivor has the job")
         for node in cluster.servers[:2]:
             node.kill()
         self.assertLess(time.time(), due, "the job may have been launched")
         wait_no_leader([survivor])
         eventually(lambda: time.time() > due + 6, "the time is missed")
         cli(survivor, "recover", "--yes", "--paused")
-        self.assertIn("may already have run these retries", cli(survivor, "scheduler", "resume"))
+        preview = cli(survivor, "scheduler", "resume")
+        self.assertIn("may already have run these retries", preview)
+        self.assertIn("may already have run these times", preview)
+        self.assertIn("Jobs that count as running: load", preview)
 
         entry, = eventually(lambda: survivor.get("/v1/owed?job=bill")["entries"], "the time is owed")
         self.assertEqual(entry["code"], "may_have_run")
         self.assertRegex(entry["cause"], "; it may have run$")
         self.assertIn("The old servers may have run MISSED times", cli(survivor, "catch-up", "bill", "--yes"))
-        eventually(lambda: work.done() == work.expected(["bill"], [stamp(due)]), "the catch-up has run the time")
+        eventually(lambda: work.done() == work.expected(["bill", "late"], [stamp(due)]), "the catch-up has run the time")
 
 
 if __name__ == "__main__":

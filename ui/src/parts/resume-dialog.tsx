@@ -56,6 +56,19 @@ function Resume() {
                 {retryRisk && <p className="note">{retryRisk}</p>}
               </section>
             )}
+            {status.running_jobs && (
+              <section>
+                <h3>Jobs that count as running</h3>
+                <ShortList items={status.running_jobs} className="names mono" />
+                <p className="note">
+                  If such a run is recorded as lost, it is retried, or its failure and finally steps start,
+                  even if it has succeeded. A hold keeps such a step from starting.
+                </p>
+              </section>
+            )}
+            {status.lacks_reports && missed === 'policy' && status.due_jobs?.some((job) => job.runs > 0) && (
+              <p className="note">The lost servers may already have run the times that are due.</p>
+            )}
             <DeadlinesAfterResume missed={missed} />
             {status.may_have_run && (
               <p className="note">

@@ -75,6 +75,7 @@ struct SchedulerStatus {
   bool awaits_reports = false;
   std::vector<runner::PendingRun> pending{};
   bool lacks_reports = false;
+  std::vector<std::string> running_jobs{};
 };
 
 std::string pending_runs_json(const std::vector<runner::PendingRun>& runs) {
@@ -92,11 +93,12 @@ struct DueJobsJson {
       : list(runner::due_jobs_json(status.due_jobs)),
         pending(status.pending.empty() ? "" : pending_runs_json(status.pending)),
         may_have_run(status.awaits_reports),
-        lacks_reports(status.lacks_reports) {}
+        lacks_reports(status.lacks_reports),
+        running_jobs(status.running_jobs) {}
 
   std::string complete(JsonWriter head) const {
     if (!pending.empty()) head.field("pending", RawJson{pending});
-    head.field_if_set("lacks_reports", lacks_reports);
+    head.field_if_set("lacks_reports", lacks_reports).field_if_set("running_jobs", running_jobs);
     return head.field("due_jobs", RawJson{list}).field_if_set("may_have_run", may_have_run).take();
   }
 
@@ -104,7 +106,19 @@ struct DueJobsJson {
   std::string pending;
   bool may_have_run;
   bool lacks_reports;
+  std::vector<std::string> running_jobs;
 };
+
+Result<std::vector<std::string>> list_running_jobs(const store::Reader& reader,
+                                                   const auth::Grant& grant) {
+  constexpr std::size_t kLimit = 100;
+  DK_ASSIGN(const auto busy, state::find_busy_jobs(reader, ""));
+  std::vector<std::string> jobs;
+  for (const std::string& job : busy) {
+    if (jobs.size() < kLimit && grant.allows(auth::Capability::Read, job)) jobs.push_back(job);
+  }
+  return jobs;
+}
 
 Result<SchedulerStatus> read_scheduler_status(const Services& services, const auth::Grant& grant) {
   const auto reader = services.store.snapshot();
@@ -124,8 +138,12 @@ Result<SchedulerStatus> read_scheduler_status(const Services& services, const au
            (run.kind == "queued run" &&
             std::ranges::binary_search(due_jobs, run.job, {}, &runner::DueJob::name));
   });
-  return SchedulerStatus{std::move(pause), std::move(due_jobs), awaits_reports, std::move(pending),
+  SchedulerStatus status{std::move(pause), std::move(due_jobs), awaits_reports, std::move(pending),
                          lacks_reports};
+  if (lacks_reports && !awaits_reports) {
+    DK_ASSIGN(status.running_jobs, list_running_jobs(*reader, grant));
+  }
+  return status;
 }
 
 Reply submit_resume(const Services& services, const ExchangePtr& exchange, bool skips_missed,

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/runner/due_jobs.h"
+#include "lib/base/text/lists.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/history/deadlines_command.h"
@@ -57,6 +58,11 @@ std::string pending_runs_report(const json::object& response) {
     text += "  " + runner::describe(runs[index]) + "\n";
   if (shown < runs.size()) text += "  and " + std::to_string(runs.size() - shown) + " more\n";
   if (is_true(response, "lacks_reports")) text += runner::describe_retry_risk(runs);
+  if (const auto running = strings_in(response, "running_jobs"); !running.empty())
+    text +=
+        "Jobs that count as running: " + joined(running) +
+        "\n  If such a run is recorded as lost, it is retried, or its failure and `finally` steps"
+        "\n  start, even if it has succeeded. A hold keeps such a step from starting.\n";
   return text;
 }
 
@@ -78,6 +84,11 @@ std::string due_jobs_report(json::object& response, const std::string& heading) 
     text +=
         "These times may have run: the old servers have not reported their runs. After the\n"
         "resume, `dkron owed` lists them.\n";
+  const auto will_run = [](const runner::DueJob& job) { return job.runs > 0; };
+  if (is_true(response, "lacks_reports") && std::ranges::any_of(jobs, will_run))
+    text +=
+        "The lost servers may already have run these times. With --missed=skip, none is "
+        "launched.\n";
   return text + pending;
 }
 
