@@ -13,6 +13,7 @@ from harness import BINARY, ServerTest, eventually, parse_time, run_dkron, soon
 from owed_jobs import Work, stamp
 from owed_server import DAILY, OwedTest, day
 from secured import Secured
+from terminal import Terminal
 
 
 class Owed(OwedTest):
@@ -339,6 +340,49 @@ class Owed(OwedTest):
         self.dkron("owed", "finish", "export", "--include-may-have-run", "--yes")
         self.wait_green()
         self.assertEqual(self.work.done(), self.work.expected(["export", "send"], [day(0)]))
+
+    def restore_and_resume(self, repair, *command):
+        """The work is finished after the snapshot. Returns the status and what the command says in a script."""
+        snapshot = str(self.node.directory / "owed.snap")
+        self.dkron("snapshot", "save", snapshot)
+        repair()
+        self.dkron(*command)
+        eventually(lambda: len(self.work.done()) == 3, "the pipeline run has succeeded")
+        self.dkron("snapshot", "restore", snapshot, "--yes")
+        with Terminal(*command, "--api-addr", self.node.address, cwd=self.node.directory) as terminal:
+            terminal.answer("may have been finished before the restore or recovery: ", "no")
+            terminal.wait()
+        self.assertIn("If it is safe to repeat", self.dkron("pipeline", "show", "export"))
+        self.assertEqual(self.node.get("/v1/jobs/export/pipeline-runs?consistent=true")[0]["resumes"], 0)
+        return self.dkron("status"), self.dkron(*command)
+
+    def test_a_resume_warns_if_the_run_may_have_been_finished_since_the_snapshot(self):
+        self.add_pipeline()
+        self.work.fail("pdf")
+        self.dkron("job", "run", "export", "--wait", status=1)
+        status, output = self.restore_and_resume(self.work.repair, "pipeline", "resume", "export")
+        self.assertNotIn("Next step: Fix the cause", status)
+        self.assertIn("Next step: Check whether the work was done", status)
+        self.assertIn("its steps run a second time", output)
+
+    def test_so_does_the_release_of_a_hold(self):
+        self.add_pipeline(**DAILY)
+        self.dkron("job", "hold", "pdf", "--reason", "maintenance")
+        self.backfill("export", 1, "--include-dependents")
+        _, output = self.restore_and_resume(lambda: None, "job", "release", "pdf", "--resume")
+        self.assertIn("its steps run a second time", output)
+
+    def test_a_restored_timer_that_has_passed_is_owed_even_if_the_job_exists(self):
+        due = int(time.time()) + 4
+        self.add("load", schedule=f"@at {stamp(due)}")
+        snapshot = str(self.node.directory / "owed.snap")
+        self.dkron("snapshot", "save", snapshot)
+        self.add("load", schedule=f"@at {stamp(due + 86400)}")
+        self.assertLess(time.time(), due, "the timer may have run")
+        eventually(lambda: time.time() > due, "its time has passed")
+        self.dkron("snapshot", "restore", snapshot, "--only", "load", "--yes")
+        entry, = self.node.get("/v1/owed")["entries"]
+        self.assertEqual((entry["code"], entry["last"], self.work.done()), ("may_have_run", stamp(due), []))
 
     def test_a_retry_that_waits_in_a_snapshot_may_have_run(self):
         self.work.fail("load")

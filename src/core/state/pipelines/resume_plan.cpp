@@ -5,6 +5,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/pipelines/version9/verdicts.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -379,6 +380,14 @@ Result<ResumePlan> plan_resume(const store::Reader& reader, const store::Pipelin
     if (may_have_run(step)) plan.uncertain.push_back(job);
   }
   return plan;
+}
+
+Result<bool> may_have_been_finished(const store::Reader& reader, const store::PipelineRun& run) {
+  if (is_running(run) || !run.has_finished_at() || has_succeeded(run)) return false;
+  DK_ASSIGN(const Instant lost_until, find_lost_history_end(reader));
+  if (model::get_time(run.finished_at()) > lost_until) return false;
+  DK_ASSIGN(const auto reported_from, find_reports_start(reader, run.root().uid()));
+  return !reported_from || Instant::from_unix_nanos(run.root().group()) <= *reported_from;
 }
 
 Result<ResumePlan> reopen_steps(const store::Reader& reader, const ResumeChoice& choice,

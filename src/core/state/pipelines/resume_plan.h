@@ -32,6 +32,10 @@ struct ResumePlan {
 Result<ResumePlan> plan_resume(const store::Reader& reader, const store::PipelineRun& run,
                                Instant now, const ResumeRequest& request = {});
 
+// Whether the run had failed before a recovery or a restore, so that somebody may have finished it
+// in the history that was lost. A resume does not check this.
+Result<bool> may_have_been_finished(const store::Reader& reader, const store::PipelineRun& run);
+
 struct ResumeChoice {
   ResumeRequest request{};
   // Why the step's job cannot start; empty if it can.

@@ -7,12 +7,15 @@
 #include "core/runner/deadlines/deadline_list.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/pipelines/pipeline.h"
+#include "core/state/pipelines/resume_plan.h"
 #include "core/state/reasons.h"
+#include "core/state/runs/ledger_notes.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/execution_cause.h"
 #include "domain/model/rows.h"
 #include "roles/api/attention/due_times.h"
+#include "roles/api/history/pipeline_view.h"
 
 namespace dkron::api {
 namespace {
@@ -28,6 +31,19 @@ JobAdvice with_resume(JobAdvice advice, const store::JobState& job, std::int64_t
   advice.pipeline_run = pipeline_run;
   if (advice.time.is_zero()) advice.time = Instant::from_unix_nanos(pipeline_run);
   return advice;
+}
+
+Result<void> doubt_resume(const store::Reader& reader, const std::string& job, JobAdvice* advice) {
+  if (advice->action != "resume") return {};
+  // Finding the run of a step is slow.
+  DK_ASSIGN(const Instant lost_until, state::find_lost_history_end(reader));
+  if (Instant::from_unix_nanos(advice->pipeline_run) > lost_until) return {};
+  const auto run = require_pipeline_run(reader, job, std::to_string(advice->pipeline_run));
+  DK_ASSIGN(const bool is_doubtful, run ? state::may_have_been_finished(reader, *run) : false);
+  if (!is_doubtful) return {};
+  advice->cause += "; it may have been finished before the restore or recovery";
+  advice->next_step = "Check whether the work was done. If it was not: " + advice->next_step;
+  return {};
 }
 
 // Since its last success, which is what a successful catch-up would hide.
@@ -61,6 +77,7 @@ bool JobAdviser::is_shown(const std::string& job) const {
 
 Result<JobAdvice> JobAdviser::advise(const state::FoundJob& job, Trouble trouble) {
   DK_ASSIGN(JobAdvice advice, advise_unheld(job, trouble));
+  DK_TRY(doubt_resume(context_.reader, job.state.name(), &advice));
   const bool is_edited = model::get_time(job.definition.changed_at()) > advice.time;
   if (trouble == Trouble::Failing && is_edited &&
       (advice.action == "edit" || advice.action == "run")) {

@@ -47,10 +47,15 @@ void print_step_changes(const json::object& run, std::map<std::string, std::stri
   }
 }
 
+bool can_ask_user() {
+  return prints_to_terminal() && ::isatty(STDIN_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0;
+}
+
 struct HeldRun {
   std::string job;   // One of the released jobs.
   std::string time;  // Under which it is owed.
   std::string resumes;
+  bool may_be_finished = false;
 };
 using HeldRuns = std::map<std::string, HeldRun>;  // By ID, which puts the oldest first.
 
@@ -66,8 +71,8 @@ Result<HeldRuns> find_held_runs(const ApiClient& client, const std::vector<std::
       if (run == nullptr || !run->contains("resume_obstacles"))
         return fail(ErrorCode::Unsupported, "the server is too old to list the runs of a hold");
       const char* time = text_of(*run, "scheduled_at").empty() ? "started_at" : "scheduled_at";
-      held.emplace(text_of(*run, "id"),
-                   HeldRun{job, text_of(*run, time), text_of(*run, "resumes")});
+      held.emplace(text_of(*run, "id"), HeldRun{job, text_of(*run, time), text_of(*run, "resumes"),
+                                                is_true(*run, "may_have_been_finished")});
     }
   }
   return held;
@@ -148,6 +153,18 @@ Result<json::object> change_pipeline_run(const ApiClient& client, const Pipeline
   return object_from(response.body);
 }
 
+Result<void> confirm_doubtful_resume(const ApiClient& client, const PipelineRunRef& run,
+                                     json::object request) {
+  if (!can_ask_user()) return {};
+  request["dry_run"] = true;
+  // The real request reports any error.
+  const auto plan =
+      object_from(client.call("POST", run.path() + "/resume", json::serialize(request)));
+  if (!plan || !is_true(*plan, "may_have_been_finished")) return {};
+  return confirm_bulk("resume pipeline run " + text_of(*plan, "id") +
+                      ", which may have been finished before the restore or recovery");
+}
+
 Result<json::object> await_pipeline_run(const ApiClient& client, PipelineRunRef run,
                                         bool is_quiet) {
   std::fflush(stdout);
@@ -190,9 +207,14 @@ Result<int> offer_to_resume(const ApiClient& client, const std::vector<std::stri
   if (!held) return is_requested ? Result<int>(fail(held.error())) : 0;
   if (held->empty() && is_requested) print_line("no pipeline run to resume");
   if (held->empty()) return 0;
-  const std::string what = count_text(held->size(), "pipeline run") + " that the hold blocked";
-  const bool asks = !choice && prints_to_terminal() && ::isatty(STDERR_FILENO) != 0;
-  if (!is_requested && !(asks && confirm_bulk("resume " + what))) {
+  const auto doubtful = std::ranges::count_if(
+      *held, [](const HeldRuns::value_type& run) { return run.second.may_be_finished; });
+  std::string what = count_text(held->size(), "pipeline run") + " that the hold blocked";
+  if (doubtful > 0)
+    what += ", of which " + std::to_string(doubtful) +
+            " may have been finished before the restore or recovery";
+  const bool asks = can_ask_user() && (!choice || (is_requested && doubtful > 0));
+  if (asks ? !confirm_bulk("resume " + what) : !is_requested) {
     print_notes("To resume " + what + ": ",
                 {"dkron job release " + joined(jobs, " ") + " --resume"});
     return 0;

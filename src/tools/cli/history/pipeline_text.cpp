@@ -246,9 +246,13 @@ std::vector<std::string> resume_advice(const json::object& run, const std::strin
         "To go on without it: dkron pipeline mark {} {} --pipeline {} --done --reason deleted",
         text_of(*failure, "job"), id, job));
   }
-  const bool has_doubt = std::ranges::any_of(array_in(run, "steps"), [](const json::value& step) {
-    return step.is_object() && is_true(step.get_object(), "may_have_run");
-  });
+  const bool may_be_finished = is_true(run, "may_have_been_finished");
+  if (may_be_finished)
+    lines.emplace_back("Note: it may have been finished before the restore or recovery");
+  const bool has_doubt =
+      may_be_finished || std::ranges::any_of(array_in(run, "steps"), [](const json::value& step) {
+        return step.is_object() && is_true(step.get_object(), "may_have_run");
+      });
   const std::string resume = "dkron pipeline resume " + job + " " + id;
   if (is_true(run, "can_resume"))
     lines.push_back(has_doubt ? "If it is safe to repeat what may have run: " + resume +

@@ -56,6 +56,12 @@ export default function ResumeRunDialog({ job, id, from, onClose }: ResumeTarget
             <ShortList items={plan.data.steps} className="names mono" />
           </section>
         )}
+        {run?.may_have_been_finished && (
+          <p className="note">
+            This run may have been finished before the restore or recovery. Check that first, or its steps
+            could run a second time.
+          </p>
+        )}
         <Note title="May have run, or still be running" items={uncertain} />
         {uncertain.some((name) => name !== from) && (
           <Switch
