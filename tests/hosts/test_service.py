@@ -26,6 +26,17 @@ class Service(HostTest):
         self.assertNotIn("level=info", warnings)
         host.run(f"sed -i /^profile/d {CONFIG}; systemctl start dkron; curl -sf localhost:8080/health/live")
 
+    def test_a_rescued_snapshot_outlasts_a_private_tmp(self):
+        host = self.single_server()
+        host.write("/etc/systemd/system/dkron.service.d/private.conf", "[Service]\nPrivateTmp=yes\n")
+        host.run("systemctl daemon-reload; systemctl restart dkron")
+        host.wait_ready()
+        save_job(host, "report", "true")
+        host.run("rm -rf /var/lib/dkron/*")
+        host.wait_until("[ $(systemctl show --value --property=NRestarts dkron) = 1 ]")
+        host.wait_until("dkron status | grep started_empty")
+        self.assertIn("report", host.run("dkron snapshot jobs /var/lib/dkron-rescue/server/*.snapshot"))
+
     @cases.takes(40)
     def test_systemd_ends_only_a_node_that_hangs(self):
         host = self.host()
