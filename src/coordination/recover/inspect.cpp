@@ -26,6 +26,9 @@ namespace {
 using state::CommandTeller;
 
 constexpr std::size_t kShownEntries = 20;
+constexpr const char* kRestoreAdvice =
+    "If no other server has data, restore a backup with `dkron init --restore LOCATION`, or "
+    "without a recovery kit, with `dkron snapshot restore LOCATION --as-new-cluster`";
 
 std::vector<TermStart> terms_of(const raft::LogContents& log) {
   std::vector<TermStart> terms;
@@ -171,7 +174,8 @@ void look_at_recovery(const raft::LogContents& log, const store::Reader* state, 
 Result<Inspection> inspect(const Path& data) {
   std::error_code error;
   if (!std::filesystem::is_directory(data, error)) {
-    return fail(ErrorCode::NotFound, "directory " + data.string() + " does not exist");
+    return fail(ErrorCode::NotFound, "directory " + data.string() +
+                                         " does not exist; check the path. " + kRestoreAdvice);
   }
   if (auto finished = check_finished(data); !finished) return fail(finished.error());
   Inspection found;
@@ -293,11 +297,8 @@ std::string verdict(const Inspection& found) {
     return "not usable: " + found.state_problem + ". Use another survivor or a backup";
   if (found.last_index == 0 && !found.backup.empty())
     return "empty since a recovery reset this server; its previous data is in " + found.backup;
-  if (found.last_index == 0) {
-    return "empty: there is nothing to recover here. If no other server has data, restore a backup "
-           "with `dkron init --restore LOCATION`, or without a recovery kit, with `dkron snapshot "
-           "restore LOCATION --as-new-cluster`";
-  }
+  if (found.last_index == 0)
+    return std::string("empty: there is nothing to recover here. ") + kRestoreAdvice;
   std::string text = "usable: has all entries up to index " + std::to_string(found.last_index) +
                      " of term " + std::to_string(found.last_term);
   if (found.missing_up_to > found.last_index) {

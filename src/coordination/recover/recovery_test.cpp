@@ -393,6 +393,13 @@ TEST_F(RecoveryTest, says_that_a_server_does_not_start_which_has_given_way) {
   EXPECT_EQ(inspect(data_)->start_problem, "");
 }
 
+TEST_F(RecoveryTest, inspecting_a_missing_directory_points_to_a_restore) {
+  const auto found = inspect(data_ / "missing");
+  ASSERT_FALSE(found);
+  EXPECT_EQ(found.error().code, ErrorCode::NotFound);
+  EXPECT_NE(found.error().message.find("dkron init --restore"), std::string::npos);
+}
+
 // Those of the checkpoints, which share them on disk, stay as they are.
 void damage_tables(const Path& database) {
   for (const auto& entry : std::filesystem::directory_iterator(database)) {
