@@ -24,7 +24,7 @@ namespace {
 
 using RestoredJobPlan = store::RestoreObjectsCommand::JobPlan;
 
-constexpr ClusterVersion kMovedTimerVersion = 11;
+constexpr ClusterVersion kRestoredTimerVersion = 11;
 
 // Nothing has checked that the uploaded rows fit together.
 Result<FoundJob> get_uploaded_job(const store::Reader& snapshot, const std::string& name) {
@@ -101,12 +101,13 @@ Result<RestoredJobPlan> plan_restored_job(const PrepareContext& context, const F
   // A recurring job continues as after an edit, but a timer has no later time.
   DK_ASSIGN(const auto schedule, model::parse_schedule(job, context.server_zone));
   using enum cron::Schedule::Kind;
-  const bool moves_timer = current && cluster_version_of(cluster) >= kMovedTimerVersion &&
-                           !current->has_same_schedule(job) &&
-                           (schedule.kind() == At || schedule.kind() == After);
-  if (moves_timer)
+  const bool sets_timer =
+      current && cluster_version_of(cluster) >= kRestoredTimerVersion &&
+      (!current->has_same_schedule(job) || current->disabled || current->is_child()) &&
+      (schedule.kind() == At || schedule.kind() == After);
+  if (sets_timer)
     job.last_instant = std::max(job.last_instant, model::get_time(plan.save().overdue().last()));
-  if (!current || moves_timer) DK_TRY(plan_gap(context, job, &plan));
+  if (!current || sets_timer) DK_TRY(plan_gap(context, job, &plan));
   return plan;
 }
 
