@@ -16,11 +16,12 @@ namespace dkron::state {
 namespace {
 
 constexpr ClusterVersion kWithdrawnHandlersVersion = 11;
+constexpr ClusterVersion kReportedChildrenVersion = 11;
 
 // The run was recorded as failed because an attempt was lost, and has now turned out to be a
 // success.
 Result<void> record_forgone_children(Txn& txn, const store::DoneCommand& command,
-                                     const store::JobState& parent) {
+                                     const store::JobState& parent, const store::Root& root) {
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   DK_ASSIGN(const auto status, recorded_status(txn, command.uid(), command.group()));
   if (version < 9 || status != "success") return {};
@@ -33,6 +34,9 @@ Result<void> record_forgone_children(Txn& txn, const store::DoneCommand& command
     if (!child || child->definition.disabled() || child->state.has_next() ||
         follows(child->definition, false))
       continue;
+    // After a recovery, the child's run may have been reported first.
+    DK_ASSIGN(const auto step, txn.read<store::PipelineStep>(step_key(root, name)));
+    if (version >= kReportedChildrenVersion && step.group() > command.group()) continue;
     DK_TRY(add_skipped_child(txn, now, command.now(), reason, holder, &child->state));
     txn.put_state(child->definition, &child->state);
     txn.publish(InstantsSkipped{child->state.uid(), name, reason, 1, now, now});
@@ -141,7 +145,7 @@ Result<void> correct_pipeline(Txn& txn, const store::JobState& state,
                               const store::DoneCommand& result, const store::Execution& row) {
   DK_ASSIGN(const auto outcome, find_corrected_outcome(txn, state.uid(), row));
   if (!row.is_backfill() && (outcome || !row.has_retry()))
-    DK_TRY(record_forgone_children(txn, result, state));
+    DK_TRY(record_forgone_children(txn, result, state, root_of(row)));
   return outcome ? take_late_result(txn, row, result, *outcome) : Result<void>();
 }
 

@@ -11,11 +11,12 @@
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 
 namespace dkron::state {
 namespace {
 
-// Beyond this limit, a second report of a backfill lists its times again.
+// A second report of an older backfill lists its times again.
 constexpr int kRememberedBackfillsLimit = 1'000;
 
 bool is_plausible_backfill(const std::vector<Instant>& times) {
@@ -24,20 +25,31 @@ bool is_plausible_backfill(const std::vector<Instant>& times) {
 }
 
 // Another old server may have been further ahead, or a user may have repeated the backfill here.
-Result<void> erase_launched_since(const store::Reader& reader, const store::Backfill& backfill,
-                                  std::vector<Instant>* times) {
+Result<void> erase_handled_times(const store::Reader& reader, const store::Backfill& backfill,
+                                 std::vector<Instant>* times) {
   const std::int64_t began_at = index_time(model::get_time(backfill.started_at()));
   DK_ASSIGN(auto reported, list_reported_times(reader, backfill.uid()));
   DK_ASSIGN(auto backfilled, list_backfilled_runs(reader, backfill.uid()));
   std::erase_if(*times, [&](Instant time) {
-    return reported[time].group() >= began_at || backfilled[time].group() >= began_at;
+    const store::ReportedTime& run = reported[time];
+    const bool has_ended = !run.result().empty() && run.result() != "running";
+    return (has_ended && run.group() >= began_at) || backfilled[time].group() >= began_at;
   });
   return {};
 }
 
+// The recovery that replaced the servers of this epoch, or else the latest one.
+const store::Recovery& find_recovery_of(const store::Recoveries& recoveries, std::uint64_t epoch) {
+  const auto& list = recoveries.list();
+  DK_ASSERT(!list.empty());
+  const auto found = std::ranges::find(list, epoch, &store::Recovery::old_epoch);
+  return found != list.end() ? *found : *list.rbegin();
+}
+
 }  // namespace
 
-Result<void> record_reported_backfill(Txn& txn, const store::ReportedBackfill& reported) {
+Result<void> record_reported_backfill(Txn& txn, const store::ReportRunsCommand& report,
+                                      const store::ReportedBackfill& reported) {
   const store::Backfill& backfill = reported.backfill();
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   DK_ASSIGN(const auto recoveries, read_recoveries(txn.batch()));
@@ -46,14 +58,16 @@ Result<void> record_reported_backfill(Txn& txn, const store::ReportedBackfill& r
     return {};
   // The recovery itself has listed the times of a backfill that it found in the log.
   DK_ASSIGN(auto reports, txn.read<store::RunReports>(kRunReportsKey));
-  if (backfill.id() <= recoveries.list().rbegin()->kept_index() ||
+  if (backfill.id() <= find_recovery_of(recoveries, report.recovery_epoch()).kept_index() ||
       std::ranges::count(reports.backfills(), backfill.id()) > 0)
     return {};
-  if (reports.backfills_size() < kRememberedBackfillsLimit) reports.add_backfills(backfill.id());
+  auto& listed = *reports.mutable_backfills();
+  if (listed.size() >= kRememberedBackfillsLimit) listed.erase(listed.begin());
+  listed.Add(backfill.id());
   txn.put(kRunReportsKey, reports);
   std::vector<Instant> times = decode_times(reported.times());
   if (!is_plausible_backfill(times)) return {};
-  DK_TRY(erase_launched_since(txn.batch(), backfill, &times));
+  DK_TRY(erase_handled_times(txn.batch(), backfill, &times));
   return owe_backfill_times(txn, backfill, times);
 }
 

@@ -197,7 +197,7 @@ Result<Outcome> apply_report_runs(Txn& txn, const store::ReportRunsCommand& comm
     DK_TRY(record_reported_run(txn, command, run));
   DK_TRY(doubt_reported_times(txn, command));
   for (const store::ReportedBackfill& backfill : command.backfills())
-    DK_TRY(record_reported_backfill(txn, backfill));
+    DK_TRY(record_reported_backfill(txn, command, backfill));
   return record_reporter(txn, command);
 }
 
@@ -214,6 +214,8 @@ Result<void> expect_run_reports(Txn& txn, const store::Recovery& recovery) {
   if (version >= kReportedStepsVersion) {
     DK_ASSIGN(const Instant from, find_end_of_earlier_losses(txn.batch()));
     reports.set_covers_from_ns(from.unix_nanos());
+    DK_ASSIGN(const auto earlier, txn.read<store::RunReports>(kRunReportsKey));
+    *reports.mutable_backfills() = earlier.backfills();
   }
   txn.put(kRunReportsKey, reports);
   txn.batch().erase_range(kReportedNodeRows, store::keys::end_of(kReportedNodeRows));

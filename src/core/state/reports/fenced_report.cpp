@@ -155,12 +155,20 @@ Result<bool> FencedReport::read_next_job() {
 // The times of a catch-up are owed in any case.
 Result<void> FencedReport::read_backfill() {
   DK_ASSIGN(auto backfill, find_backfill(reader_, job_.uid()));
-  if (!backfill || !has_pending(*backfill) || backfill->request().missed_only()) return {};
+  if (!backfill || backfill->status() != store::Backfill::RUNNING ||
+      backfill->request().missed_only())
+    return {};
   DK_ASSIGN(const auto times, read_backfill_times(reader_, job_.uid()));
-  DK_ASSERT(backfill->launched() <= times.size());
+  DK_ASSIGN(const auto runs, list_backfilled_runs(reader_, job_.uid()));
+  std::vector<Instant> unfinished;
+  for (std::size_t position = 0; position < times.size(); ++position) {
+    const auto run = runs.find(times[position]);
+    if (position >= backfill->launched() || (run != runs.end() && run->second.result().empty()))
+      unfinished.push_back(times[position]);
+  }
   store::ReportedBackfill& reported = backfill_.emplace();
   reported.set_job(job_.name());
-  *reported.mutable_times() = encode_times({times.begin() + backfill->launched(), times.end()});
+  *reported.mutable_times() = encode_times(unfinished);
   *reported.mutable_backfill() = std::move(*backfill);
   return {};
 }

@@ -147,6 +147,7 @@ class ReportedPipelines : public ReportFixture {
     command.set_uid(uid());
     *command.mutable_request() = request;
     command.mutable_request()->set_parallel(1);
+    model::set_time(command.mutable_now(), at(kStart + 12));
     *command.mutable_times() =
         encode_times({at(kStart - 40), at(kStart - 30), at(kStart - 20), at(kStart - 5)});
     ASSERT_EQ(bench_.apply(Kind::StartBackfill, command).code, ErrorCode::Ok);

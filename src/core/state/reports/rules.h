@@ -20,7 +20,8 @@ Result<Outcome> apply_report_runs(Txn& txn, const store::ReportRunsCommand& comm
 Result<void> expect_run_reports(Txn& txn, const store::Recovery& recovery);
 
 // apply_backfills.cpp
-Result<void> record_reported_backfill(Txn& txn, const store::ReportedBackfill& reported);
+Result<void> record_reported_backfill(Txn& txn, const store::ReportRunsCommand& report,
+                                      const store::ReportedBackfill& reported);
 
 // apply_results.cpp
 Result<void> record_reported_run(Txn& txn, const store::ReportRunsCommand& report,

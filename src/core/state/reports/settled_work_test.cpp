@@ -150,20 +150,21 @@ TEST_F(ReportedPipelines, a_time_that_was_missed_before_a_recovery_may_have_run_
   bench_.resume(30);
   lose_record(10, 10, store::LedgerRow::OUTSIDE_WINDOW);
   lose_record(40, 40, store::LedgerRow::OUTSIDE_WINDOW);
-  const auto count_unconfirmed = [this] {
+  const auto count_unconfirmed = [this](std::int64_t second) {
     store::BackfillRequest request;
-    model::set_time(request.mutable_from(), at(kStart + 10));
-    model::set_time(request.mutable_to(), at(kStart + 40));
+    model::set_time(request.mutable_from(), at(kStart + second));
+    model::set_time(request.mutable_to(), at(kStart + second));
     request.set_parallel(1);
     request.set_missed_only(true);
     const auto job = find_job(reader(), uid()).value();
     return plan_backfill(reader(), *job, request, TimeZone::utc(), at(kStart + 50))->unconfirmed;
   };
   EXPECT_THAT(owed_steps(), ElementsAre(" may_have_run", " missed"));
-  EXPECT_EQ(count_unconfirmed(), 1U);
+  EXPECT_EQ(count_unconfirmed(10), 1U);
+  EXPECT_EQ(count_unconfirmed(40), 0U);
   report_all();
   EXPECT_THAT(owed_steps(), testing::Each(" missed"));
-  EXPECT_EQ(count_unconfirmed(), 0U);
+  EXPECT_EQ(count_unconfirmed(10), 0U);
 }
 
 TEST_F(ReportedPipelines, a_step_that_a_lost_parent_had_blocked_is_not_missed_once_it_is_reported) {
@@ -179,6 +180,79 @@ TEST_F(ReportedPipelines, a_step_that_a_lost_parent_had_blocked_is_not_missed_on
   const store::JobState job = bench_.state("c");
   ASSERT_TRUE(job.has_last_missed());
   EXPECT_EQ(model::get_time(job.settled_missed()), model::get_time(job.last_missed()));
+}
+
+TEST_F(ReportedPipelines, nor_if_it_is_reported_before_that_parent) {
+  run_events(0, 3);
+  const std::int64_t lost_run = group_;
+  cut();
+  run_events(3, 6);
+  take_over();
+  bench_.resume(30);
+  lose_step("b", lost_run);
+  report_journal({step_in_journal("c")});
+  report();
+  EXPECT_TRUE(has_succeeded(pipeline().run()));
+  EXPECT_FALSE(bench_.state("c").has_last_missed());
+}
+
+class ReportedBackfills : public ReportedPipelines {
+ protected:
+  // Only the old site knows the backfill, whose first time is in progress.
+  ReportedBackfills() {
+    run_events(0, 6);
+    cut();
+    start_backfill({});
+    store::BackfillRunCommand command;
+    command.set_uid(uid());
+    command.set_id(find_backfill(reader(), uid()).value().value().id());
+    model::set_time(command.mutable_scheduled_at(), at(kStart - 40));
+    command.set_group(group_at(13));
+    command.add_targets("n1");
+    command.add_journals(7);
+    EXPECT_EQ(bench_.apply(Kind::BackfillRun, command).code, ErrorCode::Ok);
+    take_over();
+  }
+  void recover_again() {
+    store::RecordRecoveryCommand record;
+    store::Recovery& recovery = *record.mutable_recovery();
+    recovery.set_node("west");
+    recovery.set_old_epoch(1);
+    recovery.set_epoch(2);
+    recovery.set_kept_index(1'000'000);
+    model::set_time(recovery.mutable_at(), at(kStart + 20));
+    ASSERT_EQ(bench_.apply(Kind::RecordRecovery, record).code, ErrorCode::Ok);
+  }
+  std::uint64_t count_owed() {
+    std::uint64_t count = 0;
+    for (const OwedEntry& entry : owed()) count += entry.count();
+    return count;
+  }
+};
+
+TEST_F(ReportedBackfills, a_time_in_progress_is_owed_with_those_that_remain) {
+  report_all();
+  EXPECT_EQ(count_owed(), 4U);
+  EXPECT_THAT(owed_steps(), testing::Each(" may_have_run"));
+}
+
+TEST_F(ReportedBackfills, also_after_a_second_recovery) {
+  recover_again();
+  report();
+  EXPECT_EQ(count_owed(), 4U);
+}
+
+TEST_F(ReportedBackfills, a_second_recovery_does_not_revive_dismissed_times) {
+  report();
+  store::ChangeOwedCommand dismissal;
+  dismissal.set_uid(uid());
+  dismissal.set_action(store::ChangeOwedCommand::DISMISS);
+  dismissal.add_ranges()->set_last(INT64_MAX - 1);
+  submit(Kind::ChangeOwed, dismissal);
+  ASSERT_EQ(count_owed(), 0U);
+  recover_again();
+  report("e2");
+  EXPECT_EQ(count_owed(), 0U);
 }
 
 TEST_F(ReportedPipelines, a_returning_node_continues_a_time_that_is_still_owed) {
