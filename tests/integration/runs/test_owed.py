@@ -341,48 +341,58 @@ class Owed(OwedTest):
         self.wait_green()
         self.assertEqual(self.work.done(), self.work.expected(["export", "send"], [day(0)]))
 
-    def restore_and_resume(self, repair, *command):
-        """The work is finished after the snapshot. Returns the status and what the command says in a script."""
+    def restore_and_resume(self, repair, *command, asking_command=()):
+        """The work is finished after the snapshot. `command` warns without asking, because a script may have a
+        terminal. Returns the status from before it."""
         snapshot = str(self.node.directory / "owed.snap")
         self.dkron("snapshot", "save", snapshot)
         repair()
         self.dkron(*command)
         eventually(lambda: len(self.work.done()) == 3, "the pipeline run has succeeded")
         self.dkron("snapshot", "restore", snapshot, "--yes")
-        with Terminal(*command, "--api-addr", self.node.address, cwd=self.node.directory) as terminal:
-            terminal.answer("may have been finished before the restore or recovery: ", "no")
-            terminal.wait()
+        if asking_command:
+            with Terminal(*asking_command, "--api-addr", self.node.address, cwd=self.node.directory) as terminal:
+                terminal.answer("may have been finished before the restore or recovery: ", "no")
+                terminal.wait()
         self.assertIn("If it is safe to repeat", self.dkron("pipeline", "show", "export"))
         self.assertEqual(self.node.get("/v1/jobs/export/pipeline-runs?consistent=true")[0]["resumes"], 0)
-        return self.dkron("status"), self.dkron(*command)
+        status = self.dkron("status")
+        with Terminal(*command, "--api-addr", self.node.address, cwd=self.node.directory) as terminal:
+            terminal.expect("its steps run a second time")
+            self.assertEqual(terminal.wait(), 0)
+        return status
 
     def test_a_resume_warns_if_the_run_may_have_been_finished_since_the_snapshot(self):
         self.add_pipeline()
         self.work.fail("pdf")
         self.dkron("job", "run", "export", "--wait", status=1)
-        status, output = self.restore_and_resume(self.work.repair, "pipeline", "resume", "export")
+        status = self.restore_and_resume(self.work.repair, "pipeline", "resume", "export")
         self.assertNotIn("Next step: Fix the cause", status)
         self.assertIn("Next step: Check whether the work was done", status)
-        self.assertIn("its steps run a second time", output)
 
     def test_so_does_the_release_of_a_hold(self):
         self.add_pipeline(**DAILY)
         self.dkron("job", "hold", "pdf", "--reason", "maintenance")
         self.backfill("export", 1, "--include-dependents")
-        _, output = self.restore_and_resume(lambda: None, "job", "release", "pdf", "--resume")
-        self.assertIn("its steps run a second time", output)
+        release = ("job", "release", "pdf")
+        self.restore_and_resume(lambda: None, *release, "--resume", asking_command=release)
 
     def test_a_restored_timer_that_has_passed_is_owed_even_if_the_job_exists(self):
         due = int(time.time()) + 4
-        self.add("load", schedule=f"@at {stamp(due)}")
+        edits = {"moved": {"schedule": f"@at {stamp(due + 86400)}"},
+                 "disabled": {"schedule": f"@at {stamp(due)}", "disabled": True}}
+        for name in edits:
+            self.add(name, schedule=f"@at {stamp(due)}")
         snapshot = str(self.node.directory / "owed.snap")
         self.dkron("snapshot", "save", snapshot)
-        self.add("load", schedule=f"@at {stamp(due + 86400)}")
+        for name, fields in edits.items():
+            self.add(name, **fields)
         self.assertLess(time.time(), due, "the timer may have run")
         eventually(lambda: time.time() > due, "its time has passed")
-        self.dkron("snapshot", "restore", snapshot, "--only", "load", "--yes")
-        entry, = self.node.get("/v1/owed")["entries"]
-        self.assertEqual((entry["code"], entry["last"], self.work.done()), ("may_have_run", stamp(due), []))
+        for name in edits:
+            self.dkron("snapshot", "restore", snapshot, "--only", name, "--yes")
+            entry, = self.node.get(f"/v1/owed?job={name}")["entries"]
+            self.assertEqual((entry["code"], entry["last"], self.work.done()), ("may_have_run", stamp(due), []))
 
     def test_a_retry_that_waits_in_a_snapshot_may_have_run(self):
         self.work.fail("load")

@@ -32,7 +32,6 @@ struct PipelineChange {
   Command command{};
   std::vector<std::string> steps{};  // That it starts or ends.
   std::vector<std::string> warnings{};
-  bool may_repeat_work = false;
 };
 
 // ---- Reading the request
@@ -127,12 +126,12 @@ Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
                               ", so it has no values from the steps above that; `dkron pipeline "
                               "list JOB` shows the other runs");
   if (!plan.jobs.empty() && !request.include_may_have_run() && request.from_step().empty()) {
-    DK_ASSIGN(change.may_repeat_work, state::may_have_been_finished(view.reader(), run));
+    DK_ASSIGN(const bool is_doubtful, state::may_have_been_finished(view.reader(), run));
+    if (is_doubtful)
+      change.warnings.push_back("pipeline run " + view.id() +
+                                " may have been finished before the restore or recovery, in which "
+                                "case its steps run a second time");
   }
-  if (change.may_repeat_work)
-    change.warnings.push_back("pipeline run " + view.id() +
-                              " may have been finished before the restore or recovery, in which "
-                              "case its steps run a second time");
   change.command.mutable_jobs()->Add(plan.jobs.begin(), plan.jobs.end());
   if (has_graphs) {
     *change.command.mutable_request() = request;
@@ -189,7 +188,6 @@ Reply plan_and_submit(const Services& services, const ExchangePtr& exchange,
   auto json = JsonWriter::object();
   json.field("id", view.id()).field("job", view.name_of(run.job())).key("steps").begin_array();
   for (const std::string& job : change.steps) json.value(view.name_of(job));
-  json.end().field_if_set("may_have_been_finished", change.may_repeat_work);
   const std::string body = json.take();
   const bool is_dry_run = request.is_dry_run;
   return on_loop(services, exchange, [&services, exchange, change, body, is_dry_run]() -> Reply {

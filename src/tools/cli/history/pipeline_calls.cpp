@@ -47,10 +47,6 @@ void print_step_changes(const json::object& run, std::map<std::string, std::stri
   }
 }
 
-bool can_ask_user() {
-  return prints_to_terminal() && ::isatty(STDIN_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0;
-}
-
 struct HeldRun {
   std::string job;   // One of the released jobs.
   std::string time;  // Under which it is owed.
@@ -153,18 +149,6 @@ Result<json::object> change_pipeline_run(const ApiClient& client, const Pipeline
   return object_from(response.body);
 }
 
-Result<void> confirm_doubtful_resume(const ApiClient& client, const PipelineRunRef& run,
-                                     json::object request) {
-  if (!can_ask_user()) return {};
-  request["dry_run"] = true;
-  // The real request reports any error.
-  const auto plan =
-      object_from(client.call("POST", run.path() + "/resume", json::serialize(request)));
-  if (!plan || !is_true(*plan, "may_have_been_finished")) return {};
-  return confirm_bulk("resume pipeline run " + text_of(*plan, "id") +
-                      ", which may have been finished before the restore or recovery");
-}
-
 Result<json::object> await_pipeline_run(const ApiClient& client, PipelineRunRef run,
                                         bool is_quiet) {
   std::fflush(stdout);
@@ -213,8 +197,8 @@ Result<int> offer_to_resume(const ApiClient& client, const std::vector<std::stri
   if (doubtful > 0)
     what += ", of which " + std::to_string(doubtful) +
             " may have been finished before the restore or recovery";
-  const bool asks = can_ask_user() && (!choice || (is_requested && doubtful > 0));
-  if (asks ? !confirm_bulk("resume " + what) : !is_requested) {
+  const bool asks = !choice && prints_to_terminal() && ::isatty(STDERR_FILENO) != 0;
+  if (!is_requested && !(asks && confirm_bulk("resume " + what))) {
     print_notes("To resume " + what + ": ",
                 {"dkron job release " + joined(jobs, " ") + " --resume"});
     return 0;

@@ -19,9 +19,6 @@ struct PipelineRunRef {
 // Posts to the run's route `action`, and prints the server's warning.
 Result<json::object> change_pipeline_run(const ApiClient& client, const PipelineRunRef& run,
                                          const std::string& action, const json::object& request);
-// On a terminal, asks before a resume that could repeat what was done before a recovery.
-Result<void> confirm_doubtful_resume(const ApiClient& client, const PipelineRunRef& run,
-                                     json::object request);
 
 // Returns the run once it has finished, and outlasts a failover. Unless `is_quiet`, each change of
 // a step is a line on standard error. NotFound only if the run never appeared.

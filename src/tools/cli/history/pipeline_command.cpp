@@ -101,7 +101,6 @@ Result<Reply> resume_pipeline(const Flags& flags) {
                        {"include_may_have_run", flags.is_on("include-may-have-run")}};
   if (!from.empty()) request["from"] = from;
   const ApiClient client = client_of(flags);
-  if (!flags.is_on("dry-run")) DK_TRY(confirm_doubtful_resume(client, named, request));
   DK_ASSIGN(const auto run, change_pipeline_run(client, named, "resume", request));
   named.id = text_of(run, "id");
   print_line("pipeline run " + named.id +
