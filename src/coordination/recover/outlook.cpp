@@ -303,8 +303,8 @@ std::string describe_interrupted(const Outlook& outlook, const std::vector<raft:
     if (busy != outlook.busy_jobs.end()) jobs.insert(busy->second.begin(), busy->second.end());
   }
   if (jobs.empty()) return {};
-  return "Jobs that were running on a lost server (those with retries might run a second time,\n"
-         "and their failure and `finally` steps start):\n" +
+  return "Jobs that were running on a lost server (if such a run is recorded as lost, it is\n"
+         "retried, or its failure and `finally` steps start):\n" +
          limited_lines({jobs.begin(), jobs.end()}, jobs.size());
 }
 

@@ -202,16 +202,17 @@ class LostQuorum(ClusterTest):
         wait_no_leader([survivor])
         eventually(lambda: time.time() > due + 6, "the time is missed")
         cli(survivor, "recover", "--yes", "--paused")
-        preview = cli(survivor, "scheduler", "resume")
+        preview = cli(survivor, "scheduler", "resume", "--dry-run")
         self.assertIn("may already have run these retries", preview)
-        self.assertIn("may already have run these times", preview)
+        self.assertIn("may already have run these times. With --missed=skip", preview)
         self.assertIn("Jobs that count as running: load", preview)
+        self.assertIn("may already have run these times. Check", cli(survivor, "scheduler", "resume"))
 
         entry, = eventually(lambda: survivor.get("/v1/owed?job=bill")["entries"], "the time is owed")
         self.assertEqual(entry["code"], "may_have_run")
         self.assertRegex(entry["cause"], "; it may have run$")
         self.assertIn("The old servers may have run MISSED times", cli(survivor, "catch-up", "bill", "--yes"))
-        eventually(lambda: work.done() == work.expected(["bill", "late"], [stamp(due)]), "the catch-up has run the time")
+        eventually(lambda: work.done() == work.expected(["bill", "late"], [stamp(due)]), "the catch-up has run it")
 
 
 if __name__ == "__main__":

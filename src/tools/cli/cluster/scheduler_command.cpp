@@ -86,9 +86,9 @@ std::string due_jobs_report(json::object& response, const std::string& heading) 
         "resume, `dkron owed` lists them.\n";
   const auto will_run = [](const runner::DueJob& job) { return job.runs > 0; };
   if (is_true(response, "lacks_reports") && std::ranges::any_of(jobs, will_run))
-    text +=
-        "The lost servers may already have run these times. With --missed=skip, none is "
-        "launched.\n";
+    text += std::string("The lost servers may already have run these times. ") +
+            (is_true(response, "paused") ? "With --missed=skip, none is launched.\n"
+                                         : "Check for repeated work.\n");
   return text + pending;
 }
 

@@ -163,7 +163,11 @@ export function Plan({ plan }: { plan: RecoveryPlan }) {
       />
       <Listing
         title={`Jobs that were running ${takeover ? `in ${takeover.from}` : 'on a lost server'}`}
-        text={`Those with retries might run a second time${takeover ? '' : ', and their failure and finally steps start'}.`}
+        text={
+          takeover
+            ? 'Those with retries might run a second time.'
+            : 'If such a run is recorded as lost, it is retried, or its failure and finally steps start.'
+        }
         items={takeover?.running ?? interruptedJobs(plan)}
       />
       <Listing
