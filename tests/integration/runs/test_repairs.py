@@ -47,17 +47,20 @@ class Replays(PipelineTest):
         self.assertEqual([replay(key) for key in range(4)], statuses)
         self.assertEqual(self.ran(), ["export", "pdf", "pdf", "send"])
 
-    def test_a_job_without_a_pipeline_is_protected_too(self):
+    def test_a_job_without_a_pipeline_gets_a_warning_instead(self):
         self.start(version=11)
         self.step("mail", command=f"test -e {self.gate}")
         self.dkron("job run mail --wait", 1)
-        replay = f"job replay mail {self.s.finished('mail')[0]['id']} --wait"
+        failed = self.s.finished("mail")[0]["id"]
+        replay = f"job replay mail {failed} --wait"
         self.dkron(replay, 1)
         self.gate.touch()
         self.dkron(replay)
-        self.assertIn("has since succeeded", self.dkron(replay, 1).stderr)
-        self.assertEqual(len(self.ran()), 3)
-        self.dkron(replay + " --yes")
+        self.assertIn("has since succeeded", self.dkron(replay).stderr)
+        answer = self.s.call("POST", f"/v1/jobs/mail/executions/{failed}/replay?wait=true", None,
+                             {"Idempotency-Key": "one"})
+        self.assertEqual((answer.status, len(self.ran())), (200, 5))
+        self.assertIn("has since succeeded", answer.headers["X-Dkron-Warning"])
         success = self.s.finished("mail")[0]["id"]
         self.assertEqual(self.dkron(f"job replay mail {success}").stderr.count("does its work again"), 1)
 

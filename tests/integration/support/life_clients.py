@@ -88,8 +88,7 @@ class Giver(Client):
         if not runs:
             return
         run = self.chance.choice(runs)
-        group = self.start_run(f"/v1/jobs/{name}/executions/{run['id']}/replay?confirm=true", None,
-                               f"replay-{self.count}")
+        group = self.start_run(f"/v1/jobs/{name}/executions/{run['id']}/replay", None, f"replay-{self.count}")
         self.replays.append((name, run["id"], group))
 
 

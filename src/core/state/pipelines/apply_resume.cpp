@@ -109,6 +109,7 @@ Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineComma
 
 Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunCommand& command,
                           Outcome* refusal) {
+  if (!is_in_pipeline(job)) return {};
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   const std::string& execution_id = command.repeats();
   if (version >= kDuplicateReplaysVersion && command.refuses_duplicate()) {
@@ -119,9 +120,7 @@ Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunC
       return {};
     }
   }
-  if (version < kPipelineGraphVersion ||
-      (job.state.dependent_jobs().empty() && model::parents_of(job.definition).empty()))
-    return {};
+  if (version < kPipelineGraphVersion) return {};
   DK_ASSIGN(const auto replayed, find_replayed_step(txn.batch(), job.definition, execution_id));
   DK_ASSIGN(const auto plan, plan_replay(txn.batch(), job.definition, replayed));
   if (!plan.refusal.empty())

@@ -107,4 +107,8 @@ Result<std::string> why_replay_is_duplicate(const store::Reader& reader,
          ", so a replay would do the work twice";
 }
 
+bool is_in_pipeline(const FoundJob& job) {
+  return !job.state.dependent_jobs().empty() || !model::parents_of(job.definition).empty();
+}
+
 }  // namespace dkron::state

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/state/definitions/job_rows.h"
 #include "storage/store/store.h"
 #include "store.pb.h"
 
@@ -20,5 +21,8 @@ inline constexpr std::string_view kConfirmReplayAdvice =
 Result<std::string> why_replay_is_duplicate(const store::Reader& reader,
                                             const store::JobDefinition& job,
                                             const std::string& execution_id);
+
+// Such a replay is refused only for a step of a pipeline. For any other job, it is a warning.
+bool is_in_pipeline(const FoundJob& job);
 
 }  // namespace dkron::state

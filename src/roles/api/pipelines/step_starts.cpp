@@ -181,9 +181,13 @@ Result<StepStart> review_replay(const store::Reader& reader, const auth::Princip
   DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
   if (!job) return start;
   DK_ASSIGN(const auto meant, find_meant_execution(reader, job->state.uid(), execution, named));
-  DK_ASSIGN(start.duplicate, state::why_replay_is_duplicate(reader, job->definition, meant));
-  if (!start.duplicate.empty()) start.failed_execution = meant;
-  if (start.duplicate.empty() && (execution.success || execution.finished_at.is_zero())) {
+  DK_ASSIGN(auto duplicate, state::why_replay_is_duplicate(reader, job->definition, meant));
+  if (!duplicate.empty() && state::is_in_pipeline(*job)) {
+    start.duplicate = std::move(duplicate);
+    start.failed_execution = meant;
+  } else if (!duplicate.empty()) {
+    start.warnings.push_back(std::move(duplicate));
+  } else if (execution.success || execution.finished_at.is_zero()) {
     start.warnings.push_back("execution " + execution.id() +
                              (execution.success ? " succeeded" : " is still running") +
                              ", so a replay does its work again");
