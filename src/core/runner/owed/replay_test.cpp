@@ -81,9 +81,8 @@ TEST_F(ReplayingOwed, neither_a_resume_nor_a_mark_nor_a_replay_starts_a_step_bes
   replay_first("b");
   EXPECT_THAT(plan().jobs, testing::IsEmpty());
   EXPECT_NE(plan("marked_step: 'c'").refusal, "");
-  EXPECT_THAT(state::why_replay_is_duplicate(bench_.store.reader(), bench_.definition("c"),
-                                             first_execution("c"))
-                  .value(),
+  const auto job = state::find_job_rows(bench_.store.reader(), "c").value().value();
+  EXPECT_THAT(state::check_duplicate_replay(bench_.store.reader(), job, first_execution("c"))->why,
               testing::HasSubstr("running or waiting"));
 }
 

@@ -109,18 +109,17 @@ Result<Outcome> apply_resume_pipeline(Txn& txn, const store::ResumePipelineComma
 
 Result<void> check_replay(Txn& txn, const FoundJob& job, const store::ManualRunCommand& command,
                           Outcome* refusal) {
-  if (!is_in_pipeline(job)) return {};
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
   const std::string& execution_id = command.repeats();
   if (version >= kDuplicateReplaysVersion && command.refuses_duplicate()) {
-    DK_ASSIGN(auto why, why_replay_is_duplicate(txn.batch(), job.definition, execution_id));
-    if (!why.empty()) {
-      *refusal = refuse(ErrorCode::Conflict, why.append(kConfirmReplayAdvice),
+    DK_ASSIGN(auto duplicate, check_duplicate_replay(txn.batch(), job, execution_id));
+    if (duplicate.needs_confirmation) {
+      *refusal = refuse(ErrorCode::Conflict, duplicate.why.append(kConfirmReplayAdvice),
                         ErrorDetail::AlreadySucceeded);
       return {};
     }
   }
-  if (version < kPipelineGraphVersion) return {};
+  if (version < kPipelineGraphVersion || !is_in_pipeline(job)) return {};
   DK_ASSIGN(const auto replayed, find_replayed_step(txn.batch(), job.definition, execution_id));
   DK_ASSIGN(const auto plan, plan_replay(txn.batch(), job.definition, replayed));
   if (!plan.refusal.empty())

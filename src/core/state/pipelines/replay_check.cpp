@@ -78,9 +78,9 @@ Result<std::string> describe_later_run(const store::Reader& reader, const store:
 
 }  // namespace
 
-Result<std::string> why_replay_is_duplicate(const store::Reader& reader,
-                                            const store::JobDefinition& job,
-                                            const std::string& execution_id) {
+Result<DuplicateReplay> check_duplicate_replay(const store::Reader& reader, const FoundJob& found,
+                                               const std::string& execution_id) {
+  const store::JobDefinition& job = found.definition;
   store::Execution failed;
   AttemptsByRun runs;
   const auto add = [&](std::string_view, store::Execution&& row) {
@@ -93,18 +93,20 @@ Result<std::string> why_replay_is_duplicate(const store::Reader& reader,
     return true;
   };
   DK_TRY(scan_prefix<store::Execution>(reader, store::keys::executions_of(job.uid()), add));
-  if (failed.group() == 0 || failed.success()) return "";
+  if (failed.group() == 0 || failed.success()) return DuplicateReplay{};
   DK_ASSIGN(const auto pipeline,
             failed.root_uid() == 0 ? std::optional<Pipeline>()
                                    : find_current_pipeline(reader, root_of(failed), failed.step()));
   DK_ASSIGN(std::string repair, pipeline ? describe_step_repair(*pipeline, job.name())
                                          : describe_time_repair(reader, job.uid(), failed));
+  const bool needs_confirmation = !repair.empty() || is_in_pipeline(found);
   if (repair.empty()) {
     DK_ASSIGN(repair, describe_later_run(reader, job, runs, failed, pipeline.has_value()));
   }
-  if (repair.empty()) return "";
-  return "execution " + execution_id + " failed, but " + repair +
-         ", so a replay would do the work twice";
+  if (repair.empty()) return DuplicateReplay{};
+  return DuplicateReplay{"execution " + execution_id + " failed, but " + repair +
+                             ", so a replay would do the work twice",
+                         needs_confirmation};
 }
 
 bool is_in_pipeline(const FoundJob& job) {

@@ -16,13 +16,17 @@ namespace dkron::state {
 inline constexpr std::string_view kConfirmReplayAdvice =
     ". To replay it anyway, add --yes (in the API, confirm=true)";
 
-// A sentence if the execution has failed, and its step, its scheduled time or a replay of it has
-// since succeeded or is in progress. Otherwise it is empty.
-Result<std::string> why_replay_is_duplicate(const store::Reader& reader,
-                                            const store::JobDefinition& job,
-                                            const std::string& execution_id);
+struct DuplicateReplay {
+  // A sentence if the execution has failed, and its step, its scheduled time or a replay of it has
+  // since succeeded or is in progress. Otherwise it is empty.
+  std::string why;
+  // True for a step of a pipeline, and for a time that is marked as done. Otherwise it only warns.
+  bool needs_confirmation = false;
+};
 
-// Such a replay is refused only for a step of a pipeline. For any other job, it is a warning.
+Result<DuplicateReplay> check_duplicate_replay(const store::Reader& reader, const FoundJob& job,
+                                               const std::string& execution_id);
+
 bool is_in_pipeline(const FoundJob& job);
 
 }  // namespace dkron::state

@@ -9,6 +9,7 @@
 #include "core/state/owed/rules.h"
 #include "core/state/reports/rules.h"
 #include "core/state/runs/ledger_notes.h"
+#include "core/state/runs/run_outcome.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
@@ -32,7 +33,8 @@ Result<void> erase_handled_times(const store::Reader& reader, const store::Backf
   DK_ASSIGN(auto backfilled, list_backfilled_runs(reader, backfill.uid()));
   std::erase_if(*times, [&](Instant time) {
     const store::ReportedTime& run = reported[time];
-    const bool has_ended = !run.result().empty() && run.result() != "running";
+    const bool has_ended =
+        !run.result().empty() && run.result() != result_name(store::RunSummary::RUNNING);
     return (has_ended && run.group() >= began_at) || backfilled[time].group() >= began_at;
   });
   return {};

@@ -167,14 +167,20 @@ TEST_F(ReportedPipelines, a_time_that_was_missed_before_a_recovery_may_have_run_
   EXPECT_EQ(count_unconfirmed(10), 0U);
 }
 
-TEST_F(ReportedPipelines, a_step_that_a_lost_parent_had_blocked_is_not_missed_once_it_is_reported) {
-  run_events(0, 3);
-  const std::int64_t lost_run = group_;
-  cut();
-  run_events(3, 6);
-  take_over();
-  bench_.resume(30);
-  lose_step("b", lost_run);
+class BlockedByLostParent : public ReportedPipelines {
+ protected:
+  BlockedByLostParent() {
+    run_events(0, 3);
+    const std::int64_t lost_run = group_;
+    cut();
+    run_events(3, 6);
+    take_over();
+    bench_.resume(30);
+    lose_step("b", lost_run);
+  }
+};
+
+TEST_F(BlockedByLostParent, the_step_is_not_missed_once_it_is_reported) {
   report();
   EXPECT_TRUE(has_succeeded(pipeline().run()));
   const store::JobState job = bench_.state("c");
@@ -182,14 +188,7 @@ TEST_F(ReportedPipelines, a_step_that_a_lost_parent_had_blocked_is_not_missed_on
   EXPECT_EQ(model::get_time(job.settled_missed()), model::get_time(job.last_missed()));
 }
 
-TEST_F(ReportedPipelines, nor_if_it_is_reported_before_that_parent) {
-  run_events(0, 3);
-  const std::int64_t lost_run = group_;
-  cut();
-  run_events(3, 6);
-  take_over();
-  bench_.resume(30);
-  lose_step("b", lost_run);
+TEST_F(BlockedByLostParent, nor_if_it_is_reported_before_that_parent) {
   report_journal({step_in_journal("c")});
   report();
   EXPECT_TRUE(has_succeeded(pipeline().run()));

@@ -181,12 +181,12 @@ Result<StepStart> review_replay(const store::Reader& reader, const auth::Princip
   DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
   if (!job) return start;
   DK_ASSIGN(const auto meant, find_meant_execution(reader, job->state.uid(), execution, named));
-  DK_ASSIGN(auto duplicate, state::why_replay_is_duplicate(reader, job->definition, meant));
-  if (!duplicate.empty() && state::is_in_pipeline(*job)) {
-    start.duplicate = std::move(duplicate);
+  DK_ASSIGN(auto duplicate, state::check_duplicate_replay(reader, *job, meant));
+  if (duplicate.needs_confirmation) {
+    start.duplicate = std::move(duplicate.why);
     start.failed_execution = meant;
-  } else if (!duplicate.empty()) {
-    start.warnings.push_back(std::move(duplicate));
+  } else if (!duplicate.why.empty()) {
+    start.warnings.push_back(std::move(duplicate.why));
   } else if (execution.success || execution.finished_at.is_zero()) {
     start.warnings.push_back("execution " + execution.id() +
                              (execution.success ? " succeeded" : " is still running") +

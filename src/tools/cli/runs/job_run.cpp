@@ -30,7 +30,7 @@ constexpr Option kQuiet{"quiet", Type::Bool, "", "With --wait, do not show the r
 constexpr std::array kReplayOptions{
     kApiAddr, kRespectConcurrency, kWait, kQuiet,
     Option{"yes", Type::Bool, "",
-           "Replay a failed execution even if its work has since succeeded"}};
+           "Replay a failed step or a marked time even if its work is done"}};
 constexpr std::array kRunOptions{
     kApiAddr,
     Option{"env", Type::String, "",
