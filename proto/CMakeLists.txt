@@ -16,7 +16,7 @@ endfunction()
 
 foreach(name outbox findings node_report store security secrets journal reaper cluster health otlp plugin types/v1/dkron types/dkron
              types/v1/pro types/pro migration backfill dispatch trust history restore backup reports needs deadlines outages
-             due_index owed)
+             due_index owed alerts)
   dkron_generate(MESSAGES ${name} pb --cpp_out=${GENERATED})
 endforeach()
 add_library(dkron_proto STATIC ${MESSAGES})

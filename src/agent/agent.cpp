@@ -77,6 +77,7 @@ bool takes_effect_at_once(std::string_view setting) {
                                                     "cronitor-",
                                                     "notify-",
                                                     "heartbeat-url",
+                                                    "cluster-name",
                                                     "ui-url",
                                                     "agent-run-",
                                                     "secrets-key-file",

@@ -153,6 +153,7 @@ constexpr Generator kGenerators[] = {
      [](Draw& d) {
        if (!d.job.is_child()) d.job.must_succeed = d.pick({"each", "each", "latest"});
      }},
+    {"notify", 8, [](Draw& d) { d.job.notify = {"ops"}; }},
     {"needs", 4,
      [](Draw& d) {
        if (d.job.is_child() || d.job.schedule == "@manually" || d.context.number == 0) return;

@@ -13,13 +13,13 @@ GROUPS = {
     "core": "archive runner scheduler needs state",
     "extensions": "executor processor notify plugin discovery oidc",
     "storage": "raft store",
-    "domain": "auth secrets config model",
+    "domain": "alerts auth secrets config model",
     "lib": "cloud process net cron codec telemetry base",
 }
 ORDER = " ".join(GROUPS.values()).split()
 # The sub-folders of core/state, in the same way.
 SUBJECTS = ("jobs backup pools reports owed deadlines needs pipelines backfill history runs start cluster calendars "
-            "nodes secrets access outbox index definitions").split()
+            "nodes secrets access alerts outbox index definitions").split()
 MAX_FILES_PER_FOLDER = 42
 MAX_FILES_PER_CLASS = 4
 

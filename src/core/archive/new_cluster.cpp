@@ -5,6 +5,7 @@
 
 #include "core/archive/pages.h"
 #include "core/state/access/access_rows.h"
+#include "core/state/alerts/alert_rows.h"
 #include "core/state/check.h"
 #include "core/state/cluster/scheduler_pause.h"
 #include "core/state/commands.h"
@@ -88,6 +89,17 @@ class Replay {
     for (std::string& name : names) {
       command.set_name(std::move(name));
       DK_TRY(apply(Kind::ToggleJob, command));
+    }
+    return {};
+  }
+
+  Result<void> disable_destinations() {
+    DK_ASSIGN(const auto destinations, state::list_destinations(store_->reader()));
+    for (const alerts::Destination& destination : destinations) {
+      store::SetDestinationCommand command;
+      *command.mutable_destination() = destination.row();
+      command.mutable_destination()->set_disabled(true);
+      DK_TRY(apply(Kind::SetDestination, command));
     }
     return {};
   }
@@ -203,7 +215,10 @@ Result<std::uint64_t> make_cluster(const Path& archive, const Path& directory,
   const raft::Identity identity = raft::new_identity(node_name, 0);
   const Instant now = clock.wall();
   DK_ASSIGN(const auto replay, begin_cluster(archive, directory, identity, now));
-  if (jobs == Jobs::Disabled) DK_TRY(replay->disable_jobs(now));
+  if (jobs == Jobs::Disabled) {
+    DK_TRY(replay->disable_jobs(now));
+    DK_TRY(replay->disable_destinations());
+  }
   if (paused_by) DK_TRY(replay->apply(state::make_pause_command(now, *paused_by)));
   DK_TRY(finish_cluster(*replay, directory, identity, kAnyAddress));
   return identity.cluster_id;

@@ -101,6 +101,12 @@ enum class Kind : std::uint16_t {
   FinishOwed = 97,
   ListOwedTimes = 98,
   AdoptOwed = 99,
+  SetDestination = 100,
+  DeleteDestination = 101,
+  AddSilence = 102,
+  DeleteSilence = 103,
+  UpdateIncidents = 104,
+  ReportOutageAlert = 105,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

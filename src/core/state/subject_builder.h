@@ -15,6 +15,7 @@
 namespace dkron::state {
 
 Subject access_subject();
+Subject alerts_subject();
 Subject backfill_subject();
 Subject backup_subject();
 Subject calendars_subject();

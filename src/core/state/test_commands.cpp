@@ -8,6 +8,7 @@
 #include "backfill.pb.h"
 #include "core/state/deadlines/deadline_rows.h"
 #include "core/state/index/due_index.h"
+#include "core/state/alerts/test_commands.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/owed/test_commands.h"
 #include "core/state/pipelines/resume_plan.h"
@@ -102,6 +103,8 @@ raft::Command RandomCommands::next() {
   if (version_ >= kPipelineGraphVersion && one_in(10)) return pipeline_command();
   if (version_ >= kOwedVersion && one_in(10))
     return random_owed_command(state_, random_, Instant::from_unix(now_s_));
+  if (version_ >= kOwedVersion && one_in(30))
+    return random_alert_command(random_, Instant::from_unix(now_s_));
   const std::uint32_t share = below(100);
   if (share < 14) return job_command();
   if (share < 44) return launch_command();

@@ -19,6 +19,7 @@ constexpr std::string_view kDefaultRules = R"({
     "/v1": {"capabilities": ["read"]},
     "/v1/{members,leader,isleader,peers,regions,scheduler,cluster/*}": {"capabilities": ["read"]},
     "/v1/{calendars,calendars/*,pools,pools/*,nodes/load}": {"capabilities": ["read"]},
+    "/v1/destinations/*": {"capabilities": ["read"]},
     "/v1/{pause,unpause}": {"capabilities": ["read", "create"]},
     "/v1/leave": {"capabilities": ["create"]}
   }
@@ -32,6 +33,8 @@ constexpr std::string_view kOperatorRules = R"({
     "/v1/{recoveries,secrets,nodes/load}": {"capabilities": ["read"]},
     "/v1/{calendars,calendars/*,pools,pools/*}": {"capabilities": ["read", "update", "delete"]},
     "/v1/{pause,unpause}": {"capabilities": ["read", "create"]},
+    "/v1/destinations/*": {"capabilities": ["read", "update", "delete"]},
+    "/v1/silences/cluster": {"capabilities": ["create"]},
     "/v1/pools/*/{pause,resume}": {"capabilities": ["create"]},
     "/v1/{scheduler/*,nodes/**,leader/transfer}": {"capabilities": ["create"]}
   }
@@ -43,7 +46,7 @@ constexpr std::string_view kReadOnlyRules = R"({
     "/{v1,metrics}": {"capabilities": ["read"]},
     "/v1/{members,leader,isleader,peers,regions,scheduler,cluster/*}": {"capabilities": ["read"]},
     "/v1/{recoveries,pause,nodes/load}": {"capabilities": ["read"]},
-    "/v1/{calendars,calendars/*,pools,pools/*}": {"capabilities": ["read"]}
+    "/v1/{calendars,calendars/*,pools,pools/*,destinations/*}": {"capabilities": ["read"]}
   }
 })";
 

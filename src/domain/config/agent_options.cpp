@@ -61,6 +61,8 @@ constexpr std::array kOptions = {
     Option{"client-crl-file", Type::String, "",
            "Revocation lists for the certificates of clients and nodes. Requires\n"
            "client-cert-auth, or TLS with authentication."},
+    Option{"cluster-name", Type::String, "",
+           "Name of the cluster in alerts. The default is made from the cluster's ID."},
     Option{"config", Type::String, "", "Configuration file (.yaml, .yml, .toml, .json, .env)"},
     Option{"cors-allowed-origins", Type::Strings, "",
            "Origin of web pages that may call the API, such as https://app.example.com.\n"

@@ -99,6 +99,7 @@ struct Notifications {
   std::string heartbeat_url{};
   Duration digest{0};       // 0: nothing is merged.
   std::string ui_url{};     // As set: the address above /ui, without a final slash.
+  std::string cluster_name{};  // Empty: it is made from the cluster's ID.
   std::string local_url{};  // This server's own, for links without ui_url. Empty: it has no UI.
 
   static constexpr std::string_view kServersWebhook = "true";

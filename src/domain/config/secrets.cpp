@@ -17,6 +17,7 @@ constexpr auto kPublicTextSettings = std::to_array<std::string_view>({"advertise
                                                                       "ca-key-file",
                                                                       "cert-file",
                                                                       "client-crl-file",
+                                                                      "cluster-name",
                                                                       "config",
                                                                       "cors-allowed-origins",
                                                                       "credentials-dir",

@@ -46,6 +46,8 @@ std::string_view to_string(News news) {
     case News::DeadlineMissed: return "deadline_missed";
     case News::Finding: return "finding";
     case News::FindingCleared: return "finding_cleared";
+    case News::Incident: return "incident";
+    case News::IncidentResolved: return "incident_resolved";
     case News::Overflow: return "overflow";
     case News::Digest: return "digest";
   }
@@ -65,6 +67,7 @@ News topic_of(News news) {
     case News::Recovery: return News::Failure;
     case News::PipelineRecovered: return News::PipelineFailed;
     case News::FindingCleared: return News::Finding;
+    case News::IncidentResolved: return News::Incident;
     default: return news;
   }
 }
@@ -102,6 +105,11 @@ Result<void> validate_news(const Job& job) {
                      "too_short, pipeline_failed, pipeline_recovered, deadline_at_risk, "
                      "deadline_missed or none");
     }
+  }
+  if (job.notify.size() > Job::kNotifyLimit) return invalid("notify can name at most 16 destinations");
+  for (const std::string& name : job.notify) {
+    if (name.size() > 64 || !validate_name(name))
+      return invalid("notify must list the names of destinations; see `dkron notify destinations`");
   }
   if (job.is_child() && (names(job, News::PipelineFailed) || names(job, News::PipelineRecovered)))
     return invalid("notify_on: a pipeline's events belong on its first job, which has no parent");

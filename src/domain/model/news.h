@@ -35,6 +35,8 @@ enum class News {
   DeadlineMissed,
   Finding,
   FindingCleared,
+  Incident,  // A message about an open incident, for one stored destination.
+  IncidentResolved,
   Overflow,  // A summary of the notifications that a full outbox has dropped.
   Digest,    // Several notifications in one message.
 };

@@ -18,7 +18,7 @@ Result<std::string> restorable_key(std::string_view id) {
     if (is_restorable_alone(*kind) && find_row_kind(key) == kind) return key;
   }
   return invalid("cannot restore " + go::quote(id) +
-                 ": name a job, calendars/NAME, pools/NAME or secrets/NAME");
+                 ": name a job, calendars/NAME, pools/NAME, destinations/NAME or secrets/NAME");
 }
 
 std::string owned_rows(const RowKind& kind, std::uint64_t uid) {

@@ -50,6 +50,27 @@ Result<std::optional<store::Notification>> erase_notification(Txn& txn, std::uin
   return row;
 }
 
+bool is_overfull(const store::Outbox& outbox) {
+  return outbox.count() >= 2 * kOutboxLimit || outbox.size_bytes() >= 2 * kOutboxLimitBytes;
+}
+
+// Returns its ID.
+std::uint64_t store_notification(Txn& txn, const store::NotificationEvent& event,
+                                 store::Notification row, store::Outbox outbox) {
+  const std::string bytes = to_row_bytes(event);
+  row.set_id(outbox.last_id() + 1);
+  row.set_news(event.news());
+  row.set_size_bytes(static_cast<std::uint32_t>(bytes.size()));
+  outbox.set_last_id(row.id());
+  outbox.set_count(outbox.count() + 1);
+  outbox.set_size_bytes(outbox.size_bytes() + bytes.size());
+  txn.batch().put(notification_key(row.id(), kNotificationEventRows), bytes);
+  txn.put(notification_key(row.id()), row);
+  txn.put(kOutboxKey, outbox);
+  txn.publish(OutboxChanged{row.id()});
+  return row.id();
+}
+
 }  // namespace
 
 void restart_deliveries(store::Notification* notification, Instant now) {
@@ -72,27 +93,31 @@ Result<void> queue_notification(Txn& txn, store::NotificationEvent event) {
         NotificationRaised{std::make_shared<const store::NotificationEvent>(std::move(event))});
     return {};
   }
-  if (outbox.count() >= 2 * kOutboxLimit || outbox.size_bytes() >= 2 * kOutboxLimitBytes)
-    return count_overflow(txn, event.job().name());
+  if (is_overfull(outbox)) return count_overflow(txn, event.job().name());
   if (outbox.size_bytes() > kOutboxLimitBytes / 2 && event.execution().has_finished_at() &&
       event.output().size() > kShortenedEventOutputBytes)
     event.set_output(fmt::format(
         "[...]{}", model::tail_at_character(event.output(), kShortenedEventOutputBytes)));
-  const std::string bytes = to_row_bytes(event);
   store::Notification row;
-  row.set_id(outbox.last_id() + 1);
-  row.set_news(event.news());
   row.set_job_name(event.job().name());
   row.set_topic(topic_number(event));
-  row.set_size_bytes(static_cast<std::uint32_t>(bytes.size()));
-  outbox.set_last_id(row.id());
-  outbox.set_count(outbox.count() + 1);
-  outbox.set_size_bytes(outbox.size_bytes() + bytes.size());
-  txn.batch().put(notification_key(row.id(), kNotificationEventRows), bytes);
-  txn.put(notification_key(row.id()), row);
-  txn.put(kOutboxKey, outbox);
-  txn.publish(OutboxChanged{row.id()});
+  store_notification(txn, event, std::move(row), std::move(outbox));
   return {};
+}
+
+Result<std::uint64_t> queue_incident_message(Txn& txn, const store::AlertMessage& message) {
+  DK_ASSIGN(auto outbox, txn.read<store::Outbox>(kOutboxKey));
+  if (is_overfull(outbox)) return 0;
+  const bool is_resolved = message.state() == store::AlertMessage::RESOLVED;
+  store::NotificationEvent event;
+  event.set_news(
+      std::string(to_string(is_resolved ? model::News::IncidentResolved : model::News::Incident)));
+  *event.mutable_incident() = message;
+  store::Notification row;
+  if (!message.jobs().empty()) row.set_job_name(message.jobs(0));
+  row.set_topic(checksum64(message.destination() + " " + message.key()));
+  row.set_is_ordered(true);
+  return store_notification(txn, event, std::move(row), std::move(outbox));
 }
 
 Result<Outcome> apply_update_outbox(Txn& txn, const store::UpdateOutboxCommand& command) {

@@ -17,6 +17,8 @@ Result<void> raise_notifications(Txn& txn, std::size_t first);
 // apply_queue.cpp
 // Stores the event. Below kOutboxVersion, or if it has no known destination, it is only published.
 Result<void> queue_notification(Txn& txn, store::NotificationEvent event);
+// Returns the ID of the notification, or 0 if the outbox is full.
+Result<std::uint64_t> queue_incident_message(Txn& txn, const store::AlertMessage& message);
 Result<Outcome> apply_update_outbox(Txn& txn, const store::UpdateOutboxCommand& command);
 Result<void> prepare_retry_notifications(const PrepareContext& context,
                                          store::RetryNotificationsCommand* command);

@@ -85,8 +85,10 @@ Result<Outcome> apply_delete_secret(Txn& txn, const store::DeleteSecretCommand& 
 
 Result<void> prepare_reencrypt_secrets(const PrepareContext&,
                                        store::ReencryptSecretsCommand* command) {
-  for (const auto& entry : command->entries())
-    DK_TRY(check_sealed_secret(entry.name(), entry.value()));
+  for (const auto& entry : command->entries()) {
+    if (!is_destination_secret(entry.name())) DK_TRY(model::check_secret_name(entry.name()));
+    DK_TRY(secrets::plain_size_of(entry.value()));
+  }
   return {};
 }
 
@@ -94,7 +96,7 @@ Result<Outcome> apply_reencrypt_secrets(Txn& txn, const store::ReencryptSecretsC
   store::ReencryptSecretsAnswer answer;
   for (const auto& entry : command.entries()) {
     DK_ASSIGN(auto stored, txn.find<store::Secret>(secret_key(entry.name())));
-    if (!stored) continue;
+    if (!stored || !stored->has_value()) continue;
     store::SealedValue& value = *stored->mutable_value();
     const bool is_same_value = value.nonce() == entry.replaced_nonce() &&
                                value.ciphertext().size() == entry.value().ciphertext().size();

@@ -3,11 +3,16 @@
 #include <string>
 
 #include "core/state/typed_rows.h"
+#include "domain/alerts/address.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
+
+bool is_destination_secret(std::string_view name) {
+  return name.starts_with(alerts::kSecretNamePrefix);
+}
 
 bool is_readable_secret_row(std::string_view key, std::string_view value) {
   const int size = static_cast<int>(value.size());
@@ -36,12 +41,15 @@ void update_secret_table(const SecretChanged& change, secrets::SecretTable* tabl
     table->erase(change.name);
   } else if (store::Secret& secret = (*table)[change.name]; !secret.ParseFromString(change.row)) {
     secret.Clear();
+  } else if (is_destination_secret(change.name) && !secret.has_value()) {
+    table->erase(change.name);  // Its address is not encrypted.
   }
 }
 
 void count_secret(std::string_view key, std::string_view value, SecretsByKey* counts) {
   if (!key.starts_with(kSecretRows) || key == kSecretUsageKey) return;
-  if (store::Secret secret; parse_into(value, &secret)) ++(*counts)[secret.value().key_id()];
+  if (store::Secret secret; parse_into(value, &secret) && secret.has_value())
+    ++(*counts)[secret.value().key_id()];
 }
 
 std::string describe_undecryptable(SecretsByKey counts, const std::vector<std::string>& key_ids) {

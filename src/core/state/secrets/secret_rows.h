@@ -16,6 +16,9 @@ namespace dkron::state {
 inline constexpr std::string_view kSecretRows = "v/";
 inline constexpr std::string_view kSecretUsageKey = "v/!usage";  // No secret can have this name.
 
+// The encrypted addresses of destinations are among the secrets, under names of their own.
+bool is_destination_secret(std::string_view name);
+
 bool is_readable_secret_row(std::string_view key, std::string_view value);
 
 Result<secrets::SecretTable> load_secret_table(const store::Reader& reader);

@@ -29,7 +29,8 @@ Write copy_secret(std::string_view name, std::string_view value) {
 
 Result<void> check_secret_usage(InvariantCheck& check) {
   DK_ASSIGN(const auto usage, read_message<store::SecretUsage>(check.reader, kSecretUsageKey));
-  DK_ASSIGN(const auto table, load_secret_table(check.reader));
+  DK_ASSIGN(auto table, load_secret_table(check.reader));
+  std::erase_if(table, [](const auto& entry) { return is_destination_secret(entry.first); });
   std::uint64_t size_bytes = 0;
   for (const auto& [name, secret] : table)
     size_bytes += secrets::plain_size_of(secret.value()).value_or(0);

@@ -76,6 +76,10 @@ Result<void> read_alerts(const Settings& settings, Notifications* out) {
   out->heartbeat_url = settings.at("heartbeat-url").back();
   if (!out->heartbeat_url.empty() && !is_http_url(out->heartbeat_url))
     return undecodable("heartbeat-url", "must be an http or https URL");
+  static const RE2 kClusterName(R"([\w.-]{0,64})");
+  out->cluster_name = settings.at("cluster-name").back();
+  if (!RE2::FullMatch(out->cluster_name, kClusterName))
+    return undecodable("cluster-name", "can have up to 64 letters, digits, periods, _ and -");
   const auto digest = read_duration(settings.at("notify-digest").back());
   if (!digest || (*digest != Duration(0) && (*digest < seconds(1) || *digest > hours(1))))
     return undecodable("notify-digest", "must be 0, or a duration from 1s to 1h");

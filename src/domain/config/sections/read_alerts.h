@@ -1,4 +1,4 @@
-// The settings notify-findings, notify-digest, heartbeat-url and ui-url. Pure functions.
+// The settings notify-findings, notify-digest, heartbeat-url, ui-url and cluster-name. Pure functions.
 #pragma once
 
 #include <cstdint>

@@ -132,6 +132,8 @@ struct Job {
   static constexpr std::size_t kDescriptionLimitBytes = 4096;
   std::string description{};
   std::string must_succeed{};  // "each", "latest", or "" for what `missed_runs` suggests.
+  static constexpr std::size_t kNotifyLimit = 16;
+  std::vector<std::string> notify{};  // Names of destinations.
   // Saved by a confined caller. Its runs may not read the credentials of their node.
   bool is_confined = false;
 

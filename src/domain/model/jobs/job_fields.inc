@@ -187,6 +187,8 @@ DK_JOB_SETTING("must_succeed", must_succeed, Text, 11, kNotSensitive,
     "Whether `each` scheduled time is owed until it succeeds, or only the `latest`. The default "
     "is `each` with the missed-run policy `all`, and otherwise `latest`.",
     .schema = R"("type": "string", "enum": ["", "each", "latest"])")
+DK_JOB_SETTING("notify", notify, List, 11, kNotSensitive,
+    "Destinations that get this job's alerts, in addition to those that select it.")
 DK_JOB_STATUS("consecutive_failures", consecutive_failures, Number, 7, kNotSensitive,
     "Failed runs since the last success. Counted only for a job with a failure limit or "
     "`notify_after_failures`, and omitted if 0.")

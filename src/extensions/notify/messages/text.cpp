@@ -68,6 +68,8 @@ std::string_view event_phrase(model::News news) {
     case NoLeader: return "has no leader";
     case Finding: return "has a problem";
     case FindingCleared: return "no longer has a problem";
+    case Incident:
+    case IncidentResolved:
     case Digest: break;
   }
   return "";

@@ -1,5 +1,6 @@
 // /v1/secrets. A value is encrypted here, so it reaches neither another server nor the log in
 // plain text.
+#include "core/state/secrets/secret_rows.h"
 #include "domain/model/rows.h"
 #include "domain/secrets/quota.h"
 #include "domain/secrets/vault.h"
@@ -24,9 +25,13 @@ std::string secret_json(const std::string& name, const store::Secret& secret,
 
 Reply list_secrets(const Services& services, const ExchangePtr& exchange) {
   auto json = JsonWriter::array();
-  for (const auto& [name, secret] : services.vault->table())
+  std::size_t count = 0;
+  for (const auto& [name, secret] : services.vault->table()) {
+    if (state::is_destination_secret(name)) continue;
     json.value(RawJson{secret_json(name, secret, services.vault->keys())});
-  exchange->add_header("X-Total-Count", std::to_string(services.vault->table().size()));
+    ++count;
+  }
+  exchange->add_header("X-Total-Count", std::to_string(count));
   return Response::json(200, json.take());
 }
 

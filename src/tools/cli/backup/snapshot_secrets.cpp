@@ -24,7 +24,9 @@ Result<std::string> list_undecryptable(const Path& snapshot, const std::string& 
     if (!row.key.starts_with(state::kSecretRows) || row.key == state::kSecretUsageKey) return;
     const std::string name = row.key.substr(state::kSecretRows.size());
     store::Secret secret;
-    if (secret.ParseFromString(row.value) && can_decrypt(name, secret.value())) return;
+    if (secret.ParseFromString(row.value) &&
+        (!secret.has_value() || can_decrypt(name, secret.value())))
+      return;
     state::count_secret(row.key, row.value, &counts);
     if (names.size() == archive::Difference::kNamesLimit) names.emplace_back("...");
     if (names.size() < archive::Difference::kNamesLimit) names.push_back(name);
