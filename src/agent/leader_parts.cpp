@@ -6,6 +6,7 @@
 #include "agent/backup/directory_id.h"
 #include "agent/credentials/managed_node.h"
 #include "agent/plugins/plugins.h"
+#include "roles/api/alerts/job_problems.h"
 #include "roles/leader/cluster_nodes.h"
 
 namespace dkron::agent {
@@ -133,17 +134,20 @@ LeaderParts::LeaderParts(const Services& services)
           std::make_shared<processor::Entries>(services.core.config().processor_files)),
       processing(services.core.loop(), services.replica.store(), services.core.metrics(),
                  all_processors(services.core, processor_entries)),
+      router({services.replica.store(),
+              std::bind_front(&secrets::Vault::keys, &services.core.security().secrets().vault()),
+              [&raft = services.replica.raft()] { return raft.identity().cluster_id; }},
+             with_local_url(services.core.config().notifications, local_url)),
       notifications(services.core.loop(), services.replica.store(), services.replica.index(),
-                    services.core.metrics(), services.core.config().node_name,
-                    with_local_url(services.core.config().notifications, local_url)),
-      samples(
-          services.core.loop().poster(), [this] { return notifications.settings(); },
-          processor_entries, services.core.config().node_name),
+                    services.core.metrics(), services.core.config().node_name, router),
+      samples(services.core.loop().poster(), router, processor_entries,
+              services.core.config().node_name),
       leader(leader_services(services, *this)),
-      transport({services.core.loop().poster(), services.replica.store(),
-                 [this] { return notifications.settings(); }, processor_entries,
+      transport({services.core.loop().poster(), services.replica.store(), router,
+                 processor_entries,
                  services.core.config().node_name, processing.failures()}),
       courier(leader.runner_services(), transport, notifications.lost_counter()),
+      incidents(leader.runner_services(), api::job_problems(), [this] { return router.get(); }),
       hand_over({services.core.loop(), system_clock(), services.core.peers(),
                  [this] { return leader.launcher().next_due(); },
                  std::bind_front(&raft::Node::transfer_leadership, &services.replica.raft())}),
@@ -182,6 +186,9 @@ LeaderParts::LeaderParts(const Services& services)
                    },
                    [this] { group_keeper.stop(); }, true});
   leader.add_duty(leader::Duty::of(courier));
+  leader.add_duty(leader::Duty::of(incidents));
+  services.replica.subscribe(server::Replica::Stage::BeforeIndex,
+                             [this](const state::Change& change) { state::notify(router, change); });
   processing.use_outbox_if(
       [&replica = services.replica] { return replica.cluster_version() >= state::kOutboxVersion; });
   leader.add_duty(leader::Duty::of(version_keeper));
@@ -202,7 +209,7 @@ LeaderParts::LeaderParts(const Services& services)
 
 void LeaderParts::reload(const config::Config& config) {
   processor_entries->set(config.processor_files);
-  notifications.set(with_local_url(config.notifications, local_url));
+  router.set(with_local_url(config.notifications, local_url));
   courier.on_settings_changed();
   leader.remote_runs().set_offers(config.run_offers);
 }

@@ -19,6 +19,7 @@
 #include "core/runner/zone_watch.h"
 #include "extensions/processor/pro_processors.h"
 #include "roles/leader/calendar_extender.h"
+#include "roles/leader/incidents/incident_watch.h"
 #include "roles/leader/leader.h"
 #include "roles/leader/notifications/courier.h"
 #include "roles/leader/notifications/network_transport.h"
@@ -48,11 +49,13 @@ struct LeaderParts {
   const std::string local_url;  // See config::Notifications.
   const std::shared_ptr<processor::Entries> processor_entries;
   leader::Processing processing;
+  leader::RouterSource router;
   leader::RunNews notifications;
   leader::SampleSender samples;
   leader::Leader leader;
   leader::NetworkTransport transport;
   leader::Courier courier;
+  leader::IncidentWatch incidents;
   cluster::HandOver hand_over;
   cluster::VersionKeeper version_keeper;
   cluster::GroupKeeper group_keeper;

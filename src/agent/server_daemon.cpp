@@ -154,7 +154,8 @@ class ServerDaemon final : public Daemon {
         }});
     drills_.emplace(core_, *replica_, submit);
     alerts_.emplace(ServerAlerts::Services{core_, *replica_, *parts_, submit,
-        [this] { return assess(); }, [this] { return health_->monitor().announced_keys(); },
+        [this] { return assess(); }, [this] { return health_->owed_findings(); },
+        [this] { return health_->monitor().announced_keys(); },
         [this] { return shutdown_->is_stopping(); }});
     outages_.emplace(ServerOutages::Services{
         core_, *replica_, parts_->leader, *leaderless_, submit,
@@ -306,6 +307,7 @@ class ServerDaemon final : public Daemon {
       state::notify(recovery_->guard, change);
       leader.on_applied(change);
       state::notify(parts_->courier, change);
+      state::notify(parts_->incidents, change);
       if (leader.is_established()) state::notify(parts_->notifications, change);
     });
     replica_->subscribe_to_loaded_jobs(std::bind_front(&leader::Leader::on_job_loaded, &leader));

@@ -4,7 +4,7 @@ dkron_unit(sources sim ${sources})
 add_executable(dkron_sim ${sources})
 target_include_directories(dkron_sim PRIVATE .)
 target_compile_options(dkron_sim PRIVATE ${DKRON_COLD_OPTIONS})
-target_link_libraries(dkron_sim PRIVATE dkron_leader dkron_memory_store dkron_recover dkron_simulate dkron_warnings)
+target_link_libraries(dkron_sim PRIVATE dkron_api dkron_leader dkron_memory_store dkron_recover dkron_simulate dkron_warnings)
 dkron_take_headers(dkron_sim dkron_common_headers)
 
 # dkron_sim_test(<name> <seeds> <seeds in the presets asan and tsan> <seeds in ./dev check> <argument>...)

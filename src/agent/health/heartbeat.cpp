@@ -1,21 +1,23 @@
 #include "agent/health/heartbeat.h"
 
+#include "extensions/notify/mail.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/net/http/http_url.h"
 
 namespace dkron::agent {
 
-void Heartbeat::tick(const std::string& url, bool is_well) {
+void Heartbeat::tick(const std::string& url, bool is_well, const config::Notifications& settings) {
   if (url != url_) {
     url_ = url;
     ++url_revision_;
     schedule_ = {};
   }
-  if (!url_.empty() && schedule_.try_start(system_clock().steady(), is_well)) call();
+  if (!url_.empty() && schedule_.try_start(system_clock().steady(), is_well)) call(settings);
 }
 
-void Heartbeat::call() {
+// A mail server can be asked without sending anything, unlike a webhook.
+void Heartbeat::call(const config::Notifications& settings) {
   net::FetchOptions request;
   request.url = url_;
   request.headers = {{"User-Agent", "dkron"}};
@@ -26,8 +28,16 @@ void Heartbeat::call() {
   request.hides_url = true;
   request.canceled = &is_canceled_;
   if (!lanes_) lanes_.emplace(1);
-  const bool is_posted = lanes_->try_post("heartbeat", [this, request, revision = url_revision_] {
-    post_([this, revision, response = net::http_fetch(request)] {
+  const auto fetch = [this, request, host = settings.mail_host,
+                      port = settings.mail_port]() -> Result<net::FetchResult> {
+    if (host.empty() || port == 0) return net::http_fetch(request);
+    const auto probed = notify::probe_mail_server(host, port, is_canceled_);
+    if (probed) return net::http_fetch(request);
+    return fail(ErrorCode::Unavailable,
+                "it was withheld, because mail-host does not work: " + probed.error().message);
+  };
+  const bool is_posted = lanes_->try_post("heartbeat", [this, fetch, revision = url_revision_] {
+    post_([this, revision, response = fetch()] {
       if (revision == url_revision_) on_response(response);
     });
   });

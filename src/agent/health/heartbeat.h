@@ -11,6 +11,7 @@
 
 #include "coordination/cluster/alerts/heartbeat_schedule.h"
 #include "coordination/cluster/health/finding.h"
+#include "domain/config/config.h"
 #include "lib/net/lanes.h"
 
 namespace dkron::agent {
@@ -23,12 +24,12 @@ class Heartbeat {
   ~Heartbeat() { is_canceled_ = true; }
 
   // To be called about once a second. `url` is empty unless this server is the leader.
-  void tick(const std::string& url, bool is_well);
+  void tick(const std::string& url, bool is_well, const config::Notifications& settings);
   bool has_result() const { return schedule_.error().has_value(); }
   cluster::Findings findings() const;
 
  private:
-  void call();
+  void call(const config::Notifications& settings);
   void on_response(const Result<net::FetchResult>& response);
 
   const Post post_;

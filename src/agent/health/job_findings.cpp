@@ -4,6 +4,19 @@
 #include <iterator>
 
 namespace dkron::agent {
+namespace {
+
+void add_jobs(cluster::KnownCode code, const std::set<std::string>& jobs, const char* noun,
+              const char* problem, cluster::Findings* found) {
+  constexpr std::size_t kExamples = 10;
+  if (jobs.empty()) return;
+  found->push_back(cluster::make_finding(
+      code, "",
+      std::to_string(jobs.size()) + " " + noun + (jobs.size() == 1 ? " has " : "s have ") + problem));
+  std::copy_n(jobs.begin(), std::min(jobs.size(), kExamples), std::back_inserter(found->back().jobs));
+}
+
+}  // namespace
 
 void JobFindings::load(const state::JobIndex& index) {
   *this = {};
@@ -15,27 +28,25 @@ void JobFindings::update(const state::JobSummary& job) {
   if (job.has_failed_pipeline && !job.disabled) failed_roots_.insert(job.name);
   if (job.is_deadline_at_risk) at_risk_.insert(job.name);
   if (job.has_missed_deadline) missed_.insert(job.name);
+  if (job.owes) owing_.insert(job.name);
 }
 
 void JobFindings::erase(const std::string& job) {
-  for (auto* jobs : {&failed_roots_, &at_risk_, &missed_}) jobs->erase(job);
+  for (auto* jobs : {&failed_roots_, &at_risk_, &missed_, &owing_}) jobs->erase(job);
 }
 
 cluster::Findings JobFindings::findings() const {
   cluster::Findings found;
-  const auto add = [&found](cluster::KnownCode code, const std::set<std::string>& jobs,
-                            const char* noun, const char* problem) {
-    constexpr std::size_t kExamples = 10;
-    if (jobs.empty()) return;
-    found.push_back(cluster::make_finding(code, "",
-                                          std::to_string(jobs.size()) + " " + noun +
-                                              (jobs.size() == 1 ? " has " : "s have ") + problem));
-    std::copy_n(jobs.begin(), std::min(jobs.size(), kExamples),
-                std::back_inserter(found.back().jobs));
-  };
-  add("pipelines_failed", failed_roots_, "pipeline", "a run that did not succeed");
-  add("deadlines_at_risk", at_risk_, "job", "a deadline at risk");
-  add("deadlines_missed", missed_, "job", "missed a deadline, and the work is still not done");
+  add_jobs("pipelines_failed", failed_roots_, "pipeline", "a run that did not succeed", &found);
+  add_jobs("deadlines_at_risk", at_risk_, "job", "a deadline at risk", &found);
+  add_jobs("deadlines_missed", missed_, "job", "missed a deadline, and the work is still not done",
+           &found);
+  return found;
+}
+
+cluster::Findings JobFindings::owed_findings() const {
+  cluster::Findings found;
+  add_jobs("work_owed", owing_, "job", "scheduled times that failed or did not run", &found);
   return found;
 }
 

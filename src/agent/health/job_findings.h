@@ -1,4 +1,4 @@
-// JobFindings: the jobs whose pipeline runs or deadlines need attention. It follows the
+// JobFindings: the jobs whose work, pipeline runs or deadlines need attention. It follows the
 // changes of jobs, so that a health check does not visit them all. Main loop's thread.
 #pragma once
 
@@ -17,11 +17,14 @@ class JobFindings {
   void erase(const std::string& job);
 
   cluster::Findings findings() const;
+  // Only for notify-findings. Status has its own list of owed work, and scripts count its warnings.
+  cluster::Findings owed_findings() const;
 
  private:
   std::set<std::string> failed_roots_;
   std::set<std::string> at_risk_;
   std::set<std::string> missed_;
+  std::set<std::string> owing_;
 };
 
 }  // namespace dkron::agent

@@ -1,10 +1,12 @@
-// ServerAlerts: how a server reports on the cluster to the outside: notify-findings, heartbeat-url
-// and the webhook's `no_leader`. It also has the findings and gauges about notifications.
+// ServerAlerts: how a server reports on the cluster to the outside: its findings, an outage and
+// heartbeat-url. It also has the findings and gauges about notifications.
 //
-// The decisions are made in coordination/cluster/alerts. Main loop's thread.
+// The decisions are made in coordination/cluster/alerts and leader/incidents. Main loop's thread.
 #pragma once
 
+#include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -18,6 +20,7 @@
 #include "coordination/cluster/alerts/finding_announcer.h"
 #include "coordination/cluster/alerts/outbox_status.h"
 #include "coordination/cluster/health/assessment.h"
+#include "roles/leader/incidents/outage_alerter.h"
 
 namespace dkron::agent {
 
@@ -31,6 +34,7 @@ class ServerAlerts {
     LeaderParts& parts;
     std::function<void(state::Write, state::OnWritten)> submit;
     std::function<cluster::ClusterHealth()> assess;
+    std::function<cluster::Findings()> owed_findings;
     std::function<std::set<std::string>()> announced_by_others;
     std::function<bool()> is_stopping;
   };
@@ -44,19 +48,24 @@ class ServerAlerts {
   // Those that every server reads from its replica, and those that only the leader knows.
   cluster::Findings outbox_findings() const;
   cluster::Findings leader_findings() const;
+  cluster::Findings advice() const;
   const store::AnnouncedFindings& unrecorded() const { return announcer_.owned(); }
 
  private:
   struct Stored {
     cluster::OutboxStatus outbox;
     store::AnnouncedFindings announced;
+    leader::OutageIncidents incidents;
   };
   static Result<Stored> read_stored(const store::Store& store);
 
   void tick();
   void take_sample(const Result<Stored>& sample);
-  void send_no_leader_once(std::string why);
-  bool is_scheduling_well(const cluster::ClusterHealth& health) const;
+  void send_no_leader(std::string why, const std::string& code);
+  void send_no_leader_once(std::string why, const std::string& code);
+  leader::RunNews::OutdatedFlag flag_of(const std::string& key);
+  void withdraw_outdated(const cluster::ClusterHealth& health);
+  void alert_outage(const notify::Router& router, const cluster::ClusterHealth& health);
   bool reports_outages(const cluster::ClusterHealth& health) const;
   std::set<std::string> unchecked_codes() const;
   void announce(const cluster::ClusterHealth& health);
@@ -67,11 +76,16 @@ class ServerAlerts {
   Stored stored_;  // The last good sample: a failing store must not silence the alerts.
   bool is_store_failing_ = false;
   AnnouncementFile file_;
+  store::AnnouncedFindings saved_;  // As the file had them at the start.
   cluster::FindingAnnouncer announcer_;
+  leader::OutageAlerter outage_;
   Heartbeat heartbeat_;
   telemetry::Gauge pending_;
   telemetry::Gauge failed_;
   bool is_recording_ = false;
+  bool is_reporting_outage_ = false;
+  // By the key of each finding that has been sent from memory.
+  std::map<std::string, std::shared_ptr<std::atomic<bool>>> outdated_flags_;
   std::optional<Duration> no_leader_sent_at_;  // In this outage. Steady time.
   std::unique_ptr<Timer> timer_;
 };

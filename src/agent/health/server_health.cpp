@@ -241,6 +241,7 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
     add_findings(&facts.reported, coverage_.findings());
     add_findings(&facts.reported, services_.alerts.outbox_findings());
     add_findings(&facts.reported, undecided_.findings());
+    facts.advice = services_.alerts.advice();
     if (!is_loading) add_findings(&facts.reported, job_findings_.findings());
     add_findings(&facts.reported, facts.regions->findings);
   } else {

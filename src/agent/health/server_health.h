@@ -48,6 +48,7 @@ class ServerHealth {
   const cluster::HealthMonitor& monitor() const { return monitor_; }
   cluster::RegionMonitor& regions() { return regions_; }
   cluster::ClusterFacts facts(const model::RaftConfiguration& peers) const;
+  cluster::Findings owed_findings() const { return job_findings_.owed_findings(); }
   void write_report(v1::NodeReport* report) const;
   void reload(config::Config config);
 

@@ -23,7 +23,7 @@ constexpr std::string_view kPagerDutyUrl = "https://events.pagerduty.com/v2/enqu
 constexpr std::string_view kAlertmanagerPath = "/api/v2/alerts";
 
 bool url_matches(std::string_view url, const std::string& pattern) {
-  return RE2::FullMatch(std::string(url), RE2("(?i)https?://(?:[^/?#]*@)?" + pattern));
+  return RE2::FullMatch(std::string(url), RE2("(?i)https?://(?:[^/?#]*@)?(?:" + pattern + ")"));
 }
 
 Result<void> complete_recipients(std::string* url) {

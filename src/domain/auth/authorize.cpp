@@ -219,6 +219,17 @@ Result<void> Grant::check_definition(const model::Job& job) const {
   return deny(*principal_, violation + " in job " + go::quote(job.name));
 }
 
+Result<void> Grant::check_receiver(const std::optional<std::string>& recipients) const {
+  if (!is_confined()) return {};
+  std::string violation;
+  const bool is_allowed = any_job_rule(*principal_, Capability::Write, [&](const JobRule& rule) {
+    violation = find_receiver_violation(rule, recipients);
+    return violation.empty();
+  });
+  if (is_allowed || violation.empty()) return {};
+  return deny(*principal_, violation);
+}
+
 bool Grant::is_confined() const {
   const auto is_unlimited = [](auto& rule) {
     return matches_every_name(rule) && !rule.has_limits();

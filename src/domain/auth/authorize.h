@@ -77,6 +77,9 @@ class Grant {
   // Whether the caller may save this definition: its name, and the limits of the job rules.
   // Parents and concurrency keys depend on stored jobs; see state/job_access.h.
   Result<void> check_definition(const model::Job& job) const;
+  // Whether the caller may make the leader send to these email addresses, or else to a URL: a rule
+  // would have to allow the same for a job.
+  Result<void> check_receiver(const std::optional<std::string>& recipients) const;
   // False if the caller may save any definition under any name. See model::Job::is_confined.
   bool is_confined() const;
   // Whether a rule lists the key, or the caller may write every job.

@@ -89,6 +89,17 @@ bool matches_any(const std::vector<Glob>& globs, std::string_view text) {
   return std::ranges::any_of(globs, [&indexed](const Glob& glob) { return glob.matches(indexed); });
 }
 
+std::string find_receiver_violation(const JobRule& rule,
+                                    const std::optional<std::string>& recipients) {
+  if (!recipients) {
+    const bool is_allowed = !rule.processors || matches_any(*rule.processors, "webhook");
+    return is_allowed ? "" : "may not send to a URL, because its policy lacks the processor \"webhook\"";
+  }
+  model::Job job;
+  job.owner_email = *recipients;
+  return rule.recipients ? find_recipient_violation(*rule.recipients, job) : "";
+}
+
 std::string find_violation(const JobRule& rule, const model::Job& job) {
   if (rule.executors && !matches_any(*rule.executors, job.executor))
     return "may not use the executor " + go::quote(job.executor);

@@ -63,7 +63,15 @@ struct Notification {
 };
 
 struct Destination {
-  enum class Kind : std::uint8_t { Email, Url, ServersWebhook, PreWebhook, Cronitor, Processor };
+  enum class Kind : std::uint8_t {
+    Email,
+    Url,
+    ServersWebhook,
+    PreWebhook,
+    Cronitor,
+    Processor,
+    Stored  // Only the Router composes for it.
+  };
   Kind kind = Kind::Url;
   std::string channel;     // Names it among those of one report, whatever its address is.
   std::string address;     // May hold secrets.

@@ -1,4 +1,4 @@
-// Which destinations get which notification.
+// The destinations that a server's settings and a job's own fields give, and their events.
 #include <algorithm>
 #include <utility>
 

@@ -1,5 +1,5 @@
-dkron_library(api UNITS owed
-  COLD_FOLDERS access attention backfill backup calendars cluster nodes outbox owed pages pipelines pools secrets
+dkron_library(api UNITS alerts owed
+  COLD_FOLDERS access alerts attention backfill backup calendars cluster nodes outbox owed pages pipelines pools secrets
   DEPS dkron_archive dkron_cluster dkron_executor dkron_gossip dkron_leader dkron_model dkron_net dkron_oidc dkron_plugin dkron_recover dkron_runner dkron_state dkron_trust Boost::json)
 target_sources(dkron_api PRIVATE openapi_file.S ui_files.S)
 set_source_files_properties(ui_files.S PROPERTIES

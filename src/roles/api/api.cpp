@@ -1,6 +1,7 @@
 #include "roles/api/api.h"
 
 #include "roles/api/access/routes.h"
+#include "roles/api/alerts/routes.h"
 #include "roles/api/cluster/routes.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/owed/routes.h"
@@ -15,7 +16,8 @@ bool reads_replicated_state(std::string_view route) {
          route == "/v1/stats" || route == "/v1/backup" || route == "/v1/scheduler" ||
          route == "/v1/secrets" || route == "/v1/recent-runs" || route.starts_with("/v1/pools") ||
          route == "/v1/waiting" || route == "/v1/runs" || route == "/v1/missed" ||
-         route == "/v1/notifications" || route == "/v1/deadlines";
+         route == "/v1/notifications" || route == "/v1/deadlines" ||
+         route.starts_with("/v1/destinations") || route == "/v1/incidents" || route == "/v1/silences";
 }
 
 // `services` outlives what it is given to.
@@ -67,6 +69,8 @@ Api::Api(Services services, Access access)
   add_pool_routes(router_, services_);
   add_waiting_route(router_, services_);
   add_outbox_routes(router_, services_);
+  add_destination_routes(router_, services_);
+  add_silence_routes(router_, services_);
   add_secret_routes(router_, services_);
   add_credential_routes(router_, services_);
   add_cluster_routes(router_, services_);

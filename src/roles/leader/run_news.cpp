@@ -51,29 +51,22 @@ struct RunNews::PendingRead {
 };
 
 RunNews::RunNews(net::Loop& loop, const store::Store& store, const state::JobIndex& index,
-                 telemetry::Metrics& metrics, std::string node_name, config::Notifications settings)
+                 telemetry::Metrics& metrics, std::string node_name, const RouterSource& router)
     : store_(store),
       index_(index),
       lost_(metrics.counter("dkron.notifications_lost_total",
                             "Notifications that were dropped, or given up after failed tries.")),
       node_name_(std::move(node_name)),
+      router_(router),
       courier_({loop, system_clock(),
                 [this](const std::string& destination, Task task) {
                   lanes_.try_post(destination, std::move(task));
                 },
-                lost_}) {
-  set(std::move(settings));
-}
+                lost_}) {}
+
 RunNews::~RunNews() {
   lanes_.wait_idle(kPartingLimit);
   courier_.cancel();
-}
-
-void RunNews::set(config::Notifications settings) {
-  for (const std::string& fault : notify::find_faults(settings))
-    log::error("notifications: Invalid template or setting", {{"error", fault}});
-  is_silent_ = !notify::has_destinations(settings) && settings.pre_webhook.endpoint.empty();
-  settings_ = std::make_shared<const config::Notifications>(std::move(settings));
 }
 
 void RunNews::on_begin(std::uint64_t uid, const model::Execution& execution) {
@@ -84,24 +77,27 @@ void RunNews::on_begin(std::uint64_t uid, const model::Execution& execution) {
   tell(uid, std::move(report));
 }
 
-void RunNews::on_no_leader(std::string why) {
-  send_now({.news = News::NoLeader, .at = system_clock().wall(), .text = std::move(why)});
-}
-
-void RunNews::send_now(const state::Alert& alert, bool skips_webhook) {
+void RunNews::send_now(const state::Alert& alert, const OutdatedFlag& is_outdated,
+                       bool skips_webhook) {
+  const config::Notifications& settings = router_.settings();
   notify::Report report = report_of(state::event_of(alert));
   report.reporting_node = node_name_;
-  report.base_url = notify::base_url_of(*settings_);
-  std::vector<notify::Notification> all = notify::tell(*settings_, std::move(report));
+  report.base_url = notify::base_url_of(settings);
+  std::vector<notify::Notification> all = router_.get()->compose_all(std::move(report), {});
   std::erase_if(all, [&](const notify::Notification& one) {
-    return skips_webhook && one.destination == settings_->webhook.endpoint;
+    return skips_webhook && one.destination == settings.webhook.endpoint;
   });
+  for (notify::Notification& one : all) {
+    one.send = [send = std::move(one.send), is_outdated](const std::atomic<bool>& canceled) {
+      return is_outdated != nullptr && *is_outdated ? notify::SendResult("outdated") : send(canceled);
+    };
+  }
   send_all(std::move(all), alert.job_name);
 }
 
 void RunNews::on_change(const state::NotificationRaised& change) {
   const store::JobDefinition& job = change.event->job();
-  if (!is_silent_ || job.metadata().entries().contains(model::kWebhookKey))
+  if (!router_.is_silent() || job.metadata().entries().contains(model::kWebhookKey))
     tell(job.uid(), report_of(*change.event));
 }
 
@@ -116,27 +112,28 @@ void RunNews::on_change(const state::AttemptFinished& change) {
 }
 
 bool RunNews::has_recipient(std::uint64_t uid) const {
-  return !is_silent_ || index_.flags_of(uid).has_webhook;
+  return !router_.is_silent() || index_.flags_of(uid).has_webhook;
 }
 
 void RunNews::tell(std::uint64_t uid, notify::Report report) {
   // The job can be deleted before the lane gets to it.
   const std::shared_ptr<const store::Reader> snapshot =
       index_.flags_of(uid).has_delete_after ? store_.snapshot() : nullptr;
-  report.base_url = notify::base_url_of(*settings_);
+  report.base_url = notify::base_url_of(router_.settings());
   report.reporting_node = node_name_;
   const std::size_t size_bytes = report.execution.output.size();
   const auto pending = std::make_shared<PendingRead>(report, lost_);
   lanes_.try_post(
       kReadingLane,
-      [this, pending, uid, snapshot, report = std::move(report), settings = settings_]() mutable {
+      [this, pending, uid, snapshot, report = std::move(report), router = router_.get()]() mutable {
         const store::Reader& reader = snapshot != nullptr ? *snapshot : store_.reader();
         const Result<bool> is_there = complete(reader, uid, &report);
         if (!is_there)
           log::error("notifier: Could not read the run", {{"error", is_there.error()}});
         pending->is_over = is_there.has_value();
         if (!is_there || !*is_there) return;
-        send_all(notify::tell(*settings, std::move(report)), pending->job_name);
+        const auto silences = read_silences(reader, *router).value_or(alerts::SilenceSet());
+        send_all(router->compose_all(std::move(report), silences), pending->job_name);
       },
       size_bytes);
 }

@@ -6,6 +6,7 @@
 // loop's thread.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -19,6 +20,7 @@
 #include "lib/net/loop.h"
 #include "lib/telemetry/metrics.h"
 #include "roles/leader/notifications/memory_courier.h"
+#include "roles/leader/notifications/router_source.h"
 #include "storage/store/store.h"
 
 namespace dkron::leader {
@@ -30,22 +32,20 @@ class RunNews {
   static constexpr Duration kPartingLimit = seconds(3);
 
   RunNews(net::Loop& loop, const store::Store& store, const state::JobIndex& index,
-          telemetry::Metrics& metrics, std::string node_name, config::Notifications settings);
+          telemetry::Metrics& metrics, std::string node_name, const RouterSource& router);
   ~RunNews();
 
-  void set(config::Notifications settings);
-  std::shared_ptr<const config::Notifications> settings() const { return settings_; }
   void on_begin(std::uint64_t uid, const model::Execution& execution);
-  // Nobody leads: this server tells in the leader's place.
-  void on_no_leader(std::string why);
-  // `skips_webhook` leaves out the servers' webhook.
-  void send_now(const state::Alert& alert, bool skips_webhook = false);
+  // Once `is_outdated` is set, the message is not tried again. It may be null. `skips_webhook` leaves
+  // out the servers' webhook.
+  using OutdatedFlag = std::shared_ptr<const std::atomic<bool>>;
+  void send_now(const state::Alert& alert, const OutdatedFlag& is_outdated,
+                bool skips_webhook = false);
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::NotificationRaised& change);
   const telemetry::Counter& lost_counter() const { return lost_; }
 
  private:
-  using Settings = std::shared_ptr<const config::Notifications>;
   struct PendingRead;
   // If the report lacks its job, that and the output are read from the store.
   void tell(std::uint64_t uid, notify::Report report);
@@ -57,8 +57,7 @@ class RunNews {
   const state::JobIndex& index_;
   const telemetry::Counter lost_;
   const std::string node_name_;
-  Settings settings_;
-  bool is_silent_ = true;  // But for webhooks of single jobs.
+  const RouterSource& router_;
   MemoryCourier courier_;
   net::Lanes lanes_{kDestinations};  // Ends first.
 };

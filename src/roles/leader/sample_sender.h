@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "extensions/notify/notifications.h"
 #include "extensions/processor/pro_processors.h"
 #include "lib/net/lanes.h"
+#include "roles/leader/notifications/router_source.h"
 
 namespace dkron::leader {
 
@@ -26,22 +26,29 @@ struct SampleResult {
 class SampleSender {
  public:
   static constexpr std::size_t kTestsAtOnce = net::Lanes::kSideBySide;
-  using GetSettings = std::function<std::shared_ptr<const config::Notifications>()>;
   using OnResults = std::function<void(const std::vector<SampleResult>&)>;
 
-  SampleSender(Post post, GetSettings settings, const processor::EntriesPtr& entries,
+  struct Request {
+    std::vector<model::Job> jobs;  // One, and those above it. Without a uid, it stands for the server.
+    std::string destination{};     // If set, only this stored one is tested.
+  };
+
+  SampleSender(Post post, const RouterSource& router, const processor::EntriesPtr& entries,
                std::string node_name);
   ~SampleSender() { is_canceled_ = true; }
 
-  // Tries each destination of the job once, and then calls `done`. A job without a uid
-  // stands for the server. False if too many tests are in progress.
-  bool try_send(model::Job job, OnResults done);
+  notify::RouterPtr router() const { return router_.get(); }
+  // Tries each destination once, and then calls `done`. False if too many tests are in progress.
+  bool try_send(Request request, OnResults done);
 
  private:
-  std::vector<SampleResult> send(const config::Notifications& settings, const model::Job& job);
+  std::vector<SampleResult> send(const notify::Router& router, const Request& request);
+  std::vector<SampleResult> send_by_settings(const notify::Router& router, const model::Job& job);
+  SampleResult send_incident(const notify::Router& router, const alerts::Destination& destination,
+                             const std::string& job) const;
 
   const Post post_;
-  const GetSettings settings_;
+  const RouterSource& router_;
   const std::string node_name_;
   std::vector<std::unique_ptr<processor::Processor>> processors_;
   std::atomic<std::size_t> in_progress_ = 0;

@@ -24,6 +24,8 @@ class BlindSpots {
     for (const Finding& finding : findings) {
       ++counts_[finding.code];
       if (is_about_silence(finding) && !finding.node.empty()) silent_nodes_.insert(finding.node);
+      if (const std::string_view milder = mildest_form_of(finding.code); milder != finding.code)
+        worsened_.emplace(milder, finding.node);
     }
   }
 
@@ -31,12 +33,14 @@ class BlindSpots {
     if (finding.key() == kOutageKey || finding.key() == finding.code()) return false;
     const auto count = counts_.find(finding.code());
     return silent_nodes_.contains(finding.node()) ||
+           worsened_.contains({finding.code(), finding.node()}) ||
            (count != counts_.end() && count->second > kFindingsPerCode);
   }
 
  private:
   std::map<std::string, std::size_t> counts_;
   std::set<std::string> silent_nodes_;
+  std::set<std::pair<std::string, std::string>> worsened_;  // Codes, with their nodes.
 };
 
 bool try_add_update(state::FindingUpdate update, store::AnnounceFindingsCommand* command) {
@@ -181,7 +185,7 @@ void FindingAnnouncer::add_appearances(const View& view, Duration elapsed, Actio
     if (!should_announce(view, key, *history.present)) continue;
     const store::AnnouncedFinding* sent = find_open(view, key);
     if (sent == nullptr && ++open > kOpenLimit && key != kOutageKey) continue;
-    state::FindingUpdate update = describe_appearance(*history.present, history.since);
+    state::FindingUpdate update = describe_appearance(*history.present, history.since, sent);
     store::AnnouncedFinding& row = *update.mutable_finding();
     row.set_sent_at_ns(view.wall.unix_nanos());
     row.set_clear_after_ns(

@@ -44,6 +44,7 @@ struct ClusterFacts {
   std::shared_ptr<const RegionStatus> regions{};
   std::optional<archive::BackupStatus> backup{};
   MachineLoads loads{};
+  Findings advice{};  // Only for the attention list, because scripts count the warnings.
 };
 
 struct ServerHealth {

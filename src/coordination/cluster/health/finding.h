@@ -137,6 +137,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "See the causes with `dkron deadlines`"},
     {"deadlines_missed", Severity::Warning, "Deadlines were missed",
      "See `dkron deadlines`; `dkron status` names the command that finishes each time"},
+    {"work_owed", Severity::Warning, "Work is owed",
+     "`dkron status` shows the causes, and the commands that finish it"},
     {"times_undecided", Severity::Warning, "Scheduled times may have run",
      "See `dkron catch-up`, then run them with --include-may-have-run, or use --dismiss"},
     {"nodes_drained", Severity::Warning, "Nodes are drained",
@@ -154,7 +156,10 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
     {"heartbeat_failing", Severity::Warning, "The heartbeat is failing",
      "Check heartbeat-url, and the leader's connection to it"},
     {"alerts_off", Severity::Warning, "The cluster reports its problems to nobody",
-     "Set notify-findings or heartbeat-url on every server, unless you alert on the metrics"},
+     "Run `dkron notify add NAME URL`, and set heartbeat-url on every server, unless you alert on "
+     "the metrics"},
+    {"jobs_notify_nobody", Severity::Warning, "A failing job notifies nobody",
+     "Run `dkron notify add NAME URL`"},
     {"backup_off", Severity::Warning, "No automatic backup",
      "Set snapshot-interval on every server, unless you run `dkron snapshot save FILE` regularly"},
     {"backup_stale", Severity::Warning, "No recent backup",
@@ -193,6 +198,7 @@ struct Finding {
   std::string cause;  // It names the node too, but never a job.
   std::string next_step;
   std::vector<std::string> jobs{};  // Examples. Show only those that the caller may read.
+  bool is_pressing = true;          // False while no work depends on it. Only its server knows.
 
   bool is(KnownCode known) const { return code == known.kind.code; }
   std::string text() const { return cause + ". " + next_step; }

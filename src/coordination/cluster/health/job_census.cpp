@@ -3,9 +3,23 @@
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
+#include "lib/cron/following.h"
 
 namespace dkron::cluster {
 namespace {
+
+Result<bool> is_pressing_job(const store::Reader& reader, const model::Job& job, Instant now) {
+  constexpr Duration kRareGap = hours(32 * 24);
+  DK_ASSIGN(const auto stored,
+            state::read_message<store::JobState>(reader, store::keys::state(job.uid)));
+  const Instant next = model::get_time(stored.next());
+  if (job.is_child() || stored.has_owed() || (!next.is_zero() && next <= now)) return true;
+  if (next.is_zero()) return false;
+  const auto schedule = model::parse_or_estimate_schedule(job, TimeZone::local());
+  if (!schedule) return true;
+  const Instant later = cron::following(*schedule, next);
+  return !later.is_zero() && later - next < kRareGap;
+}
 
 Result<void> count_job(const store::Reader& reader, const store::JobDefinition& definition,
                        Instant now, Census* census) {
@@ -21,6 +35,9 @@ Result<void> count_job(const store::Reader& reader, const store::JobDefinition& 
   if (census->size() == kMaxPlacements && !census->contains(*placement)) return {};
   JobSample& jobs = (*census)[*placement];
   if (++jobs.count <= kExamplesPerPlacement) jobs.examples.push_back(job.name);
+  if (!jobs.is_pressing) {
+    DK_ASSIGN(jobs.is_pressing, is_pressing_job(reader, job, now));
+  }
   return {};
 }
 
@@ -53,6 +70,7 @@ void count_from(const CensusSource& source, const std::shared_ptr<Census>& censu
 
 void JobSample::add(const JobSample& more, std::size_t examples_limit) {
   count += more.count;
+  is_pressing = is_pressing || more.is_pressing;
   for (const std::string& name : more.examples) {
     if (examples.size() < examples_limit) examples.push_back(name);
   }

@@ -21,6 +21,7 @@ using Placement = std::tuple<model::StringMap, std::string, needs::Needs>;  // T
 struct JobSample {
   std::size_t count = 0;
   std::vector<std::string> examples;
+  bool is_pressing = false;  // One of them runs at least once a month, or has a time that is due.
 
   void add(const JobSample& more, std::size_t examples_limit);
 };

@@ -147,6 +147,7 @@ Findings JobCoverage::findings() const {
                                  "no live node can run " + std::to_string(all.count) +
                                      (all.count == 1 ? " enabled job" : " enabled jobs") + too_old);
   finding.jobs = std::move(all.examples);
+  finding.is_pressing = all.is_pressing;
   return {finding};
 }
 

@@ -160,7 +160,8 @@ std::string attention_headline(const cluster::Findings& findings, const Troubled
 }  // namespace
 
 Result<std::string> attention_json(const Services& services, const Exchange& exchange,
-                                   cluster::Findings findings) {
+                                   cluster::Findings findings, const cluster::Findings& advice) {
+  add_findings(&findings, advice);
   const Instant now = services.clock.wall();
   const auth::Principal& caller = exchange.grant().principal();
   DK_ASSIGN(const auto limit, read_limit(exchange, kDefaultTroubledJobs, kTroubledJobsLimit));

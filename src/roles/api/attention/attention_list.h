@@ -13,6 +13,6 @@ namespace dkron::api {
 
 // The request's job filters and `limit` apply. The caller sees only what its policies allow.
 Result<std::string> attention_json(const Services& services, const Exchange& exchange,
-                                   cluster::Findings findings);
+                                   cluster::Findings findings, const cluster::Findings& advice = {});
 
 }  // namespace dkron::api

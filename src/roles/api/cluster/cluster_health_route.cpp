@@ -110,7 +110,7 @@ Result<std::string> cluster_health_json(const Services& services, const Exchange
   write_drills(json, services.store.reader());
   if (!exchange.flag("with_attention")) return json.take();
   // The findings matter most on a server that cannot read its jobs.
-  if (const auto attention = attention_json(services, exchange, health.findings)) {
+  if (const auto attention = attention_json(services, exchange, health.findings, facts.advice)) {
     json.field("attention", RawJson{*attention});
   } else {
     json.field("attention_error", attention.error().message);
@@ -123,7 +123,7 @@ Result<std::string> filtered_attention_json(const Services& services, const Exch
   const auto faults =
       find_filter_faults(exchange, services.store.reader(), {"limit", "pretty", "consistent"});
   if (!faults.empty()) return invalid(faults.front());
-  return attention_json(services, exchange, assess_cluster(facts).findings);
+  return attention_json(services, exchange, assess_cluster(facts).findings, facts.advice);
 }
 
 // Rows that cannot be read are left out: the report matters most on a damaged server.

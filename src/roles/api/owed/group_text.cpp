@@ -204,21 +204,29 @@ Result<OwedNextStep> describe_next_step(const OwedView& view, const OwedGroup& g
   return step;
 }
 
+Result<std::optional<OwedGroupText>> describe_owed_group(OwedView& view, const OwedGroup& group,
+                                                         Instant now) {
+  DK_ASSIGN(const auto job, state::find_job_rows(view.reader(), group.jobs.front()));
+  if (!job) return std::nullopt;
+  DK_ASSIGN(const auto cause, view.cause_of(*job, group.example));
+  DK_ASSIGN(auto step, describe_next_step(view, group, now));
+  return OwedGroupText{group_title(group),
+                       group.is_mixed ? "several causes, most recently: " + cause : cause,
+                       step.text + caveat_of(*job, group), std::move(step.commands)};
+}
+
 Result<void> write_owed_group(JsonWriter& json, OwedView& view, const OwedGroup& group,
                               Instant now) {
-  DK_ASSIGN(const auto job, state::find_job_rows(view.reader(), group.jobs.front()));
-  if (!job) return {};
-  DK_ASSIGN(const auto cause, view.cause_of(*job, group.example));
-  DK_ASSIGN(const auto step, describe_next_step(view, group, now));
-  json.begin_object().field("title", group_title(group));
-  json.field("code", state::cause_name(group.example));
-  json.field("cause", group.is_mixed ? "several causes, most recently: " + cause : cause);
+  DK_ASSIGN(const auto text, describe_owed_group(view, group, now));
+  if (!text) return {};
+  json.begin_object().field("title", text->title);
+  json.field("code", state::cause_name(group.example)).field("cause", text->cause);
   json.field("times", group.times).field("job_count", group.job_count).field("jobs", group.jobs);
   json.field("first", group_time(group.first)).field("last", group_time(group.last));
   if (group.job_count == 1) view.write_run(json, group.example);
   if (const PastOutage* outage = view.outage_of(group.example))
     json.field("outage", RawJson{outage->to_json()});
-  json.field("next_step", step.text + caveat_of(*job, group)).field("commands", step.commands);
+  json.field("next_step", text->next_step).field("commands", text->commands);
   const runner::OwedAdvice advice = has_hidden_target(view, group.advice)
                                         ? runner::OwedAdvice{OwedAction::Inspect}
                                         : group.advice;

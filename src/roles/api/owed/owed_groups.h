@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,15 @@ struct OwedNextStep {
   std::vector<std::vector<std::string>> commands{};  // Those in the text that change something.
 };
 Result<OwedNextStep> describe_next_step(const OwedView& view, const OwedGroup& group, Instant now);
+struct OwedGroupText {
+  std::string title;
+  std::string cause;
+  std::string next_step;
+  std::vector<std::vector<std::string>> commands;  // See OwedNextStep.
+};
+// Nullopt if its job no longer exists.
+Result<std::optional<OwedGroupText>> describe_owed_group(OwedView& view, const OwedGroup& group,
+                                                         Instant now);
 Result<void> write_owed_group(JsonWriter& json, OwedView& view, const OwedGroup& group,
                               Instant now);
 

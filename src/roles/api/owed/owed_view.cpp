@@ -1,8 +1,11 @@
 #include "roles/api/owed/owed_view.h"
 
+#include <algorithm>
+
 #include "core/state/owed/blocking_run.h"
 #include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
+#include "domain/model/rows.h"
 #include "lib/base/try.h"
 
 namespace dkron::api {
@@ -24,6 +27,14 @@ const PastOutage* OwedView::outage_of(const OwedEntry& entry) const {
     return nullptr;
   return outages_.blame(Instant::from_unix_nanos(state::time_to_finish(entry)),
                         Instant::from_unix_nanos(entry.last()), entry.reason());
+}
+
+bool OwedView::was_lost_in_outage(const OwedEntry& entry) const {
+  if (!entry.is_lost()) return false;
+  const Instant start = Instant::from_unix_nanos(entry.run() != 0 ? entry.run() : entry.last());
+  const Instant end = std::max(start, model::get_time(entry.attempt().finished_at()));
+  return std::ranges::any_of(outages_.all(),
+                             [&](const PastOutage& one) { return one.overlaps(start, end); });
 }
 
 Result<std::string> OwedView::describe_outcome(const state::FoundJob& job, const OwedEntry& entry) {

@@ -21,6 +21,7 @@ class OwedView {
   bool is_shown(const std::string& job) const;
   std::string name_of(const std::string& job) const { return is_shown(job) ? job : "(hidden)"; }
   const PastOutage* outage_of(const state::OwedEntry& entry) const;
+  bool was_lost_in_outage(const state::OwedEntry& entry) const;
   // "step pdf failed: exit code 1: no fonts".
   Result<std::string> cause_of(const state::FoundJob& job, const state::OwedEntry& entry);
   // These two write fields into an open object.

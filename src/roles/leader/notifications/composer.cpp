@@ -23,7 +23,7 @@ std::string channel_of(const processor::Processor& processor) {
 
 std::string target_text(const notify::Destination& destination) {
   using enum notify::Destination::Kind;
-  const bool is_url = destination.kind != Email && destination.kind != Processor;
+  const bool is_url = destination.kind != Email && destination.kind != Processor && destination.kind != Stored;
   return notify::shortened(is_url ? net::url_origin(destination.address) : destination.address,
                            kTargetBytes);
 }
@@ -36,9 +36,9 @@ Result<std::optional<store::NotificationEvent>> find_event(const store::Reader& 
 
 }  // namespace
 
-Composer::Composer(std::shared_ptr<const config::Notifications> settings,
-                   const processor::EntriesPtr& entries, std::string node_name)
-    : settings_(std::move(settings)), node_name_(std::move(node_name)) {
+Composer::Composer(notify::RouterPtr router, const processor::EntriesPtr& entries,
+                   std::string node_name)
+    : router_(std::move(router)), node_name_(std::move(node_name)) {
   processors_.push_back(processor::make_email_processor(entries, node_name_));
   processors_.push_back(processor::make_slack_processor(entries));
 }
@@ -57,32 +57,45 @@ std::vector<notify::Destination> Composer::processor_destinations(const model::J
   return all;
 }
 
+Result<std::vector<notify::Destination>> Composer::route_event(
+    const store::Reader& reader, const store::NotificationEvent& event) const {
+  std::vector<notify::Destination> all;
+  if (event.has_incident()) {
+    const auto* stored = alerts::find_destination(router_->stored(), event.incident().destination());
+    if (stored != nullptr) all.push_back(notify::destination_of(*stored));
+    return all;
+  }
+  notify::Report report = report_of(event);
+  if (router_->settings().webhook_notify_on == "change") DK_TRY(add_run_history(reader, &report));
+  DK_ASSIGN(const auto silences, read_silences(reader, *router_));
+  if (!event.is_for_processors()) all = router_->route(report, silences);
+  if (event.is_for_processors() || report.news == model::News::Overflow)
+    std::ranges::move(processor_destinations(report.job), std::back_inserter(all));
+  return all;
+}
+
 Result<void> Composer::route(const store::Reader& reader, store::Notification* notification) const {
+  using enum notify::Destination::Kind;
   DK_ASSIGN(const auto event, find_event(reader, notification->id()));
   if (!event) return {};
-  notify::Report report = report_of(*event);
-  if (settings_->webhook_notify_on == "change") DK_TRY(add_run_history(reader, &report));
-  const bool is_overflow = report.news == model::News::Overflow;
-  std::vector<notify::Destination> all;
-  if (!event->is_for_processors()) all = notify::route(*settings_, report);
-  if (event->is_for_processors() || is_overflow)
-    std::ranges::move(processor_destinations(report.job), std::back_inserter(all));
+  DK_ASSIGN(const auto all, route_event(reader, *event));
+  const bool is_overflow = event->news() == to_string(model::News::Overflow);
   for (const notify::Destination& one : all) {
     store::Delivery& delivery = *notification->add_deliveries();
+    const bool shares_channel = one.is_of_job && one.kind != Stored;
     delivery.set_channel(one.channel);
-    delivery.set_destination(checksum64(one.channel + (one.is_of_job ? "\n" + one.address : "")));
+    delivery.set_destination(checksum64(one.channel + (shares_channel ? "\n" + one.address : "")));
     delivery.set_target(target_text(one));
     delivery.set_is_of_job(one.is_of_job);
-    delivery.set_can_merge(report.job.uid != 0 && !is_overflow &&
-                           one.kind != notify::Destination::Kind::Cronitor);
+    delivery.set_can_merge(event->job().uid() != 0 && !is_overflow && one.kind != Cronitor &&
+                           one.kind != Stored);
   }
   return {};
 }
 
 Result<notify::Destination> Composer::find_destination(const notify::Report& report,
                                                        const std::string& channel) const {
-  for (const auto& all :
-       {list_destinations(*settings_, report), processor_destinations(report.job)}) {
+  for (const auto& all : {router_->list(report), processor_destinations(report.job)}) {
     const auto found = std::ranges::find(all, channel, &notify::Destination::channel);
     if (found != all.end()) return *found;
   }
@@ -110,15 +123,26 @@ Result<void> Composer::update_addresses(const store::Reader& reader, const std::
   return {};
 }
 
+Result<Composer::Composed> Composer::compose_incident(const store::AlertMessage& message) const {
+  const auto* stored = alerts::find_destination(router_->stored(), message.destination());
+  DK_ASSERT(stored != nullptr);
+  DK_ASSIGN(auto notification, router_->compose(message));
+  return Composed{std::move(notification), target_text(notify::destination_of(*stored))};
+}
+
 Result<Composer::Composed> Composer::compose(const store::Reader& reader,
                                              const OutgoingMessage& message) const {
+  // Nothing can repair a destination that has been deleted.
+  if (router_->has_lost(message.delivery.channel()))
+    return Composed{{"", "", 0, [](const auto&) { return notify::SendResult("dropped"); }}, ""};
   std::vector<notify::Report> reports;
   for (const std::uint64_t id : message.ids) {
     DK_ASSIGN(const auto event, find_event(reader, id));
     if (!event) continue;
+    if (event->has_incident()) return compose_incident(event->incident());
     notify::Report& report = reports.emplace_back(report_of(*event));
     report.reporting_node = node_name_;
-    report.base_url = notify::base_url_of(*settings_);
+    report.base_url = notify::base_url_of(router_->settings());
   }
   if (reports.empty()) return fail(ErrorCode::NotFound, "the notification was discarded");
   const store::Delivery& delivery = message.delivery;
@@ -135,7 +159,7 @@ Result<Composer::Composed> Composer::compose(const store::Reader& reader,
     composed.notification.what = destination.channel;
     return composed;
   }
-  composed.notification = notify::compose(*settings_, report, destination);
+  DK_ASSIGN(composed.notification, router_->compose(report, destination));
   return composed;
 }
 

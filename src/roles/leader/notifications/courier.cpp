@@ -6,6 +6,7 @@
 #include "core/state/commands.h"
 #include "core/state/features.h"
 #include "core/state/outbox/outbox.h"
+#include "core/state/secrets/secret_rows.h"
 #include "domain/model/rows.h"
 #include "lib/base/log.h"
 
@@ -81,6 +82,10 @@ void Courier::on_change(const state::ClusterVersionRaised&) {
   if (!term_.is_active()) return;
   progress_->must_read = true;
   wake_after(Duration(0));
+}
+
+void Courier::on_change(const state::SecretChanged& change) {
+  if (state::is_destination_secret(change.name)) on_settings_changed();
 }
 
 void Courier::wake_after(Duration delay) {

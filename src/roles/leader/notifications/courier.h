@@ -28,6 +28,8 @@ class Courier {
   void on_settings_changed();
   void on_change(const state::OutboxChanged& change);
   void on_change(const state::ClusterVersionRaised& change);
+  void on_change(const state::SecretChanged& change);
+  void on_change(const state::StateReplaced&) { on_settings_changed(); }
 
  private:
   struct Stored;

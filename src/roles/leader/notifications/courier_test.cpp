@@ -99,7 +99,7 @@ class CourierTest : public testing::Test, public Transport {
   state::testing_support::Bench& bench_ = world_.bench;
   runner::Services services_ = world_.services();
   std::shared_ptr<config::Notifications> settings_ = std::make_shared<config::Notifications>();
-  Composer composer_{settings_, nullptr, "s1"};
+  Composer composer_{std::make_shared<notify::Router>(settings_), nullptr, "s1"};
   Courier courier_{services_, *this, services_.counters.late};
   std::map<std::string, DeliveryResult> responses_;  // By job.
   std::vector<std::string> delivered_;

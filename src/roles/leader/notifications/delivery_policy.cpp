@@ -39,7 +39,11 @@ DeliveryResult failed_result(const notify::SendError& error) {
           : error.is_redirect ? Redirected
                               : Refused,
           notify::shortened(status, kStoredResponseBytes),
-          notify::shortened(text.substr(body_start), kStoredResponseBytes), error.retry_after};
+          notify::shortened(text.substr(body_start), kStoredResponseBytes),
+          error.retry_after,
+          {},
+          {},
+          error.is_revoked};
 }
 
 }  // namespace dkron::leader

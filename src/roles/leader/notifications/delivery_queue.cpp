@@ -162,7 +162,7 @@ const DeliveryQueue::Item* DeliveryQueue::choose(const Route& route, Instant now
     if (item.delivery->can_merge() && is_behind_digest) continue;
     is_behind_digest |= item.delivery->digest() > kNoDigest && !route.state.is_probing_newest();
     if (!is_pause_over(model::get_time(item.delivery->next_try()), now)) continue;
-    if (is_behind && resolves_bad_news(*item.row)) continue;
+    if (is_behind && (item.row->is_ordered() || resolves_bad_news(*item.row))) continue;
     if (!route.state.is_down()) return &item;
     const std::uint32_t least = chosen == nullptr ? UINT32_MAX : chosen->delivery->tries();
     if (item.delivery->tries() < least ||
@@ -247,6 +247,7 @@ std::size_t DeliveryQueue::finish(const OutgoingMessage& message, const Delivery
       item.delivery->mutable_reached()->Add(result.reached.begin(), result.reached.end());
     given_up += item.delivery->state() == store::Delivery::FAILED ? 1U : 0U;
     if (is_delivered) drop_outdated_resolutions(route, *item.row);
+    if (is_delivered && item.row->is_ordered()) drop_overtaken(route, *item.row);
     on_changed(*item.row);
   }
   if (result.kind == DeliveryResult::Kind::Temporary)
@@ -263,6 +264,14 @@ void DeliveryQueue::drop_outdated_resolutions(Route& route, const store::Notific
     if (item.delivery->digest() > kNoDigest) continue;  // Its members decide its ID.
     item.delivery->set_state(store::Delivery::DONE);
     on_changed(*item.row);
+  }
+}
+
+// A retry would send them after the message that has replaced them.
+void DeliveryQueue::drop_overtaken(Route& route, const store::Notification& delivered) {
+  for (auto at = route.failed.begin(); at != route.failed.end() && *at < delivered.id();) {
+    const std::uint64_t id = *at++;
+    if (rows_.at(id).topic() == delivered.topic()) remove(id, Edit::Erase);
   }
 }
 

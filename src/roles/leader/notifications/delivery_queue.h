@@ -84,6 +84,7 @@ class DeliveryQueue {
   std::optional<OutgoingMessage> take_next(Route& route, Instant now);
   static void hurry_route(Route& route, Instant now);
   void drop_outdated_resolutions(Route& route, const store::Notification& delivered);
+  void drop_overtaken(Route& route, const store::Notification& delivered);
   std::size_t give_up_expired(Route& route, const DeliveryResult& result, Instant now);
 
   const DeliveryPolicy policy_;

@@ -26,12 +26,15 @@ void DestinationState::record(const OutgoingMessage& message, const DeliveryResu
   failing_.set_destination(delivery.destination());
   failing_.set_channel(delivery.channel());
   failing_.set_target(result.target.empty() ? delivery.target() : result.target);
-  failing_.set_job_name(delivery.is_of_job() ? message.job_name : "");
+  // A job chooses its recipients, but the servers' settings give the login.
+  const bool is_of_job = delivery.is_of_job() && !(result.is_revoked && delivery.channel() == "email");
+  failing_.set_job_name(is_of_job ? message.job_name : "");
   failing_.set_last_response(result.response);
   is_refusing_ = result.kind != Temporary;
   const bool has_lasted = now - model::get_time(failing_.since()) >= kTimeUntilFinding;
-  failing_.set_keeps_failing(failing_.failures() >= kFailuresUntilFinding &&
-                             (is_refusing_ ? result.kind == Refused : has_lasted));
+  failing_.set_keeps_failing(result.is_revoked ||
+                             (failing_.failures() >= kFailuresUntilFinding &&
+                              (is_refusing_ ? result.kind == Refused : has_lasted)));
   temporary_failures_ = is_refusing_ ? 0 : temporary_failures_ + 1;
   if (is_refusing_) return;
   if (result.retry_after)

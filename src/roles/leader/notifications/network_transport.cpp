@@ -9,11 +9,11 @@
 namespace dkron::leader {
 
 bool NetworkTransport::has_destinations() const {
-  return notify::has_destinations(*services_.settings());
+  return services_.router.get()->has_destinations();
 }
 
 std::shared_ptr<const Composer> NetworkTransport::make_composer() const {
-  return std::make_shared<Composer>(services_.settings(), services_.entries, services_.node_name);
+  return std::make_shared<Composer>(services_.router.get(), services_.entries, services_.node_name);
 }
 
 Transport::Router NetworkTransport::router() const {
@@ -36,6 +36,21 @@ void NetworkTransport::send(const OutgoingMessage& message,
         std::move(done),
         DeliveryResult{DeliveryResult::Kind::Temporary, "too many messages are being sent"}));
   }
+}
+
+void NetworkTransport::send(const store::AlertMessage& message,
+                            std::function<void(DeliveryResult)> done) {
+  const auto work = [this, router = services_.router.get(), message, done] {
+    if (is_stopping_) return;
+    const auto notification = router->compose(message);
+    const notify::SendResult sent =
+        notification ? notification->send(is_stopping_)
+                     : tl::unexpected(notify::SendError{notification.error()});
+    if (!sent) report_failure({{0}, {}, ""}, "destination " + message.destination(), sent.error().message);
+    services_.post(std::bind_front(done, sent ? DeliveryResult() : failed_result(sent.error())));
+  };
+  if (!servers_lanes_.try_post("outage " + message.destination(), work))
+    services_.post(std::bind_front(std::move(done), DeliveryResult{DeliveryResult::Kind::Temporary}));
 }
 
 DeliveryResult NetworkTransport::try_once(const Composer& composer,

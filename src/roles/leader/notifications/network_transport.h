@@ -11,6 +11,7 @@
 #include "lib/net/lanes.h"
 #include "lib/telemetry/metrics.h"
 #include "roles/leader/notifications/composer.h"
+#include "roles/leader/notifications/router_source.h"
 
 namespace dkron::leader {
 
@@ -19,7 +20,7 @@ class NetworkTransport final : public Transport {
   struct Services {
     Post post;
     const store::Store& store;
-    std::function<std::shared_ptr<const config::Notifications>()> settings;
+    const RouterSource& router;
     processor::EntriesPtr entries;
     std::string node_name;
     telemetry::CounterFamily processor_failures;
@@ -28,9 +29,11 @@ class NetworkTransport final : public Transport {
   ~NetworkTransport() override { is_stopping_ = true; }
 
   bool has_destinations() const override;
-  Duration digest_window() const override { return services_.settings()->digest; }
+  Duration digest_window() const override { return services_.router.settings().digest; }
   Router router() const override;
   void send(const OutgoingMessage& message, std::function<void(DeliveryResult)> done) override;
+  // One try of a message that is not in the outbox. It reads nothing from the disk.
+  void send(const store::AlertMessage& message, std::function<void(DeliveryResult)> done);
 
  private:
   static constexpr std::size_t kLanes = 5;

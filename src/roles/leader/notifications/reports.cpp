@@ -1,9 +1,12 @@
 #include "roles/leader/notifications/reports.h"
 
+#include <algorithm>
 #include <tuple>
 
+#include "core/state/alerts/alert_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/clock.h"
 #include "lib/base/try.h"
 
 namespace dkron::leader {
@@ -36,6 +39,13 @@ Result<void> add_run_history(const store::Reader& reader, notify::Report* report
   if (report->group.empty()) report->group = {report->execution};
   if (previous != nullptr) report->follows_failure = !previous->success;
   return {};
+}
+
+Result<alerts::SilenceSet> read_silences(const store::Reader& reader, const notify::Router& router) {
+  if (std::ranges::none_of(router.stored(), &alerts::Destination::gets_run_events))
+    return alerts::SilenceSet();
+  DK_ASSIGN(const auto stored, state::read_message<store::Silences>(reader, state::kSilencesKey));
+  return alerts::SilenceSet(stored, system_clock().wall());
 }
 
 }  // namespace dkron::leader

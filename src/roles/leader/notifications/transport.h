@@ -34,6 +34,7 @@ struct DeliveryResult {
   std::optional<Duration> retry_after{};
   std::vector<std::string> reached{};  // By this try; see store::Delivery.
   std::string target{};                // Empty: unchanged.
+  bool is_revoked = false;             // The receiver would refuse any other message too.
 };
 
 class Transport {

@@ -31,6 +31,8 @@ struct NameSource {
 constexpr NameSource kNameSources[] = {
     {NameKind::Job, "job", "/v1/jobs"},
     {NameKind::Pool, "pool", "/v1/pools"},
+    {NameKind::Destination, "destination", "/v1/destinations"},
+    {NameKind::Silence, "silence", "/v1/silences", "id"},
     {NameKind::Node, "node", "/v1/members", "Name"},
     {NameKind::Peer, "server"},
     {NameKind::Calendar, "calendar", "/v1/calendars"},

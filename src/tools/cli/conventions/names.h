@@ -16,6 +16,8 @@ namespace dkron::cli {
 enum class NameKind {
   Job,
   Pool,
+  Destination,
+  Silence,
   Node,
   Peer,
   Calendar,

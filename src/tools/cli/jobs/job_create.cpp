@@ -43,6 +43,8 @@ constexpr std::array kJobCreateOptions{
            "Which scheduled times are owed until they succeed: each or latest.\n"
            "Defaults to each if the job uses DKRON_SCHEDULED_AT"},
     Option{"owner-email", Type::String, "", "Who gets an email about failed and missed runs"},
+    Option{"notify", Type::Strings, "",
+           "Destination that gets the job's alerts, besides those that select it"},
     Option{"dry-run", Type::Bool, "", "Create nothing. With --format, no server is needed"}};
 
 // JSON cannot hold other bytes, so the job would run a different command.
@@ -98,6 +100,7 @@ Result<model::Job> read_created_job(const Flags& flags, Instant now) {
   job.timezone = text("timezone");
   job.pool = text("pool");
   job.must_succeed = text("must-succeed");
+  job.notify = list_values(flags, "notify");
   job.owner_email = text("owner-email");
   job.retries = static_cast<std::uint32_t>(config::read_int(text("retries")));
   job.notify_on = {"failure", "missed"};
@@ -181,6 +184,12 @@ bool takes_must_succeed(const ApiClient& client) {
   return response && ApiClient::is_success(*response);
 }
 
+// An older server cannot tell.
+bool notifies_nobody(const ApiClient& client, const model::Job& job) {
+  const auto response = object_from(client.call("POST", "/v1/notifications/recipients", model::to_json(job)));
+  return response && is_true(*response, "notifies_nobody");
+}
+
 Result<Reply> create_job(const Flags& flags) {
   const Instant now = system_clock().wall();
   const bool is_dry_run = flags.is_on("dry-run");
@@ -207,6 +216,10 @@ Result<Reply> create_job(const Flags& flags) {
     print_created_job(job, store.guess_server_zone(), now);
   }
   print_warnings(warnings);
+  if (notifies_nobody(client_of(flags), job)) {
+    print_warnings({"a failure of this job notifies nobody; add a destination with `dkron notify "
+                    "add NAME URL`"}, "notice: ");
+  }
   return Reply{};
 }
 

@@ -279,9 +279,10 @@ class ClusterInit {
           "\nMove the recovery kit off this machine, and then run:\n  dkron recovery-kit confirm");
     }
     print_line(
-        "\nTo be alerted to problems, add these to each server's configuration, and reload it:\n"
-        "  notify-findings: [URL]  # A webhook, such as Slack's\n"
-        "  heartbeat-url: URL      # A monitor that alerts you when the calls stop");
+        "\nSo far, a failing job or an outage notifies nobody. Add a chat, a pager or an address:\n"
+        "  dkron notify add ops URL\n"
+        "To learn when the whole cluster is down, add this to each server's configuration:\n"
+        "  heartbeat-url: URL  # A monitor that alerts you when the calls stop");
     print_line(
         "\nTo add nodes, create a token, and run `dkron join TOKEN` on each of them:\n"
         "  dkron join-token create --server --uses 2\n"

@@ -8,6 +8,7 @@
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "lib/net/http/http_url.h"
+#include "tools/cli/alerts/notify_commands.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/commands.h"
 #include "tools/cli/output/columns.h"
@@ -16,7 +17,7 @@ namespace dkron::cli {
 namespace {
 
 constexpr std::array kNotifyTestOptions{
-    kApiAddr,
+    kApiAddr, Option{"destination", Type::String, "", "Test only this destination"},
     Option{"email", Type::String, "", "Recipient of the sample email, instead of mail-from"}};
 
 constexpr Option kNotifyJob{"job", Type::String, "", "Select the notifications of this job"};
@@ -103,17 +104,23 @@ Result<Reply> test_notifications(const Flags& flags) {
   const bool has_job = !flags.positional.empty();
   if (has_job && flags.has("email"))
     return usage_error("--email cannot be combined with a job, whose owner_email is used");
+  if (flags.has("destination") && (has_job || flags.has("email")))
+    return usage_error("--destination cannot be combined with a job or --email");
   json::object request;
   if (flags.has("email")) request["email"] = flags.get("email", kNotifyTestOptions);
   const std::string base =
       has_job ? "/v1/jobs/" + net::encode_segment(flags.positional.front()) : "/v1";
-  DK_ASSIGN(const auto body, client_of(flags).call("POST", base + "/notifications/test",
-                                                   json::serialize(request), minutes(3)));
+  const std::string path =
+      flags.has("destination")
+          ? destination_path(flags.get("destination", kNotifyTestOptions)) + "/test"
+          : base + "/notifications/test";
+  DK_ASSIGN(const auto body,
+            client_of(flags).call("POST", path, json::serialize(request), minutes(3)));
   DK_ASSIGN(const auto results, parse(body));
   if (!results.is_array() || results.get_array().empty())
     return invalid(
-        "no destination is configured; set webhook-endpoint and webhook-payload, or mail-host, on "
-        "the servers");
+        "no destination is configured, so a failure notifies nobody; add one with `dkron notify "
+        "add NAME URL`");
   const bool has_failure = std::ranges::any_of(results.get_array(), [](const json::value& one) {
     return one.is_object() && !is_true(one.get_object(), "ok");
   });
@@ -126,7 +133,7 @@ Result<Reply> test_notifications(const Flags& flags) {
 Command notify_command() {
   Command group;
   group.name = "notify";
-  group.summary = "Test, list and retry notifications";
+  group.summary = "Set up, test and silence alerts";
   group.is_ours = true;
   group.commands = {
       {"discard",
@@ -148,12 +155,15 @@ Command notify_command() {
        {}},
       {"test", "Send a sample to each destination and show the response",
        "Sends a sample to each destination of the job, or of the server if no job is given.\n"
-       "Exits with 1 if a delivery fails or there is no destination.",
+       "Exits with 1 if a delivery fails, or if a failure of the job would notify nobody.",
        "[JOB]", kNotifyTestOptions, test_notifications, summary_with(kSampleTable)},
   };
   for (Command& command : group.commands) {
     if (command.name != "test") command.target_flags = {"job"};
   }
+  std::ranges::move(destination_commands(), std::back_inserter(group.commands));
+  std::ranges::move(silence_commands(), std::back_inserter(group.commands));
+  std::ranges::sort(group.commands, {}, &Command::name);
   return group;
 }
 

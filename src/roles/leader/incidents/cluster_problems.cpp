@@ -1,0 +1,77 @@
+#include "roles/leader/incidents/cluster_problems.h"
+
+#include <algorithm>
+#include <array>
+
+#include "coordination/cluster/alerts/finding_messages.h"
+#include "core/state/typed_rows.h"
+#include "core/state/views.h"
+#include "domain/model/rows.h"
+
+namespace dkron::leader {
+namespace {
+
+using cluster::KnownCode;
+
+// They describe a set-up, or something that an operator has chosen.
+constexpr auto kAdviceCodes = std::to_array<KnownCode>(
+    {"alerts_off", "backup_off", "backup_only_local", "dkron4_servers", "even_voters",
+     "insecure_setting", "job_dir_unsafe", "jobs_loading", "mixed_versions", "node_limit_ignored",
+     "node_unregistered", "nodes_drained", "read_only", "recovery_kit_unsaved",
+     "rotation_unfinished", "site_holds_quorum", "standby_settings_differ", "tags_ignored"});
+// Each of their jobs is a problem of its own.
+constexpr auto kSummaryCodes = std::to_array<KnownCode>(
+    {"deadlines_at_risk", "deadlines_missed", "pipelines_failed", "work_owed"});
+
+template <class Codes>
+bool has_code(const Codes& codes, std::string_view code) {
+  return std::ranges::any_of(codes, [code](KnownCode one) { return one.kind.code == code; });
+}
+
+std::string incident_key_of(const store::AnnouncedFinding& finding) {
+  if (finding.code() == "times_undecided") return std::string(kOutageIncident);
+  if (finding.code() == "insecure_setting" || finding.key() == finding.code()) return finding.key();
+  std::string key(cluster::mildest_form_of(finding.code()));
+  return finding.node().empty() ? key : key + "/" + finding.node();
+}
+
+Problem problem_of(const store::AnnouncedFinding& finding, const cluster::FindingKind& kind) {
+  Problem problem{.key = incident_key_of(finding), .onset_ns = finding.since_ns()};
+  if (kind.severity == cluster::Severity::Degraded) problem.severity = alerts::Severity::Error;
+  if (has_code(kAdviceCodes, kind.code)) problem.severity = alerts::Severity::Info;
+  problem.title = std::string(kind.title) + ": " + finding.cause();
+  problem.text = "Next step: " +
+                 (finding.next_step().empty() ? std::string(kind.next_step) : finding.next_step());
+  problem.examples.assign(finding.jobs().begin(), finding.jobs().end());
+  return problem;
+}
+
+}  // namespace
+
+Result<Problems> read_cluster_problems(const store::Reader& reader) {
+  DK_ASSIGN(const auto findings,
+            state::read_message<store::AnnouncedFindings>(reader, state::kAnnouncedFindingsKey));
+  DK_ASSIGN(const auto scheduler, state::read_scheduler(reader));
+  // What the outage has cost is known only after this pause.
+  const bool is_recovering = scheduler.pause().holds_all();
+  Problems problems;
+  if (is_recovering) {
+    problems.push_back({.severity = alerts::Severity::Error,
+                        .key = std::string(kOutageIncident),
+                        .title = "The scheduler is paused since a recovery or a restore",
+                        .text = "Next step: Check `dkron scheduler resume --dry-run`, and then run "
+                                "`dkron scheduler resume`"});
+  }
+  for (const store::AnnouncedFinding& finding : findings.list()) {
+    const cluster::FindingKind* kind = cluster::find_kind(finding.code());
+    if (kind == nullptr || finding.key() == cluster::kOutageKey) continue;
+    // The record of a pause outlasts it.
+    const bool is_past_pause =
+        kind->code == kPauseIncident && (is_recovering || !scheduler.has_pause());
+    if (!is_past_pause && !has_code(kSummaryCodes, kind->code))
+      problems.push_back(problem_of(finding, *kind));
+  }
+  return problems;
+}
+
+}  // namespace dkron::leader

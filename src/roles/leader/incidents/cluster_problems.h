@@ -1,0 +1,12 @@
+// The cluster's own problems: the findings that have lasted (cluster::FindingAnnouncer), and the
+// pause after a recovery. It reads the disk: worker threads only.
+#pragma once
+
+#include "roles/leader/incidents/problem.h"
+
+namespace dkron::leader {
+
+// An outage itself is not among them, because a leader that reads this has none.
+Result<Problems> read_cluster_problems(const store::Reader& reader);
+
+}  // namespace dkron::leader

@@ -1,0 +1,64 @@
+// IncidentWatch: the leader's duty that keeps the incidents of all destinations in step with the
+// problems of jobs and of the cluster. It follows the changes of jobs, so its cost depends only on
+// those that need attention. Main loop's thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+
+#include "core/runner/engine/term.h"
+#include "core/runner/services.h"
+#include "roles/leader/incidents/review.h"
+
+namespace dkron::leader {
+
+class IncidentWatch {
+ public:
+  static constexpr Duration kInterval = seconds(2);
+  // The words about a job also depend on other jobs, whose changes it does not follow.
+  static constexpr Duration kRereadInterval = minutes(1);
+  static constexpr std::size_t kJobsPerReview = 1'000;
+
+  // `jobs` must outlive the worker threads.
+  IncidentWatch(const runner::Services& services, const JobProblems& jobs,
+                std::function<notify::RouterPtr()> router)
+      : services_(services), jobs_(jobs), router_(std::move(router)) {}
+
+  void start();
+  void stop();
+  void on_change(const state::JobChanged& change);
+  void on_change(const state::JobDeleted& change);
+  void on_change(const state::SecretChanged& change);
+  void on_change(const state::StateReplaced&);
+
+  // True while new problems would go unreported.
+  bool is_failing() const { return term_.is_active() && is_failing_; }
+
+ private:
+  struct Progress {
+    std::shared_ptr<IncidentReview> review;
+    std::set<std::uint64_t> troubled{};
+    std::set<std::uint64_t> changed{};
+    std::set<std::uint64_t> unread{};  // No message is decided until they are read.
+    Duration reread_at{0};
+  };
+
+  void follow_jobs();
+  void review();
+  void commit(IncidentReview::Outcome outcome, Duration took);
+  void review_after(Duration delay);
+
+  const runner::Services& services_;
+  const JobProblems& jobs_;
+  const std::function<notify::RouterPtr()> router_;
+  runner::Term term_{services_};
+  Duration started_at_{0};
+  std::unique_ptr<Progress> progress_;  // Null while there is nothing to watch for.
+  bool is_resting_ = false;             // Until there is a destination.
+  bool is_failing_ = false;
+};
+
+}  // namespace dkron::leader

@@ -1,0 +1,130 @@
+#include "roles/leader/incidents/messages.h"
+
+#include <algorithm>
+
+#include "core/state/cluster/outages.h"
+#include "core/state/typed_rows.h"
+#include "domain/model/unicode.h"
+#include "extensions/notify/messages/text.h"
+#include "lib/base/assert.h"
+#include "lib/base/text/lists.h"
+
+namespace dkron::leader {
+namespace {
+
+constexpr std::size_t kIncidentTitleBytes = 290;
+constexpr std::size_t kIncidentTextBytes = 3'990;
+constexpr std::size_t kIncidentOutputBytes = 1'500;
+constexpr int kIncidentJobsLimit = 10;
+
+// The first title stays, and the others become lines.
+void add_section(const IncidentText& section, IncidentText* all) {
+  const auto add_line = [all](const std::string& line) {
+    if (!line.empty()) all->text.append(all->text.empty() ? "" : "\n").append(line);
+  };
+  if (all->title.empty()) {
+    all->title = section.title;
+    all->page = section.page;
+  } else {
+    add_line(section.title);
+  }
+  add_line(section.text);
+  if (all->output.empty()) all->output = section.output;
+}
+
+IncidentText describe_finding(const Problem& finding, const alerts::Destination& destination) {
+  std::vector<std::string> jobs = finding.examples;
+  std::erase_if(jobs, [&](const std::string& job) { return !destination.jobs().matches(job); });
+  return {.title = finding.title,
+          .text = (jobs.empty() ? "" : "Jobs include: " + joined(jobs) + "\n") + finding.text,
+          .page = "/cluster"};
+}
+
+Result<IncidentText> describe_outage(const store::Reader& reader, const IncidentStep& step) {
+  DK_ASSIGN(const auto outages, state::read_message<store::Outages>(reader, state::kOutagesKey));
+  const Instant began = Instant::from_unix_nanos(step.incident.since_ns());
+  const store::Outage& last =
+      outages.list().empty() ? store::Outage::default_instance() : *outages.list().rbegin();
+  const Instant since = Instant::from_unix_nanos(last.since_ns()).floor_seconds();
+  const Instant until = Instant::from_unix_nanos(last.until_ns()).floor_seconds();
+  if (until < began.floor_seconds())
+    return IncidentText{.title = "The server that had no leader has one again", .page = "/cluster"};
+  return IncidentText{
+      .title = "The cluster is back after " + format_duration(until - since) + " without a leader",
+      .text = "The outage lasted from " + format_rfc3339(since) + " to " + format_rfc3339(until) +
+              ": " + state::describe_outage_cause(last) + ".",
+      .page = "/"};
+}
+
+std::string resolution_text(const IncidentStep& step) {
+  if (step.leaves_rest) return "What is left is not for this destination; see `dkron status`.";
+  if (step.incident.key() == kOutageIncident) return "No work is owed because of it.";
+  return "This no longer needs attention. It was first reported at " +
+         format_rfc3339(Instant::from_unix_nanos(step.incident.since_ns()).floor_seconds()) + ".";
+}
+
+Result<IncidentText> describe_step(const MessageContext& context, const IncidentStep& step) {
+  IncidentText all;
+  if (step.incident.was_down()) {
+    DK_ASSIGN(all, describe_outage(context.reader, step));
+  }
+  if (step.erases) {
+    const std::string& job = step.incident.job();
+    if (all.title.empty())
+      all = {.title = step.incident.title(), .page = job.empty() ? "/" : "/jobs/" + job + "/show"};
+    add_section({.text = resolution_text(step)}, &all);
+    return all;
+  }
+  ProblemRefs of_jobs;
+  for (const Problem* problem : step.problems) {
+    if (problem->uid != 0) of_jobs.push_back(problem);
+    if (problem->uid == 0) add_section(describe_finding(*problem, *step.destination), &all);
+  }
+  if (of_jobs.empty()) return all;
+  // A job that cannot be read must not silence the incident.
+  const auto jobs = context.jobs.describe(context.reader, *step.destination, step.incident.key(),
+                                          of_jobs, context.now);
+  add_section(jobs && !jobs->title.empty()
+                  ? *jobs
+                  : IncidentText{of_jobs.front()->job.name + " needs attention",
+                                 "Next step: See `dkron status`", "", "/"},
+              &all);
+  return all;
+}
+
+}  // namespace
+
+void set_texts(const IncidentText& text, store::AlertMessage* message) {
+  const std::string line = text.title.substr(0, text.title.find_first_of("\r\n"));
+  message->set_title(notify::shortened(line, kIncidentTitleBytes));
+  message->set_text(notify::shortened(text.text, kIncidentTextBytes));
+  const std::string output =
+      model::to_valid_utf8(model::tail_at_character(text.output, kIncidentOutputBytes));
+  message->set_output(std::string(model::tail_at_character(output, kIncidentOutputBytes)));
+  message->set_page(text.page);
+}
+
+Result<store::AlertMessage> write_message(const MessageContext& context, IncidentStep* step) {
+  DK_ASSERT(step->message.has_value() && step->destination != nullptr);
+  store::Incident& incident = step->incident;
+  store::AlertMessage message = context.router.start_message(incident);
+  DK_ASSIGN(const IncidentText text, describe_step(context, *step));
+  set_texts(text, &message);
+  message.set_state(*step->message);
+  message.set_at_ns(context.now.unix_nanos());
+  message.set_severity(to_string(static_cast<alerts::Severity>(incident.severity())));
+  message.set_event(step->problems.empty() ? incident.event() : to_string(step->problems.front()->event));
+  if (message.event().empty()) message.set_event(to_string(alerts::Event::Cluster));
+  for (const Problem* problem : step->problems) {
+    if (message.jobs_size() == kIncidentJobsLimit) break;
+    if (problem->uid != 0 && std::ranges::count(message.jobs(), problem->job.name) == 0)
+      message.add_jobs(problem->job.name);
+  }
+  if (step->erases && !incident.job().empty()) message.add_jobs(incident.job());
+  incident.set_title(message.title());
+  incident.set_event(message.event());
+  incident.set_job(message.jobs().empty() ? "" : message.jobs(0));
+  return message;
+}
+
+}  // namespace dkron::leader

@@ -1,0 +1,54 @@
+// IncidentReview: one leader's knowledge of the present problems, and the commands that follow from
+// it. It reads the disk: one worker thread at a time.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "extensions/notify/router.h"
+#include "roles/leader/incidents/planner.h"
+#include "storage/raft/node.h"
+
+namespace dkron::leader {
+
+class IncidentReview {
+ public:
+  // Nothing is decided this early in a term, because results and outages are still being recorded.
+  static constexpr Duration kSettlingTime = seconds(8);
+  // By then, the other servers have ended their tries and reported them.
+  static constexpr Duration kOutageSettlingTime = seconds(20);
+  // An outage that no server has reported is an incident if it was this long.
+  static constexpr Duration kReportedOutage = seconds(45);
+  // The last message of an open incident is tried again this long after it was given up.
+  static constexpr Duration kRetryGap = minutes(5);
+
+  struct Request {
+    Duration now{0};  // Steady time.
+    Instant wall;
+    Duration leading_for{0};
+    notify::RouterPtr router;
+    std::vector<std::uint64_t> changed_jobs{};
+    bool knows_all_jobs = false;  // With those.
+  };
+  struct Outcome {
+    std::vector<raft::Command> commands{};
+    bool has_incidents = false;
+    bool has_new_outages = false;  // They may explain work that is owed, so read its jobs again.
+  };
+
+  explicit IncidentReview(const JobProblems& jobs) : jobs_(jobs) {}
+
+  Result<Outcome> run(const store::Reader& reader, const Request& request);
+
+ private:
+  Result<void> update_jobs(const store::Reader& reader, const Request& request);
+
+  const JobProblems& jobs_;
+  std::map<std::uint64_t, Problems> by_job_;
+  std::string outages_;  // Their row, as it was when the jobs were read.
+  IncidentPlanner planner_;
+};
+
+}  // namespace dkron::leader
