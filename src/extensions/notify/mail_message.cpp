@@ -123,6 +123,12 @@ std::string format_message_id(std::string_view id) {
   return "<" + text + ">";
 }
 
+// Mail programs group the replies to one message, even if they do not have that message.
+std::string format_thread(std::string_view id) {
+  if (id.empty()) return "";
+  return "\r\nIn-Reply-To: " + format_message_id(id) + "\r\nReferences: " + format_message_id(id);
+}
+
 std::string quoted_printable(std::string_view text) {
   std::string encoded;
   std::size_t line = 0;  // Its beginning.
@@ -155,7 +161,7 @@ std::string render_mail(const Mail& mail) {
   return "From: " + format_sender(mail.from) + "\r\nTo: " + format_recipients(mail.to) +
          "\r\nSubject: " + format_subject(mail.subject) +
          "\r\nDate: " + format_time({mail.date}, "Mon, 02 Jan 2006 15:04:05 -0700") +
-         "\r\nMessage-Id: " + format_message_id(mail.message_id) +
+         "\r\nMessage-Id: " + format_message_id(mail.message_id) + format_thread(mail.thread_id) +
          "\r\nMIME-Version: 1.0\r\n"
          "Content-Type: text/plain; charset=UTF-8\r\n"
          "Content-Transfer-Encoding: quoted-printable\r\n"

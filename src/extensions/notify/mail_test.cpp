@@ -12,6 +12,7 @@
 #include <thread>
 
 #include "extensions/notify/mail_message.h"
+#include "extensions/notify/notifications.h"
 #include "lib/base/file.h"
 
 namespace dkron::notify {
@@ -103,7 +104,9 @@ class Smtp {
         if (is_message && text != ".") continue;
         if (!is_message) said_.push_back(text);
         const std::string usual = text == "DATA" ? "354 go on" : "250 fine";
-        is_message = answer(connection.get(), text, usual).starts_with("354");
+        const std::string reply = answer(connection.get(), text, usual);
+        if (text == "STARTTLS" && reply.starts_with("220")) break;  // It has no TLS.
+        is_message = reply.starts_with("354");
       }
     }
   }
@@ -203,6 +206,61 @@ TEST_F(SendMail, what_the_server_refuses_for_now_is_worth_another_try) {
       addressees_ = {"c@x", "d@x"};
     }
   }
+}
+
+const Smtp::Answers kBrokenHandshake{{"EHLO", "250-here\r\n250 STARTTLS"}, {"STARTTLS", "220 go"}};
+
+TEST_F(SendMail, a_failure_without_a_refusal_is_worth_another_try) {
+  for (const Smtp::Answers& answers :
+       {kBrokenHandshake,
+        {{"EHLO", "250-here\r\n250 STARTTLS"}, {"STARTTLS", "220 go\r\nnot a handshake"}},
+        {{"", "354 not a greeting"}},
+        {{"DATA", "250 out of turn"}},
+        {{".", "220 neither accepted nor refused"}}}) {
+    const Smtp server(answers);
+    mail_.port = server.port();
+    const SendResult sent = mail_notification(mail_).send(canceled_);
+    ASSERT_FALSE(sent.has_value());
+    EXPECT_TRUE(sent.error().is_temporary()) << sent.error().message;
+    EXPECT_FALSE(sent.error().is_revoked);
+  }
+}
+
+TEST_F(SendMail, only_a_refused_login_means_that_no_mail_can_be_sent) {
+  mail_.username = "u";
+  mail_.password = "p";
+  const auto is_revoked = [this](const char* command, const char* reply) {
+    Smtp::Answers answers{{"EHLO", "250-here\r\n250 AUTH PLAIN"}, {command, reply}};
+    if (answers.count("AUTH") == 0) answers.erase("EHLO");
+    const Smtp server(answers);
+    mail_.port = server.port();
+    return mail_notification(mail_).send(canceled_).error().is_revoked;
+  };
+  EXPECT_TRUE(is_revoked("AUTH", "535 wrong password"));
+  EXPECT_TRUE(is_revoked("MAIL", "530 log in first"));
+  EXPECT_FALSE(is_revoked("AUTH", "454 not now"));
+  EXPECT_FALSE(is_revoked(".", "554 spam"));
+}
+
+TEST_F(SendMail, a_probe_sends_nothing_and_fails_where_a_delivery_would) {
+  Smtp healthy(Smtp::Answers{{"EHLO", "250-here\r\n250 AUTH PLAIN"}});
+  EXPECT_EQ(text_of(probe_mail_server(mail_.host, healthy.port(), canceled_)), "sent");
+  EXPECT_EQ(healthy.stop(), (std::vector<std::string>{"EHLO localhost", "NOOP", "QUIT"}));
+  EXPECT_FALSE(probe_mail_server(mail_.host, healthy.port(), canceled_).has_value());
+  for (const Smtp::Answers& answers :
+       {kBrokenHandshake, {{"", "554 no service"}}, {{"NOOP", "421 shutting down"}}}) {
+    const Smtp server(answers);
+    EXPECT_FALSE(probe_mail_server(mail_.host, server.port(), canceled_).has_value());
+  }
+}
+
+TEST_F(SendMail, a_probe_does_not_hang_in_its_goodbye) {
+  const Smtp server(Smtp::Answers{{"QUIT", "221-this reply never ends"}});
+  auto probed = std::async(std::launch::async,
+                           [&] { return probe_mail_server(mail_.host, server.port(), canceled_); });
+  EXPECT_EQ(probed.wait_for(milliseconds(300)), std::future_status::timeout);
+  canceled_ = true;
+  EXPECT_EQ(probed.wait_for(seconds(20)), std::future_status::ready);
 }
 
 TEST_F(SendMail, a_server_that_hangs_is_left_when_nobody_waits_any_more) {

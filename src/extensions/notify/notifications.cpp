@@ -9,30 +9,20 @@
 #include "extensions/notify/mail.h"
 #include "extensions/notify/messages/chat.h"
 #include "extensions/notify/messages/text.h"
+#include "extensions/notify/post.h"
 #include "extensions/notify/template.h"
 #include "lib/base/assert.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
-#include "lib/base/text/go_text.h"
 #include "lib/base/time_zone.h"
-#include "lib/net/http/http_client.h"
-#include "lib/net/http/http_url.h"
-#include "lib/net/http/retry_after.h"
-#include "lib/net/http/webhook_signature.h"
+#include "lib/net/http/http.h"
 #include "lib/net/tls/certificate_info.h"
 
 namespace dkron::notify {
 namespace {
 
-constexpr Duration kWebhookLimit = seconds(10);
 constexpr Duration kCronitorLimit = seconds(5);
-constexpr std::size_t kShownAnswerBytes = 1024;
 constexpr std::size_t kLoggedEntriesLimit = 10;
-constexpr int kRequestTimeout = 408;
-constexpr int kTooManyRequests = 429;
-// Parts of a URL that are shorter are words.
-constexpr std::size_t kSecretBytes = 8;
-constexpr std::string_view kMask = "***";
 
 std::string time_text(Instant time) {
   return Value(time).print();
@@ -80,87 +70,6 @@ std::string subject_of(const std::string& prefix, const Report& report) {
   return prefix + result + report.execution.job_name + " execution report";
 }
 
-bool is_json(std::string_view payload) {
-  const std::string_view text = go::trim_space(payload);
-  return (text.starts_with('{') && text.ends_with('}')) ||
-         (text.starts_with('[') && text.ends_with(']'));
-}
-
-// Servers like to repeat what they were asked for, and a long part of it may be a secret.
-std::string without_secrets(std::string text, std::string_view url) {
-  url.remove_prefix(std::min(url.size(), url.find("//") + 2));
-  url.remove_prefix(std::min(url.size(), url.find_first_of("/?#")));
-  while (!url.empty()) {
-    const std::size_t end = std::min(url.find_first_of("/?#&="), url.size());
-    const std::string_view part = url.substr(0, end);
-    url.remove_prefix(std::min(url.size(), end + 1));
-    if (part.size() < kSecretBytes) continue;
-    for (std::size_t at = 0; (at = text.find(part, at)) != text.npos; at += kMask.size())
-      text.replace(at, part.size(), kMask);
-  }
-  return text;
-}
-
-SendResult call(net::FetchOptions request, const char* what, const std::atomic<bool>& canceled) {
-  request.canceled = &canceled;
-  const auto answer = net::http_fetch(request);
-  if (!answer) {
-    const ErrorCode code = answer.error().code;
-    const bool is_final = code == ErrorCode::InvalidArgument || code == ErrorCode::Canceled;
-    return tl::unexpected(
-        SendError{{is_final ? code : ErrorCode::Unavailable, answer.error().message}});
-  }
-  const std::string body = without_secrets(answer->body, request.url);
-  log::debug(std::string("notifier: ") + what + " call response",
-             {{"status", answer->status}, {"body", body}});
-  std::string response = "status " + std::to_string(answer->status);
-  const bool is_redirect = answer->status / 100 == 3;
-  if (is_redirect) response += ", a redirect, so the message may not have arrived";
-  if (!body.empty()) response += ": " + body;
-  if (answer->status < 300) return response;
-  const bool may_pass = answer->status >= 500 || answer->status == kTooManyRequests ||
-                        answer->status == kRequestTimeout;
-  SendError error{{may_pass ? ErrorCode::Unavailable : ErrorCode::Io,
-                   net::url_origin(request.url) + ": " + response},
-                  net::requested_pause(*answer, system_clock().wall()),
-                  body.size(),
-                  is_redirect};
-  return tl::unexpected(std::move(error));
-}
-
-net::FetchOptions request_to(std::string url, Duration limit) {
-  net::FetchOptions request;
-  request.url = std::move(url);
-  request.hides_url = true;
-  request.timeout = limit;
-  request.body_limit_bytes = kShownAnswerBytes;
-  request.uses_proxy = true;
-  return request;
-}
-
-// Each try is signed when it is sent, because receivers reject an old timestamp.
-Notification notification_of(const char* what, std::string destination, net::FetchOptions request,
-                             std::vector<std::string> keys = {}, std::string id = {}) {
-  const std::size_t size_bytes = request.body.size();
-  return {what, std::move(destination), size_bytes,
-          [request = std::move(request), what, keys = std::move(keys),
-           id = std::move(id)](const std::atomic<bool>& canceled) {
-            net::FetchOptions sent = request;
-            if (!keys.empty()) net::sign_webhook(keys, id, system_clock().wall(), &sent);
-            return call(std::move(sent), what, canceled);
-          }};
-}
-
-std::string sign(const std::string& secret, const std::string& body) {
-  std::string text = "sha256=";
-  for (const char byte : net::hmac_sha256(secret, body)) {
-    constexpr std::string_view kHex = "0123456789abcdef";
-    text += kHex[static_cast<unsigned char>(byte) >> 4];
-    text += kHex[static_cast<unsigned char>(byte) & 15U];
-  }
-  return text;
-}
-
 std::string webhook_body(const config::Webhook& hook, const Report& report) {
   constexpr std::string_view kDefaultPayload =
       "{\"job\":{{json .JobName}},\"news\":{{json .News}},\"success\":{{.IsSuccess}},"
@@ -182,24 +91,8 @@ std::string webhook_body(const config::Webhook& hook, const Report& report) {
 
 Notification post_to(const config::Webhook& hook, std::string body, const Report& report,
                      const char* what) {
-  net::FetchOptions request = request_to(hook.endpoint, kWebhookLimit);
-  request.method = "POST";
-  request.keeps_body = true;
-  request.headers = hook.headers;
-  request.body = std::move(body);
-  if (net::find_header(request.headers, "Content-Type").empty() && is_json(request.body))
-    request.headers.emplace_back("Content-Type", "application/json");
-  if (net::find_header(request.headers, "User-Agent").empty())
-    request.headers.emplace_back("User-Agent", "dkron");
-  if (hook.secret.empty()) {
-    if (net::find_header(request.headers, "webhook-id").empty())
-      request.headers.emplace_back("webhook-id", message_id(report));
-    return notification_of(what, hook.endpoint, std::move(request));
-  }
-  request.headers.emplace_back("X-Hub-Signature-256", sign(hook.secret, request.body));
-  return notification_of(what, hook.endpoint, std::move(request),
-                         net::parse_signing_secrets(hook.secret).value_or(std::vector{hook.secret}),
-                         message_id(report));
+  return http_notification(what, hook.endpoint,
+                           make_post(hook, std::move(body), message_id(report)));
 }
 
 Notification cronitor_ping(const std::string& endpoint, const Report& report) {
@@ -216,17 +109,12 @@ Notification cronitor_ping(const std::string& endpoint, const Report& report) {
   // Otherwise Cronitor would take a delayed result for the latest one.
   if (!e.finished_at.is_zero() && system_clock().wall() - e.finished_at > minutes(1))
     url += "&stamp=" + std::to_string(e.finished_at.unix_seconds());
-  return notification_of("cronitor", endpoint, request_to(std::move(url), kCronitorLimit));
+  return http_notification("cronitor", endpoint, make_get(std::move(url), kCronitorLimit));
 }
 
 Mail mail_of(const config::Notifications& settings, const Report& report, const std::string& to) {
   const model::Execution& e = report.execution;
-  Mail mail;
-  mail.host = settings.mail_host;
-  mail.port = settings.mail_port;
-  mail.username = settings.mail_username;
-  mail.password = settings.mail_password;
-  mail.from = settings.mail_from;
+  Mail mail = mail_through(settings);
   auto recipients = model::parse_mail_addresses(to);
   recipients.invalid.resize(std::min(recipients.invalid.size(), kLoggedEntriesLimit));
   for (const std::string& entry : recipients.invalid) {
@@ -246,7 +134,6 @@ Mail mail_of(const config::Notifications& settings, const Report& report, const 
     if (!report.job.description.empty()) mail.body.insert(0, report.job.description + "\n\n");
   }
   mail.message_id = message_id(report) + "@dkron";
-  mail.date = system_clock().wall();
   return mail;
 }
 
@@ -301,6 +188,17 @@ std::string message_id(const Report& report) {
   return "msg_" + net::sha256_hex(event).substr(0, 32);
 }
 
+Mail mail_through(const config::Notifications& settings) {
+  Mail mail;
+  mail.host = settings.mail_host;
+  mail.port = settings.mail_port;
+  mail.username = settings.mail_username;
+  mail.password = settings.mail_password;
+  mail.from = settings.mail_from;
+  mail.date = system_clock().wall();
+  return mail;
+}
+
 Notification mail_notification(Mail mail) {
   const std::size_t size_bytes = mail.body.size();
   // Tries follow each other, each for those whom the last one did not reach.
@@ -309,9 +207,12 @@ Notification mail_notification(Mail mail) {
   std::string destination = "smtp://" + mail.host;
   return {"email", std::move(destination), size_bytes,
           [mail = std::move(mail), addressees](const std::atomic<bool>& canceled) {
-            return send_mail(mail, addressees.get(), canceled)
-                .map([] { return std::string("accepted"); })
-                .map_error([](const Error& error) { return SendError{error}; });
+            bool is_login_refused = false;
+            const auto sent = send_mail(mail, addressees.get(), canceled, &is_login_refused);
+            if (sent) return SendResult("accepted");
+            SendError error{sent.error()};
+            error.is_revoked = is_login_refused;
+            return SendResult(tl::unexpected(std::move(error)));
           },
           addressees};
 }

@@ -43,6 +43,7 @@ struct SendError : Error {
   std::optional<Duration> retry_after{};
   std::size_t body_bytes = 0;  // At the end of the message: what the receiver wrote.
   bool is_redirect = false;    // The receiver may or may not have the message.
+  bool is_revoked = false;     // The address or the credentials no longer work for any message.
 
   bool is_temporary() const {
     return code == ErrorCode::Unavailable || code == ErrorCode::OutcomeUnknown;
@@ -84,6 +85,8 @@ Notification compose(const config::Notifications& settings, const Report& report
 
 // The same on every server and for every try, and different for any two events.
 std::string message_id(const Report& report);
+// A mail from this server, dated now, without recipients or content.
+Mail mail_through(const config::Notifications& settings);
 Notification mail_notification(Mail mail);
 Notification json_notification(const std::string& url, std::string body, const Report& report);
 

@@ -10,8 +10,6 @@ namespace dkron::notify {
 namespace {
 
 constexpr std::size_t kSlackExcerptBytes = 3'000;
-constexpr std::size_t kDiscordContentLimit =
-    2'000;  // Discord counts characters, and we count bytes.
 constexpr std::size_t kDiscordTitleBytes = 300;
 constexpr std::size_t kDiscordLinkBytes = 800;
 
@@ -20,13 +18,9 @@ std::string without_code_fences(std::string_view text) {
   std::string escaped;
   for (const char c : text) {
     escaped += c;
-    if (c == '`') escaped += "\xE2\x80\x8B";
+    if (c == '`') escaped += kZeroWidthSpace;
   }
   return escaped;
-}
-
-std::string code_block(const std::string& escaped) {
-  return escaped.empty() ? "" : "\n```\n" + escaped + "\n```";
 }
 
 boost::json::object slack_message(const Report& report) {
@@ -36,15 +30,6 @@ boost::json::object slack_message(const Report& report) {
   if (const std::string link = link_of(report); !link.empty())
     text += "\n<" + slack_text(link) + "|Open in dkron>";
   return {{"text", text}, {"unfurl_links", false}};
-}
-
-std::string discord_text(std::string_view text) {
-  std::string escaped;
-  for (const char c : text) {
-    if (std::string_view("\\*_~`|[]<>").find(c) != std::string_view::npos) escaped += '\\';
-    escaped += c;
-  }
-  return escaped;
 }
 
 boost::json::object discord_message(const Report& report) {
@@ -58,16 +43,37 @@ boost::json::object discord_message(const Report& report) {
     block = code_block(without_code_fences(excerpt_of(report, limit)));
     if (block.size() <= room) break;
   }
-  boost::json::object message{{"content", title + block + link}};
-  message["allowed_mentions"].emplace_object()["parse"].emplace_array();
-  return message;
+  return discord_content(title + block + link);
 }
 
 }  // namespace
 
-std::string slack_text(std::string_view text) {
+std::string code_block(const std::string& escaped) {
+  return escaped.empty() ? "" : "\n```\n" + escaped + "\n```";
+}
+
+std::string backslash_escaped(std::string_view text, std::string_view special) {
   std::string escaped;
-  for (const char c : without_code_fences(model::to_valid_utf8(text))) {
+  for (const char c : text) {
+    if (special.find(c) != std::string_view::npos) escaped += '\\';
+    escaped += c;
+  }
+  return escaped;
+}
+
+std::string discord_text(std::string_view text) {
+  return backslash_escaped(text, "\\*_~`|[]<>");
+}
+
+boost::json::object discord_content(const std::string& content) {
+  boost::json::object message{{"content", content}};
+  message["allowed_mentions"].emplace_object()["parse"].emplace_array();
+  return message;
+}
+
+std::string with_slack_entities(std::string_view text) {
+  std::string escaped;
+  for (const char c : text) {
     switch (c) {
       case '&': escaped += "&amp;"; break;
       case '<': escaped += "&lt;"; break;
@@ -76,6 +82,10 @@ std::string slack_text(std::string_view text) {
     }
   }
   return escaped;
+}
+
+std::string slack_text(std::string_view text) {
+  return with_slack_entities(without_code_fences(model::to_valid_utf8(text)));
 }
 
 std::string chat_body(config::ChatService service, const Report& report) {
