@@ -295,6 +295,7 @@ dkron_integration_test(unstarted_runs TIMEOUT 120 CORES 0.4 SECONDS 15
 dkron_integration_test(brokers TIMEOUT 300 CORES 0.7 SECONDS 25
   SOURCES extensions/executor/nats extensions/executor/rabbitmq)
 dkron_integration_test(pubsub TIMEOUT 180 CORES 0.4 SECONDS 10 SOURCES extensions/executor/pubsub lib/cloud)
+dkron_integration_test(receivers TIMEOUT 180 CORES 0.3 SECONDS 35 SOURCES extensions/notify domain/alerts)
 dkron_integration_test(http_receivers TIMEOUT 180 CORES 0.3 SECONDS 18
   SOURCES extensions/executor/http extensions/notify lib/net)
 dkron_integration_test(node_load TIMEOUT 180 CORES 0.3 SECONDS 15
