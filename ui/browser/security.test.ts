@@ -94,6 +94,7 @@ test('a user with only job rules sees only what they may do, and is never denied
     'Pipelines',
     'Runs',
     'Running',
+    'Alerts',
     'Settings',
   ]);
   await places.getByText('Pipelines').click();

@@ -25,6 +25,7 @@ import { Overview } from './pages/overview';
 import { useSecurityTabs } from './pages/security/tabs';
 import { ViewMenu } from './parts/view-menu';
 
+const AlertsPage = later(() => import('./pages/alerts'));
 const CalendarsPage = later(() => import('./pages/calendars'));
 const ClusterPage = later(() => import('./pages/cluster'));
 const EditPage = later(async () => ({ default: (await import('./pages/edit')).EditPage }));
@@ -92,6 +93,7 @@ function Header({ openPalette }: { openPalette: () => void }) {
         <Place to="/pipelines" icon="pipeline" text="Pipelines" />
         <Place to="/runs" icon="runs" text="Runs" />
         <Place to="/busy" icon="busy" text="Running" count={running} />
+        <Place to="/alerts" icon="bell" text="Alerts" />
         <Allowed to="GET /v1/members">
           <Place to="/cluster" icon="cluster" text="Cluster" />
         </Allowed>
@@ -149,6 +151,7 @@ const Pages = () => (
     <Route path="/pipelines" element={<PipelinesPage />} />
     <Route path="/runs" element={<RunsPage />} />
     <Route path="/busy" element={<BusyPage />} />
+    <Route path="/alerts" element={<AlertsPage />} />
     <Route path="/cluster" element={<ClusterPage />} />
     <Route path="/calendars" element={<CalendarsPage />} />
     <Route path="/notifications" element={<NotificationsPage />} />

@@ -24,6 +24,7 @@ import {
 import { suggestsEach } from '../lib/must-succeed';
 import { onOneNode } from '../lib/targets';
 import { requiredTags } from '../lib/usable';
+import { hasHiddenWebhook, hideWebhook, restoreWebhook } from '../lib/webhook';
 import { messageOf } from '../parts/actions';
 import { Diff } from '../parts/diff';
 import { ask, Dialog, tell } from '../parts/overlay';
@@ -31,6 +32,7 @@ import { jobAddress } from '../parts/palette';
 import { writeBlock, WriteButton } from '../parts/write-button';
 import { JsonEditor } from './edit/json-editor';
 import { tracksOwedQuery } from './edit/must-succeed';
+import { NobodyWarning } from './edit/notify';
 import { Sections } from './edit/sections';
 
 interface FormProps {
@@ -58,7 +60,7 @@ function ManagedWarning({ draft }: { draft: Draft }) {
 
 function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps) {
   const client = useQueryClient();
-  const baseText = toText(base);
+  const baseText = toText(hideWebhook(base));
   const [text, setText] = useState(() => findDraft(slot, baseText) ?? baseText);
   const [isRestored, setRestored] = useState(text !== baseText);
   const [round, setRound] = useState(0); // Rows of pairs begin anew with it.
@@ -67,6 +69,8 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
   const [isSaving, setSaving] = useState(false);
   const [problem, setProblem] = useState('');
   const parsed = parseDraft(text);
+  // The text has a placeholder for the URL of the job's webhook. This is the job that would be saved.
+  const edited = 'error' in parsed ? undefined : restoreWebhook(parsed.draft, base);
   const isChanged = text !== baseText;
   const isReady = !('error' in parsed) && (isNew ? parsed.draft.name !== '' : isChanged);
 
@@ -113,22 +117,22 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
     );
   };
   const save = async () => {
-    if ('error' in parsed) return;
+    if (!edited) return;
     setSaving(true);
     try {
       const answer = isNew
-        ? await change<Job>('POST', 'v1/jobs', await completed(parsed.draft), { 'If-None-Match': '*' })
+        ? await change<Job>('POST', 'v1/jobs', await completed(edited), { 'If-None-Match': '*' })
         : await change<Job>(
             'PUT',
             jobPath(slot),
-            { ...parsed.draft, name: slot },
+            { ...edited, name: slot },
             etag ? { 'If-Match': etag } : {},
           );
       const value = { ...answer.value, etag: answer.etag };
       const warning = [answer.warning, answer.notice].filter(Boolean).join('; ');
       dropDraft(slot);
       const choice =
-        value.must_succeed && !parsed.draft.must_succeed
+        value.must_succeed && !edited.must_succeed
           ? ' It uses its scheduled time, so each time must succeed.'
           : '';
       tell(`${value.name} was saved.${choice}${warning ? ` ${warning}` : ''}`, warning !== '');
@@ -137,7 +141,7 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
       onSaved(value);
     } catch (error) {
       if (!isOvertaken(error)) setProblem(messageOf(error));
-      else if (isNew) setProblem(`A job named ${parsed.draft.name} already exists. Choose another name.`);
+      else if (isNew) setProblem(`A job named ${edited.name} already exists. Choose another name.`);
       else setProblem('Not saved: someone else changed this job. Merge your changes and save again.');
       if (isOvertaken(error)) void client.invalidateQueries(); // Shows what the others made of it.
     } finally {
@@ -147,8 +151,9 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
   };
   const submit = (event: React.FormEvent) => {
     event.preventDefault();
-    if ('error' in parsed) return;
-    if (isNew) void save();
+    if (!edited) return;
+    if (hasHiddenWebhook(edited)) setProblem('To change notify_webhook, replace its whole URL.');
+    else if (isNew) void save();
     else setReviewing(true);
   };
 
@@ -190,6 +195,7 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
           onChange={(next) => put(toText(next))}
         />
       )}
+      {edited && <NobodyWarning draft={edited} />}
       <div className="save-bar">
         {problem && (
           <p className="error-text" role="alert">
@@ -215,11 +221,11 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
           {isSaving ? 'Saving …' : isNew ? 'Create job' : 'Review and save'}
         </WriteButton>
       </div>
-      {isReviewing && (
+      {isReviewing && edited && (
         <Dialog title="Review changes" wide onClose={() => setReviewing(false)}>
           <div className="dialog-body stack">
             <ManagedWarning draft={base} />
-            <Diff before={baseText} after={text} />
+            <Diff before={baseText} after={toText(hideWebhook(edited, base))} />
           </div>
           <footer>
             <button type="button" onClick={() => setReviewing(false)}>

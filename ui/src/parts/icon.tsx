@@ -24,6 +24,7 @@ const PATHS = {
   close: 'M6 6l12 12M18 6 6 18',
   check: 'M5 12.5l4.5 4.5L19 7.5',
   alert: 'M12 4 2.5 20h19ZM12 10v4M12 17h.01',
+  bell: 'M4 17h16l-2-3v-4a6 6 0 0 0-12 0v4ZM10 21h4',
   down: 'M6 9l6 6 6-6',
   up: 'M6 15l6-6 6 6',
   right: 'M9 6l6 6-6 6',

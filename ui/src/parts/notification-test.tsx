@@ -6,6 +6,20 @@ import type { Schemas } from '../api/types';
 import { StateBadge } from './icon';
 import { WriteButton } from './write-button';
 
+export const TestResults = ({ results }: { results?: Schemas['NotificationResult'][] }) => (
+  <ul className="entries">
+    {results?.map(({ destination, target, ok, response }, i) => (
+      <li key={i}>
+        <span>
+          <strong>{destination}</strong> {target}
+          <small className="mono verbatim">{response}</small>
+        </span>
+        <StateBadge state={ok ? 'success' : 'failed'} />
+      </li>
+    ))}
+  </ul>
+);
+
 export function NotificationTest({ job }: { job?: string }) {
   const { mutate, data, error, isPending } = useMutation({
     mutationFn: () =>
@@ -25,17 +39,7 @@ export function NotificationTest({ job }: { job?: string }) {
       <div role="status">
         {error && <p className="note error">{error.message}</p>}
         {data?.length === 0 && <p className="note">No destination is configured.</p>}
-        <ul className="entries">
-          {data?.map(({ destination, target, ok, response }, i) => (
-            <li key={i}>
-              <span>
-                <strong>{destination}</strong> {target}
-                <small className="mono verbatim">{response}</small>
-              </span>
-              <StateBadge state={ok ? 'success' : 'failed'} />
-            </li>
-          ))}
-        </ul>
+        <TestResults results={data} />
       </div>
     </div>
   );

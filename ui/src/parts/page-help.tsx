@@ -11,6 +11,7 @@ const SECTIONS: [RegExp, string][] = [
   [/^\/jobs\//, 'docs/jobs.md#fields'],
   [/^\/runs/, 'docs/web-ui.md#runs-of-all-jobs'],
   [/^\/busy/, 'docs/web-ui.md#running'],
+  [/^\/alerts/, 'docs/web-ui.md#alerts'],
   [/^\/cluster/, 'docs/web-ui.md#cluster'],
   [/^\/calendars/, 'docs/schedules.md#calendars'],
   [/^\/notifications/, 'docs/notifications.md#delivery'],

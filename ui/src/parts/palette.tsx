@@ -60,6 +60,7 @@ function useCommands(): Entry[] {
     go('alert', 'Failing jobs', '/jobs?filter=%7B%22status%22%3A%22failed%22%7D'),
     go('runs', 'Runs of all jobs', '/runs'),
     go('busy', 'Running now', '/busy'),
+    go('bell', 'Alerts', '/alerts'),
     mayCall('GET /v1/members') && go('cluster', 'Cluster', '/cluster'),
     go('settings', 'Settings', '/settings'),
     mayCall('POST /v1/jobs') && go('plus', 'New job', '/jobs/create'),

@@ -5,6 +5,7 @@ import type { Finding } from '../../api/types';
 import { countOf } from '../../lib/count';
 import { findingSection } from '../../lib/manual';
 import { useActions } from '../../parts/actions';
+import { AlertsLink } from '../../parts/alerts-link';
 import { StateIcon } from '../../parts/icon';
 import { ManualLink } from '../../parts/manual-link';
 import { askResume } from '../../parts/resume-dialog';
@@ -21,6 +22,7 @@ export function Findings({ findings = [] }: { findings?: Finding[] }) {
             <span className="mono">
               [<ManualLink section={findingSection(code)}>{code}</ManualLink>]
             </span>
+            <AlertsLink code={code} />
           </span>
         </p>
       ))}

@@ -6,6 +6,7 @@ import type { Job } from '../../api/types';
 import { countOf, formatCount } from '../../lib/count';
 import { toText, writtenPart } from '../../lib/draft';
 import { describeDifference } from '../../lib/recovery';
+import { hideWebhook } from '../../lib/webhook';
 import { useActions } from '../../parts/actions';
 import { Diff } from '../../parts/diff';
 import { Check } from '../../parts/fields';
@@ -13,14 +14,14 @@ import { Dialog } from '../../parts/overlay';
 import { ShortList } from '../../parts/short-list';
 import { Failure } from './transition';
 
-const textOf = (job?: Job) => (job ? toText(writtenPart(job)) : '');
+const textOf = (job?: Job, other?: Job) => (job ? toText(writtenPart(hideWebhook(job, other))) : '');
 
 function Comparison({ job, server, onClose }: { job: JobDifference; server: string; onClose: () => void }) {
   return (
     <Dialog title={job.name} wide onClose={onClose}>
       <div className="dialog-body stack">
         <p className="soft">Lines with − are from the recovered cluster. Lines with + are from {server}.</p>
-        <Diff before={textOf(job.cluster)} after={textOf(job.fenced)} />
+        <Diff before={textOf(job.cluster)} after={textOf(job.fenced, job.cluster)} />
       </div>
     </Dialog>
   );

@@ -1,7 +1,9 @@
 // Whose job it is, and what they are told of it.
 import { type Draft, NEWS, newsOf, type Put, withNews } from '../../lib/draft';
+import { webhookOf } from '../../lib/webhook';
 import { DurationField, PairsField, Several, TextField } from '../../parts/fields';
 import { NotificationTest } from '../../parts/notification-test';
+import { DestinationChoice } from './notify';
 
 export function Who({ draft, put, isNew }: { draft: Draft; isNew: boolean; put: Put }) {
   const news = newsOf(draft);
@@ -17,6 +19,7 @@ export function Who({ draft, put, isNew }: { draft: Draft; isNew: boolean; put: 
         value={draft.owner_email ?? ''}
         onChange={(owner_email) => put({ owner_email })}
       />
+      <DestinationChoice draft={draft} put={put} />
       <Several
         label="Notify on"
         value={news}
@@ -80,7 +83,11 @@ export function Who({ draft, put, isNew }: { draft: Draft; isNew: boolean; put: 
         label="Metadata"
         value={draft.metadata}
         onChange={(metadata) => put({ metadata })}
-        hint="Searchable labels."
+        hint={
+          webhookOf(draft)
+            ? 'Searchable labels. To change a hidden URL, replace all of it.'
+            : 'Searchable labels.'
+        }
       />
       {!isNew && <NotificationTest job={draft.name} />}
     </section>

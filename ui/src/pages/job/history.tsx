@@ -3,8 +3,11 @@ import { isMissing } from '../../api/client';
 import { useVersions } from '../../api/queries';
 import type { Job } from '../../api/types';
 import { toText, writtenPart } from '../../lib/draft';
+import { hideWebhook } from '../../lib/webhook';
 import { Diff } from '../../parts/diff';
 import { Moment, When } from '../../parts/time';
+
+const textOf = (job: Job, earlier?: Job) => toText(writtenPart(hideWebhook(job, earlier)));
 
 export function History({ job }: { job: Job }) {
   const { data: versions, error } = useVersions(job.name);
@@ -29,11 +32,11 @@ export function History({ job }: { job: Job }) {
               </span>
             </header>
             {before ? (
-              <Diff before={toText(writtenPart(before.job))} after={toText(writtenPart(version.job))} />
+              <Diff before={textOf(before.job)} after={textOf(version.job, before.job)} />
             ) : (
               <details>
                 <summary>Oldest stored version</summary>
-                <pre tabIndex={0}>{toText(writtenPart(version.job))}</pre>
+                <pre tabIndex={0}>{textOf(version.job)}</pre>
               </details>
             )}
           </li>

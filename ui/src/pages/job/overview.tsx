@@ -13,6 +13,7 @@ import { declaredInputs } from '../../lib/inputs';
 import { durationScale } from '../../lib/scale';
 import { groupRuns, isRunning, type Run, runDuration, STATE_NAMES } from '../../lib/status';
 import { formatDuration, formatTime, isTime, shortDuration } from '../../lib/time';
+import { hideWebhook } from '../../lib/webhook';
 import { describeParents } from '../../lib/words';
 import { useZone } from '../../lib/preferences';
 import { AnsiText } from '../../parts/log';
@@ -156,7 +157,7 @@ function What({ job }: { job: Job }) {
         <Pairs title="Outputs" pairs={job.outputs ?? null} />
         <Pairs title="Node tags" pairs={job.tags} />
         <Pairs title="Preferred tags" pairs={job.prefer_tags ?? null} />
-        <Pairs title="Metadata" pairs={job.metadata} />
+        <Pairs title="Metadata" pairs={hideWebhook(job).metadata} />
         {Object.entries(job.processors ?? {}).map(([name, config]) => (
           <Pairs
             key={name}
@@ -240,6 +241,11 @@ function Facts({ job }: { job: Job }) {
         )}
         {job.delete_after && <Fact name="Delete after">{shortDuration(job.delete_after)}</Fact>}
         {job.ephemeral && <Fact name="Ephemeral">deleted after its first successful run</Fact>}
+        {!!job.notify?.length && (
+          <Fact name="Destinations">
+            <Link to="/alerts">{job.notify.join(', ')}</Link>
+          </Fact>
+        )}
         {(job.owner || job.owner_email) && (
           <Fact name="Owner">
             {job.owner} {job.owner_email}

@@ -11,6 +11,7 @@ import { findingSection } from '../../lib/manual';
 import { STATE_NAMES } from '../../lib/status';
 import { ATTENTION, entryState } from '../../lib/troubles';
 import { useActions } from '../../parts/actions';
+import { AlertsLink } from '../../parts/alerts-link';
 import { Allowed } from '../../parts/allowed';
 import { StateIcon } from '../../parts/icon';
 import { later } from '../../parts/later';
@@ -103,6 +104,7 @@ function FindingEntry({ entry }: { entry: AttentionEntry }) {
         <small className="soft">
           {entry.cause}
           {entry.jobs && `, such as ${entry.jobs.join(', ')}`}. {withCode(entry.next_step)}.
+          <AlertsLink code={entry.code} />
         </small>
       </div>
       <span className="soft">

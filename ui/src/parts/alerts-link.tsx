@@ -1,0 +1,10 @@
+// The link from a finding or an advice that a destination would resolve.
+import { Link } from 'react-router-dom';
+
+export const AlertsLink = ({ code }: { code: string }) =>
+  ['alerts_off', 'jobs_notify_nobody'].includes(code) && (
+    <>
+      {' '}
+      <Link to="/alerts">Set up alerts</Link>
+    </>
+  );
