@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/archive/verify.h"
+#include "core/state/alerts/alert_rows.h"
 #include "core/state/backup/partial_restore.h"
 #include "core/state/pools/pools.h"
 #include "domain/model/rows.h"
@@ -72,13 +73,15 @@ class Selector {
     return present_.contains(key) || selection_.keys.contains(key);
   }
 
-  // Definitions sort before executions.
+  // Definitions sort before executions and destinations.
   void read(const Row& row) {
     const std::uint64_t owner = owner_of_row(row.key);
     history_bytes_[owner] += row.key.size() + row.value.size();
     if (store::Execution execution; row.key.starts_with("x/") && selection_.uids.contains(owner) &&
                                     execution.ParseFromString(row.value))
       selection_.root_uids.insert(execution.root_uid());
+    // A job can name a destination that has been deleted, so only a stored one is needed.
+    if (notified_.contains(row.key) && !present_.contains(row.key)) needed_.insert(row.key);
     if (!is_selectable(row) ||
         (named_.empty() ? present_.contains(row.key) : !named_.contains(row.key)))
       return;
@@ -97,6 +100,7 @@ class Selector {
       if (!present_.contains(key)) needed_.insert(std::move(key));
     };
     if (!job.pool().empty()) need(state::pool_key(job.pool()));
+    for (const std::string& name : job.notify()) notified_.insert(state::destination_key(name));
     for (const auto* calendars : {&job.only_on(), &job.not_on()}) {
       for (const std::string& name : *calendars) need(store::keys::calendar(name));
     }
@@ -147,10 +151,11 @@ class Selector {
     return {};
   }
 
-  // These three hold keys.
+  // These four hold keys.
   std::set<std::string> named_;
   std::set<std::string> present_;
   std::set<std::string> needed_;
+  std::set<std::string> notified_;
   std::map<std::string, Job> jobs_;
   std::map<std::uint64_t, std::uint64_t> history_bytes_;
   std::uint64_t step_bytes_ = 0;

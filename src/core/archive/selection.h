@@ -28,7 +28,8 @@ struct Selection {
 };
 
 // `current` is a snapshot of the cluster. A name is that of a job, or KIND/NAME. Without names, it
-// selects all that the cluster lacks. Jobs bring the calendars and pools that the cluster lacks.
+// selects all that the cluster lacks. Jobs bring the calendars, pools and destinations that the
+// cluster lacks.
 Result<Selection> select_objects(const Path& snapshot, const Path& current,
                                  const std::vector<std::string>& names);
 

@@ -91,6 +91,18 @@ class PartialRestore(ClusterTest):
         self.assertEqual([run["output"] for run in server.get("/v1/jobs/root/executions?consistent=true")],
                          ["old\n"] * 6)
 
+    def test_a_job_brings_back_the_destinations_that_it_names(self):
+        server = self.start()
+        for name in ("ops", "gone", "other"):
+            self.ok("PUT", f"/v1/destinations/{name}", {"url": f"http://{server.ip}:1/{name}", "jobs": []})
+        server.set_job("report", notify=["ops", "gone"])
+        self.ok("DELETE", "/v1/destinations/gone")
+        self.dkron("snapshot", "save", self.file)
+        for path in ("jobs/report", "destinations/ops", "destinations/other"):
+            self.ok("DELETE", f"/v1/{path}")
+        self.restore("--only", "report")
+        self.assertEqual([entry["name"] for entry in server.get("/v1/destinations?consistent=true")], ["ops"])
+
     @cases.takes(8)
     def test_deleted_restores_all_that_is_missing_and_repeats_no_time(self):
         server = self.start()

@@ -35,7 +35,7 @@ constexpr std::array kSaveOptions{
 constexpr std::array kSnapshotInspectOptions{
     Option{"jobs", Type::Bool, "", "Also list the jobs"},
     Option{"objects", Type::Bool, "",
-           "Also list every job, calendar, pool, policy, token and secret by name"}};
+           "Also list every job, calendar, pool, destination, policy, token and secret by name"}};
 constexpr std::array kSnapshotVerifyOptions{kSecretsKeyFile, kTimeline};
 
 using recover::ToldEntry;
@@ -395,9 +395,10 @@ Command snapshot_command() {
                   {"stale", FlagRule::Kind::Excludes, "data-dir"}};
   Command restoring = snapshot_subcommand(
       "restore", "Restore the cluster state from a snapshot",
-      "Atomically replaces the jobs, calendars, pools, secrets and history of a running cluster\n"
-      "with those in a snapshot. The set of servers does not change. The command first saves\n"
-      "the current state next to FILE, shows what will change, and asks for confirmation.\n"
+      "Atomically replaces the jobs, calendars, pools, destinations, secrets and history of a\n"
+      "running cluster with those in a snapshot. The set of servers does not change. The command\n"
+      "first saves the current state next to FILE, shows what will change, and asks for\n"
+      "confirmation.\n"
       "With --only or --deleted, it restores chosen objects and changes nothing else.\n"
       "FILE may also be the directory or S3 prefix of a backup. It then restores the latest\n"
       "state, or that of --until, and saves the current one there.",

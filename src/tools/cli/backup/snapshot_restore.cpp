@@ -42,9 +42,11 @@ constexpr std::array kRestoreOptions{
     kTimeline,
     kUntilMoment,
     Option{"only", Type::Bool, "",
-           "Restore only the names after FILE: jobs, calendars/NAME, pools/NAME or secrets/NAME"},
+           "Restore only the names after FILE: jobs, calendars/NAME, pools/NAME,\n"
+           "destinations/NAME or secrets/NAME"},
     Option{"deleted", Type::Bool, "",
-           "Restore only the jobs, calendars, pools and secrets that the cluster no longer has"},
+           "Restore only the jobs, calendars, pools, destinations and secrets that the cluster\n"
+           "no longer has"},
     Option{"as-new-cluster", Type::Bool, "",
            "Create the data directory of a new cluster. Needs no running server."},
     Option{"disable-jobs", Type::Bool, "",
@@ -160,7 +162,8 @@ Result<RestorePlan> plan_restore(const Path& file, const archive::Contents& cont
   const std::vector<std::string> names(flags.positional.begin() + 1, flags.positional.end());
   DK_ASSIGN(plan.selection, archive::select_objects(file, current, names));
   if (plan.selection->steps.empty()) {
-    print_line("The cluster has every job, calendar, pool and secret of the snapshot.");
+    print_line(
+        "The cluster has every job, calendar, pool, destination and secret of the snapshot.");
     return plan;
   }
   DK_ASSIGN(plan.scratch, Scratch::make());
@@ -361,9 +364,8 @@ Result<Reply> restore_snapshot(const Flags& flags) {
                  .text = "restored " + count_text(count, "object") + " from " + name};
   }
   DK_TRY(upload_whole_snapshot(client, file));
-  return Reply{.data = result,
-               .text = "restored " + name,
-               .notes = {"Replaced the state of " + target}};
+  return Reply{
+      .data = result, .text = "restored " + name, .notes = {"Replaced the state of " + target}};
 }
 
 }  // namespace dkron::cli

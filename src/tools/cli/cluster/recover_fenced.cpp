@@ -80,7 +80,8 @@ std::string diff_gaps(const json::object& diff) {
   }
   return text +
          "Only jobs were compared, because a server runs an older release. Upgrade it to compare\n"
-         "calendars, pools, secrets, tokens and policies before you let the server rejoin.\n";
+         "calendars, pools, destinations, secrets, tokens and policies before you let the server\n"
+         "rejoin.\n";
 }
 
 // What follows the table.
@@ -262,10 +263,10 @@ std::vector<Command> fenced_server_commands() {
   diff.name = "diff";
   diff.summary = "List what differs between a fenced server and the cluster";
   diff.description =
-      "Compares the jobs, calendars, pools, policies, tokens, secrets, holds, drains and pauses\n"
-      "of a fenced server with those of the cluster that was recovered without it. --api-addr may\n"
-      "name a server of either side. With --format json, the output includes both definitions of\n"
-      "each job.";
+      "Compares the jobs, calendars, pools, destinations, policies, tokens, secrets, holds,\n"
+      "drains and pauses of a fenced server with those of the cluster that was recovered without\n"
+      "it. --api-addr may name a server of either side. With --format json, the output includes\n"
+      "both definitions of each job.";
   diff.options = kDiffOptions;
   diff.run = run_diff;
   diff.output = list_of(kDiffTable);
