@@ -17,6 +17,7 @@
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "lib/codec/document.h"
+#include "tools/jobfile/destinations.h"
 #include "tools/jobfile/tree.h"
 
 namespace dkron::jobfile {
@@ -63,6 +64,8 @@ class DefinitionReader {
   void add_entry(const Source& source, const codec::JsonValue& entry);
   void add_calendar(const Source& source, const std::string& name, std::string_view text);
   void add_pool(const Source& source, const std::string& name, const codec::JsonValue& entry);
+  void add_destination(const Source& source, const std::string& name,
+                       const codec::JsonValue& entry);
   void add_error(const std::string& where, const std::string& why) {
     result_.errors.push_back(where + ": " + why);
   }
@@ -158,6 +161,7 @@ void DefinitionReader::add_entry(const Source& source, const codec::JsonValue& e
   const std::string fields = kept.take();
   if (kind == "calendar") return add_calendar(source, name, fields);
   if (kind == "pool") return add_pool(source, name, entry);
+  if (kind == "destination") return add_destination(source, name, entry);
   if (kind == "cronjob" && name.empty()) {
     return add_error(source.to_string(),
                      "this is a Kubernetes manifest; use `dkron job convert --from kubernetes`");
@@ -208,7 +212,22 @@ void DefinitionReader::add_pool(const Source& source, const std::string& name,
   result_.pools.push_back({source, std::move(*pool)});
 }
 
+void DefinitionReader::add_destination(const Source& source, const std::string& name,
+                                       const codec::JsonValue& entry) {
+  if (name.empty()) return add_error(source.to_string(), "a destination needs a name");
+  auto request = read_destination(name, entry);
+  if (!request) {
+    return add_error(source.to_string() + ": destination " + name.substr(0, model::kNameLimitBytes),
+                     request.error().message);
+  }
+  result_.destinations.push_back({source, std::move(*request)});
+}
+
 Definitions DefinitionReader::finish() {
+  drop_replaced(
+      &result_.destinations, "destination",
+      [](const DestinationDefinition& d) -> const std::string& { return d.request.row.name(); },
+      &result_.warnings);
   drop_replaced(
       &result_.pools, "pool",
       [](const PoolDefinition& d) -> const std::string& { return d.pool.name(); },

@@ -1,10 +1,10 @@
-// Reads the jobs, calendars and pools that FILE, DIR and `-` arguments name.
+// Reads the jobs, calendars, pools and destinations that FILE, DIR and `-` arguments name.
 //
 // A file holds jobs in JSON or YAML (model/job_file.h). An entry with `kind: calendar` is a
-// calendar, and so is an .ics file, which is named after its calendar. `kind: pool` marks a pool. A
-// directory is searched recursively for such files. Reading continues after an error, so that one
-// run reports them all. Jobs are parsed, but not validated: that is model::validate(). Blocks; no
-// shared state.
+// calendar, and so is an .ics file, which is named after its calendar. `kind: pool` marks a pool,
+// and `kind: destination` a destination. A directory is searched recursively for such files.
+// Reading continues after an error, so that one run reports them all. Jobs are parsed, but not
+// validated: that is model::validate(). Blocks; no shared state.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "domain/alerts/destination_json.h"
 #include "domain/model/calendars/calendar.h"
 #include "domain/model/jobs/job.h"
 #include "lib/base/error.h"
@@ -52,11 +53,17 @@ struct PoolDefinition {
   store::Pool pool;
 };
 
+struct DestinationDefinition {
+  Source source;
+  alerts::DestinationRequest request;
+};
+
 struct Definitions {
   // In the order of the arguments. Names are unique: the last definition counts, with a warning.
   std::vector<JobDefinition> jobs;
   std::vector<CalendarDefinition> calendars;
   std::vector<PoolDefinition> pools;
+  std::vector<DestinationDefinition> destinations;
   // Each starts with the file's name. If there are errors, the lists above are incomplete.
   std::vector<std::string> warnings;
   std::vector<std::string> errors;

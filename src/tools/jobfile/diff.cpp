@@ -13,6 +13,7 @@
 #include "lib/base/text/ascii.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/jobfile/canonical.h"
+#include "tools/jobfile/destinations.h"
 #include "tools/jobfile/tree.h"
 
 namespace dkron::jobfile {
@@ -164,6 +165,17 @@ std::string describe_step(const PoolStep& step) {
                           [](const auto&, const auto&) { return false; });
 }
 
+std::string describe_step(const DestinationStep& step) {
+  if (step.action == Action::Keep) return "";
+  std::string text =
+      step_heading(step.action, "destination", step.name, step.file) +
+      describe_changes(step.before ? canonical_destination(*step.before) : codec::Node(),
+                       canonical_destination(step.after.row),
+                       [](const auto&, const auto&) { return false; });
+  if (step.after.address) text += fmt::format("  {} address: (hidden)\n", step.before ? '~' : '+');
+  return text;
+}
+
 std::string describe_step(const CalendarStep& step) {
   if (step.action == Action::Keep) return "";
   const std::string dates = describe_dates('+', step.added) + describe_dates('-', step.removed);
@@ -184,6 +196,7 @@ std::string describe_step(const JobStep& step, const DiffContext& context) {
 std::string describe_plan(const Plan& plan, const DiffContext& context) {
   std::string text;
   for (const PoolStep& step : plan.pools) text += describe_step(step);
+  for (const DestinationStep& step : plan.destinations) text += describe_step(step);
   for (const CalendarStep& step : plan.calendars) text += describe_step(step);
   for (const JobStep& step : plan.jobs) text += describe_step(step, context);
   return text;

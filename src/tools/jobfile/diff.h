@@ -22,6 +22,7 @@ struct DiffContext {
 
 // Lines of text. Empty if nothing changes.
 std::string describe_step(const PoolStep& step);
+std::string describe_step(const DestinationStep& step);
 std::string describe_step(const CalendarStep& step);
 std::string describe_step(const JobStep& step, const DiffContext& context);
 std::string describe_plan(const Plan& plan, const DiffContext& context);

@@ -15,6 +15,7 @@
 #include "lib/base/try.h"
 #include "tools/jobfile/canonical.h"
 #include "tools/jobfile/check.h"
+#include "tools/jobfile/destinations.h"
 #include "tools/jobfile/job_graph.h"
 
 namespace dkron::jobfile {
@@ -76,6 +77,23 @@ CalendarStep compare_calendar(const CalendarDefinition& wanted,
   return step;
 }
 
+// A destination without an address in the files takes the format of the stored one.
+Result<void> keep_stored_address(const Stored<store::Destination>& stored,
+                                 store::Destination* row) {
+  if (stored.is_absent()) {
+    return invalid(fmt::format(
+        "it is not on the server, and has no url; create it with `dkron notify add {} URL`, or add "
+        "url to the file",
+        row->name()));
+  }
+  if (!stored.value) return {};
+  const std::string& format = stored.value->format();
+  if (!row->format().empty() && row->format() != format)
+    return invalid("its format is " + format + "; to change that, also give its url");
+  row->set_format(format);
+  return alerts::Destination::parse(*row).map([](auto&&) {});
+}
+
 class Planner {
  public:
   Planner(const Definitions& definitions, const PlanOptions& options,
@@ -86,11 +104,13 @@ class Planner {
 
  private:
   Result<void> add_pool(const PoolDefinition& definition);
+  Result<void> add_destination(const DestinationDefinition& definition);
   Result<void> load_calendar(const std::string& name);
   Result<void> add_job(const JobDefinition& definition);
   void keep_server_fields(const JobDefinition& definition, JobStep* step);
   Result<void> link_calendars(const JobDefinition& definition, JobStep* step);
   Result<void> check_pool(const JobDefinition& definition, JobStep* step);
+  Result<void> check_destinations(const JobDefinition& definition);
   Result<void> find_deletions();
   Result<void> load_ancestors();
   void check_parents(const JobDefinition& definition);
@@ -112,6 +132,7 @@ class Planner {
   Calendars calendars_after_;
   std::map<std::string, Stored<store::Pool>> pools_;
   std::set<std::string> new_pools_;
+  std::map<std::string, bool> lacks_destination_;  // After the plan, by name.
   std::map<std::string, const JobDefinition*> defined_;
   std::map<std::string, JobStep> steps_;
   std::map<std::string, model::Job> deleted_;
@@ -122,6 +143,8 @@ class Planner {
 
 Result<Plan> Planner::run() {
   for (const PoolDefinition& pool : definitions_.pools) DK_TRY(add_pool(pool));
+  for (const DestinationDefinition& destination : definitions_.destinations)
+    DK_TRY(add_destination(destination));
   for (const CalendarDefinition& calendar : definitions_.calendars) {
     DK_TRY(load_calendar(calendar.name));
     plan_.calendars.push_back(
@@ -159,6 +182,32 @@ Result<void> Planner::add_pool(const PoolDefinition& definition) {
   return {};
 }
 
+Result<void> Planner::add_destination(const DestinationDefinition& definition) {
+  const std::string& name = definition.request.row.name();
+  DK_ASSIGN(const auto stored, cluster_.find_destination(name));
+  lacks_destination_[name] = false;
+  DestinationStep step{Action::Create, name, definition.source.file, stored.value,
+                       definition.request};
+  if (stored.is_denied) step.why_not_compared = describe_denial("destination", name);
+  if (!step.after.address) {
+    if (const auto kept = keep_stored_address(stored, &step.after.row); !kept) {
+      plan_.errors.push_back(fmt::format("{}: destination {}: {}", definition.source.to_string(),
+                                         name, kept.error().message));
+    }
+  } else if (step.before && step.before->format() == step.after.row.format()) {
+    DK_ASSIGN(const auto address, cluster_.compare_address(step.after));
+    if (!address.differs) step.after.address.reset();
+    if (!address.refusal.empty())
+      step.why_not_compared = "the address of destination " + name + ": " + address.refusal;
+  }
+  if (step.before) {
+    const bool is_same = !step.after.address && has_same_settings(*step.before, step.after.row);
+    step.action = is_same ? Action::Keep : Action::Update;
+  }
+  plan_.destinations.push_back(std::move(step));
+  return {};
+}
+
 Result<void> Planner::load_calendar(const std::string& name) {
   if (calendars_before_.contains(name)) return {};
   DK_ASSIGN(const auto stored,
@@ -187,6 +236,7 @@ Result<void> Planner::add_job(const JobDefinition& definition) {
            "settings name the node's credentials, so review them");
   }
   DK_TRY(check_pool(definition, &step));
+  DK_TRY(check_destinations(definition));
   DK_TRY(link_calendars(definition, &step));
   for (const std::string& warning : find_job_warnings(*step.after, executors_, options_.now))
     report(&plan_.warnings, definition, warning);
@@ -236,6 +286,22 @@ Result<void> Planner::check_pool(const JobDefinition& definition, JobStep* step)
     report(&plan_.errors, definition,
            fmt::format("pool {0} is not on the server; create it with `dkron pool apply {0}`, or "
                        "add it to the files with \"kind: pool\"",
+                       name));
+  }
+  return {};
+}
+
+// It is only a warning, because a destination can be deleted while jobs still name it.
+Result<void> Planner::check_destinations(const JobDefinition& definition) {
+  for (const std::string& name : definition.job.notify) {
+    if (!lacks_destination_.contains(name)) {
+      DK_ASSIGN(const auto stored, cluster_.find_destination(name));
+      lacks_destination_[name] = stored.is_absent();
+    }
+    if (!lacks_destination_[name]) continue;
+    report(&plan_.file_warnings, definition,
+           fmt::format("destination {0} is neither in the files nor on the server; create it with "
+                       "`dkron notify add {0} URL`",
                        name));
   }
   return {};
@@ -390,9 +456,11 @@ std::string describe_denial(std::string_view noun, std::string_view name) {
 }
 
 std::size_t Plan::count(Action action) const {
-  return static_cast<std::size_t>(std::ranges::count(pools, action, &PoolStep::action) +
-                                  std::ranges::count(calendars, action, &CalendarStep::action) +
-                                  std::ranges::count(jobs, action, &JobStep::action));
+  return static_cast<std::size_t>(
+      std::ranges::count(pools, action, &PoolStep::action) +
+      std::ranges::count(destinations, action, &DestinationStep::action) +
+      std::ranges::count(calendars, action, &CalendarStep::action) +
+      std::ranges::count(jobs, action, &JobStep::action));
 }
 
 std::vector<std::string> Plan::notices() const {

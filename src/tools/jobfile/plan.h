@@ -24,6 +24,12 @@ struct Stored {
   bool is_absent() const { return !value && !is_unknown; }
 };
 
+// Only a server can compare an address with the stored one, which it never returns.
+struct AddressComparison {
+  bool differs = true;
+  std::string refusal{};  // Why the server would not compare them.
+};
+
 // The cluster's current definitions. Jobs include `next` and `dependent_jobs`.
 class ClusterView {
  public:
@@ -33,6 +39,14 @@ class ClusterView {
   virtual Result<std::vector<model::Job>> list_set(const std::string& set) = 0;
   virtual Result<Stored<store::Pool>> find_pool(const std::string& /*name*/) {
     return Stored<store::Pool>{.is_unknown = true};
+  }
+  // Without its address.
+  virtual Result<Stored<store::Destination>> find_destination(const std::string& /*name*/) {
+    return Stored<store::Destination>{.is_unknown = true};
+  }
+  // The request has an address, and its destination exists.
+  virtual Result<AddressComparison> compare_address(const alerts::DestinationRequest& /*request*/) {
+    return AddressComparison();
   }
   // Whether the server makes the caller the owner of a job that has none.
   virtual bool fills_in_owner() { return false; }
@@ -72,13 +86,24 @@ struct PoolStep {
   bool is_unreadable = false;
 };
 
+struct DestinationStep {
+  Action action = Action::Keep;
+  std::string name;
+  std::string file;
+  std::optional<store::Destination> before{};
+  alerts::DestinationRequest after{};  // Without an address if the stored one stays.
+  std::string why_not_compared{};      // Unless it is empty, the step may change nothing.
+};
+
 // The names of the jobs that each notice is about.
 using JobNotices = std::map<std::string, std::vector<std::string>>;
 std::vector<std::string> describe_notices(const JobNotices& notices);
 
 struct Plan {
-  // In the order in which they can be carried out: pools, calendars, parents, children, deletions.
+  // In the order in which they can be carried out: pools, destinations, calendars, parents,
+  // children, deletions.
   std::vector<PoolStep> pools;
+  std::vector<DestinationStep> destinations;
   std::vector<CalendarStep> calendars;
   std::vector<JobStep> jobs;
   // Each starts with a file and line, if it has one. With errors, the steps must not be used.
@@ -99,7 +124,7 @@ struct PlanOptions {
   bool allow_empty = false;  // Prune even if the files define no job.
 };
 
-// Names the permission that the caller lacks for a "calendar" or a "pool".
+// Names the permission that the caller lacks for a "calendar", a "pool" or a "destination".
 std::string describe_denial(std::string_view noun, std::string_view name);
 
 // Fails only if the cluster cannot be read.

@@ -15,7 +15,7 @@ constexpr std::string_view kSchemaWithoutFields = R"json(
 {
   "$schema": "http://json-schema.org/draft-07/schema#",
   "title": "dkron job file",
-  "description": "A job, a calendar, a pool, or a list of them.",
+  "description": "A job, a calendar, a pool, a destination, or a list of them.",
   "if": {"type": "array"},
   "then": {"items": {"$ref": "#/definitions/entry"}},
   "else": {"$ref": "#/definitions/entry"},
@@ -26,7 +26,12 @@ constexpr std::string_view kSchemaWithoutFields = R"json(
       "else": {
         "if": {"properties": {"kind": {"enum": ["pool", "Pool"]}}, "required": ["kind"]},
         "then": {"$ref": "#/definitions/pool"},
-        "else": {"$ref": "#/definitions/job"}
+        "else": {
+          "if": {"properties": {"kind": {"enum": ["destination", "Destination"]}},
+            "required": ["kind"]},
+          "then": {"$ref": "#/definitions/destination"},
+          "else": {"$ref": "#/definitions/job"}
+        }
       }
     },
     "job": {
@@ -82,6 +87,37 @@ constexpr std::string_view kSchemaWithoutFields = R"json(
           "type": "number", "minimum": 0, "maximum": 100000},
         "max_wait": {"description": "How long a run may wait for a slot. The default is 1h.",
           "$ref": "#/definitions/duration"}
+      }
+    },
+    "destination": {
+      "type": "object",
+      "required": ["kind", "name"],
+      "additionalProperties": false,
+      "patternProperties": {"^x-": {}},
+      "properties": {
+        "$schema": {"type": "string"},
+        "kind": {"enum": ["destination", "Destination"]},
+        "name": {"type": ["string", "integer"], "pattern": "^[a-z0-9_-]{1,64}$"},
+        "format": {"description": "The default follows from `url`, or is the stored format.",
+          "enum": ["slack", "discord", "mattermost", "teams", "ntfy", "pagerduty", "alertmanager",
+            "email", "webhook"]},
+        "url": {"description":
+          "A URL, or email addresses. Without `url` and `key`, the stored address stays.",
+          "type": "string", "maxLength": 2048},
+        "key": {"description": "An integration key, a bearer token or a signing secret.",
+          "type": "string", "maxLength": 1024},
+        "jobs": {"description":
+          "Patterns for job names. One that starts with `!` excludes. The default is `*`.",
+          "type": "array", "maxItems": 32, "items": {"type": "string"}},
+        "events": {"description": "By default, it gets everything that needs attention.",
+          "type": "array", "items": {"enum": ["owed", "deadline", "job", "cluster", "success",
+            "failure", "late", "too_long", "too_short"]}},
+        "min_severity": {"description": "The default is `warning`.",
+          "enum": ["", "info", "warning", "error", "critical"]},
+        "remind_after": {"description": "How often an open incident is repeated.",
+          "$ref": "#/definitions/duration"},
+        "template": {"description": "The body of a `webhook`, as a Go template.", "type": "string"},
+        "disabled": {"type": "boolean"}
       }
     },
     "name": {"type": ["string", "integer"], "maxLength": 255,

@@ -89,6 +89,21 @@ class OpenApi(unittest.TestCase):
         call_described(s, "POST", "/v1/snapshot/verify", s.call("GET", "/v1/snapshot").body)
         call_described(s, "DELETE", "/v1/calendars/holidays")
 
+    def test_responses_about_alerts_match_their_schemas(self):
+        s = self.server
+        eventually(lambda: s.get("/v1/cluster/version")["cluster_version"] >= 11, "cluster version 11")
+        for path in ("/v1/dry-run/destinations/ops", "/v1/destinations/ops"):
+            call_described(s, "PUT", path, {"url": f"http://{s.ip}:1/hook", "jobs": []})
+        s.set_job("named", notify=["ops"])
+        job = call_described(s, "GET", "/v1/jobs/named")
+        self.assertEqual(job["notify"], ["ops"])
+        call_described(s, "POST", "/v1/notifications/recipients", job)
+        silence = call_described(s, "POST", "/v1/silences", {"jobs": ["named"], "duration": "1h", "reason": "test"})
+        for path in ("/v1/destinations", "/v1/destinations/ops", "/v1/incidents", "/v1/silences"):
+            call_described(s, "GET", path)
+        for path in (f"/v1/silences/{silence['id']}", "/v1/jobs/named", "/v1/destinations/ops"):
+            call_described(s, "DELETE", path)
+
     def test_responses_about_disaster_recovery_match_their_schemas(self):
         cluster = Cluster(servers=1, arguments=["--snapshot-continuous"])
         self.addCleanup(cluster.close)

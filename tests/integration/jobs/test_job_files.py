@@ -24,7 +24,7 @@ EVERY_FIELD = [
      "concurrency_scope": "node", "concurrency_key": "k", "secrets": {"env": {"P": "p"}}, "stop_on_failure": True,
      "expect_success_within": "48h", "wait_for_node": "5m", "max_active_runs": 2, "must_succeed": "each"},
     {"name": "placed", "schedules": ["0 0 1 1 1 *", "@yearly"], "delete_after": "1h", "pool": "db", "priority": 5,
-     "tags": {"v": "1:1"}, "placement": "sticky", "prefer_tags": {"disk": "ssd"}},
+     "tags": {"v": "1:1"}, "placement": "sticky", "prefer_tags": {"disk": "ssd"}, "notify": ["ops"]},
     {"name": "after", "schedule": "@yearly", "max_wait": "2h",
      "needs": [{"job": "placed", "within": "12h", "max_wait": "30m"}]},
     {"name": "left", "parent_job": "full", "on_parent": "always", "disable_after_failures": 3, "outputs": {"id": "/id"},
@@ -58,6 +58,58 @@ class JobCommandTest(ServerTest):
 class JobFiles(JobCommandTest):
     def exists(self, name):
         return self.shared.call("GET", f"/v1/jobs/{name}").status == 200
+
+    def receiver(self, path):
+        """A URL that nothing is sent to, since no job of these destinations runs."""
+        return f"http://{self.shared.ip}:1/{path}"
+
+    def test_a_destination_is_applied_before_its_jobs_and_its_address_is_never_printed(self):
+        settings = {"kind": "destination", "name": "team", "format": "slack", "jobs": ["team-*"]}
+        job = {"name": "team-load", **SHELL, "notify": ["team"]}
+        self.assertIn("1 destination: 0 errors", self.job("validate", "--strict", "-", stdin=[settings]).stdout)
+        self.assertIn("`dkron notify add team URL`", self.job("apply", "-", stdin=[job, settings], status=1).stderr)
+        self.assertFalse(self.exists("team-load"))
+
+        first, second = ([job, {**settings, "url": self.receiver(path)}] for path in ("private-1", "private-2"))
+        printed = []
+
+        def run(*words, **options):
+            result = self.job(*words, **options)
+            printed.append(result.stdout + result.stderr)
+            return result.stdout
+
+        self.assertIn("+ address: (hidden)", run("apply", "--dry-run", "-", stdin=first))
+        self.assertEqual(self.shared.call("GET", "/v1/destinations/team").status, 404)
+        self.assertRegex(run("apply", "--set", "team", "-", stdin=first), r"(?s)destination team .*created.*job team-load")
+        run("diff", "-", stdin=first)
+        self.assertIn("~ address: (hidden)", run("diff", "-", stdin=second, status=1))
+
+        # Without an address, the stored one stays.
+        settings["remind_after"] = "4h"
+        self.assertIn('+ remind_after: "4h"', run("apply", "-", stdin=[settings]))
+        run("diff", "-", stdin=[{**settings, "url": self.receiver("private-1")}])
+
+        self.assertEqual(json.loads(run("export", "team-load", "-o", "json")), [job])
+        exported = json.loads(run("export", "team-load", "--destinations", "-o", "json"))
+        self.assertEqual(exported, [settings, job])
+        self.assertEqual(ask_oracle("schema", [(json.loads(run("schema")), exported + first)]), [[]])
+        run("diff", "-", stdin=run("export", "--set", "team", "--destinations"))
+        self.assertNotIn("private-", "".join(printed))
+        result = run_dkron("simulate", "-f", "-", stdin=json.dumps(first))
+        self.assertEqual(result.returncode, 0, result.stderr)
+
+        run("apply", "--set", "team", "--prune", "--allow-empty", "--yes", "-", stdin=[])
+        self.assertFalse(self.exists("team-load"))
+        self.assertEqual(self.shared.call("DELETE", "/v1/destinations/team").status, 200)
+
+    def test_a_generated_signing_secret_is_printed_once(self):
+        hook = {"kind": "destination", "name": "hook", "url": self.receiver("hook"), "jobs": []}
+        self.assertEqual(self.job("apply", "-", stdin=hook).stdout.count("whsec_"), 1)
+        self.assertEqual(self.job("apply", "-", stdin=hook).stdout, "destination hook (-) unchanged\n")
+        self.assertNotIn("whsec_", self.job("apply", "-", stdin={**hook, "disabled": True}).stdout)
+        result = self.job("apply", "-o", "json", "-", stdin={**hook, "name": "hook2"})
+        self.assertRegex(json.loads(result.stdout)[0]["generated_key"], "^whsec_")
+        self.assertNotIn("whsec_", result.stderr)
 
     def test_a_directory_is_checked_compared_and_applied(self):
         directory = self.shared.directory / "jobs"
@@ -151,6 +203,7 @@ class JobFiles(JobCommandTest):
 
     def test_an_export_has_every_field_of_the_schema_and_applies_without_a_change(self):
         self.shared.call("PUT", "/v1/pools/db", {})
+        self.shared.call("PUT", "/v1/destinations/ops", {"url": self.receiver("ops"), "jobs": [], "disabled": True})
         self.shared.call("PUT", "/v1/calendars/off", {"dates": ["2035-01-01"]})
         self.shared.call("PUT", "/v1/calendars/xmas",
                          b"BEGIN:VCALENDAR\r\nBEGIN:VEVENT\r\nDTSTART;VALUE=DATE:20001225\r\n"

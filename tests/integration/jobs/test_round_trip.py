@@ -52,6 +52,7 @@ class Draw:
             "starts_at": self.time(2031), "expires_at": self.time(2041), "keep_executions": chance.randrange(1, 10_000),
             "retry": {"delay": "1s", "factor": chance.choice([1, 1.5]), "max_delay": "1h0m0s", "jitter": 0.25},
             "notify_on": chance.choice([["none"], ["failure", "missed"]]),
+            "notify": chance.choice([["ops"], ["team", "ops"]]),
             "inputs": {"MODE": {"required": chance.random() < 0.5, "default": "full", "options": ["full", self.text()]},
                        "NOTE": {"required": False}},
             "max_run_time": "1h30m0s", "jitter": "30s", "dst_policy": chance.choice(["skip", "run_once_after_gap"]),

@@ -93,6 +93,11 @@ std::vector<std::string> take_unreadable_steps(jobfile::Plan* plan) {
   };
   take("pool", plan->pools);
   take("calendar", plan->calendars);
+  for (const jobfile::DestinationStep& step : plan->destinations) {
+    if (!step.why_not_compared.empty()) notes.push_back(step.file + ": " + step.why_not_compared);
+  }
+  std::erase_if(plan->destinations,
+                [](const auto& step) { return !step.why_not_compared.empty(); });
   return notes;
 }
 
@@ -112,6 +117,8 @@ json::array job_plan_json(const jobfile::Plan& plan, const JobStore& store, Inst
                                    {"text", text}});
   };
   for (const jobfile::PoolStep& step : plan.pools) add("pool", step, jobfile::describe_step(step));
+  for (const jobfile::DestinationStep& step : plan.destinations)
+    add("destination", step, jobfile::describe_step(step));
   for (const jobfile::CalendarStep& step : plan.calendars)
     add("calendar", step, jobfile::describe_step(step));
   for (const jobfile::JobStep& step : plan.jobs)
@@ -189,9 +196,10 @@ Result<std::size_t> try_steps(const JobStore& store, std::string_view noun,
 
 Result<std::size_t> count_refusals(const jobfile::Plan& plan, const JobStore& store) {
   DK_ASSIGN(const std::size_t pools, try_steps(store, "pool", plan.pools, {}));
+  DK_ASSIGN(const std::size_t destinations, try_steps(store, "destination", plan.destinations, {}));
   DK_ASSIGN(const std::size_t calendars, try_steps(store, "calendar", plan.calendars, {}));
   DK_ASSIGN(const std::size_t jobs, try_steps(store, "job", plan.jobs, plan.warnings));
-  return pools + calendars + jobs;
+  return pools + destinations + calendars + jobs;
 }
 
 Result<void> try_job_plan(const jobfile::Plan& plan, const JobStore& store) {
@@ -206,12 +214,14 @@ Result<void> try_job_plan(const jobfile::Plan& plan, const JobStore& store) {
   return fail(ErrorCode::Conflict, "the server would refuse " + count_text(*refused, "change"));
 }
 
-template <class Step>
+// `outputs` are further arguments for JobStore::carry_out().
+template <class Step, class... Outputs>
 Result<void> apply_step(const JobStore& store, std::string_view noun, const Step& step,
-                        json::array* changes) {
+                        json::array* changes, Outputs*... outputs) {
   static constexpr std::string_view kOutcomes[] = {"created", "updated", "unchanged", "deleted"};
   const std::string label = step_label(noun, step);
-  const auto warning = step.action == Action::Keep ? std::string() : store.carry_out(step);
+  const auto warning =
+      step.action == Action::Keep ? std::string() : store.carry_out(step, outputs...);
   if (!warning) {
     std::fflush(stdout);
     return fail(ErrorCode::Io,
@@ -227,13 +237,30 @@ Result<void> apply_step(const JobStore& store, std::string_view noun, const Step
   return {};
 }
 
-Result<void> apply_steps(const jobfile::Plan& plan, const JobStore& store, json::array* applied) {
+Result<void> apply_destination_step(const JobStore& store, const jobfile::DestinationStep& step,
+                                    bool as_text, json::array* applied) {
+  std::string key;
+  DK_TRY(apply_step(store, "destination", step, applied, &key));
+  // The file may have undone what an operator changed, such as by disabling the destination.
+  const std::string changes = jobfile::describe_step(step);
+  if (step.action == Action::Update) print(changes.substr(changes.find('\n') + 1));
+  if (key.empty()) return {};
+  // With JSON output, text goes to standard error, where a log would keep a second copy.
+  if (as_text) print_line("  signing secret, which cannot be shown again: " + key);
+  applied->back().as_object()["generated_key"] = key;
+  return {};
+}
+
+Result<void> apply_steps(const jobfile::Plan& plan, const JobStore& store, bool as_text,
+                         json::array* applied) {
   for (const jobfile::PoolStep& step : plan.pools) {
     DK_TRY(apply_step(store, "pool", step, applied));
     // The file may have undone a limit that an operator set during an incident.
     const std::string changes = jobfile::describe_step(step);
     if (step.action == Action::Update) print(changes.substr(changes.find('\n') + 1));
   }
+  for (const jobfile::DestinationStep& step : plan.destinations)
+    DK_TRY(apply_destination_step(store, step, as_text, applied));
   for (const jobfile::CalendarStep& step : plan.calendars)
     DK_TRY(apply_step(store, "calendar", step, applied));
   for (const jobfile::JobStep& step : plan.jobs) {
@@ -252,12 +279,11 @@ Result<void> apply_steps(const jobfile::Plan& plan, const JobStore& store, json:
   return {};
 }
 
-Result<Reply> apply_job_plan(const jobfile::Plan& plan, const JobStore& store) {
+Result<Reply> apply_job_plan(const jobfile::Plan& plan, const JobStore& store, bool as_text) {
   json::array applied;
-  if (const auto done = apply_steps(plan, store, &applied); !done)
+  if (const auto done = apply_steps(plan, store, as_text, &applied); !done)
     return fail_after(std::move(applied), done.error());
-  if (plan.pools.size() + plan.calendars.size() + plan.jobs.size() == 1)
-    return Reply{.data = std::move(applied)};
+  if (applied.size() == 1) return Reply{.data = std::move(applied)};
   const std::size_t deletions = plan.count(Action::Delete);
   print_line(fmt::format("{} created, {} updated, {}{} unchanged", plan.count(Action::Create),
                          plan.count(Action::Update),
@@ -285,7 +311,7 @@ Result<Reply> apply_job_files(const Flags& flags) {
   }
   if (must_ask && !is_prune_confirmed(*plan, store))
     return fail(ErrorCode::Canceled, "not confirmed; nothing was changed");
-  auto reply = apply_job_plan(*plan, store);
+  auto reply = apply_job_plan(*plan, store, shows_text(flags));
   print_warnings(store.further_notices(), "notice: ");
   return reply;
 }
@@ -318,20 +344,23 @@ Result<Reply> validate_job_files(const Flags& flags) {
   print_notes("error: ", plan.errors);
   const std::size_t errors = definitions->errors.size() + plan.errors.size();
   const std::size_t warnings = definitions->warnings.size() + plan.warnings.size();
-  const json::object report{{"jobs", definitions->jobs.size()},
-                            {"calendars", definitions->calendars.size()},
-                            {"pools", definitions->pools.size()},
-                            {"notices", notes_of(plan.notices(), {})},
-                            {"errors", notes_of(definitions->errors, plan.errors)},
-                            {"warnings", notes_of(definitions->warnings, plan.warnings)}};
-  return Reply{
-      .data = report,
-      .text = fmt::format(
-          "{}, {}{}: {}, {}", count_text(definitions->jobs.size(), "job"),
-          count_text(definitions->calendars.size(), "calendar"),
-          definitions->pools.empty() ? "" : ", " + count_text(definitions->pools.size(), "pool"),
-          count_text(errors, "error"), count_text(warnings, "warning")),
-      .status = errors > 0 || (warnings > 0 && flags.is_on("strict")) ? 1 : 0};
+  json::object report{{"jobs", definitions->jobs.size()},
+                      {"calendars", definitions->calendars.size()},
+                      {"pools", definitions->pools.size()},
+                      {"notices", notes_of(plan.notices(), {})},
+                      {"errors", notes_of(definitions->errors, plan.errors)},
+                      {"warnings", notes_of(definitions->warnings, plan.warnings)}};
+  std::string others;
+  if (!definitions->pools.empty()) others += ", " + count_text(definitions->pools.size(), "pool");
+  if (const std::size_t count = definitions->destinations.size(); count > 0) {
+    others += ", " + count_text(count, "destination");
+    report["destinations"] = count;
+  }
+  return Reply{.data = report,
+               .text = fmt::format("{}, {}{}: {}, {}", count_text(definitions->jobs.size(), "job"),
+                                   count_text(definitions->calendars.size(), "calendar"), others,
+                                   count_text(errors, "error"), count_text(warnings, "warning")),
+               .status = errors > 0 || (warnings > 0 && flags.is_on("strict")) ? 1 : 0};
 }
 
 }  // namespace
@@ -344,12 +373,13 @@ std::vector<Command> job_apply_commands() {
           .unless({"file"});
   std::vector<Command> commands{
       {.name = "apply",
-       .summary = "Create or update jobs, calendars and pools from files",
+       .summary = "Create or update jobs, calendars, pools and destinations from files",
        .description =
-           "Creates or updates the jobs, calendars and pools in JSON or YAML files. Each FILE,\n"
-           "like each -f, is a file, a directory, or - for standard input. All files are checked\n"
-           "first, and nothing is changed if one has an error. Omitted fields return to their\n"
-           "defaults.",
+           "Creates or updates the jobs, calendars, pools and destinations in JSON or YAML files.\n"
+           "Each FILE, like each -f, is a file, a directory, or - for standard input. All files "
+           "are\n"
+           "checked first, and nothing is changed if one has an error. Omitted fields return to\n"
+           "their defaults.",
        .operands = files,
        .options = kJobApplyOptions,
        .run = apply_job_files,

@@ -57,7 +57,7 @@ Result<jobfile::Definitions> parse_edit(const JobEdit& edit, const std::string& 
   jobfile::Definitions edited = jobfile::parse_definitions(edit.file, text, now);
   if (!edited.errors.empty()) return invalid(joined(edited.errors, "\n"));
   if (edited.jobs.size() != 1 || edited.jobs.front().job.name != edit.original.name ||
-      !edited.calendars.empty() || !edited.pools.empty())
+      !edited.calendars.empty() || !edited.pools.empty() || !edited.destinations.empty())
     return invalid("the file must define only the job " + edit.original.name + ", under that name");
   // A misspelled or repeated field would be dropped, along with what the user typed.
   if (edited.warnings.size() >

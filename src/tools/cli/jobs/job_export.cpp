@@ -14,6 +14,7 @@
 #include "tools/cli/output/printing.h"
 #include "tools/cli/time_text.h"
 #include "tools/jobfile/canonical.h"
+#include "tools/jobfile/destinations.h"
 #include "tools/jobfile/diff.h"
 
 namespace dkron::cli {
@@ -21,6 +22,7 @@ namespace {
 
 constexpr std::array kJobExportOptions{
     kApiAddr, kJobFileFormat,
+    Option{"destinations", Type::Bool, "", "Include the destinations, without their URLs and keys"},
     Option{"pools", Type::Bool, "", "Include the pools, whose limits an apply then also sets"},
     Option{"set", Type::String, "", "Export only the jobs that were applied under this set"}};
 constexpr std::array kJobSchemaOptions{kDocumentFormat};
@@ -63,6 +65,25 @@ Result<std::vector<model::Job>> select_exported_jobs(const Flags& flags, JobStor
   return jobs;
 }
 
+Result<void> add_exported_destinations(JobStore& store, const std::vector<model::Job>& jobs,
+                                       bool wants_all, std::vector<jobfile::FileEntry>* entries) {
+  std::set<std::string> names;
+  if (wants_all) names = list_exported_names(store, "destinations");
+  for (const model::Job& job : jobs) names.insert(job.notify.begin(), job.notify.end());
+  for (const std::string& name : names) {
+    DK_ASSIGN(const auto stored, store.find_destination(name));
+    if (stored.value) {
+      entries->push_back({jobfile::canonical_destination(*stored.value)});
+    } else {
+      // Unlike a pool, a destination can be deleted while jobs still name it.
+      print_warnings({(stored.is_denied ? jobfile::describe_denial("destination", name)
+                                        : "destination " + name + " does not exist") +
+                      ", so it is left out"});
+    }
+  }
+  return {};
+}
+
 Result<Reply> export_jobs(const Flags& flags) {
   const Instant now = system_clock().wall();
   JobStore store(client_of(flags), now);
@@ -84,6 +105,8 @@ Result<Reply> export_jobs(const Flags& flags) {
     DK_ASSIGN(const auto pool, unless_denied(store.find_pool(name), "pool", name));
     if (pool) entries.push_back({jobfile::canonical_pool(*pool)});
   }
+  if (flags.is_on("destinations"))
+    DK_TRY(add_exported_destinations(store, jobs, wants_all, &entries));
   for (const std::string& name : calendars) {
     DK_ASSIGN(const auto calendar, unless_denied(store.find_calendar(name), "calendar", name));
     if (calendar) entries.push_back({jobfile::canonical_calendar(name, *calendar, now)});
@@ -152,7 +175,7 @@ Result<Reply> print_job_schema(const Flags& flags) {
 std::vector<Command> job_export_commands() {
   return {
       {.name = "export",
-       .summary = "Print jobs, calendars and pools as a job file",
+       .summary = "Print jobs, calendars, pools and destinations as a job file",
        .description = "Prints the named jobs and the calendars that they use, without results or\n"
                       "default values. Without NAME or --set, prints all jobs and calendars.",
        .operands = Operands("[NAME...]").refusing_empty(kEmptyJobName),

@@ -8,6 +8,7 @@
 #include "lib/net/http/http.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/jobfile/canonical.h"
+#include "tools/jobfile/destinations.h"
 
 namespace dkron::cli {
 namespace {
@@ -17,6 +18,16 @@ constexpr const char* kChangedSincePlan =
 
 std::string stored_calendar_path(const std::string& name) {
   return "/v1/calendars/" + net::encode_segment(name);
+}
+
+std::string stored_destination_path(const std::string& name) {
+  return "/v1/destinations/" + net::encode_segment(name);
+}
+
+Result<net::FetchResult> try_destination(const ApiClient& client,
+                                         const alerts::DestinationRequest& request) {
+  return client.ask("PUT", "/v1/dry-run/destinations/" + net::encode_segment(request.row.name()),
+                    jobfile::destination_request_body(request));
 }
 
 Result<codec::JsonValue> view_response(const std::string& body, codec::ValueKind kind) {
@@ -126,6 +137,33 @@ Result<jobfile::Stored<store::Pool>> JobStore::find_pool(const std::string& name
   return to_stored<store::Pool>(client_.ask("GET", "/v1/pools/" + net::encode_segment(name)), read);
 }
 
+Result<jobfile::Stored<store::Destination>> JobStore::find_destination(const std::string& name) {
+  const auto response = client_.ask("GET", stored_destination_path(name));
+  if (response && response->status == 404 && !ApiClient::names_its_error(*response)) {
+    return fail(ErrorCode::Unsupported,
+                "cannot use destination " + name + ": the server is too old; upgrade it first");
+  }
+  const auto read = [&name](const std::string& body) -> Result<store::Destination> {
+    DK_ASSIGN(json::object all, object_from(body));
+    json::object settings;  // A newer server may send fields that parse_destination() refuses.
+    for (const char* key :
+         {"format", "jobs", "events", "min_severity", "remind_after", "template", "disabled"})
+      settings[key] = all[key];
+    DK_ASSIGN(auto request, alerts::parse_destination(name, json::serialize(settings)));
+    return std::move(request.row);
+  };
+  return to_stored<store::Destination>(response, read);
+}
+
+Result<jobfile::AddressComparison> JobStore::compare_address(
+    const alerts::DestinationRequest& request) {
+  DK_ASSIGN(const auto response, try_destination(client_, request));
+  if (!ApiClient::is_success(response))
+    return jobfile::AddressComparison{.refusal = ApiClient::error_text(response)};
+  DK_ASSIGN(const json::object body, object_from(response.body));
+  return jobfile::AddressComparison{.differs = is_true(body, "changes_address")};
+}
+
 Result<std::vector<model::Job>> JobStore::list_set(const std::string& set) {
   std::string path = "/v1/jobs?_start=0";
   if (!set.empty())
@@ -204,6 +242,20 @@ Result<std::string> JobStore::carry_out(const jobfile::JobStep& step) const {
       notices_[value].push_back(step.name);
   }
   return warning;
+}
+
+Result<std::string> JobStore::carry_out(const jobfile::DestinationStep& step,
+                                        std::string* generated_key) const {
+  const auto response = client_.ask("PUT", stored_destination_path(step.name),
+                                    jobfile::destination_request_body(step.after));
+  DK_ASSIGN(std::string warning, warning_of_write(response));
+  if (const auto saved = object_from(response->body))
+    *generated_key = text_of(*saved, "generated_key");
+  return warning;
+}
+
+Result<std::vector<std::string>> JobStore::try_out(const jobfile::DestinationStep& step) const {
+  return warnings_of_dry_run(try_destination(client_, step.after));
 }
 
 Result<std::vector<std::string>> JobStore::try_out(const jobfile::PoolStep& step) const {

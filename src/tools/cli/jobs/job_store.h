@@ -1,4 +1,4 @@
-// JobStore: the jobs, calendars and pools of a cluster, read and written over the REST API.
+// JobStore: the jobs, calendars, pools and destinations of a cluster, through the REST API.
 //
 // A job is written only if it is still as the plan saw it. Blocks; one thread.
 #pragma once
@@ -29,6 +29,10 @@ class JobStore final : public jobfile::ClusterView {
   Result<jobfile::Stored<model::Job>> find_job(const std::string& name) override;
   Result<jobfile::Stored<model::Calendar>> find_calendar(const std::string& name) override;
   Result<jobfile::Stored<store::Pool>> find_pool(const std::string& name) override;
+  // Unsupported if the server is too old to have destinations.
+  Result<jobfile::Stored<store::Destination>> find_destination(const std::string& name) override;
+  Result<jobfile::AddressComparison> compare_address(
+      const alerts::DestinationRequest& request) override;
   // An empty `set` gives all jobs. find_job() then needs no request for them.
   Result<std::vector<model::Job>> list_set(const std::string& set) override;
   bool fills_in_owner() override;
@@ -41,11 +45,15 @@ class JobStore final : public jobfile::ClusterView {
   Result<std::string> carry_out(const jobfile::PoolStep& step) const;
   Result<std::string> carry_out(const jobfile::CalendarStep& step) const;
   Result<std::string> carry_out(const jobfile::JobStep& step) const;
+  // `generated_key` receives the signing secret that the server has made, if any.
+  Result<std::string> carry_out(const jobfile::DestinationStep& step,
+                                std::string* generated_key) const;
   // What the server had to say about the saved jobs, beyond the notices of their steps.
   std::vector<std::string> further_notices() const { return jobfile::describe_notices(notices_); }
   // The server's warnings, or why it would refuse the step. Nothing is written. Unsupported if the
   // server is too old to tell.
   Result<std::vector<std::string>> try_out(const jobfile::PoolStep& step) const;
+  Result<std::vector<std::string>> try_out(const jobfile::DestinationStep& step) const;
   Result<std::vector<std::string>> try_out(const jobfile::CalendarStep& step) const;
   Result<std::vector<std::string>> try_out(const jobfile::JobStep& step) const;
 
