@@ -143,8 +143,7 @@ LeaderParts::LeaderParts(const Services& services)
       samples(services.core.loop().poster(), router, processor_entries,
               services.core.config().node_name),
       leader(leader_services(services, *this)),
-      transport({services.core.loop().poster(), services.replica.store(), router,
-                 processor_entries,
+      transport({services.core.loop().poster(), services.replica.store(), router, processor_entries,
                  services.core.config().node_name, processing.failures()}),
       courier(leader.runner_services(), transport, notifications.lost_counter()),
       incidents(leader.runner_services(), api::job_problems(), [this] { return router.get(); }),
@@ -187,8 +186,9 @@ LeaderParts::LeaderParts(const Services& services)
                    [this] { group_keeper.stop(); }, true});
   leader.add_duty(leader::Duty::of(courier));
   leader.add_duty(leader::Duty::of(incidents));
-  services.replica.subscribe(server::Replica::Stage::BeforeIndex,
-                             [this](const state::Change& change) { state::notify(router, change); });
+  services.replica.subscribe(
+      server::Replica::Stage::BeforeIndex,
+      [this](const state::Change& change) { state::notify(router, change); });
   processing.use_outbox_if(
       [&replica = services.replica] { return replica.cluster_version() >= state::kOutboxVersion; });
   leader.add_duty(leader::Duty::of(version_keeper));

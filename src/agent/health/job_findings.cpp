@@ -10,10 +10,11 @@ void add_jobs(cluster::KnownCode code, const std::set<std::string>& jobs, const 
               const char* problem, cluster::Findings* found) {
   constexpr std::size_t kExamples = 10;
   if (jobs.empty()) return;
-  found->push_back(cluster::make_finding(
-      code, "",
-      std::to_string(jobs.size()) + " " + noun + (jobs.size() == 1 ? " has " : "s have ") + problem));
-  std::copy_n(jobs.begin(), std::min(jobs.size(), kExamples), std::back_inserter(found->back().jobs));
+  found->push_back(cluster::make_finding(code, "",
+                                         std::to_string(jobs.size()) + " " + noun +
+                                             (jobs.size() == 1 ? " has " : "s have ") + problem));
+  std::copy_n(jobs.begin(), std::min(jobs.size(), kExamples),
+              std::back_inserter(found->back().jobs));
 }
 
 }  // namespace

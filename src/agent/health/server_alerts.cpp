@@ -90,12 +90,14 @@ void ServerAlerts::tick() {
   file_.save(saved);
 }
 
-void ServerAlerts::alert_outage(const notify::Router& router, const cluster::ClusterHealth& health) {
+void ServerAlerts::alert_outage(const notify::Router& router,
+                                const cluster::ClusterHealth& health) {
   const bool is_blocked = services_.replica.store().is_out_of_space();
-  const auto messages = outage_.observe(
-      {system_clock().steady(), system_clock().wall(),
-       cluster::find_outage_causes(health.findings, is_blocked && services_.parts.leader.is_established()),
-       reports_outages(health), router, stored_.incidents});
+  const auto messages =
+      outage_.observe({system_clock().steady(), system_clock().wall(),
+                       cluster::find_outage_causes(
+                           health.findings, is_blocked && services_.parts.leader.is_established()),
+                       reports_outages(health), router, stored_.incidents});
   for (const store::AlertMessage& message : messages) {
     services_.parts.transport.send(message, [this, message](const leader::DeliveryResult& result) {
       outage_.finish(message, result, system_clock().steady());
@@ -194,7 +196,10 @@ void ServerAlerts::send_from_memory(const state::FindingUpdate& update,
 // With a code, a clearing under that code will follow.
 void ServerAlerts::send_no_leader(std::string why, const std::string& code) {
   services_.parts.notifications.send_now(
-      {.news = model::News::NoLeader, .at = system_clock().wall(), .reason = code, .text = std::move(why)},
+      {.news = model::News::NoLeader,
+       .at = system_clock().wall(),
+       .reason = code,
+       .text = std::move(why)},
       code.empty() ? nullptr : flag_of(std::string(cluster::kOutageKey)));
 }
 
@@ -209,7 +214,8 @@ void ServerAlerts::on_lasting_outage(std::string why) {
     const cluster::ClusterHealth health = services_.assess();
     const auto* open = state::find_announced(stored_.announced, cluster::kOutageKey);
     if (reports_outages(health) && !health.findings.empty())
-      send_no_leader_once(std::move(why), open != nullptr ? open->code() : health.findings.front().code);
+      send_no_leader_once(std::move(why),
+                          open != nullptr ? open->code() : health.findings.front().code);
   } else if (services_.core.peers().is_first_server(services_.core.config().node_name)) {
     send_no_leader(std::move(why), "");
   }
@@ -222,12 +228,14 @@ cluster::Findings ServerAlerts::outbox_findings() const {
 // Without a heartbeat, `alerts_off` says so.
 cluster::Findings ServerAlerts::advice() const {
   const leader::RouterSource& router = services_.parts.router;
-  const bool has_other_alerts = !router.settings().heartbeat_url.empty() || router.get()->reports_cluster_problems();
+  const bool has_other_alerts =
+      !router.settings().heartbeat_url.empty() || router.get()->reports_cluster_problems();
   if (!has_other_alerts || services_.core.config().enable_prometheus ||
       services_.replica.index().size() == 0 || router.get()->reports_failures())
     return {};
-  return {cluster::make_finding("jobs_notify_nobody", "",
-                                "no destination gets failures, so a job notifies nobody unless it has its own webhook")};
+  return {cluster::make_finding(
+      "jobs_notify_nobody", "",
+      "no destination gets failures, so a job notifies nobody unless it has its own webhook")};
 }
 
 cluster::Findings ServerAlerts::leader_findings() const {

@@ -9,11 +9,11 @@ namespace dkron::state {
 
 std::span<const Subject> subjects() {
   static const std::vector kSubjects{
-      due_index_subject(), outbox_subject(),  alerts_subject(),    access_subject(),
-      secrets_subject(),   nodes_subject(),   calendars_subject(), cluster_subject(),
-      runs_subject(),      history_subject(), backfill_subject(),  pipelines_subject(),
-      needs_subject(),     deadlines_subject(), owed_subject(),    reports_subject(),
-      pools_subject(),     backup_subject(),  jobs_subject()};
+      due_index_subject(), outbox_subject(),    alerts_subject(),    access_subject(),
+      secrets_subject(),   nodes_subject(),     calendars_subject(), cluster_subject(),
+      runs_subject(),      history_subject(),   backfill_subject(),  pipelines_subject(),
+      needs_subject(),     deadlines_subject(), owed_subject(),      reports_subject(),
+      pools_subject(),     backup_subject(),    jobs_subject()};
   return kSubjects;
 }
 

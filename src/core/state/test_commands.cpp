@@ -6,9 +6,9 @@
 #include <algorithm>
 
 #include "backfill.pb.h"
+#include "core/state/alerts/test_commands.h"
 #include "core/state/deadlines/deadline_rows.h"
 #include "core/state/index/due_index.h"
-#include "core/state/alerts/test_commands.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/owed/test_commands.h"
 #include "core/state/pipelines/resume_plan.h"

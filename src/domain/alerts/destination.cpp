@@ -20,8 +20,8 @@ Result<std::size_t> find_word(std::span<const std::string_view> words, std::stri
                               const std::string& word) {
   const auto found = std::ranges::find(words, word);
   if (found != words.end()) return static_cast<std::size_t>(found - words.begin());
-  return invalid(std::string(field) + ": " + go::quote(word.substr(0, 64)) +
-                 " is not valid; use " + joined(words));
+  return invalid(std::string(field) + ": " + go::quote(word.substr(0, 64)) + " is not valid; use " +
+                 joined(words));
 }
 
 Result<void> check_options(const Destination& destination) {
@@ -53,7 +53,8 @@ std::string describe_jobs(const JobSelector& jobs) {
   std::string text = jobs.has_wildcard()
                          ? "all jobs"
                          : "the jobs " + joined(jobs.included(), ", ", &auth::Glob::text);
-  if (!jobs.excluded().empty()) text += " except " + joined(jobs.excluded(), ", ", &auth::Glob::text);
+  if (!jobs.excluded().empty())
+    text += " except " + joined(jobs.excluded(), ", ", &auth::Glob::text);
   return text;
 }
 
@@ -107,9 +108,15 @@ bool Destination::wants(const JobAudience& job, Event event, Severity severity) 
 }
 
 std::string Destination::describe() const {
-  static constexpr std::array<const char*, kEventNames.size()> kPhrases{
-      "owed work",     "deadlines", "other job problems",   "cluster problems",       "each success",
-      "each failure", "late runs", "runs that take too long", "runs that are too short"};
+  static constexpr std::array<const char*, kEventNames.size()> kPhrases{"owed work",
+                                                                        "deadlines",
+                                                                        "other job problems",
+                                                                        "cluster problems",
+                                                                        "each success",
+                                                                        "each failure",
+                                                                        "late runs",
+                                                                        "runs that take too long",
+                                                                        "runs that are too short"};
   if (row_.disabled()) return "nothing, because it is disabled";
   std::vector<std::string> phrases;
   for (std::size_t i = 0; i < kPhrases.size(); ++i) {

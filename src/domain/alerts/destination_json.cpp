@@ -12,9 +12,9 @@
 namespace dkron::alerts {
 namespace {
 
-constexpr std::string_view kSettingFields[] = {"name",   "format",       "url",          "key",
-                                               "jobs",   "events",       "min_severity", "remind_after",
-                                               "template", "disabled"};
+constexpr std::string_view kSettingFields[] = {
+    "name",   "format",       "url",          "key",      "jobs",
+    "events", "min_severity", "remind_after", "template", "disabled"};
 constexpr std::string_view kComputedFields[] = {
     "target", "sends", "encrypted", "open_incidents", "changed_at", "changed_by", "generated_key"};
 
@@ -35,7 +35,8 @@ Result<void> read_list(const boost::json::object& fields, std::string_view name,
                        google::protobuf::RepeatedPtrField<std::string>* to) {
   const boost::json::value* value = find_set(fields, name);
   if (value == nullptr) return {};
-  if (!value->is_array() || !std::ranges::all_of(value->get_array(), &boost::json::value::is_string))
+  if (!value->is_array() ||
+      !std::ranges::all_of(value->get_array(), &boost::json::value::is_string))
     return invalid(std::string(name) + " must be a list of strings");
   to->Clear();
   for (const boost::json::value& entry : value->get_array())

@@ -203,7 +203,8 @@ std::vector<const Glob*> Grant::patterns(Capability capability) const {
 Result<void> Grant::check_definition(const model::Job& job) const {
   const auto by_paths = [&job](auto& p) { return paths_reach_job(p, Capability::Write, job.name); };
   for (const std::string& name : job.notify) {
-    if (is_confined() && !authorize(principal_, {kByPath, bit(Verb::Read), "/v1/destinations/" + name}))
+    if (is_confined() &&
+        !authorize(principal_, {kByPath, bit(Verb::Read), "/v1/destinations/" + name}))
       return deny(*principal_, "may not notify the destination " + go::quote(name));
   }
   if (principal_->is_admin || any_path_policy(*principal_, by_paths)) return {};

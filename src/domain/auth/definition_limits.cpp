@@ -93,7 +93,8 @@ std::string find_receiver_violation(const JobRule& rule,
                                     const std::optional<std::string>& recipients) {
   if (!recipients) {
     const bool is_allowed = !rule.processors || matches_any(*rule.processors, "webhook");
-    return is_allowed ? "" : "may not send to a URL, because its policy lacks the processor \"webhook\"";
+    return is_allowed ? ""
+                      : "may not send to a URL, because its policy lacks the processor \"webhook\"";
   }
   model::Job job;
   job.owner_email = *recipients;

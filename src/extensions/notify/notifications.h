@@ -101,10 +101,6 @@ Notification json_notification(const std::string& url, std::string body, const R
 // Faults in the templates, the headers and the sender, which would otherwise show at the first run.
 std::vector<std::string> find_faults(const config::Notifications& settings);
 
-// To those who are set and want to hear of such news of this job. A run begins on a node with each
-// attempt, and ends there with the last one.
-std::vector<Notification> tell(const config::Notifications& settings, Report report);
-
 // A sample for each destination of the report's job, whichever events it requests. A job without a
 // uid stands for the server, and adds the destinations that track every run.
 std::vector<Notification> make_samples(const config::Notifications& settings, const Report& report);

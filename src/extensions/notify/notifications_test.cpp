@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "extensions/notify/router.h"
 #include "extensions/notify/template.h"
 #include "lib/net/http/http_server.h"
 #include "lib/net/test_support.h"
@@ -32,6 +33,10 @@ std::vector<std::string> names(const std::vector<Notification>& all) {
   std::vector<std::string> names;
   for (const Notification& one : all) names.push_back(one.what);
   return names;
+}
+
+std::vector<Notification> tell(const config::Notifications& settings, const Report& about) {
+  return Router(std::make_shared<config::Notifications>(settings)).compose_all(about, {});
 }
 
 TEST(Notifications, go_to_those_who_are_set_in_a_fixed_order) {

@@ -125,12 +125,14 @@ std::vector<std::string> Router::find_recipients(const std::vector<model::Job>& 
   DK_ASSERT(!jobs.empty());
   std::set<std::string> channels;
   const auto add = [&](const Report& report) {
-    for (Destination& one : notify::route(*settings_, report)) channels.insert(std::move(one.channel));
+    for (Destination& one : notify::route(*settings_, report))
+      channels.insert(std::move(one.channel));
   };
   add(failure_of(jobs.front(), model::News::Failure));
   for (const auto& [name, used] : jobs.front().processors) {
     const bool skips_failures = used.contains("only") && used.at("only") == "success";
-    if ((name == "email" || name == "slack") && !skips_failures) channels.insert(name + " processor");
+    if ((name == "email" || name == "slack") && !skips_failures)
+      channels.insert(name + " processor");
   }
   for (const model::Job& job : jobs) {
     if (&job != &jobs.front() && job.is_child()) continue;
@@ -154,8 +156,8 @@ Result<Notification> Router::compose(const Report& report, const Destination& de
   const model::Execution& run = report.execution;
   message.set_state(store::AlertMessage::EVENT);
   message.set_event(to_string(run_event_of(report).value_or(alerts::Event::Failure)));
-  message.set_severity(to_string(message.event() == "success" ? alerts::Severity::Info
-                                                              : alerts::Severity::Warning));
+  message.set_severity(
+      to_string(message.event() == "success" ? alerts::Severity::Info : alerts::Severity::Warning));
   message.set_title(title_of(report));
   message.set_output(excerpt_of(report, kRunEventOutputBytes));
   message.set_page("/jobs/" + report.job.name + "/show");

@@ -101,15 +101,6 @@ std::vector<Destination> route(const config::Notifications& settings, const Repo
   return all;
 }
 
-std::vector<Notification> tell(const config::Notifications& settings, Report report) {
-  if (report.news == model::News::Recovery && !wants(report.job, report.news))
-    report.news = model::News::Success;
-  std::vector<Notification> all;
-  for (const Destination& one : route(settings, report))
-    all.push_back(compose(settings, report, one));
-  return all;
-}
-
 std::vector<Notification> make_samples(const config::Notifications& settings,
                                        const Report& report) {
   std::vector<Notification> all;

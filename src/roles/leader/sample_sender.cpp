@@ -61,7 +61,7 @@ std::vector<SampleResult> SampleSender::send(const notify::Router& router, const
   const std::vector<std::string> recipients = router.find_recipients(request.jobs);
   for (const alerts::Destination& one : router.stored()) {
     const bool is_selected =
-        is_single       ? one.name() == request.destination
+        is_single      ? one.name() == request.destination
         : job.uid == 0 ? one.is_for_operators() && !one.row().disabled()
                        : std::ranges::count(recipients, notify::destination_of(one).channel) > 0;
     if (is_selected && !is_canceled_) results.push_back(send_incident(router, one, job.name));
@@ -116,7 +116,8 @@ std::vector<SampleResult> SampleSender::send_by_settings(const notify::Router& r
   std::vector<SampleResult> results;
   if (!recipients.empty() && (settings.mail_host.empty() || settings.mail_port == 0))
     results.push_back({"email", recipients, false, "mail-host and mail-port must be set"});
-  if (lacks_payload(settings.webhook) && !(job.metadata && job.metadata->contains(model::kWebhookKey)))
+  if (lacks_payload(settings.webhook) &&
+      !(job.metadata && job.metadata->contains(model::kWebhookKey)))
     results.push_back({"webhook", net::url_origin(settings.webhook.endpoint), false,
                        "webhook-payload is not set, so webhook-endpoint gets no job's failure"});
   if (job.uid == 0) {

@@ -29,8 +29,9 @@ class SampleSender {
   using OnResults = std::function<void(const std::vector<SampleResult>&)>;
 
   struct Request {
-    std::vector<model::Job> jobs;  // One, and those above it. Without a uid, it stands for the server.
-    std::string destination{};     // If set, only this stored one is tested.
+    std::vector<model::Job>
+        jobs;                   // One, and those above it. Without a uid, it stands for the server.
+    std::string destination{};  // If set, only this stored one is tested.
   };
 
   SampleSender(Post post, const RouterSource& router, const processor::EntriesPtr& entries,

@@ -220,7 +220,8 @@ class AlertHistory final : private leader::Transport {
   telemetry::Metrics metrics_;
   telemetry::Counter lost_ = metrics_.counter("lost", "Unused.");
   std::shared_ptr<config::Notifications> settings_ = std::make_shared<config::Notifications>();
-  leader::Composer composer_{std::make_shared<notify::Router>(settings_), nullptr, LoneLeader::kName};
+  leader::Composer composer_{std::make_shared<notify::Router>(settings_), nullptr,
+                             LoneLeader::kName};
   std::unique_ptr<LoneLeader> leader_;
   std::optional<leader::Courier> courier_;
   std::map<std::string, Receiver> receivers_;

@@ -49,10 +49,10 @@ Findings find_outage_causes(const Findings& findings, bool is_blocked) {
   std::erase_if(causes, [](const Finding& one) {
     return one.severity == Severity::Warning || one.is("voter_down") || one.is("node_unreachable");
   });
-  std::ranges::stable_sort(causes, {}, [](const Finding& one) {
-    return std::pair(one.severity, !one.is("disk_full"));
-  });
-  if (!causes.empty() && causes.front().severity != Severity::Critical && !is_blocked) causes.clear();
+  std::ranges::stable_sort(
+      causes, {}, [](const Finding& one) { return std::pair(one.severity, !one.is("disk_full")); });
+  if (!causes.empty() && causes.front().severity != Severity::Critical && !is_blocked)
+    causes.clear();
   return causes;
 }
 

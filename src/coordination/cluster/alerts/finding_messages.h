@@ -18,8 +18,8 @@ bool is_about_backups(std::string_view code);
 // The code of the finding that turns into this one when it gets worse, or else the code itself.
 std::string_view mildest_form_of(std::string_view code);
 
-// The finding that explains an outage, and then the degraded ones. Empty if there is no outage. With
-// `is_blocked`, a full disk keeps the leader from noticing that it cannot commit.
+// The finding that explains an outage, and then the degraded ones. Empty if there is no outage.
+// With `is_blocked`, a full disk keeps the leader from noticing that it cannot commit.
 Findings find_outage_causes(const Findings& findings, bool is_blocked);
 
 inline constexpr Duration kFindingRepeatInterval = minutes(15);

@@ -38,7 +38,8 @@ Result<void> validate_destination(const store::Destination& row) {
   if (row.has_sealed_address() == row.has_plain_address() ||
       row.target().size() > alerts::kUrlLimitBytes)
     return invalid("a destination needs exactly one address");
-  if (row.has_sealed_address()) return secrets::plain_size_of(row.sealed_address()).map([](auto) {});
+  if (row.has_sealed_address())
+    return secrets::plain_size_of(row.sealed_address()).map([](auto) {});
   return alerts::complete_address(alerts::format_of(row), row.plain_address()).map([](auto&&) {});
 }
 
@@ -79,7 +80,8 @@ Result<Outcome> apply_delete_destination(Txn& txn, const store::DeleteDestinatio
   if (!stored) return refuse(ErrorCode::NotFound, "destination " + name + " not found");
   txn.batch().erase(destination_key(name));
   DK_ASSIGN(const auto open, list_messages<store::Incident>(txn.batch(), incidents_of(name)));
-  for (const store::Incident& incident : open) txn.batch().erase(incidents_of(name) + incident.key());
+  for (const store::Incident& incident : open)
+    txn.batch().erase(incidents_of(name) + incident.key());
   publish_destination(txn, name, "");
   return Outcome{};
 }

@@ -1,4 +1,5 @@
-// The settings notify-findings, notify-digest, heartbeat-url, ui-url and cluster-name. Pure functions.
+// The settings notify-findings, notify-digest, heartbeat-url, ui-url and cluster-name. Pure
+// functions.
 #pragma once
 
 #include <cstdint>

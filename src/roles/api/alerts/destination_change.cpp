@@ -20,8 +20,10 @@ Result<void> check_destination_access(const auth::Grant& grant,
   DK_TRY(destination.jobs().check_allowed(grant, auth::Capability::Read));
   DK_TRY(destination.jobs().check_allowed(grant, auth::Capability::Logs));
   const auth::Action health{auth::kByPath, auth::bit(auth::Verb::Read), "/v1/cluster/health"};
-  if (destination.gets(alerts::Event::Cluster) && !auth::authorize(grant.shared_principal(), health))
-    return auth::deny(grant.principal(), "may not read the cluster's problems; set events without cluster");
+  if (destination.gets(alerts::Event::Cluster) &&
+      !auth::authorize(grant.shared_principal(), health))
+    return auth::deny(grant.principal(),
+                      "may not read the cluster's problems; set events without cluster");
   const bool is_email = destination.format() == alerts::Format::Email;
   return grant.check_receiver(is_email ? std::optional(destination.row().target()) : std::nullopt);
 }
@@ -38,7 +40,8 @@ Result<void> choose_address(const DestinationKeys& keys,
                                   : Result<store::DestinationAddress>(store::DestinationAddress());
   if (address && address->key().empty() && alerts::format_of(row) == alerts::Format::Webhook) {
     if (!current || current->url() != address->url()) {
-      change->generated_key = std::string(net::kSigningSecretPrefix) + encode_base64(random_bytes(kGeneratedKeyBytes));
+      change->generated_key =
+          std::string(net::kSigningSecretPrefix) + encode_base64(random_bytes(kGeneratedKeyBytes));
     }
     address->set_key(change->generated_key.empty() ? current->key() : change->generated_key);
   }
@@ -65,7 +68,8 @@ Result<DestinationChange> plan_destination_change(const store::Reader& reader,
                                                   alerts::DestinationRequest request) {
   DestinationChange change;
   store::Destination& row = *change.command.mutable_destination() = std::move(request.row);
-  DK_ASSIGN(const auto stored, state::find_message<store::Destination>(reader, state::destination_key(row.name())));
+  DK_ASSIGN(const auto stored,
+            state::find_message<store::Destination>(reader, state::destination_key(row.name())));
   if (row.format().empty() && stored) row.set_format(stored->format());
   DK_TRY(choose_address(keys, stored, std::move(request.address), &change));
   DK_ASSIGN(const auto destination, alerts::Destination::parse(row));
@@ -74,7 +78,8 @@ Result<DestinationChange> plan_destination_change(const store::Reader& reader,
   if (!stored) return change;
   DK_ASSIGN(const auto open, state::count_rows(reader, state::incidents_of(row.name())));
   if (open > 0 && change.changes_address)
-    change.warnings.emplace_back("its open incidents are sent to the new address, and are not resolved at the old one");
+    change.warnings.emplace_back(
+        "its open incidents are sent to the new address, and are not resolved at the old one");
   return change;
 }
 

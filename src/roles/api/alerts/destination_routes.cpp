@@ -20,7 +20,8 @@ namespace {
 constexpr std::size_t kDestinationBodyLimitBytes = 65'536;
 
 bool may_read_destination(const Exchange& exchange, const std::string& name) {
-  return auth::authorize(exchange.grant().shared_principal(), destination_action(auth::Verb::Read, name))
+  return auth::authorize(exchange.grant().shared_principal(),
+                         destination_action(auth::Verb::Read, name))
       .has_value();
 }
 
@@ -36,8 +37,10 @@ Result<JsonWriter> destination_json(const store::Reader& reader, const store::De
   return json;
 }
 
-Result<store::Destination> require_destination(const store::Reader& reader, const std::string& name) {
-  DK_ASSIGN(auto row, state::find_message<store::Destination>(reader, state::destination_key(name)));
+Result<store::Destination> require_destination(const store::Reader& reader,
+                                               const std::string& name) {
+  DK_ASSIGN(auto row,
+            state::find_message<store::Destination>(reader, state::destination_key(name)));
   if (!row) return fail(ErrorCode::NotFound, "destination " + name + " not found");
   return std::move(*row);
 }
@@ -62,9 +65,11 @@ Reply get_destination(const Services& services, const ExchangePtr& exchange) {
 
 Result<DestinationKeys> destination_keys(const Services& services) {
   if (services.vault == nullptr)
-    return fail(ErrorCode::Unavailable, "destinations cannot be changed until this server has recovered");
+    return fail(ErrorCode::Unavailable,
+                "destinations cannot be changed until this server has recovered");
   const bool has_key = services.vault->is_witness() || !services.vault->table().empty();
-  return DestinationKeys{services.vault->keys(), has_key ? services.vault->check_has_key() : Result<void>()};
+  return DestinationKeys{services.vault->keys(),
+                         has_key ? services.vault->check_has_key() : Result<void>()};
 }
 
 // Continues on the main loop. The stored row must include what the caller has just saved elsewhere.
@@ -73,11 +78,13 @@ Reply with_destination_change(const Services& services, const ExchangePtr& excha
   DK_ASSIGN(auto keys, destination_keys(services));
   const auto plan = [&services, keys = std::move(keys), next](const ExchangePtr& e) -> Reply {
     DK_ASSIGN(auto request, alerts::parse_destination(e->parameter(0), e->request().body));
-    DK_ASSIGN(auto change, plan_destination_change(*services.store.snapshot(), e->grant(), keys, std::move(request)));
+    DK_ASSIGN(auto change, plan_destination_change(*services.store.snapshot(), e->grant(), keys,
+                                                   std::move(request)));
     return on_loop(services, e, [next, change = std::move(change)] { return next(change); });
   };
-  return after_catch_up(services, exchange,
-                        [&services, exchange, plan] { return on_worker(services, exchange, plan); });
+  return after_catch_up(services, exchange, [&services, exchange, plan] {
+    return on_worker(services, exchange, plan);
+  });
 }
 
 Reply save_destination(const Services& services, const ExchangePtr& exchange,
@@ -88,13 +95,15 @@ Reply save_destination(const Services& services, const ExchangePtr& exchange,
                              alerts::Destination::parse(row).value().describe();
   const auto respond = [&services, exchange, change](const store::Destination& stored) {
     // The write is committed, so busy workers must not turn it into an error.
-    return compute(services, exchange, true,
-                   [&services, stored] { return destination_json(services.store.reader(), stored); },
-                   [exchange, change](Result<JsonWriter> json) -> Reply {
-                     DK_TRY(json);
-                     add_warning_header(exchange, change.warnings);
-                     return Response::json(200, json->field_if_set("generated_key", change.generated_key).take());
-                   });
+    return compute(
+        services, exchange, true,
+        [&services, stored] { return destination_json(services.store.reader(), stored); },
+        [exchange, change](Result<JsonWriter> json) -> Reply {
+          DK_TRY(json);
+          add_warning_header(exchange, change.warnings);
+          return Response::json(200,
+                                json->field_if_set("generated_key", change.generated_key).take());
+        });
   };
   return submit_and_respond<store::Destination>(services, exchange, state::Kind::SetDestination,
                                                 change.command, respond);
@@ -107,26 +116,31 @@ Reply put_destination(const Services& services, const ExchangePtr& exchange) {
 
 Reply try_put_destination(const Services& services, const ExchangePtr& exchange) {
   DK_TRY(authorize_as(exchange, destination_action(auth::Verb::Update, exchange->parameter(0))));
-  return with_destination_change(services, exchange, [&services](const DestinationChange& change) -> Reply {
-    DK_TRY(answer_dry_run(services, state::requirement_of(state::Kind::SetDestination), {}));
-    auto json = JsonWriter::object();
-    json.field("warnings", change.warnings).field("changes_address", change.changes_address);
-    return Response::json(200, json.take());
-  });
+  return with_destination_change(
+      services, exchange, [&services](const DestinationChange& change) -> Reply {
+        DK_TRY(answer_dry_run(services, state::requirement_of(state::Kind::SetDestination), {}));
+        auto json = JsonWriter::object();
+        json.field("warnings", change.warnings).field("changes_address", change.changes_address);
+        return Response::json(200, json.take());
+      });
 }
 
-Result<std::vector<std::string>> warn_of_deletion(const store::Reader& reader, const std::string& name) {
+Result<std::vector<std::string>> warn_of_deletion(const store::Reader& reader,
+                                                  const std::string& name) {
   DK_ASSIGN(const auto open, state::count_rows(reader, state::incidents_of(name)));
   std::size_t naming = 0;
-  DK_TRY(state::scan_prefix<store::JobDefinition>(reader, "j/", [&](std::string_view, const auto& job) {
-    naming += std::ranges::count(job.notify(), name) > 0 ? 1U : 0U;
-    return true;
-  }));
+  DK_TRY(state::scan_prefix<store::JobDefinition>(
+      reader, "j/", [&](std::string_view, const auto& job) {
+        naming += std::ranges::count(job.notify(), name) > 0 ? 1U : 0U;
+        return true;
+      }));
   std::vector<std::string> warnings;
   if (open > 0)
-    warnings.push_back("its open incidents (" + std::to_string(open) + ") are not resolved at the receiver");
+    warnings.push_back("its open incidents (" + std::to_string(open) +
+                       ") are not resolved at the receiver");
   if (naming > 0)
-    warnings.push_back("jobs that name it in notify (" + std::to_string(naming) + ") no longer reach it");
+    warnings.push_back("jobs that name it in notify (" + std::to_string(naming) +
+                       ") no longer reach it");
   return warnings;
 }
 
@@ -137,7 +151,8 @@ Reply delete_destination(const Services& services, const ExchangePtr& exchange) 
     return fail(ErrorCode::NotFound, "destination not found");
   DK_ASSIGN(const auto warnings, warn_of_deletion(services.store.reader(), command.name()));
   return on_loop(services, exchange, [&services, exchange, command, warnings] {
-    return submit_and_respond<store::Destination>(services, exchange, state::Kind::DeleteDestination, command,
+    return submit_and_respond<store::Destination>(services, exchange,
+                                                  state::Kind::DeleteDestination, command,
                                                   [exchange, warnings](const auto&) {
                                                     add_warning_header(exchange, warnings);
                                                     return empty_object();
@@ -166,7 +181,9 @@ Reply get_incidents(const Services& services, const ExchangePtr& exchange) {
     json.begin_object().field("destination", one.destination()).field("key", one.key());
     json.field("severity", to_string(static_cast<alerts::Severity>(one.severity())));
     json.field("title", one.title()).field_if_set("job", one.job());
-    json.field("since", time(one.since_ns())).field("last_message_at", time(one.sent_at_ns())).end();
+    json.field("since", time(one.since_ns()))
+        .field("last_message_at", time(one.sent_at_ns()))
+        .end();
   }
   return Response::json(200, json.take());
 }
@@ -176,7 +193,8 @@ Reply get_incidents(const Services& services, const ExchangePtr& exchange) {
 void add_destination_routes(Router& router, const Services& services) {
   using net::Method;
   const std::string one = "/v1/destinations/:destination";
-  router.add(Method::Get, "/v1/destinations", auth::kAuthenticated, worker_handler(services, get_destinations));
+  router.add(Method::Get, "/v1/destinations", auth::kAuthenticated,
+             worker_handler(services, get_destinations));
   router.add(Method::Get, one, auth::kByPath, worker_handler(services, get_destination));
   router.add(Method::Put, one, auth::kByPath, loop_handler(services, put_destination),
              {.body_limit_bytes = kDestinationBodyLimitBytes});
@@ -184,7 +202,8 @@ void add_destination_routes(Router& router, const Services& services) {
              loop_handler(services, try_put_destination),
              {.body_limit_bytes = kDestinationBodyLimitBytes, .audit_kind = auth::AuditKind::Read});
   router.add(Method::Delete, one, auth::kByPath, worker_handler(services, delete_destination));
-  router.add(Method::Get, "/v1/incidents", auth::kAuthenticated, worker_handler(services, get_incidents));
+  router.add(Method::Get, "/v1/incidents", auth::kAuthenticated,
+             worker_handler(services, get_incidents));
 }
 
 }  // namespace dkron::api

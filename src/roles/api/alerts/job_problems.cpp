@@ -32,12 +32,15 @@ constexpr ProblemRule kProblemRules[] = {
      alerts::Severity::Critical, true},
     {Trouble::DeadlineAtRisk, Problem::Kind::DeadlineAtRisk, alerts::Event::Deadline,
      alerts::Severity::Error, true},
-    {Trouble::AutoDisabled, Problem::Kind::AutoDisabled, alerts::Event::Job, alerts::Severity::Error},
+    {Trouble::AutoDisabled, Problem::Kind::AutoDisabled, alerts::Event::Job,
+     alerts::Severity::Error},
     {Trouble::Overdue, Problem::Kind::Overdue, alerts::Event::Job, alerts::Severity::Error, true},
-    {Trouble::Failing, Problem::Kind::Failure, alerts::Event::Job, alerts::Severity::Warning, false, true},
+    {Trouble::Failing, Problem::Kind::Failure, alerts::Event::Job, alerts::Severity::Warning, false,
+     true},
     {Trouble::PipelineFailed, Problem::Kind::Failure, alerts::Event::Job, alerts::Severity::Warning,
      false, true},
-    {Trouble::Blocked, Problem::Kind::Failure, alerts::Event::Job, alerts::Severity::Warning, false, true},
+    {Trouble::Blocked, Problem::Kind::Failure, alerts::Event::Job, alerts::Severity::Warning, false,
+     true},
     {Trouble::HttpError, Problem::Kind::HttpError, alerts::Event::Job, alerts::Severity::Warning}};
 
 // By notify_after_failures. A time that must succeed is never tolerated.
@@ -60,7 +63,8 @@ class ProblemReader {
   Result<void> read(std::uint64_t uid, leader::Problems* problems) {
     DK_ASSIGN(const auto* job, jobs_.find_job(uid));
     if (job == nullptr) return {};
-    Problem base{.job = alerts::audience_of(model::to_job(job->definition, job->state)), .uid = uid};
+    Problem base{.job = alerts::audience_of(model::to_job(job->definition, job->state)),
+                 .uid = uid};
     DK_ASSIGN(const auto* roots, jobs_.roots_of(uid));
     for (const std::uint64_t root : *roots) {
       DK_ASSIGN(const auto* found, jobs_.find_job(root));
@@ -77,7 +81,8 @@ class ProblemReader {
   }
 
  private:
-  Result<void> add_owed(const state::FoundJob& job, const Problem& base, leader::Problems* problems) {
+  Result<void> add_owed(const state::FoundJob& job, const Problem& base,
+                        leader::Problems* problems) {
     if (!job.state.has_owed()) return {};
     const std::string own = incident_of_job(job.state.name());
     std::map<std::string, Problem> by_key;
@@ -86,7 +91,8 @@ class ProblemReader {
       const std::string key = shared.empty() ? own : std::string(shared);
       Problem& problem = by_key.try_emplace(key, base).first->second;
       problem.key = key;
-      if (problem.onset_ns == 0 || (first != 0 && first < problem.onset_ns)) problem.onset_ns = first;
+      if (problem.onset_ns == 0 || (first != 0 && first < problem.onset_ns))
+        problem.onset_ns = first;
       problem.amount += times;
     };
     std::size_t entries = 0;

@@ -39,7 +39,8 @@ Result<auth::Principal> principal_of(const store::Reader& reader,
   for (const Problem* problem : problems) {
     if (rules.size() == kNamingJobsLimit) break;
     if (destination.jobs().matches(problem->job.name)) continue;
-    if (auto name = auth::Glob::parse(problem->job.name)) rules.push_back({std::move(*name), kReads});
+    if (auto name = auth::Glob::parse(problem->job.name))
+      rules.push_back({std::move(*name), kReads});
   }
   auth::Principal principal{.kind = auth::Principal::Kind::Token};
   principal.policies = {
@@ -51,7 +52,8 @@ Result<auth::Principal> principal_of(const store::Reader& reader,
 std::pair<Trouble, const char*> wording_of(const Problem& problem, const state::JobSummary& job) {
   switch (problem.kind) {
     case Problem::Kind::DeadlineMissed: return {Trouble::DeadlineMissed, " missed its deadline: "};
-    case Problem::Kind::DeadlineAtRisk: return {Trouble::DeadlineAtRisk, " may miss its deadline: "};
+    case Problem::Kind::DeadlineAtRisk:
+      return {Trouble::DeadlineAtRisk, " may miss its deadline: "};
     case Problem::Kind::AutoDisabled: return {Trouble::AutoDisabled, " was disabled: "};
     case Problem::Kind::Overdue: return {Trouble::Overdue, " is overdue: "};
     case Problem::Kind::HttpError: return {Trouble::HttpError, ": "};
@@ -78,7 +80,8 @@ class IncidentWriter {
       times += problem->amount;
     }
     const bool is_shared = !key_.starts_with(leader::kJobIncident) && jobs.size() > 1;
-    leader::IncidentText text{.page = is_shared ? "/" : "/jobs/" + problems.front()->job.name + "/show"};
+    leader::IncidentText text{.page = is_shared ? "/"
+                                                : "/jobs/" + problems.front()->job.name + "/show"};
     if (is_shared) {
       text.title = times == 0 ? fmt::format("{} jobs need attention", jobs.size())
                               : fmt::format("{} jobs need attention, with {} scheduled time{} owed",
@@ -100,7 +103,8 @@ class IncidentWriter {
     const bool may_select_all = has_all_jobs && key_ != leader::kOverflowIncident;
     DK_ASSIGN(const auto groups,
               group_owed_work(view_, {owing.begin(), owing.end()}, may_select_all, context_.now));
-    const bool has_any_cause = key_.starts_with(leader::kJobIncident) || key_ == leader::kOverflowIncident;
+    const bool has_any_cause =
+        key_.starts_with(leader::kJobIncident) || key_ == leader::kOverflowIncident;
     for (const OwedGroup& group : groups) {
       if (!has_any_cause && shared_incident_of(view_, group.example) != key_) continue;
       has_more_ = owed_.size() == kIncidentItemsLimit;
@@ -129,7 +133,8 @@ class IncidentWriter {
     if (problem.kind == Problem::Kind::Owed || advice.owing_root != 0)
       advice.next_step = owed_.empty() ? "See `dkron owed " + problem.job.name + "`" : "";
     // Its root and its blocked steps report one failed pipeline run.
-    const bool is_about_run = problem.kind == Problem::Kind::Owed || problem.kind == Problem::Kind::Failure;
+    const bool is_about_run =
+        problem.kind == Problem::Kind::Owed || problem.kind == Problem::Kind::Failure;
     const bool is_repeated = is_about_run && advice.pipeline_run != 0 &&
                              !pipeline_runs_.insert(advice.pipeline_run).second;
     if (!is_repeated) others_.push_back({std::move(line), std::move(advice.next_step)});
@@ -140,7 +145,8 @@ class IncidentWriter {
     const auto add_line = [text](const std::string& line) {
       text->text.append(text->text.empty() ? "" : "\n").append(line);
     };
-    for (const auto* items : {starts_with_owed ? &owed_ : &others_, starts_with_owed ? &others_ : &owed_}) {
+    for (const auto* items :
+         {starts_with_owed ? &owed_ : &others_, starts_with_owed ? &others_ : &owed_}) {
       for (const IncidentItem& item : *items) {
         text->title.empty() ? void(text->title = item.line) : add_line(item.line);
         if (!item.next_step.empty()) add_line("Next step: " + item.next_step);
@@ -152,7 +158,8 @@ class IncidentWriter {
     const RunCauses causes(context_.reader, context_.caller);
     for (std::size_t i = 0; i < std::min(problems.size(), kNamingJobsLimit); ++i) {
       const std::uint64_t uid = problems[i]->uid;
-      DK_ASSIGN(const auto job, state::read_message<store::JobState>(context_.reader, store::keys::state(uid)));
+      DK_ASSIGN(const auto job,
+                state::read_message<store::JobState>(context_.reader, store::keys::state(uid)));
       if (state::parse_status(job.status()) <= state::Status::Success) continue;
       DK_ASSIGN(const auto attempt, causes.find_deciding_attempt(uid, job.status_group()));
       if (attempt) return state::read_output(context_.reader, uid, *attempt);
@@ -177,7 +184,8 @@ std::string_view shared_incident_of(const OwedView& view, const state::OwedEntry
   if (view.outage_of(entry) != nullptr || was_cut_off || view.was_lost_in_outage(entry) ||
       is_canceled_backfill(entry))
     return leader::kOutageIncident;
-  if (entry.reason() == Row::NO_TARGET || entry.reason() == Row::DRAINED) return leader::kNoNodeIncident;
+  if (entry.reason() == Row::NO_TARGET || entry.reason() == Row::DRAINED)
+    return leader::kNoNodeIncident;
   return entry.reason() == Row::PAUSED ? leader::kPauseIncident : "";
 }
 

@@ -43,12 +43,14 @@ bool may_see_silence(const auth::Grant& grant, const store::Silence& silence) {
 }
 
 Result<store::Silence> read_silence_request(const net::Request& request) {
-  DK_ASSIGN(const auto fields, read_body_fields(request, {"jobs", "cluster", "duration", "reason"}));
+  DK_ASSIGN(const auto fields,
+            read_body_fields(request, {"jobs", "cluster", "duration", "reason"}));
   store::Silence silence;
   if (const auto jobs = fields.find("jobs"); jobs != fields.end()) {
     if (!jobs->second.is(codec::ValueKind::List)) return invalid("jobs must be a list of patterns");
     for (const codec::JsonEntry entry : jobs->second) {
-      if (!entry.value.is(codec::ValueKind::String)) return invalid("jobs must be a list of patterns");
+      if (!entry.value.is(codec::ValueKind::String))
+        return invalid("jobs must be a list of patterns");
       silence.add_jobs(entry.value.text());
     }
   }
@@ -64,10 +66,12 @@ Result<store::Silence> read_silence_request(const net::Request& request) {
 }
 
 Reply get_silences(const Services& services, const ExchangePtr& exchange) {
-  DK_ASSIGN(const auto stored, state::read_message<store::Silences>(services.store.reader(), state::kSilencesKey));
+  DK_ASSIGN(const auto stored,
+            state::read_message<store::Silences>(services.store.reader(), state::kSilencesKey));
   auto json = JsonWriter::array();
   for (const store::Silence& silence : stored.list()) {
-    if (alerts::is_in_force(silence, services.clock.wall()) && may_see_silence(exchange->grant(), silence))
+    if (alerts::is_in_force(silence, services.clock.wall()) &&
+        may_see_silence(exchange->grant(), silence))
       json.value(RawJson{silence_json(silence)});
   }
   return Response::json(200, json.take());
@@ -80,19 +84,23 @@ Reply post_silence(const Services& services, const ExchangePtr& exchange) {
                              " for " + format_duration(Duration(silence.length_ns())) + ": " +
                              silence.reason();
   const auto respond = [&services, exchange](const store::Silence& stored) {
-    if (services.samples != nullptr && notify::has_destinations(services.samples->router()->settings()))
-      add_warning_header(exchange, {"the webhooks and emails of the servers' settings are not silenced"});
+    if (services.samples != nullptr &&
+        notify::has_destinations(services.samples->router()->settings()))
+      add_warning_header(exchange,
+                         {"the webhooks and emails of the servers' settings are not silenced"});
     return Response::json(200, silence_json(stored));
   };
   return on_loop(services, exchange, [&services, exchange, silence, respond] {
-    return submit_and_respond<store::Silence>(services, exchange, state::Kind::AddSilence, silence, respond);
+    return submit_and_respond<store::Silence>(services, exchange, state::Kind::AddSilence, silence,
+                                              respond);
   });
 }
 
 Reply delete_silence(const Services& services, const ExchangePtr& exchange) {
   store::DeleteSilenceCommand command;
   command.set_id(whole_number<std::uint64_t>(exchange->parameter(0)).value_or(0));
-  DK_ASSIGN(const auto stored, state::read_message<store::Silences>(services.store.reader(), state::kSilencesKey));
+  DK_ASSIGN(const auto stored,
+            state::read_message<store::Silences>(services.store.reader(), state::kSilencesKey));
   const auto found = std::ranges::find(stored.list(), command.id(), &store::Silence::id);
   if (found == stored.list().end() || !may_see_silence(exchange->grant(), *found)) {
     return retry_if_missing(services, exchange,
@@ -101,8 +109,8 @@ Reply delete_silence(const Services& services, const ExchangePtr& exchange) {
   }
   DK_TRY(check_may_silence(exchange->grant(), *found));
   return on_loop(services, exchange, [&services, exchange, command] {
-    return submit_and_respond<store::Silence>(services, exchange, state::Kind::DeleteSilence, command,
-                                              [](const auto&) { return empty_object(); });
+    return submit_and_respond<store::Silence>(services, exchange, state::Kind::DeleteSilence,
+                                              command, [](const auto&) { return empty_object(); });
   });
 }
 
@@ -112,8 +120,8 @@ void add_silence_routes(Router& router, const Services& services) {
   constexpr auth::Rule kTogglesJobs = auth::on_some_jobs(auth::Capability::Toggle);
   router.add(net::Method::Get, "/v1/silences", auth::on_some_jobs(auth::Capability::Read),
              worker_handler(services, get_silences));
-  router.add(net::Method::Post, "/v1/silences", kTogglesJobs, worker_handler(services, post_silence),
-             {.body_limit_bytes = kSilenceBodyLimitBytes});
+  router.add(net::Method::Post, "/v1/silences", kTogglesJobs,
+             worker_handler(services, post_silence), {.body_limit_bytes = kSilenceBodyLimitBytes});
   router.add(net::Method::Delete, "/v1/silences/:silence", kTogglesJobs,
              worker_handler(services, delete_silence));
 }

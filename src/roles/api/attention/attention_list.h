@@ -13,6 +13,7 @@ namespace dkron::api {
 
 // The request's job filters and `limit` apply. The caller sees only what its policies allow.
 Result<std::string> attention_json(const Services& services, const Exchange& exchange,
-                                   cluster::Findings findings, const cluster::Findings& advice = {});
+                                   cluster::Findings findings,
+                                   const cluster::Findings& advice = {});
 
 }  // namespace dkron::api

@@ -80,7 +80,8 @@ Reply test_destination(const Services& services, const ExchangePtr& exchange) {
 
 // The job, and then the stored jobs above it.
 Result<std::vector<model::Job>> with_jobs_above(const store::Reader& reader, model::Job job) {
-  DK_ASSIGN(const auto names, state::with_ancestors(reader, model::parents_of(model::to_definition(job))));
+  DK_ASSIGN(const auto names,
+            state::with_ancestors(reader, model::parents_of(model::to_definition(job))));
   std::vector<model::Job> jobs{std::move(job)};
   for (const std::string& name : names) {
     DK_ASSIGN(auto above, state::find_job_definition(reader, name));
@@ -97,13 +98,15 @@ Reply find_recipients(const Services& services, const ExchangePtr& exchange) {
   return on_loop(services, exchange, [&services, exchange, jobs = std::move(jobs)]() -> Reply {
     if (services.samples == nullptr)
       return fail(ErrorCode::Unavailable, "this server is being recovered");
-    return on_worker(services, exchange, [router = services.samples->router(), jobs](const auto&) -> Reply {
-      const std::vector<std::string> recipients = router->find_recipients(jobs);
-      const bool is_unwanted = alerts::audience_of(jobs.front()).is_quiet;
-      auto json = JsonWriter::object();
-      json.field("recipients", recipients).field("notifies_nobody", recipients.empty() && !is_unwanted);
-      return Response::json(200, json.take());
-    });
+    return on_worker(services, exchange,
+                     [router = services.samples->router(), jobs](const auto&) -> Reply {
+                       const std::vector<std::string> recipients = router->find_recipients(jobs);
+                       const bool is_unwanted = alerts::audience_of(jobs.front()).is_quiet;
+                       auto json = JsonWriter::object();
+                       json.field("recipients", recipients)
+                           .field("notifies_nobody", recipients.empty() && !is_unwanted);
+                       return Response::json(200, json.take());
+                     });
   });
 }
 

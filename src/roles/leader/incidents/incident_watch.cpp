@@ -108,12 +108,14 @@ void IncidentWatch::review() {
 }
 
 void IncidentWatch::commit(IncidentReview::Outcome outcome, Duration took) {
-  if (outcome.has_new_outages) progress_->unread.insert(progress_->troubled.begin(), progress_->troubled.end());
+  if (outcome.has_new_outages)
+    progress_->unread.insert(progress_->troubled.begin(), progress_->troubled.end());
   const bool has_more = !progress_->unread.empty() || !progress_->changed.empty();
   const bool is_backlog = progress_->unread.size() + progress_->changed.size() >= kJobsPerReview;
-  const Duration rest = is_backlog ? took
-                                   : std::clamp(took * kRestPerReview,
-                                                has_more ? kInterval / 2 : kInterval, kLongestReviewRest);
+  const Duration rest = is_backlog
+                            ? took
+                            : std::clamp(took * kRestPerReview,
+                                         has_more ? kInterval / 2 : kInterval, kLongestReviewRest);
   if (!outcome.has_incidents && router_()->stored().empty()) progress_.reset();
   if (outcome.commands.empty()) return review_after(rest);
   term_.propose(std::move(outcome.commands), [this, rest](const auto&) { review_after(rest); });

@@ -113,7 +113,8 @@ Result<store::AlertMessage> write_message(const MessageContext& context, Inciden
   message.set_state(*step->message);
   message.set_at_ns(context.now.unix_nanos());
   message.set_severity(to_string(static_cast<alerts::Severity>(incident.severity())));
-  message.set_event(step->problems.empty() ? incident.event() : to_string(step->problems.front()->event));
+  message.set_event(step->problems.empty() ? incident.event()
+                                           : to_string(step->problems.front()->event));
   if (message.event().empty()) message.set_event(to_string(alerts::Event::Cluster));
   for (const Problem* problem : step->problems) {
     if (message.jobs_size() == kIncidentJobsLimit) break;

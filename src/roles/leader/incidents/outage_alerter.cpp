@@ -32,7 +32,8 @@ IncidentText describe_causes(const cluster::Findings& causes) {
 Result<OutageIncidents> read_outage_incidents(const store::Reader& reader) {
   using state::read_message;
   OutageIncidents stored;
-  DK_ASSIGN(const auto destinations, state::list_messages<store::Destination>(reader, state::kDestinationRows));
+  DK_ASSIGN(const auto destinations,
+            state::list_messages<store::Destination>(reader, state::kDestinationRows));
   if (destinations.empty()) return stored;
   DK_ASSIGN(stored.state, read_message<store::AlertState>(reader, state::kAlertStateKey));
   DK_ASSIGN(stored.silences, read_message<store::Silences>(reader, state::kSilencesKey));
@@ -46,8 +47,9 @@ Result<OutageIncidents> read_outage_incidents(const store::Reader& reader) {
   DK_ASSIGN(const auto notifications, state::list_notifications(reader));
   for (const store::Notification& row : notifications) {
     if (!row.is_ordered()) continue;
-    DK_ASSIGN(auto event, read_message<store::NotificationEvent>(
-                              reader, state::notification_key(row.id(), state::kNotificationEventRows)));
+    DK_ASSIGN(auto event,
+              read_message<store::NotificationEvent>(
+                  reader, state::notification_key(row.id(), state::kNotificationEventRows)));
     const std::string_view key = event.incident().key();
     if (key.substr(key.find('/') + 1) == kOutageIncident)
       stored.queued[event.incident().destination()].push_back(event.incident());
@@ -83,7 +85,8 @@ std::vector<store::AlertMessage> OutageAlerter::observe(const View& view) {
     const auto queued = view.stored.queued.find(name);
     const store::AlertMessage* earlier = nullptr;
     for (std::size_t i = 0; queued != view.stored.queued.end() && i < queued->second.size(); ++i) {
-      if (earlier == nullptr && !flushed_.contains(queued->second[i].id())) earlier = &queued->second[i];
+      if (earlier == nullptr && !flushed_.contains(queued->second[i].id()))
+        earlier = &queued->second[i];
     }
     messages.push_back(earlier != nullptr ? *earlier : next_message(view, name));
     sending_[name] = earlier == nullptr;
@@ -107,7 +110,8 @@ store::AlertMessage OutageAlerter::next_message(const View& view,
   }
   incident.set_sequence(incident.sequence() + 1);
   store::AlertMessage message = view.router.start_message(incident);
-  message.set_state(incident.sequence() == 1 ? store::AlertMessage::OPEN : store::AlertMessage::UPDATE);
+  message.set_state(incident.sequence() == 1 ? store::AlertMessage::OPEN
+                                             : store::AlertMessage::UPDATE);
   message.set_severity(to_string(alerts::Severity::Critical));
   message.set_event(to_string(alerts::Event::Cluster));
   message.set_at_ns(view.wall.unix_nanos());
@@ -127,7 +131,8 @@ void OutageAlerter::finish(const store::AlertMessage& message, const DeliveryRes
     alert_->add_accepted_by(name);
   } else {
     Tries& tries = tries_[name];
-    tries.next_at = now + (is_temporary ? kOutboxPolicy.pause_after(++tries.count, result) : kRefusedPause);
+    tries.next_at =
+        now + (is_temporary ? kOutboxPolicy.pause_after(++tries.count, result) : kRefusedPause);
   }
 }
 

@@ -32,9 +32,8 @@ bool is_worse(const ProblemRefs& problems, const store::Incident& sent, Instant 
   store::Incident present = sent;
   raise_marks(problems, &present);
   // The undone times of a job that keeps failing are no new problems.
-  const bool has_new_problem =
-      present.newest_onset_ns() > sent.newest_onset_ns() &&
-      has_passed(sent.sent_at_ns(), IncidentPlanner::kNewProblemGap, now);
+  const bool has_new_problem = present.newest_onset_ns() > sent.newest_onset_ns() &&
+                               has_passed(sent.sent_at_ns(), IncidentPlanner::kNewProblemGap, now);
   const bool has_more_work = present.amount() > sent.amount() &&
                              has_passed(sent.sent_at_ns(), IncidentPlanner::kMoreWorkGap, now);
   return present.severity() > sent.severity() || present.kinds() != sent.kinds() ||
@@ -95,7 +94,8 @@ std::vector<IncidentStep> IncidentPlanner::plan(const View& view) {
     }
   }
   since_ = std::exchange(still_since_, {});
-  std::erase_if(cleared_, [&view](const auto& one) { return view.now - one.second.at > kRelapseTime; });
+  std::erase_if(cleared_,
+                [&view](const auto& one) { return view.now - one.second.at > kRelapseTime; });
   std::ranges::stable_partition(
       steps, [](const IncidentStep& step) { return step.incident.key() == kOutageIncident; });
   return steps;
@@ -166,9 +166,10 @@ std::optional<IncidentStep> IncidentPlanner::follow_outage(const View& view,
   const alerts::Destination& destination = subject.destination;
   if (!view.ended_outage) return std::nullopt;
   const std::optional<store::OutageAlert>& alert = view.ended_outage->alert;
-  const bool is_accepted = alert && std::ranges::count(alert->accepted_by(), destination.name()) > 0;
-  const bool is_new = Instant::from_unix(destination.row().created_at().seconds()) >
-                      view.ended_outage->since;
+  const bool is_accepted =
+      alert && std::ranges::count(alert->accepted_by(), destination.name()) > 0;
+  const bool is_new =
+      Instant::from_unix(destination.row().created_at().seconds()) > view.ended_outage->since;
   if (!is_accepted &&
       (is_new || view.silences.mutes("") || !destination.wants({}, alerts::Event::Cluster)))
     return std::nullopt;

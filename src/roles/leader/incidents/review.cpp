@@ -109,9 +109,10 @@ Result<IncidentReview::Outcome> IncidentReview::run(const store::Reader& reader,
   const auto is_queued = [&reader](std::uint64_t id) {
     return reader.get(state::notification_key(id)).value_or(std::nullopt).has_value();
   };
-  std::vector<IncidentStep> steps = planner_.plan(
-      {request.now, request.wall, request.router->stored(), alerts::SilenceSet(silences, request.wall),
-       incidents, problems, before.outage_series(), holds_outage, ended, is_queued});
+  std::vector<IncidentStep> steps =
+      planner_.plan({request.now, request.wall, request.router->stored(),
+                     alerts::SilenceSet(silences, request.wall), incidents, problems,
+                     before.outage_series(), holds_outage, ended, is_queued});
 
   store::UpdateIncidentsCommand command;
   const bool opens_outage = std::ranges::any_of(steps, [](const IncidentStep& step) {

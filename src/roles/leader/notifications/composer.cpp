@@ -23,7 +23,8 @@ std::string channel_of(const processor::Processor& processor) {
 
 std::string target_text(const notify::Destination& destination) {
   using enum notify::Destination::Kind;
-  const bool is_url = destination.kind != Email && destination.kind != Processor && destination.kind != Stored;
+  const bool is_url =
+      destination.kind != Email && destination.kind != Processor && destination.kind != Stored;
   return notify::shortened(is_url ? net::url_origin(destination.address) : destination.address,
                            kTargetBytes);
 }
@@ -61,7 +62,8 @@ Result<std::vector<notify::Destination>> Composer::route_event(
     const store::Reader& reader, const store::NotificationEvent& event) const {
   std::vector<notify::Destination> all;
   if (event.has_incident()) {
-    const auto* stored = alerts::find_destination(router_->stored(), event.incident().destination());
+    const auto* stored =
+        alerts::find_destination(router_->stored(), event.incident().destination());
     if (stored != nullptr) all.push_back(notify::destination_of(*stored));
     return all;
   }

@@ -27,7 +27,8 @@ void DestinationState::record(const OutgoingMessage& message, const DeliveryResu
   failing_.set_channel(delivery.channel());
   failing_.set_target(result.target.empty() ? delivery.target() : result.target);
   // A job chooses its recipients, but the servers' settings give the login.
-  const bool is_of_job = delivery.is_of_job() && !(result.is_revoked && delivery.channel() == "email");
+  const bool is_of_job =
+      delivery.is_of_job() && !(result.is_revoked && delivery.channel() == "email");
   failing_.set_job_name(is_of_job ? message.job_name : "");
   failing_.set_last_response(result.response);
   is_refusing_ = result.kind != Temporary;

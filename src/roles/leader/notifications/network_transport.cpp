@@ -43,14 +43,16 @@ void NetworkTransport::send(const store::AlertMessage& message,
   const auto work = [this, router = services_.router.get(), message, done] {
     if (is_stopping_) return;
     const auto notification = router->compose(message);
-    const notify::SendResult sent =
-        notification ? notification->send(is_stopping_)
-                     : tl::unexpected(notify::SendError{notification.error()});
-    if (!sent) report_failure({{0}, {}, ""}, "destination " + message.destination(), sent.error().message);
+    const notify::SendResult sent = notification
+                                        ? notification->send(is_stopping_)
+                                        : tl::unexpected(notify::SendError{notification.error()});
+    if (!sent)
+      report_failure({{0}, {}, ""}, "destination " + message.destination(), sent.error().message);
     services_.post(std::bind_front(done, sent ? DeliveryResult() : failed_result(sent.error())));
   };
   if (!servers_lanes_.try_post("outage " + message.destination(), work))
-    services_.post(std::bind_front(std::move(done), DeliveryResult{DeliveryResult::Kind::Temporary}));
+    services_.post(
+        std::bind_front(std::move(done), DeliveryResult{DeliveryResult::Kind::Temporary}));
 }
 
 DeliveryResult NetworkTransport::try_once(const Composer& composer,

@@ -41,7 +41,8 @@ Result<void> add_run_history(const store::Reader& reader, notify::Report* report
   return {};
 }
 
-Result<alerts::SilenceSet> read_silences(const store::Reader& reader, const notify::Router& router) {
+Result<alerts::SilenceSet> read_silences(const store::Reader& reader,
+                                         const notify::Router& router) {
   if (std::ranges::none_of(router.stored(), &alerts::Destination::gets_run_events))
     return alerts::SilenceSet();
   DK_ASSIGN(const auto stored, state::read_message<store::Silences>(reader, state::kSilencesKey));

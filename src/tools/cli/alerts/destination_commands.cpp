@@ -40,12 +40,10 @@ std::string destination_state_cell(const json::object& destination, std::string_
   return is_true(destination, field) ? "disabled" : "enabled";
 }
 
-constexpr Column kDestinationColumns[] = {{"NAME", "name"},
-                                          {"FORMAT", "format"},
-                                          {"TARGET", "target"},
-                                          {"STATE", "disabled", destination_state_cell},
-                                          {"OPEN", "open_incidents"},
-                                          {"SENDS", "sends"}};
+constexpr Column kDestinationColumns[] = {
+    {"NAME", "name"},           {"FORMAT", "format"},
+    {"TARGET", "target"},       {"STATE", "disabled", destination_state_cell},
+    {"OPEN", "open_incidents"}, {"SENDS", "sends"}};
 constexpr Table kDestinationTable{"Destination", kDestinationColumns, "name"};
 
 constexpr Column kIncidentColumns[] = {{"KEY", "key"},
@@ -88,7 +86,8 @@ Result<void> read_destination_flags(const Flags& flags, json::object* fields) {
     (*fields)["remind_after"] = format_duration(gap);
   }
   if (flags.has("template-file")) {
-    DK_ASSIGN(const auto body, text("template-file").empty() ? std::string() : read_input(text("template-file")));
+    DK_ASSIGN(const auto body,
+              text("template-file").empty() ? std::string() : read_input(text("template-file")));
     (*fields)["template"] = body;
   }
   return {};
@@ -109,11 +108,12 @@ Result<Reply> save_destination(const Flags& flags, const ApiClient& client, json
                                const std::string& result) {
   const std::string& name = flags.positional.front();
   DK_TRY(read_destination_flags(flags, &fields));
-  DK_ASSIGN(const auto response, client.ask("PUT", destination_path(name), json::serialize(fields)));
+  DK_ASSIGN(const auto response,
+            client.ask("PUT", destination_path(name), json::serialize(fields)));
   if (!ApiClient::is_success(response)) return ApiClient::failure(response, ErrorCode::Io);
   DK_ASSIGN(const auto saved, object_from(response.body));
-  const bool tests = (fields.contains("url") || fields.contains("key")) && !flags.is_on("no-test") &&
-                     !is_true(saved, "disabled");
+  const bool tests = (fields.contains("url") || fields.contains("key")) &&
+                     !flags.is_on("no-test") && !is_true(saved, "disabled");
   const std::string failure = tests ? find_test_failure(client, name) : "";
   print_line("destination " + name + " (" + text_of(saved, "format") + ") " + result +
              (tests && failure.empty() ? "; a test message was delivered" : ""));
@@ -127,7 +127,8 @@ Result<Reply> save_destination(const Flags& flags, const ApiClient& client, json
   if (failure.empty()) return Reply{.data = std::move(change)};
   return Reply{.data = std::move(change),
                .error = Error{ErrorCode::Io, "the test message was not delivered: " + failure +
-                                                 ". Correct it with `dkron notify update " + name + " URL`"}};
+                                                 ". Correct it with `dkron notify update " + name +
+                                                 " URL`"}};
 }
 
 Result<Reply> add_destination(const Flags& flags) {
@@ -138,7 +139,8 @@ Result<Reply> add_destination(const Flags& flags) {
   DK_ASSIGN(const auto stored, client.ask("GET", destination_path(name) + "?consistent=true"));
   if (ApiClient::is_success(stored)) {
     return fail(ErrorCode::Conflict, "destination " + name +
-                                         " already exists; change it with `dkron notify update " + name + "`");
+                                         " already exists; change it with `dkron notify update " +
+                                         name + "`");
   }
   if (stored.status != 404) return ApiClient::failure(stored, ErrorCode::Io);
   return save_destination(flags, client, {}, "added");
@@ -146,18 +148,20 @@ Result<Reply> add_destination(const Flags& flags) {
 
 Result<Reply> update_destination(const Flags& flags) {
   const ApiClient client = client_of(flags);
-  DK_ASSIGN(auto stored, object_from(client.call("GET", destination_path(flags.positional.front()) + "?consistent=true")));
+  DK_ASSIGN(auto stored, object_from(client.call("GET", destination_path(flags.positional.front()) +
+                                                            "?consistent=true")));
   return save_destination(flags, client, std::move(stored), "updated");
 }
 
 Result<Reply> remove_destinations(const Flags& flags) {
-  return change_each(flags, "destination", "deleted", [&flags](const std::string& name) -> Result<void> {
-    DK_ASSIGN(const auto response, client_of(flags).ask("DELETE", destination_path(name)));
-    if (!ApiClient::is_success(response)) return ApiClient::failure(response, ErrorCode::Io);
-    print_line("destination " + name + " removed");
-    print_warning_of(response);
-    return {};
-  });
+  return change_each(
+      flags, "destination", "deleted", [&flags](const std::string& name) -> Result<void> {
+        DK_ASSIGN(const auto response, client_of(flags).ask("DELETE", destination_path(name)));
+        if (!ApiClient::is_success(response)) return ApiClient::failure(response, ErrorCode::Io);
+        print_line("destination " + name + " removed");
+        print_warning_of(response);
+        return {};
+      });
 }
 
 }  // namespace
@@ -167,7 +171,8 @@ std::string destination_path(const std::string& name) {
 }
 
 std::vector<Command> destination_commands() {
-  const Operands with_url = Operands("NAME [URL]", "expected a name, and at most one URL").never_quoted();
+  const Operands with_url =
+      Operands("NAME [URL]", "expected a name, and at most one URL").never_quoted();
   return {
       {"add",
        "Add a destination for alerts, and test it",
@@ -181,13 +186,22 @@ std::vector<Command> destination_commands() {
       {"destinations", "List the destinations", "", "", kPlainOptions,
        [](const Flags& flags) { return fetch_list(flags, "/v1/destinations"); },
        list_of(kDestinationTable)},
-      {"get", "Show a destination", "", Operands("NAME", "expected exactly one destination name"), kPlainOptions,
-       [](const Flags& flags) { return fetch_document(flags, destination_path(flags.positional.front())); },
+      {"get", "Show a destination", "", Operands("NAME", "expected exactly one destination name"),
+       kPlainOptions,
+       [](const Flags& flags) {
+         return fetch_document(flags, destination_path(flags.positional.front()));
+       },
        document_output()},
       {"incidents", "List the open incidents of each destination", "", "", kPlainOptions,
-       [](const Flags& flags) { return fetch_list(flags, "/v1/incidents"); }, list_of(kIncidentTable)},
-      {"remove", "Remove destinations", "", Operands("NAME...", "expected at least one destination name"),
-       kPlainOptions, remove_destinations, {}},
+       [](const Flags& flags) { return fetch_list(flags, "/v1/incidents"); },
+       list_of(kIncidentTable)},
+      {"remove",
+       "Remove destinations",
+       "",
+       Operands("NAME...", "expected at least one destination name"),
+       kPlainOptions,
+       remove_destinations,
+       {}},
       {"update",
        "Change a destination",
        "Changes a destination. What you do not give keeps its value, but the URL and the key are\n"

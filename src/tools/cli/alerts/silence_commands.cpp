@@ -38,7 +38,8 @@ constexpr Column kSilenceColumns[] = {{"ID", "id"},
 constexpr Table kSilenceTable{"Silence", kSilenceColumns, "id"};
 
 Result<Reply> add_silence(const Flags& flags) {
-  if (!flags.has("for") || !flags.has("reason")) return usage_error("--for and --reason are required");
+  if (!flags.has("for") || !flags.has("reason"))
+    return usage_error("--for and --reason are required");
   const bool is_all = flags.is_on("all");
   if (is_all == (!flags.positional.empty() || flags.is_on("cluster")))
     return usage_error("expected either patterns for jobs and --cluster, or --all");
@@ -48,7 +49,8 @@ Result<Reply> add_silence(const Flags& flags) {
       {"cluster", is_all || flags.is_on("cluster")},
       {"duration", format_duration(length)},
       {"reason", flags.get("reason", kSilenceOptions)}};
-  DK_ASSIGN(const auto response, client_of(flags).ask("POST", "/v1/silences", json::serialize(request)));
+  DK_ASSIGN(const auto response,
+            client_of(flags).ask("POST", "/v1/silences", json::serialize(request)));
   if (!ApiClient::is_success(response)) return ApiClient::failure(response, ErrorCode::Io);
   DK_ASSIGN(const auto silence, object_from(response.body));
   const std::string id = text_of(silence, "id");
@@ -72,16 +74,23 @@ std::vector<Command> silence_commands() {
   return {
       {"silence",
        "Mute the alerts of jobs or of the cluster for a time",
-       "Mutes the jobs that match the patterns at all destinations. An incident that has been sent\n"
+       "Mutes the jobs that match the patterns at all destinations. An incident that has been "
+       "sent\n"
        "is still resolved, and what is open at the end is sent then.",
        "[PATTERN...]",
        kSilenceOptions,
        add_silence,
        {}},
       {"silences", "List the silences that are in force", "", "", kPlainOptions,
-       [](const Flags& flags) { return fetch_list(flags, "/v1/silences"); }, list_of(kSilenceTable)},
-      {"unsilence", "End silences", "", Operands("ID...", "expected the ID of at least one silence"),
-       kPlainOptions, end_silences, {}},
+       [](const Flags& flags) { return fetch_list(flags, "/v1/silences"); },
+       list_of(kSilenceTable)},
+      {"unsilence",
+       "End silences",
+       "",
+       Operands("ID...", "expected the ID of at least one silence"),
+       kPlainOptions,
+       end_silences,
+       {}},
   };
 }
 

@@ -186,7 +186,8 @@ bool takes_must_succeed(const ApiClient& client) {
 
 // An older server cannot tell.
 bool notifies_nobody(const ApiClient& client, const model::Job& job) {
-  const auto response = object_from(client.call("POST", "/v1/notifications/recipients", model::to_json(job)));
+  const auto response =
+      object_from(client.call("POST", "/v1/notifications/recipients", model::to_json(job)));
   return response && is_true(*response, "notifies_nobody");
 }
 
@@ -218,7 +219,8 @@ Result<Reply> create_job(const Flags& flags) {
   print_warnings(warnings);
   if (notifies_nobody(client_of(flags), job)) {
     print_warnings({"a failure of this job notifies nobody; add a destination with `dkron notify "
-                    "add NAME URL`"}, "notice: ");
+                    "add NAME URL`"},
+                   "notice: ");
   }
   return Reply{};
 }
