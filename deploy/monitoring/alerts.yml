@@ -116,13 +116,53 @@ groups:
           )
           # The same reasons as in GET /v1/jobs?missed_within.
           and on (job, namespace, reason) last_over_time(dkron_instants_without_run_total{
-            reason=~"no target|drained|unknown time zone|outside window|superseded|policy skip|overload|parent lost"
+            # Generated from src/core/state/reasons.cpp.
+            reason=~"no target|outside window|superseded|policy skip|overload|drained|unknown time zone|parent lost|pool full|node full|needs not met"
+            # End of the generated table.
           }[15m])
         labels:
           severity: warning
         annotations:
           summary: "Scheduled runs were not launched: {{ $labels.reason }}."
           runbook: docs/schedules.md#the-ledger
+
+      # Only a leader is sure to be current. The look back keeps these three firing during an election.
+      - alert: DkronDeadlineMissed
+        expr: |
+          group by (job, namespace) (
+            dkron_health_findings{code="deadlines_missed"} > 0
+            and on (job, instance) max_over_time(dkron_is_leader[2m]) == 1
+          )
+        labels:
+          severity: critical
+        annotations:
+          summary: A job has missed its deadline, and the work is still not done. Run dkron deadlines.
+          runbook: docs/operations/troubleshooting.md#deadlines_missed
+
+      - alert: DkronDeadlineAtRisk
+        expr: |
+          group by (job, namespace) (
+            dkron_health_findings{code="deadlines_at_risk"} > 0
+            and on (job, instance) max_over_time(dkron_is_leader[2m]) == 1
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: A job is not expected to meet its deadline. Run dkron deadlines.
+          runbook: docs/operations/troubleshooting.md#deadlines_at_risk
+
+      - alert: DkronWorkOwed
+        expr: |
+          max by (job, namespace, cause) (
+            dkron_owed_times > 0
+            and on (job, instance) max_over_time(dkron_is_leader[2m]) == 1
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Scheduled times that are still undone: {{ $value }} ({{ $labels.cause }}). Run dkron owed."
+          runbook: docs/owed-work.md#finish-it
 
       # The late runs of a single failover leave the window before the alert fires.
       - alert: DkronRunsLate

@@ -1,4 +1,5 @@
-// The manual and the web UI follow the table of reasons. DKRON_UPDATE=1 rewrites their tables.
+// The manual, the web UI and the Prometheus rules follow the table of reasons. DKRON_UPDATE=1
+// rewrites their tables.
 #include "core/state/reasons.h"
 
 #include <fmt/format.h>
@@ -63,6 +64,14 @@ TEST(Reasons, the_manual_has_the_table) {
 
 TEST(Reasons, the_web_ui_has_the_table) {
   expect_generated("ui/src/lib/reason-table.ts", web_reason_table());
+}
+
+TEST(Reasons, the_prometheus_rule_has_those_that_mark_a_job) {
+  std::string names;
+  for (const ReasonRow& row : all_reasons()) {
+    if (has_trait(row.reason, kMarksJob)) names.append(names.empty() ? "" : "|").append(row.name);
+  }
+  expect_generated("deploy/monitoring/alerts.yml", "            reason=~\"" + names + "\"\n");
 }
 
 TEST(Reasons, each_has_its_own_name_and_its_words) {

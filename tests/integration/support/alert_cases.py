@@ -12,6 +12,9 @@ PROCESSOR = 'dkron_processor_failures_total{processor="slack"}'
 STANDBY_LAG = 'dkron_standby_lag_seconds{region="west"}'
 STANDBY_READY = 'dkron_standby_ready{region="west"}'
 BACKUP_LAG = "dkron_backup_lag_seconds"
+AT_RISK = 'dkron_health_findings{code="deadlines_at_risk",severity="warning"}'
+MISSED = 'dkron_health_findings{code="deadlines_missed",severity="warning"}'
+OWED = 'dkron_owed_times{cause="failed"}'
 START = "process_start_time_seconds"
 EXPIRY = "dkron_certificate_expiry_time_seconds"
 LIFETIME = "dkron_certificate_lifetime_seconds"
@@ -69,6 +72,15 @@ CASES = {
                   {20: [], 35: ["DkronHealthWarning"]}),
     "a missed run": (on_leader(skipped("no target"), "0x4 1x50"), {4: [], 6: ["DkronRunsMissed"], 25: []}),
     "the first missed run": (on_leader(skipped("overload"), "_x20 1x30"), {19: [], 21: ["DkronRunsMissed"], 40: []}),
+    "a need is not met": (on_leader(skipped("needs not met"), "0x4 1x50"), {4: [], 6: ["DkronRunsMissed"]}),
+    "a deadline is at risk, and then missed": (
+        {("a", AT_RISK): "0x4 1x4 0x40", ("a", MISSED): "0x9 1x4 0x40"},
+        {4: [], 5: ["DkronDeadlineAtRisk"], 10: ["DkronDeadlineMissed"], 15: []}),
+    "work is owed": (on_leader(OWED, "0x4 2x9 0x40"), {9: [], 11: ["DkronWorkOwed"], 15: []}),
+    "an election while work is owed": (
+        {("a", "dkron_is_leader"): "1x9 0x40", ("b", "dkron_is_leader"): "0x10 1x40", ("a", OWED): 1, ("b", OWED): 1},
+        {10: ["DkronWorkOwed"], 13: ["DkronWorkOwed"]}),
+    "a server that is cut off has not seen the work done": ({("c", MISSED): 1, ("c", OWED): 1}, {20: []}),
     "the first run is skipped on purpose": (on_leader(skipped("concurrency"), "_x20 1x30"), {21: []}),
     "runs are skipped on purpose": ({("a", skipped(reason)): "0+1x50" for reason in ("concurrency", "disabled")},
                                     {20: []}),
