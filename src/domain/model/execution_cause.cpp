@@ -12,7 +12,42 @@ namespace {
 constexpr std::size_t kSearchedLines = 20;
 constexpr std::size_t kSearchedLineBytes = 4096;
 
-// Without terminal colors and control characters.
+void append_without_userinfo(std::string_view word, std::string* text) {
+  for (std::size_t scheme = word.find("://"); scheme != word.npos; scheme = word.find("://")) {
+    text->append(word.substr(0, scheme + 3));
+    word.remove_prefix(scheme + 3);
+    const std::size_t at = word.substr(0, word.find('/')).rfind('@');
+    if (at == word.npos) continue;
+    text->append("***");
+    word.remove_prefix(at);
+  }
+  text->append(word);
+}
+
+// A parameter without a name is all value.
+void append_without_values(std::string_view query, std::string* text) {
+  for (;;) {
+    const std::string_view parameter = query.substr(0, query.find('&'));
+    const std::size_t equals = parameter.find('=');
+    const std::size_t value = equals == parameter.npos ? 0 : equals + 1;
+    text->append(parameter.substr(0, value)).append(value < parameter.size() ? "***" : "");
+    if (parameter.size() == query.size()) return;
+    text->push_back('&');
+    query.remove_prefix(parameter.size() + 1);
+  }
+}
+
+// Servers quote a request without its host, as in "Cannot GET /a?token=1", so a path is enough.
+void append_masked_word(std::string_view word, std::string* text) {
+  const std::size_t mark = word.find('?');
+  if (mark == word.npos || word.find('/') > mark) return append_without_userinfo(word, text);
+  const std::size_t end = word.find_last_not_of("'),.:;\\]}") + 1;
+  append_without_userinfo(word.substr(0, mark + 1), text);
+  append_without_values(word.substr(mark + 1, end - mark - 1), text);
+  text->append(word.substr(end));
+}
+
+// Without terminal colors, control characters, and the credentials in URLs.
 std::string quotable(std::string_view line) {
   line = line.substr(0, kSearchedLineBytes);
   std::string text;
@@ -23,7 +58,7 @@ std::string quotable(std::string_view line) {
       text += static_cast<unsigned char>(line[i]) < ' ' ? ' ' : line[i];
     }
   }
-  text = to_valid_utf8(go::trim_space(text));
+  text = to_valid_utf8(mask_urls(go::trim_space(text)));
   if (text.size() <= kCauseQuoteLimitBytes) return text;
   text.resize(kCauseQuoteLimitBytes);
   return std::string(whole_characters(text)) + "...";
@@ -107,6 +142,17 @@ std::string_view error_line_of(std::string_view output) {
   const std::size_t url_end = line.find("\": ");
   const bool has_url = url_end != line.npos && line.find(" \"http") < url_end;
   return has_url ? line.substr(url_end + 3) : line;
+}
+
+std::string mask_urls(std::string_view text) {
+  std::string masked;
+  while (!text.empty()) {
+    const std::string_view word = text.substr(0, text.find_first_of(" \t\r\n\"<>`"));
+    append_masked_word(word, &masked);
+    masked.append(text.substr(word.size(), 1));
+    text.remove_prefix(std::min(word.size() + 1, text.size()));
+  }
+  return masked;
 }
 
 std::string describe_cause(const Execution& execution) {

@@ -28,6 +28,21 @@ TEST(ExecutionCause, a_failure_quotes_its_last_line_that_says_something) {
             "connection refused");
 }
 
+TEST(ExecutionCause, a_quoted_url_has_no_credentials) {
+  EXPECT_EQ(describe_cause(ended_with("exit status 22\nhttps://u:p@a/b?token=s3 failed\n", 22)),
+            "exit code 22: https://***@a/b?token=*** failed");
+  EXPECT_EQ(describe_cause_briefly(ended_with("Get \"HTTP://a/?token=s3\": refused")),
+            "Get \"HTTP://a/?token=***\": refused");
+}
+
+TEST(ExecutionCause, masking_changes_only_user_information_and_query_values) {
+  EXPECT_EQ(mask_urls("Cannot GET /a?x=1&y=&s3\n(see 'http://b?k=v=w'). db://u:p@ss@h,db://v@i"),
+            "Cannot GET /a?x=***&y=&***\n(see 'http://b?k=***'). db://***@h,db://***@i");
+  for (const char* text :
+       {"", "why? a=b", "x?y=1", "is it /tmp?", "a@b http://c/d@e", "://", "/?)"})
+    EXPECT_EQ(mask_urls(text), text);
+}
+
 TEST(ExecutionCause, a_timeout_names_the_limit_and_not_the_signal) {
   Execution execution = ended_with("signal: killed\n", 137);
   execution.timed_out = true;
