@@ -29,19 +29,35 @@ bool owns_job(const auth::Principal& holder, std::string_view job) {
          auth::may(holder, auth::Capability::Logs, job);
 }
 
+// `holds` gets the holder of one stored policy at a time.
+template <class Predicate>
+Result<bool> holds_for_each_policy(const store::Reader& reader, const Predicate& holds) {
+  bool holds_for_all = true;
+  DK_TRY(scan_prefix<store::AclPolicy>(
+      reader, std::string(kPolicyRows), [&](std::string_view, const store::AclPolicy& row) {
+        holds_for_all = holds(auth::Principal{.policies = {parse_stored_policy(row.rules())}});
+        return holds_for_all;
+      }));
+  return holds_for_all;
+}
+
 }  // namespace
 
 Result<bool> are_of_one_team(const store::Reader& reader, std::string_view job,
                              std::string_view other) {
   DK_ASSERT(!job.empty() && !other.empty());
-  bool is_one_team = true;
-  DK_TRY(scan_prefix<store::AclPolicy>(
-      reader, std::string(kPolicyRows), [&](std::string_view, const store::AclPolicy& row) {
-        const auth::Principal holder{.policies = {parse_stored_policy(row.rules())}};
-        is_one_team = owns_job(holder, job) == owns_job(holder, other);
-        return is_one_team;
-      }));
-  return is_one_team;
+  return holds_for_each_policy(reader, [&](const auth::Principal& holder) {
+    return owns_job(holder, job) == owns_job(holder, other);
+  });
+}
+
+Result<bool> may_owners_read(const store::Reader& reader, std::string_view job,
+                             std::string_view other) {
+  DK_ASSERT(!job.empty() && !other.empty());
+  return holds_for_each_policy(reader, [&](const auth::Principal& holder) {
+    return !owns_job(holder, job) || owns_job(holder, other) ||
+           auth::may(holder, auth::Capability::Read, other);
+  });
 }
 
 }  // namespace dkron::state

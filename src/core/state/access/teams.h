@@ -13,4 +13,9 @@ namespace dkron::state {
 Result<bool> are_of_one_team(const store::Reader& reader, std::string_view job,
                              std::string_view other);
 
+// Whether each policy that owns `job` also owns or may read `other`. Owners choose where a job's
+// messages go, so only then may those messages say anything about `other`.
+Result<bool> may_owners_read(const store::Reader& reader, std::string_view job,
+                             std::string_view other);
+
 }  // namespace dkron::state

@@ -17,6 +17,7 @@
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/runs/start_run.h"
+#include "core/state/runs/unmet_need.h"
 #include "core/state/start/need_status.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
@@ -103,7 +104,7 @@ Result<Outcome> skip_for_needs(Txn& txn, const FoundJob& job, const StartRequest
   DK_ASSIGN(const auto facts, read_start_facts(txn.batch(), job.definition, job.state, request));
   const Verdict verdict = may_start(facts, request);
   if (verdict.action != Verdict::Action::Skip) return refusal_of(verdict, request.kind, job.state);
-  if (backfill->skipped() == 0) txn.publish(unmet_need_alert(job.state, unmet, time, request.now));
+  if (backfill->skipped() == 0) DK_TRY(report_unmet_need(txn, job.state, unmet, time, request.now));
   if (backfill->skipped() < kNamedTimes) {
     backfill->add_warnings("skipped " + format_rfc3339(time) + ", because job " +
                            unmet.need().job() + " did not succeed within max_wait");

@@ -6,6 +6,7 @@
 #include "core/state/needs/judge.h"
 #include "core/state/needs/rules.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/unmet_need.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -41,8 +42,7 @@ Result<void> end_wait_for_needs(Txn& txn, const store::SettleNeedsCommand& comma
   txn.publish(InstantsSkipped{state.uid(), state.name(), verdict.reason, 1, time, time});
   if (!is_overdue) return {};
   remember_missed(command.time(), &state);
-  txn.publish(unmet_need_alert(state, unmet, time, now));
-  return {};
+  return report_unmet_need(txn, state, unmet, time, now);
 }
 
 }  // namespace

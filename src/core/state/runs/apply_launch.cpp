@@ -11,6 +11,7 @@
 #include "core/state/runs/rules.h"
 #include "core/state/runs/slot_waits.h"
 #include "core/state/runs/start_run.h"
+#include "core/state/runs/unmet_need.h"
 #include "core/state/start/need_status.h"
 #include "core/state/start/waiting_times.h"
 #include "core/state/subject.h"
@@ -189,7 +190,7 @@ Result<Outcome> apply_launch(Txn& txn, const store::LaunchCommand& command) {
     *row.mutable_need() = *unmet;
     row.set_blocked_by_job(unmet->need().job());
     if (reason == LedgerRow::NEEDS_UNMET)
-      txn.publish(unmet_need_alert(state, *unmet, instant, run.request.now));
+      DK_TRY(report_unmet_need(txn, state, *unmet, instant, run.request.now));
   }
   DK_TRY(add_ledger_row(txn, &state, row));
   txn.put_state(definition, &state);
