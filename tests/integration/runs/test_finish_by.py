@@ -4,7 +4,7 @@ import json
 
 import cases
 from cluster import ClusterTest
-from harness import ServerTest, eventually, run_dkron
+from harness import ServerTest, eventually, run_dkron, soon
 from receivers import open_web
 
 
@@ -49,6 +49,26 @@ class Deadlines(ServerTest):
         self.dkron(*warning["output"].split("done: dkron ")[1].splitlines()[0].split(), "--wait")
         eventually(lambda: "deadlines_missed" not in self.dkron("status"), "the end of the finding")
         self.assertRegex(self.dkron("job", "status", "report"), "Deadline: .*, late: finished at")
+
+    def test_a_hold_warns_long_before_the_scheduled_time(self):
+        web = open_web(self)
+        self.node.set_job("report", schedule="@every 9h", finish_by="1h",
+                          metadata={"notify_webhook": f"http://127.0.0.1:{web.port}/"})
+        self.dkron("job", "hold", "report", "--reason", "repairs")
+        self.assertEqual(json.loads(web.get()[2])["news"], "deadline_at_risk")
+        self.assertRegex(self.dkron("deadlines", "--in-danger"), "report +at_risk .*on hold")
+        self.dkron("job", "release", "report")
+        eventually(lambda: not self.node.get("/v1/jobs/report").get("deadline_status"), "the end of the risk")
+
+    def test_a_simulation_finds_the_night_that_the_clocks_skip(self):
+        file = self.node.directory / "jobs.json"
+        for schedule, policy, count in (("0 0 2 * * *", "reference", 1), ("0 0 2 * * *", "run_once_after_gap", 0),
+                                        ("0 0 * * * *", "reference", 0)):
+            file.write_text(json.dumps(shell_job("a", schedule=schedule, timezone="Europe/Berlin", dst_policy=policy,
+                                                 finish_by="3h")))
+            result = run_dkron("simulate", "-f", file, "--from=2027-03-26T12:00:00Z", "--to=+4d", "--format=json")
+            missed = json.loads(result.stdout)["jobs"][0].get("missed_deadlines") or {"count": 0}
+            self.assertEqual(missed["count"], count, (schedule, policy))
 
     def test_an_ephemeral_job_that_ends_late_is_reported(self):
         web = open_web(self)
@@ -112,6 +132,14 @@ class Teams(ClusterTest):
             response = call(team, "GET", path)
             self.assertIn("a step above blocks it", response.text)
             self.assertNotIn("payroll", response.text)
+
+        call(admin, "POST", "/v1/jobs", shell_job("audit", "false", schedule=soon(2)))
+        call(admin, "POST", "/v1/jobs", shell_job("bi-summary", schedule="@every 9h", finish_by="1h",
+                                                  needs=[{"job": "audit", "within": "10h"}]))
+        eventually(lambda: "needs job audit, which has failed" in call(admin, "GET", "/v1/deadlines").text, "the need")
+        response = call(team, "GET", "/v1/jobs/bi-summary/deadlines")
+        self.assertIn("it has a need that is not met", response.text)
+        self.assertNotIn("audit", response.text)
 
 
 if __name__ == "__main__":

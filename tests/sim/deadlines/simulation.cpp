@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <vector>
 
 #include "core/state/commands.h"
@@ -33,6 +34,7 @@ struct DeadlineFigures {
 struct Night {
   Instant deadline;
   Instant cause_at{};  // The first fault; zero: none.
+  Instant held_at{};   // Set only if that was over a minute before its scheduled time.
   Instant succeeded_at{};
   Instant warned_at{};
   Instant reported_at{};
@@ -53,7 +55,10 @@ class NightsSimulation {
     for (int night = 0; night < kNights; ++night) plan_cluster_faults(night);
     cluster_.pass(local_time(kNights - 1, 20 * 60) - cluster_.now());
     cluster_.check_invariants();
-    for (const auto& [key, night] : nights_) judge(key.first, night, figures);
+    for (const auto& [key, night] : nights_) {
+      check_early_warning(key.first, night);
+      if (key.second < cluster_.now()) judge(key.first, night, figures);
+    }
   }
 
  private:
@@ -112,6 +117,8 @@ class NightsSimulation {
       }
       cluster_.save(job);
     }
+    // A hold in the last night also endangers the deadline after it.
+    nights_[{name(size - 1), local_time(kNights, start)}];
     for (int day = 0; day < kNights; ++day) {
       const Instant time = local_time(day, start);
       Night& night = nights_[{name(size - 1), time}];
@@ -120,13 +127,14 @@ class NightsSimulation {
       if (night.deadline - time < minutes(allowed)) night.note_cause(time);  // The lost hour.
       if (!happens(random_, 40)) continue;
       night.note_cause(time);
-      plan_hold(name(between(0, size - 1)), time - minutes(5), night.deadline + hours(1));
+      plan_hold(name(between(0, size - 1)), time, night.deadline + hours(1));
     }
   }
 
   template <class Command>
-  void submit_at(Instant time, state::Kind kind, Command command) {
-    const auto make = [this, kind, command] {
+  void submit_at(Instant time, state::Kind kind, Command command, const Task& on_submit = nullptr) {
+    const auto make = [this, kind, command, on_submit] {
+      if (on_submit) on_submit();
       Command stamped = command;
       model::set_time(stamped.mutable_now(), cluster_.now());
       return state::make_command(kind, stamped);
@@ -134,12 +142,21 @@ class NightsSimulation {
     cluster_.at(time, [this, make] { cluster_.submit(make); });
   }
 
-  void plan_hold(const std::string& job, Instant from, Instant to) {
+  void plan_hold(const std::string& job, Instant scheduled_at, Instant to) {
+    const Instant from = scheduled_at - minutes(5);
+    const std::string last_step = steps_.at(job).last_step;
     store::HoldJobCommand command;
     command.set_name(job);
-    submit_at(to, state::Kind::HoldJob, command);
+    submit_at(to, state::Kind::HoldJob, command, [this, last_step] {
+      held_.erase(last_step);
+      nights_.upper_bound({last_step, cluster_.now()})->second.warned_at = Instant();
+    });
     model::set_time(command.mutable_hold()->mutable_since(), from);
-    submit_at(from, state::Kind::HoldJob, command);
+    submit_at(from, state::Kind::HoldJob, command, [this, last_step, scheduled_at] {
+      held_.insert(last_step);
+      if (cluster_.now() + minutes(1) < scheduled_at)
+        nights_.at({last_step, scheduled_at}).held_at = cluster_.now();
+    });
   }
 
   void plan_outage(Instant from, Duration length) {
@@ -194,6 +211,18 @@ class NightsSimulation {
     Instant& sent_at = is_missed ? night->second.reported_at : night->second.warned_at;
     if (!sent_at.is_zero()) fail_simulation("a report is repeated: " + alert.text);
     sent_at = cluster_.now();
+    if (sent_at < alert.scheduled_at && (is_missed || !held_.contains(alert.job_name)))
+      fail_simulation("a report before the scheduled time, without a hold: " + alert.text);
+  }
+
+  void check_early_warning(const std::string& job, const Night& night) const {
+    if (night.held_at.is_zero()) return;
+    const Instant latest = night.held_at + minutes(1);
+    for (const auto& [from, to] : outages_) {
+      if (from <= latest && to >= night.held_at) return;
+    }
+    if (night.warned_at.is_zero() || night.warned_at > latest)
+      fail_simulation("a hold does not warn at once: " + job + " at " + format_rfc3339(latest));
   }
 
   void judge(const std::string& job, const Night& night, DeadlineFigures* figures) const {
@@ -223,6 +252,7 @@ class NightsSimulation {
   NightCluster cluster_;
   std::map<std::string, NightStep> steps_;
   std::map<std::pair<std::string, Instant>, Night> nights_;  // By job and scheduled time.
+  std::set<std::string> held_;  // The last steps of the pipelines that have a job on hold.
   std::multimap<Instant, Instant> outages_;
 };
 

@@ -24,6 +24,8 @@ Urgency stored_urgency(const store::JobDeadlines& row) {
     return {state::deadline_status_of(row).empty() ? Status::OnTrack : Status::AtRisk,
             Instant::from_unix_nanos(row.open(0).finish_by())};
   }
+  if (!row.foreseen().empty())
+    return {Status::AtRisk, Instant::from_unix_nanos(row.foreseen(0).finish_by())};
   return {row.next_finish_by() != 0 ? Status::Upcoming : Status::Met,
           Instant::from_unix_nanos(row.next_finish_by())};
 }

@@ -6,6 +6,8 @@
 namespace dkron::runner {
 namespace {
 
+constexpr std::string_view kHiddenJob = "(hidden)";
+
 std::string local_text(const DeadlineView& view, Instant time) {
   return format_rfc3339(time.floor_seconds(), view.zone.to_civil(time).utc_offset_seconds);
 }
@@ -13,6 +15,7 @@ std::string local_text(const DeadlineView& view, Instant time) {
 }  // namespace
 
 std::string repair_command(const DeadlineView& view) {
+  if (view.is_lost_in_gap) return "dkron job run " + view.root;
   const std::string run = std::to_string(view.root_run);
   if (view.has_pipeline_run) return "dkron pipeline resume " + view.root + " " + run;
   if (view.root_run != 0 && view.root == view.job)
@@ -20,6 +23,12 @@ std::string repair_command(const DeadlineView& view) {
   const std::string time = format_rfc3339(view.scheduled_at);
   return "dkron job backfill " + view.root + " --from " + time + " --to " + time +
          (view.root == view.job ? "" : " --include-dependents");
+}
+
+std::string advise_on_lost_time(const DeadlineView& view) {
+  return "Run `" + repair_command(view) + "` at or after " + local_text(view, view.scheduled_at) +
+         ". To have such times run automatically, set dst_policy to run_once_after_gap on job " +
+         view.root + " before the clocks change";
 }
 
 std::string_view to_string(DeadlineView::Status status) {
@@ -46,10 +55,15 @@ void hide_jobs(const std::function<bool(const std::string&)>& is_shown, Deadline
     view->culprit.clear();
     view->was_culprit_held = false;
     view->cause = view->needs_help ? "a step above blocks it" : "a step above delays it";
+    view->needed_job.clear();
   }
-  if (!is_shown(view->root)) view->root = "(hidden)";
+  if (!view->needed_job.empty() && !is_shown(view->needed_job)) {
+    view->needed_job.clear();
+    view->cause = "has a need that is not met";
+  }
+  if (!is_shown(view->root)) view->root = kHiddenJob;
   for (std::string& job : view->critical_path) {
-    if (job != "..." && !is_shown(job)) job = "(hidden)";
+    if (job != "..." && !is_shown(job)) job = kHiddenJob;
   }
 }
 
@@ -75,7 +89,12 @@ store::UpdateDeadlinesCommand::Report make_report(const std::vector<DeadlineView
   }
   if (view.root != view.job && !view.critical_path.empty())
     text += "\nCritical path: " + joined(view.critical_path, " -> ");
-  if (view.awaits_needs) {
+  if (view.root == kHiddenJob) {
+    if (view.is_stopped)
+      text += "\nIf the work is still to be done, ask the owner of its pipeline.";
+  } else if (view.is_lost_in_gap) {
+    text += "\n" + advise_on_lost_time(view) + ".";
+  } else if (view.awaits_needs) {
     text += "\nTo see what it needs: dkron job explain " + view.root;
   } else if (view.is_stopped) {
     text += "\nIf the work is still to be done: ";

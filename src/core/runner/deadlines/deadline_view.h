@@ -37,6 +37,8 @@ struct DeadlineView {
   bool is_stopped = false;    // Removing the cause is not enough to make it run.
   bool awaits_needs = false;  // Its root starts by itself once they are met.
   bool was_culprit_held = false;
+  bool is_lost_in_gap = false;  // The clocks skip the time, so it cannot be backfilled.
+  std::string needed_job{};     // The job that `cause` names besides the culprit, if any.
 
   bool is_in_danger() const { return status <= Status::AtRisk; }
 };
@@ -47,6 +49,8 @@ std::string_view to_string(DeadlineView::Status status);
 std::string describe_cause(const DeadlineView& view);
 // The command that does the work of a stopped time.
 std::string repair_command(const DeadlineView& view);
+// What to do about a time that is lost in the gap, without a final period.
+std::string advise_on_lost_time(const DeadlineView& view);
 // Replaces the names of the other jobs that are not shown, and what happened to them.
 void hide_jobs(const std::function<bool(const std::string&)>& is_shown, DeadlineView* view);
 

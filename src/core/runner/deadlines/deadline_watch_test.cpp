@@ -1,5 +1,4 @@
-#include "core/runner/deadlines/deadline_list.h"
-#include "core/runner/pipeline_fixture.h"
+#include "core/runner/deadlines/deadline_fixture.h"
 #include "core/state/deadlines/deadline_rows.h"
 #include "reports.pb.h"
 
@@ -9,51 +8,6 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
-
-// The root "a" is due at the seconds 100, 200 and so on.
-class Deadlines : public PipelineFixture {
- protected:
-  void root(const std::string& fields = "", std::int64_t first = 100,
-            const std::string& schedule = "@every 100s") {
-    const std::string now = std::to_string(leader_.clock.wall().unix_seconds());
-    save("a", fields + " changed_at <seconds: " + now + ">", first, schedule);
-  }
-  void chain(const std::string& last = "") {
-    root();
-    step("b", "a");
-    step("c", "b", "finish_by: '50s' " + last);
-  }
-  // Each step of the chain takes ten seconds.
-  void run_chain(std::int64_t start) {
-    for (const char* job : {"a", "b", "c"}) {
-      pass_until(start += 10);
-      end(job);
-    }
-  }
-  // "JOB@TIME risk|missed: REASON" for each report.
-  Texts reports() const {
-    Texts texts;
-    for (const state::Alert& alert : published<state::Alert>()) {
-      const bool is_missed = alert.news == model::News::DeadlineMissed;
-      if (!is_missed && alert.news != model::News::DeadlineAtRisk) continue;
-      texts.push_back(alert.job_name + "@" +
-                      std::to_string(alert.scheduled_at.unix_seconds() - kStart) +
-                      (is_missed ? " missed: " : " risk: ") + alert.reason);
-    }
-    return texts;
-  }
-  std::string last_text() const { return published<state::Alert>().back().text; }
-  std::string status(const std::string& job) const { return bench_.state(job).deadline_status(); }
-  void outage_until(std::int64_t second) {
-    step_down();
-    leader_.loop.pass(at(kStart + second) - leader_.clock.wall());
-    fail_over();
-  }
-  std::vector<DeadlineView> preview(ForecastOptions::Resume resume) const {
-    return list_deadlines(bench_.store.reader(), {{leader_.clock.wall(), {}, resume}, 10, true})
-        ->deadlines;
-  }
-};
 
 TEST_F(Deadlines, a_met_deadline_is_silent_and_leaves_no_rows) {
   chain();
@@ -101,7 +55,67 @@ TEST_F(Deadlines, a_resume_or_a_mark_meets_it) {
   EXPECT_EQ(status("c"), "");
 }
 
-TEST_F(Deadlines, a_hold_warns_before_its_step_is_reached) {
+TEST_F(Deadlines, a_hold_warns_at_once_and_neither_a_failover_nor_its_time_repeats_it) {
+  chain();
+  hold("b");
+  pass_until(2);
+  EXPECT_THAT(reports(), ElementsAre("c@100 risk: step b will not start, because it is on hold"));
+  EXPECT_EQ(status("c"), "at_risk");
+  EXPECT_EQ(preview(ForecastOptions::Resume::No).at(0).status, DeadlineView::Status::AtRisk);
+  fail_over();
+  pass_until(149);
+  EXPECT_EQ(reports().size(), 1U);
+  EXPECT_EQ(status("c"), "at_risk");
+}
+
+TEST_F(Deadlines, a_release_ends_an_early_risk_and_a_later_failure_still_warns) {
+  chain();
+  hold("a");
+  pass_until(2);
+  release("a");
+  pass_until(4);
+  EXPECT_EQ(status("c"), "");
+  pass_until(101);
+  fail("a");
+  pass_until(103);
+  EXPECT_THAT(reports(), ElementsAre(HasSubstr("on hold"), "c@100 risk: step a failed"));
+}
+
+TEST_F(Deadlines, only_a_hold_that_ends_too_late_warns) {
+  const auto hold_until = [this](std::int64_t second) {
+    apply<store::HoldJobCommand>(state::Kind::HoldJob,
+                                 "name: 'b' hold <since <seconds: 1> until <seconds: " +
+                                     std::to_string(kStart + second) + ">>");
+  };
+  chain();
+  hold_until(90);
+  pass_until(20);
+  EXPECT_THAT(reports(), IsEmpty());
+  hold_until(190);
+  pass_until(22);
+  EXPECT_THAT(reports(), ElementsAre(HasSubstr("c@100 risk")));
+}
+
+TEST_F(Deadlines, a_hold_above_a_needed_job_warns_early_until_it_is_released) {
+  root();
+  step("b", "a");
+  save("c", "finish_by: '30s' needs <job: 'b' within_ns: 90000000000>", 110);
+  pass_until(5);
+  EXPECT_THAT(reports(), IsEmpty());
+  hold("a");
+  pass_until(7);
+  EXPECT_THAT(reports(), ElementsAre(HasSubstr("c@110 risk: it needs job b")));
+  release("a");
+  pass_until(9);
+  EXPECT_EQ(status("c"), "");
+}
+
+class DeadlinesAtVersion10 : public Deadlines {
+ protected:
+  DeadlinesAtVersion10() : Deadlines(10) {}
+};
+
+TEST_F(DeadlinesAtVersion10, a_hold_warns_at_the_scheduled_time) {
   chain();
   hold("b");
   pass_until(99);
@@ -230,7 +244,9 @@ TEST_F(Deadlines, disabling_ends_them_but_a_failure_limit_does_not) {
   pass_until(240);
   EXPECT_THAT(reports(), ElementsAre("a@100 risk: it failed", "a@100 missed: it failed",
                                      "a@200 risk: it will not start, because it is disabled",
-                                     "a@200 missed: it will not start, because it is disabled"));
+                                     "a@200 missed: it will not start, because it is disabled",
+                                     "a@300 risk: it will not start, because it is disabled",
+                                     HasSubstr("b@300 risk: step a will not start")));
 }
 
 TEST_F(Deadlines, an_expired_job_has_none) {
@@ -352,6 +368,7 @@ TEST_F(Deadlines, the_advice_for_a_held_step_begins_with_its_release) {
   hold("b");
   pass_until(101);
   end("a");
+  release("b");
   pass_until(160);
   EXPECT_THAT(last_text(),
               testing::HasSubstr("dkron job release b, and then dkron pipeline resume a"));
@@ -412,6 +429,41 @@ TEST_F(Deadlines, none_is_lost_beyond_the_limit_of_open_ones) {
             state::kOpenDeadlinesLimit);
   pass_until(190);
   EXPECT_THAT(reports().back(), HasSubstr("a@80 missed"));
+}
+
+TEST_F(Deadlines, a_message_names_only_the_steps_that_the_owners_of_its_job_may_read) {
+  add_policy(R"("c": {"capabilities": ["read", "write"]}, "b": {"capabilities": ["read"]})");
+  chain();
+  pass_until(101);
+  fail("a");
+  pass_until(103);
+  EXPECT_THAT(reports(), ElementsAre("c@100 risk: a step above blocks it"));
+  EXPECT_THAT(last_text(), HasSubstr("Critical path: (hidden) -> b -> c"));
+  EXPECT_THAT(last_text(), testing::Not(HasSubstr("dkron ")));
+}
+
+TEST_F(Deadlines, a_cause_does_not_say_what_happened_to_a_hidden_needed_job) {
+  add_policy(R"("b": {"capabilities": ["read", "write"]})");
+  root();
+  save("b", "finish_by: '30s' needs <job: 'a' within_ns: 90000000000>", 110);
+  pass_until(101);
+  fail("a");
+  pass_until(112);
+  EXPECT_THAT(reports(), ElementsAre("b@110 risk: it has a need that is not met"));
+  DeadlineView view = preview(ForecastOptions::Resume::No).at(0);
+  EXPECT_THAT(describe_cause(view), HasSubstr("needs job a, which has failed"));
+  hide_jobs([](const std::string& job) { return job == "b"; }, &view);
+  EXPECT_EQ(describe_cause(view), "it has a need that is not met");
+}
+
+TEST_F(Deadlines, the_message_about_a_skipped_time_hides_the_needed_job) {
+  add_policy(R"("b": {"capabilities": ["read", "write"]})");
+  root();
+  save("b", "needs <job: 'a' within_ns: 90000000000 max_wait_ns: 5000000000>", 110);
+  pass_until(101);
+  fail("a");
+  pass_until(190);
+  EXPECT_THAT(last_text(), HasSubstr("was skipped, because a need was not met. Once"));
 }
 
 }  // namespace

@@ -144,6 +144,7 @@ std::vector<StepForecast> forecast_steps(const state::PipelineGraph& graph,
       step.end = known.time.is_zero() ? time.now : known.time;
       step.is_end_known = step.is_final || known.has_durations;
     }
+    if (step.cause == known.cause) step.needed_job = known.needed_job;
     steps.push_back(std::move(step));
   }
   return steps;

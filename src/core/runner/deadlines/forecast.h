@@ -54,7 +54,8 @@ struct StepFacts {
   Duration typical{0};
   bool has_durations = false;
   state::JobFacts job{};
-  bool was_held = false;  // A hold stopped it.
+  bool was_held = false;     // A hold stopped it.
+  std::string needed_job{};  // The job that `cause` names, if any.
 };
 
 struct StepForecast {
@@ -69,6 +70,7 @@ struct StepForecast {
   state::StepId culprit = state::kRootStep;  // That stops or delays it.
   std::string cause{};                       // Set for a culprit.
   bool was_held = false;
+  std::string needed_job{};
 
   // Zero if it has ended, will not run, or cannot be estimated.
   Instant expected_end() const;

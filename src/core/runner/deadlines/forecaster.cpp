@@ -20,6 +20,12 @@ StepFacts stopped_step(std::string cause) {
   return {.phase = StepFacts::Phase::Stopped, .cause = std::move(cause)};
 }
 
+StepFacts stopped_by_need(const std::string& job, const std::string& which) {
+  StepFacts facts = stopped_step("needs job " + job + ", which " + which);
+  facts.needed_job = job;
+  return facts;
+}
+
 StepFacts skipped_step(store::LedgerRow::Reason reason) {
   if (reason == store::LedgerRow::NONE) return stopped_step("did not succeed");
   StepFacts facts =
@@ -206,9 +212,22 @@ Result<StepFacts> Forecaster::judge_undecided(std::uint64_t uid, Instant schedul
                       ", and its missed_runs will not make up for that");
 }
 
+Result<void> Forecaster::note_waits(const store::JobDefinition& job) {
+  if (!waiting_roots_.insert(job.uid()).second) return {};
+  for (const store::Need& need : job.needs()) {
+    DK_ASSIGN(const auto names, state::with_ancestors(reader_, {need.job()}));
+    work_ += names.size();
+    for (const std::string& name : names) {
+      DK_ASSIGN(const auto above,
+                state::read_message<store::JobDefinition>(reader_, store::keys::definition(name)));
+      if (above.uid() != 0) waits_.emplace(above.uid(), job.uid());
+    }
+  }
+  return {};
+}
+
 // Null if it cannot be forecast.
-Result<const StepForecast*> Forecaster::forecast_need(const store::NeedStatus& need,
-                                                      std::uint64_t waiting_uid) {
+Result<const StepForecast*> Forecaster::forecast_need(const store::NeedStatus& need) {
   DK_ASSIGN(const auto root,
             state::find_job_rows(reader_, need.root().empty() ? need.need().job() : need.root()));
   if (!root || !model::parents_of(root->definition).empty() || need_depth_ == kNeedDepthLimit)
@@ -219,7 +238,6 @@ Result<const StepForecast*> Forecaster::forecast_need(const store::NeedStatus& n
   DK_TRY(needed);
   const auto id = (*needed)->graph().find(need.need().job());
   if (!id) return nullptr;
-  waits_.emplace((*needed)->graph()[*id].uid(), waiting_uid);
   return &(*needed)->steps[*id];
 }
 
@@ -227,6 +245,7 @@ Result<const StepForecast*> Forecaster::forecast_need(const store::NeedStatus& n
 Result<StepFacts> Forecaster::follow_needs(const store::JobDefinition& job, Instant scheduled_at,
                                            StepFacts pending, TimeForecast* result) {
   if (job.needs().empty() || pending.phase != StepFacts::Phase::Pending) return pending;
+  DK_TRY(note_waits(job));
   DK_ASSIGN(auto waiting,
             state::read_message<store::WaitingTime>(
                 reader_, state::need_row_key(state::kWaitingTimeRows, job.uid(), scheduled_at)));
@@ -237,18 +256,22 @@ Result<StepFacts> Forecaster::follow_needs(const store::JobDefinition& job, Inst
   for (const store::NeedStatus& need : needs) {
     if (state::is_met(need)) continue;
     result->awaits_needs = true;
-    const std::string needs_job = "needs job " + need.need().job();
+    const std::string& needed = need.need().job();
     if (need.state() == store::NeedStatus::NO_TIME)
-      return stopped_step(needs_job + ", which has no scheduled time in the window");
-    pending.cause = "is waiting for job " + need.need().job();
+      return stopped_by_need(needed, "has no scheduled time in the window");
+    pending.cause = "is waiting for job " + needed;
+    pending.needed_job = needed;
+    // Which time it will need may only be known when its own time has come.
+    if (scheduled_at > now() && need.state() == store::NeedStatus::UNKNOWN && !need.has_time())
+      continue;
     const bool is_coming =
         need.state() == store::NeedStatus::PENDING || need.state() == store::NeedStatus::RUNNING;
-    DK_ASSIGN(const auto* step, is_coming ? forecast_need(need, job.uid()) : nullptr);
+    DK_ASSIGN(const auto* step, is_coming ? forecast_need(need) : nullptr);
     if (!is_coming || (step != nullptr && step->fate == StepForecast::Fate::Blocked))
-      return stopped_step(needs_job + ", which has failed or will not run");
+      return stopped_by_need(needed, "has failed or will not run");
     if (step == nullptr || step->expected_end().is_zero()) continue;
     if (step->end - since > Duration(need.need().max_wait_ns()))
-      return stopped_step(needs_job + ", which is not expected to end within max_wait");
+      return stopped_by_need(needed, "is not expected to end within max_wait");
     pending.time = std::max(pending.time, step->end);
   }
   return pending;
@@ -264,9 +287,18 @@ Result<StepFacts> Forecaster::read_root(Instant scheduled_at, TimeForecast* resu
   }
   DK_ASSIGN(StepFacts pending, read_pending(step, 0));
   DK_ASSIGN(const auto row, state::find_outcome(reader_, step.uid(), scheduled_at));
+  const bool is_passed = scheduled_at <= model::get_time(root->state.last_instant()) ||
+                         scheduled_at < model::get_time(root->state.next());
+  DK_ASSIGN(const auto* schedule, schedule_of(step.uid()));
+  // A row of the ledger can span a lost time, and an edit can come too late to schedule it.
+  result->is_lost_in_gap = row ? model::get_time(row->first()) != scheduled_at &&
+                                     model::get_time(row->last()) != scheduled_at &&
+                                     schedule->is_lost_in_gap(scheduled_at)
+                           : is_passed ? schedule->follows_gap(scheduled_at)
+                                       : schedule->is_lost_in_gap(scheduled_at);
+  if (result->is_lost_in_gap)
+    return stopped_step("has no run, because the clocks skip its time for daylight saving");
   if (!row) {
-    const bool is_passed = scheduled_at <= model::get_time(root->state.last_instant()) ||
-                           scheduled_at < model::get_time(root->state.next());
     if (is_passed) return stopped_step("did not succeed");
     DK_ASSIGN(auto judged, judge_undecided(step.uid(), scheduled_at, std::move(pending)));
     return follow_needs(root->definition, scheduled_at, std::move(judged), result);

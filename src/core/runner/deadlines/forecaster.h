@@ -34,6 +34,7 @@ struct TimeForecast {
   std::vector<StepForecast> steps{};
   std::int64_t root_run = 0;  // 0: the time was not launched.
   bool awaits_needs = false;
+  bool is_lost_in_gap = false;  // See RootSchedule.
 
   const state::PipelineGraph& graph() const {
     return pipeline ? pipeline->graph() : *current_graph;
@@ -62,7 +63,7 @@ class Forecaster {
   Result<std::vector<StepForecast>> forecast(const state::Pipeline& pipeline);
   // Of the jobs that roots_of() was asked about, and of all jobs above them.
   const std::map<std::uint64_t, Roots>& known_roots() const { return roots_; }
-  // Each job that a forecast has found to be needed, with the root that waits for it.
+  // Each job that a forecast has found to be needed, or above such a job, with the root that waits.
   const std::set<std::pair<std::uint64_t, std::uint64_t>>& known_waits() const { return waits_; }
 
  private:
@@ -75,8 +76,8 @@ class Forecaster {
   Result<StepFacts> read_running(const store::JobState& job, const store::OpenGroup& run);
   Result<StepFacts> read_step(const state::Pipeline& pipeline, state::StepId id);
   Result<StepFacts> read_root(Instant scheduled_at, TimeForecast* result);
-  Result<const StepForecast*> forecast_need(const store::NeedStatus& need,
-                                            std::uint64_t waiting_uid);
+  Result<void> note_waits(const store::JobDefinition& job);
+  Result<const StepForecast*> forecast_need(const store::NeedStatus& need);
   Result<StepFacts> follow_needs(const store::JobDefinition& job, Instant scheduled_at,
                                  StepFacts pending, TimeForecast* result);
   Result<StepFacts> judge_undecided(std::uint64_t uid, Instant scheduled_at, StepFacts pending);
@@ -90,6 +91,7 @@ class Forecaster {
   std::map<std::string, std::uint64_t> parent_uids_;  // 0: there is no such job.
   std::map<std::uint64_t, Roots> roots_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> waits_;
+  std::set<std::uint64_t> waiting_roots_;  // Those in waits_.
   std::map<std::uint64_t, RootSchedule> schedules_;
   std::map<std::uint64_t, state::PipelineGraphPtr> graphs_;
   std::map<std::uint64_t, std::vector<store::OpenGroup>> open_runs_;

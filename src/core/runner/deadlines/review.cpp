@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/state/access/teams.h"
 #include "core/state/deadlines/deadline_rows.h"
 #include "core/state/history/run_index.h"
 #include "core/state/machine.h"
@@ -47,6 +48,7 @@ Result<void> add_forecast(const TimeForecast& forecast, Instant now, DeadlineVie
   }
   view->root_run = forecast.root_run;
   view->awaits_needs = forecast.awaits_needs;
+  view->is_lost_in_gap = forecast.is_lost_in_gap;
   view->has_pipeline_run = forecast.pipeline.has_value();
   DK_ASSIGN(const auto row,
             forecast.pipeline ? forecast.pipeline->step(*id) : store::PipelineStep());
@@ -68,6 +70,7 @@ Result<void> add_forecast(const TimeForecast& forecast, Instant now, DeadlineVie
   if (!view->cause.empty()) {
     view->culprit = forecast.graph()[step.culprit].job();
     view->was_culprit_held = forecast.steps[step.culprit].was_held;
+    view->needed_job = forecast.steps[step.culprit].needed_job;
   } else if (view->needs_help) {
     view->cause = "a backfill has left it out";
   } else {
@@ -100,7 +103,7 @@ class DeadlineReviewer {
     DK_TRY(open_due_times());
     DK_TRY(drop_dismissed_miss());
     if (last_) review_.views.insert(review_.views.begin(), *last_);
-    review_.has_open = !row_.open().empty();
+    review_.has_open = !row_.open().empty() || !row_.foreseen().empty();
     if (row_.SerializeAsString() != before ||
         state::deadline_status_of(row_) != job_.state.deadline_status())
       review_.command = make_command();
@@ -275,17 +278,29 @@ class DeadlineReviewer {
     DK_ASSIGN(const auto times, list_times());
     row_.clear_next_finish_by();
     row_.clear_next_scheduled_at();
+    const std::vector<store::Deadline> foreseen(row_.foreseen().begin(), row_.foreseen().end());
+    row_.clear_foreseen();
     std::size_t taken = 0;
     for (const auto& [time, root_uid] : times) {
       store::Deadline deadline;
       deadline.set_root_uid(root_uid);
       deadline.set_scheduled_at(state::index_time(time));
-      if (time > now_) return announce(deadline);
+      for (const store::Deadline& known : foreseen) {
+        if (known.root_uid() == root_uid && known.scheduled_at() == deadline.scheduled_at())
+          deadline = known;
+      }
+      if (time > now_) {
+        DK_TRY(review_upcoming(std::move(deadline)));
+        continue;
+      }
       // The cursor cannot stop between two roots that have the same time.
       if (deadline.scheduled_at() != row_.cursor()) {
-        if (row_.open_size() >= state::kOpenDeadlinesLimit) break;
-        if (taken >= options_.times_limit || (taken > 0 && forecaster_.is_exhausted())) {
-          expect_event(now_);
+        const bool is_full = row_.open_size() >= state::kOpenDeadlinesLimit;
+        if (is_full || taken >= options_.times_limit || (taken > 0 && forecaster_.is_exhausted())) {
+          if (!is_full) expect_event(now_);
+          for (const store::Deadline& known : foreseen) {
+            if (known.scheduled_at() > row_.cursor()) *row_.add_foreseen() = known;
+          }
           break;
         }
       }
@@ -296,16 +311,56 @@ class DeadlineReviewer {
     return {};
   }
 
-  Result<void> announce(const store::Deadline& next) {
+  // For the next time of each root, in order. Only what needs somebody's help is a risk this early.
+  Result<void> review_upcoming(store::Deadline next) {
     DK_ASSIGN(auto view, locate(next));
-    expect_event(view.scheduled_at);
-    row_.set_next_finish_by(state::index_time(view.finish_by));
-    row_.set_next_scheduled_at(next.scheduled_at());
-    if (!options_.includes_next) return {};
+    const bool is_first = row_.next_scheduled_at() == 0;
+    if (is_first) {
+      expect_event(view.scheduled_at);
+      row_.set_next_finish_by(state::index_time(view.finish_by));
+      row_.set_next_scheduled_at(next.scheduled_at());
+    }
+    const bool is_listed = is_first && options_.includes_next;
+    DK_ASSIGN(const bool may_warn, may_warn_early(next));
+    if (!may_warn && !is_listed) return {};
     DK_TRY(assess(next, &view));
-    view.status = Status::Upcoming;
+    if (!may_warn || view.status != Status::AtRisk || !view.needs_help) {
+      view.status = Status::Upcoming;
+      if (is_listed) review_.views.push_back(std::move(view));
+      return {};
+    }
+    if (!next.was_warned()) warned_.push_back(view);
+    next.set_finish_by(state::index_time(view.finish_by));
+    next.set_is_at_risk(true);
+    next.set_was_warned(true);
+    *row_.add_foreseen() = std::move(next);
     review_.views.push_back(std::move(view));
     return {};
+  }
+
+  Result<bool> may_warn_early(const store::Deadline& next) {
+    if (next.was_warned()) return true;
+    // Otherwise a hold would warn about tomorrow at the moment that tonight's time arrives.
+    if (std::ranges::any_of(row_.open(), &store::Deadline::is_at_risk)) return false;
+    if (is_recovering_) {
+      expect_event(options_.settles_at);
+      return false;
+    }
+    // After the clock has gone back, a time that is ahead can already have its outcome.
+    DK_ASSIGN(const auto* root, forecaster_.find_job(next.root_uid()));
+    if (next.scheduled_at() <= state::index_time(model::get_time(root->state.last_instant())))
+      return false;
+    DK_ASSIGN(const auto cluster, state::read_cluster(forecaster_.reader()));
+    return state::cluster_version_of(cluster) >= kForeseenRisksVersion;
+  }
+
+  // The owners of the job can send its messages anywhere. A report describes its last view.
+  store::UpdateDeadlinesCommand::Report report_to_owners(std::vector<DeadlineView> views) const {
+    const auto is_shown = [this](const std::string& other) {
+      return state::may_owners_read(forecaster_.reader(), job_.state.name(), other).value_or(false);
+    };
+    hide_jobs(is_shown, &views.back());
+    return make_report(views);
   }
 
   store::UpdateDeadlinesCommand make_command() const {
@@ -315,7 +370,7 @@ class DeadlineReviewer {
     command.set_now(state::index_time(now_));
     *command.mutable_deadlines() = row_;
     for (const auto* views : {&missed_, &warned_}) {
-      if (!views->empty()) *command.add_reports() = make_report(*views);
+      if (!views->empty()) *command.add_reports() = report_to_owners(*views);
       for (const DeadlineView& view : *views) {
         if (view.finished_at.is_zero()) command.add_unfinished(view.scheduled_at.unix_nanos());
       }

@@ -11,17 +11,21 @@
 
 #include "core/runner/deadlines/deadline_view.h"
 #include "core/runner/deadlines/forecaster.h"
+#include "core/state/features.h"
 
 namespace dkron::runner {
 
 // The result of a run that ends just before its deadline needs a moment to be recorded.
 inline constexpr Duration kResultGrace = seconds(2);
 
+// From this version on, a deadline can be at risk before its scheduled time.
+inline constexpr state::ClusterVersion kForeseenRisksVersion = 11;
+
 struct DeadlineReview {
   std::optional<store::UpdateDeadlinesCommand> command{};  // Nullopt: nothing has changed.
-  Instant next_event{};  // When a deadline opens or passes; zero: never.
-  bool has_open = false;
-  // The last decided deadline, the open ones, and the next one if it is asked for.
+  Instant next_event{};   // When a deadline opens or passes; zero: never.
+  bool has_open = false;  // Or one that is at risk before its scheduled time.
+  // The last decided deadline, the open ones, and the next one if it is at risk or asked for.
   std::vector<DeadlineView> views{};
 };
 

@@ -67,9 +67,48 @@ Result<std::vector<RootSchedule::Range>> RootSchedule::list_decided(Instant afte
   return ranges;
 }
 
+Duration RootSchedule::gap_before(Instant time) const {
+  if (schedule_.kind() != cron::Schedule::Kind::Fields) return Duration(0);
+  const auto offset_at = [this](Instant at) {
+    return seconds(schedule_.zone().to_civil(at - schedule_.delay()).utc_offset_seconds);
+  };
+  return offset_at(time) - offset_at(time - nanoseconds(1));
+}
+
+bool RootSchedule::is_lost_in_gap(Instant time) const {
+  if (!follows_gap(time)) return false;
+  const Instant before = time - nanoseconds(1);
+  // A job that runs every hour loses no work: the clocks only give its next run another name.
+  const Instant next = schedule_.next_after(before);
+  if (!next.is_zero() && next < time + gap_before(time)) return false;
+  model::Job lossless = job_;
+  lossless.dst_policy = to_string(cron::DstPolicy::RunOnceAfterGap);
+  const auto schedule = model::parse_schedule(lossless, schedule_.zone());
+  return schedule && schedule->next_after(before) == time;
+}
+
 Result<std::vector<Instant>> RootSchedule::list_times(Instant after, Instant now,
                                                       std::size_t limit) const {
   if (job_.starts_at > after) after = job_.starts_at - nanoseconds(1);
+  DK_ASSIGN(auto times, list_scheduled(after, now, limit));
+  if (schedule_.kind() != cron::Schedule::Kind::Fields) return times;
+  // If the schedule has ended, its last time may still be a lost one.
+  const bool has_ended = times.empty() || (times.back() <= now && times.size() < limit);
+  Instant end = has_ended ? now + hours(24 * 366) : times.back();
+  if (!job_.expires_at.is_zero()) end = std::min(end, job_.expires_at);
+  Instant change = std::max(after, unchanged_since_) - schedule_.delay();
+  while (schedule_.zone().next_transition(change, &change) && change + schedule_.delay() <= end) {
+    const Instant time = change + schedule_.delay();
+    const auto place = std::ranges::lower_bound(times, time);
+    if ((place == times.end() || *place != time) && is_lost_in_gap(time)) times.insert(place, time);
+  }
+  const auto due = static_cast<std::size_t>(std::ranges::upper_bound(times, now) - times.begin());
+  times.resize(std::min({times.size(), due + 1, limit}));
+  return times;
+}
+
+Result<std::vector<Instant>> RootSchedule::list_scheduled(Instant after, Instant now,
+                                                          std::size_t limit) const {
   DK_ASSIGN(const auto decided, list_decided(after));
   std::vector<Range> excluded;
   std::ranges::copy_if(decided, std::back_inserter(excluded), &Range::is_excluded);

@@ -35,6 +35,7 @@ bool is_last_unfinished(const store::JobDeadlines& row) {
 
 std::string_view deadline_status_of(const store::JobDeadlines& row) {
   if (is_last_unfinished(row)) return "missed";
+  if (!row.foreseen().empty()) return "at_risk";
   return std::ranges::any_of(row.open(), &store::Deadline::is_at_risk) ? "at_risk" : "";
 }
 

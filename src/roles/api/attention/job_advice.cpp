@@ -252,13 +252,15 @@ Result<JobAdvice> JobAdviser::on_deadline(const store::JobState& job) {
     advice.cause = std::move(cause);
   if (view->is_stopped && view->has_pipeline_run) {
     advice = with_resume(std::move(advice), job, view->root_run);
+  } else if (view->is_lost_in_gap && is_shown(view->root)) {
+    advice.next_step = runner::advise_on_lost_time(*view);
   } else if (view->is_stopped && !view->awaits_needs && is_shown(view->root)) {
     advice.next_step =
         "If the work is still to be done, run `" + runner::repair_command(*view) + "`";
   }
   advice.time = view->finish_by;
   DK_ASSIGN(const auto root, state::find_job_rows(context_.reader, view->root));
-  if (!root || !view->is_stopped || !is_shown(view->root)) return advice;
+  if (!root || !view->is_stopped || view->is_lost_in_gap || !is_shown(view->root)) return advice;
   DK_ASSIGN(const auto entry, state::find_owed_around(context_.reader, root->state.uid(),
                                                       view->scheduled_at.unix_nanos()));
   if (entry) advice.owing_root = root->state.uid();
