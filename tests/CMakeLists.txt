@@ -295,6 +295,9 @@ dkron_integration_test(unstarted_runs TIMEOUT 120 CORES 0.4 SECONDS 15
 dkron_integration_test(brokers TIMEOUT 300 CORES 0.7 SECONDS 25
   SOURCES extensions/executor/nats extensions/executor/rabbitmq)
 dkron_integration_test(pubsub TIMEOUT 180 CORES 0.4 SECONDS 10 SOURCES extensions/executor/pubsub lib/cloud)
+dkron_integration_test(incidents TIMEOUT 400 CORES 0.3 SECONDS 85
+  SOURCES roles/leader/incidents roles/api/alerts core/state/alerts domain/alerts agent/health)
+dkron_integration_test(destination_access TIMEOUT 180 CORES 0.3 SECONDS 15 SOURCES roles/api/alerts domain/alerts)
 dkron_integration_test(receivers TIMEOUT 180 CORES 0.3 SECONDS 35 SOURCES extensions/notify domain/alerts)
 dkron_integration_test(http_receivers TIMEOUT 180 CORES 0.3 SECONDS 18
   SOURCES extensions/executor/http extensions/notify lib/net)

@@ -128,7 +128,7 @@ class Examples(PageTest):
         mail = Receiver(self, socketserver.ThreadingTCPServer((server.ip, 0), Smtp))
         web = Receiver(self, WebServer((server.ip, 0), Web))
         web.server.statuses = {}
-        text = (ROOT / "docs/notifications.md").read_text()
+        text = (ROOT / "docs/reference/notification-settings.md").read_text()
         for setting, value in (("mail-host", server.ip), ("mail-port", mail.port),
                                ("webhook-endpoint", f"http://{server.ip}:{web.port}/dkron")):
             text, count = re.subn(rf"(?m)^{setting}: (?!.*slack).*$", f"{setting}: {value}", text)

@@ -35,6 +35,7 @@
 #include "bootstrap_simulation.h"
 #include "deadlines/simulation.h"
 #include "fencing_simulation.h"
+#include "incidents/simulation.h"
 #include "lib/base/log.h"
 #include "mixed/simulation.h"
 #include "owed/simulation.h"
@@ -83,6 +84,8 @@ std::vector<NamedScenario> scenarios_of(const Wish& wish) {
       {"--mixed", simulate_mixed_nodes},
       {"--owed", simulate_owed},
       {"--alerts", simulate_alerts},
+      {"--incidents", simulate_incidents},
+      {"--quiet-week", simulate_quiet_week},
       {"--pipelines", [&wish](std::uint64_t n) { return simulate_pipelines(n, wish.promise); }},
   };
 }
@@ -124,7 +127,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                    "usage: dkron_sim [--seeds=N | --seed=S | --seconds=T] [--minutes=M] [--twice] "
                    "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--sites] "
                    "[--backup] [--mixed] [--all] [--promise=NAME] [--job=NAME] [--raft] "
-                   "[--pipelines] [--alerts] [--deadlines] [--owed] [--verbose]\n");
+                   "[--pipelines] [--alerts] [--deadlines] [--owed] [--incidents] "
+                   "[--quiet-week] [--verbose]\n");
       return false;
     }
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "coordination/cluster/alerts/heartbeat_rule.h"
+#include "core/state/alerts/alert_rows.h"
 #include "core/state/typed_rows.h"
 #include "lib/base/log.h"
 
@@ -28,7 +29,9 @@ bool would_get_outage_twice(const config::Notifications& settings) {
 ServerAlerts::ServerAlerts(Services services)
     : services_(std::move(services)),
       sample_(services_.core.loop(), services_.core.request_workers(),
-              [&store = services_.replica.store()] { return read_stored(store); }),
+              [&store = services_.replica.store(), is_outage = is_outage_] {
+                return read_stored(store, *is_outage);
+              }),
       file_(services_.core.loop(), services_.core.request_workers(),
             services_.core.config().data_dir),
       saved_(file_.load()),
@@ -41,13 +44,15 @@ ServerAlerts::ServerAlerts(Services services)
                                              "Deliveries in the queue that were given up.")),
       timer_(services_.core.loop().make_timer()) {}
 
-Result<ServerAlerts::Stored> ServerAlerts::read_stored(const store::Store& store) {
+Result<ServerAlerts::Stored> ServerAlerts::read_stored(const store::Store& store, bool is_outage) {
   const auto reader = store.snapshot();
   Stored stored;
+  stored.is_outage = is_outage;
   DK_ASSIGN(stored.outbox, cluster::read_outbox_status(*reader, system_clock().wall()));
   DK_ASSIGN(stored.announced,
             state::read_message<store::AnnouncedFindings>(*reader, state::kAnnouncedFindingsKey));
-  DK_ASSIGN(stored.incidents, leader::read_outage_incidents(*reader));
+  DK_ASSIGN(stored.incidents,
+            is_outage ? leader::read_outage_incidents(*reader) : leader::OutageIncidents());
   return stored;
 }
 
@@ -72,7 +77,7 @@ void ServerAlerts::tick() {
   const bool announces = router->reports_cluster_problems();
   if (url.empty() && !announces) return heartbeat_.tick(url, false, settings);
   cluster::ClusterHealth health = services_.assess();
-  const bool is_blind = is_store_failing_ || services_.parts.incidents.is_failing();
+  const bool is_blind = is_store_failing_ || services_.parts.incidents.is_behind();
   heartbeat_.tick(url,
                   cluster::may_send_heartbeat({health.findings, stored_.outbox,
                                                services_.replica.is_scheduler_paused(), is_blind}),
@@ -80,7 +85,9 @@ void ServerAlerts::tick() {
   if (!health.leader.empty()) no_leader_sent_at_.reset();
   if (!announces) return;
   alert_outage(*router, health);
-  if (!health.leader.empty() && !services_.replica.is_loading_jobs())
+  // A leader of an earlier release would clear it.
+  if (!health.leader.empty() && !services_.replica.is_loading_jobs() &&
+      services_.replica.cluster_version() >= state::kAlertsVersion)
     add_findings(&health.findings, services_.owed_findings());
   withdraw_outdated(health);
   announce(health);
@@ -93,11 +100,12 @@ void ServerAlerts::tick() {
 void ServerAlerts::alert_outage(const notify::Router& router,
                                 const cluster::ClusterHealth& health) {
   const bool is_blocked = services_.replica.store().is_out_of_space();
-  const auto messages =
-      outage_.observe({system_clock().steady(), system_clock().wall(),
-                       cluster::find_outage_causes(
-                           health.findings, is_blocked && services_.parts.leader.is_established()),
-                       reports_outages(health), router, stored_.incidents});
+  const cluster::Findings causes = cluster::find_outage_causes(
+      health.findings, is_blocked && services_.parts.leader.is_established());
+  *is_outage_ = !causes.empty();
+  const auto messages = outage_.observe({system_clock().steady(), system_clock().wall(), causes,
+                                         stored_.is_outage && reports_outages(health, true), router,
+                                         stored_.incidents});
   for (const store::AlertMessage& message : messages) {
     services_.parts.transport.send(message, [this, message](const leader::DeliveryResult& result) {
       outage_.finish(message, result, system_clock().steady());
@@ -129,11 +137,14 @@ void ServerAlerts::withdraw_outdated(const cluster::ClusterHealth& health) {
 
 // A server that has never joined the cluster misses no leader, and one with a full disk may not
 // notice that it has none.
-bool ServerAlerts::reports_outages(const cluster::ClusterHealth& health) const {
+bool ServerAlerts::reports_outages(const cluster::ClusterHealth& health, bool needs_keys) const {
   std::vector<const cluster::Peer*> servers = services_.core.peers().alive_servers();
   std::erase_if(servers, [](const cluster::Peer* peer) { return peer->cluster_id.empty(); });
-  const auto first = std::ranges::min_element(servers, {}, [&health](const cluster::Peer* peer) {
-    return std::tuple(peer->is_draining, peer->max_version < state::kAnnouncedFindingsVersion,
+  const auto first = std::ranges::min_element(servers, {}, [&](const cluster::Peer* peer) {
+    const bool lacks_keys =
+        peer->is_witness || has_finding(health.findings, "secrets_undecryptable", peer->name);
+    return std::tuple(needs_keys && lacks_keys, peer->is_draining,
+                      peer->max_version < state::kAnnouncedFindingsVersion,
                       has_finding(health.findings, "disk_full", peer->name), peer->is_standby,
                       peer->is_witness, peer->name);
   });
@@ -233,9 +244,9 @@ cluster::Findings ServerAlerts::advice() const {
   if (!has_other_alerts || services_.core.config().enable_prometheus ||
       services_.replica.index().size() == 0 || router.get()->reports_failures())
     return {};
-  return {cluster::make_finding(
-      "jobs_notify_nobody", "",
-      "no destination gets failures, so a job notifies nobody unless it has its own webhook")};
+  return {cluster::make_finding("jobs_notify_nobody", "",
+                                "no destination gets failures, so a failing job notifies nobody "
+                                "unless it has its own webhook")};
 }
 
 cluster::Findings ServerAlerts::leader_findings() const {

@@ -55,9 +55,10 @@ class ServerAlerts {
   struct Stored {
     cluster::OutboxStatus outbox;
     store::AnnouncedFindings announced;
-    leader::OutageIncidents incidents;
+    bool is_outage = false;
+    leader::OutageIncidents incidents;  // Read only then.
   };
-  static Result<Stored> read_stored(const store::Store& store);
+  static Result<Stored> read_stored(const store::Store& store, bool is_outage);
 
   void tick();
   void take_sample(const Result<Stored>& sample);
@@ -66,12 +67,13 @@ class ServerAlerts {
   leader::RunNews::OutdatedFlag flag_of(const std::string& key);
   void withdraw_outdated(const cluster::ClusterHealth& health);
   void alert_outage(const notify::Router& router, const cluster::ClusterHealth& health);
-  bool reports_outages(const cluster::ClusterHealth& health) const;
+  bool reports_outages(const cluster::ClusterHealth& health, bool needs_keys = false) const;
   std::set<std::string> unchecked_codes() const;
   void announce(const cluster::ClusterHealth& health);
   void send_from_memory(const state::FindingUpdate& update, const cluster::ClusterHealth& health);
 
   Services services_;
+  const std::shared_ptr<std::atomic<bool>> is_outage_ = std::make_shared<std::atomic<bool>>(false);
   Sampled<std::optional<Result<Stored>>> sample_;
   Stored stored_;  // The last good sample: a failing store must not silence the alerts.
   bool is_store_failing_ = false;

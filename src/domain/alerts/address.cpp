@@ -85,7 +85,8 @@ Format format_of(const store::Destination& destination) {
 
 Format detect_format(std::string_view url) {
   static constexpr std::pair<const char*, Format> kPatterns[] = {
-      {R"([^/?#]+\.(?:logic\.azure\.(?:com|us)|powerplatform\.com|webhook\.office\.com)(?::\d+)?/.*)",
+      {R"([^/?#]+\.(?:logic\.azure\.(?:com|us)|powerplatform\.com|webhook\.office\.com))"
+       R"((?::\d+)?/.*)",
        Format::Teams},
       {R"(events(?:\.eu)?\.pagerduty\.com/.*)", Format::PagerDuty},
       {R"(ntfy\.[^/?#]+/.*)", Format::Ntfy},

@@ -66,8 +66,7 @@ class Destination {
   bool covers(const JobAudience& job) const;
   // A disabled destination wants nothing. The events of runs have no severity.
   bool wants(const JobAudience& job, Event event, Severity severity = Severity::Critical) const;
-  // Whether it is for the cluster's operators, rather than for the owners of some jobs.
-  bool is_for_operators() const { return gets(Event::Cluster) || jobs_.has_wildcard(); }
+  bool is_for_operators() const { return !row_.is_of_team(); }
 
   // "owed work, deadlines and cluster problems, for all jobs".
   std::string describe() const;
@@ -82,6 +81,12 @@ class Destination {
   Severity min_severity_ = Severity::Warning;
 };
 using Destinations = std::vector<Destination>;
+
+// How the outbox names a stored destination.
+inline constexpr std::string_view kChannelPrefix = "destination ";
+inline std::string channel_of(std::string_view name) {
+  return std::string(kChannelPrefix).append(name);
+}
 
 Result<void> check_destination_name(const std::string& name);
 // Null if there is none.

@@ -94,6 +94,7 @@ Result<DestinationRequest> parse_destination(const std::string& name, std::strin
     DK_ASSIGN(const Format format, parse_format(row.format()));
     if (address.url().empty() && format != Format::PagerDuty)
       return invalid("key requires url, because they are replaced together");
+    request.has_default_url = address.url().empty();
     DK_ASSIGN(request.address, complete_address(format, std::move(address)));
   }
   store::Destination checked = row;

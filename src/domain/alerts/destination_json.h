@@ -13,6 +13,7 @@ namespace dkron::alerts {
 struct DestinationRequest {
   store::Destination row;  // Without its address. The format is empty if neither is given.
   std::optional<store::DestinationAddress> address{};  // Complete. Nullopt: keep the stored one.
+  bool has_default_url = false;                        // Only a key was given.
 };
 
 // Ignores the fields that the server computes, so that a response can be sent back.

@@ -106,7 +106,8 @@ Result<void> validate_news(const Job& job) {
                      "deadline_missed or none");
     }
   }
-  if (job.notify.size() > Job::kNotifyLimit) return invalid("notify can name at most 16 destinations");
+  if (job.notify.size() > Job::kNotifyLimit)
+    return invalid("notify can name at most 16 destinations");
   for (const std::string& name : job.notify) {
     if (name.size() > 64 || !validate_name(name))
       return invalid("notify must list the names of destinations; see `dkron notify destinations`");

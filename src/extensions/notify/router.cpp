@@ -16,7 +16,6 @@
 namespace dkron::notify {
 namespace {
 
-constexpr std::string_view kStoredChannel = "destination ";
 constexpr std::size_t kRunEventOutputBytes = 1'500;
 
 std::optional<alerts::Event> run_event_of(const Report& report) {
@@ -58,8 +57,8 @@ bool gets_failures(const alerts::Destination& destination, const model::Job& job
 }  // namespace
 
 Destination destination_of(const alerts::Destination& stored) {
-  return {Destination::Kind::Stored, std::string(kStoredChannel) + stored.name(),
-          stored.row().target(), !stored.is_for_operators()};
+  return {Destination::Kind::Stored, alerts::channel_of(stored.name()), stored.row().target(),
+          !stored.is_for_operators()};
 }
 
 Router::Router(std::shared_ptr<const config::Notifications> settings, alerts::Destinations stored,
@@ -99,8 +98,9 @@ bool Router::reports_failures() const {
 }
 
 bool Router::has_lost(std::string_view channel) const {
-  return channel.starts_with(kStoredChannel) &&
-         find_destination(stored_, channel.substr(kStoredChannel.size())) == nullptr;
+  if (!channel.starts_with(alerts::kChannelPrefix)) return false;
+  const auto* stored = find_destination(stored_, channel.substr(alerts::kChannelPrefix.size()));
+  return stored == nullptr || stored->row().disabled();
 }
 
 std::vector<Destination> Router::list(const Report& report) const {
@@ -150,7 +150,7 @@ Result<Notification> Router::compose(const Report& report, const Destination& de
   if (destination.kind != Destination::Kind::Stored)
     return notify::compose(*settings_, report, destination);
   store::Incident none;
-  none.set_destination(destination.channel.substr(kStoredChannel.size()));
+  none.set_destination(destination.channel.substr(alerts::kChannelPrefix.size()));
   none.set_key("run/" + message_id(report));
   store::AlertMessage message = start_message(none);
   const model::Execution& run = report.execution;
@@ -200,7 +200,7 @@ Result<Notification> Router::compose(const store::AlertMessage& message) const {
 store::AlertMessage Router::start_message(const store::Incident& incident) const {
   store::AlertMessage message;
   message.set_destination(incident.destination());
-  message.set_key(fmt::format("dkron-{:08x}/{}", cluster_id_ >> 32U, incident.key()));
+  message.set_key(fmt::format("dkron-{:08x}/{}", cluster_id_ >> 32U, shown_key_of(incident)));
   const std::string identity = fmt::format("{} {} {} {}", incident.destination(), message.key(),
                                            incident.series(), incident.sequence());
   message.set_id("msg_" + net::sha256_hex(identity).substr(0, 32));

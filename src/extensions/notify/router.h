@@ -28,7 +28,7 @@ class Router {
   // The same for the failures of jobs that have no destination of their own.
   bool reports_failures() const;
 
-  // Whether the channel is that of a stored destination which no longer exists.
+  // Whether the channel is that of a stored destination which has been deleted or disabled.
   bool has_lost(std::string_view channel) const;
   // All that the report's job has, and those of them that want this event.
   std::vector<Destination> list(const Report& report) const;
@@ -52,6 +52,10 @@ class Router {
   const std::uint64_t cluster_id_;
 };
 using RouterPtr = std::shared_ptr<const Router>;
+
+inline const std::string& shown_key_of(const store::Incident& incident) {
+  return incident.shown_key().empty() ? incident.key() : incident.shown_key();
+}
 
 Destination destination_of(const alerts::Destination& stored);
 

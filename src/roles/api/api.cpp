@@ -17,7 +17,8 @@ bool reads_replicated_state(std::string_view route) {
          route == "/v1/secrets" || route == "/v1/recent-runs" || route.starts_with("/v1/pools") ||
          route == "/v1/waiting" || route == "/v1/runs" || route == "/v1/missed" ||
          route == "/v1/notifications" || route == "/v1/deadlines" ||
-         route.starts_with("/v1/destinations") || route == "/v1/incidents" || route == "/v1/silences";
+         route.starts_with("/v1/destinations") || route == "/v1/incidents" ||
+         route == "/v1/silences";
 }
 
 // `services` outlives what it is given to.

@@ -15,6 +15,7 @@
 #include "domain/secrets/vault.h"
 #include "extensions/executor/secret_settings.h"
 #include "lib/base/log.h"
+#include "roles/leader/sample_sender.h"
 
 namespace dkron::api {
 namespace {
@@ -150,6 +151,12 @@ void add_notice_headers(const Services& services, const ExchangePtr& exchange,
   if (auto each = model::find_must_succeed_notice(stored);
       !each.empty() && services.cluster.versions().committed >= state::kOwedVersion)
     notices.push_back(std::move(each));
+  for (const std::string& name : stored.notify) {
+    if (services.samples != nullptr &&
+        find_destination(services.samples->router()->stored(), name) == nullptr)
+      notices.push_back("notify names the destination " + name +
+                        ", which does not exist; add it with: dkron notify add " + name + " URL");
+  }
   std::size_t size_bytes = 0;
   for (std::string& notice : notices) {
     if ((size_bytes += notice.size()) > kWarningLimitBytes) break;

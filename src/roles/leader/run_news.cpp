@@ -89,7 +89,8 @@ void RunNews::send_now(const state::Alert& alert, const OutdatedFlag& is_outdate
   });
   for (notify::Notification& one : all) {
     one.send = [send = std::move(one.send), is_outdated](const std::atomic<bool>& canceled) {
-      return is_outdated != nullptr && *is_outdated ? notify::SendResult("outdated") : send(canceled);
+      const bool is_skipped = is_outdated != nullptr && *is_outdated;
+      return is_skipped ? notify::SendResult("outdated") : send(canceled);
     };
   }
   send_all(std::move(all), alert.job_name);

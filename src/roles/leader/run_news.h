@@ -36,8 +36,8 @@ class RunNews {
   ~RunNews();
 
   void on_begin(std::uint64_t uid, const model::Execution& execution);
-  // Once `is_outdated` is set, the message is not tried again. It may be null. `skips_webhook` leaves
-  // out the servers' webhook.
+  // Once `is_outdated` is set, the message is not tried again. It may be null.
+  // `skips_webhook` leaves out the servers' webhook.
   using OutdatedFlag = std::shared_ptr<const std::atomic<bool>>;
   void send_now(const state::Alert& alert, const OutdatedFlag& is_outdated,
                 bool skips_webhook = false);

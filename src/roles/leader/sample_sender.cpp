@@ -64,8 +64,14 @@ std::vector<SampleResult> SampleSender::send(const notify::Router& router, const
         is_single      ? one.name() == request.destination
         : job.uid == 0 ? one.is_for_operators() && !one.row().disabled()
                        : std::ranges::count(recipients, notify::destination_of(one).channel) > 0;
-    if (is_selected && !is_canceled_) results.push_back(send_incident(router, one, job.name));
+    if (is_selected && !request.withheld.contains(one.name()) && !is_canceled_)
+      results.push_back(send_incident(router, one, job.name));
   }
+  if (results.empty() && job.uid != 0 && !recipients.empty())
+    results.push_back(
+        {"rules", job.name, true, "a failure reaches destinations that you may not test"});
+  if (job.uid == 0 && !is_single && !results.empty() && !router.reports_failures())
+    results.push_back({"rules", node_name_, false, "a failing job notifies nobody"});
   // Its samples have arrived, but the rules would keep a real failure from all of these.
   if (job.uid != 0 && !results.empty() && recipients.empty() && wants(job, model::News::Failure))
     results.push_back({"rules", job.name, false, "a failure of this job notifies nobody"});

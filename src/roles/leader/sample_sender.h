@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,7 @@ class SampleSender {
     std::vector<model::Job>
         jobs;                   // One, and those above it. Without a uid, it stands for the server.
     std::string destination{};  // If set, only this stored one is tested.
+    std::set<std::string> withheld{};  // Stored destinations that the caller may not test.
   };
 
   SampleSender(Post post, const RouterSource& router, const processor::EntriesPtr& entries,

@@ -9,7 +9,7 @@ import disks
 from backups import findings
 from cluster import ClusterTest
 from fencing import recover
-from harness import ServerTest, eventually
+from harness import DEADLINE_S, ServerTest, eventually, soon
 from hooks import Hook, wait_queue
 
 
@@ -50,6 +50,27 @@ class Findings(AlertTest):
         for hook, first in ((self.pager, "finding"), (self.webhook, "no_leader")):
             hook.wait("finding_cleared", "no leader")
             self.assertEqual(hook.events("no leader"), [first, "finding_cleared"])
+            self.assertEqual(len({message["reason"] for message in hook.accepted("no leader")}), 1)
+
+    @cases.takes(35)
+    def test_owed_work_is_a_finding(self):
+        server = self.prepare(1).start().wait_leader()
+        server.set_job("nightly", "false", schedule=soon(3))
+        self.assertIn("nightly", self.pager.wait("finding", "work_owed")["output"])
+
+    @cases.takes(70)
+    def test_a_message_about_an_outage_is_not_retried_after_it(self):
+        cluster = self.prepare(2).start()
+        self.pager.status = 503
+        cluster["server2"].kill()
+        eventually(lambda: len(self.pager.requests) > 1, "two tries", 2 * DEADLINE_S)
+        cluster["server2"].start()
+        cluster.wait_leader()
+        self.webhook.wait("no_leader")
+        eventually(lambda: not findings(cluster["server1"]) & {"voter_down", "quorum_lost"}, "it is well")
+        self.pager.status = 200
+        self.pager.wait("finding_cleared", "no leader")
+        self.assertEqual(self.pager.events("no leader"), ["finding_cleared"])
 
 
 class RareFindings(AlertTest):
@@ -136,23 +157,28 @@ class Heartbeat(ServerTest):
     def test_it_stops_unless_jobs_are_scheduled_and_alerts_get_out(self):
         refusing = Hook(self, 404)
         paused, degraded, cut_off, well = (self.start(*refusing.flags) for _ in range(4))
+        no_mail = self.start("--mail-host=127.0.0.1", "--mail-port=1", "--mail-from=dkron@example.com")
+        well.set_job("yearly", schedule="@yearly", tags={"kind": "missing"})
+        well.set_job("manual", tags={"kind": "missing"})
         paused.call("POST", "/v1/scheduler/pause")
-        degraded.set_job("a", schedule="@yearly", tags={"kind": "missing"})
+        degraded.set_job("a", schedule="@weekly", tags={"kind": "missing"})
         cut_off.set_job("a", "false")
         well.set_job("a", "false", metadata={"notify_webhook": Hook(self, 404).url})
-        for server in (cut_off, well):
-            for _ in range(5):
+        for server, runs in ((cut_off, 1), (well, 5)):
+            for _ in range(runs):
                 server.run("a")
-            wait_queue(server, failed=5)
+            wait_queue(server, failed=runs)
         for server, code in ((degraded, "jobs_without_node"), (cut_off, "notifications_failing"),
-                             (well, "job_notifications_failing")):
+                             (well, "job_notifications_failing"), (well, "jobs_without_node")):
             eventually(lambda: code in findings(server), code)
 
         silent = [self.monitor(server) for server in (paused, degraded, cut_off)]
+        withheld = self.monitor(no_mail)
         for _ in range(2):  # The others get twice the time that a first call takes.
             monitor = self.monitor(well)
             eventually(lambda: monitor.requests, "a heartbeat")
-        self.assertEqual([hook.requests for hook in silent], [[]] * 3)
+        self.assertEqual([hook.requests for hook in (*silent, withheld)], [[]] * 4)
+        no_mail.wait_log("mail-host does not work")
 
         paused.call("POST", "/v1/scheduler/resume")
         degraded.call("DELETE", "/v1/jobs/a")

@@ -19,6 +19,7 @@ NAMES = {"JOB": "export", "STEP": "export", "--job": "export", "--pipeline": "ex
          "job": "export", "catch-up": "export", "pool": "database", "node": "node1", "calendar": "holidays",
          "secret": "password", "acl": "billing", "context": "staging", "region": "global", "recover": "export",
          "snapshot": "export", "snapshot calendar": "holidays", "plugins": "hello",
+         "notify": "chat", "--destination": "chat",
          "pipeline resume --from": "publish", "raft transfer-leadership --to": "node1"}
 # These accept a name that the cluster does not have.
 FREE_NAMES = {"acl policy apply NAME", "calendar set NAME", "context add NAME", "pool apply NAME", "secret set NAME",
@@ -52,6 +53,8 @@ class Conventions(unittest.TestCase):
         cls.environment = {"XDG_CONFIG_HOME": str(server.directory / "config"), "EDITOR": "true",
                            "DKRON_API_ADDR": server.address, "DKRON_TOKEN": cls.token}
         cls.succeed("pool", "apply", "database", "--max-running=1")
+        cls.succeed("notify", "add", "chat", "http://127.0.0.1:1/", "--no-test")
+        cls.succeed("notify", "silence", "export", "--for=1h", "--reason=test")
         cls.succeed("calendar", "set", "holidays", "-", stdin="2030-12-24\n")
         cls.succeed("secret", "set", "password", stdin="hidden value")
         cls.succeed("acl", "policy", "apply", "billing", "-r", "-",

@@ -30,10 +30,11 @@ ONLY_PARSED = {
 STATUSES = {"job diff": (0, 1), "pipeline show": (0, 1), "status": (0, 1), "region status": (0, 1)}
 
 FIRST = ["job create", "job edit", "job run", "calendar set", "pool apply", "secret set", "context add",
-         "snapshot save", "tls ca create", "tls cert create", "keys install", "keys use", "job backfill"]
+         "snapshot save", "tls ca create", "tls cert create", "keys install", "keys use", "job backfill",
+         "notify add"]
 LAST = ["job cancel", "pipeline resume", "pipeline mark", "pipeline cancel", "owed mark", "job delete",
         "calendar delete", "pool delete", "secret delete", "context delete", "snapshot restore",
-        "raft transfer-leadership"]
+        "notify remove", "raft transfer-leadership"]
 OUTAGE = ["leave", "raft remove-peer", "recover", "recover diff", "recover merge", "recover forget", "recover rejoin",
           "recover inspect", "recover plan", "recover apply"]
 SECURED = ["init", "agent", "acl bootstrap", "acl policy apply", "acl policy list", "acl policy info",
@@ -123,6 +124,9 @@ class HelpExamples(unittest.TestCase):
 
     def wait_failed(self, name):
         eventually(lambda: self.data(f"node get {name}")["Status"] != 1, f"{name} has failed")
+
+    def before_notify_add(self):
+        self.environment["WEBHOOK_URL"] = Hook(self).url
 
     def before_job_replay(self):
         self.environment["EXECUTION"] = self.data("job executions ping")[-1]["id"]

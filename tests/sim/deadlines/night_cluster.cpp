@@ -31,7 +31,8 @@ runner::Services NightCluster::services() {
     lane_.post([this, commands = std::move(commands), done = std::move(done)] {
       const auto kind = static_cast<state::Kind>(commands.front().kind);
       const bool is_unreliable =
-          kind == state::Kind::UpdateDeadlines || kind == state::Kind::FinishOwed;
+          kind == state::Kind::UpdateDeadlines || kind == state::Kind::FinishOwed ||
+          kind == state::Kind::UpdateIncidents || kind == state::Kind::UpdateOutbox;
       if (!is_unreliable || !happens(random_, 100)) return done(apply(commands));
       if (happens(random_, 500)) apply(commands);
       done(fail(ErrorCode::OutcomeUnknown, "the response was lost"));
@@ -89,7 +90,7 @@ Result<std::string> NightCluster::write(state::Kind kind,
 }
 
 void NightCluster::lose_leader(Duration length) {
-  ++outages_;
+  if (++outages_ == 1) on_leadership(false);
   engine_.stop();
   at(now() + length, [this] {
     if (--outages_ == 0) elect();
@@ -99,6 +100,7 @@ void NightCluster::lose_leader(Duration length) {
 void NightCluster::elect() {
   elected_at_ = now();
   engine_.start({}, [](const Result<runner::Engine::Started>& started) { must(started); });
+  on_leadership(true);
 }
 
 std::vector<raft::Outcome> NightCluster::apply(const std::vector<raft::Command>& commands) {
@@ -114,6 +116,7 @@ std::vector<raft::Outcome> NightCluster::apply(const std::vector<raft::Command>&
     if (const auto* job = std::get_if<state::JobChanged>(&change)) index_.apply(*job);
     if (const auto* alert = std::get_if<state::Alert>(&change)) on_alert(*alert);
     engine_.on_change(change);
+    on_change(change);
   }
   return outcomes;
 }

@@ -33,6 +33,8 @@ class NightCluster final : private runner::Nodes {
   std::function<Process(const state::AttemptOpened&)> on_start;
   std::function<void(const model::Execution&)> on_end = [](const auto&) {};
   std::function<void(const state::Alert&)> on_alert = [](const auto&) {};
+  std::function<void(const state::Change&)> on_change = [](const auto&) {};
+  std::function<void(bool has_leader)> on_leadership = [](bool) {};
 
   NightCluster(Instant start, Random& random);
 
@@ -43,6 +45,9 @@ class NightCluster final : private runner::Nodes {
   const store::Reader& reader() { return store_->reader(); }
   bool has_leader() const { return outages_ == 0; }
   Instant elected_at() const { return elected_at_; }
+
+  // For further duties of the leader.
+  runner::Services services();
 
   void save(const model::Job& job);
   // The command is made and applied once there is a leader.
@@ -60,7 +65,6 @@ class NightCluster final : private runner::Nodes {
     Loss loss = Loss::None;
   };
 
-  runner::Services services();
   void elect();
   void end_process(std::int64_t group, std::uint32_t attempt);
   void report(std::uint64_t uid, const model::Execution& result);

@@ -195,9 +195,23 @@ TEST_F(Announcing, a_lasting_outage_escalates_and_is_repeated) {
   findings = {make_finding("election", "", "")};
   EXPECT_EQ(pass(minutes(1)), "+election");
   findings = {lost_quorum};
-  EXPECT_EQ(pass(minutes(10)), "+quorum_lost");
+  EXPECT_EQ(pass(minutes(10)), "+election");
+  EXPECT_TRUE(text.starts_with("No leader: quorum lost")) << text;
   first = 0;
-  EXPECT_EQ(pass(minutes(10)), "+quorum_lost");
+  EXPECT_EQ(pass(minutes(10)), "+election");
+  leader = 2;
+  findings.clear();
+  EXPECT_EQ(pass(minutes(1)), "-election");
+}
+
+TEST_F(Announcing, getting_worse_clears_nothing) {
+  findings = {make_finding("deadlines_at_risk", "", ""), low_disk};
+  pass(minutes(1));
+  findings = {make_finding("deadlines_missed", "", ""), make_finding("disk_full", "a1", "")};
+  EXPECT_EQ(pass(minutes(5)).find('-'), std::string::npos);
+  findings.clear();
+  pass(minutes(1));
+  EXPECT_TRUE(open.empty());
 }
 
 TEST_F(Announcing, short_faults_add_up) {

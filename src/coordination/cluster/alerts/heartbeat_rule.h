@@ -12,7 +12,7 @@ struct HeartbeatFacts {
   const Findings& findings;
   const OutboxStatus& outbox;
   bool is_scheduler_paused = false;
-  bool is_blind = false;  // The leader cannot read what it would have to report.
+  bool is_blind = false;  // The leader does not know yet, or cannot read, what it has to report.
 };
 
 inline bool may_send_heartbeat(const HeartbeatFacts& facts) {

@@ -67,6 +67,9 @@ Result<OutboxStatus> read_outbox_status(const store::Reader& reader, Instant now
     for (const store::Delivery& delivery : notification.deliveries()) {
       if (delivery.state() == store::Delivery::PENDING) ++status.pending;
       if (delivery.state() == store::Delivery::FAILED) ++status.failed;
+      // Unlike the list of failing destinations, this outlasts every failover.
+      const bool is_stuck = delivery.state() == store::Delivery::PENDING && delivery.tries() > 0;
+      if (is_stuck && notification.is_ordered() && !delivery.is_of_job()) status.is_cut_off = true;
     }
     return true;
   };

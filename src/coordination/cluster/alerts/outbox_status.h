@@ -14,7 +14,7 @@ inline constexpr Duration kOverflowWarningTime = hours(1);
 struct OutboxStatus {
   std::size_t pending = 0;  // Deliveries.
   std::size_t failed = 0;
-  bool is_cut_off = false;  // A destination in the servers' settings keeps failing.
+  bool is_cut_off = false;  // A destination for the operators cannot take their alerts.
   Findings findings{};
 };
 

@@ -1,7 +1,9 @@
 // Saving and deleting destinations. The state machine sees an address only as it is stored.
+#include <algorithm>
 #include <utility>
 
 #include "core/state/alerts/rules.h"
+#include "core/state/outbox/rules.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
@@ -19,6 +21,43 @@ void keep_address(const store::Destination& stored, store::Destination* row) {
   if (stored.has_sealed_address()) *row->mutable_sealed_address() = stored.sealed_address();
   if (stored.has_plain_address()) *row->mutable_plain_address() = stored.plain_address();
   row->set_target(stored.target());
+}
+
+// The leader opens the other incidents again at a new address.
+Result<void> redirect_queued_incidents(Txn& txn, const store::Destination& row) {
+  DK_ASSIGN(auto open, list_messages<store::Incident>(txn.batch(), incidents_of(row.name())));
+  for (store::Incident& incident : open) {
+    DK_ASSIGN(const auto last,
+              txn.find<store::Notification>(notification_key(incident.notification_id())));
+    if (!last ||
+        (!last->deliveries().empty() && last->deliveries(0).state() != store::Delivery::PENDING))
+      continue;
+    incident.set_address_id(row.address_id());
+    txn.put(incidents_of(row.name()) + incident.key(), incident);
+  }
+  return {};
+}
+
+// Otherwise what it has refused would count as a failing destination for days.
+Result<void> discard_messages(Txn& txn, const std::string& name) {
+  DK_ASSIGN(const auto queued, list_notifications(txn.batch()));
+  store::RetryNotificationsCommand discard;
+  discard.set_discards(true);
+  const auto is_settled = [channel = alerts::channel_of(name)](const store::Delivery& delivery) {
+    return delivery.channel() == channel || delivery.state() == store::Delivery::DONE;
+  };
+  for (const store::Notification& row : queued) {
+    if (!row.deliveries().empty() && std::ranges::all_of(row.deliveries(), is_settled))
+      discard.add_ids(row.id());
+  }
+  DK_TRY(apply_retry_notifications(txn, discard));
+  DK_ASSIGN(auto open, list_messages<store::Incident>(txn.batch(), incidents_of(name)));
+  for (store::Incident& incident : open) {
+    if (std::ranges::count(discard.ids(), incident.notification_id()) == 0) continue;
+    incident.clear_address_id();
+    txn.put(incidents_of(name) + incident.key(), incident);
+  }
+  return {};
 }
 
 }  // namespace
@@ -68,6 +107,9 @@ Result<Outcome> apply_set_destination(Txn& txn, const store::SetDestinationComma
   }
   *row.mutable_created_at() = stored ? stored->created_at() : row.changed_at();
   txn.put(key, row);
+  if (stored && stored->address_id() != row.address_id())
+    DK_TRY(redirect_queued_incidents(txn, row));
+  if (stored && row.disabled()) DK_TRY(discard_messages(txn, row.name()));
   publish_destination(txn, row.name(), to_row_bytes(row));
   if (row.has_sealed_address()) row.mutable_sealed_address()->clear_ciphertext();
   row.clear_plain_address();
@@ -79,6 +121,7 @@ Result<Outcome> apply_delete_destination(Txn& txn, const store::DeleteDestinatio
   DK_ASSIGN(const auto stored, txn.find<store::Destination>(destination_key(name)));
   if (!stored) return refuse(ErrorCode::NotFound, "destination " + name + " not found");
   txn.batch().erase(destination_key(name));
+  DK_TRY(discard_messages(txn, name));
   DK_ASSIGN(const auto open, list_messages<store::Incident>(txn.batch(), incidents_of(name)));
   for (const store::Incident& incident : open)
     txn.batch().erase(incidents_of(name) + incident.key());

@@ -17,6 +17,7 @@ std::string destination_content(std::string_view value) {
   row.clear_created_at();
   row.clear_changed_at();
   row.clear_changed_by();
+  row.clear_is_of_team();
   return to_row_bytes(row);
 }
 

@@ -105,7 +105,8 @@ std::string link_of(const Report& report) {
 }
 
 std::string excerpt_of(const Report& report, std::size_t limit_bytes) {
-  std::string_view text = report.execution.output;
+  const std::string masked = model::mask_urls(report.execution.output);
+  std::string_view text = masked;
   text = text.substr(0, text.find_last_not_of(" \r\n") + 1);
   if (report.execution.finished_at.is_zero() || report.news == model::News::TooShort)
     return shortened(text, limit_bytes);

@@ -71,6 +71,11 @@ Result<DestinationChange> plan_destination_change(const store::Reader& reader,
   DK_ASSIGN(const auto stored,
             state::find_message<store::Destination>(reader, state::destination_key(row.name())));
   if (row.format().empty() && stored) row.set_format(stored->format());
+  row.set_is_of_team(grant.is_confined());
+  if (request.has_default_url && stored && stored->format() == row.format()) {
+    DK_ASSIGN(const auto current, alerts::open_address(keys.keyring, *stored));
+    request.address->set_url(current.url());
+  }
   DK_TRY(choose_address(keys, stored, std::move(request.address), &change));
   DK_ASSIGN(const auto destination, alerts::Destination::parse(row));
   DK_TRY(check_destination_access(grant, destination));
@@ -80,6 +85,9 @@ Result<DestinationChange> plan_destination_change(const store::Reader& reader,
   if (open > 0 && change.changes_address)
     change.warnings.emplace_back(
         "its open incidents are sent to the new address, and are not resolved at the old one");
+  if (open > 0 && row.disabled() && !stored->disabled())
+    change.warnings.emplace_back(
+        "its open incidents are not resolved at the receiver until you enable it");
   return change;
 }
 

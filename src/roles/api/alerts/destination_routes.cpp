@@ -8,7 +8,7 @@
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "domain/secrets/vault.h"
-#include "lib/base/text/lists.h"
+#include "extensions/notify/router.h"
 #include "roles/api/alerts/destination_change.h"
 #include "roles/api/alerts/routes.h"
 #include "roles/api/jobs/dry_run.h"
@@ -178,7 +178,9 @@ Reply get_incidents(const Services& services, const ExchangePtr& exchange) {
     if (find_destination(destinations, one.destination()) == nullptr ||
         (!one.job().empty() && !exchange->grant().allows(auth::Capability::Logs, one.job())))
       continue;
-    json.begin_object().field("destination", one.destination()).field("key", one.key());
+    json.begin_object()
+        .field("destination", one.destination())
+        .field("key", notify::shown_key_of(one));
     json.field("severity", to_string(static_cast<alerts::Severity>(one.severity())));
     json.field("title", one.title()).field_if_set("job", one.job());
     json.field("since", time(one.since_ns()))

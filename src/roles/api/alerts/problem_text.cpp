@@ -10,6 +10,7 @@
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 #include "roles/api/attention/job_advice.h"
 #include "roles/api/owed/owed_groups.h"
 
@@ -32,13 +33,17 @@ Result<auth::Principal> principal_of(const store::Reader& reader,
                                      const leader::ProblemRefs& problems) {
   DK_ASSIGN(const bool has_policies,
             state::has_rows(reader, state::kPolicyRows, store::keys::end_of(state::kPolicyRows)));
-  if (!has_policies || destination.jobs().has_wildcard()) return *auth::unrestricted_principal();
+  if (!has_policies || destination.jobs().matches_all()) return *auth::unrestricted_principal();
   constexpr unsigned kReads = auth::bit(auth::Capability::Read) | auth::bit(auth::Capability::Logs);
   std::vector<auth::JobRule> rules;
-  for (const auth::Glob& glob : destination.jobs().included()) rules.push_back({glob, kReads});
+  // A policy cannot exclude names.
+  const bool uses_patterns = destination.jobs().excluded().empty();
+  for (const auth::Glob& glob : destination.jobs().included()) {
+    if (uses_patterns) rules.push_back({glob, kReads});
+  }
   for (const Problem* problem : problems) {
     if (rules.size() == kNamingJobsLimit) break;
-    if (destination.jobs().matches(problem->job.name)) continue;
+    if (uses_patterns && destination.jobs().matches(problem->job.name)) continue;
     if (auto name = auth::Glob::parse(problem->job.name))
       rules.push_back({std::move(*name), kReads});
   }

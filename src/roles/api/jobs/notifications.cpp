@@ -1,4 +1,5 @@
 // The routes that send sample notifications, and that show whom a failure would reach.
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,10 +28,20 @@ std::string without_response_body(const std::string& response) {
   return response.substr(0, status == response.npos ? status : response.find(':', status));
 }
 
+bool may_use_destination(const Exchange& exchange, auth::Verb verb, const std::string& name) {
+  return auth::authorize(exchange.grant().shared_principal(), destination_action(verb, name))
+      .has_value();
+}
+
 Reply send_samples(const Services& services, const ExchangePtr& exchange,
                    leader::SampleSender::Request request) {
   if (services.samples == nullptr)
     return fail(ErrorCode::Unavailable, "this server is being recovered");
+  const notify::RouterPtr router = services.samples->router();
+  for (const alerts::Destination& one : router->stored()) {
+    if (!may_use_destination(*exchange, auth::Verb::Update, one.name()))
+      request.withheld.insert(one.name());
+  }
   const bool is_admin =
       auth::authorize(exchange->grant().shared_principal(), {auth::kAdmin}).has_value();
   const auto respond = [is_admin](const std::vector<leader::SampleResult>& results) {
@@ -99,8 +110,13 @@ Reply find_recipients(const Services& services, const ExchangePtr& exchange) {
     if (services.samples == nullptr)
       return fail(ErrorCode::Unavailable, "this server is being recovered");
     return on_worker(services, exchange,
-                     [router = services.samples->router(), jobs](const auto&) -> Reply {
-                       const std::vector<std::string> recipients = router->find_recipients(jobs);
+                     [router = services.samples->router(), jobs](const ExchangePtr& e) -> Reply {
+                       std::vector<std::string> recipients = router->find_recipients(jobs);
+                       for (const alerts::Destination& one : router->stored()) {
+                         if (!may_use_destination(*e, auth::Verb::Read, one.name()))
+                           std::ranges::replace(recipients, notify::destination_of(one).channel,
+                                                std::string("destination (hidden)"));
+                       }
                        const bool is_unwanted = alerts::audience_of(jobs.front()).is_quiet;
                        auto json = JsonWriter::object();
                        json.field("recipients", recipients)

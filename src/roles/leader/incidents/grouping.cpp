@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "lib/base/assert.h"
+#include "lib/base/checksum.h"
 
 namespace dkron::leader {
 namespace {
@@ -20,14 +21,14 @@ void merge_overflow(std::size_t limit, ProblemGroups* groups) {
     return is_of_job(entry) && entry.second.open != nullptr;
   }));
   ProblemGroup& overflow = (*groups)[std::string(kOverflowIncident)];
-  const auto is_reported = [&overflow](const Problem* problem) {
-    return overflow.open != nullptr && problem->onset_ns <= overflow.open->newest_onset_ns();
+  const auto is_in_overflow = [&overflow](const Problem* problem) {
+    return overflow.open != nullptr && is_reported(*problem, *overflow.open);
   };
   for (auto& entry : *groups) {
     ProblemGroup& group = entry.second;
     if (!is_of_job(entry) || group.open != nullptr) continue;
-    const bool stays = std::ranges::all_of(group.audible, is_reported) &&
-                       std::ranges::all_of(group.muted, is_reported);
+    const bool stays = std::ranges::all_of(group.audible, is_in_overflow) &&
+                       std::ranges::all_of(group.muted, is_in_overflow);
     if (!stays && (group.audible.empty() || count++ < limit)) continue;
     overflow.audible.insert(overflow.audible.end(), group.audible.begin(), group.audible.end());
     overflow.muted.insert(overflow.muted.end(), group.muted.begin(), group.muted.end());
@@ -36,6 +37,18 @@ void merge_overflow(std::size_t limit, ProblemGroups* groups) {
 }
 
 }  // namespace
+
+std::uint64_t identity_of(const Problem& problem) {
+  if (problem.kind == Problem::Kind::Owed && problem.is_effect) return 0;
+  return checksum64(problem.job.name + " " + std::to_string(std::size_t(problem.kind)));
+}
+
+bool is_reported(const Problem& problem, const store::Incident& incident) {
+  if (problem.onset_ns > incident.newest_onset_ns()) return false;
+  const std::uint64_t identity = identity_of(problem);
+  return identity == 0 || incident.reported_size() >= kReportedProblemsLimit ||
+         std::ranges::binary_search(incident.reported(), identity);
+}
 
 std::vector<KeyedProblem> assign_keys(const ProblemRefs& problems) {
   std::map<std::string_view, const std::string*> causes;  // By family.

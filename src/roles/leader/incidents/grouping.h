@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
@@ -17,6 +18,12 @@ struct KeyedProblem {
 };
 // An effect takes the shared cause of its root's owed work, unless some of that has its own cause.
 std::vector<KeyedProblem> assign_keys(const ProblemRefs& problems);
+
+// For Incident.reported. 0 if the problem only follows from another one.
+std::uint64_t identity_of(const Problem& problem);
+inline constexpr int kReportedProblemsLimit = 1'000;
+// Beyond that limit, it goes by the problem's onset.
+bool is_reported(const Problem& problem, const store::Incident& incident);
 
 struct ProblemGroup {
   ProblemRefs audible{};  // The worst first.

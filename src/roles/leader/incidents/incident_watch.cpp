@@ -13,8 +13,14 @@ namespace {
 constexpr int kRestPerReview = 4;
 constexpr Duration kLongestReviewRest = seconds(20);
 
-void take_jobs(std::size_t limit, std::set<std::uint64_t>* from, std::vector<std::uint64_t>* to) {
-  while (!from->empty() && to->size() < limit) to->push_back(from->extract(from->begin()).value());
+// It continues after the last one that it took, so that jobs which keep changing starve no others.
+void take_jobs(std::size_t limit, std::set<std::uint64_t>* from, std::uint64_t* last,
+               std::vector<std::uint64_t>* to) {
+  while (!from->empty() && to->size() < limit) {
+    const auto next = from->upper_bound(*last);
+    *last = from->extract(next == from->end() ? from->begin() : next).value();
+    to->push_back(*last);
+  }
 }
 
 }  // namespace
@@ -22,6 +28,7 @@ void take_jobs(std::size_t limit, std::set<std::uint64_t>* from, std::vector<std
 void IncidentWatch::start() {
   started_at_ = services_.clock.steady();
   is_failing_ = false;
+  is_behind_ = !router_()->stored().empty();
   term_.begin();
   on_change(state::StateReplaced{});
 }
@@ -85,8 +92,8 @@ void IncidentWatch::review() {
     progress.changed.insert(progress.troubled.begin(), progress.troubled.end());
     progress.reread_at = now + kRereadInterval + milliseconds(progress.troubled.size() * 10);
   }
-  take_jobs(kJobsPerReview, &progress.unread, &request.changed_jobs);
-  take_jobs(kJobsPerReview, &progress.changed, &request.changed_jobs);
+  take_jobs(kJobsPerReview, &progress.unread, &progress.last_taken, &request.changed_jobs);
+  take_jobs(kJobsPerReview, &progress.changed, &progress.last_taken, &request.changed_jobs);
   std::ranges::sort(request.changed_jobs);
   request.changed_jobs.erase(std::ranges::unique(request.changed_jobs).begin(),
                              request.changed_jobs.end());
@@ -98,6 +105,7 @@ void IncidentWatch::review() {
     if (!outcome && !is_failing_)
       log::error("notifier: Could not check for incidents", {{"error", outcome.error()}});
     is_failing_ = !outcome;
+    is_behind_ = !outcome || !outcome->knows_outages;
     if (outcome) return commit(std::move(*outcome), services_.clock.steady() - request.now);
     progress_->unread.insert(request.changed_jobs.begin(), request.changed_jobs.end());
     review_after(kInterval);

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <set>
+#include <utility>
 
 #include "core/runner/engine/term.h"
 #include "core/runner/services.h"
@@ -34,8 +35,8 @@ class IncidentWatch {
   void on_change(const state::SecretChanged& change);
   void on_change(const state::StateReplaced&);
 
-  // True while new problems would go unreported.
-  bool is_failing() const { return term_.is_active() && is_failing_; }
+  // True while problems, or the outage before this term, may be unreported.
+  bool is_behind() const { return term_.is_active() && !is_resting_ && is_behind_; }
 
  private:
   struct Progress {
@@ -44,6 +45,7 @@ class IncidentWatch {
     std::set<std::uint64_t> changed{};
     std::set<std::uint64_t> unread{};  // No message is decided until they are read.
     Duration reread_at{0};
+    std::uint64_t last_taken = 0;
   };
 
   void follow_jobs();
@@ -59,6 +61,7 @@ class IncidentWatch {
   std::unique_ptr<Progress> progress_;  // Null while there is nothing to watch for.
   bool is_resting_ = false;             // Until there is a destination.
   bool is_failing_ = false;
+  bool is_behind_ = true;
 };
 
 }  // namespace dkron::leader

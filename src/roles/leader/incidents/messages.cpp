@@ -4,10 +4,12 @@
 
 #include "core/state/cluster/outages.h"
 #include "core/state/typed_rows.h"
+#include "domain/model/execution_cause.h"
 #include "domain/model/unicode.h"
 #include "extensions/notify/messages/text.h"
 #include "lib/base/assert.h"
 #include "lib/base/text/lists.h"
+#include "lib/net/tls/certificate_info.h"
 
 namespace dkron::leader {
 namespace {
@@ -92,14 +94,26 @@ Result<IncidentText> describe_step(const MessageContext& context, const Incident
   return all;
 }
 
+// The destination may get a step of a pipeline whose root belongs to another team.
+void hide_foreign_root(IncidentStep* step) {
+  const std::string& key = step->incident.key();
+  if (!key.starts_with(kJobIncident)) return;
+  const std::string root = key.substr(kJobIncident.size());
+  const auto is_root = [&root](const Problem* problem) { return problem->job.name == root; };
+  if (step->destination->jobs().matches(root) || std::ranges::any_of(step->problems, is_root))
+    return;
+  const std::string salt = std::to_string(step->destination->row().address_id());
+  step->incident.set_shown_key("pipeline/" + net::sha256_hex(salt + root).substr(0, 16));
+}
+
 }  // namespace
 
 void set_texts(const IncidentText& text, store::AlertMessage* message) {
   const std::string line = text.title.substr(0, text.title.find_first_of("\r\n"));
   message->set_title(notify::shortened(line, kIncidentTitleBytes));
   message->set_text(notify::shortened(text.text, kIncidentTextBytes));
-  const std::string output =
-      model::to_valid_utf8(model::tail_at_character(text.output, kIncidentOutputBytes));
+  const std::string output = model::to_valid_utf8(
+      model::tail_at_character(model::mask_urls(text.output), kIncidentOutputBytes));
   message->set_output(std::string(model::tail_at_character(output, kIncidentOutputBytes)));
   message->set_page(text.page);
 }
@@ -107,6 +121,7 @@ void set_texts(const IncidentText& text, store::AlertMessage* message) {
 Result<store::AlertMessage> write_message(const MessageContext& context, IncidentStep* step) {
   DK_ASSERT(step->message.has_value() && step->destination != nullptr);
   store::Incident& incident = step->incident;
+  if (step->previous_sequence == 0) hide_foreign_root(step);
   store::AlertMessage message = context.router.start_message(incident);
   DK_ASSIGN(const IncidentText text, describe_step(context, *step));
   set_texts(text, &message);

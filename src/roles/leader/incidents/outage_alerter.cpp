@@ -124,7 +124,7 @@ void OutageAlerter::finish(const store::AlertMessage& message, const DeliveryRes
   const std::string& name = message.destination();
   const auto sent = sending_.extract(name);
   DK_ASSERT(!sent.empty() && alert_.has_value());
-  const bool is_temporary = result.kind == DeliveryResult::Kind::Temporary;
+  const bool is_temporary = result.kind == DeliveryResult::Kind::Temporary || result.is_revoked;
   if (!sent.mapped() && !is_temporary) {
     flushed_.insert(message.id());
   } else if (result.kind == DeliveryResult::Kind::Delivered) {

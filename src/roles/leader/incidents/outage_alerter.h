@@ -7,10 +7,12 @@
 // It has no clock and does no I/O. Not thread-safe.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "coordination/cluster/health/finding.h"

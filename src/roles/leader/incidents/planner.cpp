@@ -1,6 +1,7 @@
 #include "roles/leader/incidents/planner.h"
 
 #include <algorithm>
+#include <set>
 
 #include "lib/base/assert.h"
 #include "roles/leader/incidents/grouping.h"
@@ -17,27 +18,40 @@ bool has_passed(std::int64_t since_ns, Duration gap, Instant now) {
 }
 
 // Raises the marks of the worst that the incident has been.
-void raise_marks(const ProblemRefs& problems, store::Incident* incident) {
+void raise_marks(const ProblemGroup& group, store::Incident* incident) {
+  std::set<std::uint64_t> reported;
+  for (const Problem* problem : group.muted) {
+    if (is_reported(*problem, *incident)) reported.insert(identity_of(*problem));
+  }
   std::uint64_t amount = 0;
-  for (const Problem* problem : problems) {
+  for (const Problem* problem : group.audible) {
     incident->set_severity(std::max(incident->severity(), std::uint32_t(problem->severity)));
     incident->set_kinds(incident->kinds() | auth::bit(problem->kind));
     incident->set_newest_onset_ns(std::max(incident->newest_onset_ns(), problem->onset_ns));
     amount += problem->amount;
+    if (std::ssize(reported) < kReportedProblemsLimit) reported.insert(identity_of(*problem));
   }
   incident->set_amount(amount);
+  incident->mutable_reported()->Assign(reported.begin(), reported.end());
+  incident->mutable_reported()->Truncate(
+      std::min(incident->reported_size(), kReportedProblemsLimit));
 }
 
 bool is_worse(const ProblemRefs& problems, const store::Incident& sent, Instant now) {
-  store::Incident present = sent;
-  raise_marks(problems, &present);
-  // The undone times of a job that keeps failing are no new problems.
-  const bool has_new_problem = present.newest_onset_ns() > sent.newest_onset_ns() &&
-                               has_passed(sent.sent_at_ns(), IncidentPlanner::kNewProblemGap, now);
-  const bool has_more_work = present.amount() > sent.amount() &&
-                             has_passed(sent.sent_at_ns(), IncidentPlanner::kMoreWorkGap, now);
-  return present.severity() > sent.severity() || present.kinds() != sent.kinds() ||
-         has_new_problem || has_more_work;
+  std::uint64_t amount = 0;
+  for (const Problem* problem : problems) {
+    if (std::uint32_t(problem->severity) > sent.severity() ||
+        (sent.kinds() & auth::bit(problem->kind)) == 0)
+      return true;
+    const Duration gap = problem->severity == alerts::Severity::Critical
+                             ? IncidentPlanner::kNewCriticalProblemGap
+                             : IncidentPlanner::kNewProblemGap;
+    if (has_passed(sent.sent_at_ns(), gap, now) && !is_reported(*problem, sent)) return true;
+    amount += problem->amount;
+  }
+  // The further times of a job that keeps failing are no new problems.
+  return amount > sent.amount() &&
+         has_passed(sent.sent_at_ns(), IncidentPlanner::kMoreWorkGap, now);
 }
 
 // Whether problems remain that the destination would expect in the incident.
@@ -132,7 +146,7 @@ std::optional<IncidentStep> IncidentPlanner::plan_incident(const View& view,
   step.incident.set_sent_at_ns(view.wall.unix_nanos());
   step.incident.set_address_id(subject.destination.row().address_id());
   step.incident.set_is_outdated(false);
-  raise_marks(group.audible, &step.incident);
+  raise_marks(group, &step.incident);
   return step;
 }
 
@@ -150,13 +164,16 @@ IncidentStep IncidentPlanner::open(const View& view, const Subject& subject) con
   incident.set_sent_at_ns(now_ns);
   incident.set_refreshed_at_ns(now_ns);
   incident.set_address_id(subject.destination.row().address_id());
-  Duration clear_after = kClearTime;
   // A finding has been damped before it got here.
+  const bool is_finding =
+      subject.key != kOutageIncident &&
+      std::ranges::all_of(step.problems, [](const Problem* one) { return one->uid == 0; });
+  Duration clear_after = is_finding ? Duration(0) : kClearTime;
   if (const auto last = cleared_.find(subject.name());
       last != cleared_.end() && subject.key.starts_with(kJobIncident))
     clear_after = std::clamp(last->second.took * kRelapseFactor, kClearTime, kRelapseTime);
   incident.set_clear_after_ns(clear_after.count());
-  raise_marks(subject.group.audible, &incident);
+  raise_marks(subject.group, &incident);
   return step;
 }
 

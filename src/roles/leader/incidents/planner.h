@@ -45,6 +45,7 @@ class IncidentPlanner {
   static constexpr int kRelapseFactor = 6;
   static constexpr Duration kRelapseTime = minutes(30);
   static constexpr Duration kNewProblemGap = minutes(15);
+  static constexpr Duration kNewCriticalProblemGap = minutes(1);
   static constexpr Duration kMoreWorkGap = hours(12);
   static constexpr Duration kRefreshGap = minutes(1);
   // For each destination. Further jobs share one incident.

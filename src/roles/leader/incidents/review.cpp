@@ -10,6 +10,7 @@
 #include "domain/model/rows.h"
 #include "roles/leader/incidents/cluster_problems.h"
 #include "roles/leader/incidents/messages.h"
+#include "roles/leader/incidents/outage_alerter.h"
 
 namespace dkron::leader {
 namespace {
@@ -28,7 +29,7 @@ std::optional<EndedOutage> take_ended_outage(const store::Outages& outages, Inst
   const std::int64_t known_until = std::max(until, (now - kRecentOutage).unix_nanos());
   for (const store::Outage& outage : outages.list()) {
     if (outage.until_ns() <= known_until || outage.until_ns() > now.unix_nanos() ||
-        Duration(outage.until_ns() - outage.since_ns()) < IncidentReview::kReportedOutage)
+        Duration(outage.until_ns() - outage.since_ns()) < OutageAlerter::kAlertAfter)
       continue;
     if (!ended) ended = EndedOutage{Instant::from_unix_nanos(outage.since_ns())};
   }
@@ -40,18 +41,19 @@ std::optional<EndedOutage> take_ended_outage(const store::Outages& outages, Inst
   return ended;
 }
 
-Result<store::RetryNotificationsCommand> find_given_up(const store::Reader& reader,
-                                                       const std::vector<store::Incident>& open,
-                                                       Instant now) {
+Result<store::RetryNotificationsCommand> find_given_up(const store::Reader& reader, Instant now) {
+  DK_ASSIGN(const auto queued, state::list_notifications(reader));
+  std::map<std::uint64_t, const store::Notification*> last;  // By topic.
+  for (const store::Notification& row : queued) {
+    if (row.is_ordered()) last[row.topic()] = &row;
+  }
   store::RetryNotificationsCommand retry;
   model::set_time(retry.mutable_now(), now);
-  for (const store::Incident& incident : open) {
-    if (retry.ids_size() == state::kNotificationsPerCommand) break;
-    DK_ASSIGN(const auto row, state::read_message<store::Notification>(
-                                  reader, state::notification_key(incident.notification_id())));
-    if (row.deliveries_size() == 1 && row.deliveries(0).state() == store::Delivery::FAILED &&
-        now - model::get_time(row.deliveries(0).last_try()) >= IncidentReview::kRetryGap)
-      retry.add_ids(row.id());
+  for (const auto& [topic, row] : last) {
+    if (retry.ids_size() < state::kNotificationsPerCommand && row->deliveries_size() == 1 &&
+        row->deliveries(0).state() == store::Delivery::FAILED &&
+        now - model::get_time(row->deliveries(0).last_try()) >= IncidentReview::kRetryGap)
+      retry.add_ids(row->id());
   }
   return retry;
 }
@@ -106,6 +108,7 @@ Result<IncidentReview::Outcome> IncidentReview::run(const store::Reader& reader,
   const bool holds_outage = request.leading_for < kOutageSettlingTime;
   store::AlertState after = before;
   const auto ended = holds_outage ? std::nullopt : take_ended_outage(outages, request.wall, &after);
+  outcome.knows_outages = !holds_outage && !ended;
   const auto is_queued = [&reader](std::uint64_t id) {
     return reader.get(state::notification_key(id)).value_or(std::nullopt).has_value();
   };
@@ -126,7 +129,9 @@ Result<IncidentReview::Outcome> IncidentReview::run(const store::Reader& reader,
   DK_TRY(add_steps({reader, *request.router, jobs_, request.wall}, std::move(steps), &command));
   if (command.ByteSizeLong() > 0)
     outcome.commands.push_back(state::make_command(state::Kind::UpdateIncidents, command));
-  DK_ASSIGN(const auto retry, find_given_up(reader, incidents, request.wall));
+  if (request.now < next_retry_at_) return outcome;
+  next_retry_at_ = request.now + minutes(1);
+  DK_ASSIGN(const auto retry, find_given_up(reader, request.wall));
   if (!retry.ids().empty())
     outcome.commands.push_back(state::make_command(state::Kind::RetryNotifications, retry));
   return outcome;

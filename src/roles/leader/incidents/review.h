@@ -19,10 +19,8 @@ class IncidentReview {
   static constexpr Duration kSettlingTime = seconds(8);
   // By then, the other servers have ended their tries and reported them.
   static constexpr Duration kOutageSettlingTime = seconds(20);
-  // An outage that no server has reported is an incident if it was this long.
-  static constexpr Duration kReportedOutage = seconds(45);
-  // The last message of an open incident is tried again this long after it was given up.
-  static constexpr Duration kRetryGap = minutes(5);
+  // The last message of an incident is tried again this long after it was given up.
+  static constexpr Duration kRetryGap = minutes(15);
 
   struct Request {
     Duration now{0};  // Steady time.
@@ -35,6 +33,7 @@ class IncidentReview {
   struct Outcome {
     std::vector<raft::Command> commands{};
     bool has_incidents = false;
+    bool knows_outages = false;    // Every one that has ended has its incidents.
     bool has_new_outages = false;  // They may explain work that is owed, so read its jobs again.
   };
 
@@ -48,6 +47,7 @@ class IncidentReview {
   const JobProblems& jobs_;
   std::map<std::uint64_t, Problems> by_job_;
   std::string outages_;  // Their row, as it was when the jobs were read.
+  Duration next_retry_at_{0};
   IncidentPlanner planner_;
 };
 

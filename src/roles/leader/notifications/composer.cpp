@@ -134,7 +134,6 @@ Result<Composer::Composed> Composer::compose_incident(const store::AlertMessage&
 
 Result<Composer::Composed> Composer::compose(const store::Reader& reader,
                                              const OutgoingMessage& message) const {
-  // Nothing can repair a destination that has been deleted.
   if (router_->has_lost(message.delivery.channel()))
     return Composed{{"", "", 0, [](const auto&) { return notify::SendResult("dropped"); }}, ""};
   std::vector<notify::Report> reports;

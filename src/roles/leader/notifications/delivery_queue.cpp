@@ -225,9 +225,14 @@ std::optional<OutgoingMessage> DeliveryQueue::take_next(Route& route, Instant no
   return message;
 }
 
-std::size_t DeliveryQueue::finish(const OutgoingMessage& message, const DeliveryResult& result,
+std::size_t DeliveryQueue::finish(const OutgoingMessage& message, const DeliveryResult& tried,
                                   Instant now) {
   Route& route = routes_.at(message.delivery.destination());
+  // The messages of an incident wait for a repaired address, so that they arrive in their order.
+  DeliveryResult result = tried;
+  const auto first = route.pending.find(message.ids.front());
+  if (result.is_revoked && first != route.pending.end() && first->second.row->is_ordered())
+    result.kind = DeliveryResult::Kind::Temporary;
   DK_ASSERT(route.sending.contains(message.ids.front()));
   route.sending.erase(message.ids.front());
   const bool is_delivered = result.kind == DeliveryResult::Kind::Delivered;
@@ -339,7 +344,10 @@ void DeliveryQueue::trim(Instant now) {
     longest.pop();
     const auto& pending = routes_.at(destination).pending;
     const auto oldest = std::ranges::find_if(pending, [](const auto& entry) {
-      return entry.second.row->news() != to_string(model::News::Overflow);
+      const bool is_incident_for_operators =
+          entry.second.row->is_ordered() && !entry.second.delivery->is_of_job();
+      return entry.second.row->news() != to_string(model::News::Overflow) &&
+             !is_incident_for_operators;
     });
     if (oldest == pending.end()) continue;
     longest.emplace(share - share_of(*oldest->second.row), destination);

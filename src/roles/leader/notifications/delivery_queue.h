@@ -36,7 +36,7 @@ class DeliveryQueue {
   // Each must be followed by finish(). With `only`, other destinations are not considered.
   std::vector<OutgoingMessage> take_due(Instant now, std::optional<std::uint64_t> only = {});
   // Returns the number of deliveries that are given up.
-  std::size_t finish(const OutgoingMessage& message, const DeliveryResult& result, Instant now);
+  std::size_t finish(const OutgoingMessage& message, const DeliveryResult& tried, Instant now);
   // Ends all pauses, except those that a receiver has asked for.
   void hurry(Instant now);
   // Enforces the limits on the size of the outbox and on the age of failed notifications.

@@ -29,7 +29,9 @@ void DestinationState::record(const OutgoingMessage& message, const DeliveryResu
   // A job chooses its recipients, but the servers' settings give the login.
   const bool is_of_job =
       delivery.is_of_job() && !(result.is_revoked && delivery.channel() == "email");
-  failing_.set_job_name(is_of_job ? message.job_name : "");
+  failing_.set_job_name(!is_of_job                 ? ""
+                        : message.job_name.empty() ? "(cluster)"
+                                                   : message.job_name);
   failing_.set_last_response(result.response);
   is_refusing_ = result.kind != Temporary;
   const bool has_lasted = now - model::get_time(failing_.since()) >= kTimeUntilFinding;

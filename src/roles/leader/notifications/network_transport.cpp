@@ -47,7 +47,8 @@ void NetworkTransport::send(const store::AlertMessage& message,
                                         ? notification->send(is_stopping_)
                                         : tl::unexpected(notify::SendError{notification.error()});
     if (!sent)
-      report_failure({{0}, {}, ""}, "destination " + message.destination(), sent.error().message);
+      report_failure({{0}, {}, ""}, alerts::channel_of(message.destination()),
+                     sent.error().message);
     services_.post(std::bind_front(done, sent ? DeliveryResult() : failed_result(sent.error())));
   };
   if (!servers_lanes_.try_post("outage " + message.destination(), work))

@@ -1,15 +1,35 @@
 #include "roles/leader/notifications/reports.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <tuple>
 
 #include "core/state/alerts/alert_rows.h"
 #include "core/state/views.h"
+#include "domain/model/execution_cause.h"
 #include "domain/model/rows.h"
 #include "lib/base/clock.h"
+#include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 
 namespace dkron::leader {
+namespace {
+
+// The error of an HTTP job quotes its URL. Other output stays whole for templates and emails,
+// because a job may print a link on purpose.
+std::string mask_request_errors(std::string_view output) {
+  static const RE2 kRequestError(R"(\b[A-Z][a-z]+ "https?://[^"]*": )");
+  std::string masked;
+  for (const std::string_view line : split_at(output, '\n')) {
+    const bool is_error = RE2::PartialMatch({line.data(), line.size()}, kRequestError);
+    masked.append(is_error ? model::mask_urls(line) : std::string(line)).append("\n");
+  }
+  masked.pop_back();
+  return masked;
+}
+
+}  // namespace
 
 notify::Report report_of(const store::NotificationEvent& event) {
   notify::Report report;
@@ -18,6 +38,8 @@ notify::Report report_of(const store::NotificationEvent& event) {
   model::read_definition(event.job(), &report.job);
   report.job.status = event.job_status();
   report.execution = model::to_execution(event.execution(), event.output());
+  if (!report.execution.success)
+    report.execution.output = mask_request_errors(report.execution.output);
   report.earlier_failures = event.earlier_failures();
   report.page = event.page();
   report.follows_failure = report.execution.success;  // No other success becomes an event.

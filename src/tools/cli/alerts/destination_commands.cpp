@@ -17,9 +17,9 @@ namespace {
 
 constexpr std::array kDestinationOptions{
     kApiAddr,
-    Option{"format", Type::String, "",
-           "slack, discord, mattermost, teams, ntfy, pagerduty, alertmanager, email or\n"
-           "webhook. By default it follows from the URL"},
+    Option{"type", Type::String, "",
+           "Its format: slack, discord, mattermost, teams, ntfy, pagerduty, alertmanager,\n"
+           "email or webhook. By default it follows from the URL"},
     Option{"key-file", Type::String, "",
            "File with PagerDuty's integration key, a bearer token, or a webhook's\n"
            "signing secret; - for standard input"},
@@ -72,7 +72,7 @@ Result<void> read_address_flags(const Flags& flags, json::object* fields) {
 Result<void> read_destination_flags(const Flags& flags, json::object* fields) {
   const auto text = [&flags](const char* name) { return flags.get(name, kDestinationOptions); };
   DK_TRY(read_address_flags(flags, fields));
-  if (flags.has("format")) (*fields)["format"] = text("format");
+  if (flags.has("type")) (*fields)["format"] = text("type");
   if (flags.has("jobs")) {
     std::vector<std::string> patterns = flags.given.at("jobs");
     std::erase(patterns, "");
@@ -133,7 +133,7 @@ Result<Reply> save_destination(const Flags& flags, const ApiClient& client, json
 
 Result<Reply> add_destination(const Flags& flags) {
   const std::string& name = flags.positional.front();
-  if (flags.positional.size() < 2 && flags.get("format", kDestinationOptions) != "pagerduty")
+  if (flags.positional.size() < 2 && flags.get("type", kDestinationOptions) != "pagerduty")
     return usage_error("expected a name and a URL, or email addresses");
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto stored, client.ask("GET", destination_path(name) + "?consistent=true"));
@@ -204,8 +204,8 @@ std::vector<Command> destination_commands() {
        {}},
       {"update",
        "Change a destination",
-       "Changes a destination. What you do not give keeps its value, but the URL and the key are\n"
-       "replaced together.",
+       "Changes a destination. What you do not give keeps its value, but a new URL needs its key\n"
+       "again.",
        with_url,
        kDestinationOptions,
        update_destination,

@@ -131,7 +131,23 @@ std::string describe_created_nodes(const model::StringMap& tags) {
          });
 }
 
-void print_created_job(const model::Job& job, const TimeZone& server_zone, Instant now) {
+std::string describe_recipients(const ApiClient& client, const model::Job& job) {
+  const auto response =
+      object_from(client.call("POST", "/v1/notifications/recipients", model::to_json(job)));
+  if (!response) {  // An older server cannot tell.
+    return "of failed and missed runs, if the servers have a " +
+           std::string(job.owner_email.empty() ? "webhook" : "webhook or a mail server");
+  }
+  std::vector<std::string> names;
+  for (const json::value& name : array_in(*response, "recipients")) {
+    if (name.is_string()) names.emplace_back(name.get_string());
+  }
+  return names.empty() ? "nobody; add a destination with `dkron notify add NAME URL`"
+                       : joined(names);
+}
+
+void print_created_job(const ApiClient& client, const model::Job& job, const TimeZone& server_zone,
+                       Instant now) {
   const auto row = [](const char* label, const std::string& text) {
     print_line(fmt::format("  {:<13} {}", label, text));
   };
@@ -148,9 +164,7 @@ void print_created_job(const model::Job& job, const TimeZone& server_zone, Insta
   } else if (job.missed_runs) {
     row("Must succeed:", "the latest time; a success makes up for earlier ones");
   }
-  row("Notifies:",
-      "of failed and missed runs, if the servers have a " +
-          std::string(job.owner_email.empty() ? "webhook" : "webhook or a mail server"));
+  row("Notifies:", describe_recipients(client, job));
   const auto schedule = model::parse_schedule(job, server_zone);
   const std::vector<Instant> runs = model::next_runs(job, server_zone, now, kCreatedRunsShown);
   const char* label = "Next runs:";
@@ -184,13 +198,6 @@ bool takes_must_succeed(const ApiClient& client) {
   return response && ApiClient::is_success(*response);
 }
 
-// An older server cannot tell.
-bool notifies_nobody(const ApiClient& client, const model::Job& job) {
-  const auto response =
-      object_from(client.call("POST", "/v1/notifications/recipients", model::to_json(job)));
-  return response && is_true(*response, "notifies_nobody");
-}
-
 Result<Reply> create_job(const Flags& flags) {
   const Instant now = system_clock().wall();
   const bool is_dry_run = flags.is_on("dry-run");
@@ -214,14 +221,9 @@ Result<Reply> create_job(const Flags& flags) {
     if (const auto stored = store.find_job(job.name); stored && stored->value)
       job.next = stored->value->next;
     print_line("job " + job.name + (is_dry_run ? " would be created" : " created"));
-    print_created_job(job, store.guess_server_zone(), now);
+    print_created_job(client_of(flags), job, store.guess_server_zone(), now);
   }
   print_warnings(warnings);
-  if (notifies_nobody(client_of(flags), job)) {
-    print_warnings({"a failure of this job notifies nobody; add a destination with `dkron notify "
-                    "add NAME URL`"},
-                   "notice: ");
-  }
   return Reply{};
 }
 

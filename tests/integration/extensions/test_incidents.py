@@ -1,0 +1,185 @@
+"""Destinations, incidents and silences with real servers (docs/notifications.md). The cases mostly wait."""
+
+import json
+import re
+import signal
+
+import cases
+from backups import findings
+from cluster import ClusterTest
+from golden_schema import call_described
+from harness import DEADLINE_S, ServerTest, eventually, run_dkron, soon
+from hooks import Hook, wait_queue
+from managed import succeed
+from owed_server import DAILY, OwedTest
+
+
+def dkron_at(server, *arguments):
+    return run_dkron(*arguments, environment={"DKRON_API_ADDR": server.address})
+
+
+class Receiver(Hook):
+    def messages(self, key=""):
+        return [one for one in self.accepted() if not one["test"] and key in one["key"]]
+
+    def states(self, key=""):
+        return [one["state"] for one in self.messages(key)]
+
+    def wait_state(self, state, key=""):
+        return eventually(lambda: [one for one in self.messages(key) if one["state"] == state],
+                          f"{state} of {key!r}", 2 * DEADLINE_S)[-1]
+
+
+class Incidents(OwedTest):
+    def destination(self, name="ops", *flags):
+        receiver = Receiver(self)
+        added = self.dkron("notify", "add", name, receiver.url, *flags)
+        self.assertIn(f"destination {name} (webhook) added; a test message was delivered", added)
+        return receiver
+
+    @cases.takes(35)
+    def test_a_step_its_pipeline_and_its_deadline_are_one_incident_whose_advice_resolves_it(self):
+        everything, pager = self.destination(), self.destination("pager", "--min-severity=critical")
+        steps = self.destination("steps", "--jobs=pdf")
+        self.work.fail("pdf")
+        self.add("export", schedule=soon(5))
+        self.add("pdf", parent_job="export")
+        self.add("send", parent_job="pdf", finish_by="14s")
+        opened = everything.wait_state("open", "job/export")
+        self.assertIn("step pdf failed", opened["title"])
+        self.assertIn("send may miss its deadline", opened["text"])
+        self.assertEqual(everything.wait_state("update")["severity"], "critical")
+        self.assertIn("send missed its deadline", pager.wait_state("open")["title"])
+        self.assertEqual({one["destination"] for one in call_described(self.node, "GET", "/v1/incidents")},
+                         {"ops", "pager", "steps"})
+        self.work.repair()
+        self.dkron(*re.search(r"`dkron (.*?)`", opened["text"])[1].split())
+        for receiver, states in ((everything, ["open", "update"]), (pager, ["open"]), (steps, ["open"])):
+            receiver.wait_state("resolved")
+            self.assertEqual(receiver.states(), [*states, "resolved"])
+            self.assertEqual(len({one["key"] for one in receiver.messages()}), 1)
+
+    @cases.takes(20)
+    def test_a_failed_manual_run_is_sent_after_its_silence_and_a_quiet_job_is_not(self):
+        receiver, runs = self.destination(), self.destination("runs", "--jobs=", "--events=success")
+        self.dkron("notify", "silence", "muted*", "--for=1h", "--reason=maintenance")
+        self.node.set_job("muted", "false")
+        self.node.set_job("quiet", "false", notify_on=["none"])
+        self.node.set_job("tolerant", "false", notify_after_failures=2)
+        self.node.set_job("loud", "false")
+        self.node.set_job("good", notify=["runs"])
+        for name in ("muted", "quiet", "tolerant", "good", "loud"):
+            self.node.run(name)
+        self.assertEqual(receiver.wait_state("open")["jobs"], ["loud"])
+        silence, = call_described(self.node, "GET", "/v1/silences")
+        self.assertEqual(receiver.messages("muted"), [])
+        self.dkron("notify", "unsilence", silence["id"])
+        receiver.wait_state("open", "muted")
+        self.assertEqual([one["jobs"] for one in receiver.messages()], [["loud"], ["muted"]])
+        self.assertEqual([(one["event"], one["jobs"]) for one in runs.messages()], [("success", ["good"])])
+
+    @cases.takes(20)
+    def test_a_revoked_address_keeps_its_incident_for_the_new_one(self):
+        old, new = self.destination(), Receiver(self)
+        old.status = 410
+        self.add("load", **DAILY)
+        self.work.fail("load")
+        self.backfill("load", 1)
+        eventually(lambda: "notifications_failing" in findings(self.node), "the finding")
+        self.dkron("notify", "update", "ops", new.url)
+        new.wait_state("open", "job/load")
+        wait_queue(self.node)
+        eventually(lambda: "notifications_failing" not in findings(self.node), "the finding ends")
+        self.assertIn("not resolved at the receiver", self.dkron("notify", "remove", "ops"))
+        self.assertEqual((new.states(), self.node.get("/v1/incidents")), (["open"], []))
+
+
+class Setup(ServerTest):
+    def test_a_job_that_notifies_nobody_says_so_until_there_is_a_destination(self):
+        server, receiver = self.server().start(), Receiver(self)
+        self.assertIn("nobody;", succeed(dkron_at(server, "job", "create", "a", "--schedule=@daily", "--", "true")))
+        self.assertIn("a failing job notifies nobody", dkron_at(server, "status").stdout)
+        self.assertIn("notifies nobody", dkron_at(server, "notify", "test", "a").stderr)
+        succeed(dkron_at(server, "notify", "add", "ops", receiver.url, "--events=cluster"))
+        self.assertIn("a failing job notifies nobody", dkron_at(server, "status").stdout)
+        self.assertEqual(dkron_at(server, "notify", "test").returncode, 1)
+        self.assertIn("owed work, deadlines and cluster problems, for all jobs",
+                      succeed(dkron_at(server, "notify", "update", "ops", "--events=")))
+        self.assertIn("destination ops", succeed(dkron_at(server, "notify", "test", "a")))
+        self.assertNotIn("nobody", dkron_at(server, "status").stdout)
+        self.assertIn("already exists", dkron_at(server, "notify", "add", "ops", receiver.url).stderr)
+        receiver.status = 404
+        failed = dkron_at(server, "notify", "add", "other", receiver.url)
+        self.assertEqual((failed.returncode, "secret-path" in failed.stdout + failed.stderr), (1, False))
+
+    def test_the_test_fails_if_the_settings_would_send_no_failure(self):
+        hook = Hook(self)
+        server = self.server(arguments=[f"--webhook-endpoint={hook.url}", "--notify-findings=true"]).start()
+        self.assertIn("webhook-payload is not set", dkron_at(server, "notify", "test").stdout)
+        server = self.server(arguments=[*hook.flags, "--webhook-notify-on=success"]).start()
+        server.set_job("a")
+        tested = dkron_at(server, "notify", "test", "a")
+        self.assertEqual((tested.returncode, "notifies nobody" in tested.stdout), (1, True))
+
+    def test_the_query_of_an_http_job_reaches_no_message(self):
+        hook = Hook(self)
+        server = self.server(arguments=hook.flags).start()
+        server.set_job("a", executor="http", executor_config={"method": "GET", "url": "http://127.0.0.1:1/?token=abc1"})
+        server.run("a")
+        self.assertIn("token=***", hook.wait("failure")["output"])
+
+    def test_the_address_is_encrypted_follows_a_key_rotation_and_is_off_in_a_copy(self):
+        server, receiver = self.server(), Receiver(self)
+        keys, snapshot = server.directory / "keys", server.directory / "saved.snap"
+        keys.write_text(succeed(run_dkron("keygen")))
+        server.arguments.append(f"--secrets-key-file={keys}")
+        server.start()
+        succeed(dkron_at(server, "notify", "add", "ops", receiver.url))
+        shown, = call_described(server, "GET", "/v1/destinations")
+        self.assertEqual((shown["encrypted"], server.get("/v1/secrets")), (True, []))
+        new_key = succeed(run_dkron("keygen"))
+        keys.write_text(new_key + keys.read_text())
+        server.signal(signal.SIGHUP)
+        eventually(lambda: server.call("POST", "/v1/secrets-key/rotate").json["rotated"] == 1, "the rotation")
+        succeed(dkron_at(server, "snapshot", "save", str(snapshot)))
+        server.stop()
+        keys.write_text(new_key)
+        server.start()
+        succeed(dkron_at(server, "notify", "test", "--destination=ops"))
+        stored = b"".join(path.read_bytes() for path in server.directory.rglob("*") if path.is_file())
+        self.assertNotIn(b"secret-path", stored + json.dumps(shown).encode() + "".join(server.lines).encode())
+
+        copy = self.server(arguments=[f"--secrets-key-file={keys}"])
+        succeed(run_dkron("snapshot", "restore", str(snapshot), "--as-new-cluster", "--disable-jobs", "--yes",
+                          "--data-dir", str(copy.directory / "data"), "--node-name", copy.name))
+        self.assertIn("disabled", copy.start().get("/v1/destinations/ops")["sends"])
+
+
+class Outages(ClusterTest):
+    @cases.takes(80)
+    def test_an_outage_is_one_incident_from_no_leader_to_what_it_cost(self):
+        cluster, receiver = self.cluster(servers=3, arguments=["--cluster-name=prod"]).start(), Receiver(self)
+        leader = cluster.wait_leader()
+        succeed(dkron_at(leader, "notify", "add", "ops", receiver.url))
+        for name in "ab":
+            leader.set_job(name, schedule="*/5 * * * * *", must_succeed="each", tags={"role": "dkron:1"},
+                           missed_runs={"policy": "skip"})
+        survivor, other = cluster.followers()
+        eventually(lambda: survivor.call("GET", "/v1/jobs/b").status == 200, "the survivor has the jobs")
+        for server in (leader, other):
+            server.kill()
+        opened = receiver.wait_state("open", "outage")
+        self.assertEqual((opened["severity"], opened["cluster"]), ("critical", "prod"))
+        self.assertIn("No leader", opened["title"])
+        for server in (leader, other):
+            server.start()
+        cost = receiver.wait_state("update", "outage")
+        self.assertIn("The cluster is back after", cost["title"])
+        self.assertIn("dkron owed finish a b", cost["text"])
+        succeed(dkron_at(cluster.wait_leader(), "owed", "dismiss", "--all", "--yes"))
+        receiver.wait_state("resolved", "outage")
+        self.assertEqual(receiver.states(), ["open", "update", "resolved"])
+
+
+if __name__ == "__main__":
+    cases.main()

@@ -1,0 +1,58 @@
+// IncidentRecord: what was really wrong and what the receiver got. Its rules come from "Incidents"
+// in docs/notifications.md and "Heartbeat" in docs/operations/monitoring.md:
+//
+//  1. Apart from duplicates with the same ID, each key is opened, perhaps updated, and resolved.
+//  2. A problem that lasts a minute under one leader is in an incident by then, and until it ends.
+//     So is an outage of a minute.
+//  3. No incident opens without a problem, or resolves while its problem lasts.
+//  4. In the end, every incident is resolved.
+//  5. No heartbeat arrives once an alert has waited for a receiver that cannot take it.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "alerts.pb.h"
+#include "lib/base/time.h"
+
+namespace dkron::sim {
+
+class IncidentRecord {
+ public:
+  // To be called every second with the keys of all that is wrong.
+  void observe(Instant now, const std::set<std::string>& problems);
+  void on_new_leader(Instant now) { leaders_.push_back(now); }
+  void on_accepted(const store::AlertMessage& message);
+  void on_failed_try(Instant now, bool is_revoked);
+  void on_heartbeat(Instant now, bool is_receiver_up);
+
+  std::size_t messages() const { return ids_.size(); }
+  std::size_t heartbeats() const { return heartbeats_; }
+  void check_end() const;
+  std::string summary() const;
+
+ private:
+  struct Period {
+    Instant from;
+    std::optional<Instant> to{};
+  };
+  using Periods = std::map<std::string, std::vector<Period>>;  // By key, oldest first.
+
+  static bool overlaps(const Periods& all, const std::string& key, Instant from, Instant to);
+  bool has_new_leader(Instant from, Instant to) const;
+  void check_reported(const std::string& key, const Period& problem) const;
+  void check_justified(const std::string& key, const Period& incident) const;
+
+  Periods problems_;
+  Periods incidents_;  // By the times at which their messages were written.
+  std::vector<Instant> leaders_;
+  std::set<std::string> ids_;
+  std::optional<Instant> cut_off_at_;  // From then on, the heartbeat must be silent.
+  std::size_t duplicates_ = 0;
+  std::size_t heartbeats_ = 0;
+};
+
+}  // namespace dkron::sim
