@@ -119,8 +119,8 @@ Result<void> withdraw_handler(Txn& txn, const store::Root& root, StepId id, Inst
       if (is_withdrawn) step.set_open_runs(step.open_runs() - 1);
     }
     DK_TRY(pipeline->put(id, step));
-  } else if (phase != StepPhase::Skipped) {
-    return {};
+  } else if (phase != StepPhase::Skipped || !is_unreported(step)) {
+    return {};  // It keeps its outcome, which the ledger has too.
   }
   if (!is_open(pipeline->phase(id))) pipeline->reset(id, StepPhase::Waiting);
   return pipeline->write(txn.batch());
