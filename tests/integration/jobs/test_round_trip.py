@@ -13,7 +13,7 @@ from harness import SEED, Server
 
 JOBS = 200
 COMPUTED = {"id", "success_count", "error_count", "last_success", "last_error", "last_missed",
-            "dependent_jobs", "status", "next", "blocked_by"}
+            "dependent_jobs", "status", "next", "blocked_by", "failed_pipeline_run", "failed_pipeline_step"}
 LETTERS = "abcdefghijklmnopqrstuvwxyz0123456789-_ßñëäïüøáéčœż"
 TEXTS = ["", "plain", "Ünï cödé 中文 🎉", "<b>&amp;</b>", "\"quoted\\\" 'text'", "line\nbreak\ttab\r", "\u2028\u2029\u007f\u0001",
          " blanks ", "x" * 3000, "null", "${HOME} $(date) %s"]

@@ -41,6 +41,9 @@ std::vector<StoredSample> stored_samples() {
       {"c/a", "Calendar", "", "revision jobs changed_at changed_by recurrence.expanded_until"},
       // A key rotation changes the stored value. An operator's change also sets changed_at.
       {"v/a", "Secret", "", "value created_at changed_by"},
+      // A new address also gets a new address_id.
+      {"v/~destination/a", "Destination", "name: 'a'",
+       "name sealed_address plain_address created_at changed_at changed_by is_of_team"},
       {"t/p/a", "AclPolicy", "", "name"},
       {"t/t/a", "AclToken", "", ""},
       {"m/drained", "DrainedNodes", "", "list.since list.by"},
@@ -59,7 +62,8 @@ constexpr std::string_view kUncomparedRows =
     "a/ b/ d/ e/ f/ g/ h/ k/ l/ n/ o/ p/ q/ r/ t/ u/ v/!usage w/ x/ y/index y/p/ y/r/ y/s/ "
     "y/e/ y/f/ y/nc/ y/nm/ y/nr/ y/nw/ y/due/ y/job-count y/w/ y/wc/ "
     "m/applied m/audit m/audit/ m/deleted-runs/ m/deleted-until m/fenced m/recoveries m/restore "
-    "m/regions m/revoked m/revoked/ m/revoked-at/ z/n/ z/r/ m/join/ m/outbox/ m/findings y/outages";
+    "m/regions m/revoked m/revoked/ m/revoked-at/ z/n/ z/r/ m/join/ m/outbox/ m/findings y/outages "
+    "m/alerts/";
 
 bool has_word(std::string_view words, std::string_view word) {
   return (" " + std::string(words) + " ").find(" " + std::string(word) + " ") != std::string::npos;

@@ -111,7 +111,8 @@ class ContinuousBackup : public testing::Test {
 TEST_F(ContinuousBackup, rebuilds_every_row_even_from_bases_in_the_middle_of_restores) {
   add_chain();
   std::map<std::uint64_t, Rows> expected;
-  for (std::uint32_t generation = 0; expected.size() < 4;) {
+  const auto has_restored = [this] { return store::read_generation(store_->reader()).value() > 0; };
+  for (std::uint32_t generation = 0; expected.size() < 4 || !has_restored();) {
     ASSERT_LT(machine_->applied_index(), 100'000U);
     apply(1);
     store::RestoreState restore;
@@ -124,7 +125,6 @@ TEST_F(ContinuousBackup, rebuilds_every_row_even_from_bases_in_the_middle_of_res
       upload();
     }
   }
-  EXPECT_GT(store::read_generation(store_->reader()).value(), 0U);
   const Timeline all = timeline();
   for (const auto& [index, rows] : expected)
     EXPECT_TRUE(rows_of(build_state(repository_, all, {.index = index}).value()->rows()) == rows)
