@@ -198,7 +198,7 @@ void adapt_to_discord(HttpCall* call) {
   call->echoes_message = true;
 }
 
-Notification http_notification(std::string what, std::string destination, HttpCall call) {
+Notification http_notification(const std::string& what, std::string destination, HttpCall call) {
   const std::size_t size_bytes = call.request.body.size();
   return {what, std::move(destination), size_bytes,
           [call = std::move(call), what](const std::atomic<bool>& canceled) {

@@ -33,6 +33,6 @@ HttpCall make_post(const config::Webhook& hook, std::string body, std::string id
 void adapt_to_discord(HttpCall* call);
 
 // `what` and `destination` are those of the Notification.
-Notification http_notification(std::string what, std::string destination, HttpCall call);
+Notification http_notification(const std::string& what, std::string destination, HttpCall call);
 
 }  // namespace dkron::notify

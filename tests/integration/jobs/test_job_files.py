@@ -80,7 +80,8 @@ class JobFiles(JobCommandTest):
 
         self.assertIn("+ address: (hidden)", run("apply", "--dry-run", "-", stdin=first))
         self.assertEqual(self.shared.call("GET", "/v1/destinations/team").status, 404)
-        self.assertRegex(run("apply", "--set", "team", "-", stdin=first), r"(?s)destination team .*created.*job team-load")
+        self.assertRegex(run("apply", "--set", "team", "-", stdin=first),
+                         r"(?s)destination team .*created.*job team-load")
         run("diff", "-", stdin=first)
         self.assertIn("~ address: (hidden)", run("diff", "-", stdin=second, status=1))
 

@@ -13,7 +13,7 @@ using testing::IsEmpty;
 class DeadlinesInTheGap : public Deadlines {
  protected:
   static constexpr std::int64_t kGap = 1'806'195'600 - kStart;
-  static constexpr std::int64_t kTomorrow = kGap + 23 * 3'600;  // At 02:00.
+  static constexpr std::int64_t kTomorrow = kGap + 23L * 3'600;  // At 02:00.
 
   DeadlinesInTheGap() { outage_until(kGap - 100); }
   void nightly(const std::string& fields, std::int64_t first = kTomorrow,
@@ -83,14 +83,14 @@ TEST_F(DeadlinesInTheGap, only_lost_work_adds_a_time) {
   nightly("", kGap + 1'800, "0 30 0-23 * * *");
   EXPECT_THAT(times(), ElementsAre(1'800));
   nightly("", kTomorrow, "0 0 2 * * MON");
-  EXPECT_THAT(times(), ElementsAre(23 * 3'600));
+  EXPECT_THAT(times(), ElementsAre(23L * 3'600));
   nightly("expires_at <seconds: " + std::to_string(kStart + kGap - 1) + ">");
   EXPECT_THAT(times(), IsEmpty());
   nightly("schedules: ['0 0,30 2 * * *', '0 0 4 * * *']", kGap + 3'600, "");
   EXPECT_THAT(times(), ElementsAre(0, 3'600));
   const std::int64_t delay = model::jitter_delay("a", minutes(10)) / seconds(1);
   nightly("jitter_ns: 600000000000", kTomorrow + delay);
-  EXPECT_THAT(times(), ElementsAre(delay, 23 * 3'600 + delay));
+  EXPECT_THAT(times(), ElementsAre(delay, 23L * 3'600 + delay));
 }
 
 }  // namespace

@@ -37,13 +37,11 @@ Result<secrets::SecretTable> load_secret_table(const store::Reader& reader) {
 }
 
 void update_secret_table(const SecretChanged& change, secrets::SecretTable* table) {
-  if (change.row.empty()) {
-    table->erase(change.name);
-  } else if (store::Secret& secret = (*table)[change.name]; !secret.ParseFromString(change.row)) {
-    secret.Clear();
-  } else if (is_destination_secret(change.name) && !secret.has_value()) {
-    table->erase(change.name);  // Its address is not encrypted.
-  }
+  store::Secret& secret = (*table)[change.name];
+  const bool is_readable = secret.ParseFromString(change.row);
+  if (!is_readable) secret.Clear();
+  const bool is_plain = is_readable && is_destination_secret(change.name) && !secret.has_value();
+  if (change.row.empty() || is_plain) table->erase(change.name);
 }
 
 void count_secret(std::string_view key, std::string_view value, SecretsByKey* counts) {

@@ -46,7 +46,7 @@ std::string printable_line(std::string_view raw, std::size_t limit_bytes) {
 
 std::string state_label(const store::AlertMessage& message) {
   if (message.is_test()) return is_resolved(message) ? "TEST, RESOLVED" : "TEST";
-  const std::string severity = ascii_upper(message.severity());
+  std::string severity = ascii_upper(message.severity());
   switch (message.state()) {
     case store::AlertMessage::RESOLVED: return "RESOLVED";
     case store::AlertMessage::UPDATE: return "UPDATE, " + severity;

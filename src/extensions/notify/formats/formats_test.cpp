@@ -42,7 +42,8 @@ class AlertFormats : public testing::Test {
       options.host = "127.0.0.1";
       options.port = 0;
       server_ = *net::HttpServer::listen(
-          loop_.loop(), options, [this](const net::Request& request, net::Responder responder) {
+          loop_.loop(), options,
+          [this](const net::Request& request, const net::Responder& responder) {
             request_ = request;
             net::Response response;
             response.status = status_;
