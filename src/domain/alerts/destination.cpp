@@ -33,6 +33,11 @@ Result<void> check_options(const Destination& destination) {
     return invalid("template must be at most 16 KiB");
   if (!row.body_template().empty() && destination.format() != Format::Webhook)
     return invalid("template requires the format webhook");
+  const auto gets = [&destination](Event event) { return destination.gets(event); };
+  if (!row.min_severity().empty() &&
+      std::ranges::none_of(std::array{Event::Owed, Event::Deadline, Event::Job, Event::Cluster},
+                           gets))
+    return invalid("min_severity applies only to the events owed, deadline, job and cluster");
   if (!tracks_incidents(destination.format())) return {};
   if (reminder != Duration(0))
     return invalid(row.format() + " reminds by its own rules; remove remind_after");

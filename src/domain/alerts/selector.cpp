@@ -23,6 +23,9 @@ Result<auth::Glob> parse_job_pattern(const std::string& pattern) {
     return invalid("the pattern " + go::quote(pattern) +
                    " matches no job; names have no slashes, spaces or capital letters");
   }
+  if (pattern.find(',') != std::string::npos && pattern.find('{') == std::string::npos)
+    return invalid("the pattern " + go::quote(pattern) +
+                   " has a comma; give each pattern by itself");
   auto glob = auth::Glob::parse(pattern);
   if (!glob) return invalid("invalid pattern for jobs: " + glob.error().message);
   return glob;

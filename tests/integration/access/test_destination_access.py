@@ -29,10 +29,11 @@ class Teams(AccessTest):
         self.assert_denied(team.call("POST", "/v1/jobs", job("billing-a", notify=["ops"])), "may not notify")
         team.ok("POST", "/v1/jobs", job("billing-a", notify=["billing-chat"]))
         tested = team.ok("POST", "/v1/jobs/billing-a/notifications/test")
-        self.assertEqual(([one["destination"] for one in tested], self.ops.requests), (["destination billing-chat"], []))
+        self.assertEqual([one["destination"] for one in tested], ["destination billing-chat"])
+        self.assertEqual(self.ops.requests, [])
 
-        limited = self.admin.grant("limited", {"job": {"billing-*": {"capabilities": EVERYTHING, "processors": ["log"]}},
-                                               "path": OWN_PATHS})
+        only_log = {"billing-*": {"capabilities": EVERYTHING, "processors": ["log"]}}
+        limited = self.admin.grant("limited", {"job": only_log, "path": OWN_PATHS})
         self.assert_denied(limited.call("PUT", path, self.own), "webhook")
 
         silence = {"duration": "1h", "reason": "test"}
@@ -44,6 +45,16 @@ class Teams(AccessTest):
         self.assertEqual(team.call("DELETE", f"/v1/silences/{other['id']}").status, 404)
         eventually(lambda: "billing-chat" in self.admin.call("GET", "/v1/audit").text, "the audit record")
         self.assertNotIn("secret-path", self.admin.call("GET", "/v1/audit").text)
+
+    @cases.takes(15)
+    def test_the_queue_does_not_name_a_destination_that_it_may_not_read(self):
+        self.ops.status = 503
+        self.admin.ok("POST", "/v1/jobs", job("billing-a", "false"))
+        self.admin.ok("POST", "/v1/jobs/billing-a/run")
+        shown, = eventually(lambda: self.admin.ok("GET", "/v1/notifications")["deliveries"], "the delivery")
+        hidden, = self.team.ok("GET", "/v1/notifications")["deliveries"]
+        self.assertEqual(shown["destination"], "destination ops")
+        self.assertEqual((hidden["destination"], hidden["target"]), ("another destination", ""))
 
     @cases.takes(15)
     def test_its_incident_does_not_name_the_job_above_its_own(self):

@@ -59,6 +59,13 @@ class Incidents(OwedTest):
             self.assertEqual(receiver.states(), [*states, "resolved"])
             self.assertEqual(len({one["key"] for one in receiver.messages()}), 1)
 
+    @cases.takes(50)
+    def test_a_deadline_that_is_missed_by_a_moment_reaches_the_pager(self):
+        pager = self.destination("pager", "--min-severity=critical")
+        self.node.set_job("slow", "sleep 3", schedule=soon(3), finish_by="2s")
+        self.assertRegex(pager.wait_state("open", "job/slow")["title"], "slow missed its deadline.* finished at")
+        pager.wait_state("resolved")
+
     @cases.takes(20)
     def test_a_failed_manual_run_is_sent_after_its_silence_and_a_quiet_job_is_not(self):
         receiver, runs = self.destination(), self.destination("runs", "--jobs=", "--events=success")
@@ -90,7 +97,7 @@ class Incidents(OwedTest):
         new.wait_state("open", "job/load")
         wait_queue(self.node)
         eventually(lambda: "notifications_failing" not in findings(self.node), "the finding ends")
-        self.assertIn("not resolved at the receiver", self.dkron("notify", "remove", "ops"))
+        self.assertIn("not resolved at the receiver", self.dkron("notify", "remove-destination", "ops"))
         self.assertEqual((new.states(), self.node.get("/v1/incidents")), (["open"], []))
 
 
@@ -111,6 +118,15 @@ class Setup(ServerTest):
         receiver.status = 404
         failed = dkron_at(server, "notify", "add", "other", receiver.url)
         self.assertEqual((failed.returncode, "secret-path" in failed.stdout + failed.stderr), (1, False))
+
+    def test_the_secret_has_a_flag_of_its_own_and_a_setting_without_effect_is_refused(self):
+        server, receiver = self.server().start(), Receiver(self)
+        secret = server.directory / "secret"
+        secret.write_text("whsec_" + "QUJD" * 8 + "\n")
+        add = ("notify", "add", "ops", receiver.url)
+        self.assertIn("a comma", dkron_at(server, *add, "--jobs=a,b").stderr)
+        self.assertIn("min_severity", dkron_at(server, *add, "--events=success", "--min-severity=error").stderr)
+        self.assertNotIn("Signed:", succeed(dkron_at(server, *add, f"--secret-file={secret}")))
 
     def test_the_test_fails_if_the_settings_would_send_no_failure(self):
         hook = Hook(self)

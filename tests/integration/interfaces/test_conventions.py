@@ -83,7 +83,8 @@ class Conventions(unittest.TestCase):
 
     def name_for(self, page, word):
         if word == "NAME":
-            return None if page.name == "job create" else NAMES.get(page.name) or NAMES[page.words[0]]
+            is_new = page.name in ("job create", "notify add")
+            return None if is_new else NAMES.get(page.name) or NAMES[page.words[0]]
         return NAMES.get(f"{page.name} {word}") or NAMES.get(word)
 
     def values(self, page, words):

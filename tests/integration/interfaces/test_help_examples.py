@@ -33,8 +33,8 @@ FIRST = ["job create", "job edit", "job run", "calendar set", "pool apply", "sec
          "snapshot save", "tls ca create", "tls cert create", "keys install", "keys use", "job backfill",
          "notify add"]
 LAST = ["job cancel", "pipeline resume", "pipeline mark", "pipeline cancel", "owed mark", "job delete",
-        "calendar delete", "pool delete", "secret delete", "context delete", "snapshot restore",
-        "notify remove", "raft transfer-leadership"]
+        "calendar delete", "pool delete", "secret delete", "context delete", "notify remove-destination",
+        "snapshot restore", "raft transfer-leadership"]
 OUTAGE = ["leave", "raft remove-peer", "recover", "recover diff", "recover merge", "recover forget", "recover rejoin",
           "recover inspect", "recover plan", "recover apply"]
 SECURED = ["init", "agent", "acl bootstrap", "acl policy apply", "acl policy list", "acl policy info",

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "core/state/alerts/alert_rows.h"
+#include "core/state/deadlines/deadline_rows.h"
 #include "core/state/outbox/outbox.h"
 #include "core/state/owed/owed_rows.h"
 #include "incidents/servers.h"
@@ -77,7 +78,7 @@ class IncidentSimulation {
     pass(minutes(5));
     if (record_.messages() > 0)
       fail_simulation("a healthy week sends messages: " + record_.summary());
-    if (record_.heartbeats() < 7 * 24 * 60)
+    if (record_.heartbeats() < 7UL * 24 * 60)
       fail_simulation("heartbeats are missing: " + record_.summary());
     return record_.summary();
   }
@@ -107,7 +108,13 @@ class IncidentSimulation {
     }
   }
 
-  // What `dkron status` would show.
+  bool has_just_finished_late(std::uint64_t uid) {
+    const auto row = must(state::find_deadlines(cluster_.reader(), uid));
+    return row && row->last().finished_at() > row->last().finish_by() &&
+           cluster_.now() < Instant::from_unix_nanos(row->last().finish_by()) + seconds(30);
+  }
+
+  // What `dkron status` would show, and the deadlines that still count.
   std::set<std::string> list_problems() {
     std::set<std::string> keys = servers_.problems();
     for (const AlertingJob& one : kAlertingJobs) {
@@ -117,7 +124,7 @@ class IncidentSimulation {
         fail_simulation("a job is gone");
       const bool is_failing = job.status == state::Status::Failed && !job.is_failure_settled;
       if (job.owes || is_failing || job.is_blocked || job.has_failed_pipeline ||
-          job.has_missed_deadline || job.is_deadline_at_risk)
+          job.has_missed_deadline || job.is_deadline_at_risk || has_just_finished_late(ref.uid))
         keys.insert(std::string("job/") + one.root);
     }
     return keys;

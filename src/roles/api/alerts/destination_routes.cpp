@@ -19,12 +19,6 @@ namespace {
 
 constexpr std::size_t kDestinationBodyLimitBytes = 65'536;
 
-bool may_read_destination(const Exchange& exchange, const std::string& name) {
-  return auth::authorize(exchange.grant().shared_principal(),
-                         destination_action(auth::Verb::Read, name))
-      .has_value();
-}
-
 // The JSON object is left open for further fields.
 Result<JsonWriter> destination_json(const store::Reader& reader, const store::Destination& row) {
   DK_ASSIGN(const auto parsed, alerts::Destination::parse(row));
@@ -50,7 +44,7 @@ Reply get_destinations(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto all, state::list_destinations(*reader));
   auto json = JsonWriter::array();
   for (const alerts::Destination& one : all) {
-    if (!may_read_destination(*exchange, one.name())) continue;
+    if (!may_read_destination(exchange->grant(), one.name())) continue;
     DK_ASSIGN(auto entry, destination_json(*reader, one.row()));
     json.value(RawJson{entry.take()});
   }
@@ -162,7 +156,7 @@ Reply delete_destination(const Services& services, const ExchangePtr& exchange) 
 
 // A title can quote any job that its destination gets, so it takes what saving that one would.
 bool may_read_incidents(const Exchange& exchange, const alerts::Destination& destination) {
-  return may_read_destination(exchange, destination.name()) &&
+  return may_read_destination(exchange.grant(), destination.name()) &&
          destination.jobs().check_allowed(exchange.grant(), auth::Capability::Logs).has_value();
 }
 

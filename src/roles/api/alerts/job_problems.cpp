@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/runner/deadlines/forecaster.h"
+#include "core/state/deadlines/deadline_rows.h"
 #include "domain/model/rows.h"
 #include "roles/api/alerts/problem_text.h"
 #include "roles/api/owed/owed_troubles.h"
@@ -16,6 +17,9 @@ using leader::Problem;
 
 // The job's further entries count as having its own cause.
 constexpr std::size_t kClassifiedEntriesLimit = 1'000;
+// For this long, a missed deadline counts even if its job has finished.
+constexpr Duration kAfterMissedDeadline = seconds(30);
+constexpr Duration kAfterOutage = minutes(1);
 
 struct ProblemRule {
   Trouble trouble;
@@ -58,7 +62,9 @@ class ProblemReader {
  public:
   ProblemReader(const store::Reader& reader, const OutageLog& outages, Instant now)
       : view_(reader, *auth::unrestricted_principal(), outages),
-        jobs_(reader, {now, TimeZone::utc()}, history_) {}
+        jobs_(reader, {now, TimeZone::utc()}, history_),
+        outages_(outages),
+        now_(now) {}
 
   Result<void> read(std::uint64_t uid, leader::Problems* problems) {
     DK_ASSIGN(const auto* job, jobs_.find_job(uid));
@@ -73,6 +79,7 @@ class ProblemReader {
     if (base.families.empty()) base.families.push_back(incident_of_job(job->state.name()));
     base.key = base.families.front();
     DK_TRY(add_owed(*job, base, problems));
+    if (!job->definition.finish_by().empty()) DK_TRY(add_late_finish(base, problems));
     const state::JobSummary summary = state::summarize(job->definition, job->state);
     for (const ProblemRule& rule : kProblemRules) {
       if (has_trouble(summary, rule.trouble, {})) DK_TRY(add_trouble(*job, rule, base, problems));
@@ -114,6 +121,31 @@ class ProblemReader {
     return {};
   }
 
+  Result<void> add_late_finish(Problem problem, leader::Problems* problems) const {
+    DK_ASSIGN(const auto row, state::find_deadlines(view_.reader(), problem.uid));
+    if (!row || row->last().finished_at() <= row->last().finish_by()) return {};
+    const Instant due = Instant::from_unix_nanos(row->last().finish_by());
+    problem.expires_at = due + kAfterMissedDeadline;
+    for (const PastOutage& outage : outages_.all()) {
+      if (outage.until + kAfterOutage <= now_ ||
+          !outage.overlaps(Instant::from_unix_nanos(row->last().scheduled_at()),
+                           due + kAfterMissedDeadline))
+        continue;
+      problem.expires_at = std::max(problem.expires_at, outage.until + kAfterOutage);
+      problem.key = leader::kOutageIncident;
+    }
+    if (problem.expires_at <= now_) return {};
+    problem.kind = Problem::Kind::DeadlineMissed;
+    problem.event = alerts::Event::Deadline;
+    problem.severity = alerts::Severity::Critical;
+    problem.is_effect = true;
+    problem.title =
+        problem.job.name + " missed its deadline of " + format_rfc3339(due) + ": it finished at " +
+        format_rfc3339(Instant::from_unix_nanos(row->last().finished_at()).floor_seconds());
+    problems->push_back(std::move(problem));
+    return {};
+  }
+
   Result<void> add_trouble(const state::FoundJob& job, const ProblemRule& rule, Problem problem,
                            leader::Problems* problems) {
     problem.kind = rule.kind;
@@ -146,6 +178,8 @@ class ProblemReader {
   OwedView view_;
   runner::DurationHistory history_;
   runner::Forecaster jobs_;  // It remembers the jobs and their roots.
+  const OutageLog& outages_;
+  const Instant now_;
 };
 
 class AttentionProblems final : public leader::JobProblems {

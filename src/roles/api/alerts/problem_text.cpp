@@ -125,6 +125,10 @@ class IncidentWriter {
       has_more_ = true;
       return {};
     }
+    if (!problem.expires_at.is_zero()) {
+      others_.push_back({problem.title, "Check what depends on its result"});
+      return {};
+    }
     DK_ASSIGN(const auto job, state::find_job_rows(context_.reader, problem.uid));
     if (!job) return {};
     const state::JobSummary summary = state::summarize(job->definition, job->state);
@@ -186,8 +190,9 @@ class IncidentWriter {
 std::string_view shared_incident_of(const OwedView& view, const state::OwedEntry& entry) {
   using Row = store::LedgerRow;
   const bool was_cut_off = entry.is_stale() && entry.cause() == state::OwedEntry::MISSED;
-  if (view.outage_of(entry) != nullptr || was_cut_off || view.was_lost_in_outage(entry) ||
-      is_canceled_backfill(entry))
+  const bool was_replaced = entry.reason() == Row::RESTORED || entry.reason() == Row::FAILOVER;
+  if (view.outage_of(entry) != nullptr || was_cut_off || was_replaced ||
+      view.was_lost_in_outage(entry) || is_canceled_backfill(entry))
     return leader::kOutageIncident;
   if (entry.reason() == Row::NO_TARGET || entry.reason() == Row::DRAINED)
     return leader::kNoNodeIncident;

@@ -7,9 +7,11 @@
 
 #include "core/state/outbox/outbox.h"
 #include "core/state/views.h"
+#include "domain/alerts/destination.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
+#include "roles/api/alerts/routes.h"
 #include "roles/api/json_fields.h"
 #include "roles/api/paging.h"
 #include "roles/api/routes.h"
@@ -33,6 +35,17 @@ bool may_change_notification(const auth::Grant& grant, const std::string& job) {
 bool may_see_notification(const auth::Grant& grant, const std::string& job) {
   return job.empty() ? grant.allows_all(auth::Capability::Read)
                      : grant.allows(auth::Capability::Read, job);
+}
+
+// The last response can name the host too.
+void hide_foreign_destination(const auth::Grant& grant, store::Delivery* delivery) {
+  const std::string& channel = delivery->channel();
+  if (!channel.starts_with(alerts::kChannelPrefix) ||
+      may_read_destination(grant, channel.substr(alerts::kChannelPrefix.size())))
+    return;
+  delivery->set_channel("another destination");
+  delivery->clear_target();
+  delivery->clear_last_response();
 }
 
 void write_delivery(JsonWriter& json, const store::Notification& notification,
@@ -75,8 +88,9 @@ Result<std::string> list_deliveries(const store::Reader& reader, Exchange& excha
     if (!job.empty() && one.job_name() != job) continue;
     if (!may_see_notification(exchange.grant(), one.job_name())) continue;
     if (one.deliveries().empty()) one.add_deliveries();  // No leader has addressed it yet.
-    for (const store::Delivery& delivery : one.deliveries()) {
+    for (store::Delivery& delivery : *one.mutable_deliveries()) {
       if (delivery.state() == store::Delivery::DONE) continue;
+      hide_foreign_destination(exchange.grant(), &delivery);
       const bool is_pending = delivery.state() == store::Delivery::PENDING;
       ++(is_pending ? pending : failed);
       if (!wanted.empty() && is_pending != (wanted == "pending")) continue;

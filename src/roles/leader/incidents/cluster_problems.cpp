@@ -21,7 +21,7 @@ constexpr auto kAdviceCodes = std::to_array<KnownCode>(
      "rotation_unfinished", "site_holds_quorum", "standby_settings_differ", "tags_ignored"});
 // Each of their jobs is a problem of its own.
 constexpr auto kSummaryCodes = std::to_array<KnownCode>(
-    {"deadlines_at_risk", "deadlines_missed", "pipelines_failed", "work_owed"});
+    {"deadlines_at_risk", "deadlines_missed", "pipelines_failed", "times_undecided", "work_owed"});
 
 template <class Codes>
 bool has_code(const Codes& codes, std::string_view code) {
@@ -29,7 +29,6 @@ bool has_code(const Codes& codes, std::string_view code) {
 }
 
 std::string incident_key_of(const store::AnnouncedFinding& finding) {
-  if (finding.code() == "times_undecided") return std::string(kOutageIncident);
   if (finding.code() == "insecure_setting" || finding.key() == finding.code()) return finding.key();
   std::string key(cluster::mildest_form_of(finding.code()));
   return finding.node().empty() ? key : key + "/" + finding.node();

@@ -61,6 +61,12 @@ void IncidentWatch::on_change(const state::JobDeleted& change) {
     progress_->changed.insert(change.uid);
 }
 
+// A job that has already finished shows no trouble for the deadline that it has missed.
+void IncidentWatch::on_change(const state::Alert& alert) {
+  if (progress_ != nullptr && alert.news == model::News::DeadlineMissed)
+    progress_->changed.insert(alert.uid);
+}
+
 void IncidentWatch::on_change(const state::SecretChanged& change) {
   if (is_resting_ && state::is_destination_secret(change.name)) review_after(Duration(0));
 }
@@ -75,7 +81,14 @@ void IncidentWatch::follow_jobs() {
   services_.index.visit_notable(Instant(), [this](const state::JobSummary& job) {
     if (jobs_.may_have_any(job)) progress_->troubled.insert(job.uid);
   });
-  progress_->unread = progress_->troubled;
+  read_all_again();
+}
+
+void IncidentWatch::read_all_again() {
+  progress_->unread.insert(progress_->troubled.begin(), progress_->troubled.end());
+  services_.index.visit([this](const state::JobSummary& job) {
+    if (job.has_finish_by) progress_->unread.insert(job.uid);
+  });
 }
 
 void IncidentWatch::review() {
@@ -116,8 +129,7 @@ void IncidentWatch::review() {
 }
 
 void IncidentWatch::commit(IncidentReview::Outcome outcome, Duration took) {
-  if (outcome.has_new_outages)
-    progress_->unread.insert(progress_->troubled.begin(), progress_->troubled.end());
+  if (outcome.has_new_outages) read_all_again();
   const bool has_more = !progress_->unread.empty() || !progress_->changed.empty();
   const bool is_backlog = progress_->unread.size() + progress_->changed.size() >= kJobsPerReview;
   const Duration rest = is_backlog

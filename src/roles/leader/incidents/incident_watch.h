@@ -32,6 +32,7 @@ class IncidentWatch {
   void stop();
   void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted& change);
+  void on_change(const state::Alert& alert);
   void on_change(const state::SecretChanged& change);
   void on_change(const state::StateReplaced&);
 
@@ -49,6 +50,7 @@ class IncidentWatch {
   };
 
   void follow_jobs();
+  void read_all_again();
   void review();
   void commit(IncidentReview::Outcome outcome, Duration took);
   void review_after(Duration delay);

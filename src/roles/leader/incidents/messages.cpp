@@ -51,11 +51,13 @@ Result<IncidentText> describe_outage(const store::Reader& reader, const Incident
   const Instant until = Instant::from_unix_nanos(last.until_ns()).floor_seconds();
   if (until < began.floor_seconds())
     return IncidentText{.title = "The server that had no leader has one again", .page = "/cluster"};
-  return IncidentText{
-      .title = "The cluster is back after " + format_duration(until - since) + " without a leader",
-      .text = "The outage lasted from " + format_rfc3339(since) + " to " + format_rfc3339(until) +
-              ": " + state::describe_outage_cause(last) + ".",
-      .page = "/"};
+  const char* rest = step.problems.empty() ? "" : ", and needs attention";
+  return IncidentText{.title = "The cluster is back after " + format_duration(until - since) +
+                               " without a leader" + rest,
+                      .text = "The outage lasted from " + format_rfc3339(since) + " to " +
+                              format_rfc3339(until) + ": " + state::describe_outage_cause(last) +
+                              ".",
+                      .page = "/"};
 }
 
 std::string resolution_text(const IncidentStep& step) {

@@ -23,6 +23,8 @@ void raise_marks(const ProblemGroup& group, store::Incident* incident) {
   for (const Problem* problem : group.muted) {
     if (is_reported(*problem, *incident)) reported.insert(identity_of(*problem));
   }
+  incident->set_kinds(incident->kinds() &
+                      ~auth::bit(Problem::Kind::Finding));  // Only while it lasts.
   std::uint64_t amount = 0;
   for (const Problem* problem : group.audible) {
     incident->set_severity(std::max(incident->severity(), std::uint32_t(problem->severity)));
@@ -43,9 +45,10 @@ bool is_worse(const ProblemRefs& problems, const store::Incident& sent, Instant 
     if (std::uint32_t(problem->severity) > sent.severity() ||
         (sent.kinds() & auth::bit(problem->kind)) == 0)
       return true;
-    const Duration gap = problem->severity == alerts::Severity::Critical
-                             ? IncidentPlanner::kNewCriticalProblemGap
-                             : IncidentPlanner::kNewProblemGap;
+    const bool is_critical = problem->severity == alerts::Severity::Critical;
+    const Duration gap =
+        std::clamp(Duration(is_critical ? 0 : sent.sent_at_ns() - sent.since_ns()),
+                   IncidentPlanner::kShortestNewProblemGap, IncidentPlanner::kLongestNewProblemGap);
     if (has_passed(sent.sent_at_ns(), gap, now) && !is_reported(*problem, sent)) return true;
     amount += problem->amount;
   }
@@ -216,7 +219,13 @@ std::optional<AlertMessage::State> IncidentPlanner::choose_message(const View& v
   if (sent.is_outdated()) return AlertMessage::UPDATE;
   const bool is_audible = !group.audible.empty();
   if (is_audible && sent.address_id() != settings.address_id()) return AlertMessage::OPEN;
-  if (is_worse(group.audible, sent, view.wall) && has_lasted(view, subject, "worse", kGatherTime))
+  // Its cause has ended, so the next step is now about the work that it has cost.
+  const auto is_finding = [](const Problem* one) { return one->kind == Problem::Kind::Finding; };
+  const bool has_only_cost = is_audible &&
+                             (sent.kinds() & auth::bit(Problem::Kind::Finding)) != 0 &&
+                             std::ranges::none_of(group.audible, is_finding);
+  if ((has_only_cost || is_worse(group.audible, sent, view.wall)) &&
+      has_lasted(view, subject, "worse", kGatherTime))
     return AlertMessage::UPDATE;
   const Duration reminder(settings.remind_after_ns());
   const bool reminds =

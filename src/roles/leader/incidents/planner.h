@@ -44,8 +44,10 @@ class IncidentPlanner {
   // A job that fails again within kRelapseTime takes that many times as long to clear.
   static constexpr int kRelapseFactor = 6;
   static constexpr Duration kRelapseTime = minutes(30);
-  static constexpr Duration kNewProblemGap = minutes(15);
-  static constexpr Duration kNewCriticalProblemGap = minutes(1);
+  // Between updates for further problems. Unless they are critical, it grows with the incident's
+  // age.
+  static constexpr Duration kShortestNewProblemGap = minutes(1);
+  static constexpr Duration kLongestNewProblemGap = minutes(15);
   static constexpr Duration kMoreWorkGap = hours(12);
   static constexpr Duration kRefreshGap = minutes(1);
   // For each destination. Further jobs share one incident.

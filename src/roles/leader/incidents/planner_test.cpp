@@ -142,6 +142,15 @@ TEST_F(Planning, what_a_silence_has_muted_is_sent_afterwards_even_in_a_shared_in
   EXPECT_EQ(pass(minutes(1)), "RESOLVED job/a1");
 }
 
+TEST_F(Planning, a_shared_incident_soon_reports_further_jobs_and_the_end_of_its_cause) {
+  problems_ = {{.key = std::string(kNoNodeIncident)}, owed_by("a", kNoNodeIncident)};
+  EXPECT_EQ(pass(seconds(30)), "OPEN jobs_without_node");
+  problems_.push_back(owed_by("b", kNoNodeIncident));
+  EXPECT_EQ(pass(minutes(1)), "UPDATE jobs_without_node");
+  problems_.erase(problems_.begin());
+  EXPECT_EQ(pass(hours(1)), "UPDATE jobs_without_node");
+}
+
 TEST_F(Planning, a_pager_gets_only_what_is_critical) {
   set_destination(R"(, "min_severity": "critical")");
   problems_ = {owed_by("a"), deadline_below("a", "b", false)};

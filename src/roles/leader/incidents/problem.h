@@ -46,8 +46,9 @@ struct Problem {
   // The incidents of its roots, with the one that it is about first. It keeps all of them open.
   std::vector<std::string> families{};
   bool is_effect = false;  // If its root's work is owed for a shared cause, it has that cause too.
+  Instant expires_at{};    // If it is already over, and counts only for long enough to be reported.
 
-  // About the cluster.
+  // About the cluster, or about what is already over.
   std::string title{};
   std::string text{};
   std::vector<std::string> examples{};  // Of jobs.

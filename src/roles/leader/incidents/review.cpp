@@ -102,9 +102,13 @@ Result<IncidentReview::Outcome> IncidentReview::run(const store::Reader& reader,
   DK_ASSIGN(const auto before, read_message<store::AlertState>(reader, state::kAlertStateKey));
   ProblemRefs problems;
   for (const Problem& problem : of_cluster) problems.push_back(&problem);
-  for (const auto& [uid, own] : by_job_) {
+  for (auto& [uid, own] : by_job_) {
+    std::erase_if(own, [&request](const Problem& one) {
+      return !one.expires_at.is_zero() && one.expires_at <= request.wall;
+    });
     for (const Problem& problem : own) problems.push_back(&problem);
   }
+  std::erase_if(by_job_, [](const auto& job) { return job.second.empty(); });
   const bool holds_outage = request.leading_for < kOutageSettlingTime;
   store::AlertState after = before;
   const auto ended = holds_outage ? std::nullopt : take_ended_outage(outages, request.wall, &after);

@@ -1,4 +1,4 @@
-// `dkron notify add`, `update`, `remove`, `get`, `destinations` and `incidents`.
+// `dkron notify add`, `update`, `remove-destination`, `get`, `destinations` and `incidents`.
 #include <array>
 #include <boost/json.hpp>
 
@@ -20,7 +20,7 @@ constexpr std::array kDestinationOptions{
     Option{"type", Type::String, "",
            "Its format: slack, discord, mattermost, teams, ntfy, pagerduty, alertmanager,\n"
            "email or webhook. By default it follows from the URL"},
-    Option{"key-file", Type::String, "",
+    Option{"secret-file", Type::String, "",
            "File with PagerDuty's integration key, a bearer token, or a webhook's\n"
            "signing secret; - for standard input"},
     Option{"jobs", Type::String, "",
@@ -55,7 +55,7 @@ constexpr Table kIncidentTable{"Incident", kIncidentColumns, "key"};
 
 Result<void> read_address_flags(const Flags& flags, json::object* fields) {
   const std::string url = flags.positional.size() > 1 ? flags.positional[1] : "";
-  const std::string key_file = flags.get("key-file", kDestinationOptions);
+  const std::string key_file = flags.get("secret-file", kDestinationOptions);
   if (url == "-" && key_file == "-") return usage_error("only one of the URL and the key can be -");
   if (!url.empty()) {
     DK_ASSIGN(const std::string text, url == "-" ? read_input(url) : url);
@@ -78,7 +78,11 @@ Result<void> read_destination_flags(const Flags& flags, json::object* fields) {
     std::erase(patterns, "");
     (*fields)["jobs"] = json::value_from(patterns);
   }
-  if (flags.has("events")) (*fields)["events"] = json::value_from(list_values(flags, "events"));
+  if (flags.has("events")) {
+    std::vector<std::string> events = list_values(flags, "events");
+    std::erase(events, "");
+    (*fields)["events"] = json::value_from(events);
+  }
   if (flags.has("min-severity")) (*fields)["min_severity"] = text("min-severity");
   if (flags.has("disabled")) (*fields)["disabled"] = flags.is_on("disabled");
   if (flags.has("remind-after")) {
@@ -126,9 +130,9 @@ Result<Reply> save_destination(const Flags& flags, const ApiClient& client, json
   print_warning_of(response);
   if (failure.empty()) return Reply{.data = std::move(change)};
   return Reply{.data = std::move(change),
-               .error = Error{ErrorCode::Io, "the test message was not delivered: " + failure +
-                                                 ". Correct it with `dkron notify update " + name +
-                                                 " URL`"}};
+               .error = Error{ErrorCode::Io,
+                              "the test message was not delivered: " + failure +
+                                  ". The destination is saved; see `dkron notify update --help`"}};
 }
 
 Result<Reply> add_destination(const Flags& flags) {
@@ -195,7 +199,7 @@ std::vector<Command> destination_commands() {
       {"incidents", "List the open incidents of each destination", "", "", kPlainOptions,
        [](const Flags& flags) { return fetch_list(flags, "/v1/incidents"); },
        list_of(kIncidentTable)},
-      {"remove",
+      {"remove-destination",
        "Remove destinations",
        "",
        Operands("NAME...", "expected at least one destination name"),

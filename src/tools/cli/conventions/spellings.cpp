@@ -27,9 +27,10 @@ constexpr std::pair<std::string_view, std::string_view> kCommandAliases[] = {
     {" discard", "delete"},
     {" join-token revoke", "delete"}};
 
-constexpr std::string_view kViewNames[] = {"audit", "deadlines",  "executions", "history", "ledger",
-                                           "list",  "list-peers", "log",        "members", "next",
-                                           "runs",  "show",       "status",     "waiting"};
+constexpr std::string_view kViewNames[] = {
+    "audit",  "deadlines", "destinations", "executions", "history", "incidents",
+    "ledger", "list",      "list-peers",   "log",        "members", "next",
+    "runs",   "show",      "silences",     "status",     "waiting"};
 
 constexpr std::pair<config::Option, const char*> kRangeFlags[] = {
     {{"since", config::Type::String, "", "The same as --from"}, "from"},

@@ -167,7 +167,7 @@ constexpr HelpExample kHelpExamples[] = {
     {"notify silences", "Show what is muted", "dkron notify silences"},
     {"notify unsilence", "End all silences",
      "dkron notify unsilence $(dkron notify silences -o name)"},
-    {"notify remove", "Remove a destination", "dkron notify remove ops"},
+    {"notify remove-destination", "Remove a destination", "dkron notify remove-destination ops"},
     {"notify test", "Send a sample to the server's destinations", "dkron notify test"},
     {"notify list", "List the deliveries that have failed", "dkron notify list --state failed"},
     {"notify retry", "Try all undelivered notifications again", "dkron notify retry --all"},
