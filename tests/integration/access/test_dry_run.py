@@ -66,7 +66,7 @@ TEXTS = ["dry_run=true", "dry%5Frun=true", '[{"dry_run": true}]',
 # The routes that have a dry run, with the requests above that ask for it in the right way.
 IN_QUERY = ("^/v1/bulk/", ["dry_run=true", "dry_run", "dry_run=", "dry_run=1", "dry%5Frun=1"])
 IN_BODY = ("POST .*/(backfill|mark|owed/[a-z]+|pipeline-runs/1/[a-z]+|regions/switch)$", [FIELDS[0], *FIELDS[-2:]])
-CHANGES_NOTHING = "^/v1/(dry-run/|validate|snapshot/verify|recovery/plan)"
+CHANGES_NOTHING = "^/v1/(dry-run/|validate|snapshot/verify|recovery/plan|notifications/recipients)"
 
 
 class Writes(ClusterTest):

@@ -96,7 +96,7 @@ class JobFiles(JobCommandTest):
         self.assertEqual(ask_oracle("schema", [(json.loads(run("schema")), exported + first)]), [[]])
         run("diff", "-", stdin=run("export", "--set", "team", "--destinations"))
         self.assertNotIn("private-", "".join(printed))
-        result = run_dkron("simulate", "-f", "-", stdin=json.dumps(first))
+        result = run_dkron("simulate", "--to", "+1d", "-f", "-", stdin=json.dumps(first))
         self.assertEqual(result.returncode, 0, result.stderr)
 
         run("apply", "--set", "team", "--prune", "--allow-empty", "--yes", "-", stdin=[])
