@@ -43,6 +43,14 @@ class BlindSpots {
   std::set<std::pair<std::string, std::string>> worsened_;  // Codes, with their nodes.
 };
 
+// A leader of an earlier release refuses a command with fields that it does not know.
+void drop_details(store::AnnouncedFinding* row) {
+  if (!row->latest_code().empty()) row->set_code(row->latest_code());
+  row->clear_latest_code();
+  row->clear_next_step();
+  row->clear_jobs();
+}
+
 bool try_add_update(state::FindingUpdate update, store::AnnounceFindingsCommand* command) {
   if (command->updates_size() == state::kFindingUpdatesPerCommand) return false;
   *command->add_updates() = std::move(update);
@@ -187,6 +195,7 @@ void FindingAnnouncer::add_appearances(const View& view, Duration elapsed, Actio
     if (sent == nullptr && ++open > kOpenLimit && key != kOutageKey) continue;
     state::FindingUpdate update = describe_appearance(*history.present, history.since, sent);
     store::AnnouncedFinding& row = *update.mutable_finding();
+    if (!view.can_record_details) drop_details(&row);
     row.set_sent_at_ns(view.wall.unix_nanos());
     row.set_clear_after_ns(
         std::clamp(history.last_clear_after * kRelapseFactor, kClearAfter, kRelapseTime).count());

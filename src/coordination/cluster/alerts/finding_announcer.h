@@ -45,6 +45,7 @@ class FindingAnnouncer {
     bool is_leader = false;
     bool reports_outages = false;         // True on one of the servers that reach each other.
     bool can_record = false;              // By the cluster version.
+    bool can_record_details = false;      // The same, for the fields that version 11 has added.
     store::AnnouncedFindings recorded{};  // May be a few seconds old.
     std::set<std::string> owned_by_others{};
     std::set<std::string> unchecked_codes{};  // Their absence means nothing yet.

@@ -35,6 +35,7 @@ class Announcing : public testing::Test {
                                 .is_leader = i == leader,
                                 .reports_outages = i == first,
                                 .can_record = can_record,
+                                .can_record_details = can_record_details,
                                 .recorded = sampled,
                                 .unchecked_codes = unchecked};
     for (const FindingAnnouncer& other : servers) {
@@ -69,6 +70,7 @@ class Announcing : public testing::Test {
   std::size_t leader = 0;
   std::size_t first = 1;
   bool can_record = true;
+  bool can_record_details = true;
   bool commits = true;
   Findings findings;
   std::set<std::string> unchecked;
@@ -202,6 +204,25 @@ TEST_F(Announcing, a_lasting_outage_escalates_and_is_repeated) {
   leader = 2;
   findings.clear();
   EXPECT_EQ(pass(minutes(1)), "-election");
+}
+
+TEST_F(Announcing, stores_no_field_that_a_leader_at_version_10_would_refuse) {
+  can_record_details = false;
+  const auto has_details = [](const store::AnnouncedFinding& one) {
+    return !one.latest_code().empty() || !one.next_step().empty() || !one.jobs().empty();
+  };
+  leader = kNobody;
+  findings = {make_finding("election", "", "")};
+  EXPECT_EQ(pass(minutes(1)), "+election");
+  findings = {lost_quorum};
+  EXPECT_EQ(pass(minutes(10)), "+quorum_lost");
+  EXPECT_TRUE(std::ranges::none_of(servers.at(first).owned().list(), has_details));
+  leader = 2;
+  findings = {make_finding("pipelines_failed", "", "")};
+  findings.front().jobs = {"export"};
+  pass(minutes(2));
+  ASSERT_EQ(recorded.list_size(), 1);
+  EXPECT_FALSE(has_details(recorded.list(0)));
 }
 
 TEST_F(Announcing, getting_worse_clears_nothing) {
