@@ -46,6 +46,14 @@ class Teams(AccessTest):
         eventually(lambda: "billing-chat" in self.admin.call("GET", "/v1/audit").text, "the audit record")
         self.assertNotIn("secret-path", self.admin.call("GET", "/v1/audit").text)
 
+    def test_a_destination_stays_with_whoever_has_added_it(self):
+        self.team.ok("PUT", "/v1/destinations/billing-chat", self.own)
+        self.admin.ok("PUT", "/v1/destinations/billing-chat", {**self.own, "remind_after": "4h"})
+        self.admin.ok("PUT", "/v1/destinations/billing-pager", self.own)
+        self.team.ok("PUT", "/v1/destinations/billing-pager", {**self.own, "remind_after": "4h"})
+        self.assertEqual([one["destination"] for one in self.admin.ok("POST", "/v1/notifications/test")],
+                         ["destination billing-pager", "destination ops"])
+
     @cases.takes(15)
     def test_the_queue_does_not_name_a_destination_that_it_may_not_read(self):
         self.ops.status = 503

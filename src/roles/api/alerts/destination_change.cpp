@@ -71,7 +71,7 @@ Result<DestinationChange> plan_destination_change(const store::Reader& reader,
   DK_ASSIGN(const auto stored,
             state::find_message<store::Destination>(reader, state::destination_key(row.name())));
   if (row.format().empty() && stored) row.set_format(stored->format());
-  row.set_is_of_team(grant.is_confined());
+  row.set_is_of_team(stored ? stored->is_of_team() : grant.is_confined());
   if (request.has_default_url && stored && stored->format() == row.format()) {
     DK_ASSIGN(const auto current, alerts::open_address(keys.keyring, *stored));
     request.address->set_url(current.url());
