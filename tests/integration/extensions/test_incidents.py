@@ -66,6 +66,25 @@ class Incidents(OwedTest):
         self.assertRegex(pager.wait_state("open", "job/slow")["title"], "slow missed its deadline.* finished at")
         pager.wait_state("resolved")
 
+    @cases.takes(25)
+    def test_a_deadline_that_is_missed_after_a_later_time_has_succeeded_reaches_the_pager(self):
+        pager = self.destination("pager", "--min-severity=critical")
+        self.node.set_job("poll", f"sh -c 'mkdir {self.node.directory}/first && sleep 100; true'",
+                          schedule="@every 3s", finish_by="8s")
+        self.assertIn("poll missed its deadline", pager.wait_state("open", "job/poll")["title"])
+
+    @cases.takes(20)
+    def test_restoring_one_job_opens_no_outage(self):
+        snapshot = str(self.node.directory / "saved.snap")
+        self.add("load", schedule="* * * * * *", must_succeed="each")
+        self.dkron("snapshot", "save", snapshot)
+        runs = self.node.get("/v1/jobs/load")["success_count"]
+        eventually(lambda: self.node.get("/v1/jobs/load")["success_count"] > runs + 1, "runs that the snapshot lacks")
+        self.dkron("job", "delete", "load")
+        receiver = self.destination()
+        self.dkron("snapshot", "restore", snapshot, "--only", "load", "--yes")
+        self.assertRegex(receiver.wait_state("open")["key"], "/job/load$")
+
     @cases.takes(20)
     def test_a_failed_manual_run_is_sent_after_its_silence_and_a_quiet_job_is_not(self):
         receiver, runs = self.destination(), self.destination("runs", "--jobs=", "--events=success")
@@ -195,6 +214,22 @@ class Outages(ClusterTest):
         succeed(dkron_at(cluster.wait_leader(), "owed", "dismiss", "--all", "--yes"))
         receiver.wait_state("resolved", "outage")
         self.assertEqual(receiver.states(), ["open", "update", "resolved"])
+
+    @cases.takes(85)
+    def test_the_deadlines_that_an_outage_has_cost_belong_to_its_incident(self):
+        cluster, receiver = self.cluster(servers=3).start(), Receiver(self)
+        leader = cluster.wait_leader()
+        succeed(dkron_at(leader, "notify", "add", "ops", receiver.url))
+        for name in "ab":
+            leader.set_job(name, "sleep 300", schedule=soon(15), finish_by="5s", tags={"role": "dkron:1"})
+        survivor, other = cluster.followers()
+        eventually(lambda: survivor.call("GET", "/v1/jobs/b").status == 200, "the survivor has the jobs")
+        for server in (leader, other):
+            server.kill()
+        receiver.wait_state("open", "outage")
+        other.start()
+        self.assertIn("b missed its deadline", receiver.wait_state("update", "outage")["text"])
+        self.assertEqual((receiver.states("outage"), receiver.states("job/")), (["open", "update"], []))
 
 
 if __name__ == "__main__":

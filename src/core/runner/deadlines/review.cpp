@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/state/access/teams.h"
+#include "core/state/alerts/alert_rows.h"
 #include "core/state/deadlines/deadline_rows.h"
 #include "core/state/history/run_index.h"
 #include "core/state/machine.h"
@@ -221,6 +222,22 @@ class DeadlineReviewer {
     last_ = view;
   }
 
+  Result<bool> has_alert_fields() const {
+    DK_ASSIGN(const auto cluster, state::read_cluster(forecaster_.reader()));
+    return state::cluster_version_of(cluster) >= state::kAlertsVersion;
+  }
+
+  // An incident needs a record of it, because the job may already have finished, or a later time.
+  Result<void> report_miss(store::Deadline deadline, DeadlineView view) {
+    deadline.set_finished_at(state::index_time(view.finished_at));
+    missed_.push_back(std::move(view));
+    DK_ASSIGN(const bool may_store, has_alert_fields());
+    if (!may_store) return {};
+    *row_.mutable_reported_miss() = std::move(deadline);
+    row_.set_miss_reported_at(state::index_time(now_));
+    return {};
+  }
+
   Result<void> review(store::Deadline deadline) {
     DK_ASSIGN(auto view, locate(deadline));
     if (view.finish_by <= restored_at_) return {};
@@ -234,8 +251,8 @@ class DeadlineReviewer {
                                    : view.finish_by;
     if (view.status >= Status::Late || now_ >= verdict_at) {
       decide(deadline, view);
-      if (view.status <= Status::Late) missed_.push_back(std::move(view));
-      return {};
+      return view.status <= Status::Late ? report_miss(std::move(deadline), std::move(view))
+                                         : Result<void>();
     }
     expect_event(verdict_at);
     // Just after an election, a step may look slow only because its result has yet to arrive.
@@ -350,8 +367,7 @@ class DeadlineReviewer {
     DK_ASSIGN(const auto* root, forecaster_.find_job(next.root_uid()));
     if (next.scheduled_at() <= state::index_time(model::get_time(root->state.last_instant())))
       return false;
-    DK_ASSIGN(const auto cluster, state::read_cluster(forecaster_.reader()));
-    return state::cluster_version_of(cluster) >= kForeseenRisksVersion;
+    return has_alert_fields();
   }
 
   // The owners of the job can send its messages anywhere. A report describes its last view.

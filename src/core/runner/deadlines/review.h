@@ -18,9 +18,6 @@ namespace dkron::runner {
 // The result of a run that ends just before its deadline needs a moment to be recorded.
 inline constexpr Duration kResultGrace = seconds(2);
 
-// From this version on, a deadline can be at risk before its scheduled time.
-inline constexpr state::ClusterVersion kForeseenRisksVersion = 11;
-
 struct DeadlineReview {
   std::optional<store::UpdateDeadlinesCommand> command{};  // Nullopt: nothing has changed.
   Instant next_event{};   // When a deadline opens or passes; zero: never.

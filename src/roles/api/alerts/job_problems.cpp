@@ -6,9 +6,12 @@
 
 #include "core/runner/deadlines/forecaster.h"
 #include "core/state/deadlines/deadline_rows.h"
+#include "core/state/machine.h"
+#include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
 #include "roles/api/alerts/problem_text.h"
 #include "roles/api/owed/owed_troubles.h"
+#include "roles/leader/incidents/outage_alerter.h"
 
 namespace dkron::api {
 namespace {
@@ -17,9 +20,10 @@ using leader::Problem;
 
 // The job's further entries count as having its own cause.
 constexpr std::size_t kClassifiedEntriesLimit = 1'000;
-// For this long, a missed deadline counts even if its job has finished.
+// For this long after its report, a missed deadline counts even if its job has finished.
 constexpr Duration kAfterMissedDeadline = seconds(30);
 constexpr Duration kAfterOutage = minutes(1);
+constexpr int kOutageShareDivisor = 10;
 
 struct ProblemRule {
   Trouble trouble;
@@ -58,6 +62,10 @@ std::string incident_of_job(const std::string& name) {
   return std::string(leader::kJobIncident) + name;
 }
 
+std::string time_text(std::int64_t ns) {
+  return format_rfc3339(Instant::from_unix_nanos(ns).floor_seconds());
+}
+
 class ProblemReader {
  public:
   ProblemReader(const store::Reader& reader, const OutageLog& outages, Instant now)
@@ -79,10 +87,18 @@ class ProblemReader {
     if (base.families.empty()) base.families.push_back(incident_of_job(job->state.name()));
     base.key = base.families.front();
     DK_TRY(add_owed(*job, base, problems));
-    if (!job->definition.finish_by().empty()) DK_TRY(add_late_finish(base, problems));
+    DK_ASSIGN(const auto deadlines, job->definition.finish_by().empty()
+                                        ? store::JobDeadlines()
+                                        : state::read_message<store::JobDeadlines>(
+                                              view_.reader(), state::deadlines_key(uid)));
+    add_recent_miss(deadlines, base, problems);
     const state::JobSummary summary = state::summarize(job->definition, job->state);
     for (const ProblemRule& rule : kProblemRules) {
-      if (has_trouble(summary, rule.trouble, {})) DK_TRY(add_trouble(*job, rule, base, problems));
+      if (!has_trouble(summary, rule.trouble, {})) continue;
+      Problem problem = base;
+      if (rule.event == alerts::Event::Deadline && is_status_cost_of_outage(deadlines))
+        problem.key = leader::kOutageIncident;
+      DK_TRY(add_trouble(*job, rule, std::move(problem), problems));
     }
     return {};
   }
@@ -121,29 +137,50 @@ class ProblemReader {
     return {};
   }
 
-  Result<void> add_late_finish(Problem problem, leader::Problems* problems) const {
-    DK_ASSIGN(const auto row, state::find_deadlines(view_.reader(), problem.uid));
-    if (!row || row->last().finished_at() <= row->last().finish_by()) return {};
-    const Instant due = Instant::from_unix_nanos(row->last().finish_by());
-    problem.expires_at = due + kAfterMissedDeadline;
+  // Whether an outage that gets an incident has taken a good part of the time until the deadline.
+  bool is_cost_of_outage(const store::Deadline& deadline) const {
+    const Instant start = Instant::from_unix_nanos(deadline.scheduled_at());
+    const Instant end = Instant::from_unix_nanos(deadline.finish_by());
+    return std::ranges::any_of(outages_.all(), [&](const PastOutage& outage) {
+      const Duration taken = std::min(outage.until, end) - std::max(outage.since, start);
+      return outage.until - outage.since >= leader::OutageAlerter::kAlertAfter &&
+             taken >= (end - start) / kOutageShareDivisor;
+    });
+  }
+
+  // Of the deadline that decides the job's `deadline_status`.
+  bool is_status_cost_of_outage(const store::JobDeadlines& row) const {
+    if (state::is_last_unfinished(row)) return is_cost_of_outage(row.last());
+    const auto at_risk = std::ranges::find_if(row.open(), &store::Deadline::is_at_risk);
+    return at_risk != row.open().end() && is_cost_of_outage(*at_risk);
+  }
+
+  // For a miss that the job's `deadline_status` does not show, or no longer shows.
+  void add_recent_miss(const store::JobDeadlines& row, Problem problem,
+                       leader::Problems* problems) const {
+    const bool is_last = row.last().scheduled_at() == row.reported_miss().scheduled_at();
+    const store::Deadline& miss = is_last ? row.last() : row.reported_miss();
+    const Instant reported_at = Instant::from_unix_nanos(row.miss_reported_at());
+    if (!row.has_reported_miss() || (is_last && state::is_last_unfinished(row)) ||
+        reported_at > now_ + state::kClockBack)
+      return;
+    const Instant scheduled_at = Instant::from_unix_nanos(miss.scheduled_at());
+    problem.expires_at = reported_at + kAfterMissedDeadline;
     for (const PastOutage& outage : outages_.all()) {
-      if (outage.until + kAfterOutage <= now_ ||
-          !outage.overlaps(Instant::from_unix_nanos(row->last().scheduled_at()),
-                           due + kAfterMissedDeadline))
-        continue;
-      problem.expires_at = std::max(problem.expires_at, outage.until + kAfterOutage);
-      problem.key = leader::kOutageIncident;
+      if (outage.overlaps(scheduled_at, reported_at + kAfterMissedDeadline))
+        problem.expires_at = std::max(problem.expires_at, outage.until + kAfterOutage);
     }
-    if (problem.expires_at <= now_) return {};
+    if (problem.expires_at <= now_) return;
+    if (is_cost_of_outage(miss)) problem.key = leader::kOutageIncident;
     problem.kind = Problem::Kind::DeadlineMissed;
     problem.event = alerts::Event::Deadline;
     problem.severity = alerts::Severity::Critical;
     problem.is_effect = true;
-    problem.title =
-        problem.job.name + " missed its deadline of " + format_rfc3339(due) + ": it finished at " +
-        format_rfc3339(Instant::from_unix_nanos(row->last().finished_at()).floor_seconds());
+    problem.title = problem.job.name + " missed its deadline of " + time_text(miss.finish_by()) +
+                    (miss.finished_at() != 0
+                         ? ": it finished at " + time_text(miss.finished_at())
+                         : ": its time " + time_text(miss.scheduled_at()) + " had not succeeded");
     problems->push_back(std::move(problem));
-    return {};
   }
 
   Result<void> add_trouble(const state::FoundJob& job, const ProblemRule& rule, Problem problem,

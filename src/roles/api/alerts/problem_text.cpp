@@ -190,8 +190,7 @@ class IncidentWriter {
 std::string_view shared_incident_of(const OwedView& view, const state::OwedEntry& entry) {
   using Row = store::LedgerRow;
   const bool was_cut_off = entry.is_stale() && entry.cause() == state::OwedEntry::MISSED;
-  const bool was_replaced = entry.reason() == Row::RESTORED || entry.reason() == Row::FAILOVER;
-  if (view.outage_of(entry) != nullptr || was_cut_off || was_replaced ||
+  if (view.outage_of(entry) != nullptr || was_cut_off || view.was_replaced(entry) ||
       view.was_lost_in_outage(entry) || is_canceled_backfill(entry))
     return leader::kOutageIncident;
   if (entry.reason() == Row::NO_TARGET || entry.reason() == Row::DRAINED)

@@ -31,7 +31,11 @@ std::string PastOutage::to_json() const {
 Result<OutageLog> OutageLog::read(const store::Reader& reader, Instant now) {
   DK_ASSIGN(const auto stored, state::read_message<store::Outages>(reader, state::kOutagesKey));
   DK_ASSIGN(const auto recoveries, state::read_recoveries(reader));
+  DK_ASSIGN(const auto restore, state::read_restore(reader));
   OutageLog outages;
+  outages.replaced_at_ = model::get_time(restore.decided_until());
+  for (const store::Recovery& recovery : recoveries.list())
+    outages.replaced_at_ = std::max(outages.replaced_at_, model::get_time(recovery.at()));
   for (const store::Outage& row : stored.list()) {
     PastOutage outage{Instant::from_unix_nanos(row.since_ns()),
                       Instant::from_unix_nanos(row.until_ns()),

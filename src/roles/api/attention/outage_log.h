@@ -30,12 +30,15 @@ class OutageLog {
   static Result<OutageLog> read(const store::Reader& reader, Instant now);
 
   const std::vector<PastOutage>& all() const { return outages_; }
+  // Of the latest recovery, or restore of the whole state. Zero if there was none.
+  Instant replaced_at() const { return replaced_at_; }
   std::string to_json(Instant first, Instant last) const;
   // The latest outage that kept these times from starting promptly, given the ledger's reason.
   const PastOutage* blame(Instant first, Instant last, store::LedgerRow::Reason reason) const;
 
  private:
   std::vector<PastOutage> outages_;  // Oldest first.
+  Instant replaced_at_;
 };
 
 }  // namespace dkron::api

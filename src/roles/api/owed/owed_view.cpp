@@ -37,6 +37,13 @@ bool OwedView::was_lost_in_outage(const OwedEntry& entry) const {
                              [&](const PastOutage& one) { return one.overlaps(start, end); });
 }
 
+bool OwedView::was_replaced(const OwedEntry& entry) const {
+  if (entry.reason() != store::LedgerRow::RESTORED)
+    return entry.reason() == store::LedgerRow::FAILOVER;
+  return entry.run() != 0 || entry.pipeline_run() != 0 ||
+         Instant::from_unix_nanos(entry.last()) <= outages_.replaced_at();
+}
+
 Result<std::string> OwedView::describe_outcome(const state::FoundJob& job, const OwedEntry& entry) {
   if (entry.kind() == OwedEntry::MERGED) return "older times, which are only counted";
   if (entry.has_root_success()) return "the job has succeeded, but its steps have not run";

@@ -22,6 +22,8 @@ class OwedView {
   std::string name_of(const std::string& job) const { return is_shown(job) ? job : "(hidden)"; }
   const PastOutage* outage_of(const state::OwedEntry& entry) const;
   bool was_lost_in_outage(const state::OwedEntry& entry) const;
+  // By a recovery, a takeover or a restore of the whole state, as opposed to one of single jobs.
+  bool was_replaced(const state::OwedEntry& entry) const;
   // "step pdf failed: exit code 1: no fonts".
   Result<std::string> cause_of(const state::FoundJob& job, const state::OwedEntry& entry);
   // These two write fields into an open object.

@@ -93,6 +93,11 @@ Result<IncidentText> describe_step(const MessageContext& context, const Incident
                   : IncidentText{of_jobs.front()->job.name + " needs attention",
                                  "Next step: See `dkron status`", "", "/"},
               &all);
+  if (step.incident.key() == kOutageIncident &&
+      alerts::tracks_incidents(step.destination->format()))
+    add_section({.text = "Until this is resolved, a further outage only updates this alert, and "
+                         "may not page you."},
+                &all);
   return all;
 }
 

@@ -169,9 +169,9 @@ IncidentStep IncidentPlanner::open(const View& view, const Subject& subject) con
   incident.set_address_id(subject.destination.row().address_id());
   // A finding has been damped before it got here.
   const bool is_finding =
-      subject.key != kOutageIncident &&
       std::ranges::all_of(step.problems, [](const Problem* one) { return one->uid == 0; });
   Duration clear_after = is_finding ? Duration(0) : kClearTime;
+  if (subject.key == kOutageIncident) clear_after = kOutageClearTime;
   if (const auto last = cleared_.find(subject.name());
       last != cleared_.end() && subject.key.starts_with(kJobIncident))
     clear_after = std::clamp(last->second.took * kRelapseFactor, kClearTime, kRelapseTime);

@@ -41,6 +41,8 @@ class IncidentPlanner {
   // A failure, its pipeline and its deadline come within moments of each other.
   static constexpr Duration kGatherTime = seconds(4);
   static constexpr Duration kClearTime = seconds(10);
+  // The deadlines of running jobs are judged only 30 seconds after an election.
+  static constexpr Duration kOutageClearTime = seconds(15);
   // A job that fails again within kRelapseTime takes that many times as long to clear.
   static constexpr int kRelapseFactor = 6;
   static constexpr Duration kRelapseTime = minutes(30);
