@@ -89,6 +89,7 @@ void ServerAlerts::tick() {
   if (!health.leader.empty() && !services_.replica.is_loading_jobs() &&
       services_.replica.cluster_version() >= state::kAlertsVersion)
     add_findings(&health.findings, services_.owed_findings());
+  services_.parts.incidents.observe(health.findings);
   withdraw_outdated(health);
   announce(health);
   store::AnnouncedFindings saved = announcer_.owned();
@@ -178,6 +179,7 @@ void ServerAlerts::announce(const cluster::ClusterHealth& health) {
        .is_leader = services_.parts.leader.is_established(),
        .reports_outages = reports_outages(health),
        .can_record = services_.replica.cluster_version() >= state::kAnnouncedFindingsVersion,
+       .can_record_details = services_.replica.cluster_version() >= state::kAlertsVersion,
        .recorded = stored_.announced,
        .owned_by_others = services_.announced_by_others(),
        .unchecked_codes = unchecked_codes()});

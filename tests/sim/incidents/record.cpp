@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 #include "report.h"
 
@@ -10,9 +11,15 @@ namespace dkron::sim {
 namespace {
 
 constexpr const char* kOutageKey = "outage";
+constexpr const char* kPauseKey = "scheduler_paused";
 constexpr Duration kObservationGap = seconds(1);
 // The leader has read the state that long before it writes a message.
 constexpr Duration kReadingTime = seconds(3);
+
+// Whether the incident also covers the work that its problem has cost.
+bool is_shared(const std::string& key) {
+  return key == kOutageKey || key == kPauseKey;
+}
 
 std::string at_text(Instant time) {
   return format_rfc3339(time.floor_seconds());
@@ -20,13 +27,30 @@ std::string at_text(Instant time) {
 
 }  // namespace
 
-void IncidentRecord::observe(Instant now, const std::set<std::string>& problems) {
-  for (const std::string& key : problems) {
-    std::vector<Period>& periods = problems_[key];
+void IncidentRecord::follow(Instant now, const std::set<std::string>& present, Periods* all) {
+  for (const std::string& key : present) {
+    std::vector<Period>& periods = (*all)[key];
     if (periods.empty() || periods.back().to) periods.push_back({now});
   }
-  for (auto& [key, periods] : problems_) {
-    if (!periods.back().to && !problems.contains(key)) periods.back().to = now - kObservationGap;
+  for (auto& [key, periods] : *all) {
+    if (!periods.back().to && !present.contains(key)) periods.back().to = now - kObservationGap;
+  }
+}
+
+void IncidentRecord::observe(Instant now, const std::set<std::string>& problems,
+                             const std::set<std::string>& silenced) {
+  std::set<std::string> unsilenced;
+  std::ranges::set_difference(problems, silenced, std::inserter(unsilenced, unsilenced.end()));
+  follow(now, problems, &problems_);
+  follow(now, silenced, &silences_);
+  follow(now, unsilenced, &unsilenced_problems_);
+}
+
+void IncidentRecord::check_not_silenced(const std::string& key, Instant at) const {
+  if (!silences_.contains(key)) return;
+  for (const Period& silence : silences_.at(key)) {
+    if (silence.from + kReadingTime <= at && at <= silence.to.value_or(at))
+      fail_simulation("incident " + key + " gets bad news of " + at_text(at) + " in a silence");
   }
 }
 
@@ -47,7 +71,15 @@ void IncidentRecord::on_accepted(const store::AlertMessage& message) {
   }
   if (message.title().empty()) fail_simulation("a message of incident " + key + " has no title");
   if (!is_open) periods.push_back({at});
-  if (message.state() == store::AlertMessage::RESOLVED) periods.back().to = at;
+  std::vector<Period>& critical = critical_incidents_[key];
+  const bool was_critical = !critical.empty() && !critical.back().to;
+  if (!was_critical && message.severity() == "critical") critical.push_back({at});
+  if (message.state() == store::AlertMessage::RESOLVED) {
+    periods.back().to = at;
+    if (!critical.empty() && !critical.back().to) critical.back().to = at;
+  } else if (!is_open || !is_shared(key)) {
+    bad_news_.emplace_back(key, at);
+  }
 }
 
 void IncidentRecord::on_failed_try(Instant now, bool is_revoked) {
@@ -84,13 +116,28 @@ void IncidentRecord::check_reported(const std::string& key, const Period& proble
     return;
   }
   for (Instant at = problem.from + minutes(1); at <= end; at = at + seconds(5)) {
-    // What an outage has cost belongs to its incident.
-    const bool is_open = overlaps(incidents_, key, at, at) ||
-                         (key.starts_with("job/") && overlaps(incidents_, kOutageKey, at, at));
+    const auto has_incident = [&](const std::string& one) {
+      return overlaps(incidents_, one, at, at);
+    };
+    const bool is_open =
+        has_incident(key) ||
+        (key.starts_with("job/") && (has_incident(kOutageKey) || has_incident(kPauseKey)));
     if (!is_open && !has_new_leader(at - minutes(1), at))
       fail_simulation(fmt::format("{} is wrong since {}, but has no incident at {}", key,
                                   at_text(problem.from), at_text(at)));
   }
+}
+
+void IncidentRecord::check_miss_reported(const std::string& key, Instant at) const {
+  const Instant limit = at + seconds(30);
+  const auto is_critical = [&](const std::string& one) {
+    return overlaps(critical_incidents_, one, at, limit);
+  };
+  if (is_critical(key) || is_critical(kOutageKey) || is_critical(kPauseKey) ||
+      has_new_leader(at, limit) || overlaps(silences_, key, at, limit))
+    return;
+  fail_simulation("the deadline of " + key + " that was missed at " + at_text(at) +
+                  " is not reported");
 }
 
 void IncidentRecord::check_justified(const std::string& key, const Period& incident) const {
@@ -110,11 +157,15 @@ void IncidentRecord::check_justified(const std::string& key, const Period& incid
 }
 
 void IncidentRecord::check_end() const {
+  for (const auto& [key, at] : bad_news_) check_not_silenced(key, at);
+  for (const auto& [key, at] : misses_) check_miss_reported(key, at);
   for (const auto& [key, periods] : incidents_) {
     for (const Period& incident : periods) check_justified(key, incident);
   }
   for (const auto& [key, periods] : problems_) {
     if (!periods.back().to) fail_simulation(key + " is still wrong in the end");
+  }
+  for (const auto& [key, periods] : unsilenced_problems_) {
     for (const Period& problem : periods) check_reported(key, problem);
   }
 }

@@ -6,6 +6,7 @@
 #include "coordination/cluster/health/assessment.h"
 #include "core/state/cluster/outages.h"
 #include "core/state/outbox/outbox.h"
+#include "core/state/views.h"
 #include "domain/alerts/destination_json.h"
 #include "report.h"
 #include "roles/api/alerts/job_problems.h"
@@ -73,9 +74,14 @@ void AlertingServers::stop(std::size_t server, Duration length) {
          leader::OutageAlerter(one.outage.alert())};
 }
 
+bool AlertingServers::is_paused() const {
+  return must(state::read_scheduler(cluster_.reader())).has_pause();
+}
+
 std::set<std::string> AlertingServers::problems() const {
   std::set<std::string> keys;
   if (!cluster_.has_leader()) keys.insert("outage");
+  if (is_paused()) keys.insert("scheduler_paused");
   for (std::size_t i = 0; i < kServers; ++i) {
     if (!is_up(i)) keys.insert("voter_down/" + alerting_name(i));
   }
@@ -87,6 +93,7 @@ cluster::Findings AlertingServers::findings() const {
   add_findings(&all, cluster_.has_leader() ? sample_.outbox.findings
                                            : cluster::Findings{cluster::make_finding(
                                                  "quorum_lost", "", "no leader")});
+  if (is_paused()) all.push_back(cluster::make_finding("scheduler_paused", "", "it is paused"));
   for (std::size_t i = 0; i < kServers; ++i) {
     if (!is_up(i))
       all.push_back(cluster::make_finding("voter_down", alerting_name(i), "it is down"));
@@ -105,6 +112,7 @@ void AlertingServers::tick() {
         !cluster_.has_leader()};
   }
   const cluster::Findings present = findings();
+  watch_.observe(present);
   bool is_sender = true;
   for (std::size_t i = 0; i < kServers; ++i) {
     if (!is_up(i)) continue;
@@ -125,6 +133,7 @@ void AlertingServers::announce(std::size_t server, const cluster::Findings& find
                                           .is_leader = has_leader && server == leader_,
                                           .reports_outages = is_sender,
                                           .can_record = true,
+                                          .can_record_details = true,
                                           .recorded = sample_.announced});
   if (has_leader && !actions.record.updates().empty() &&
       cluster_.write(state::Kind::AnnounceFindings, actions.record))

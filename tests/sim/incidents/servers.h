@@ -57,6 +57,7 @@ class AlertingServers final : private leader::Transport {
   };
 
   void on_leadership(bool has_leader);
+  bool is_paused() const;
   cluster::Findings findings() const;
   void announce(std::size_t server, const cluster::Findings& findings, bool is_sender);
   void alert_outage(std::size_t server, const cluster::Findings& findings, bool is_sender);

@@ -2,10 +2,12 @@
 
 #include <array>
 #include <map>
+#include <set>
+#include <string_view>
 #include <tuple>
+#include <vector>
 
 #include "core/state/alerts/alert_rows.h"
-#include "core/state/deadlines/deadline_rows.h"
 #include "core/state/outbox/outbox.h"
 #include "core/state/owed/owed_rows.h"
 #include "incidents/servers.h"
@@ -34,6 +36,11 @@ class IncidentSimulation {
     cluster_.on_start = [this](const state::AttemptOpened& attempt) {
       return NightCluster::Process{any_duration(random_, seconds(2), seconds(4)),
                                    cluster_.now() >= broken_until_[attempt.job->name]};
+    };
+    cluster_.on_alert = [this](const state::Alert& alert) {
+      if (alert.news != model::News::DeadlineMissed) return;
+      missed_until_[alert.job_name] = cluster_.now() + seconds(30);
+      record_.on_missed_deadline(cluster_.now(), "job/export");
     };
     const auto every = [step](int times) {
       return "0 */" + std::to_string(step * times) + " * * * *";
@@ -104,14 +111,8 @@ class IncidentSimulation {
     for (const Instant end = cluster_.now() + length; cluster_.now() < end;) {
       cluster_.pass(seconds(1));
       servers_.tick();
-      record_.observe(cluster_.now(), list_problems());
+      record_.observe(cluster_.now(), list_problems(), list_silenced());
     }
-  }
-
-  bool has_just_finished_late(std::uint64_t uid) {
-    const auto row = must(state::find_deadlines(cluster_.reader(), uid));
-    return row && row->last().finished_at() > row->last().finish_by() &&
-           cluster_.now() < Instant::from_unix_nanos(row->last().finish_by()) + seconds(30);
   }
 
   // What `dkron status` would show, and the deadlines that still count.
@@ -124,10 +125,54 @@ class IncidentSimulation {
         fail_simulation("a job is gone");
       const bool is_failing = job.status == state::Status::Failed && !job.is_failure_settled;
       if (job.owes || is_failing || job.is_blocked || job.has_failed_pipeline ||
-          job.has_missed_deadline || job.is_deadline_at_risk || has_just_finished_late(ref.uid))
+          job.has_missed_deadline || job.is_deadline_at_risk ||
+          cluster_.now() < missed_until_[one.name])
         keys.insert(std::string("job/") + one.root);
     }
     return keys;
+  }
+
+  std::set<std::string> list_silenced() const {
+    std::set<std::string> keys;
+    for (const auto& [key, until] : silenced_until_) {
+      if (cluster_.now() < until) keys.insert(key);
+    }
+    return keys;
+  }
+
+  // Of one pipeline, or else of everything. A new leader first gets the time to report an outage.
+  void silence(const char* root, Duration length) {
+    if (!cluster_.has_leader() || cluster_.now() < cluster_.elected_at() + seconds(30)) return;
+    store::Silence command;
+    std::vector<std::string> keys;
+    for (const AlertingJob& one : kAlertingJobs) {
+      if (root != nullptr && std::string_view(root) != one.root) continue;
+      command.add_jobs(one.name);
+      keys.push_back(std::string("job/") + one.root);
+    }
+    if (root == nullptr) {
+      command.set_has_cluster(true);
+      keys.insert(keys.end(), {"outage", "scheduler_paused", "notifications_failing",
+                               "voter_down/server1", "voter_down/server2", "voter_down/server3"});
+    }
+    command.set_reason("maintenance");
+    command.set_length_ns(length.count());
+    must(cluster_.write(state::Kind::AddSilence, command));
+    for (const std::string& key : keys)
+      silenced_until_[key] = std::max(silenced_until_[key], cluster_.now() + length);
+  }
+
+  void pause_scheduler(Duration length) {
+    if (!cluster_.has_leader()) return;
+    must(cluster_.write(state::Kind::PauseScheduler, store::PauseSchedulerCommand()));
+    resume_after(length);
+  }
+
+  void resume_after(Duration delay) {
+    cluster_.at(cluster_.now() + delay, [this] {
+      if (!cluster_.has_leader()) return resume_after(seconds(10));
+      must(cluster_.write(state::Kind::ResumeScheduler, store::ResumeSchedulerCommand()));
+    });
   }
 
   void stop_server(std::size_t server, Duration length) {
@@ -144,7 +189,7 @@ class IncidentSimulation {
     const Duration length =
         any_duration(random_, seconds(5), minutes(happens(random_, 500) ? 1 : 10));
     const std::size_t server = random_.below(AlertingServers::kServers);
-    switch (random_.below(12)) {
+    switch (random_.below(15)) {
       case 0: servers_.receiver().down_until = cluster_.now() + length; return;
       case 1: servers_.receiver().revoked_until = cluster_.now() + length; return;
       case 2: return cluster_.lose_leader(any_duration(random_, seconds(1), seconds(5)));
@@ -160,6 +205,11 @@ class IncidentSimulation {
         broken_until_[kAlertingJobs.at(random_.below(kAlertingJobs.size())).name] =
             cluster_.now() + length;
         return;
+      case 10: return silence(nullptr, length + minutes(1));
+      case 11:
+        return silence(kAlertingJobs.at(random_.below(kAlertingJobs.size())).root,
+                       length + minutes(1));
+      case 12: return pause_scheduler(length);
       default: return;
     }
   }
@@ -187,6 +237,8 @@ class IncidentSimulation {
   IncidentRecord record_;
   AlertingServers servers_{cluster_, random_, record_};
   std::map<std::string, Instant> broken_until_;
+  std::map<std::string, Instant> missed_until_;
+  std::map<std::string, Instant> silenced_until_;  // By the key of an incident.
 };
 
 }  // namespace

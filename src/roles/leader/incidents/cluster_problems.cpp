@@ -47,7 +47,8 @@ Problem problem_of(const store::AnnouncedFinding& finding, const cluster::Findin
 
 }  // namespace
 
-Result<Problems> read_cluster_problems(const store::Reader& reader) {
+Result<Problems> read_cluster_problems(const store::Reader& reader,
+                                       const cluster::Findings& present) {
   DK_ASSIGN(const auto findings,
             state::read_message<store::AnnouncedFindings>(reader, state::kAnnouncedFindingsKey));
   DK_ASSIGN(const auto scheduler, state::read_scheduler(reader));
@@ -61,14 +62,19 @@ Result<Problems> read_cluster_problems(const store::Reader& reader) {
                         .text = "Next step: Check `dkron scheduler resume --dry-run`, and then run "
                                 "`dkron scheduler resume`"});
   }
-  for (const store::AnnouncedFinding& finding : findings.list()) {
+  const auto add = [&](const store::AnnouncedFinding& finding, bool is_unconfirmed) {
     const cluster::FindingKind* kind = cluster::find_kind(finding.code());
-    if (kind == nullptr || finding.key() == cluster::kOutageKey) continue;
+    if (kind == nullptr || finding.key() == cluster::kOutageKey) return;
     // The record of a pause outlasts it.
     const bool is_past_pause =
         kind->code == kPauseIncident && (is_recovering || !scheduler.has_pause());
     if (!is_past_pause && !has_code(kSummaryCodes, kind->code))
-      problems.push_back(problem_of(finding, *kind));
+      problems.emplace_back(problem_of(finding, *kind)).is_unconfirmed = is_unconfirmed;
+  };
+  for (const store::AnnouncedFinding& finding : findings.list()) add(finding, false);
+  for (const cluster::Finding& finding : present) {
+    if (state::find_announced(findings, cluster::announcement_key(finding)) == nullptr)
+      add(cluster::describe_appearance(finding, Instant::from_unix(0), nullptr).finding(), true);
   }
   return problems;
 }

@@ -2,11 +2,14 @@
 // pause after a recovery. It reads the disk: worker threads only.
 #pragma once
 
+#include "coordination/cluster/health/finding.h"
 #include "roles/leader/incidents/problem.h"
 
 namespace dkron::leader {
 
-// An outage itself is not among them, because a leader that reads this has none.
-Result<Problems> read_cluster_problems(const store::Reader& reader);
+// An outage itself is not among them, because a leader that reads this has none. Those of `present`
+// that have not lasted yet are unconfirmed.
+Result<Problems> read_cluster_problems(const store::Reader& reader,
+                                       const cluster::Findings& present);
 
 }  // namespace dkron::leader

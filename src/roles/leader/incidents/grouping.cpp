@@ -72,8 +72,9 @@ void group_problems(const alerts::Destination& destination, const alerts::Silenc
                     ProblemGroups* groups) {
   for (const auto& [problem, key] : problems) {
     if (!destination.wants(problem->job, problem->event, problem->severity)) continue;
-    const auto list =
-        silences.mutes(problem->job.name) ? &ProblemGroup::muted : &ProblemGroup::audible;
+    const auto list = problem->is_unconfirmed || silences.mutes(problem->job.name)
+                          ? &ProblemGroup::muted
+                          : &ProblemGroup::audible;
     ((*groups)[*key].*list).push_back(problem);
     for (const std::string& family : problem->families) {
       if (family != *key && is_open_in(*groups, family))

@@ -27,7 +27,7 @@ bool is_reported(const Problem& problem, const store::Incident& incident);
 
 struct ProblemGroup {
   ProblemRefs audible{};  // The worst first.
-  ProblemRefs muted{};
+  ProblemRefs muted{};    // Silenced, or unconfirmed.
   const store::Incident* open = nullptr;
 
   bool is_empty() const { return audible.empty() && muted.empty(); }

@@ -93,7 +93,8 @@ void IncidentWatch::read_all_again() {
 
 void IncidentWatch::review() {
   const Duration now = services_.clock.steady();
-  IncidentReview::Request request{now, services_.clock.wall(), now - started_at_, router_()};
+  IncidentReview::Request request{now, services_.clock.wall(), now - started_at_, router_(),
+                                  findings_};
   if (request.router->stored().empty() && progress_ == nullptr) {
     is_resting_ = true;
     return;

@@ -35,6 +35,8 @@ class IncidentWatch {
   void on_change(const state::Alert& alert);
   void on_change(const state::SecretChanged& change);
   void on_change(const state::StateReplaced&);
+  // To be called about once a second, so that no incident is resolved while its finding is back.
+  void observe(cluster::Findings present) { findings_ = std::move(present); }
 
   // True while problems, or the outage before this term, may be unreported.
   bool is_behind() const { return term_.is_active() && !is_resting_ && is_behind_; }
@@ -60,6 +62,7 @@ class IncidentWatch {
   const std::function<notify::RouterPtr()> router_;
   runner::Term term_{services_};
   Duration started_at_{0};
+  cluster::Findings findings_;
   std::unique_ptr<Progress> progress_;  // Null while there is nothing to watch for.
   bool is_resting_ = false;             // Until there is a destination.
   bool is_failing_ = false;

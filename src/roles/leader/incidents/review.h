@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "coordination/cluster/health/finding.h"
 #include "extensions/notify/router.h"
 #include "roles/leader/incidents/planner.h"
 #include "storage/raft/node.h"
@@ -27,6 +28,7 @@ class IncidentReview {
     Instant wall;
     Duration leading_for{0};
     notify::RouterPtr router;
+    cluster::Findings findings{};  // As the leader sees them now.
     std::vector<std::uint64_t> changed_jobs{};
     bool knows_all_jobs = false;  // With those.
   };
