@@ -54,6 +54,12 @@ class Teams(AccessTest):
         self.assertEqual([one["destination"] for one in self.admin.ok("POST", "/v1/notifications/test")],
                          ["destination billing-pager", "destination ops"])
 
+    def test_an_operator_who_redirects_a_teams_destination_learns_that_it_stays_the_teams(self):
+        self.team.ok("PUT", "/v1/destinations/billing-chat", self.own)
+        moved = self.admin.call("PUT", "/v1/destinations/billing-chat", {**self.own, "url": self.ops.url})
+        self.assertIn("do not stop the heartbeat", moved.headers["X-Dkron-Warning"] or "")
+        self.assertIsNone(self.team.call("PUT", "/v1/destinations/billing-chat", self.own).headers["X-Dkron-Warning"])
+
     @cases.takes(15)
     def test_the_queue_does_not_name_a_destination_that_it_may_not_read(self):
         self.ops.status = 503

@@ -85,6 +85,10 @@ Result<DestinationChange> plan_destination_change(const store::Reader& reader,
   if (open > 0 && change.changes_address)
     change.warnings.emplace_back(
         "its open incidents are sent to the new address, and are not resolved at the old one");
+  if (row.is_of_team() && !grant.is_confined() && change.changes_address)
+    change.warnings.emplace_back(
+        "a team has added it, so its failures do not stop the heartbeat; to change that, remove it "
+        "and add it again");
   if (open > 0 && row.disabled() && !stored->disabled())
     change.warnings.emplace_back(
         "its open incidents are not resolved at the receiver until you enable it");
