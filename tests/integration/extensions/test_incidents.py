@@ -66,6 +66,13 @@ class Incidents(OwedTest):
         self.assertRegex(pager.wait_state("open", "job/slow")["title"], "slow missed its deadline.* finished at")
         pager.wait_state("resolved")
 
+    @cases.takes(20)
+    def test_the_missed_deadline_of_a_job_that_its_success_deletes_reaches_the_pager(self):
+        pager = self.destination("pager", "--min-severity=critical")
+        self.node.set_job("timer", "sleep 3", schedule=soon(3), finish_by="2s", ephemeral=True)
+        self.assertIn("timer missed its deadline", pager.wait_state("open", "job/timer")["title"])
+        self.assertEqual(self.node.call("GET", "/v1/jobs/timer").status, 404)
+
     @cases.takes(25)
     def test_a_deadline_that_is_missed_after_a_later_time_has_succeeded_reaches_the_pager(self):
         pager = self.destination("pager", "--min-severity=critical")

@@ -103,6 +103,22 @@ class ProblemReader {
     return {};
   }
 
+  void read(const leader::DeletedMiss& miss, leader::Problems* problems) const {
+    const std::string key = incident_of_job(miss.job->name);
+    // The alert comes at the deadline, unless an outage has delayed it.
+    store::Deadline deadline;
+    deadline.set_scheduled_at(miss.alert.scheduled_at.unix_nanos());
+    deadline.set_finish_by(miss.alert.at.unix_nanos());
+    add_past_miss(deadline, miss.alert.at,
+                  {.key = key,
+                   .job = alerts::audience_of(*miss.job),
+                   .uid = miss.alert.uid,
+                   .families = {key},
+                   .title = miss.job->name + " missed its deadline for " +
+                            time_text(deadline.scheduled_at()) + ": it finished late"},
+                  problems);
+  }
+
  private:
   Result<void> add_owed(const state::FoundJob& job, const Problem& base,
                         leader::Problems* problems) {
@@ -164,6 +180,15 @@ class ProblemReader {
     if (!row.has_reported_miss() || (is_last && state::is_last_unfinished(row)) ||
         reported_at > now_ + state::kClockBack)
       return;
+    problem.title = problem.job.name + " missed its deadline of " + time_text(miss.finish_by()) +
+                    (miss.finished_at() != 0
+                         ? ": it finished at " + time_text(miss.finished_at())
+                         : ": its time " + time_text(miss.scheduled_at()) + " had not succeeded");
+    add_past_miss(miss, reported_at, std::move(problem), problems);
+  }
+
+  void add_past_miss(const store::Deadline& miss, Instant reported_at, Problem problem,
+                     leader::Problems* problems) const {
     const Instant scheduled_at = Instant::from_unix_nanos(miss.scheduled_at());
     problem.expires_at = reported_at + kAfterMissedDeadline;
     for (const PastOutage& outage : outages_.all()) {
@@ -176,10 +201,6 @@ class ProblemReader {
     problem.event = alerts::Event::Deadline;
     problem.severity = alerts::Severity::Critical;
     problem.is_effect = true;
-    problem.title = problem.job.name + " missed its deadline of " + time_text(miss.finish_by()) +
-                    (miss.finished_at() != 0
-                         ? ": it finished at " + time_text(miss.finished_at())
-                         : ": its time " + time_text(miss.scheduled_at()) + " had not succeeded");
     problems->push_back(std::move(problem));
   }
 
@@ -233,6 +254,17 @@ class AttentionProblems final : public leader::JobProblems {
     ProblemReader jobs(reader, outages, now);
     leader::Problems problems;
     for (const std::uint64_t uid : uids) DK_TRY(jobs.read(uid, &problems));
+    return problems;
+  }
+
+  Result<leader::Problems> read_deleted(const store::Reader& reader,
+                                        const std::vector<leader::DeletedMiss>& misses,
+                                        Instant now) const override {
+    leader::Problems problems;
+    if (misses.empty()) return problems;
+    DK_ASSIGN(const auto outages, OutageLog::read(reader, now));
+    const ProblemReader jobs(reader, outages, now);
+    for (const leader::DeletedMiss& miss : misses) jobs.read(miss, &problems);
     return problems;
   }
 

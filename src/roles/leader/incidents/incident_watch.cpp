@@ -61,10 +61,16 @@ void IncidentWatch::on_change(const state::JobDeleted& change) {
     progress_->changed.insert(change.uid);
 }
 
+void IncidentWatch::on_change(const state::AttemptFinished& change) {
+  if (change.last_of != nullptr && !change.last_of->finish_by.empty())
+    deleted_misses_.add_deletion(change.uid, change.last_of);
+}
+
 // A job that has already finished shows no trouble for the deadline that it has missed.
 void IncidentWatch::on_change(const state::Alert& alert) {
-  if (progress_ != nullptr && alert.news == model::News::DeadlineMissed)
-    progress_->changed.insert(alert.uid);
+  if (alert.news != model::News::DeadlineMissed || !term_.is_active() || is_resting_) return;
+  deleted_misses_.add_miss(alert, services_.clock.steady());
+  if (progress_ != nullptr) progress_->changed.insert(alert.uid);
 }
 
 void IncidentWatch::on_change(const state::SecretChanged& change) {
@@ -93,8 +99,8 @@ void IncidentWatch::read_all_again() {
 
 void IncidentWatch::review() {
   const Duration now = services_.clock.steady();
-  IncidentReview::Request request{now, services_.clock.wall(), now - started_at_, router_(),
-                                  findings_};
+  IncidentReview::Request request{now,       services_.clock.wall(),   now - started_at_, router_(),
+                                  findings_, deleted_misses_.list(now)};
   if (request.router->stored().empty() && progress_ == nullptr) {
     is_resting_ = true;
     return;

@@ -12,6 +12,7 @@
 
 #include "core/runner/engine/term.h"
 #include "core/runner/services.h"
+#include "roles/leader/incidents/deleted_misses.h"
 #include "roles/leader/incidents/review.h"
 
 namespace dkron::leader {
@@ -32,6 +33,7 @@ class IncidentWatch {
   void stop();
   void on_change(const state::JobChanged& change);
   void on_change(const state::JobDeleted& change);
+  void on_change(const state::AttemptFinished& change);
   void on_change(const state::Alert& alert);
   void on_change(const state::SecretChanged& change);
   void on_change(const state::StateReplaced&);
@@ -63,6 +65,7 @@ class IncidentWatch {
   runner::Term term_{services_};
   Duration started_at_{0};
   cluster::Findings findings_;
+  DeletedMisses deleted_misses_;
   std::unique_ptr<Progress> progress_;  // Null while there is nothing to watch for.
   bool is_resting_ = false;             // Until there is a destination.
   bool is_failing_ = false;

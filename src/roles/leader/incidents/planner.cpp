@@ -40,15 +40,17 @@ void raise_marks(const ProblemGroup& group, store::Incident* incident) {
 }
 
 bool is_worse(const ProblemRefs& problems, const store::Incident& sent, Instant now) {
+  const Duration usual_gap =
+      std::clamp(Duration(sent.sent_at_ns() - sent.since_ns()),
+                 IncidentPlanner::kShortestNewProblemGap, IncidentPlanner::kLongestNewProblemGap);
   std::uint64_t amount = 0;
   for (const Problem* problem : problems) {
     if (std::uint32_t(problem->severity) > sent.severity() ||
         (sent.kinds() & auth::bit(problem->kind)) == 0)
       return true;
-    const bool is_critical = problem->severity == alerts::Severity::Critical;
-    const Duration gap =
-        std::clamp(Duration(is_critical ? 0 : sent.sent_at_ns() - sent.since_ns()),
-                   IncidentPlanner::kShortestNewProblemGap, IncidentPlanner::kLongestNewProblemGap);
+    const Duration gap = problem->severity == alerts::Severity::Critical
+                             ? IncidentPlanner::kCriticalProblemGap
+                             : usual_gap;
     if (has_passed(sent.sent_at_ns(), gap, now) && !is_reported(*problem, sent)) return true;
     amount += problem->amount;
   }

@@ -46,8 +46,9 @@ class IncidentPlanner {
   // A job that fails again within kRelapseTime takes that many times as long to clear.
   static constexpr int kRelapseFactor = 6;
   static constexpr Duration kRelapseTime = minutes(30);
-  // Between updates for further problems. Unless they are critical, it grows with the incident's
-  // age.
+  // A missed deadline may count for only half a minute.
+  static constexpr Duration kCriticalProblemGap = seconds(15);
+  // Between updates for other further problems. It grows with the incident's age.
   static constexpr Duration kShortestNewProblemGap = minutes(1);
   static constexpr Duration kLongestNewProblemGap = minutes(15);
   static constexpr Duration kMoreWorkGap = hours(12);

@@ -95,6 +95,13 @@ TEST_F(Planning, a_step_and_its_deadline_are_one_incident_that_gets_worse) {
   EXPECT_EQ(pass(minutes(1)), "RESOLVED job/a");
 }
 
+TEST_F(Planning, a_further_missed_deadline_is_sent_within_the_half_minute_that_it_counts) {
+  problems_ = {deadline_below("a", "b", true)};
+  EXPECT_EQ(pass(seconds(6)), "OPEN job/a");
+  problems_.push_back(deadline_below("a", "c", true));
+  EXPECT_EQ(pass(seconds(26)), "UPDATE job/a");
+}
+
 TEST_F(Planning, a_job_that_keeps_failing_is_repeated_twice_a_day) {
   problems_ = {owed_by("a")};
   EXPECT_EQ(pass(minutes(1)), "OPEN job/a");

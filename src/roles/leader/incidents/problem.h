@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -58,6 +59,12 @@ struct Problem {
 using Problems = std::vector<Problem>;
 using ProblemRefs = std::vector<const Problem*>;
 
+// A missed deadline of a job that no longer exists.
+struct DeletedMiss {
+  state::Alert alert;
+  std::shared_ptr<const model::Job> job;
+};
+
 struct IncidentText {
   std::string title{};
   std::string text{};
@@ -73,6 +80,9 @@ class JobProblems {
   virtual bool may_have_any(const state::JobSummary& job) const = 0;
   virtual Result<Problems> read(const store::Reader& reader, const std::vector<std::uint64_t>& uids,
                                 Instant now) const = 0;
+  virtual Result<Problems> read_deleted(const store::Reader& reader,
+                                        const std::vector<DeletedMiss>& misses,
+                                        Instant now) const = 0;
   // `problems` is not empty, and has the worst first. It names only what the destination may know.
   virtual Result<IncidentText> describe(const store::Reader& reader,
                                         const alerts::Destination& destination,

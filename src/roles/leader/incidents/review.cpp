@@ -102,6 +102,9 @@ Result<IncidentReview::Outcome> IncidentReview::run(const store::Reader& reader,
   DK_ASSIGN(const auto before, read_message<store::AlertState>(reader, state::kAlertStateKey));
   ProblemRefs problems;
   for (const Problem& problem : of_cluster) problems.push_back(&problem);
+  DK_ASSIGN(const Problems of_deleted,
+            jobs_.read_deleted(reader, request.deleted_misses, request.wall));
+  for (const Problem& problem : of_deleted) problems.push_back(&problem);
   for (auto& [uid, own] : by_job_) {
     std::erase_if(own, [&request](const Problem& one) {
       return !one.expires_at.is_zero() && one.expires_at <= request.wall;

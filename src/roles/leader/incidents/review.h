@@ -29,6 +29,7 @@ class IncidentReview {
     Duration leading_for{0};
     notify::RouterPtr router;
     cluster::Findings findings{};  // As the leader sees them now.
+    std::vector<DeletedMiss> deleted_misses{};
     std::vector<std::uint64_t> changed_jobs{};
     bool knows_all_jobs = false;  // With those.
   };
