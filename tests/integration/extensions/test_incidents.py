@@ -3,6 +3,7 @@
 import json
 import re
 import signal
+import time
 
 import cases
 from backups import findings
@@ -91,6 +92,39 @@ class Incidents(OwedTest):
         receiver = self.destination()
         self.dkron("snapshot", "restore", snapshot, "--only", "load", "--yes")
         self.assertRegex(receiver.wait_state("open")["key"], "/job/load$")
+
+    @cases.takes(25)
+    def test_a_restore_warns_of_stranded_incidents_and_reports_no_earlier_deadline(self):
+        snapshot = str(self.node.directory / "saved.snap")
+        self.work.fail("load")
+        self.add("load", schedule=soon(3), finish_by="2s")
+        eventually(lambda: self.node.get("/v1/jobs/load").get("deadline_status") == "missed", "the missed deadline")
+        self.dkron("snapshot", "save", snapshot)
+        self.destination("later")
+        self.assertIn("not resolved at its receiver", self.dkron("snapshot", "restore", snapshot, "--yes"))
+        opened = self.destination().wait_state("open", "job/load")
+        self.assertEqual((opened["severity"], opened["event"]), ("error", "owed"))
+
+    @cases.takes(35)
+    def test_the_end_of_a_shared_incident_says_that_its_work_has_failed_again(self):
+        receiver = self.destination()
+        self.work.fail("load")
+        self.dkron("scheduler", "pause")
+        self.add("load", schedule=soon(2), must_succeed="each")
+        time.sleep(3)
+        self.dkron("scheduler", "resume", "--missed=skip")
+        receiver.wait_state("open", "scheduler_paused")
+        self.dkron("owed", "finish", "load", "--yes")
+        self.assertIn("Other work is owed", receiver.wait_state("resolved", "scheduler_paused")["text"])
+
+    @cases.takes(45)
+    def test_a_brief_resume_does_not_resolve_a_pause(self):
+        receiver = self.destination()
+        self.dkron("scheduler", "pause")
+        receiver.wait_state("open", "scheduler_paused")
+        self.dkron("scheduler", "resume")
+        time.sleep(6)
+        self.assertEqual(receiver.states(), ["open"])
 
     @cases.takes(20)
     def test_a_failed_manual_run_is_sent_after_its_silence_and_a_quiet_job_is_not(self):

@@ -8,6 +8,7 @@
 #include "core/state/deadlines/deadline_rows.h"
 #include "core/state/machine.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "roles/api/alerts/problem_text.h"
 #include "roles/api/owed/owed_troubles.h"
@@ -98,6 +99,9 @@ class ProblemReader {
       Problem problem = base;
       if (rule.event == alerts::Event::Deadline && is_status_cost_of_outage(deadlines))
         problem.key = leader::kOutageIncident;
+      if (rule.trouble == Trouble::DeadlineMissed) {
+        DK_ASSIGN(problem.is_unconfirmed, has_passed_before_restore(deadlines.last()));
+      }
       DK_TRY(add_trouble(*job, rule, std::move(problem), problems));
     }
     return {};
@@ -162,6 +166,14 @@ class ProblemReader {
       return outage.until - outage.since >= leader::OutageAlerter::kAlertAfter &&
              taken >= (end - start) / kOutageShareDivisor;
     });
+  }
+
+  // It may have been met after the snapshot was saved.
+  Result<bool> has_passed_before_restore(const store::Deadline& deadline) const {
+    DK_ASSIGN(const auto restore, state::read_restore(view_.reader()));
+    const Instant restored_at = model::get_time(restore.decided_until());
+    return !restored_at.is_zero() && restored_at <= now_ + state::kClockBack &&
+           Instant::from_unix_nanos(deadline.finish_by()) <= restored_at;
   }
 
   // Of the deadline that decides the job's `deadline_status`.

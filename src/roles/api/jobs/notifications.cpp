@@ -117,6 +117,8 @@ Reply find_recipients(const Services& services, const ExchangePtr& exchange) {
                            std::ranges::replace(recipients, notify::destination_of(one).channel,
                                                 std::string("destination (hidden)"));
                        }
+                       std::ranges::sort(recipients);
+                       recipients.erase(std::ranges::unique(recipients).begin(), recipients.end());
                        const bool is_unwanted = alerts::audience_of(jobs.front()).is_quiet;
                        auto json = JsonWriter::object();
                        json.field("recipients", recipients)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "coordination/cluster/alerts/finding_announcer.h"
 #include "coordination/cluster/alerts/finding_messages.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -48,12 +49,16 @@ Problem problem_of(const store::AnnouncedFinding& finding, const cluster::Findin
 }  // namespace
 
 Result<Problems> read_cluster_problems(const store::Reader& reader,
-                                       const cluster::Findings& present) {
+                                       const cluster::Findings& present, Instant now) {
   DK_ASSIGN(const auto findings,
             state::read_message<store::AnnouncedFindings>(reader, state::kAnnouncedFindingsKey));
   DK_ASSIGN(const auto scheduler, state::read_scheduler(reader));
   // What the outage has cost is known only after this pause.
   const bool is_recovering = scheduler.pause().holds_all();
+  // The record of a pause outlasts it, and may be that of an earlier one.
+  const bool has_lasting_pause =
+      scheduler.has_pause() && std::chrono::abs(now - model::get_time(scheduler.pause().since())) >=
+                                   cluster::FindingAnnouncer::kAppearAfter;
   Problems problems;
   if (is_recovering) {
     problems.push_back({.severity = alerts::Severity::Error,
@@ -65,11 +70,10 @@ Result<Problems> read_cluster_problems(const store::Reader& reader,
   const auto add = [&](const store::AnnouncedFinding& finding, bool is_unconfirmed) {
     const cluster::FindingKind* kind = cluster::find_kind(finding.code());
     if (kind == nullptr || finding.key() == cluster::kOutageKey) return;
-    // The record of a pause outlasts it.
-    const bool is_past_pause =
-        kind->code == kPauseIncident && (is_recovering || !scheduler.has_pause());
-    if (!is_past_pause && !has_code(kSummaryCodes, kind->code))
-      problems.emplace_back(problem_of(finding, *kind)).is_unconfirmed = is_unconfirmed;
+    const bool is_pause = kind->code == kPauseIncident;
+    if ((is_pause && is_recovering) || has_code(kSummaryCodes, kind->code)) return;
+    problems.emplace_back(problem_of(finding, *kind)).is_unconfirmed =
+        is_unconfirmed || (is_pause && !has_lasting_pause);
   };
   for (const store::AnnouncedFinding& finding : findings.list()) add(finding, false);
   for (const cluster::Finding& finding : present) {

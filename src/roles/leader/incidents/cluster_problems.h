@@ -10,6 +10,6 @@ namespace dkron::leader {
 // An outage itself is not among them, because a leader that reads this has none. Those of `present`
 // that have not lasted yet are unconfirmed.
 Result<Problems> read_cluster_problems(const store::Reader& reader,
-                                       const cluster::Findings& present);
+                                       const cluster::Findings& present, Instant now);
 
 }  // namespace dkron::leader

@@ -62,7 +62,11 @@ Result<IncidentText> describe_outage(const store::Reader& reader, const Incident
 
 std::string resolution_text(const IncidentStep& step) {
   if (step.leaves_rest) return "What is left is not for this destination; see `dkron status`.";
-  if (step.incident.key() == kOutageIncident) return "No work is owed because of it.";
+  const std::string& key = step.incident.key();
+  if (step.leaves_owed &&
+      (key == kOutageIncident || key == kNoNodeIncident || key == kPauseIncident))
+    return "Other work is owed, including any that was run again and failed; see `dkron owed`.";
+  if (key == kOutageIncident) return "No work is owed because of it.";
   return "This no longer needs attention. It was first reported at " +
          format_rfc3339(Instant::from_unix_nanos(step.incident.since_ns()).floor_seconds()) + ".";
 }

@@ -70,6 +70,14 @@ bool leaves_rest(const alerts::Destination& destination, const store::Incident& 
   });
 }
 
+bool has_owed_work(const ProblemGroups& groups) {
+  const auto is_owed = [](const Problem* one) { return one->kind == Problem::Kind::Owed; };
+  return std::ranges::any_of(groups, [&is_owed](const auto& group) {
+    return std::ranges::any_of(group.second.audible, is_owed) ||
+           std::ranges::any_of(group.second.muted, is_owed);
+  });
+}
+
 }  // namespace
 
 struct IncidentPlanner::Subject {
@@ -109,6 +117,7 @@ std::vector<IncidentStep> IncidentPlanner::plan(const View& view) {
       auto step = plan_incident(view, {destination, key, group});
       if (!step) continue;
       step->leaves_rest = step->erases && leaves_rest(destination, step->incident, problems);
+      step->leaves_owed = step->erases && has_owed_work(own);
       steps.push_back(std::move(*step));
     }
   }

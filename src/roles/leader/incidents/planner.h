@@ -34,6 +34,7 @@ struct IncidentStep {
   bool erases = false;
   ProblemRefs problems{};    // That the message is about, the worst first.
   bool leaves_rest = false;  // It is resolved only as far as this destination is concerned.
+  bool leaves_owed = false;  // It is resolved while the destination has work owed for other causes.
 };
 
 class IncidentPlanner {

@@ -41,7 +41,7 @@ struct Problem {
   std::int64_t onset_ns = 0;  // 0 if a later one would be no news.
   std::uint64_t amount = 0;   // Of undone times.
 
-  bool is_unconfirmed = false;  // It keeps its incident open, but is not reported yet.
+  bool is_unconfirmed = false;  // It keeps its incident open, but is not reported.
 
   // About a job.
   alerts::JobAudience job{};

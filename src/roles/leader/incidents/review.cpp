@@ -97,7 +97,8 @@ Result<IncidentReview::Outcome> IncidentReview::run(const store::Reader& reader,
   if (outcome.has_new_outages || !request.knows_all_jobs || request.leading_for < kSettlingTime)
     return outcome;
 
-  DK_ASSIGN(const Problems of_cluster, read_cluster_problems(reader, request.findings));
+  DK_ASSIGN(const Problems of_cluster,
+            read_cluster_problems(reader, request.findings, request.wall));
   DK_ASSIGN(const auto silences, read_message<store::Silences>(reader, state::kSilencesKey));
   DK_ASSIGN(const auto before, read_message<store::AlertState>(reader, state::kAlertStateKey));
   ProblemRefs problems;

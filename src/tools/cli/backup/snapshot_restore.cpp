@@ -15,6 +15,7 @@
 #include "core/archive/compare.h"
 #include "core/archive/new_cluster.h"
 #include "core/state/access/access_rows.h"
+#include "core/state/alerts/alert_rows.h"
 #include "core/state/restrictions.h"
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
@@ -85,6 +86,12 @@ void print_differences(const archive::Differences& differences, bool is_other_cl
     print_difference("removed", objects.removed);
     print_difference(prefix == state::kHoldObjects ? "kept" : "kept paused", objects.kept);
     print_line("    " + std::to_string(objects.same) + " unchanged");
+    if (prefix == state::kDestinationRows && objects.removed.count + objects.changed.count > 0) {
+      print_line(
+          "warning: if a destination is removed, or gets an earlier address back, its open\n"
+          "incidents are not resolved at its receiver. Check `dkron notify incidents` first, and\n"
+          "`dkron notify test` afterwards.");
+    }
   }
 }
 
