@@ -13,6 +13,7 @@ namespace {
 
 // It travels in a header, and thousands of nodes may be cut off at once.
 constexpr std::size_t kNamesTold = 8;
+constexpr std::size_t kGossipWaitsLimit = 64;  // Further requests are decided at once.
 
 std::string who_is_silent(const std::vector<std::string>& nodes) {
   std::string text;
@@ -244,10 +245,21 @@ void RpcService::remove_peer_here(const std::string& id, bool force, OnDone done
 void RpcService::force_leave(std::string node_name, bool force, bool is_forwarded, OnDone done) {
   services_.locator.route(
       is_forwarded, std::move(done),
-      [&](OnDone d) { force_leave_here(node_name, force, std::move(d)); },
+      [&](OnDone d) { force_leave_after_gossip(node_name, force, std::move(d)); },
       [&](const std::string& address, OnDone d) {
         services_.client.force_leave(address, node_name, force, std::move(d));
       });
+}
+
+// The caller may have seen the node fail on a server that heard of it earlier.
+void RpcService::force_leave_after_gossip(const std::string& node_name, bool force, OnDone done) {
+  if (!services_.peers.is_alive(node_name) || gossip_waits_.size() == kGossipWaitsLimit)
+    return force_leave_here(node_name, force, std::move(done));
+  const auto timer = gossip_waits_.insert(gossip_waits_.end(), runner().loop.make_timer());
+  (*timer)->start(ReturningNodes::kGossipWait, [this, timer, node_name, force, done] {
+    force_leave_here(node_name, force, done);
+    gossip_waits_.erase(timer);
+  });
 }
 
 void RpcService::force_leave_here(const std::string& node_name, bool force, OnDone done) {

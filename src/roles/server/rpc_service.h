@@ -5,6 +5,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -82,12 +84,14 @@ class RpcService final : public rpc::ServerService {
   void record_result(rpc::RunResult&& result, OnResult done);
   Result<void> may_remove(const std::string& name) const;
   void remove_peer_here(const std::string& id, bool force, rpc::OnDone done);
+  void force_leave_after_gossip(const std::string& node_name, bool force, rpc::OnDone done);
   void force_leave_here(const std::string& node_name, bool force, rpc::OnDone done);
   const runner::Services& runner() const { return services_.leader.runner_services(); }
 
   Services services_;
   cluster::LeaveQueue leaves_;
   ReturningNodes returning_;
+  std::list<std::unique_ptr<Timer>> gossip_waits_;
 };
 
 }  // namespace dkron::server

@@ -2,6 +2,7 @@
 
 import json
 import signal
+import threading
 import time
 
 import cases
@@ -164,6 +165,17 @@ class Operators(ClusterTest):
         self.assertEqual(result.returncode, 0, result.stderr)
         cluster.wait_voters({n.name for n in cluster.servers if n.is_running()})
         eventually(lambda: other.members().get(dead.name, {"Status": 3})["Status"] == 3, "it has left")
+
+    def test_the_leader_waits_for_gossip_before_it_calls_a_node_alive(self):
+        """Another server can show a node as gone a moment before the leader hears of it."""
+        cluster = self.cluster(servers=1, agents=1).start()
+        leader, agent = cluster.wait_leader(), cluster["agent1"]
+        eventually(lambda: agent.name in leader.members(), "the agent is a member")
+        stop = threading.Timer(0.3, agent.signal, [signal.SIGTERM])
+        stop.start()
+        self.addCleanup(stop.join)
+        result = leader.dkron("leave", "--node", agent.name)
+        self.assertEqual(result.returncode, 0, result.stderr)
 
     def test_a_server_that_comes_back_elsewhere_after_a_crash_is_found_at_once(self):
         """Gossip holds its earlier life for alive, and the third server is gone."""
