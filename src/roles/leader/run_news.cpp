@@ -19,15 +19,23 @@ namespace {
 // Reads what is told.
 constexpr const char* kReadingLane = "store";
 
-// Adds what the store has of the job and its run. False: the job was deleted.
-Result<bool> complete(const store::Reader& reader, std::uint64_t uid, notify::Report* report) {
-  if (report->job.uid != uid) {
+// Adds what the store has of the job and its run. False: the job was deleted, or nobody wants it.
+Result<bool> complete(const store::Reader& reader, const notify::Router& router, std::uint64_t uid,
+                      notify::Report* report) {
+  const bool is_stored = report->job.uid != uid;
+  if (is_stored) {
     DK_ASSIGN(auto job, state::find_job(reader, uid));
     if (!job) return false;
     report->job = std::move(*job);
-    if (!report->execution.finished_at.is_zero())
-      DK_TRY(state::read_output(reader, uid, &report->execution));
   }
+  if (report->news == News::Success) {
+    // Only the history says whether it ends a failure, which may make it news.
+    const bool follows_failure = std::exchange(report->follows_failure, true);
+    if (router.route(*report, {}).empty()) return false;
+    report->follows_failure = follows_failure;
+  }
+  if (is_stored && !report->execution.finished_at.is_zero())
+    DK_TRY(state::read_output(reader, uid, &report->execution));
   DK_TRY(add_run_history(reader, report));
   return true;
 }
@@ -104,7 +112,7 @@ void RunNews::on_change(const state::NotificationRaised& change) {
 
 void RunNews::on_change(const state::AttemptFinished& change) {
   if (!change.execution.success || change.is_recovery || change.has_retry) return;
-  if (!has_recipient(change.uid)) return;
+  if (router_.ignores_successes() && !index_.flags_of(change.uid).has_webhook) return;
   notify::Report report;
   report.execution = change.execution;
   report.earlier_failures = change.earlier_failures;
@@ -128,7 +136,7 @@ void RunNews::tell(std::uint64_t uid, notify::Report report) {
       kReadingLane,
       [this, pending, uid, snapshot, report = std::move(report), router = router_.get()]() mutable {
         const store::Reader& reader = snapshot != nullptr ? *snapshot : store_.reader();
-        const Result<bool> is_there = complete(reader, uid, &report);
+        const Result<bool> is_there = complete(reader, *router, uid, &report);
         if (!is_there)
           log::error("notifier: Could not read the run", {{"error", is_there.error()}});
         pending->is_over = is_there.has_value();

@@ -46,6 +46,13 @@ void RouterSource::forget_router() {
   router_.reset();
   is_silent_ = !notify::has_destinations(*settings_) && settings_->pre_webhook.endpoint.empty() &&
                std::ranges::none_of(stored_, &alerts::Destination::gets_run_events);
+  const bool has_webhook_for_successes =
+      !settings_->webhook.endpoint.empty() && settings_->webhook_notify_on != "failure";
+  ignores_successes_ = !has_webhook_for_successes && settings_->mail_host.empty() &&
+                       settings_->cronitor_endpoint.empty() &&
+                       std::ranges::none_of(stored_, [](const auto& one) {
+                         return one.gets(alerts::Event::Success);
+                       });
 }
 
 notify::RouterPtr RouterSource::get() const {

@@ -32,6 +32,8 @@ class RouterSource {
   const config::Notifications& settings() const { return *settings_; }
   // Whether nothing but a job's own webhook can want the start or the success of a run.
   bool is_silent() const { return is_silent_; }
+  // The same for only the success.
+  bool ignores_successes() const { return ignores_successes_; }
 
  private:
   void forget_router();
@@ -40,6 +42,7 @@ class RouterSource {
   std::shared_ptr<const config::Notifications> settings_;
   alerts::Destinations stored_;
   bool is_silent_ = true;
+  bool ignores_successes_ = true;
   // A cache, with what it was made of.
   mutable notify::RouterPtr router_;
   mutable std::vector<std::string> key_ids_;
