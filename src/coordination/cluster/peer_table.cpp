@@ -313,12 +313,6 @@ void PeerTable::set_drained(std::set<std::string> names) {
   drained_ = std::move(names);
 }
 
-bool PeerTable::always_selects(const std::optional<model::StringMap>& tags,
-                               const std::string& name) const {
-  const Match& match = tags ? match_of(*tags) : match_of({});
-  return match.count == match.peers.size() && std::ranges::count(match.peers, find(name)) > 0;
-}
-
 bool PeerTable::matches_drained_node(const std::optional<model::StringMap>& tags) const {
   return (tags ? match_of(*tags) : match_of({})).has_drained;
 }

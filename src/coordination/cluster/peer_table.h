@@ -152,8 +152,6 @@ class PeerTable {
   void set_drained(std::set<std::string> names);
   const std::set<std::string>& drained() const { return drained_; }
   bool is_drained(const std::string& name) const { return drained_.contains(name); }
-  // Whether these tags match the node, and leave select() no choice among the nodes they match.
-  bool always_selects(const std::optional<model::StringMap>& tags, const std::string& name) const;
   // Whether select() leaves out a node for these tags only because it is drained.
   bool matches_drained_node(const std::optional<model::StringMap>& tags) const;
 

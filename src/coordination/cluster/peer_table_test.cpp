@@ -33,17 +33,6 @@ TEST_F(PeerTableTest, selects_by_all_tags_and_the_smallest_count) {
   EXPECT_TRUE(select({{"tag", "test:0"}}).empty());
 }
 
-TEST_F(PeerTableTest, knows_when_a_node_is_sure_to_be_selected) {
-  table_.apply(member("a", {{"tag", "test"}}));
-  table_.apply(member("b", {{"tag", "test"}}));
-  const model::StringMap one{{"tag", "test:1"}};
-  EXPECT_TRUE(table_.always_selects(std::nullopt, "a"));
-  EXPECT_FALSE(table_.always_selects(one, "a"));
-  table_.set_drained({"b"});
-  EXPECT_TRUE(table_.always_selects(one, "a"));
-  EXPECT_FALSE(table_.always_selects(one, "b"));
-}
-
 TEST_F(PeerTableTest, leaves_out_drained_nodes) {
   table_.apply(member("a", {{"tag", "test"}}));
   table_.apply(member("b"));

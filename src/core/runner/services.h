@@ -51,9 +51,6 @@ class Nodes {
   virtual std::uint32_t limit_of(const std::string& /*node*/) const { return 0; }
   // Of the node now, for its next attempt.
   virtual std::uint64_t journal_of(const std::string& node) const = 0;
-  // A hint that the job is about to be launched for `scheduled`, so that its node can connect
-  // early. It starts nothing and promises nothing. Call it once for a time, less than 0.5 s ahead.
-  virtual void expect(const model::Job&, Instant /*scheduled*/) {}
   // Hands a committed attempt to its node. Idempotent: the node knows what it was given before.
   virtual void dispatch(const state::AttemptOpened& attempt) = 0;
   // Has the node end a dispatched attempt. Idempotent.

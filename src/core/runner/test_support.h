@@ -61,7 +61,6 @@ class RecordingNodes final : public Nodes {
   bool is_drained(const std::string& node) const override { return drained.contains(node); }
   void dispatch(const state::AttemptOpened& attempt) override { dispatched.push_back(attempt); }
   void cancel(const state::CancelOrdered& order) override { canceled.push_back(order); }
-  void expect(const model::Job& job, Instant) override { expected.push_back(job.name); }
   std::size_t waiting() const override {
     std::size_t sum = 0;
     for (const auto& [node, waits] : backlogs) sum += waits.waiting;
@@ -77,7 +76,6 @@ class RecordingNodes final : public Nodes {
   std::set<std::string> dead;
   std::set<std::string> drained;
   std::vector<state::AttemptOpened> dispatched;
-  std::vector<std::string> expected;
   std::uint64_t journal = 4711;
 };
 

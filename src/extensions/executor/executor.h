@@ -115,9 +115,6 @@ class Executor {
  public:
   virtual ~Executor() = default;
   virtual std::unique_ptr<Run> start(RunContext context, Events events) = 0;
-  // A run with these settings will probably start at `scheduled`. The executor may connect for it,
-  // but must not do any of its work. Settings that come from secrets are missing.
-  virtual void expect(const Config&, Instant /*scheduled*/) {}
 
   // The part of a config that adopt() needs; the node keeps it on its disk.
   virtual Config config_to_keep(const Config&) const { return {}; }

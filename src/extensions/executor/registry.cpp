@@ -53,9 +53,4 @@ Executor* Registry::get(std::string_view name) {
   return entry.instance.get();
 }
 
-Executor* Registry::find_instance(std::string_view name) const {
-  const auto found = entries_.find(name);
-  return found == entries_.end() ? nullptr : found->second.instance.get();
-}
-
 }  // namespace dkron::executor

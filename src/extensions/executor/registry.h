@@ -116,8 +116,6 @@ class Registry {
 
   // The instance, which lives as long as the registry. Null when this node has no such executor.
   Executor* get(std::string_view name);
-  // The same, but null until a run has needed the executor.
-  Executor* find_instance(std::string_view name) const;
 
  private:
   struct Entry {

@@ -115,6 +115,7 @@ class SmtpSession {
   const Duration deadline_;
   const std::atomic<bool>& canceled_;
   std::array<char, CURL_ERROR_SIZE> why_{};
+  const net::ClientTls tls_{net::find_trust("")};
   std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> easy_{open_handle(), curl_easy_cleanup};
 };
 
@@ -127,7 +128,7 @@ CURLcode SmtpSession::perform(const std::string& host, int port, bool needs_tls)
                           std::to_string(port) + "/localhost";
   set(CURLOPT_URL, url.c_str());
   set(CURLOPT_PROXY, "");
-  net::set_up_client_tls(easy_.get(), "");
+  net::set_up_client_tls(easy_.get(), &tls_);
   set(CURLOPT_USE_SSL,
       static_cast<long>(is_encrypted || needs_tls ? CURLUSESSL_ALL : CURLUSESSL_TRY));
   set(CURLOPT_NOSIGNAL, 1L);

@@ -71,20 +71,6 @@ class ClusterNodes final : public runner::Nodes {
     const cluster::Peer* peer = peers_.find(node);
     return peer != nullptr ? peer->journal : 0;
   }
-  void expect(const model::Job& job, Instant scheduled) override {
-    executor::Executor* instance = executors_.find_instance(job.executor);
-    if (instance == nullptr || !job.executor_config || !executors_.is_allowed(job.executor) ||
-        !peers_.always_selects(job.tags, own_name_))
-      return;
-    const executor::Config& config = *job.executor_config;
-    // Only a run opens secrets, and checks the files that a confined job names.
-    for (const auto& [setting, secret] : job.secrets.config) {
-      if (config.contains(setting)) return;
-    }
-    if (job.is_confined && !executor::named_files(*executors_.find(job.executor), config).empty())
-      return;
-    instance->expect(config, scheduled);
-  }
   void dispatch(const state::AttemptOpened& attempt) override {
     if (attempt.node == own_name_) {
       own_.order(attempt, vault_.open(attempt.job->secrets), remote_.start_deadline(*attempt.job));

@@ -56,14 +56,14 @@ def retry_pause_s(server, name):
 
 
 class KeptAlive(http.server.BaseHTTPRequestHandler):
-    """Reports when each request's connection was ready and when it arrived, relative to its scheduled time."""
+    """Reports for each request whether its connection was used before, and whether that has resumed a TLS session."""
 
     protocol_version = "HTTP/1.1"
 
     def setup(self):
         if self.server.tls:
             self.request = self.server.tls.wrap_socket(self.request, server_side=True)
-        self.ready_at = time.time()
+        self.is_used = False
         super().setup()
 
     def finish(self):
@@ -71,35 +71,67 @@ class KeptAlive(http.server.BaseHTTPRequestHandler):
         self.request.close()
 
     def do_POST(self):
-        due = parse_time(self.headers["Dkron-Scheduled-At"]).timestamp()
-        self.server.received.put((self.ready_at - due, time.time() - due))
-        self.ready_at = float("inf")  # Only its first request can show that a connection was early.
+        self.server.received.put((self.is_used, bool(self.server.tls) and self.request.session_reused))
+        self.is_used = True
         body = self.rfile.read(int(self.headers["Content-Length"]))
         self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
 
+    def log_message(self, *_):
+        pass
 
-class EarlyConnections(ServerTest):
-    def test_connections_are_early_and_requests_are_not(self):
-        server = self.server().start()
-        authority = Authority(server.directory / "ca", "receivers")
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(*authority.issue("web", "127.0.0.1"))
-        for scheme, tls in (("http", None), ("https", context)):
-            web = Receiver(self, WebServer(("127.0.0.1", 0), KeptAlive))
-            web.server.tls = tls
-            config = {"url": f"{scheme}://127.0.0.1:{web.port}/", "tlsRootCAsFile": str(authority.certificate),
-                      "body": "x" * 70_000 + "end", "expectBody": "xend$"}
-            names = [f"{scheme}-{number}" for number in range(4)]
-            for name in names:
-                set_http_job(server, web.port, name, config, schedule="*/2 * * * * *")
-            seen = []
-            eventually(lambda: seen.extend(web.take_all()) or any(ready < 0 for ready, _ in seen),
-                       "a request on an early connection")
-            self.assertGreaterEqual(min(arrived for _, arrived in seen), 0)
-            for name in names:
-                self.assertEqual([run["output"][:200] for run in server.wait_finished(name, 2) if not run["success"]],
-                                 [])
-                server.call("DELETE", f"/v1/jobs/{name}")
+
+class Connections(ServerTest):
+    def setUp(self):
+        self.node = self.server().start()
+        self.authority = Authority(self.node.directory / "ca", "receivers")
+
+    def receiver(self, version=ssl.TLSVersion.TLSv1_3, ip="127.0.0.1"):
+        web = Receiver(self, WebServer(("127.0.0.1", 0), KeptAlive))
+        web.server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        web.server.tls.maximum_version = version
+        web.server.tls.load_cert_chain(*self.authority.issue("web", ip))
+        return web
+
+    def set_job(self, web, name, schedule="@manually", **config):
+        config = {"url": f"https://127.0.0.1:{web.port}/", "tlsRootCAsFile": str(self.authority.certificate),
+                  "body": "x" * 70_000 + "end", "expectBody": "xend$", **config}
+        set_http_job(self.node, web.port, name, config, schedule=schedule)
+
+    def succeeds(self, web, name, **config):
+        self.set_job(web, name, **{"headers": '["Connection: close"]', **config})
+        self.node.run(name)
+        return self.node.wait_finished(name)[0]["success"]
+
+    @cases.takes(15)
+    def test_connections_stay_open_between_the_times_of_a_schedule(self):
+        web, names = self.receiver(), [f"job-{number}" for number in range(4)]
+        for name in names:
+            self.set_job(web, name, "*/2 * * * * *")
+
+        def first_of_a_time_reuses():
+            web.take_all()
+            time.sleep(3 - time.time() % 2)  # To the middle of a pause.
+            web.take_all()
+            return web.get()[0]
+        eventually(first_of_a_time_reuses, "a connection that has bridged a pause")
+        for name in names:
+            self.assertEqual([run["output"][:200] for run in self.node.finished(name) if not run["success"]], [])
+
+    def test_a_session_is_resumed_only_with_the_same_trust(self):
+        for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+            web, name = self.receiver(version), version.name.lower()
+            roots = self.node.directory / f"{name}.pem"
+            roots.write_bytes(self.authority.certificate.read_bytes())
+            for number, config in enumerate([{"tlsRootCAsFile": str(roots)}] * 2 + [{"tlsNoVerifyPeer": "true"}]):
+                self.assertTrue(self.succeeds(web, f"{name}-{number}", **config))
+            self.assertEqual([web.get()[1] for _ in range(3)], [False, True, False])
+            self.assertFalse(self.succeeds(web, f"{name}-system", tlsRootCAsFile=""))
+            roots.write_bytes(Authority(self.node.directory / name, "others").certificate.read_bytes())
+            self.assertFalse(self.succeeds(web, f"{name}-replaced", tlsRootCAsFile=str(roots)))
+
+    def test_a_certificate_for_another_host_is_refused_every_time(self):
+        web = self.receiver(ssl.TLSVersion.TLSv1_2, ip="127.0.0.2")
+        self.assertEqual([self.succeeds(web, name) for name in "ab"], [False, False])
 
 
 class OneServer(ServerTest):

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from failures import Failure, find_failures
 
 SEPARATOR = " | "
-KINDS = ("reworded", "corrected")
+KINDS = ("reworded", "corrected", "replaced")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -46,7 +46,7 @@ def parse_differences(text: str, tests: set[str]) -> list[Difference]:
         test, case, *parts, reason = fields
         kind, _, explanation = reason.partition(":")
         if kind not in KINDS or not explanation.strip():
-            raise ValueError(f'line {number} must end with "reworded: REASON" or "corrected: REASON"')
+            raise ValueError(f'line {number} must end with "KIND: REASON", where KIND is one of {", ".join(KINDS)}')
         if test not in tests:
             raise ValueError(f"line {number} names {test}, which is not a test of the previous release")
         differences.append(Difference(number, test, case, SEPARATOR.join(parts), reason))

@@ -31,12 +31,9 @@ void ReadAhead::prepare_page() {
   state::JobSummary job;
   for (std::size_t i = 0; i < kPageJobs && !queue_.empty(); ++i, queue_.pop_front()) {
     if (!services_.index.find(queue_.front().uid, &job) || !is_upcoming(job)) continue;
-    if (const auto cached = cache_.find(job.uid); cached != cache_.end()) {
-      services_.nodes.expect(*cached->second.job, job.next);
-    } else {
-      reading_.insert(job.uid);
-      unread.push_back(job);
-    }
+    if (cache_.find(job.uid) != cache_.end()) continue;
+    reading_.insert(job.uid);
+    unread.push_back(job);
   }
   if (unread.empty()) {
     if (!queue_.empty()) alarm_.after(Duration(0), [this] { prepare_page(); });
@@ -56,7 +53,6 @@ void ReadAhead::on_read(std::vector<Planned> jobs) {
     const std::uint64_t uid = planned.job->uid;
     if (!reading_.contains(uid) || planned.is_estimate) continue;
     if (!services_.index.find(uid, &job) || !is_upcoming(job)) continue;
-    services_.nodes.expect(*planned.job, job.next);
     cache_.try_emplace(uid, std::move(planned));
   }
   reading_.clear();

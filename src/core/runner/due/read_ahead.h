@@ -1,4 +1,4 @@
-// ReadAhead: reads and parses the jobs that are about to be due, and lets their nodes connect.
+// ReadAhead: reads and parses the jobs that are about to be due.
 //
 // It decides nothing. The launcher plans each run at its scheduled time, from the state of that
 // moment, so an edit, a hold or a pause until then still wins. Main loop's thread.

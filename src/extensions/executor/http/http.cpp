@@ -17,7 +17,6 @@
 #include "extensions/executor/broker_settings.h"
 #include "extensions/executor/builtin.h"
 #include "extensions/executor/http/http_config.h"
-#include "extensions/executor/http/http_expected.h"
 #include "lib/base/clock.h"
 #include "lib/net/http/capped_body.h"
 #include "lib/net/http/retry_after.h"
@@ -291,7 +290,6 @@ class HttpExecutor final : public Executor {
   HttpExecutor(net::Loop& loop, std::shared_ptr<net::Fetcher> fetcher)
       : post_(loop.poster()),
         fetcher_(std::move(fetcher)),
-        expected_(loop, *fetcher_),
         slow_timer_(loop.make_timer()) {}
   ~HttpExecutor() override { fetcher_->stop(); }  // It hands its answers to the pool.
 
@@ -310,10 +308,6 @@ class HttpExecutor final : public Executor {
     recent_.push_back(*waiter);
     if (!is_timer_set_) show_slow_runs();
     return std::make_unique<HttpRun>(fetcher_, std::move(waiter));
-  }
-
-  void expect(const Config& config, Instant scheduled) override {
-    expected_.add(config, scheduled);
   }
 
  private:
@@ -401,7 +395,6 @@ class HttpExecutor final : public Executor {
 
   Post post_;
   std::shared_ptr<net::Fetcher> fetcher_;
-  ExpectedRequests expected_;
   const std::shared_ptr<Mailbox> mailbox_ = std::make_shared<Mailbox>();
   boost::intrusive::list<Waiter, boost::intrusive::constant_time_size<false>> recent_;
   std::unique_ptr<Timer> slow_timer_;

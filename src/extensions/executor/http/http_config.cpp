@@ -13,6 +13,7 @@
 #include "lib/base/try.h"
 #include "lib/net/http/http.h"
 #include "lib/net/http/webhook_signature.h"
+#include "lib/net/tls/client_trust.h"
 
 namespace dkron::executor {
 namespace {
@@ -29,6 +30,11 @@ void warn(HttpPlan* plan, const std::string& text) {
 }
 
 // What cannot be used is left out with a warning in the output, as Dkron does it.
+bool has_roots(const std::string& file) {
+  std::error_code error;
+  return std::filesystem::file_size(file, error) <= kPemLimitBytes && net::find_trust(file) != nullptr;
+}
+
 void read_tls(const Config& config, HttpPlan* plan) {
   const auto first = config.lower_bound("tls");
   if (first == config.end() || !first->first.starts_with("tls")) return;
@@ -59,6 +65,11 @@ void read_tls(const Config& config, HttpPlan* plan) {
     }
   }
   if (find_value(config, "tlsRootCAsFile").empty()) return;
+  // This parses a new file here, and not on the thread that all requests share.
+  if (std::string file(find_value(config, "tlsRootCAsFile")); has_roots(file)) {
+    plan->request.ca_file = std::move(file);
+    return;
+  }
   const auto roots = check("tlsRootCAsFile");
   const bool is_good = roots && roots->find("-----BEGIN CERTIFICATE-----") != std::string::npos;
   if (is_good) {

@@ -71,6 +71,7 @@ class Exchange::Impl final : public ResponseSink {
   CURL* end(Result<FetchResult> result);
   Result<void> check(const Hop& hop) const;
   void set_up(const Hop& hop);
+  void set_up_tls(const Hop& hop);
   void set_request(const Hop& hop);
   std::string next_url();
   bool is_redirected() const;
@@ -111,6 +112,7 @@ class Exchange::Impl final : public ResponseSink {
   std::optional<GzipDecoder> gzip_;
   std::optional<Error> body_error_;
   std::string proxy_;
+  std::unique_ptr<ClientTls> tls_;
   std::size_t header_bytes_ = 0;
   std::optional<std::uint64_t> unread_bytes_;  // Of a body whose length libcurl ignores.
   bool has_enough_ = false;      // The rest of the body was not wanted.
@@ -289,7 +291,24 @@ void Exchange::Impl::set_up(const Hop& hop) {
     // Else OpenSSL asks for the password of an encrypted one, at the terminal.
     curl_easy_setopt(curl, CURLOPT_KEYPASSWD, "");
   }
-  set_up_client_tls(curl, options_.ca_file);
+  if (!hop.url.starts_with("http://")) set_up_tls(hop);
+}
+
+void Exchange::Impl::set_up_tls(const Hop& hop) {
+  const bool is_of_fetcher = resend_ == Resend::Never;
+  tls_ = std::make_unique<ClientTls>(ClientTls{.trust = nullptr, .ca_file = options_.ca_file});
+  if (!options_.verify_peer) {
+    tls_->trust = trust_in_anybody();
+  } else {
+    tls_->trust = is_of_fetcher && options_.ca_file.empty() ? find_default_trust()
+                                                            : find_trust(options_.ca_file);
+  }
+  if (is_of_fetcher) {
+    tls_->session_key = url_origin(hop.url) + " " + options_.unix_socket;
+    append_file_version(options_.certificate_file, &tls_->session_key);
+    append_file_version(options_.key_file, &tls_->session_key);
+  }
+  set_up_client_tls(easy_.get(), tls_.get());
 }
 
 void Exchange::Impl::set_request(const Hop& hop) {

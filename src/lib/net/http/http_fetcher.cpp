@@ -20,11 +20,13 @@
 
 #include "lib/base/assert.h"
 #include "lib/base/clock.h"
+#include "lib/base/error_detail.h"
 #include "lib/base/file.h"
 #include "lib/base/heap.h"
 #include "lib/net/direct/direct_transfer.h"
 #include "lib/net/http/http_exchange.h"
 #include "lib/net/http/http_pool.h"
+#include "lib/net/http/http_url.h"
 #include "lib/net/socket_watch.h"
 
 namespace dkron::net {
@@ -32,24 +34,15 @@ namespace {
 
 // Many requests to one host need one lookup, and a changed address is soon seen.
 constexpr long kAddressCacheSeconds = 5;
-// Reading the system's certificates takes 20 ms, in which the thread does nothing else. curl keeps
-// them for this long, but only those of a file and not of a directory.
-constexpr long kSystemTrustSeconds = 60;
 // libcurl allocates it for each request, and its default is too large for malloc's thread cache.
 constexpr long kUploadBufferBytes = 16L * 1024;
 // Requests that are started between two polls. Those that finish meanwhile free their connections
 // for the rest of a burst.
 constexpr std::size_t kBeginsPerPoll = 32;
-// No connection is opened early while so many are idle or being opened early.
-constexpr std::size_t kEarlyConnectionLimit = 1'024;
+// A TLS handshake costs as much as dozens of requests, which therefore pass those that need one.
+constexpr std::size_t kHandshakesPerPoll = 2;
 
 thread_local const Fetcher* fetcher_of_thread = nullptr;
-
-// Whether what the system trusts is in a file.
-bool has_trust_file() {
-  const curl_version_info_data* info = curl_version_info(CURLVERSION_NOW);
-  return info->cainfo != nullptr && ::access(info->cainfo, R_OK) == 0;
-}
 
 // The other half is for the node's own connections and files.
 std::size_t file_limit() {
@@ -60,10 +53,12 @@ std::size_t file_limit() {
 struct Order {
   std::uint64_t id = 0;
   FetchOptions options;
-  Fetcher::Done done;  // Null: cancel, unless requests are expected.
-  std::size_t expected = 0;
-  Duration due{0};  // Of those, on the steady clock.
+  Fetcher::Done done;  // Null: cancel.
 };
+
+ConnectionPool::Use use_of(const FetchOptions& request) {
+  return can_send_directly(request) ? ConnectionPool::Use::Direct : ConnectionPool::Use::Curl;
+}
 
 struct Transfer {
   Transfer(Order&& order, std::unique_ptr<ConnectionPool::Connection> pooled)
@@ -73,7 +68,7 @@ struct Transfer {
         connection(std::move(pooled)) {}
   std::uint64_t id;
   FetchOptions options;
-  Fetcher::Done done;  // Null: it only opens an early connection.
+  Fetcher::Done done;
   std::unique_ptr<ConnectionPool::Connection> connection;  // Null: none is kept.
   Exchange exchange{options, connection == nullptr ? nullptr : connection->handle(),
                     Exchange::Resend::Never};
@@ -81,6 +76,7 @@ struct Transfer {
   // libcurl only connects. The handle then stays in the multi handle, or libcurl would disconnect.
   bool is_direct = false;
   std::optional<DirectTransfer> direct;  // Once it is connected.
+  std::string awaited_origin;            // If its connection is new.
 };
 
 class MultiFetcher final : public Fetcher {
@@ -99,10 +95,6 @@ class MultiFetcher final : public Fetcher {
     post({id, std::move(options), std::move(done)});
   }
   void cancel(std::uint64_t id) override { post({id, {}, nullptr}); }
-  void expect(const FetchOptions& request, std::size_t count, Instant due) override {
-    if (count == 0 || !can_send_directly(request)) return;
-    post({0, request, nullptr, count, system_clock().steady() + (due - system_clock().wall())});
-  }
   void defer(const std::function<void()>& task) override {
     fetcher_of_thread == this ? deferred_.push_back(task) : task();
   }
@@ -130,9 +122,13 @@ class MultiFetcher final : public Fetcher {
   void run();
   bool take_orders();
   void admit(Order&& order);
-  bool can_begin_queued() const { return !queued_.empty() && open_.size() < open_limit_; }
+  bool has_room() const { return open_.size() + awaiting_tls_.size() < open_limit_; }
+  bool can_begin_queued() const { return !queued_.empty() && has_room(); }
+  bool needs_handshake(const FetchOptions& request);
+  void begin_in_turn(Order&& order);
+  void begin_handshakes();
   void begin(Order&& order);
-  void connect_early(const Order& order);
+  void stop_waiting(Transfer* transfer);
   void cancel_open(std::uint64_t id);
   // Performs what the exchange wants next, or hands out its result.
   void go_on(Transfer* transfer, CURL* easy);
@@ -162,13 +158,12 @@ class MultiFetcher final : public Fetcher {
 
   // Of the thread.
   CURLM* multi_ = nullptr;
-  bool has_trust_file_ = false;
   std::vector<Order> taken_;    // From orders_.
   std::size_t next_taken_ = 0;  // The first that is not yet processed.
   std::deque<Order> queued_;  // Until fewer exchanges are open.
+  std::deque<Order> awaiting_tls_;  // They count as open.
   ConnectionPool pool_;
   std::unordered_map<std::uint64_t, std::unique_ptr<Transfer>> open_;
-  std::unordered_map<const Transfer*, std::unique_ptr<Transfer>> connecting_early_;
   std::vector<Transfer*> direct_;                 // By socket.
   std::set<std::pair<Duration, int>> deadlines_;  // Of those, with their sockets.
   std::vector<std::function<void()>> deferred_;
@@ -182,7 +177,6 @@ void MultiFetcher::run() {
   DK_ASSERT(initialise_curl());
   multi_ = curl_multi_init();
   DK_ASSERT(multi_ != nullptr);
-  has_trust_file_ = has_trust_file();
   curl_multi_setopt(multi_, CURLMOPT_SOCKETFUNCTION, &MultiFetcher::on_socket);
   curl_multi_setopt(multi_, CURLMOPT_SOCKETDATA, this);
   curl_multi_setopt(multi_, CURLMOPT_TIMERFUNCTION, &MultiFetcher::on_timer);
@@ -198,12 +192,10 @@ void MultiFetcher::run() {
   for (const auto& [id, transfer] : open_) {
     if (transfer->easy != nullptr) curl_multi_remove_handle(multi_, transfer->easy);
   }
-  for (const auto& [transfer, owner] : connecting_early_)
-    curl_multi_remove_handle(multi_, transfer->easy);
-  connecting_early_.clear();
   open_.clear();
   taken_.clear();
   queued_.clear();
+  awaiting_tls_.clear();
   pool_.shrink_to(0);
   curl_multi_cleanup(multi_);
 }
@@ -217,15 +209,13 @@ bool MultiFetcher::take_orders() {
     if (taken_.empty()) taken_.swap(orders_);
   }
   for (std::size_t count = 0; count < kBeginsPerPoll && can_begin_queued(); ++count) {
-    begin(std::move(queued_.front()));
+    begin_in_turn(std::move(queued_.front()));
     queued_.pop_front();
   }
   for (std::size_t count = 0; count < kBeginsPerPoll && next_taken_ < taken_.size(); ++count) {
     Order& order = taken_[next_taken_++];
     if (order.done) {
       admit(std::move(order));
-    } else if (order.expected > 0) {
-      connect_early(order);
     } else {
       cancel_open(order.id);
     }
@@ -234,22 +224,43 @@ bool MultiFetcher::take_orders() {
     taken_.clear();
     next_taken_ = 0;
   }
+  begin_handshakes();
   return true;
 }
 
 void MultiFetcher::admit(Order&& order) {
-  if (queued_.empty() && open_.size() < open_limit_) return begin(std::move(order));
+  if (queued_.empty() && has_room()) return begin_in_turn(std::move(order));
   if (queued_.size() < queue_limit_) return queued_.push_back(std::move(order));
   order.done(
       fail(ErrorCode::Overloaded, "http: this node has reached its limit of concurrent requests (" +
                                       std::to_string(open_limit_) + ")"));
 }
 
+bool MultiFetcher::needs_handshake(const FetchOptions& request) {
+  return request.url.starts_with("https:") &&
+         !pool_.has_idle(request, system_clock().steady(), use_of(request));
+}
+
+void MultiFetcher::begin_in_turn(Order&& order) {
+  needs_handshake(order.options) ? awaiting_tls_.push_back(std::move(order))
+                                 : begin(std::move(order));
+}
+
+// A request that has waited here takes a connection that has become free meanwhile.
+void MultiFetcher::begin_handshakes() {
+  std::size_t handshakes = 0;
+  for (std::size_t count = 0; count < kBeginsPerPoll && !awaiting_tls_.empty(); ++count) {
+    if (needs_handshake(awaiting_tls_.front().options) && ++handshakes > kHandshakesPerPoll) return;
+    Order order = std::move(awaiting_tls_.front());
+    awaiting_tls_.pop_front();
+    begin(std::move(order));
+  }
+}
+
 void MultiFetcher::begin(Order&& order) {
   if (order.options.on_begin) order.options.on_begin();
   const std::uint64_t id = order.id;
-  using enum ConnectionPool::Use;
-  const auto use = can_send_directly(order.options) ? Direct : Curl;
+  const ConnectionPool::Use use = use_of(order.options);
   auto connection = pool_.take(order.options, system_clock().steady(), use);
   auto [entry, is_new] =
       open_.emplace(id, std::make_unique<Transfer>(std::move(order), std::move(connection)));
@@ -257,32 +268,19 @@ void MultiFetcher::begin(Order&& order) {
   pool_.shrink_to(open_limit_ - open_.size());
   Transfer* transfer = entry->second.get();
   Exchange& exchange = transfer->exchange;
-  transfer->is_direct = use == Direct && transfer->connection != nullptr;
+  transfer->is_direct = use == ConnectionPool::Use::Direct && transfer->connection != nullptr;
   if (!transfer->is_direct) return go_on(transfer, exchange.begin());
   if (!exchange.begin_direct(std::move(transfer->options.headers))) return finish(transfer);
   if (transfer->connection->socket() < 0) return perform(transfer, exchange.connect());
   send_directly(transfer);
 }
 
-void MultiFetcher::connect_early(const Order& order) {
-  const Duration now = system_clock().steady();
-  const std::size_t limit = std::min(kEarlyConnectionLimit, (open_limit_ - open_.size()) / 2);
-  const std::size_t room = limit - std::min(limit, pool_.size() + connecting_early_.size());
-  for (auto& connection : pool_.plan_early(order.options, order.expected, order.due, now, room)) {
-    auto transfer = std::make_unique<Transfer>(Order(order), std::move(connection));
-    transfer->is_direct = true;
-    transfer->options.timeout = order.due + ConnectionPool::kEarlyGrace - now;
-    if (!transfer->exchange.begin_direct({})) return;
-    Transfer* key = transfer.get();
-    connecting_early_.emplace(key, std::move(transfer));
-    perform(key, key->exchange.connect());
-  }
-}
-
 void MultiFetcher::cancel_open(std::uint64_t id) {
-  if (const auto queued = std::ranges::find(queued_, id, &Order::id); queued != queued_.end()) {
+  for (std::deque<Order>* queue : {&queued_, &awaiting_tls_}) {
+    const auto queued = std::ranges::find(*queue, id, &Order::id);
+    if (queued == queue->end()) continue;
     queued->done(fail(ErrorCode::Canceled, "http: canceled before the request was sent"));
-    queued_.erase(queued);
+    queue->erase(queued);
   }
   const auto found = open_.find(id);
   if (found == open_.end()) return;
@@ -309,17 +307,24 @@ void MultiFetcher::go_on(Transfer* transfer, CURL* easy) {
 }
 
 void MultiFetcher::perform(Transfer* transfer, CURL* easy) {
-  transfer->easy = easy;
+  const bool is_redirect = std::exchange(transfer->easy, easy) != nullptr;
   curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer);
   curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 1L);  // cancel() does not need to be polled.
   curl_easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, kUploadBufferBytes);
   curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
   curl_easy_setopt(easy, CURLOPT_DNS_CACHE_TIMEOUT, kAddressCacheSeconds);
-  const bool trusts_system = transfer->options.ca_file.empty() && has_trust_file_;
-  curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, trusts_system ? kSystemTrustSeconds : 0L);
-  if (trusts_system) curl_easy_setopt(easy, CURLOPT_CAPATH, nullptr);
+  stop_waiting(transfer);
+  if (transfer->connection == nullptr || !transfer->connection->was_reused() || is_redirect) {
+    transfer->awaited_origin = url_origin(transfer->exchange.hop().url);
+    pool_.begin_waiting(transfer->awaited_origin, system_clock().steady());
+  }
   const CURLMcode added = curl_multi_add_handle(multi_, easy);
   DK_ASSERT(added == CURLM_OK);
+}
+
+void MultiFetcher::stop_waiting(Transfer* transfer) {
+  if (!transfer->awaited_origin.empty())
+    pool_.end_waiting(std::exchange(transfer->awaited_origin, {}), system_clock().steady());
 }
 
 void MultiFetcher::on_connect_end(Transfer* transfer, CURLcode code) {
@@ -331,11 +336,6 @@ void MultiFetcher::on_connect_end(Transfer* transfer, CURLcode code) {
   } else {
     sockets_.watch(socket, EPOLLIN);  // Each of its transfers can then use watch_again().
     sockets_.ignore(socket);
-  }
-  if (!transfer->done) {
-    auto connection = std::move(transfer->connection);
-    connecting_early_.erase(transfer);
-    return pool_.add_early(std::move(connection), system_clock().steady());
   }
   if (socket >= 0) return send_directly(transfer);
   go_on(transfer, transfer->exchange.go_on(code == CURLE_OK ? CURLE_GOT_NOTHING : code));
@@ -357,7 +357,6 @@ void MultiFetcher::on_direct_step(Transfer* transfer,
   sockets_.ignore(socket);
   direct_on(socket) = nullptr;
   deadlines_.erase({transfer->exchange.deadline(), socket});
-  if (!transfer->direct->allows_reuse()) pool_.note_closed(*transfer->connection);
   go_on(transfer, transfer->exchange.go_on(end->code, end->text));
 }
 
@@ -376,12 +375,20 @@ void MultiFetcher::finish(Transfer* transfer) {
   auto over = open_.extract(transfer->id);
   Result<FetchResult> result = transfer->exchange.take_result();
   const Done done = std::move(transfer->done);
+  const std::string origin = std::move(transfer->awaited_origin);
   // The exchange uses the handle until it is destroyed.
   auto connection = std::move(transfer->connection);
   const bool is_reusable = connection != nullptr && result.has_value() &&
                            (!transfer->direct || transfer->direct->allows_reuse());
   over = {};
-  if (is_reusable) pool_.give_back(std::move(connection), result->headers, system_clock().steady());
+  const Duration now = system_clock().steady();
+  if (is_reusable) {
+    pool_.give_back(std::move(connection), result->headers, now);
+  } else if (connection != nullptr && !result &&
+             result.error().detail == ErrorDetail::ConnectionClosed) {
+    pool_.note_dropped(*connection, now);
+  }
+  if (!origin.empty()) pool_.end_waiting(origin, now);
   done(std::move(result));
 }
 
@@ -409,7 +416,7 @@ void MultiFetcher::wait() {
 }
 
 int MultiFetcher::prepare_to_wait() {
-  if (!taken_.empty() || can_begin_queued()) return 0;
+  if (!taken_.empty() || can_begin_queued() || !awaiting_tls_.empty()) return 0;
   {
     const std::lock_guard lock(mutex_);
     if (!orders_.empty()) return 0;

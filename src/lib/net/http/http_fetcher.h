@@ -2,8 +2,8 @@
 //
 // The one of make_fetcher() has a single thread (`http`) with libcurl's multi interface, so a
 // request that waits for its server costs a connection and no thread. Exchanges share looked up
-// addresses for some seconds, the system's certificates for a minute, and connections as
-// net/http_pool.h says. Most requests are DirectTransfers, for which libcurl only connects. No
+// addresses for some seconds, CA certificates and TLS sessions (net/client_trust.h), and connections
+// (net/http_pool.h). Most requests are DirectTransfers, for which libcurl only connects. No
 // request is ever sent twice. Methods are thread-safe.
 #pragma once
 
@@ -30,9 +30,6 @@ class Fetcher {
   virtual void cancel(std::uint64_t id) = 0;
   // Breaks off all exchanges and drops them with their `done`; from then on nothing is fetched.
   virtual void stop() = 0;
-  // `count` more requests with this origin and these TLS settings will probably be made at `due`.
-  // The fetcher may connect for them. It sends no request, and reports no failure.
-  virtual void expect(const FetchOptions&, std::size_t /*count*/, Instant /*due*/) {}
   // From a callback of this fetcher, runs `task` after the other callbacks that are ready, so that
   // they can share one wakeup of another thread. From anywhere else, runs it at once.
   virtual void defer(const std::function<void()>& task) { task(); }

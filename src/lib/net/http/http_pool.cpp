@@ -1,9 +1,7 @@
 #include "lib/net/http/http_pool.h"
 
 #include <curl/curl.h>
-#include <fmt/format.h>
 #include <poll.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 #include <iterator>
@@ -13,21 +11,13 @@
 #include "lib/net/direct/curl_url.h"
 #include "lib/net/http/http_hop.h"
 #include "lib/net/http/http_url.h"
+#include "lib/net/tls/client_trust.h"
 
 namespace dkron::net {
 namespace {
 
 // Expired connections are closed in batches. take() never returns one.
 constexpr Duration kPoolSweepInterval = milliseconds(100);
-
-// A certificate that was replaced on disk is used from the next request on.
-void append_file_version(const std::string& path, std::string* key) {
-  struct stat status {};
-  if (path.empty()) return key->push_back('\0');
-  ::stat(path.c_str(), &status);  // A missing file has the version 0.
-  fmt::format_to(std::back_inserter(*key), "{}{}{} {} {}.{}", '\0', path, status.st_ino,
-                 status.st_size, status.st_ctim.tv_sec, status.st_ctim.tv_nsec);
-}
 
 // With these schemes a server may authenticate the connection, and so every later request on it.
 bool needs_own_connection(const FetchOptions& request) {
@@ -47,6 +37,7 @@ std::string pool_key(const FetchOptions& request, ConnectionPool::Use use) {
   key += request.verify_peer ? " verified " : " unverified ";
   key += request.uses_proxy ? "proxy " : "- ";
   key += request.unix_socket;
+  // A certificate that was replaced on disk is used from the next request on.
   for (const std::string* file : {&request.ca_file, &request.certificate_file, &request.key_file})
     append_file_version(*file, &key);
   return key;
@@ -86,15 +77,20 @@ const std::string& ConnectionPool::Connection::host_header() {
   return host_header_;
 }
 
-// Anything that arrives on an idle connection means that the server is closing it, except for the
-// session tickets that follow a TLS handshake. libcurl's own check takes TLS's close notification
-// for a sign of life.
+// Anything that arrives on an idle connection means that the server is closing it. libcurl's own
+// check takes TLS's close notification for a sign of life.
 bool ConnectionPool::Connection::is_closing() const {
   pollfd entry{socket_, POLLIN, 0};
-  if (::poll(&entry, 1, 0) == 0) return false;
-  char byte = 0;
-  std::size_t size = 0;
-  return !is_early_ || curl_easy_recv(easy_, &byte, 1, &size) != CURLE_AGAIN;
+  return ::poll(&entry, 1, 0) != 0;
+}
+
+ConnectionPool::Idle::iterator ConnectionPool::find_reusable(Server& server, Duration now) {
+  for (auto one = server.idle.end(); one != server.idle.begin();) {
+    const Connection& connection = **--one;
+    if (now - connection.idle_since_ >= server.limit.reusable_for()) break;
+    if (connection.reusable_at_ <= now && now < connection.retire_at_ + kIdleTimeout) return one;
+  }
+  return server.idle.end();
 }
 
 std::unique_ptr<ConnectionPool::Connection> ConnectionPool::take(const FetchOptions& request,
@@ -103,125 +99,162 @@ std::unique_ptr<ConnectionPool::Connection> ConnectionPool::take(const FetchOpti
   auto& [key, server] = *servers_.try_emplace(pool_key(request, use)).first;
   if (server.key == nullptr) {
     server.key = std::make_shared<const std::string>(key);
-    next_expiry_ = std::min(next_expiry_, now + kIdleTimeout);
+    next_sweep_ = std::min(next_sweep_, now + kIdleTimeout);
+    next_expiry_ = std::min(next_expiry_, next_sweep_);
   }
-  while (auto connection = take_idle(server, now)) {
-    if (connection->idle_until_ <= now) continue;
-    if (connection->is_closing()) {
-      if (connection->is_early_) server.no_early_until = now + kEarlyBackoff;
-      continue;
-    }
-    connection->was_reused_ =
-        !std::exchange(connection->is_early_, false) && connection->socket_ >= 0;
-    return connection;
+  server.used_at = now;
+  for (Idle::iterator found; (found = find_reusable(server, now)) != server.idle.end();) {
+    std::unique_ptr<Connection> connection = std::move(*found);
+    server.idle.erase(found);
+    --size_;
+    connection->idled_for_ = now - connection->idle_since_;
+    connection->was_reused_ = connection->socket_ >= 0;
+    if (!connection->is_closing()) return connection;
+    note_dropped(*connection, now);
   }
+  if (const auto since = std::exchange(server.dropped_since, std::nullopt))
+    server.limit.on_miss(now - *since);
   return std::make_unique<Connection>(server.key, now);
 }
 
-// Early connections are used in the order in which the server accepts them.
-std::unique_ptr<ConnectionPool::Connection> ConnectionPool::take_idle(Server& server,
-                                                                      Duration now) {
-  Idle& idle = server.early.empty() ? server.idle : server.early;
-  if (idle.empty()) return nullptr;
-  const bool takes_last = server.early.empty() && idle.back()->reusable_at_ <= now;
-  const auto chosen = takes_last ? std::prev(idle.end()) : idle.begin();
-  if ((*chosen)->reusable_at_ > now) return nullptr;
-  std::unique_ptr<Connection> connection = std::move(*chosen);
-  idle.erase(chosen);
-  --size_;
-  return connection;
+bool ConnectionPool::has_idle(const FetchOptions& request, Duration now, Use use) {
+  const auto found = servers_.find(pool_key(request, use));
+  return found != servers_.end() && !needs_own_connection(request) &&
+         find_reusable(found->second, now) != found->second.idle.end();
 }
 
 void ConnectionPool::give_back(std::unique_ptr<Connection> connection, const Headers& response,
                                Duration now) {
   if (connection->share_ == nullptr || now >= connection->retire_at_) return;
+  Server& server = servers_.at(*connection->key_);
+  if (!connection->was_reused_) {
+    connection->served_ = connection->socket_ >= 0 ? server.served : nullptr;
+    server.served_at_once = std::max(server.served_at_once, server.served_now());
+    server.limit.on_response(find_header(response, "Keep-Alive"), now);
+  }
   const bool is_trusted = connection->socket_ < 0 || connection->was_reused_ ||
                           is_same_header(find_header(response, "Connection"), "keep-alive");
   connection->reusable_at_ = is_trusted ? now : now + kProbation;
+  connection->idle_since_ = now;
   connection->idle_until_ = now + kIdleTimeout;
-  next_expiry_ = std::min(next_expiry_, connection->idle_until_);
-  Server& server = servers_.at(*connection->key_);
+  next_sweep_ = std::min(next_sweep_, connection->idle_until_);
+  next_expiry_ = std::min(next_expiry_, next_sweep_);
   server.idle.push_back(std::move(connection));
   ++size_;
+  if (waiting_.empty()) return;
+  const auto waiting =
+      waiting_.find(std::string_view(*server.key).substr(0, server.key->find(' ')));
+  if (waiting != waiting_.end()) next_expiry_ = std::min(next_expiry_, waiting->second.ends_at);
 }
 
-std::vector<std::unique_ptr<ConnectionPool::Connection>> ConnectionPool::plan_early(
-    const FetchOptions& request, std::size_t count, Duration due, Duration now, std::size_t limit) {
-  const auto found = servers_.find(pool_key(request, Use::Direct));
-  if (found == servers_.end() || due <= now || due + kEarlyGrace > now + kIdleTimeout) return {};
-  Server& server = found->second;
-  close_idle(server, due, now);
-  if (now >= server.expected_until) {
-    server.expected = 0;
-    server.expected_until = due;
-  }
-  server.expected += count;
-  if (server.served_at_once == 0 || now < server.no_early_until) return {};
-  const std::size_t wanted = std::min(server.expected, server.served_at_once - 1);
-  std::vector<std::unique_ptr<Connection>> planned;
-  while (server.connections() < wanted && planned.size() < limit) {
-    planned.push_back(std::make_unique<Connection>(server.key, now));
-    planned.back()->is_early_ = true;
-    planned.back()->idle_until_ = due + kEarlyGrace;
-  }
-  return planned;
+void ConnectionPool::note_dropped(const Connection& connection, Duration now) {
+  if (connection.idled_for_ >= kIdleTimeout)
+    servers_.at(*connection.key_).limit.on_found_closed(connection.idled_for_, now);
 }
 
-void ConnectionPool::add_early(std::unique_ptr<Connection> connection, Duration now) {
-  DK_ASSERT(connection->is_early_);
-  Server& server = servers_.at(*connection->key_);
-  if (connection->socket_ < 0) {
-    if (now < server.no_early_until) return;  // Connections that fail together count once.
-    if (now - server.no_early_until > kEarlyBackoff) server.backoff = kFirstEarlyBackoff;
-    server.no_early_until = now + server.backoff;
-    server.backoff = std::min(server.backoff * 2, kEarlyBackoff);
-    return;
-  }
-  next_expiry_ = std::min(next_expiry_, connection->idle_until_);
-  server.early.push_back(std::move(connection));
-  ++size_;
+std::ranges::subrange<ConnectionPool::Servers::iterator> ConnectionPool::servers_of(
+    const std::string& origin) {
+  return {servers_.lower_bound(origin + ' '), servers_.lower_bound(origin + '!')};
 }
 
-void ConnectionPool::note_closed(const Connection& connection) {
-  servers_.at(*connection.key_).served_at_once = 0;
+void ConnectionPool::renew_patience(const std::string& origin, Duration now, Waiting* waiting) {
+  std::size_t open = waiting->count, served_at_once = 0;
+  for (const auto& [key, server] : servers_of(origin)) {
+    open += server.served_now();
+    served_at_once = std::max(served_at_once, server.served_at_once);
+  }
+  waiting->patience = open <= served_at_once ? kLongPatience : kPatience;
+  waiting->ends_at = now + waiting->patience;
+  if (size_ > 0) next_expiry_ = std::min(next_expiry_, waiting->ends_at);
+}
+
+void ConnectionPool::begin_waiting(const std::string& origin, Duration now) {
+  Waiting& waiting = waiting_[origin];
+  if (waiting.count == 0) waiting.since = now;
+  if (++waiting.count == 1 || waiting.patience == kLongPatience) {
+    const Duration earlier_end = waiting.count == 1 ? Duration::max() : waiting.ends_at;
+    renew_patience(origin, now, &waiting);
+    waiting.ends_at = std::min(waiting.ends_at, earlier_end);
+  }
+}
+
+void ConnectionPool::end_waiting(const std::string& origin, Duration now) {
+  const auto found = waiting_.find(origin);
+  DK_ASSERT(found != waiting_.end());
+  found->second.since = now;
+  if (--found->second.count > 0) return renew_patience(origin, now, &found->second);
+  waiting_.erase(found);
+}
+
+void ConnectionPool::make_room(Duration now) {
+  for (auto& [origin, waiting] : waiting_) {
+    for (auto& [key, server] : servers_of(origin)) {
+      if (server.idle.empty()) continue;
+      // Those that are kept for long have already left room for one more.
+      const Duration long_end = waiting.since + kLongPatience;
+      if (now < long_end && now - server.idle.back()->idle_since_ >= kIdleTimeout) {
+        next_expiry_ = std::min(next_expiry_, std::max(long_end, waiting.ends_at));
+        continue;
+      }
+      if (now >= waiting.ends_at) {
+        server.served_at_once = server.served_now();
+        server.idle.pop_back();
+        --size_;
+        waiting.patience = std::min<Duration>(waiting.patience * 2, kLifetime);
+        waiting.ends_at = now + waiting.patience;
+      }
+      next_expiry_ = std::min(next_expiry_, waiting.ends_at);
+    }
+  }
 }
 
 void ConnectionPool::close_expired(Duration now) {
   if (now < next_expiry_) return;
-  for (auto entry = servers_.begin(); entry != servers_.end();) {
-    Server& server = entry->second;
-    close_idle(server, now, now);
-    size_ -=
-        std::erase_if(server.early, [now](const auto& one) { return one->idle_until_ <= now; });
-    const bool is_remembered = server.served_at_once > 1 && servers_.size() <= kRememberedServers;
-    entry = server.connections() > 0 || is_remembered ? std::next(entry) : servers_.erase(entry);
+  if (now >= next_sweep_) {
+    next_sweep_ = Duration::max();
+    for (auto entry = servers_.begin(); entry != servers_.end();) {
+      Server& server = entry->second;
+      close_idle(server, now);
+      const bool is_remembered =
+          now - server.used_at < IdleLimit::kLongest && servers_.size() <= kRememberedServers;
+      entry = server.connections() > 0 || is_remembered ? std::next(entry) : servers_.erase(entry);
+    }
+    next_sweep_ = std::max(next_sweep_, now + kPoolSweepInterval);
   }
-  next_expiry_ = size_ == 0 ? Duration::max() : now + kPoolSweepInterval;
+  next_expiry_ = next_sweep_;
+  make_room(now);
 }
 
-// Each idle connection has had a response, so those that are still open are served at once.
-void ConnectionPool::close_idle(Server& server, Duration until, Duration now) {
-  Idle& idle = server.idle;
-  if (now >= server.forget_at) server.served_at_once = 0;
-  if (idle.empty() || idle.front()->idle_until_ > until) return;
-  std::size_t open = 0;
-  for (const auto& connection : idle) {
-    const Duration idle_for = now + kIdleTimeout - connection->idle_until_;
-    if (idle_for < kProbation || open > kEarlyLimitPerServer) break;
-    if (connection->socket_ >= 0 && !connection->is_closing()) ++open;
-  }
-  if (open >= server.served_at_once) {
-    server.served_at_once = open;
-    server.forget_at = now + kServerMemory;
-  }
-  for (; !idle.empty() && idle.front()->idle_until_ <= until; --size_) idle.pop_front();
+void ConnectionPool::close_idle(Server& server, Duration now) {
+  const Duration trial = server.limit.try_for(now);
+  const Duration keep_for = std::max(trial, server.limit.keep_for());
+  const std::size_t others = std::max<std::size_t>(server.served_at_once, 1) - 1;
+  const std::size_t limit = trial > Duration(0) ? std::min<std::size_t>(others, 1) : others;
+  std::size_t kept = 0;
+  size_ -= std::erase_if(server.idle, [&](const std::unique_ptr<Connection>& connection) {
+    const Duration idle_for = now - connection->idle_since_;
+    if (idle_for >= kIdleTimeout) {
+      if (connection->socket_ < 0) return true;
+      if (idle_for >= keep_for || kept == limit) {
+        if (idle_for >= IdleLimit::kShortest) {
+          connection->is_closing() ? server.limit.on_found_closed(idle_for, now)
+                                   : server.limit.on_found_open(idle_for);
+        }
+        server.dropped_since =
+            std::max(server.dropped_since.value_or(Duration::min()), connection->idle_since_);
+        return true;
+      }
+      ++kept;
+      connection->idle_until_ = connection->idle_since_ + keep_for;
+    }
+    next_sweep_ = std::min(next_sweep_, connection->idle_until_);
+    return false;
+  });
 }
 
 void ConnectionPool::shrink_to(std::size_t count) {
   for (auto entry = servers_.begin(); size_ > count; ++entry) {
-    for (Idle* idle : {&entry->second.idle, &entry->second.early}) {
-      for (; size_ > count && !idle->empty(); --size_) idle->pop_front();
-    }
+    for (Idle& idle = entry->second.idle; size_ > count && !idle.empty(); --size_) idle.pop_front();
   }
 }
 

@@ -4,9 +4,9 @@
 // while it has other work. So each Connection here is a libcurl handle with a connection cache of
 // its own, and this class decides when it is reused or closed. For net/ only. One thread.
 //
-// It also decides how many connections are opened early, ahead of their requests: one fewer than
-// the server has been seen to serve and keep open at once. So a server that no request has reached,
-// or that serves one connection at a time, gets none.
+// A connection stays idle for as long as its IdleLimit says. Beyond kIdleTimeout, one fewer stay
+// than the server has been seen to serve at once, so that other clients find room. And while a new
+// connection gets no response, idle ones are closed, because they may hold the server's last slot.
 #pragma once
 
 #include <cstddef>
@@ -14,35 +14,31 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
+#include <ranges>
 #include <string>
-#include <vector>
 
 #include "lib/base/time.h"
 #include "lib/net/http/http_client.h"
+#include "lib/net/http/idle_limit.h"
 
 namespace dkron::net {
 
 class ConnectionPool {
  public:
-  // A request fails if the server closes the connection while the request is on its way, because
-  // it is never resent. Servers close idle connections after whole seconds, so stay below one.
-  static constexpr Duration kIdleTimeout = milliseconds(750);
+  static constexpr Duration kIdleTimeout = IdleLimit::kShortest - IdleLimit::kMargin;
   // Some servers close after each response without announcing it. So a new connection is reused
   // only once it has stayed open for this long, unless the server has promised to keep it.
   static constexpr Duration kProbation = milliseconds(25);
   // A busy connection is replaced after this time, so that DNS and trust changes take effect.
   static constexpr Duration kLifetime = seconds(30);
-  // An early connection is closed this long after its request was due.
-  static constexpr Duration kEarlyGrace = milliseconds(250);
-  static constexpr std::size_t kEarlyLimitPerServer = 128;
-  // How long, and for how many servers, the pool remembers what they served at once.
-  static constexpr Duration kServerMemory = hours(25);
+  // For how many servers without connections the pool remembers what it has learned.
   static constexpr std::size_t kRememberedServers = 1'024;
-  // A server that closes an early connection gets no other for this long.
-  static constexpr Duration kEarlyBackoff = minutes(10);
-  // A failure to connect can be a moment of overload on either side, so this backoff is short. It
-  // doubles up to kEarlyBackoff, and starts again after that long without a failure.
-  static constexpr Duration kFirstEarlyBackoff = seconds(2);
+  // Before an idle connection makes room for a new one. It doubles with each further one.
+  static constexpr Duration kPatience = milliseconds(20);
+  // The same if the server has served that many before, or for one that is kept beyond
+  // kIdleTimeout.
+  static constexpr Duration kLongPatience = seconds(1);
 
   // Whether a connection is for libcurl's transfers or for DirectTransfers.
   enum class Use : std::uint8_t { Curl, Direct };
@@ -76,26 +72,26 @@ class ConnectionPool {
     const Duration retire_at_;
     int socket_ = -1;  // Owned by libcurl. -1: it has closed the connection.
     bool was_reused_ = false;
-    bool is_early_ = false;  // It has not carried a request yet.
+    std::shared_ptr<const bool> served_;  // Its server's, once it has had a response.
     Duration reusable_at_{0};
+    Duration idle_since_{0};
     Duration idle_until_{0};
+    Duration idled_for_{0};  // Before its present request.
   };
 
-  // A connection with the request's origin and TLS settings: the oldest early one, or else the most
-  // recently used, or a new one.
+  // A connection with the request's origin and TLS settings: the most recently used, or a new one.
   // Null if the request needs a connection to itself, which a Connection header asks for.
   std::unique_ptr<Connection> take(const FetchOptions& request, Duration now, Use use = Use::Curl);
+  // Whether take() would probably return an open connection.
+  bool has_idle(const FetchOptions& request, Duration now, Use use);
   // After a successful exchange, with the headers of its response.
   void give_back(std::unique_ptr<Connection> connection, const Headers& response, Duration now);
+  // The server has closed the connection without a response.
+  void note_dropped(const Connection& connection, Duration now);
 
-  // The connections to open for `count` more direct requests at `due`, at most `limit`.
-  std::vector<std::unique_ptr<Connection>> plan_early(const FetchOptions& request,
-                                                      std::size_t count, Duration due, Duration now,
-                                                      std::size_t limit);
-  // One of those, whether or not it could connect.
-  void add_early(std::unique_ptr<Connection> connection, Duration now);
-  // The connection's server has not kept it open after a response.
-  void note_closed(const Connection& connection);
+  // Around the first exchange on any new connection, whether or not it comes from the pool.
+  void begin_waiting(const std::string& origin, Duration now);
+  void end_waiting(const std::string& origin, Duration now);
 
   std::size_t size() const { return size_; }
   // Call it at next_expiry(), which is Duration::max() while the pool is empty.
@@ -110,25 +106,37 @@ class ConnectionPool {
   struct Server {
     // Its connections share the key, which so counts them, whether they are here or in use.
     std::shared_ptr<const std::string> key;
+    // The same for those that have had a response.
+    std::shared_ptr<const bool> served = std::make_shared<const bool>();
     Idle idle;
-    Idle early;
+    IdleLimit limit;
     std::size_t served_at_once = 0;
-    Duration forget_at{0};
-    Duration no_early_until{0};
-    Duration backoff = kFirstEarlyBackoff;
-    std::size_t expected = 0;  // Requests that are due until `expected_until`.
-    Duration expected_until{0};
+    std::optional<Duration> dropped_since;  // Of the latest idle connection that was given up.
+    Duration used_at{0};
 
     std::size_t connections() const { return static_cast<std::size_t>(key.use_count()) - 1; }
+    std::size_t served_now() const { return static_cast<std::size_t>(served.use_count()) - 1; }
+  };
+  using Servers = std::map<std::string, Server>;  // By key.
+
+  struct Waiting {
+    std::size_t count = 0;
+    Duration since{0};  // Or since the latest of them has ended.
+    Duration patience{0};
+    Duration ends_at{0};  // Of the patience.
   };
 
-  std::unique_ptr<Connection> take_idle(Server& server, Duration now);
-  // Closes the idle connections that expire by `until`.
-  void close_idle(Server& server, Duration until, Duration now);
+  static Idle::iterator find_reusable(Server& server, Duration now);
+  void close_idle(Server& server, Duration now);
+  std::ranges::subrange<Servers::iterator> servers_of(const std::string& origin);
+  void renew_patience(const std::string& origin, Duration now, Waiting* waiting);
+  void make_room(Duration now);
 
-  std::map<std::string, Server> servers_;  // By key.
+  Servers servers_;
+  std::map<std::string, Waiting, std::less<>> waiting_;  // By origin.
   std::size_t size_ = 0;
-  Duration next_expiry_ = Duration::max();
+  Duration next_sweep_ = Duration::max();
+  Duration next_expiry_ = Duration::max();  // That, or the end of a patience.
 };
 
 }  // namespace dkron::net

@@ -14,6 +14,7 @@
 #include "lib/base/test_directory.h"
 #include "lib/net/http/http_exchange.h"
 #include "lib/net/http/http_fetcher.h"
+#include "lib/net/http/http_url.h"
 #include "lib/net/test_support.h"
 
 namespace dkron::net {
@@ -154,115 +155,132 @@ TEST_F(ConnectionReuseTest, a_redirect_does_not_hold_two_connections) {
   EXPECT_EQ(result.get(), "ok");
 }
 
+TEST_F(ConnectionReuseTest, an_idle_connection_does_not_block_a_server_that_serves_one_at_a_time) {
+  std::vector<std::future<std::string>> results(6);
+  for (auto& result : results) result = send();
+  const auto began = std::chrono::steady_clock::now();
+  for (std::size_t served = 0; served < results.size();) {
+    const UniqueFd connection = accept();
+    for (; !receive(connection).empty(); ++served) {
+      EXPECT_TRUE(
+          write_all(connection.get(), "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok", ""));
+    }
+  }
+  for (auto& result : results) EXPECT_EQ(result.get(), "ok");
+  EXPECT_LT(std::chrono::steady_clock::now() - began, ConnectionPool::kIdleTimeout * 5);
+}
+
 // Real connections, on a clock that the test sets.
-class EarlyConnectionTest : public ConnectionReuseTest {
+class IdleConnectionTest : public ConnectionReuseTest {
  protected:
   using Pooled = std::unique_ptr<ConnectionPool::Connection>;
-  static constexpr Duration kLead = milliseconds(200);
 
-  EarlyConnectionTest() {
+  IdleConnectionTest() {
     EXPECT_TRUE(initialise_curl());
     request_.url = url_;
   }
-  Pooled take() { return pool_.take(request_, now_, ConnectionPool::Use::Direct); }
-  Pooled connect(Pooled connection) {
-    Exchange exchange(request_, connection->handle());
+  // Makes requests at once, and lets `pause` pass. Returns how many had to connect.
+  std::size_t burst(std::size_t count, Duration pause, const Headers& response = {}) {
+    const std::size_t before = ends_.size();
+    std::vector<Pooled> used(count);
+    for (Pooled& connection : used) {
+      connection = pool_.take(request_, now_, ConnectionPool::Use::Direct);
+      if (connection->socket() < 0) connect(*connection);
+    }
+    for (Pooled& connection : used) pool_.give_back(std::move(connection), response, now_);
+    pass(pause);
+    return ends_.size() - before;
+  }
+  void connect(ConnectionPool::Connection& connection) {
+    Exchange exchange(request_, connection.handle());
     EXPECT_TRUE(exchange.begin_direct({}));
     EXPECT_EQ(curl_easy_perform(exchange.connect()), CURLE_OK);
-    connection->note_socket();
+    connection.note_socket();
     ends_.push_back(accept());
-    sockets_.push_back(connection->socket());
-    return connection;
   }
-  void serve_at_once(std::size_t count) {
-    std::vector<Pooled> used(count);
-    for (Pooled& connection : used) connection = connect(take());
-    for (Pooled& connection : used) pool_.give_back(std::move(connection), {}, now_);
-    now_ += seconds(1);
+  void pass(Duration time) {
+    const Duration end = now_ + time;
+    while (pool_.next_expiry() <= end) pool_.close_expired(now_ = pool_.next_expiry());
+    now_ = end;
   }
-  void close_at_server(std::size_t index) {
-    ends_.at(index).reset();
-    EXPECT_TRUE(test::wait_for(sockets_.at(index), POLLIN));
-  }
-  std::size_t connect_early(std::size_t count, std::size_t limit = 100) {
-    auto planned = pool_.plan_early(request_, count, now_ + kLead, now_, limit);
-    for (Pooled& connection : planned) pool_.add_early(connect(std::move(connection)), now_);
-    return planned.size();
+  void close_all_at_server() {
+    for (UniqueFd& end : ends_) end.reset();
   }
 
   ConnectionPool pool_;
   FetchOptions request_;
   Duration now_{0};
   std::vector<UniqueFd> ends_;  // The server's.
-  std::vector<int> sockets_;    // The client's.
 };
 
-TEST_F(EarlyConnectionTest, a_server_must_have_kept_several_connections_at_once) {
-  EXPECT_EQ(connect_early(9), 0U) << "unknown";
-  for (int round = 0; round < 2; ++round) {
-    serve_at_once(1);
-    EXPECT_EQ(connect_early(9), 0U) << "one at a time";
-  }
-  serve_at_once(3);
-  for (std::size_t index = 2; index < 5; ++index) close_at_server(index);
-  EXPECT_EQ(connect_early(9), 0U) << "closes after each response";
+TEST_F(IdleConnectionTest, they_bridge_a_pause_that_the_server_was_seen_to_allow) {
+  for (int round = 0; round < 3; ++round) EXPECT_EQ(burst(4, seconds(3)), 4U) << round;
+  burst(4, seconds(3));
+  // With the one on trial, the server has served five at once.
+  for (int round = 0; round < 3; ++round) EXPECT_EQ(burst(4, seconds(3)), 0U) << round;
+  pass(seconds(1));
+  EXPECT_EQ(pool_.size(), 0U) << "no request has come";
 }
 
-TEST_F(EarlyConnectionTest, they_are_bounded_by_the_requests_the_node_and_the_server) {
-  serve_at_once(6);
-  EXPECT_TRUE(pool_.plan_early(request_, 9, now_, now_, 9).empty()) << "too late";
-  EXPECT_TRUE(pool_.plan_early(request_, 9, now_ + seconds(1), now_, 9).empty()) << "too soon";
-  EXPECT_EQ(connect_early(2), 2U);
-  EXPECT_EQ(connect_early(9, 1), 1U);
-  EXPECT_EQ(connect_early(9), 2U) << "the server has room for another client";
-  request_.verify_peer = false;
-  EXPECT_EQ(connect_early(9), 0U) << "no request has had these settings";
-}
-
-TEST_F(EarlyConnectionTest, an_unused_one_is_closed_without_a_byte) {
-  serve_at_once(2);
-  ASSERT_EQ(connect_early(1), 1U);
-  pool_.close_expired(now_ + kLead + ConnectionPool::kEarlyGrace);
-  EXPECT_EQ(receive(ends_.back()), "");
-  now_ += ConnectionPool::kServerMemory;
-  EXPECT_EQ(connect_early(1), 0U);
-}
-
-TEST_F(EarlyConnectionTest, one_that_the_server_closes_is_skipped_and_not_repeated) {
-  serve_at_once(4);
-  ASSERT_EQ(connect_early(3), 3U);
-  close_at_server(4);
-  EXPECT_EQ(take()->socket(), sockets_[5]);
-  EXPECT_EQ(take()->socket(), sockets_[6]);
-  EXPECT_EQ(connect_early(3), 0U);
-  now_ += ConnectionPool::kEarlyBackoff;
-  EXPECT_EQ(connect_early(1), 1U);
-}
-
-TEST_F(EarlyConnectionTest, one_that_fails_is_not_repeated) {
-  serve_at_once(2);
-  pool_.add_early(std::move(pool_.plan_early(request_, 1, now_ + kLead, now_, 1).at(0)), now_);
+TEST_F(IdleConnectionTest, an_announced_limit_is_believed_and_never_reached) {
+  const Headers response{{"Keep-Alive", "timeout=5, max=100"}};
+  burst(4, seconds(4), response);
+  burst(4, seconds(4), response);
+  EXPECT_EQ(burst(4, seconds(5), response), 1U);
+  for (int round = 0; round < 3; ++round) EXPECT_EQ(burst(4, seconds(5), response), 4U) << round;
   EXPECT_EQ(pool_.size(), 0U);
-  EXPECT_EQ(connect_early(1), 0U);
 }
 
-TEST_F(EarlyConnectionTest, the_backoff_after_a_failure_doubles_until_the_failures_stop) {
-  serve_at_once(3);
-  const auto fail_early = [this] {
-    auto planned = pool_.plan_early(request_, 2, now_ + kLead, now_, 2);
-    for (Pooled& connection : planned) pool_.add_early(std::move(connection), now_);
-    return planned.size();
-  };
-  for (const int backoff_s : {2, 4, 8, 16, 32, 64, 128, 256, 512, 600, 600}) {
-    ASSERT_EQ(fail_early(), 2U) << backoff_s;
-    now_ += seconds(backoff_s - 1);
-    ASSERT_EQ(fail_early(), 0U) << backoff_s;
-    now_ += seconds(1);
+TEST_F(IdleConnectionTest, a_server_that_closes_sooner_keeps_none) {
+  for (int round = 0; round < 8; ++round) {
+    EXPECT_EQ(burst(4, seconds(2)), 4U) << round;
+    if (round > 2) {
+      EXPECT_EQ(pool_.size(), 0U) << round;
+    }
+    close_all_at_server();
+    pass(seconds(1));
   }
-  now_ += ConnectionPool::kEarlyBackoff + seconds(1);
-  ASSERT_EQ(fail_early(), 2U);
-  now_ += seconds(2);
-  EXPECT_EQ(fail_early(), 2U);
+}
+
+TEST_F(IdleConnectionTest, one_that_the_server_has_closed_is_replaced_and_ends_the_keeping) {
+  for (int round = 0; round < 6; ++round) burst(4, seconds(1));
+  ASSERT_EQ(pool_.size(), 4U);
+  close_all_at_server();
+  EXPECT_EQ(burst(4, seconds(1)), 4U);
+  EXPECT_EQ(pool_.size(), 0U);
+}
+
+TEST_F(IdleConnectionTest, none_is_kept_for_rare_requests_or_for_a_single_one) {
+  for (int round = 0; round < 4; ++round) {
+    burst(4, seconds(1));
+    EXPECT_EQ(pool_.size(), 0U) << "every minute";
+    pass(seconds(59));
+  }
+  request_.verify_peer = false;
+  for (int round = 0; round < 6; ++round) {
+    burst(1, seconds(1));
+    EXPECT_EQ(pool_.size(), 0U) << "it may be the server's only slot";
+  }
+}
+
+TEST_F(IdleConnectionTest, one_on_trial_outlasts_the_handshakes_with_a_distant_server) {
+  for (int round = 0; round < 2; ++round) burst(4, seconds(3));
+  ASSERT_EQ(pool_.size(), 1U);
+  for (int request = 0; request < 4; ++request) pool_.begin_waiting(url_origin(url_), now_);
+  pass(milliseconds(500));
+  EXPECT_EQ(pool_.size(), 1U);
+}
+
+TEST_F(IdleConnectionTest, they_make_room_ever_more_slowly_for_a_new_one_that_gets_no_response) {
+  burst(4, Duration(0));
+  pool_.begin_waiting(url_origin(url_), now_);
+  for (const std::size_t left : {3U, 2U, 2U, 1U}) {
+    pass(ConnectionPool::kPatience * 2);
+    EXPECT_EQ(pool_.size(), left);
+  }
+  pool_.end_waiting(url_origin(url_), now_);
+  pass(ConnectionPool::kPatience * 20);
+  EXPECT_EQ(pool_.size(), 1U);
 }
 
 class ConnectionPoolTest : public testing::Test {
