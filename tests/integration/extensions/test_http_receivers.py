@@ -12,12 +12,13 @@ import time
 
 import cases
 from cluster import ClusterTest
-from credentials import Authority
+from credentials import Authority, openssl
 from harness import DEADLINE_S, ServerTest, eventually, parse_time
 from receivers import Receiver, WebServer, open_web
 
 UI = pathlib.Path(__file__).resolve().parents[3] / "ui"
 QUICK = {"delay": "10ms", "max_delay": "10ms", "jitter": 0}
+INTERNAL_ERROR_ALERT = bytes([21, 3, 3, 0, 2, 2, 80])
 VERIFY = """
 const { Webhook } = require('standardwebhooks');
 const verdicts = JSON.parse(process.argv[1]).map(([secret, [, headers, body]]) => {
@@ -61,8 +62,12 @@ class KeptAlive(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def setup(self):
-        if self.server.tls:
-            self.request = self.server.tls.wrap_socket(self.request, server_side=True)
+        if self.server.refusals > 0:
+            self.server.refusals -= 1
+            self.request.recv(65536)
+            self.request.sendall(INTERNAL_ERROR_ALERT)
+            raise ConnectionAbortedError
+        self.request = self.server.tls.wrap_socket(self.request, server_side=True)
         self.is_used = False
         super().setup()
 
@@ -71,7 +76,7 @@ class KeptAlive(http.server.BaseHTTPRequestHandler):
         self.request.close()
 
     def do_POST(self):
-        self.server.received.put((self.is_used, bool(self.server.tls) and self.request.session_reused))
+        self.server.received.put((self.is_used, self.request.session_reused))
         self.is_used = True
         body = self.rfile.read(int(self.headers["Content-Length"]))
         self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
@@ -87,6 +92,7 @@ class Connections(ServerTest):
 
     def receiver(self, version=ssl.TLSVersion.TLSv1_3, ip="127.0.0.1"):
         web = Receiver(self, WebServer(("127.0.0.1", 0), KeptAlive))
+        web.server.refusals = 0
         web.server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         web.server.tls.maximum_version = version
         web.server.tls.load_cert_chain(*self.authority.issue("web", ip))
@@ -129,9 +135,35 @@ class Connections(ServerTest):
             roots.write_bytes(Authority(self.node.directory / name, "others").certificate.read_bytes())
             self.assertFalse(self.succeeds(web, f"{name}-replaced", tlsRootCAsFile=str(roots)))
 
-    def test_a_certificate_for_another_host_is_refused_every_time(self):
+    def test_a_certificate_for_another_host_is_refused_until_it_is_corrected(self):
         web = self.receiver(ssl.TLSVersion.TLSv1_2, ip="127.0.0.2")
         self.assertEqual([self.succeeds(web, name) for name in "ab"], [False, False])
+        web.server.tls.load_cert_chain(*self.authority.issue("web", "127.0.0.1"))
+        self.assertTrue(self.succeeds(web, "c"))
+
+    def test_a_server_that_fails_to_resume_gets_the_request_once_and_no_further_session(self):
+        for kind, headers in (("own", '["Connection: close"]'), ("pooled", "")):
+            web = self.receiver()
+            self.assertTrue(self.succeeds(web, f"{kind}-a"))
+            web.server.refusals = 1
+            self.assertTrue(self.succeeds(web, f"{kind}-b", headers=headers))
+            self.assertTrue(self.succeeds(web, f"{kind}-c"))
+            self.assertEqual(web.take_all(), [(False, False)] * 3)
+
+    def test_the_clients_chain_is_completed_from_the_trusted_file(self):
+        web, clients = self.receiver(), Authority(self.node.directory / "clients", "intermediate")
+        extensions = clients.directory / "ca.ext"
+        extensions.write_text("basicConstraints=critical,CA:TRUE\n")
+        openssl("x509", "-in", str(clients.certificate), "-CA", str(self.authority.certificate), "-CAkey",
+                str(self.authority.key), "-clrext", "-extfile", str(extensions), "-out", str(clients.directory / "new"))
+        (clients.directory / "new").replace(clients.certificate)
+        certificate, key = clients.issue("client", "127.0.0.1")
+        roots = clients.directory / "roots.pem"
+        roots.write_text(self.authority.certificate.read_text() + clients.certificate.read_text())
+        web.server.tls.verify_mode = ssl.CERT_REQUIRED
+        web.server.tls.load_verify_locations(self.authority.certificate)
+        self.assertTrue(self.succeeds(web, "a", tlsRootCAsFile=str(roots), tlsCertificateFile=str(certificate),
+                                      tlsCertificateKeyFile=str(key)))
 
 
 class OneServer(ServerTest):

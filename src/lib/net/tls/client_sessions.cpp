@@ -65,30 +65,37 @@ void ClientSessions::attach(SSL_CTX* context, std::shared_ptr<ClientSessions> se
 void ClientSessions::save(const std::string& key, const SSL_SESSION* session, bool is_resumed,
                           Duration now) {
   const std::lock_guard lock(mutex_);
-  if (is_resumed) {
-    if (const auto found = entries_.find(key); found != entries_.end())
-      found->second.session = copy_session(session);
+  const auto found = entries_.find(key);
+  if (found != entries_.end()) {
+    Entry& entry = found->second;
+    if (entry.session == nullptr && now - entry.since < kVerifiedFor) return;
+    entry = {copy_session(session), is_resumed ? entry.since : now};
     return;
   }
-  if (entries_.size() == kLimit) {
+  if (entries_.size() == kLimit)
     std::erase_if(entries_,
-                  [now](const auto& one) { return now - one.second.verified_at >= kVerifiedFor; });
-  }
-  if (entries_.size() < kLimit || entries_.contains(key))
-    entries_[key] = {copy_session(session), now};
+                  [now](const auto& one) { return now - one.second.since >= kVerifiedFor; });
+  if (!is_resumed && entries_.size() < kLimit) entries_[key] = {copy_session(session), now};
 }
 
 ClientSessions::Session ClientSessions::find(const std::string& key, Duration now) {
   const std::lock_guard lock(mutex_);
   const auto found = entries_.find(key);
   if (found == entries_.end()) return nullptr;
-  const auto& [session, verified_at] = found->second;
-  const X509* peer = session == nullptr ? nullptr : SSL_SESSION_get0_peer(session.get());
-  if (peer != nullptr && now - verified_at < kVerifiedFor &&
-      X509_cmp_current_time(X509_get0_notAfter(peer)) > 0)
-    return copy_session(session.get());
-  entries_.erase(found);
-  return nullptr;
+  const auto& [session, since] = found->second;
+  if (session == nullptr || now - since >= kVerifiedFor) return nullptr;
+  const X509* peer = SSL_SESSION_get0_peer(session.get());
+  const bool is_valid = peer != nullptr && X509_cmp_current_time(X509_get0_notAfter(peer)) > 0;
+  return is_valid ? copy_session(session.get()) : nullptr;
+}
+
+bool ClientSessions::suspend(const std::string& key, Duration since, Duration now) {
+  DK_ASSERT(since <= now);
+  const std::lock_guard lock(mutex_);
+  const auto found = entries_.find(key);
+  if (found == entries_.end()) return false;
+  if (found->second.session != nullptr) found->second = {nullptr, now};
+  return found->second.since >= since;
 }
 
 }  // namespace dkron::net

@@ -30,11 +30,14 @@ class ClientSessions {
   // Both copy the session, because OpenSSL spoils one that it has used. `now` is steady time.
   void save(const std::string& key, const ssl_session_st* session, bool is_resumed, Duration now);
   Session find(const std::string& key, Duration now);
+  // After a failed handshake, for which a session may be to blame: the server gets none for
+  // kVerifiedFor. Returns whether it has had one since `since`.
+  bool suspend(const std::string& key, Duration since, Duration now);
 
  private:
   struct Entry {
-    Session session;
-    Duration verified_at{0};
+    Session session;    // Null: they are suspended.
+    Duration since{0};  // That, or the server's last certificate.
   };
 
   std::mutex mutex_;

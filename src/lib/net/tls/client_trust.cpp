@@ -179,7 +179,10 @@ CURLcode prepare_context(CURL*, void* raw_context, void* data) noexcept {
   const TrustPtr& trust = settings.trust;
   if (trust == nullptr) return CURLE_OK;
   // libcurl adds its own certificates to the ordinary store, but leaves this one alone.
-  if (trust->store != nullptr) SSL_CTX_set1_verify_cert_store(context, trust->store.get());
+  if (trust->store != nullptr) {
+    SSL_CTX_set1_verify_cert_store(context, trust->store.get());
+    SSL_CTX_set1_chain_cert_store(context, trust->store.get());  // Completes our own certificate.
+  }
   if (!settings.session_key.empty())
     ClientSessions::attach(context, {trust, &trust->sessions}, settings.session_key);
   return CURLE_OK;
