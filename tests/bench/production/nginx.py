@@ -16,7 +16,7 @@ daemon off; master_process off; pid nginx.pid; error_log stderr;
 events {{ worker_connections 4096; }}
 http {{
   client_body_temp_path temp; fastcgi_temp_path temp; proxy_temp_path temp; scgi_temp_path temp; uwsgi_temp_path temp;
-  log_format arrivals '$msec $status';
+  log_format arrivals '$msec $connection';
   access_log arrivals.log arrivals buffer=64k flush=100ms;
   server {{
     listen 127.0.0.1:{plain} backlog=4096;

@@ -150,6 +150,15 @@ class Connections(ServerTest):
             self.assertTrue(self.succeeds(web, f"{kind}-c"))
             self.assertEqual(web.take_all(), [(False, False)] * 3)
 
+    def test_a_proxy_with_tls_is_trusted_through_the_environment_also_for_a_plain_url(self):
+        proxy = self.receiver()
+        server = self.server(environment={"HTTP_PROXY": f"https://127.0.0.1:{proxy.port}", "NO_PROXY": "",
+                                          "SSL_CERT_FILE": str(self.authority.certificate)},
+                             arguments=["--webhook-endpoint=http://hooks.invalid/", "--webhook-payload=failed"]).start()
+        server.set_job("a", "false")
+        server.run("a")
+        self.assertEqual(proxy.get(), (False, False))
+
     def test_the_clients_chain_is_completed_from_the_trusted_file(self):
         web, clients = self.receiver(), Authority(self.node.directory / "clients", "intermediate")
         extensions = clients.directory / "ca.ext"

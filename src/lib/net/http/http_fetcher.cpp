@@ -41,6 +41,9 @@ constexpr long kUploadBufferBytes = 16L * 1024;
 constexpr std::size_t kBeginsPerPoll = 32;
 // A TLS handshake costs as much as dozens of requests, which therefore pass those that need one.
 constexpr std::size_t kHandshakesPerPoll = 2;
+// Instead of a handshake, a request waits for a busy connection while those become free this often.
+constexpr Duration kReuseGap = milliseconds(2);
+constexpr Duration kLongestReuseWait = milliseconds(20);
 
 thread_local const Fetcher* fetcher_of_thread = nullptr;
 
@@ -54,6 +57,7 @@ struct Order {
   std::uint64_t id = 0;
   FetchOptions options;
   Fetcher::Done done;  // Null: cancel.
+  Duration waits_since{0};  // For a connection with TLS.
 };
 
 ConnectionPool::Use use_of(const FetchOptions& request) {
@@ -124,7 +128,6 @@ class MultiFetcher final : public Fetcher {
   void admit(Order&& order);
   bool has_room() const { return open_.size() + awaiting_tls_.size() < open_limit_; }
   bool can_begin_queued() const { return !queued_.empty() && has_room(); }
-  bool needs_handshake(const FetchOptions& request);
   void begin_in_turn(Order&& order);
   void begin_handshakes();
   void begin(Order&& order);
@@ -162,6 +165,8 @@ class MultiFetcher final : public Fetcher {
   std::size_t next_taken_ = 0;  // The first that is not yet processed.
   std::deque<Order> queued_;  // Until fewer exchanges are open.
   std::deque<Order> awaiting_tls_;  // They count as open.
+  Duration reused_at_{0};  // When the last of them got an open connection.
+  Duration handshake_at_{0};  // When the first of them stops waiting for one.
   ConnectionPool pool_;
   std::unordered_map<std::uint64_t, std::unique_ptr<Transfer>> open_;
   std::vector<Transfer*> direct_;                 // By socket.
@@ -236,22 +241,31 @@ void MultiFetcher::admit(Order&& order) {
                                       std::to_string(open_limit_) + ")"));
 }
 
-bool MultiFetcher::needs_handshake(const FetchOptions& request) {
-  return request.url.starts_with("https:") &&
-         !pool_.has_idle(request, system_clock().steady(), use_of(request));
-}
-
 void MultiFetcher::begin_in_turn(Order&& order) {
-  needs_handshake(order.options) ? awaiting_tls_.push_back(std::move(order))
-                                 : begin(std::move(order));
+  if (!order.options.url.starts_with("https:")) return begin(std::move(order));
+  order.waits_since = system_clock().steady();
+  const auto supply = pool_.supply_for(order.options, order.waits_since, use_of(order.options));
+  supply == ConnectionPool::Supply::Idle ? begin(std::move(order))
+                                         : awaiting_tls_.push_back(std::move(order));
 }
 
-// A request that has waited here takes a connection that has become free meanwhile.
 void MultiFetcher::begin_handshakes() {
+  using enum ConnectionPool::Supply;
+  handshake_at_ = Duration(0);
   std::size_t handshakes = 0;
   for (std::size_t count = 0; count < kBeginsPerPoll && !awaiting_tls_.empty(); ++count) {
-    if (needs_handshake(awaiting_tls_.front().options) && ++handshakes > kHandshakesPerPoll) return;
-    Order order = std::move(awaiting_tls_.front());
+    const Duration now = system_clock().steady();
+    Order& first = awaiting_tls_.front();
+    const auto supply = pool_.supply_for(first.options, now, use_of(first.options));
+    if (supply == Idle) reused_at_ = now;
+    const Duration wait_until = std::min(std::max(reused_at_, first.waits_since) + kReuseGap,
+                                         first.waits_since + kLongestReuseWait);
+    if (supply == Busy && now < wait_until) {
+      handshake_at_ = wait_until;
+      return;
+    }
+    if (supply != Idle && ++handshakes > kHandshakesPerPoll) return;
+    Order order = std::move(first);
     awaiting_tls_.pop_front();
     begin(std::move(order));
   }
@@ -416,13 +430,14 @@ void MultiFetcher::wait() {
 }
 
 int MultiFetcher::prepare_to_wait() {
-  if (!taken_.empty() || can_begin_queued() || !awaiting_tls_.empty()) return 0;
+  if (!taken_.empty() || can_begin_queued()) return 0;
   {
     const std::lock_guard lock(mutex_);
     if (!orders_.empty()) return 0;
     needs_wakeup_ = true;
   }
   Duration until = std::min(timer_at_, pool_.next_expiry());
+  if (!awaiting_tls_.empty()) until = std::min(until, handshake_at_);
   if (!deadlines_.empty()) until = std::min(until, deadlines_.begin()->first);
   if (until == Duration::max()) return -1;
   const Duration left = until - system_clock().steady();

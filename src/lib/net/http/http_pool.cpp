@@ -117,10 +117,14 @@ std::unique_ptr<ConnectionPool::Connection> ConnectionPool::take(const FetchOpti
   return std::make_unique<Connection>(server.key, now);
 }
 
-bool ConnectionPool::has_idle(const FetchOptions& request, Duration now, Use use) {
+ConnectionPool::Supply ConnectionPool::supply_for(const FetchOptions& request, Duration now,
+                                                  Use use) {
   const auto found = servers_.find(pool_key(request, use));
-  return found != servers_.end() && !needs_own_connection(request) &&
-         find_reusable(found->second, now) != found->second.idle.end();
+  if (found == servers_.end() || needs_own_connection(request)) return Supply::None;
+  Server& server = found->second;
+  if (find_reusable(server, now) != server.idle.end()) return Supply::Idle;
+  return server.connections() >= server.idle.size() + kBusyConnections ? Supply::Busy
+                                                                       : Supply::None;
 }
 
 void ConnectionPool::give_back(std::unique_ptr<Connection> connection, const Headers& response,

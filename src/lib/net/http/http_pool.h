@@ -42,6 +42,9 @@ class ConnectionPool {
 
   // Whether a connection is for libcurl's transfers or for DirectTransfers.
   enum class Use : std::uint8_t { Curl, Direct };
+  // For a request: an idle connection, so many busy ones that one may soon be free, or neither.
+  static constexpr std::size_t kBusyConnections = 8;
+  enum class Supply : std::uint8_t { None, Busy, Idle };
 
   // Carries one exchange at a time. It connects when it is first used.
   class Connection {
@@ -82,8 +85,7 @@ class ConnectionPool {
   // A connection with the request's origin and TLS settings: the most recently used, or a new one.
   // Null if the request needs a connection to itself, which a Connection header asks for.
   std::unique_ptr<Connection> take(const FetchOptions& request, Duration now, Use use = Use::Curl);
-  // Whether take() would probably return an open connection.
-  bool has_idle(const FetchOptions& request, Duration now, Use use);
+  Supply supply_for(const FetchOptions& request, Duration now, Use use);
   // After a successful exchange, with the headers of its response.
   void give_back(std::unique_ptr<Connection> connection, const Headers& response, Duration now);
   // The server has closed the connection without a response.
