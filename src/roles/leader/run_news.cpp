@@ -78,7 +78,8 @@ RunNews::~RunNews() {
 }
 
 void RunNews::on_begin(std::uint64_t uid, const model::Execution& execution) {
-  if (!has_recipient(uid)) return;
+  const config::Notifications& settings = router_.settings();
+  if (settings.pre_webhook.endpoint.empty() && settings.cronitor_endpoint.empty()) return;
   notify::Report report;
   report.news = News::Begin;
   report.execution = execution;
@@ -118,10 +119,6 @@ void RunNews::on_change(const state::AttemptFinished& change) {
   report.earlier_failures = change.earlier_failures;
   if (change.last_of != nullptr) report.job = *change.last_of;
   tell(change.uid, std::move(report));
-}
-
-bool RunNews::has_recipient(std::uint64_t uid) const {
-  return !router_.is_silent() || index_.flags_of(uid).has_webhook;
 }
 
 void RunNews::tell(std::uint64_t uid, notify::Report report) {

@@ -49,7 +49,6 @@ class RunNews {
   struct PendingRead;
   // If the report lacks its job, that and the output are read from the store.
   void tell(std::uint64_t uid, notify::Report report);
-  bool has_recipient(std::uint64_t uid) const;
   // On any thread.
   void send_all(std::vector<notify::Notification> all, const std::string& job_name);
 
