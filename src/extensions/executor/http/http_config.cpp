@@ -29,12 +29,13 @@ void warn(HttpPlan* plan, const std::string& text) {
   plan->preamble += "Warning: " + text + ".\n";
 }
 
-// What cannot be used is left out with a warning in the output, as Dkron does it.
 bool has_roots(const std::string& file) {
   std::error_code error;
-  return std::filesystem::file_size(file, error) <= kPemLimitBytes && net::find_trust(file) != nullptr;
+  return std::filesystem::file_size(file, error) <= kPemLimitBytes &&
+         net::find_trust(file) != nullptr;
 }
 
+// What cannot be used is left out with a warning in the output, as Dkron does it.
 void read_tls(const Config& config, HttpPlan* plan) {
   const auto first = config.lower_bound("tls");
   if (first == config.end() || !first->first.starts_with("tls")) return;
