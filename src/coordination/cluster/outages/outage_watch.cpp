@@ -10,6 +10,8 @@ namespace dkron::cluster {
 namespace {
 
 constexpr Duration kOutageTick = milliseconds(250);
+// An outage begins only after a leader, so a new server must not overlook its first one.
+constexpr Duration kFirstLeaderTick = milliseconds(25);
 // A server that has just started, woken up or lost its leader does not yet know who is missing.
 constexpr Duration kCauseSettlingTime = seconds(3);
 // One a second. A follower's correction waits for the leader's report.
@@ -39,7 +41,7 @@ void OutageWatch::stop() {
 
 void OutageWatch::look() {
   if (!is_running_) return;
-  timer_->start(kOutageTick, [this] { look(); });
+  timer_->start(gap_.since_ns() == 0 ? kFirstLeaderTick : kOutageTick, [this] { look(); });
   const Duration now = services_.clock.steady();
   const View view = services_.view();
   if (now - std::exchange(looked_at_, now) > kCauseSettlingTime) {
@@ -47,6 +49,8 @@ void OutageWatch::look() {
     watching_since_ = now;
     is_in_gap_ = true;
   }
+  if (gap_.since_ns() == 0 && view.has_leader) glimpsed_ = view;
+  if (gap_.since_ns() == 0 && !view.has_leader && glimpsed_) note_leader(*glimpsed_);
   is_in_gap_ = is_in_gap_ || !view.has_leader || view.term != gap_.since_term();
   if (!is_in_gap_) {
     note_leader(view);

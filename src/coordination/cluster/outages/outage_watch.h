@@ -64,8 +64,9 @@ class OutageWatch {
   void offer_reports();
 
   Services services_;
-  store::Outage gap_;      // It begins when this server last saw a leader.
-  bool is_in_gap_ = true;  // No leader has been confirmed since then.
+  store::Outage gap_;             // It begins when this server last saw a leader.
+  bool is_in_gap_ = true;         // No leader has been confirmed since then.
+  std::optional<View> glimpsed_;  // Its first leader, until that is confirmed.
   bool is_running_ = false;
   bool is_confirming_ = false;
   std::optional<Duration> led_at_;  // Steady times. Nullopt: not in this process.

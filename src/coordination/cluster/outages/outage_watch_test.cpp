@@ -198,5 +198,26 @@ TEST(OutageWatch, a_confirmation_that_arrives_after_this_server_was_elected_is_i
   EXPECT_EQ(reports, 1);
 }
 
+TEST(OutageWatch, the_loss_of_a_first_leader_that_it_has_only_glimpsed_is_an_outage) {
+  testing_support::ManualClock clock;
+  testing_support::ManualLoop loop{clock};
+  OutageWatch::View view;
+  store::Outages stored;
+  OutageWatch watch({loop, clock, "s1", [&view] { return view; }, [] { return store::Outage(); },
+                     [](const auto& done) { done(false); },
+                     [&stored](const auto& report, const auto& done) {
+                       done(state::merge_outage_report(report, &stored));
+                     },
+                     [](const store::Outage&) {}});
+  watch.start({});
+  view = {.has_leader = true, .term = 2};
+  loop.pass(milliseconds(100));
+  view.has_leader = false;
+  for (int second = 0; second < 30; ++second) loop.pass(seconds(1));
+  view = {.has_leader = true, .is_leader = true, .term = 3};
+  watch.look();
+  EXPECT_EQ(stored.list_size(), 1);
+}
+
 }  // namespace
 }  // namespace dkron::cluster
