@@ -77,7 +77,9 @@ class KeptAlive(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         self.server.received.put((self.is_used, self.request.session_reused))
-        self.is_used = True
+        scheduled_at = self.headers["Dkron-Scheduled-At"]
+        self.server.bridged.append(self.is_used and scheduled_at != self.scheduled_at)
+        self.is_used, self.scheduled_at = True, scheduled_at
         body = self.rfile.read(int(self.headers["Content-Length"]))
         self.wfile.write(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
 
@@ -92,7 +94,7 @@ class Connections(ServerTest):
 
     def receiver(self, version=ssl.TLSVersion.TLSv1_3, ip="127.0.0.1"):
         web = Receiver(self, WebServer(("127.0.0.1", 0), KeptAlive))
-        web.server.refusals = 0
+        web.server.refusals, web.server.bridged = 0, []
         web.server.tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         web.server.tls.maximum_version = version
         web.server.tls.load_cert_chain(*self.authority.issue("web", ip))
@@ -113,13 +115,7 @@ class Connections(ServerTest):
         web, names = self.receiver(), [f"job-{number}" for number in range(4)]
         for name in names:
             self.set_job(web, name, "*/2 * * * * *")
-
-        def first_of_a_time_reuses():
-            web.take_all()
-            time.sleep(3 - time.time() % 2)  # To the middle of a pause.
-            web.take_all()
-            return web.get()[0]
-        eventually(first_of_a_time_reuses, "a connection that has bridged a pause")
+        eventually(lambda: any(web.server.bridged), "a connection that has bridged a pause")
         for name in names:
             self.assertEqual([run["output"][:200] for run in self.node.finished(name) if not run["success"]], [])
 

@@ -3,7 +3,6 @@
 import json
 import re
 import signal
-import time
 
 import cases
 from backups import findings
@@ -111,7 +110,7 @@ class Incidents(OwedTest):
         self.work.fail("load")
         self.dkron("scheduler", "pause")
         self.add("load", schedule=soon(2), must_succeed="each")
-        time.sleep(3)
+        eventually(lambda: "load" in self.dkron("scheduler", "resume", "--dry-run"), "the job is due")
         self.dkron("scheduler", "resume", "--missed=skip")
         receiver.wait_state("open", "scheduler_paused")
         self.dkron("owed", "finish", "load", "--yes")
@@ -123,8 +122,10 @@ class Incidents(OwedTest):
         self.dkron("scheduler", "pause")
         receiver.wait_state("open", "scheduler_paused")
         self.dkron("scheduler", "resume")
-        time.sleep(6)
-        self.assertEqual(receiver.states(), ["open"])
+        self.node.set_job("later", "false")
+        self.node.run("later")
+        receiver.wait_state("open", "job/later")
+        self.assertEqual(receiver.states("scheduler_paused"), ["open"])
 
     @cases.takes(20)
     def test_a_failed_manual_run_is_sent_after_its_silence_and_a_quiet_job_is_not(self):

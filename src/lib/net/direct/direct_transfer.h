@@ -16,7 +16,7 @@
 #include "lib/net/direct/curl_reader.h"
 #include "lib/net/direct/response_reader.h"
 #include "lib/net/http/http_hop.h"
-#include "lib/net/http/http_pool.h"
+#include "lib/net/pool/http_pool.h"
 
 namespace dkron::net {
 

@@ -25,8 +25,8 @@
 #include "lib/net/http/http_token.h"
 #include "lib/net/http/http_url.h"
 #include "lib/net/http/peer_text.h"
-#include "lib/net/tls/client_trust.h"
 #include "lib/net/tls/handshake_failure.h"
+#include "lib/net/tls/request_tls.h"
 
 namespace dkron::net {
 namespace {
@@ -71,9 +71,6 @@ class Exchange::Impl final : public ResponseSink {
   CURL* end(Result<FetchResult> result);
   Result<void> check(const Hop& hop) const;
   void set_up(const Hop& hop);
-  bool has_secure_proxy() const { return !proxy_.empty() && !proxy_.starts_with("http://"); }
-  void set_up_tls(const Hop& hop);
-  bool gives_up_session(CURLcode code);
   void set_request(const Hop& hop);
   std::string next_url();
   bool is_redirected() const;
@@ -114,8 +111,7 @@ class Exchange::Impl final : public ResponseSink {
   std::optional<GzipDecoder> gzip_;
   std::optional<Error> body_error_;
   std::string proxy_;
-  std::unique_ptr<ClientTls> tls_;
-  Duration tls_since_{0};
+  std::unique_ptr<RequestTls> tls_;
   bool has_given_up_session_ = false;
   std::size_t header_bytes_ = 0;
   std::optional<std::uint64_t> unread_bytes_;  // Of a body whose length libcurl ignores.
@@ -186,7 +182,11 @@ CURL* Exchange::Impl::next_transfer() {
 CURL* Exchange::Impl::go_on(CURLcode code) {
   if (is_refused_) return end(failed(hop_, ErrorCode::Canceled, "context canceled"));
   if (body_error_) return end(fail(*body_error_));
-  if (gives_up_session(code)) return next_transfer();
+  // Both codes come only from a handshake, so the server has received no request.
+  if ((code == CURLE_SSL_CONNECT_ERROR || code == CURLE_PEER_FAILED_VERIFICATION) &&
+      !is_connected_ && tls_ != nullptr && tls_->give_up_session() &&
+      !std::exchange(has_given_up_session_, true))
+    return next_transfer();
   if (was_resend_refused_) code = CURLE_GOT_NOTHING;
   if (code == CURLE_WRITE_ERROR && unread_bytes_ == 0U && !has_enough_) code = CURLE_OK;
   // libcurl accepts a response that ends within its headers.
@@ -296,38 +296,10 @@ void Exchange::Impl::set_up(const Hop& hop) {
     // Else OpenSSL asks for the password of an encrypted one, at the terminal.
     curl_easy_setopt(curl, CURLOPT_KEYPASSWD, "");
   }
-  if (!hop.url.starts_with("http://") || has_secure_proxy()) set_up_tls(hop);
-}
-
-void Exchange::Impl::set_up_tls(const Hop& hop) {
-  tls_ = std::make_unique<ClientTls>(ClientTls{.trust = nullptr, .ca_file = options_.ca_file});
-  tls_since_ = system_clock().steady();
-  const bool is_of_fetcher = resend_ == Resend::Never;
-  if (has_secure_proxy()) {
-    // libcurl would give the proxy's connection the server's store and session too.
-    if (options_.ca_file.empty()) tls_->trust = find_trust("");
-    return set_up_client_tls(easy_.get(), tls_.get());
-  }
-  if (!options_.verify_peer) {
-    tls_->trust = trust_in_anybody();
-  } else {
-    tls_->trust = is_of_fetcher && options_.ca_file.empty() ? find_default_trust()
-                                                            : find_trust(options_.ca_file);
-  }
-  if (is_of_fetcher && tls_->trust != nullptr) {
-    tls_->session_key = url_origin(hop.url) + " " + options_.unix_socket;
-    append_file_version(options_.certificate_file, &tls_->session_key);
-    append_file_version(options_.key_file, &tls_->session_key);
-  }
-  set_up_client_tls(easy_.get(), tls_.get());
-}
-
-// Both codes come only from a handshake, so the server has received no request.
-bool Exchange::Impl::gives_up_session(CURLcode code) {
-  return (code == CURLE_SSL_CONNECT_ERROR || code == CURLE_PEER_FAILED_VERIFICATION) &&
-         !is_connected_ && tls_ != nullptr && !tls_->session_key.empty() &&
-         tls_->trust->sessions.suspend(tls_->session_key, tls_since_, system_clock().steady()) &&
-         !std::exchange(has_given_up_session_, true);
+  const bool has_tls_proxy = !proxy_.empty() && !proxy_.starts_with("http://");
+  if (hop.url.starts_with("http://") && !has_tls_proxy) return;
+  tls_ = std::make_unique<RequestTls>(options_, hop.url, resend_ == Resend::Never, has_tls_proxy);
+  tls_->set_up(curl);
 }
 
 void Exchange::Impl::set_request(const Hop& hop) {

@@ -25,7 +25,7 @@
 #include "lib/base/heap.h"
 #include "lib/net/direct/direct_transfer.h"
 #include "lib/net/http/http_exchange.h"
-#include "lib/net/http/http_pool.h"
+#include "lib/net/pool/http_pool.h"
 #include "lib/net/http/http_url.h"
 #include "lib/net/socket_watch.h"
 

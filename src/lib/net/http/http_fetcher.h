@@ -2,9 +2,9 @@
 //
 // The one of make_fetcher() has a single thread (`http`) with libcurl's multi interface, so a
 // request that waits for its server costs a connection and no thread. Exchanges share looked up
-// addresses for some seconds, CA certificates and TLS sessions (net/client_trust.h), and connections
-// (net/http_pool.h). Most requests are DirectTransfers, for which libcurl only connects. No
-// request is ever sent twice. Methods are thread-safe.
+// addresses for some seconds, CA certificates and TLS sessions (net/client_trust.h), and
+// connections (net/http_pool.h). Most requests are DirectTransfers, for which libcurl only
+// connects. No request is ever sent twice. Methods are thread-safe.
 #pragma once
 
 #include <cstddef>

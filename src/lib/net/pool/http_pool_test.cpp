@@ -1,5 +1,5 @@
 // Connection reuse, seen from a server's sockets.
-#include "lib/net/http/http_pool.h"
+#include "lib/net/pool/http_pool.h"
 
 #include <curl/curl.h>
 

@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -20,7 +21,7 @@
 
 #include "lib/base/time.h"
 #include "lib/net/http/http_client.h"
-#include "lib/net/http/idle_limit.h"
+#include "lib/net/pool/idle_limit.h"
 
 namespace dkron::net {
 

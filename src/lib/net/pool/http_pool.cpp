@@ -1,4 +1,4 @@
-#include "lib/net/http/http_pool.h"
+#include "lib/net/pool/http_pool.h"
 
 #include <curl/curl.h>
 #include <poll.h>

@@ -1,4 +1,4 @@
-#include "lib/net/http/idle_limit.h"
+#include "lib/net/pool/idle_limit.h"
 
 #include <algorithm>
 #include <charconv>
