@@ -85,6 +85,17 @@ cluster::Findings check_delay(const runner::Launcher::Delay& delay) {
                                 is_paced ? "Wait, or raise catch-up-rate on every server" : "")};
 }
 
+cluster::Findings check_overload(const std::string& leader,
+                                 const std::optional<runner::Overload>& overload) {
+  if (!overload) return {};
+  return {cluster::make_finding("scheduler_overloaded", "",
+                                "the leader " + leader + " has kept falling behind for " +
+                                    format_duration(std::chrono::floor<seconds>(overload->length)) +
+                                    " (times skipped: " + std::to_string(overload->skipped_times) +
+                                    "; runs launched late: " + std::to_string(overload->late_runs) +
+                                    ")")};
+}
+
 cluster::Findings check_schedule_clock(const std::string& leader, const runner::ClockCheck& check) {
   const auto fault = check.fault();
   if (!fault) return {};
@@ -200,6 +211,7 @@ cluster::Findings ServerHealth::own_findings() const {
   add_findings(&found, services_.alerts.leader_findings());
   add_findings(&found, check_standby_settings());
   add_findings(&found, check_delay(services_.parts.leader.launcher().delay()));
+  add_findings(&found, check_overload(name, services_.parts.leader.launcher().overload()));
   add_findings(&found, check_schedule_clock(name, clock_check_));
   add_findings(&found, check_paused_pools(services_.parts.leader));
   if (!services_.replica.is_scheduler_paused())  // No wait expires during a pause.

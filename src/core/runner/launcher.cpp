@@ -46,6 +46,12 @@ Result<std::optional<raft::Command>> renew_activation(const model::Job& job, con
                           model::next_activation(job, *schedule, now), now, true);
 }
 
+bool is_caused_by_delay(scheduler::MissReason reason) {
+  using enum scheduler::MissReason;
+  return reason == Overload || reason == Superseded || reason == PolicySkip ||
+         reason == OutsideWindow;
+}
+
 }  // namespace
 
 Launcher::Launcher(Services services, GroupIds& groups, const LaunchOptions& options)
@@ -97,6 +103,8 @@ void Launcher::stop() {
   due_.clear();
   held_.clear();
   deferred_.clear();
+  excused_.clear();
+  overload_.clear();
   loading_.clear();
   is_overloaded_ = false;
   uncommitted_.clear();
@@ -110,6 +118,7 @@ void Launcher::on_change(const state::JobChanged& change) {
   if (change.definition_changed) {
     loading_.erase(job.uid);
     read_ahead_.forget(job.uid);
+    if (!job.next.is_zero() && job.next < services_.clock.wall()) excused_.insert(job.uid);
   }
   // A job that is only saved again keeps its place.
   const auto lane = due_.find_lane(job.uid);
@@ -123,6 +132,7 @@ void Launcher::on_change(const state::JobDeleted& change) {
   read_ahead_.forget(change.uid);
   held_.erase(change.uid);
   deferred_.erase(change.uid);
+  excused_.erase(change.uid);
   catch_up_.forget(change.uid);
   timetable_.set(change.uid, Instant());
   if (due_.find_lane(change.uid)) due_.remove(change.uid);
@@ -147,6 +157,7 @@ void Launcher::arm(std::uint64_t uid) {
   due_.remove(uid);
   held_.erase(uid);
   deferred_.erase(uid);
+  if (!excused_.empty()) excused_.erase(uid);
   state::JobSummary summary;
   if (services_.index.find(uid, &summary)) timetable_.set(uid, summary.next);
 }
@@ -206,6 +217,7 @@ void Launcher::watch_backlog() {
 // changes.
 void Launcher::put_off(std::uint64_t uid, Instant until) {
   due_.remove(uid);
+  excused_.insert(uid);
   timetable_.postpone(uid, until);
 }
 
@@ -339,8 +351,10 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     return put_off(summary.uid, now + kRetryPause);
   if (was_missed && last.late && is_paced && !replays_.take(summary.uid))
     return put_off(summary.uid, last.next > now ? last.next : Instant());
+  const bool is_excused = is_skipped || (!excused_.empty() && excused_.contains(summary.uid));
   for (const Step& step : steps) {
     Pending entry{summary.uid, step.is_launch, step.late};
+    if (!is_excused && (step.is_launch || is_caused_by_delay(step.reason))) entry.due = step.last;
     if (step.is_launch) {
       store::LaunchCommand command = launch_command(summary, step, now, groups_.next());
       command.set_was_paused(step.late && state::find_pause(pauses_, step.first) != nullptr);
@@ -353,6 +367,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
       entry.proposed_at = now;
     } else {
       commands->push_back(miss_command(summary, step, now));
+      entry.skipped_times = step.count;
     }
     pending->push_back(std::move(entry));
   }
@@ -462,8 +477,10 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
   }
   if (std::exchange(failure_logged_, false))
     log::info("scheduler: Launches are being committed again");
+  const Instant now = services_.clock.wall();
   for (std::size_t i = 0; i < pending.size(); ++i) {
     const Pending& p = pending[i];
+    if ((*outcomes)[i].code == ErrorCode::Ok) watch_overload(p, now);
     if ((*outcomes)[i].code == ErrorCode::Ok && p.is_launch) {
       store::LaunchAnswer answer;
       if (answer.ParseFromString((*outcomes)[i].payload) && answer.launched()) {
@@ -480,6 +497,12 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
   retry_alarm_.cancel();
   for (const std::uint64_t uid : std::exchange(uncommitted_, {})) arm(uid);
   expect_turns(Duration(0));
+}
+
+void Launcher::watch_overload(const Pending& committed, Instant now) {
+  if (committed.due.is_zero()) return;
+  if (!committed.is_launch) return overload_.add_skipped(committed.due, committed.skipped_times);
+  if (now - committed.due > scheduler::kOnTime) overload_.add_late(committed.due);
 }
 
 // One job finds out for all whether the log takes entries again: a plan costs the more the longer

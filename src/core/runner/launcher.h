@@ -20,6 +20,7 @@
 #include "core/runner/catch_up.h"
 #include "core/runner/due/backlog_watch.h"
 #include "core/runner/due/due_queue.h"
+#include "core/runner/due/overload_watch.h"
 #include "core/runner/due/read_ahead.h"
 #include "core/runner/due/timetable.h"
 #include "core/runner/engine/term.h"
@@ -89,6 +90,7 @@ class Launcher {
   };
   Delay delay() const;
   std::size_t held_back() const { return delay().jobs; }
+  std::optional<Overload> overload() const { return overload_.find(); }
   // The next due instant; now when what is due is being launched; nullopt when nothing will be due.
   std::optional<Instant> next_due();
 
@@ -101,6 +103,9 @@ class Launcher {
     Admission::Targets targets{};
     Instant time{};
     Instant proposed_at{};
+    // Zero unless only the leader can have delayed the command: its latest scheduled time.
+    Instant due{};
+    std::uint32_t skipped_times = 0;
   };
 
   DueQueue::LaneId lane_of(const state::JobSummary& job) const;
@@ -128,6 +133,7 @@ class Launcher {
   void propose(std::vector<raft::Command> commands, std::vector<Pending> pending);
   void on_outcome(const std::vector<Pending>& pending,
                   const Result<std::vector<raft::Outcome>>& outcomes);
+  void watch_overload(const Pending& committed, Instant now);
   void try_again();
   void load(std::vector<std::uint64_t> uids);
   void on_loaded(const std::vector<std::uint64_t>& asked, Loaded loaded);
@@ -138,6 +144,9 @@ class Launcher {
   Timetable timetable_;
   DueQueue due_;
   BacklogWatch backlog_;
+  OverloadWatch overload_{services_.clock};
+  // Their due times have waited for something other than the leader, or were due when saved.
+  boost::unordered_flat_set<std::uint64_t> excused_;
   Admission admission_;
   ReplayPace replays_;
   CatchUp catch_up_;

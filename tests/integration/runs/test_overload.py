@@ -10,11 +10,12 @@ import datetime
 import os
 import pathlib
 import signal
+import threading
 import time
 
 import cases
 from cluster import ClusterTest
-from harness import eventually, freeze, parse_time
+from harness import ServerTest, eventually, freeze, parse_time
 
 JOBS = 800
 SAMPLE = [f"load{i:03}" for i in range(0, JOBS, 40)]
@@ -130,6 +131,27 @@ class Overload(ClusterTest):
             self.assertLessEqual(reasons, {"overload", "superseded", "edited"})
             self.assertIn("overload", reasons, f"the ledger of {name} does not tell of the overload")
             self.assertIn("launched", {row["outcome"] for row in rows})
+
+
+class StarvedLeader(ServerTest):
+    @cases.takes(20)
+    def test_it_is_a_finding_although_no_run_is_held_back(self):
+        server = self.server().start()
+        server.set_job("tick", schedule="* * * * * *")
+        server.wait_finished("tick")
+
+        def starve_and_ask():
+            freeze(server.process.pid)
+            threading.Event().wait(2.2)
+            os.kill(server.process.pid, signal.SIGCONT)
+            server.wait_finished("tick", len(server.finished("tick")) + 1)
+            return [finding for finding in server.get("/v1/cluster/health")["findings"]
+                    if finding["code"] == "scheduler_overloaded"]
+
+        self.assertEqual(starve_and_ask(), [], "one stall is not overload")
+        finding, = eventually(starve_and_ask, "the finding", deadline_s=60)
+        self.assertEqual(finding["severity"], "degraded")
+        self.assertRegex(finding["cause"], r"times skipped: [1-9]")
 
 
 if __name__ == "__main__":

@@ -75,6 +75,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "Start or undrain their nodes, correct their tags, or disable them"},
     {"scheduler_behind", Severity::Degraded, "Due jobs are waiting to be launched",
      "If their number does not fall, spread or reduce the load, or add capacity"},
+    {"scheduler_overloaded", Severity::Degraded, "The leader cannot launch runs on time",
+     "Check the CPU and the disks of the servers, or spread or reduce the load"},
     {"backup_failing", Severity::Degraded, "Automatic snapshots are failing",
      "See the leader's log"},
     {"continuous_backup_failing", Severity::Degraded, "The continuous backup is failing",
