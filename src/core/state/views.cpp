@@ -340,10 +340,10 @@ Result<std::optional<store::LedgerRow>> find_outcome(const store::Reader& reader
                                                      Instant instant) {
   // Keys run from new to old by the newest instant of a row, so the row that covers `instant` is
   // the last one whose newest instant is not older.
-  std::optional<store::LedgerRow> covering;
+  const std::string to = keys::ledger(uid, instant);
+  DK_ASSIGN(auto covering, find_message<store::LedgerRow>(reader, to));
+  if (covering) return covering;
   const std::string from = keys::ledger_of(uid);
-  std::string to = keys::ledger(uid, instant);
-  to += '\0';
   DK_TRY(scan_rows<store::LedgerRow>(reader, from, to, [&](std::string_view, store::LedgerRow row) {
     covering = std::move(row);
     return true;

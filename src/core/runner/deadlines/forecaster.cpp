@@ -5,7 +5,6 @@
 #include "core/runner/node_waits.h"
 #include "core/state/cluster/backlog.h"
 #include "core/state/cluster/run_reports.h"
-#include "core/state/needs/judge.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/start/policy.h"
@@ -63,6 +62,16 @@ Result<const state::FoundJob*> Forecaster::find_job(std::uint64_t uid) {
   return job ? &*job : nullptr;
 }
 
+// 0 if there is no such job.
+Result<std::uint64_t> Forecaster::find_uid(const std::string& name) {
+  if (const auto known = uids_.find(name); known != uids_.end()) return known->second;
+  DK_ASSIGN(auto job, state::find_job_rows(reader_, name));
+  const std::uint64_t uid = job ? job->state.uid() : 0;
+  if (job) job->definition.clear_executor_config();
+  jobs_.try_emplace(uid, std::move(job));
+  return uids_[name] = uid;
+}
+
 // Without recursion, because a chain can have thousands of steps.
 Result<const Forecaster::Roots*> Forecaster::roots_of(std::uint64_t uid) {
   std::set<std::uint64_t> entered;
@@ -77,14 +86,10 @@ Result<const Forecaster::Roots*> Forecaster::roots_of(std::uint64_t uid) {
     const std::vector<std::string> parents = model::parents_of(job->definition);
     Roots roots = parents.empty() ? Roots{current} : Roots();
     for (const std::string& name : parents) {
-      if (!parent_uids_.contains(name)) {
-        DK_ASSIGN(const auto parent, state::read_message<store::JobDefinition>(
-                                         reader_, store::keys::definition(name)));
-        parent_uids_[name] = parent.uid();
-      }
+      DK_ASSIGN(const std::uint64_t parent, find_uid(name));
       if (is_first_visit) {
-        stack.push_back(parent_uids_[name]);
-      } else if (const auto above = roots_.find(parent_uids_[name]); above != roots_.end()) {
+        stack.push_back(parent);
+      } else if (const auto above = roots_.find(parent); above != roots_.end()) {
         roots.insert(above->second.begin(), above->second.end());
       }
     }
@@ -218,9 +223,8 @@ Result<void> Forecaster::note_waits(const store::JobDefinition& job) {
     DK_ASSIGN(const auto names, state::with_ancestors(reader_, {need.job()}));
     work_ += names.size();
     for (const std::string& name : names) {
-      DK_ASSIGN(const auto above,
-                state::read_message<store::JobDefinition>(reader_, store::keys::definition(name)));
-      if (above.uid() != 0) waits_.emplace(above.uid(), job.uid());
+      DK_ASSIGN(const std::uint64_t above, find_uid(name));
+      if (above != 0) waits_.emplace(above, job.uid());
     }
   }
   return {};
@@ -228,9 +232,11 @@ Result<void> Forecaster::note_waits(const store::JobDefinition& job) {
 
 // Null if it cannot be forecast.
 Result<const StepForecast*> Forecaster::forecast_need(const store::NeedStatus& need) {
-  DK_ASSIGN(const auto root,
-            state::find_job_rows(reader_, need.root().empty() ? need.need().job() : need.root()));
-  if (!root || !model::parents_of(root->definition).empty() || need_depth_ == kNeedDepthLimit)
+  DK_ASSIGN(const std::uint64_t uid,
+            find_uid(need.root().empty() ? need.need().job() : need.root()));
+  DK_ASSIGN(const auto* root, find_job(uid));
+  if (root == nullptr || !model::parents_of(root->definition).empty() ||
+      need_depth_ == kNeedDepthLimit)
     return nullptr;
   ++need_depth_;
   const auto needed = forecast(root->state.uid(), model::get_time(need.time()));
@@ -246,13 +252,16 @@ Result<StepFacts> Forecaster::follow_needs(const store::JobDefinition& job, Inst
                                            StepFacts pending, TimeForecast* result) {
   if (job.needs().empty() || pending.phase != StepFacts::Phase::Pending) return pending;
   DK_TRY(note_waits(job));
-  DK_ASSIGN(auto waiting,
-            state::read_message<store::WaitingTime>(
-                reader_, state::need_row_key(state::kWaitingTimeRows, job.uid(), scheduled_at)));
-  model::set_time(waiting.mutable_time(), scheduled_at);
+  if (!judges_.contains(job.uid())) {
+    DK_ASSIGN(auto judge, state::WaitJudge::read(reader_, job, options_.server_zone));
+    work_ += judge.times().size();
+    judges_.emplace(job.uid(), std::move(judge));
+  }
+  state::WaitJudge& judge = judges_.at(job.uid());
+  const store::WaitingTime* waiting = judge.find(scheduled_at);
   const Instant since =
-      waiting.has_since() ? model::get_time(waiting.since()) : std::max(scheduled_at, now());
-  DK_ASSIGN(const auto needs, state::judge_needs(reader_, job, waiting, &options_.server_zone));
+      waiting != nullptr ? model::get_time(waiting->since()) : std::max(scheduled_at, now());
+  DK_ASSIGN(const auto needs, judge.judge(scheduled_at));
   for (const store::NeedStatus& need : needs) {
     if (state::is_met(need)) continue;
     result->awaits_needs = true;

@@ -15,6 +15,7 @@
 
 #include "core/runner/deadlines/durations.h"
 #include "core/runner/deadlines/root_schedule.h"
+#include "core/state/needs/judge.h"
 #include "core/state/pipelines/pipeline.h"
 
 namespace dkron::runner {
@@ -71,6 +72,7 @@ class Forecaster {
   static constexpr int kNeedDepthLimit = 16;  // Beyond it, a wait for a need is like any other.
 
   ForecastTime time() const;
+  Result<std::uint64_t> find_uid(const std::string& name);
   Result<const std::vector<store::OpenGroup>*> open_runs_of(const store::JobState& job);
   Result<StepFacts> read_pending(const state::PipelineGraph::Step& step, std::int64_t root_run);
   Result<StepFacts> read_running(const store::JobState& job, const store::OpenGroup& run);
@@ -88,7 +90,8 @@ class Forecaster {
   std::size_t work_ = 0;
   int need_depth_ = 0;
   std::map<std::uint64_t, std::optional<state::FoundJob>> jobs_;
-  std::map<std::string, std::uint64_t> parent_uids_;  // 0: there is no such job.
+  std::map<std::string, std::uint64_t> uids_;
+  std::map<std::uint64_t, state::WaitJudge> judges_;
   std::map<std::uint64_t, Roots> roots_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> waits_;
   std::set<std::uint64_t> waiting_roots_;  // Those in waits_.

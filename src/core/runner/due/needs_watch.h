@@ -1,6 +1,7 @@
 // NeedsWatch: ends the waits of scheduled times for their job's `needs`; the leader only.
 //
 // It checks a job's waiting times when that job or a needed one changes, and when a max_wait ends.
+// A time whose needs are unmet is not checked again just because the job got another time or run.
 // The times are in the replicated state, so it keeps nothing that a new leader would miss.
 // Main loop's thread.
 #pragma once
@@ -42,16 +43,26 @@ class NeedsWatch {
 
  private:
   struct Check;
+  // The oldest waiting times, which all lacked a need in the last check.
+  struct UnmetTimes {
+    Instant last{};
+    std::size_t count = 0;
+  };
   struct Job {
     std::unique_ptr<Timer> timer;
     std::vector<std::string> needed{};
     Duration not_before{0};  // Steady time.
     bool is_checking = false;
     bool has_changed = false;  // Since the current check began.
+    bool is_outdated = true;   // Since then, something has happened that can concern any time.
+    bool is_held = false;
+    UnmetTimes unmet{};      // They need no check before `recheck_at`.
+    Duration recheck_at{0};  // Steady time.
   };
 
   static Result<Check> read(const store::Reader& reader, std::uint64_t uid, const TimeZone& zone,
-                            Instant now, Duration awake);
+                            Instant now, Duration awake, UnmetTimes known);
+  void wake_for_all_times(std::uint64_t uid);
   void wake(std::uint64_t uid);
   void start_checks();
   void on_read(std::uint64_t uid, Result<Check> check);

@@ -9,6 +9,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/needs/judge.h"
 #include "core/state/reasons.h"
+#include "lib/base/test_seed.h"
 #include "reports.pb.h"
 
 namespace dkron::runner {
@@ -77,6 +78,31 @@ TEST_F(JobNeeds, an_equal_time_counts_and_the_wait_outlasts_a_failover_and_the_m
   end("a");
   EXPECT_EQ(times(), Texts{"10 run"});
   EXPECT_EQ(dispatched().back(), 10);
+}
+
+TEST_F(JobNeeds, waiting_times_that_are_judged_together_have_the_statuses_of_each_alone) {
+  SeededRandom random(test_seed());
+  save("a", "", 10, "@every 17s");
+  save("never", "", 100'000);
+  save("c", "", 12, "@every 40s");
+  save("r", need_of("a", 12, 500) + need_of("never", 30, 500) + need_of("c", 5, 500), 5,
+       "@every 1s");
+  for (int second = 10; second < 150; second += 17) {
+    pass_until(second);
+    random.below(2) == 0 ? fail("a") : end("a");
+  }
+  const store::Reader& reader = bench_.store.reader();
+  const auto job = bench_.definition("r");
+  const TimeZone zone = TimeZone::utc();
+  auto judge = state::WaitJudge::read(reader, job, zone).value();
+  ASSERT_GT(judge.times().size(), 100U);
+  for (int round = 0; round < 300; ++round) {
+    const Instant time = model::get_time(judge.times()[random.below(judge.times().size())].time());
+    const auto alone = state::judge_needs(reader, job, time, &zone).value();
+    const auto together = judge.judge(time).value();
+    for (int i = 0; i < alone.size(); ++i)
+      ASSERT_EQ(together[i].ShortDebugString(), alone[i].ShortDebugString());
+  }
 }
 
 TEST_F(JobNeeds, each_time_gets_its_own_verdict_although_executions_are_trimmed) {

@@ -153,30 +153,93 @@ Result<NeedStatus> judge_need(const store::Reader& reader, const store::Need& ne
   return status;
 }
 
+void add_status(const store::JobDefinition& job, const store::Need& need, NeedStatus status,
+                NeedStatuses* statuses) {
+  *status.mutable_need() = need;
+  status.mutable_need()->set_max_wait_ns(max_wait_of(job, need).count());
+  statuses->Add(std::move(status));
+}
+
+Instant time_of(const store::WaitingTime& waiting) {
+  return model::get_time(waiting.time());
+}
+
 }  // namespace
 
 Result<NeedStatuses> judge_needs(const store::Reader& reader, const store::JobDefinition& job,
                                  Instant time, const TimeZone* zone) {
-  store::WaitingTime waiting;
-  model::set_time(waiting.mutable_time(), time);
-  return judge_needs(reader, job, waiting, zone);
-}
-
-Result<NeedStatuses> judge_needs(const store::Reader& reader, const store::JobDefinition& job,
-                                 const store::WaitingTime& waiting, const TimeZone* zone) {
   NeedStatuses statuses;
   for (const store::Need& need : job.needs()) {
-    NeedStatus& status = *statuses.Add();
-    DK_ASSIGN(status, judge_need(reader, need, model::get_time(waiting.time()), zone));
+    DK_ASSIGN(auto status, judge_need(reader, need, time, zone));
+    add_status(job, need, std::move(status), &statuses);
+  }
+  return statuses;
+}
+
+Result<WaitJudge> WaitJudge::read(const store::Reader& reader, const store::JobDefinition& job,
+                                  const TimeZone& zone) {
+  DK_ASSIGN(auto times, list_waiting_times(reader, job.uid()));
+  return WaitJudge(reader, job, zone, std::move(times));
+}
+
+WaitJudge::WaitJudge(const store::Reader& reader, const store::JobDefinition& job,
+                     const TimeZone& zone, std::vector<store::WaitingTime> times)
+    : reader_(reader),
+      job_(job),
+      zone_(zone),
+      times_(std::move(times)),
+      judged_(static_cast<std::size_t>(job.needs_size())) {}
+
+const store::WaitingTime* WaitJudge::find(Instant time) const {
+  const auto found = std::ranges::lower_bound(times_, time, {}, time_of);
+  return found != times_.end() && time_of(*found) == time ? &*found : nullptr;
+}
+
+Result<WaitJudge::Judged*> WaitJudge::judge_at(int need, std::size_t index) {
+  auto& known = judged_[static_cast<std::size_t>(need)];
+  if (!known.contains(index)) {
+    DK_ASSIGN(auto status, judge_need(reader_, job_.needs(need), time_of(times_[index]), &zone_));
+    known[index] = {std::move(status), index};
+  }
+  return &known[index];
+}
+
+// The latest scheduled time of the needed job only grows with the time that asks. So if two times
+// have the same status, all between them have it. Two empty windows must also touch.
+Result<const NeedStatus*> WaitJudge::search(int need, std::size_t index) {
+  const Duration window(job_.needs(need).within_ns());
+  for (std::size_t first = 0, last = times_.size() - 1;;) {
+    DK_ASSIGN(Judged* const start, judge_at(need, first));
+    if (index <= start->same_until) return &start->status;
+    DK_ASSIGN(const Judged* end, judge_at(need, last));
+    if (index == last) return &end->status;
+    if ((end->status.has_time() || time_of(times_[last]) - time_of(times_[first]) <= window) &&
+        start->status.SerializeAsString() == end->status.SerializeAsString()) {
+      start->same_until = last;
+      continue;
+    }
+    const std::size_t middle = first + (last - first) / 2;
+    (index < middle ? last : first) = middle;
+  }
+}
+
+Result<NeedStatuses> WaitJudge::judge(Instant time) {
+  const store::WaitingTime* waiting = find(time);
+  if (waiting == nullptr) return judge_needs(reader_, job_, time, &zone_);
+  NeedStatuses statuses;
+  for (int i = 0; i < job_.needs_size(); ++i) {
+    const store::Need& need = job_.needs(i);
+    DK_ASSIGN(const NeedStatus* found,
+              search(i, static_cast<std::size_t>(waiting - times_.data())));
+    NeedStatus status = *found;
     const auto is_same = [&need](const store::Need& met) {
       return met.job() == need.job() && met.within_ns() == need.within_ns();
     };
     const bool is_forgotten =
         status.state() == NeedStatus::UNKNOWN || status.state() == NeedStatus::NO_TIME;
-    if (is_forgotten && std::ranges::any_of(waiting.met(), is_same))
+    if (is_forgotten && std::ranges::any_of(waiting->met(), is_same))
       status.set_state(NeedStatus::SUCCEEDED);
-    *status.mutable_need() = need;
-    status.mutable_need()->set_max_wait_ns(max_wait_of(job, need).count());
+    add_status(job_, need, std::move(status), &statuses);
   }
   return statuses;
 }
@@ -187,7 +250,7 @@ Result<NeedsVerdict> preview_needs(const store::Reader& reader, const store::Job
   DK_ASSIGN(auto waiting, read_message<store::WaitingTime>(
                               reader, need_row_key(kWaitingTimeRows, job.uid(), time)));
   model::set_time(waiting.mutable_time(), time);
-  DK_ASSIGN(const auto needs, judge_needs(reader, job, waiting, &zone));
+  DK_ASSIGN(const auto needs, WaitJudge(reader, job, zone, {waiting}).judge(time));
   return weigh_needs(
       needs, waiting.has_since() ? model::get_time(waiting.since()) : std::max(time, now), now);
 }

@@ -19,9 +19,14 @@ std::string need_row_key(std::string_view rows, std::uint64_t uid, Instant time)
 }
 
 Result<std::vector<store::WaitingTime>> list_waiting_times(const store::Reader& reader,
-                                                           std::uint64_t uid) {
-  DK_ASSIGN(auto times,
-            list_messages<store::WaitingTime>(reader, need_rows_of(kWaitingTimeRows, uid)));
+                                                           std::uint64_t uid, Instant after) {
+  std::vector<store::WaitingTime> times;
+  DK_TRY(scan_prefix<store::WaitingTime>(reader, need_rows_of(kWaitingTimeRows, uid),
+                                         [&](std::string_view, store::WaitingTime&& row) {
+                                           if (model::get_time(row.time()) <= after) return false;
+                                           times.push_back(std::move(row));
+                                           return true;
+                                         }));
   std::ranges::reverse(times);
   return times;
 }

@@ -24,7 +24,7 @@ std::string need_row_key(std::string_view rows, std::uint64_t uid, Instant time)
 
 // Oldest first.
 Result<std::vector<store::WaitingTime>> list_waiting_times(const store::Reader& reader,
-                                                           std::uint64_t uid);
+                                                           std::uint64_t uid, Instant after = {});
 
 // Asks may_start(). Start: the time gets its turn. Skip: it ends. Otherwise it keeps waiting.
 Result<Verdict> may_end_wait(const store::Reader& reader, const FoundJob& job, Instant time,
