@@ -47,6 +47,7 @@ void Machine::set_tap(Tap tap) {
 }
 
 Result<void> Machine::load() {
+  ancestry_.reset();
   DK_ASSIGN(auto row, store_.reader().get(keys::kApplied));
   const std::string_view numbers = row ? std::string_view(*row) : std::string_view();
   applied_index_ = keys::read_u64(numbers);
@@ -65,7 +66,7 @@ Result<std::vector<raft::Outcome>> Machine::apply(std::uint64_t index,
   std::vector<raft::Outcome> outcomes;
   outcomes.reserve(commands.size());
   if (changes_.empty()) changes_.reserve(2 * commands.size());  // A job and its attempt.
-  Txn txn(store_.batch(), index, changes_, &definitions_);
+  Txn txn(store_.batch(), index, changes_, &definitions_, &ancestry_);
   const auto apply_all = [&]() -> Result<void> {
     for (const raft::CommandView& command : commands) {
       DK_ASSIGN(auto outcome, apply_once(command, txn));

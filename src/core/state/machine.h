@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "core/state/definitions/definition_cache.h"
 #include "core/state/features.h"
 #include "core/state/recent_requests.h"
+#include "domain/model/jobs/ancestry.h"
 #include "storage/raft/node.h"
 #include "storage/store/store.h"
 
@@ -95,6 +97,7 @@ class Machine final : public raft::StateMachine {
   RecentRequests requests_;
   Changes changes_;
   DefinitionCache definitions_;
+  std::optional<model::Ancestry> ancestry_;
   std::string previous_checkpoint_;
   std::string newest_checkpoint_;
   // Checkpoints that are being sent, until nobody holds them.

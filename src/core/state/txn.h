@@ -52,14 +52,16 @@ struct RunnableJob {
 
 class Txn {
  public:
-  // `definitions` may be null. It only saves time.
+  // The two caches may be null. They only save time. `ancestry` must be cleared whenever the store
+  // changes other than by committing this batch.
   Txn(store::Batch& batch, std::uint64_t index, Changes& changes,
-      DefinitionCache* definitions = nullptr)
+      DefinitionCache* definitions = nullptr, std::optional<model::Ancestry>* ancestry = nullptr)
       : batch_(batch),
         index_(index),
         changes_(changes),
         definitions_(definitions),
-        open_groups_(batch) {}
+        open_groups_(batch),
+        ancestry_(ancestry != nullptr ? *ancestry : own_ancestry_) {}
 
   // Completes the batch. Call it after the entry's last command.
   void finish();
@@ -101,7 +103,7 @@ class Txn {
   void release_definition(const store::JobState& finished, Instant now);
 
   OpenGroups& open_groups() { return open_groups_; }
-  // What the entry's saves have read of the jobs above them. It only saves time.
+  // What saves have read of the jobs above them. It only saves time.
   std::optional<model::Ancestry>& ancestry() { return ancestry_; }
   // Set while a command saves several jobs: the changes to each parent's children, so that the
   // parent's row is written only once.
@@ -156,7 +158,8 @@ class Txn {
   OpenGroups open_groups_;
   mutable std::optional<std::string> cluster_row_;  // What `cluster_` was parsed from.
   mutable store::ClusterState cluster_;
-  std::optional<model::Ancestry> ancestry_;
+  std::optional<model::Ancestry> own_ancestry_;
+  std::optional<model::Ancestry>& ancestry_;
   std::optional<Dependents> deferred_dependents_;
   std::vector<std::uint64_t> failing_jobs_;
   Instant result_time_;

@@ -77,7 +77,6 @@ Result<Outcome> check_parents(Txn& txn, const store::JobDefinition& definition) 
 Result<void> move_to_parents(Txn& txn, const std::string& child,
                              const std::vector<std::string>& before,
                              const std::vector<std::string>& after) {
-  if (txn.ancestry()) txn.ancestry()->forget(child);
   if (before == after) return {};
   const auto is_in = [](const std::vector<std::string>& names, const std::string& name) {
     return std::find(names.begin(), names.end(), name) != names.end();

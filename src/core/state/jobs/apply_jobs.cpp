@@ -177,7 +177,9 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
     DK_TRY(give_turns(txn, definition, &state));
   Outcome saved{ErrorCode::Ok, {}, txn.put_job(definition, &state)};
   txn.expect_run(state, get_time(command.now()));
-  DK_TRY(move_to_parents(txn, definition.name(), old_parents, model::parents_of(definition)));
+  const std::vector<std::string> parents = model::parents_of(definition);
+  if (txn.ancestry()) txn.ancestry()->note_saved(definition.name(), parents);
+  DK_TRY(move_to_parents(txn, definition.name(), old_parents, parents));
   DK_TRY(move_to_needed_jobs(txn, before, definition));
   return saved;
 }
@@ -233,6 +235,7 @@ Result<void> erase_job(Txn& txn, const store::JobDefinition& definition) {
   DK_TRY(move_to_pool(txn, definition.pool(), ""));
   DK_TRY(move_to_key(txn, uid, definition.concurrency_key(), ""));
   DK_TRY(move_to_needed_jobs(txn, definition, store::JobDefinition::default_instance()));
+  if (txn.ancestry()) txn.ancestry()->forget(definition.name());
   return move_to_parents(txn, definition.name(), model::parents_of(definition), {});
 }
 

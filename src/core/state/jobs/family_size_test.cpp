@@ -161,5 +161,22 @@ TEST(FamilySize, a_transaction_reads_each_row_a_few_times_whatever_its_shape) {
   }
 }
 
+TEST(FamilySize, a_step_that_is_saved_alone_does_not_read_all_its_ancestors) {
+  testing_support::Bench bench;
+  bench.raise_version(kPipelineGraphVersion);
+  bench.set_job(testing_support::job_named("0"));
+  std::optional<model::Ancestry> ancestry;
+  for (const char* pass : {"create", "edit"}) {
+    for (int number = 1; number <= 300; ++number) {
+      const raft::Command save = save_below(std::to_string(number), {std::to_string(number - 1)});
+      CountingBatch batch(bench.store.batch());
+      Changes changes;
+      Txn txn(batch, 10, changes, nullptr, &ancestry);
+      ASSERT_EQ(apply_command(txn, {save.kind, save.version, 0, save.payload})->message, "");
+      ASSERT_LT(batch.bytes_read(), 1'000U) << pass << " " << number;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace dkron::state

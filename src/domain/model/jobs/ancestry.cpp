@@ -42,6 +42,16 @@ Result<Ancestry::Findings> Ancestry::check(const std::string& job, const Names& 
   return search(number_of(job), numbers, find);
 }
 
+void Ancestry::note_saved(const std::string& job, const Names& parents) {
+  const auto found = numbers_.find(job);
+  if (found == numbers_.end()) return;
+  const Node& node = nodes_[found->second];
+  const auto name_of = [this](std::size_t number) -> const std::string& {
+    return nodes_[number].name;
+  };
+  if (!node.exists || !std::ranges::equal(node.parents, parents, {}, name_of)) forget(job);
+}
+
 void Ancestry::forget(const std::string& job) {
   const auto found = numbers_.find(job);
   if (found == numbers_.end() || !nodes_[found->second].is_read) return;

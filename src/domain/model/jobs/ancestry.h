@@ -35,7 +35,8 @@ class Ancestry {
   };
 
   Result<Findings> check(const std::string& job, const Names& parents, const FindParents& find);
-  // Call it when a job is created or deleted, or gets other parents.
+  // Call these whenever a job is saved or deleted.
+  void note_saved(const std::string& job, const Names& parents);
   void forget(const std::string& job);
 
  private:
