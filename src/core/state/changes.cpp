@@ -1,5 +1,8 @@
 #include "core/state/changes.h"
 
+#include <algorithm>
+
+#include "core/state/runs/gaps.h"
 #include "domain/model/news.h"
 #include "domain/model/rows.h"
 
@@ -36,6 +39,11 @@ std::uint32_t lane_of(const store::JobDefinition& definition) {
   return static_cast<std::uint32_t>(2 * lane + (definition.has_missed_runs() ? 1 : 0));
 }
 
+bool has_fixed_times(const store::JobDefinition& definition) {
+  if (definition.schedules().empty()) return model::is_one_time_schedule(definition.schedule());
+  return std::ranges::all_of(definition.schedules(), model::is_one_time_schedule);
+}
+
 }  // namespace
 
 void summarize_definition(const store::JobDefinition& definition, JobSummary* summary) {
@@ -51,6 +59,7 @@ void summarize_definition(const store::JobDefinition& definition, JobSummary* su
   summary->has_processors = definition.processors_size() > 0;
   summary->has_webhook = definition.metadata().entries().contains(model::kWebhookKey);
   summary->has_pool = !definition.pool().empty();
+  summary->is_one_off = has_fixed_times(definition);
   summary->lane = lane_of(definition);
 }
 
@@ -87,6 +96,8 @@ void summarize_state(const store::JobState& state, JobSummary* summary) {
   summary->success_count = state.success_count();
   summary->error_count = state.error_count();
   summary->status = parse_status(state.status());
+  summary->last_gap = last_gap_of(state);
+  summary->has_gap = summary->last_gap != 0;
   summary->is_running = state.open_groups() > 0;
   summary->owes = state.has_owed();
   summary->owed = state.has_owed() ? owed_times_of(state) : OwedTimes();

@@ -31,8 +31,10 @@ std::string_view to_string(Status status);  // "" for None.
 Status parse_status(std::string_view text);
 
 struct JobFlags {
-  Status status = Status::None;
+  Status status : 2 = Status::None;
   bool disabled : 1 = false;
+  bool is_one_off : 1 = false;  // Its own schedule has only fixed times.
+  bool has_gap : 1 = false;     // See runs/gaps.h.
   bool is_queued : 1 = false;
   bool has_ignored_http_status : 1 = false;
   bool has_parent : 1 = false;
@@ -84,6 +86,7 @@ struct JobDetails {
   std::int32_t success_count = 0;
   std::int32_t error_count = 0;
   OwedTimes owed{};
+  std::uint32_t last_gap = 0;  // See last_gap_of().
   friend bool operator==(const JobDetails&, const JobDetails&) = default;
 };
 

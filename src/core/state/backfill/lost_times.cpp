@@ -6,6 +6,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/definitions/max_wait.h"
+#include "core/state/runs/gaps.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_history.h"
 #include "domain/model/rows.h"
@@ -114,6 +115,7 @@ Result<void> settle_lost_time(Txn& txn, const StartReport& report) {
   DK_ASSIGN(auto row, txn.find<LedgerRow>(key));
   if (!row || row->group() != report.group) return {};
   if (update_mark(report, &*row)) DK_TRY(restart_or_miss(txn, report, &*row));
+  note_edited_row(txn, report.uid, *row);
   txn.put(key, *row);
   return {};
 }

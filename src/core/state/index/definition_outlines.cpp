@@ -3,9 +3,8 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/wire_format_lite.h>
 
-#include <algorithm>
-
 #include "core/state/typed_rows.h"
+#include "domain/model/jobs/job.h"
 
 namespace dkron::state {
 
@@ -18,7 +17,6 @@ Result<DefinitionOutlines> DefinitionOutlines::read(const store::Reader& reader)
 bool DefinitionOutlines::add(std::string_view row) {
   using Definition = store::JobDefinition;
   using Wire = google::protobuf::internal::WireFormatLite;
-  constexpr int kScheduleKindBytes = 4;  // Enough to recognize "@at ".
   google::protobuf::io::CodedInputStream input(reinterpret_cast<const std::uint8_t*>(row.data()),
                                                static_cast<int>(row.size()));
   const auto position = [&] { return row.data() + input.CurrentPosition(); };
@@ -38,11 +36,11 @@ bool DefinitionOutlines::add(std::string_view row) {
         buffer_ += std::string_view(start, position());
         int size = 0;
         if (!input.ReadVarintSizeAsInt(&size) || !input.Skip(size)) return false;
-        const char* text = position() - size;
-        const char* end = std::find_if(text, text + std::min(size, kScheduleKindBytes),
-                                       [](unsigned char byte) { return byte >= 0x80; });
-        buffer_ += static_cast<char>(end - text);
-        buffer_ += std::string_view(text, end);
+        const std::string_view text(position() - size, position());
+        const std::string_view kind =
+            text.substr(0, model::is_one_time_schedule(text) ? text.find(' ') + 1 : 0);
+        buffer_ += static_cast<char>(kind.size());
+        buffer_ += kind;
         break;
       }
       case Definition::kRevisionFieldNumber:

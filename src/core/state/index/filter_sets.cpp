@@ -10,12 +10,16 @@ bool has_set_id(std::span<const std::uint32_t> ids, std::uint32_t id) {
   return std::ranges::find(ids, id) != ids.end();
 }
 
+bool has_mark(const JobFlags& job, Mark mark) {
+  return mark == Mark::Owes ? job.owes : job.has_gap;
+}
+
 }  // namespace
 
 bool FilterSets::Selection::contains(const IndexedJob& job) const {
   if (status && job.flags().status != *status) return false;
   if (disabled && job.flags().disabled != *disabled) return false;
-  if (owes && !job.flags().owes) return false;
+  if (mark && !has_mark(job.flags(), *mark)) return false;
   return std::ranges::all_of(set_ids,
                              [&job](std::uint32_t id) { return has_set_id(job.set_ids(), id); });
 }
@@ -23,7 +27,7 @@ bool FilterSets::Selection::contains(const IndexedJob& job) const {
 void FilterSets::add(IndexedJob* job, const Terms& terms) {
   status_set(job->flags().status).insert(job);
   disabled_set(job->flags().disabled).insert(job);
-  if (job->flags().owes) owing_.insert(job);
+  move_marks(job, JobFlags(), job->flags());
   set_terms(job, terms);
 }
 
@@ -35,8 +39,7 @@ void FilterSets::update(IndexedJob* job, const JobSummary& summary, const Terms*
   };
   move(status_set(job->flags().status), status_set(summary.status));
   move(disabled_set(job->flags().disabled), disabled_set(summary.disabled));
-  if (summary.owes && !job->flags().owes) owing_.insert(job);
-  if (!summary.owes && job->flags().owes) owing_.erase(job->name());
+  move_marks(job, job->flags(), summary);
   job->write(summary);
   if (terms != nullptr) set_terms(job, *terms);
 }
@@ -44,19 +47,27 @@ void FilterSets::update(IndexedJob* job, const JobSummary& summary, const Terms*
 void FilterSets::remove(IndexedJob* job) {
   status_set(job->flags().status).erase(job->name());
   disabled_set(job->flags().disabled).erase(job->name());
-  if (job->flags().owes) owing_.erase(job->name());
+  move_marks(job, job->flags(), JobFlags());
   set_terms(job, {});
+}
+
+void FilterSets::move_marks(const IndexedJob* job, const JobFlags& before, const JobFlags& after) {
+  for (const Mark mark : {Mark::Owes, Mark::HasGap}) {
+    if (has_mark(before, mark) == has_mark(after, mark)) continue;
+    NameOrder& set = by_mark_[static_cast<std::size_t>(mark)];
+    has_mark(after, mark) ? set.insert(job) : set.erase(job->name());
+  }
 }
 
 FilterSets::Selection FilterSets::select(const JobConditions& conditions,
                                          const NameOrder& all) const {
-  Selection selection{&all, true, {}, conditions.status, conditions.disabled, conditions.owes};
+  Selection selection{&all, true, {}, conditions.status, conditions.disabled, conditions.mark};
   const auto consider = [&](const NameOrder& set) {
     if (set.size() <= selection.smallest->size()) selection.smallest = &set;
   };
   if (conditions.status) consider(by_status_[static_cast<std::size_t>(*conditions.status)]);
   if (conditions.disabled) consider(by_disabled_[*conditions.disabled ? 1 : 0]);
-  if (conditions.owes) consider(owing_);
+  if (conditions.mark) consider(by_mark_[static_cast<std::size_t>(*conditions.mark)]);
   for (const Term& term : conditions.terms) {
     const std::uint32_t id = find_set(term);
     if (id == 0) return {};

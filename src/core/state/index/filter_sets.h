@@ -1,9 +1,10 @@
 // FilterSets: for each value that lists can be filtered by, the jobs that have it, in name order.
 //
-// A part of JobIndex, used under its lock. There is a set for each status, for enabled, disabled
-// and owing jobs, and for each term. A membership costs about 13 bytes and a set about 250, so the
-// number of sets is limited: a term that gets no set of its own shares the set of its hash bucket,
-// whose members are only candidates that the caller must check against their definitions.
+// A part of JobIndex, used under its lock. There is a set for each status, for enabled and
+// disabled jobs, for each mark, and for each term. A membership costs about 13 bytes and a set
+// about 250, so the number of sets is limited: a term that gets no set of its own shares the set of
+// its hash bucket, whose members are only candidates that the caller must check against their
+// definitions.
 //
 // Invariants:
 // 1. A term's own set holds every job with that term, except jobs with the overflow term. It is
@@ -25,14 +26,17 @@
 
 namespace dkron::state {
 
+// A flag that few jobs have.
+enum class Mark : std::uint8_t { Owes, HasGap };
+
 // A job matches if it meets all of the conditions.
 struct JobConditions {
   Terms terms;
   std::optional<Status> status;
   std::optional<bool> disabled;
-  bool owes = false;  // True: only jobs that owe work.
+  std::optional<Mark> mark;
   std::size_t size() const {
-    return terms.size() + (status ? 1 : 0) + (disabled ? 1 : 0) + (owes ? 1 : 0);
+    return terms.size() + (status ? 1 : 0) + (disabled ? 1 : 0) + (mark ? 1 : 0);
   }
 };
 
@@ -48,7 +52,7 @@ class FilterSets {
     std::vector<std::uint32_t> set_ids;   // Of the other terms.
     std::optional<Status> status;
     std::optional<bool> disabled;
-    bool owes = false;
+    std::optional<Mark> mark;
 
     // `job` is a member of `smallest`.
     bool contains(const IndexedJob& job) const;
@@ -71,6 +75,7 @@ class FilterSets {
 
   NameOrder& status_set(Status status) { return by_status_[static_cast<std::size_t>(status)]; }
   NameOrder& disabled_set(bool disabled) { return by_disabled_[disabled ? 1 : 0]; }
+  void move_marks(const IndexedJob* job, const JobFlags& before, const JobFlags& after);
   void set_terms(IndexedJob* job, const Terms& terms);
   std::uint32_t find_set(const Term& term) const;  // 0: there is none.
   std::uint32_t make_set(const Term& term);
@@ -78,7 +83,7 @@ class FilterSets {
 
   std::array<NameOrder, 4> by_status_;
   std::array<NameOrder, 2> by_disabled_;
-  NameOrder owing_;
+  std::array<NameOrder, 2> by_mark_;
   std::vector<std::unique_ptr<TermSet>> sets_;  // By id - 1.
   std::vector<std::uint32_t> free_ids_;
   std::unordered_map<std::string, std::uint32_t> by_text_;

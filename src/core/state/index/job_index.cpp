@@ -164,6 +164,7 @@ void JobIndex::apply(const JobChanged& change) {
   const auto lock = lock_briefly();
   if (loading_) loading_->changes.emplace_back(change);
   const JobSummary& summary = change.summary;
+  if (change.definition_changed) edits_.add(summary.uid);
   if (IndexedJob* known = jobs_.find(summary.uid)) {
     // The name of a uid never changes, so the order stays right.
     if (known->version() > summary.version) return;
@@ -193,6 +194,7 @@ void JobIndex::apply(const JobDeleted& change) {
 void JobIndex::erase(std::uint64_t uid) {
   IndexedJob* job = jobs_.find(uid);
   if (job == nullptr) return;
+  edits_.add(uid);
   sets_.remove(job);
   names_.erase(job->name());
   jobs_.erase(uid);
@@ -204,6 +206,7 @@ void JobIndex::assign(JobTable jobs, NameOrder names, FilterSets sets) {
   sets_ = std::move(sets);
   jobs_ = std::move(jobs);
   loading_.reset();
+  edits_.add_all();
 }
 
 void JobIndex::clear() {
@@ -211,6 +214,7 @@ void JobIndex::clear() {
   names_ = {};
   sets_ = {};
   jobs_ = {};
+  edits_.add_all();
 }
 
 void JobIndex::begin_loading(std::shared_ptr<const store::Reader> rest,
@@ -236,6 +240,12 @@ void JobIndex::finish_loading(JobIndex* all) {
   std::swap(names_, all->names_);
   std::swap(sets_, all->sets_);
   std::swap(loading_, all->loading_);
+  edits_.add_all();
+}
+
+EditLog::Edits JobIndex::edits_since(std::uint64_t position) const {
+  const auto lock = lock_briefly();
+  return edits_.read_since(position);
 }
 
 bool JobIndex::is_loading() const {
@@ -298,7 +308,7 @@ void JobIndex::visit_notable(Instant due_before,
 
 void JobIndex::visit_owing(const std::function<void(const JobSummary&)>& visit) const {
   IndexQuery owing;
-  owing.conditions.owes = true;
+  owing.conditions.mark = Mark::Owes;
   scan(owing, {owing.conditions}, visit);
 }
 

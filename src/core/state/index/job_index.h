@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "core/state/changes.h"
+#include "core/state/index/edit_log.h"
 #include "core/state/index/filter_sets.h"
 #include "core/state/index/name_order.h"
 #include "storage/store/store.h"
@@ -113,6 +114,8 @@ class JobIndex {
   void visit_owing(const std::function<void(const JobSummary&)>& visit) const;
   // In name order.
   std::vector<JobSummary> page(const std::string& from, std::size_t limit) const;
+  // `position` is from an earlier result, or 0.
+  EditLog::Edits edits_since(std::uint64_t position) const;
 
  private:
   static constexpr std::size_t kSliceJobs = 4096;
@@ -149,6 +152,7 @@ class JobIndex {
   JobTable jobs_;
   NameOrder names_;
   FilterSets sets_;
+  mutable EditLog edits_;
 };
 
 // Replaces the index's content by what the store holds. Blocking; a large store is read on two

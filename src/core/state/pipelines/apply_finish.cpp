@@ -5,6 +5,7 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/rules.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/runs/gaps.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
 
@@ -122,8 +123,11 @@ Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now) {
     if (has_just_finished) model::set_time(run.mutable_finished_at(), now);
     DK_TRY(report_to_backfill(txn, pipeline));
     if (run.has_unstarted_root()) DK_TRY(record_left_out_steps(txn, pipeline));
-    if (const auto id = pipeline->first_failure())
+    if (const auto id = pipeline->first_failure()) {
       run.set_failed_step(pipeline->graph()[*id].job());
+      if (run.has_scheduled_at())
+        DK_TRY(note_gap(txn, model::get_time(run.scheduled_at()), now, &state));
+    }
     DK_TRY(call_hooks(&Hooks::pipeline_finished, txn, state, &run, !has_just_finished));
   }
   DK_TRY(pipeline->write(txn.batch()));

@@ -4,6 +4,7 @@
 #include "core/state/features.h"
 #include "core/state/machine.h"
 #include "core/state/reasons.h"
+#include "core/state/runs/gaps.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_history.h"
@@ -116,6 +117,7 @@ Result<void> add_ledger_row(Txn& txn, store::JobState* state, const LedgerRow& r
                             bool may_extend) {
   const Instant last = get_time(row.last());
   if (has_trait(row.reason(), kMarksJob)) set_time(state->mutable_last_missed(), last);
+  DK_TRY(note_ledger_row(txn, row, state));
   DK_TRY(call_hooks(&Hooks::times_recorded, txn, state->uid(), state->name(), row));
   std::optional<LedgerRow> extended;
   std::string replaced;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/state/runs/gaps.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/runs/rules.h"
 #include "core/state/views.h"
@@ -48,6 +49,9 @@ Result<void> check_ledger(InvariantCheck& check, const store::JobState& state) {
         else if (row.reason() == LedgerRow::QUEUED && check.is_live)
           check.expect(waiting.contains(last),
                        "a time is listed as queued, but no run waits for it");
+        if (is_gap(row) && get_time(state.last_instant()) - last < kLedgerAgeLimit / 2)
+          check.expect(may_have_gap(last_gap_of(state), last),
+                       "a search for missed times would overlook one");
         if (row.has_wait() && !row.wait().is_over()) without_slot.push_back(row.group());
         newer = first;
         return true;

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "core/state/runs/gaps.h"
 #include "core/state/runs/open_run.h"
 #include "core/state/txn.h"
 #include "domain/model/rows.h"
@@ -33,6 +34,7 @@ Result<void> edit_ledger_row(Txn& txn, const store::OpenGroup& run, Edit edit) {
   DK_ASSIGN(auto row, txn.find<store::LedgerRow>(key));
   if (!row || row->group() != run.group()) return {};
   edit(*row);
+  note_edited_row(txn, run.uid(), *row);
   txn.put(key, *row);
   return {};
 }

@@ -56,7 +56,7 @@ Result<runner::DeadlineList> read_all_deadlines(const Services& services,
   if (!has_any) return runner::DeadlineList();
   DK_ASSIGN(const auto page,
             find_jobs(exchange, services.index, *reader, query.forecast.now, auth::Capability::Read,
-                      [](const state::JobSummary& job) { return job.has_finish_by; }));
+                      {[](const state::JobSummary& job) { return job.has_finish_by; }}));
   std::set<std::uint64_t> uids;
   for (const state::JobRef& job : page.jobs) uids.insert(job.uid);
   query.includes_job = [&uids](std::uint64_t uid) { return uids.contains(uid); };

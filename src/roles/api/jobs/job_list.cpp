@@ -1,7 +1,10 @@
 // GET /v1/jobs and GET /v1/backup.
+#include <memory>
+
 #include "core/state/access/job_access.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
+#include "roles/api/jobs/definition_orders.h"
 #include "roles/api/jobs/job_cache.h"
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/jobs/load_wait.h"
@@ -10,6 +13,37 @@
 
 namespace dkron::api {
 namespace {
+
+// What the lists keep between requests.
+class ListCaches {
+ public:
+  explicit ListCaches(const Services& services)
+      : workers_(services.workers), timer_(services.loop.make_timer()) {}
+
+  JobCache& jobs() { return jobs_; }
+  DefinitionOrders& orders() { return *orders_; }
+
+  // Main loop's thread. An order lasts for one or two periods after its last use.
+  void on_request() {
+    if (std::exchange(periods_left_, 3) == 0) release_later();
+  }
+
+ private:
+  static constexpr Duration kPeriod = minutes(5);
+
+  void release_later() {
+    timer_->start(kPeriod, [this] {
+      const bool is_posted = workers_.try_post([orders = orders_] { orders->release_unused(); });
+      if (!is_posted || --periods_left_ > 0) release_later();
+    });
+  }
+
+  net::WorkerPool& workers_;
+  const std::unique_ptr<Timer> timer_;
+  JobCache jobs_;
+  const std::shared_ptr<DefinitionOrders> orders_ = std::make_shared<DefinitionOrders>();
+  int periods_left_ = 0;
+};
 
 std::string concatenate(const std::vector<JobCache::Rendered>& rendered) {
   std::size_t size = 2;
@@ -42,13 +76,14 @@ Reply answer_jobs(const ExchangePtr& exchange, std::string body, std::uint64_t t
 }
 
 // What POST /v1/restore takes.
-Reply export_jobs(const Services& services, JobCache& cache, const ExchangePtr& exchange) {
+Reply export_jobs(const Services& services, ListCaches& caches, const ExchangePtr& exchange) {
   DK_TRY(services.index.check_loaded());
   exchange->add_header("Content-Disposition", "attachment; filename=\"jobs.json\"");
   state::IndexQuery query;
   state::confine(exchange->grant(), auth::Capability::Read, &query);
   const state::IndexPage page = services.index.list(query);
-  DK_ASSIGN(const auto rendered, render_jobs(services, cache, exchange->grant(), page.jobs));
+  DK_ASSIGN(const auto rendered,
+            render_jobs(services, caches.jobs(), exchange->grant(), page.jobs));
   return answer_jobs(exchange, concatenate(rendered), page.total);
 }
 
@@ -67,12 +102,12 @@ Result<std::string> job_list_json(const Services& services, JobCache& cache,
   return list.take();
 }
 
-Reply get_jobs(const Services& services, JobCache& cache, const ExchangePtr& exchange) {
+Reply get_jobs(const Services& services, ListCaches& caches, const ExchangePtr& exchange) {
   const store::Reader& reader = services.store.reader();
   const Instant now = services.clock.wall();
-  DK_ASSIGN(const auto page,
-            find_jobs(*exchange, services.index, reader, now, auth::Capability::Read));
-  DK_ASSIGN(auto body, job_list_json(services, cache, *exchange, page.jobs, now));
+  DK_ASSIGN(const auto page, find_jobs(*exchange, services.index, reader, now,
+                                       auth::Capability::Read, {.orders = &caches.orders()}));
+  DK_ASSIGN(auto body, job_list_json(services, caches.jobs(), *exchange, page.jobs, now));
   return answer_jobs(exchange, std::move(body), page.total,
                      find_filter_faults(*exchange, reader,
                                         {"_start", "_end", "_sort", "_order", "pretty",
@@ -82,11 +117,12 @@ Reply get_jobs(const Services& services, JobCache& cache, const ExchangePtr& exc
 }  // namespace
 
 void add_job_list_route(Router& router, const Services& services) {
-  auto& cache = router.make_state<JobCache>();
-  const auto on_a_worker = [&services, &cache](decltype(&get_jobs) list) -> RouteHandler {
-    return [&services, &cache, list](const ExchangePtr& exchange) {
-      return on_worker(services, exchange, [&services, &cache, list](const ExchangePtr& e) {
-        return list(services, cache, e);
+  auto& caches = router.make_state<ListCaches>(services);
+  const auto on_a_worker = [&services, &caches](decltype(&get_jobs) list) -> RouteHandler {
+    return [&services, &caches, list](const ExchangePtr& exchange) {
+      caches.on_request();
+      return on_worker(services, exchange, [&services, &caches, list](const ExchangePtr& e) {
+        return list(services, caches, e);
       });
     };
   };

@@ -1,7 +1,6 @@
 #include "roles/api/jobs/job_query.h"
 
 #include <algorithm>
-#include <numeric>
 #include <optional>
 #include <set>
 #include <string>
@@ -11,11 +10,11 @@
 #include "core/state/pools/pools.h"
 #include "core/state/views.h"
 #include "lib/base/assert.h"
-#include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
+#include "roles/api/jobs/definition_orders.h"
 #include "roles/api/jobs/job_troubles.h"
 #include "roles/api/paging.h"
 
@@ -57,8 +56,7 @@ std::string time_key(Instant t) {
 }
 
 // The text that jobs are sorted by for fields that the index lacks; null for an unknown field.
-using Text = std::string (*)(const model::Job&);
-Text definition_field(std::string_view name) {
+SortText definition_field(std::string_view name) {
   if (name == "schedule") return model::schedule_text;
   if (name == "pool") return [](const model::Job& j) { return j.pool; };
   if (name == "timezone") return [](const model::Job& j) { return j.timezone; };
@@ -221,42 +219,6 @@ Result<std::vector<state::JobRef>> confirm_undecided(const ListQuery& query,
   return confirmed;
 }
 
-// Sorts the matches by a field that only their definitions have, and returns the page.
-Result<state::IndexPage> list_by_definitions(const ListQuery& query, const state::JobIndex& index,
-                                             const store::Reader& reader) {
-  state::IndexQuery all = query.index;
-  all.start = 0;
-  all.end = UINT64_MAX;
-  state::IndexPage candidates = index.list(all);
-  const Text text = definition_field(query.sort);
-  std::vector<std::size_t> by_name(candidates.jobs.size());
-  std::iota(by_name.begin(), by_name.end(), 0);
-  std::sort(by_name.begin(), by_name.end(), [&](std::size_t a, std::size_t b) {
-    return candidates.jobs[a].name < candidates.jobs[b].name;
-  });
-  std::vector<std::string_view> names;
-  for (const std::size_t place : by_name) names.emplace_back(candidates.jobs[place].name);
-  std::vector<std::optional<std::string>> matches(candidates.jobs.size());
-  auto visited = state::visit_definitions(reader, names, [&](std::size_t i, const model::Job& job) {
-    matches[by_name[i]] = ascii_lower(text(job));
-  });
-  if (!visited) return fail(visited.error());
-  std::vector<std::pair<std::string, state::JobRef>> rows;
-  for (std::size_t i = 0; i < matches.size(); ++i) {
-    if (matches[i]) rows.emplace_back(std::move(*matches[i]), std::move(candidates.jobs[i]));
-  }
-  std::stable_sort(rows.begin(), rows.end(), [&](const auto& a, const auto& b) {
-    return query.index.descending ? b.first < a.first : a.first < b.first;
-  });
-  state::IndexPage page;
-  page.total = rows.size();
-  for (std::uint64_t i = query.index.start;
-       i < std::min<std::uint64_t>(rows.size(), query.index.end); ++i) {
-    page.jobs.push_back(std::move(rows[i].second));
-  }
-  return page;
-}
-
 }  // namespace
 
 Result<Instant> read_late_before(const store::Reader& reader, Instant now) {
@@ -321,23 +283,25 @@ std::vector<std::string> find_filter_faults(const Exchange& exchange, const stor
 
 Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobIndex& index,
                                    const store::Reader& reader, Instant now,
-                                   auth::Capability capability,
-                                   const std::function<bool(const state::JobSummary&)>& test) {
+                                   auth::Capability capability, const JobSearch& search) {
   auto query = parse_query(exchange, reader, now);
   if (!query) return fail(query.error());
   DK_TRY(index.check_loaded());
   if (!query->can_match) return state::IndexPage();
-  if (test) {
-    query->index.filter = [&test, filter = query->index.filter](const state::JobSummary& job) {
-      return test(job) && (!filter || filter(job));
+  query->index.conditions.mark = search.mark;
+  if (search.test) {
+    query->index.filter = [&search, filter = query->index.filter](const state::JobSummary& job) {
+      return search.test(job) && (!filter || filter(job));
     };
   }
   state::confine(exchange.grant(), capability, &query->index);
   auto confirmed = confirm_undecided(*query, index, reader);
   if (!confirmed) return fail(confirmed.error());
   query->index.confirmed = std::move(*confirmed);
-  if (!index_field(query->sort)) return list_by_definitions(*query, index, reader);
-  return index.list(query->index);
+  const SortText field = definition_field(query->sort);
+  if (field == nullptr) return index.list(query->index);
+  return search.orders != nullptr ? search.orders->list(field, query->index, index, reader)
+                                  : DefinitionOrders::list_once(field, query->index, index, reader);
 }
 
 Result<void> keep_matching_jobs(const Exchange& exchange, const state::JobIndex& index,

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -31,12 +32,20 @@ bool is_job_filter(std::string_view parameter);
 std::vector<std::string> find_filter_faults(const Exchange& exchange, const store::Reader& reader,
                                             std::initializer_list<std::string_view> others);
 
+class DefinitionOrders;
+
+// What a route adds to the filters of its request.
+struct JobSearch {
+  std::function<bool(const state::JobSummary&)> test{};
+  std::optional<state::Mark> mark{};
+  DefinitionOrders* orders = nullptr;  // Null: a sort by definitions reads all matches.
+};
+
 // Blocks on the disk. InvalidArgument: it cannot be sorted so, or a value has no meaning.
-// It finds only jobs on which the caller has the capability, and that pass `test`.
+// It finds only jobs on which the caller has the capability.
 Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobIndex& index,
                                    const store::Reader& reader, Instant now,
-                                   auth::Capability capability,
-                                   const std::function<bool(const state::JobSummary&)>& test = {});
+                                   auth::Capability capability, const JobSearch& search = {});
 // Removes the jobs that the request's filters exclude, at a cost that depends on no other job.
 // They must be in name order. Blocks on the disk.
 Result<void> keep_matching_jobs(const Exchange& exchange, const state::JobIndex& index,

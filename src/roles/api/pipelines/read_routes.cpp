@@ -86,11 +86,11 @@ Result<std::string> read_pipeline_page(const Services& services, const store::Re
   DK_ASSIGN(const std::size_t limit, read_limit(exchange, 50, 500));
   const Instant now = services.clock.wall();
   const std::string_view cursor = exchange.query("cursor");
-  DK_ASSIGN(const auto roots, find_jobs(exchange, services.index, reader, now,
-                                        auth::Capability::Read, [cursor](const auto& job) {
-                                          return job.has_children && !job.has_parent &&
-                                                 job.name >= cursor;
-                                        }));
+  const JobSearch search{[cursor](const state::JobSummary& job) {
+    return job.has_children && !job.has_parent && job.name >= cursor;
+  }};
+  DK_ASSIGN(const auto roots,
+            find_jobs(exchange, services.index, reader, now, auth::Capability::Read, search));
   auto json = JsonWriter::object();
   json.key("pipelines").begin_array();
   std::size_t count = 0;

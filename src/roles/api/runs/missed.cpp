@@ -11,8 +11,10 @@
 
 #include "core/state/backfill/backfill_plan.h"
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/machine.h"
 #include "core/state/reasons.h"
 #include "core/state/reports/undecided.h"
+#include "core/state/runs/gaps.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
 #include "core/state/typed_rows.h"
@@ -90,7 +92,7 @@ struct MissedSearch {
     DK_TRY(state::scan_prefix<LedgerRow>(
         reader, store::keys::ledger_of(uid), [&](std::string_view, LedgerRow&& row) {
           if (model::get_time(row.last()) < since) return false;
-          if ((row.group() == 0 || row.has_no_start()) && model::get_time(row.first()) <= until)
+          if (state::is_gap(row) && model::get_time(row.first()) <= until)
             rows.push_back(std::move(row));
           return true;
         }));
@@ -227,6 +229,16 @@ Result<Instant> read_missed_bound(const Exchange& exchange, const std::string& n
               ErrorDetail::InvalidTime);
 }
 
+// The jobs whose records must be read. During a pause, due times have none yet.
+JobSearch select_candidates(Instant since, Instant until, Instant now, bool is_paused) {
+  if (now - since > state::kLedgerAgeLimit - hours(24)) return {};
+  return {[=](const state::JobSummary& job) {
+            return state::may_have_gap(job.last_gap, since) ||
+                   (is_paused && !job.next.is_zero() && job.next <= until);
+          },
+          is_paused ? std::nullopt : std::optional(state::Mark::HasGap)};
+}
+
 Result<std::string> missed_page_json(const Services& services, const Exchange& exchange) {
   const auto reader = services.store.snapshot();
   const auto faults =
@@ -239,7 +251,8 @@ Result<std::string> missed_page_json(const Services& services, const Exchange& e
   if (since > until) return invalid("since must be in the past, and before until");
   DK_ASSIGN(const auto pause, state::read_scheduler_pause(*reader));
   DK_ASSIGN(const auto page,
-            find_jobs(exchange, services.index, *reader, now, auth::Capability::Read));
+            find_jobs(exchange, services.index, *reader, now, auth::Capability::Read,
+                      select_candidates(since, until, now, pause.has_value())));
   DK_ASSIGN(auto outages, OutageLog::read(*reader, now));
   const MissedSearch search{
       *reader,           exchange.grant().principal(), since, until, now, pause.has_value(),
