@@ -24,7 +24,7 @@ SHARED_FROM = 3  # A flag or parameter that this many commands or routes have in
 LATE_METRICS = ["dkron_job_cpu_usage", "dkron_job_exit_code", "dkron_job_executions_failed_total",
                 "dkron_job_executions_succeeded_total", "dkron_processor_failures_total", "dkron_scheduler_job_delete",
                 "dkron_raft_replication_heartbeat", "dkron_http_requests_total", "dkron_standby_lag_seconds",
-                "dkron_backup_lag_seconds"]
+                "dkron_backup_lag_seconds", "dkron_job_last_exit_code"]
 
 
 def table(header, rows):

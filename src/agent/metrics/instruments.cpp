@@ -43,8 +43,6 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
                               {{"late", "true"}}),
               metrics.counter("dkron.retries_total", "Retries of failed attempts.")},
       scheduler_starts_(metrics.counter("dkron.scheduler.start")),
-      jobs_added_(metrics.counters("dkron.scheduler.job_add", "", "job")),
-      jobs_removed_(metrics.counters("dkron.scheduler.job_delete", "", "job")),
       skipped_(metrics.counters("dkron.instants_without_run_total",
                                 "Scheduled times recorded in the ledger without a run, by reason.",
                                 "reason")),
@@ -54,10 +52,6 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
                                       "Times the run journal could not be written.")),
       journal_stalled_(metrics.gauge("dkron.run_journal_stalled",
                                      "1 while the run journal cannot be written, otherwise 0.")),
-      succeeded_(metrics.counters("dkron.job.executions_succeeded_total",
-                                  "Total number of successful job executions", "job_name")),
-      failed_(metrics.counters("dkron.job.executions_failed_total",
-                               "Total number of failed job executions", "job_name")),
       lag_(metrics.histogram(
           "dkron.schedule_lag_seconds",
           "Delay between the scheduled time of a run and the start of its first attempt.",
@@ -108,12 +102,7 @@ Instruments::Instruments(telemetry::Metrics& metrics, const std::string& version
 
 void Instruments::on_change(const state::AttemptFinished& change) {
   const model::Execution& e = change.execution;
-  // A counter cannot go back: as failed it counts already, and its start was seen.
-  if (change.was_told) {
-    if (e.success) succeeded_.add(e.job_name);
-    return;
-  }
-  (e.success ? succeeded_ : failed_).add(e.job_name);
+  if (change.was_told) return;
   if (e.lost) lost_.add();
   if (e.started_at.is_zero()) return;
   duration_.observe(to_seconds(e.finished_at - e.started_at));
@@ -124,22 +113,6 @@ void Instruments::on_change(const state::AttemptFinished& change) {
 
 void Instruments::on_change(const state::InstantsSkipped& change) {
   skipped_.add(std::string(state::reason_name(change.reason)), change.count);
-}
-
-// A job that changed is taken out of the reference's scheduler and put in again.
-void Instruments::on_job_change(const state::JobSummary* before, const state::JobSummary& now) {
-  const auto is_scheduled = [](const state::JobSummary& job) {
-    return !job.disabled && !job.has_parent;
-  };
-  if (before != nullptr && is_scheduled(*before)) jobs_removed_.add(now.name);
-  if (is_scheduled(now)) jobs_added_.add(now.name);
-}
-
-void Instruments::on_change(const state::JobDeleted& change) {
-  jobs_added_.remove(change.name);
-  jobs_removed_.remove(change.name);
-  succeeded_.remove(change.name);
-  failed_.remove(change.name);
 }
 
 raft::ProposeCallback Instruments::measured_proposal(raft::ProposeCallback done) const {

@@ -31,9 +31,6 @@ class Instruments {
   // As the leader sees them.
   void on_change(const state::AttemptFinished& change);
   void on_change(const state::InstantsSkipped& change);
-  void on_change(const state::JobDeleted& change);
-  // Its definition changed; `before` is null for a new one.
-  void on_job_change(const state::JobSummary* before, const state::JobSummary& now);
   void scheduler_started() { scheduler_starts_.add(); }
   // Of raft on this server. `done` is the callback of a proposal, and comes back measured.
   raft::ProposeCallback measured_proposal(raft::ProposeCallback done) const;
@@ -61,14 +58,10 @@ class Instruments {
   RaftInstruments raft_;
   runner::Counters runner_;
   telemetry::Counter scheduler_starts_;
-  telemetry::CounterFamily jobs_added_;
-  telemetry::CounterFamily jobs_removed_;
   telemetry::CounterFamily skipped_;
   telemetry::Counter lost_;
   telemetry::Counter journal_stalls_;
   telemetry::Gauge journal_stalled_;
-  telemetry::CounterFamily succeeded_;
-  telemetry::CounterFamily failed_;
   telemetry::Histogram lag_;
   telemetry::Histogram duration_;
   telemetry::Gauge is_leader_;

@@ -1,5 +1,7 @@
 #include "agent/metrics/server_metrics.h"
 
+#include <variant>
+
 #include "agent/metrics/node_gauges.h"
 #include "roles/node/run_spans.h"
 
@@ -29,25 +31,53 @@ void show_owed_work(telemetry::Metrics& metrics, const state::JobIndex& index) {
 
 }  // namespace
 
+ServerMetrics::ServerMetrics(const Services& services)
+    : services_(services),
+      jobs_(std::make_shared<JobSeries>(services.core.config().job_metrics,
+                                        services.replica.index(),
+                                        services.replica.store().reader())) {
+  telemetry::Metrics& metrics = services_.core.metrics();
+  metrics.add_series([jobs = jobs_] { return jobs->read_counts(); });
+  if (!has_last_runs_) return;
+  metrics.add_series([jobs = jobs_] { return jobs->read_last_runs(); },
+                     telemetry::Metrics::Shown::OnlyInText);
+  jobs_->last_runs().load();
+  services_.replica.subscribe_to_loaded_jobs(
+      [this](const state::JobChanged& job) { jobs_->last_runs().note_job(job.summary); });
+  services_.replica.subscribe(server::Replica::Stage::AfterIndex, [this](const auto& change) {
+    if (std::holds_alternative<state::StateReplaced>(change)) jobs_->last_runs().load();
+  });
+}
+
+// As in Dkron, an edit counts as removing the job from the scheduler and adding it again.
 void ServerMetrics::on_change(const state::JobChanged& change) {
-  if (!change.definition_changed || !services_.leader.is_established()) return;
-  state::JobSummary before;
-  const bool is_known = services_.replica.index().find(change.summary.uid, &before);
-  services_.instruments.on_job_change(is_known ? &before : nullptr, change.summary);
+  if (!change.definition_changed) return;
+  const state::JobSummary& job = change.summary;
+  if (has_last_runs_) jobs_->last_runs().note_job(job);
+  if (!services_.leader.is_established()) return;
+  const auto is_scheduled = [](const state::JobSummary& one) {
+    return !one.disabled && !one.has_parent;
+  };
+  if (state::JobSummary old; services_.replica.index().find(job.uid, &old) && is_scheduled(old))
+    jobs_->add(JobSeries::Count::Removed, job);
+  if (is_scheduled(job)) jobs_->add(JobSeries::Count::Added, job);
 }
 
 void ServerMetrics::on_change(const state::JobDeleted& change) {
-  services_.instruments.on_change(change);
+  jobs_->forget(change);
   services_.core.job_instruments().forget(change.name);
   if (change.owed_times > 0 && services_.leader.is_established())
     deleted_owed_times().add(static_cast<double>(change.owed_times));
 }
 
 void ServerMetrics::on_change(const state::AttemptFinished& change) {
+  if (has_last_runs_) jobs_->last_runs().note_result(change);
   if (!services_.leader.is_established()) return;
   services_.instruments.on_change(change);
-  if (change.was_told) return;
   const model::Execution& run = change.execution;
+  // An attempt that was reported before is already counted as failed, and a counter cannot go back.
+  if (run.success || !change.was_told) jobs_->add_execution(change.uid, run.job_name, run.success);
+  if (change.was_told) return;
   if (services_.core.traces() != nullptr) services_.core.traces()->add(node::to_span(run));
   if (!run.started_at.is_zero())
     services_.core.timings().remote_run.observe(run.finished_at - run.started_at);

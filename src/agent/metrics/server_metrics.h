@@ -5,11 +5,13 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "agent/core.h"
 #include "agent/metrics/changing_gauges.h"
 #include "agent/metrics/instruments.h"
+#include "agent/metrics/job_series.h"
 #include "coordination/cluster/regions/region_monitor.h"
 #include "roles/api/backend.h"
 #include "roles/leader/leader.h"
@@ -23,13 +25,13 @@ class ServerMetrics final : public api::MetricsBackend {
   struct Services {
     Core& core;
     Instruments& instruments;
-    const server::Replica& replica;
+    server::Replica& replica;
     leader::Leader& leader;
     const leader::SnapshotSchedule& snapshots;
     std::function<cluster::ClusterHealth()> assess;
     const cluster::RegionMonitor& regions;
   };
-  explicit ServerMetrics(const Services& services) : services_(services) {}
+  explicit ServerMetrics(const Services& services);
 
   // To be called before the job index has the change.
   void on_change(const state::JobChanged& change);
@@ -50,6 +52,8 @@ class ServerMetrics final : public api::MetricsBackend {
 
   Services services_;
   ChangingGauges gauges_{services_.core.metrics()};
+  const bool has_last_runs_ = services_.core.config().enable_prometheus;
+  const std::shared_ptr<JobSeries> jobs_;
 };
 
 }  // namespace dkron::agent

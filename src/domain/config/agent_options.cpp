@@ -162,6 +162,12 @@ constexpr std::array kOptions = {
     Option{"max-running-jobs", Type::Int, "",
            "Most jobs that run on this node at once, up to 1000000. Further runs go to\n"
            "another matching node, or wait. 0 means no limit."},
+    Option{"metrics-one-off-series", Type::Int, "10000",
+           "Most series in a server's metrics that name a one-off job, up to 100000000.\n"
+           "The counts of further jobs are summed."},
+    Option{"metrics-recurring-jobs", Type::Bool, "true",
+           "Give each recurring job its own series in a server's metrics.\n"
+           "If false, their counts are summed."},
     Option{"node-name", Type::String, "",
            "Name of this node, which must be unique in the cluster.\n"
            "Defaults to the name in a server's data directory, or else the host name."},

@@ -109,6 +109,9 @@ Result<void> read_numbers(const Settings& settings, Config* config) {
   const auto max_jobs = read_number(settings, "max-running-jobs", 0, 1'000'000);
   if (!max_jobs) return fail(max_jobs.error());
   config->max_running_jobs = static_cast<std::uint32_t>(*max_jobs);
+  const auto series = read_number(settings, "metrics-one-off-series", 0, 100'000'000);
+  if (!series) return fail(series.error());
+  config->job_metrics.one_off_series = static_cast<std::size_t>(*series);
   const auto priority = read_number(settings, "leader-priority", 0, 100);
   if (!priority) return fail(priority.error());
   if (*priority != 0 && !config->server)
@@ -359,6 +362,7 @@ Result<Loaded> load_settings(const Sources& sources, const FileValues& file, Loa
   config.devmode = flag("devmode");
   config.ui = flag("ui");
   config.enable_prometheus = flag("enable-prometheus");
+  config.job_metrics.has_recurring_jobs = flag("metrics-recurring-jobs");
   config.node_name = text("node-name");
   const auto name =
       find_setting(sources, file, *std::ranges::find(agent_options(), "node-name", &Option::name));

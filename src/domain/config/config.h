@@ -119,6 +119,12 @@ struct RunOffers {
 };
 
 // Where metrics are sent, as host:port; empty: nowhere.
+// Which jobs have series of their own in a server's metrics.
+struct JobMetrics {
+  std::size_t one_off_series = 10'000;
+  bool has_recurring_jobs = true;
+};
+
 struct Statsd {
   std::string plain;
   std::string dog;
@@ -182,6 +188,7 @@ struct Config {
 
   bool ui = true;
   bool enable_prometheus = false;
+  JobMetrics job_metrics;
   Statsd statsd;
   std::string otel_endpoint;  // Empty: no traces. See rpc/trace_exporter.h.
   log::Level log_level = log::Level::Info;

@@ -58,11 +58,6 @@ void CounterFamily::add(const std::string& value, double amount) const {
   counts_->values[value] += amount;
 }
 
-void CounterFamily::remove(const std::string& value) const {
-  const std::lock_guard lock(counts_->mutex);
-  counts_->values.erase(value);
-}
-
 prometheus::MetricFamily CounterFamily::Counts::describe() {
   prometheus::MetricFamily family{name, help, prometheus::MetricType::Counter, {}};
   const std::lock_guard lock(mutex);
@@ -165,7 +160,7 @@ struct Metrics::Impl {
   prometheus::Registry registry{prometheus::Registry::InsertBehavior::Merge};
   std::vector<std::function<void()>> refreshers;
   std::mutex reading;  // Held while the readers run.
-  std::vector<std::function<std::vector<Series>()>> readers;
+  std::vector<std::pair<std::function<std::vector<Series>()>, Shown>> readers;
 };
 
 Metrics::Metrics() : impl_(std::make_unique<Impl>()) {}
@@ -214,23 +209,30 @@ CounterFamily Metrics::counters(const std::string& name, const std::string& help
   return CounterFamily(counts);
 }
 
-void Metrics::add_series(std::function<std::vector<Series>()> read) {
-  impl_->readers.push_back(std::move(read));
+void Metrics::add_series(std::function<std::vector<Series>()> read, Shown shown) {
+  impl_->readers.emplace_back(std::move(read), shown);
 }
 
-std::vector<prometheus::MetricFamily> Metrics::read_series() {
+std::vector<prometheus::MetricFamily> Metrics::read_series(bool is_for_text) {
   std::vector<prometheus::MetricFamily> families;
   const std::lock_guard reading(impl_->reading);
-  for (const auto& read : impl_->readers) {
+  for (const auto& [read, where] : impl_->readers) {
+    if (where == Shown::OnlyInText && !is_for_text) continue;
     for (const Series& series : read()) {
       const bool is_counter = series.kind == Reading::Kind::Counter;
       const auto [shown, text] = impl_->declare(series.name, series.help);
-      if (series.values.empty()) continue;
+      if (series.values.empty() && series.by_label.empty()) continue;
       auto& family = families.emplace_back(prometheus::MetricFamily{
           shown,
           text,
           is_counter ? prometheus::MetricType::Counter : prometheus::MetricType::Gauge,
           {}});
+      family.metric.reserve(series.values.size() + series.by_label.size());
+      for (const auto& [word, value] : series.by_label) {
+        auto& metric = family.metric.emplace_back();
+        metric.label.push_back({series.label, word});
+        (is_counter ? metric.counter.value : metric.gauge.value) = value;
+      }
       for (const auto& [labels, value] : series.values) {
         auto& metric = family.metric.emplace_back();
         for (const auto& [label, word] : labels) metric.label.push_back({label, word});
@@ -242,10 +244,10 @@ std::vector<prometheus::MetricFamily> Metrics::read_series() {
 }
 
 // Everything but the timers.
-std::vector<prometheus::MetricFamily> Metrics::collect() {
+std::vector<prometheus::MetricFamily> Metrics::collect(bool is_for_text) {
   for (const auto& refresh : impl_->refreshers) refresh();
   auto families = impl_->registry.Collect();
-  for (auto& family : read_series()) families.push_back(std::move(family));
+  for (auto& family : read_series(is_for_text)) families.push_back(std::move(family));
   const std::lock_guard lock(impl_->mutex);
   for (const auto& [name, counts] : impl_->families) {
     auto family = counts->describe();
@@ -256,7 +258,7 @@ std::vector<prometheus::MetricFamily> Metrics::collect() {
 
 std::vector<Reading> Metrics::take_readings() {
   std::vector<Reading> readings;
-  const auto families = collect();
+  const auto families = collect(false);
   const std::lock_guard lock(impl_->mutex);
   for (const auto& [key, samples] : impl_->timers) samples->take_unread(&readings);
   const auto before = std::exchange(impl_->counted, {});
@@ -288,7 +290,7 @@ void Metrics::on_collect(std::function<void()> refresh) {
 }
 
 std::string Metrics::text() {
-  auto families = collect();
+  auto families = collect(true);
   const std::lock_guard lock(impl_->mutex);
   for (const auto& [key, samples] : impl_->timers) {
     const std::string shown = prometheus_name(samples->name);

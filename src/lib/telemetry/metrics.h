@@ -3,8 +3,7 @@
 //
 // A thin front of prometheus-cpp's registry, which stays in the .cpp. Instruments are handles:
 // cheap to copy, valid as long as the Metrics object, usable from any thread. Counters exist from
-// their declaration on with value 0 and never vanish while the process runs, except those of a
-// label that was removed.
+// their declaration on with value 0 and never vanish while the process runs.
 #pragma once
 
 #include <cstdint>
@@ -71,12 +70,10 @@ class Timer {
   std::shared_ptr<Samples> samples_;
 };
 
-// A counter for each value of one label. There may be as many as there are jobs, so each is little
-// more than its value.
+// A counter for each value of one label.
 class CounterFamily {
  public:
   void add(const std::string& value, double amount = 1) const;
-  void remove(const std::string& value) const;
 
  private:
   friend class Metrics;
@@ -112,14 +109,15 @@ class Metrics {
 
   // `read` gives series whenever all is shown or read, on the thread that asks; never two at a
   // time. Declare before the first text().
-  void add_series(std::function<std::vector<Series>()> read);
+  enum class Shown : std::uint8_t { Everywhere, OnlyInText };
+  void add_series(std::function<std::vector<Series>()> read, Shown shown = Shown::Everywhere);
 
   // Prometheus text format 0.0.4.
   std::string text();
 
  private:
-  std::vector<prometheus::MetricFamily> read_series();
-  std::vector<prometheus::MetricFamily> collect();
+  std::vector<prometheus::MetricFamily> read_series(bool is_for_text);
+  std::vector<prometheus::MetricFamily> collect(bool is_for_text);
 
   struct Impl;
   std::unique_ptr<Impl> impl_;

@@ -25,16 +25,13 @@ TEST(Metrics, gives_the_same_instrument_for_the_same_name_and_labels) {
   EXPECT_THAT(metrics.text(), HasSubstr("dkron_skips{reason=\"overload\"} 2\n"));
 }
 
-TEST(Metrics, drops_the_series_of_a_removed_label) {
+TEST(Metrics, series_can_be_kept_out_of_the_readings) {
   Metrics metrics;
-  const auto family = metrics.counters("dkron_runs", "Runs.", "job_name");
-  family.add("a");
-  family.add("b");
-  family.remove("a");
-  family.remove("never");
-  EXPECT_THAT(metrics.text(), Not(HasSubstr("job_name=\"a\"")));
-  EXPECT_THAT(metrics.text(), Not(HasSubstr("never")));
+  const Series series{
+      .name = "dkron.runs", .help = "", .label = "job_name", .by_label = {{"b", 1}}};
+  metrics.add_series([&series] { return std::vector{series}; }, Metrics::Shown::OnlyInText);
   EXPECT_THAT(metrics.text(), HasSubstr("dkron_runs{job_name=\"b\"} 1\n"));
+  EXPECT_TRUE(metrics.take_readings().empty());
 }
 
 TEST(Metrics, refreshes_gauges_before_each_text) {

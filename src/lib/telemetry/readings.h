@@ -22,6 +22,9 @@ struct Series {
   std::string name;  // With dots, as in Metrics.
   std::string help;  // Empty: the name.
   std::vector<std::pair<std::map<std::string, std::string>, double>> values{};  // By labels.
+  // Further values, which have only this label. It is cheaper when there are very many.
+  std::string label{};
+  std::vector<std::pair<std::string, double>> by_label{};
 };
 
 }  // namespace dkron::telemetry

@@ -90,10 +90,11 @@ TEST(Readings, cpu_time_is_a_counter) {
 
 TEST(Readings, tell_what_a_counter_gained_and_each_measurement) {
   Metrics metrics;
-  const auto jobs = metrics.counters("dkron.runs", "Runs.", "job");
+  Series jobs{.kind = Reading::Kind::Counter, .name = "dkron.runs", .help = "", .label = "job"};
+  metrics.add_series([&jobs] { return std::vector{jobs}; });
   const Timer timer = metrics.timer("dkron.work");
   metrics.take_readings();
-  jobs.add("a", 2);
+  jobs.by_label = {{"a", 2}};
   timer.observe(milliseconds(3));
   auto readings = metrics.take_readings();
   ASSERT_EQ(readings.size(), 2U);
@@ -101,8 +102,7 @@ TEST(Readings, tell_what_a_counter_gained_and_each_measurement) {
   EXPECT_EQ(readings[1].value, 2);
   EXPECT_EQ(readings[1].labels, (Labels{{"job", "a"}}));
   EXPECT_TRUE(metrics.take_readings().empty());
-  jobs.remove("a");
-  jobs.add("a", 1);
+  jobs.by_label = {{"a", 1}};
   readings = metrics.take_readings();
   ASSERT_EQ(readings.size(), 1U);
   EXPECT_EQ(readings[0].value, 1);
