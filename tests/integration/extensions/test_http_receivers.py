@@ -8,12 +8,13 @@ import pathlib
 import socket
 import ssl
 import subprocess
+import threading
 import time
 
 import cases
 from cluster import ClusterTest
 from credentials import Authority, openssl
-from harness import DEADLINE_S, ServerTest, eventually, parse_time
+from harness import DEADLINE_S, ServerTest, eventually, parse_time, soon
 from receivers import Receiver, WebServer, open_web
 
 UI = pathlib.Path(__file__).resolve().parents[3] / "ui"
@@ -306,6 +307,37 @@ class Agents(ClusterTest):
         cluster["new"].start()
         cluster.wait_leader()
         self.assertAlmostEqual(retry_pause_s(server, "crash"), 600, delta=60)
+
+
+class SerialHandler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def do_POST(self):
+        self.server.bodies.append(self.rfile.read(int(self.headers["Content-Length"])).decode())
+        self.send_response(200)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+class SerialReceiver(ServerTest):
+    def test_fifty_requests_to_a_server_that_serves_one_connection_at_a_time_succeed(self):
+        web = http.server.HTTPServer(("127.0.0.1", 0), SerialHandler)
+        web.socket.listen(128)
+        web.bodies = []
+        threading.Thread(target=web.serve_forever, daemon=True).start()
+        self.addCleanup(web.server_close)
+        server, names = self.server().start(), [f"job-{number:02}" for number in range(50)]
+        self.assertEqual(server.call("POST", "/v1/scheduler/pause").status, 200)
+        due = soon(2)
+        for name in names:
+            server.set_job(name, schedule=due, executor="http", executor_config={
+                "method": "POST", "url": f"http://127.0.0.1:{web.server_port}/", "body": name, "timeout": "10"})
+        self.assertEqual(server.call("POST", "/v1/scheduler/resume").status, 200)
+        self.assertEqual([name for name in names if not server.wait_finished(name)[0]["success"]], [])
+        self.assertEqual(sorted(web.bodies), names)
 
 
 if __name__ == "__main__":

@@ -43,6 +43,10 @@ std::string pool_key(const FetchOptions& request, ConnectionPool::Use use) {
   return key;
 }
 
+std::string_view origin_in(std::string_view key) {
+  return key.substr(0, key.find(' '));
+}
+
 }  // namespace
 
 ConnectionPool::Connection::Connection(std::shared_ptr<const std::string> key, Duration now)
@@ -73,7 +77,7 @@ void ConnectionPool::Connection::disconnect() {
 }
 
 const std::string& ConnectionPool::Connection::host_header() {
-  if (host_header_.empty()) host_header_ = host_header_of(key_->substr(0, key_->find(' ')));
+  if (host_header_.empty()) host_header_ = host_header_of(std::string(origin_in(*key_)));
   return host_header_;
 }
 
@@ -146,8 +150,7 @@ void ConnectionPool::give_back(std::unique_ptr<Connection> connection, const Hea
   server.idle.push_back(std::move(connection));
   ++size_;
   if (waiting_.empty()) return;
-  const auto waiting =
-      waiting_.find(std::string_view(*server.key).substr(0, server.key->find(' ')));
+  const auto waiting = waiting_.find(origin_in(*server.key));
   if (waiting != waiting_.end()) next_expiry_ = std::min(next_expiry_, waiting->second.ends_at);
 }
 

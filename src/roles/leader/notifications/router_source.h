@@ -30,9 +30,9 @@ class RouterSource {
 
   notify::RouterPtr get() const;
   const config::Notifications& settings() const { return *settings_; }
-  // Whether nothing but a job's own webhook can want the start or the success of a run.
+  // Whether nothing but a job's own webhook can want any event of a run.
   bool is_silent() const { return is_silent_; }
-  // The same for only the success.
+  // The same for its success.
   bool ignores_successes() const { return ignores_successes_; }
 
  private:
