@@ -8,8 +8,12 @@ ALLOCATOR = re.compile(r"(malloc|calloc|realloc|posix_memalign|aligned_alloc)$|o
 COST = re.compile(r"[-+*\d]+ (\d+)")
 # The search for the place of a new row in RocksDB's skip list, and the polling in manual_clock.c.
 RANDOM_CALLS = re.compile(r"::RecomputeSpliceLevels\(|poll_until_manual_time")
-# gRPC's polling, compactions, and the thread of manual_clock.c.
-BACKGROUND_WORK = ("pollset_work(", "rocksdb::DBImpl::BGWorkCompaction(", "ring_manual_alarms")
+# Abseil spins here while another thread holds a lock of gRPC.
+SPINNING = re.compile(r"absl::\w+::(Mutex::\w+Slow|synchronization_internal::MutexDelay)")
+# Compactions, and the thread of manual_clock.c.
+CLUSTER_BACKGROUND_WORK = ("rocksdb::DBImpl::BGWorkCompaction(", "ring_manual_alarms")
+# With a single server, gRPC only polls.
+BACKGROUND_WORK = ("pollset_work(", *CLUSTER_BACKGROUND_WORK)
 MAIN_THREAD = 1
 RECEIVING_CALLS = ("recv", "recvmsg", "recvfrom")
 
@@ -22,8 +26,8 @@ class Thread:
     receives: int = 0  # Reads from sockets.
 
 
-def read_thread(path):
-    """Leaves out what depends on chance: BACKGROUND_WORK, RANDOM_CALLS, and libuv's own code, which spins."""
+def read_thread(path, left_out=BACKGROUND_WORK):
+    """Leaves out what depends on chance: threads in `left_out`, RANDOM_CALLS, SPINNING, and libuv, which spins."""
     thread = Thread()
     names = {}
     current = {"ob": ""}
@@ -41,11 +45,11 @@ def read_thread(path):
                 thread.instructions -= int(call_cost.group(1))
             if not ALLOCATOR.match(current["fn"]):
                 calls[current["cfn"]] += int(number)
-        elif (cost := COST.match(line)) and "/libuv." not in current["ob"]:
+        elif (cost := COST.match(line)) and "/libuv." not in current["ob"] and not SPINNING.match(current["fn"]):
             thread.instructions += int(cost.group(1))
         elif line.startswith("thread:"):
             thread.number = int(line.split()[1])
-    if thread.number != MAIN_THREAD and any(name.startswith(BACKGROUND_WORK) for name in names.values()):
+    if thread.number != MAIN_THREAD and any(name.startswith(left_out) for name in names.values()):
         return Thread(thread.number)
     thread.allocations = sum(count for name, count in calls.items() if ALLOCATOR.match(name))
     thread.receives = sum(calls[name] for name in RECEIVING_CALLS)

@@ -27,6 +27,9 @@ calls=5 0
 ob=(1) /lib/libuv.so.1
 fn=(5) spin
 0 1000
+ob=(2) dkron
+fn=(6) absl::debian3::Mutex::UnlockSlow(absl::debian3::SynchWaitParams*)
+0 2000
 """
 
 
@@ -41,6 +44,16 @@ class Counts(unittest.TestCase):
         recorded = {"run": {"instructions": 1000, "allocations": 100, "stored_bytes": 100}}
         counts = {"run": {"instructions": 1031, "allocations": 103, "stored_bytes": 50}}
         self.assertEqual(count.find_increases(counts, recorded), ["run: instructions rose from 1,000 to 1,031"])
+
+    def test_a_check_skips_a_count_without_a_recorded_value(self):
+        recorded = dict.fromkeys(("create", "run", "request", "load", "shell"))
+        self.assertEqual(count.choose_counts([], True, recorded), (list(recorded), ["https"]))
+        self.assertEqual(count.choose_counts(["https"], False, recorded), (["https"], ["https"]))
+
+    def test_a_check_counts_production_only_on_request(self):
+        self.assertNotIn("production", count.choose_counts([], True, count.WORKLOADS)[0])
+        self.assertIn("production", count.choose_counts([], False, count.WORKLOADS)[0])
+        self.assertEqual(count.choose_counts(["production"], True, count.WORKLOADS), (["production"], []))
 
 
 if __name__ == "__main__":

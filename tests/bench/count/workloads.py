@@ -5,14 +5,15 @@ import http.client
 import io
 import json
 import pathlib
-import selectors
 import socket
 import tarfile
 import tempfile
-import time
 
 import harness
-from counted_server import START, TIMEOUT_S, CountedServer
+from counted_process import TIMEOUT_S
+from counted_server import CountedServer
+from manual_clock import ManualClock, format_time, start_for_tls
+from receiver import Receiver, TlsReceiver
 
 FEW_STORED_JOBS = 1_000
 LOADED_JOBS = 6_000
@@ -22,42 +23,6 @@ RUNNING_JOBS = 500
 STARTED_AT = 1.3
 CREATED_AT = 2.2
 FIRST_RUN_AT = 3
-RESPONSE = b"HTTP/1.1 200 OK\r\nConnection: keep-alive\r\nContent-Length: 40\r\n\r\n" + b"0123456789" * 4
-
-
-class Receiver:
-    """An HTTP server that responds only when it is told to."""
-
-    def __init__(self):
-        self.listener = socket.create_server(("127.0.0.1", 0), backlog=4096)
-        self.url = f"http://127.0.0.1:{self.listener.getsockname()[1]}/"
-        self.selector = selectors.DefaultSelector()
-        self.selector.register(self.listener, selectors.EVENT_READ)
-
-    def read_requests(self):
-        waiting = []
-        while ready := self.selector.select(0):
-            for key, _ in ready:
-                if key.fileobj is self.listener:
-                    self.selector.register(self.listener.accept()[0], selectors.EVENT_READ)
-                elif key.fileobj.recv(65536):
-                    waiting.append(key.fileobj)
-                else:
-                    self.selector.unregister(key.fileobj).fileobj.close()
-        return waiting
-
-    def respond(self, server):
-        """The server gets all responses at once."""
-        waiting = self.read_requests()
-        if waiting:
-            with server.suspended():
-                for connection in waiting:
-                    connection.sendall(RESPONSE)
-        return bool(waiting)
-
-
-def format_time(seconds):
-    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(START + seconds))
 
 
 def http_job(name, url, **fields):
@@ -106,21 +71,31 @@ def store_timers(directory, count, url):
 
 
 @contextlib.contextmanager
+def memory_directory():
+    """In memory, so that no write takes time."""
+    with tempfile.TemporaryDirectory(prefix="dkron-count-", dir="/dev/shm") as name:
+        yield pathlib.Path(name)
+
+
+@contextlib.contextmanager
 def restarted_server(jobs, url, profile=None):
     """A server that has loaded this many jobs, and what its start has cost."""
-    # In memory, so that no write takes time.
-    with tempfile.TemporaryDirectory(prefix="dkron-count-", dir="/dev/shm") as name:
-        size = store_timers(pathlib.Path(name), jobs, url)
-        with contextlib.closing(CountedServer(pathlib.Path(name))) as server:
+    with memory_directory() as directory:
+        size = store_timers(directory, jobs, url)
+        with contextlib.closing(CountedServer(directory, ManualClock(directory))) as server:
             server.start().run_until(STARTED_AT)
             listed = server.call("GET", "/v1/jobs?_start=0&_end=1", timeout=TIMEOUT_S)
             assert listed.headers["X-Total-Count"] == str(jobs), listed.text
             yield server, totals(server.take_profile(profile), size)
 
 
-def count_creation(server, url, profile):
-    jobs = [http_job(f"run-{number:03}", url, schedule="* * * * * *", starts_at=format_time(FIRST_RUN_AT))
+def running_jobs(server, url):
+    return [http_job(f"run-{number:03}", url, schedule="* * * * * *", starts_at=server.clock.format(FIRST_RUN_AT))
             for number in range(RUNNING_JOBS)]
+
+
+def count_creation(server, url, profile):
+    jobs = running_jobs(server, url)
     create_jobs(server, jobs[:-CREATED_JOBS])
     server.run_until(CREATED_AT)
     size = stored_bytes(server)
@@ -135,26 +110,44 @@ def count_successes(server):
     return sum(day["success_count"] for day in days)
 
 
-def count_runs(server, receiver, profile):
-    # The first runs fill the caches. They get late responses, so that the next ones can reuse their connections.
+def warm_up(server, receiver):
+    """The first runs fill the caches. They get late responses, so that the next ones can reuse their connections."""
     server.run_until(FIRST_RUN_AT + 0.4)
     server.on_idle = lambda: receiver.respond(server)
     server.run_until(FIRST_RUN_AT + 0.7)
+
+
+def count_runs(server, receiver, profile):
     size, earlier = stored_bytes(server), count_successes(server)
     server.take_profile()
+    connections = receiver.connections
     server.run_until(FIRST_RUN_AT + 1.12)  # Before idle connections are closed.
     threads = server.take_profile(profile)
     runs = count_successes(server) - earlier
     assert runs == RUNNING_JOBS, f"{runs} runs succeeded:\n{server.log()}"
+    assert receiver.connections == connections, "the runs did not reuse their connections"
     client = max(threads, key=lambda thread: thread.receives)
     return divide(totals(threads, stored_bytes(server) - size), runs), divide(totals([client], 0), runs)
 
 
-def count_all(profiles):
-    """The counts for one unit of each kind of work. The profiles are kept in that directory."""
+def count_https(profiles):
+    with memory_directory() as directory:
+        receiver = TlsReceiver(directory)
+        clock = ManualClock(directory, start_for_tls())
+        with contextlib.closing(CountedServer(directory, clock, receiver.environment, counts_start=False)) as server:
+            server.start().run_until(STARTED_AT)
+            create_jobs(server, running_jobs(server, receiver.url))
+            warm_up(server, receiver)
+            server.start_counting()
+            run, _ = count_runs(server, receiver, profiles / "https")
+    return {"https": run}
+
+
+def count_basics(profiles):
     receiver = Receiver()
     with restarted_server(FEW_STORED_JOBS, receiver.url) as (server, few):
         created = count_creation(server, receiver.url, profiles / "create")
+        warm_up(server, receiver)
         run, request = count_runs(server, receiver, profiles / "run")
     with restarted_server(FEW_STORED_JOBS + LOADED_JOBS, receiver.url, profiles / "load") as (_, many):
         loaded = divide({name: many[name] - few[name] for name in many}, LOADED_JOBS)

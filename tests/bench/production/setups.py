@@ -53,8 +53,8 @@ def bare(nginx):
 
 
 @contextlib.contextmanager
-def production(nginx):
-    with contextlib.closing(ManagedCluster(servers=3, agents=2)) as cluster:
+def production(nginx, parent=None):
+    with contextlib.closing(ManagedCluster(servers=3, agents=2, parent=parent)) as cluster:
         for node in cluster.nodes.values():
             node.environment["SSL_CERT_FILE"] = str(nginx.bundle)
         for server in cluster.servers:
