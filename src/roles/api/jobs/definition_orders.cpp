@@ -9,6 +9,7 @@
 #include <boost/unordered/unordered_flat_set.hpp>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -86,20 +87,15 @@ class DefinitionOrders::Order {
                    Row, Member<std::string, &Row::text>, Member<std::string, &Row::name>>>,
                boost::multi_index::hashed_unique<Member<std::uint64_t, &Row::uid>>>>;
 
-  // Until `visit` returns false. A descending order reverses the texts, but not the names.
+  // Until `visit` returns false.
   void visit_from(std::size_t position, bool is_descending,
                   const std::function<bool(const Row&)>& visit) const {
-    const std::size_t size = rows_.size();
-    while (position < size) {
-      std::size_t first = position, end = size;
-      if (is_descending) {
-        std::tie(first, end) =
-            rows_.equal_range_rank(std::tie(rows_.nth(size - 1 - position)->text));
-        first += position - (size - end);
-      }
-      for (auto row = rows_.nth(first); first < end; ++first, ++row, ++position) {
-        if (!visit(*row)) return;
-      }
+    if (position >= rows_.size()) return;
+    if (is_descending) {
+      const auto first = std::make_reverse_iterator(rows_.nth(rows_.size() - position));
+      std::ignore = std::find_if_not(first, std::make_reverse_iterator(rows_.begin()), visit);
+    } else {
+      std::ignore = std::find_if_not(rows_.nth(position), rows_.end(), visit);
     }
   }
 
@@ -109,7 +105,7 @@ class DefinitionOrders::Order {
 struct DefinitionOrders::Kept {
   Order order;
   std::uint64_t edits = 0;  // The position in the index's list of edits.
-  bool was_used = true;
+  std::uint64_t use = 0;    // The number of its latest one.
 };
 
 DefinitionOrders::DefinitionOrders() = default;
@@ -142,7 +138,10 @@ Result<const DefinitionOrders::Order*> DefinitionOrders::update(SortText field,
                                                                 const store::Reader& reader) {
   std::unique_ptr<Kept> kept = std::move(orders_[field]);
   orders_.erase(field);
-  if (orders_.size() == kOrdersLimit) orders_.erase(orders_.begin());
+  if (orders_.size() == kOrdersLimit) {
+    orders_.erase(
+        std::ranges::min_element(orders_, {}, [](const auto& one) { return one.second->use; }));
+  }
   const state::EditLog::Edits edits = index.edits_since(kept ? kept->edits : 0);
   std::vector<state::JobRef> jobs;
   if (kept && edits.uids) {
@@ -158,14 +157,14 @@ Result<const DefinitionOrders::Order*> DefinitionOrders::update(SortText field,
   }
   DK_TRY(kept->order.add(field, jobs, reader));
   kept->edits = edits.position;
-  kept->was_used = true;
+  kept->use = ++uses_;
   return &orders_.emplace(field, std::move(kept)).first->second->order;
 }
 
 void DefinitionOrders::release_unused() {
   const std::lock_guard lock(mutex_);
-  std::erase_if(orders_,
-                [](const auto& entry) { return !std::exchange(entry.second->was_used, false); });
+  std::erase_if(orders_, [this](const auto& one) { return one.second->use <= uses_at_release_; });
+  uses_at_release_ = uses_;
 }
 
 }  // namespace dkron::api

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -17,7 +18,7 @@
 
 namespace dkron::api {
 
-// The text by which a job is sorted, without regard to case. Equal texts are in name order.
+// The text by which a job is sorted, without regard to case. The name decides between equal ones.
 using SortText = std::string (*)(const model::Job&);
 
 class DefinitionOrders {
@@ -48,6 +49,8 @@ class DefinitionOrders {
 
   std::mutex mutex_;
   std::map<SortText, std::unique_ptr<Kept>> orders_;
+  std::uint64_t uses_ = 0;
+  std::uint64_t uses_at_release_ = 0;
 };
 
 }  // namespace dkron::api

@@ -50,9 +50,8 @@ class DefinitionOrdersTest : public testing::Test {
     for (const auto& [name, owner] : owners_) {
       if (name.find(query.text) != std::string::npos) all.push_back(name);
     }
-    std::ranges::stable_sort(all, [&](const std::string& a, const std::string& b) {
-      return query.descending ? owners_[b] < owners_[a] : owners_[a] < owners_[b];
-    });
+    std::ranges::stable_sort(all, {}, [this](const std::string& name) { return owners_[name]; });
+    if (query.descending) std::ranges::reverse(all);
     std::vector<std::string> expected, names;
     for (std::uint64_t i = query.start; i < std::min<std::uint64_t>(query.end, all.size()); ++i)
       expected.push_back(all[i]);

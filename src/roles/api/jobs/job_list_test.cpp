@@ -50,6 +50,7 @@ TEST_F(JobListTest, sorts_by_every_field_and_refuses_others) {
   EXPECT_EQ(names("?_sort=displayname"), "cab/3");
   EXPECT_EQ(names("?_sort=schedule"), "bca/3");
   EXPECT_EQ(names("?_sort=schedule&_order=DESC"), "acb/3");
+  EXPECT_EQ(names("?_sort=timezone&_order=DESC"), "cba/3") << "ties are reversed too";
   EXPECT_EQ(names("?_sort=success_count&_order=DESC"), "bca/3");
   EXPECT_EQ(names("?_sort=last_success"), "bac/3");
   EXPECT_EQ(names("?_sort=next&_order=DESC"), "bca/3");
