@@ -25,6 +25,10 @@ void LastRuns::note_job(const state::JobSummary& job) {
   const std::lock_guard lock(mutex_);
   const auto known = runs_.find(job.uid);
   const bool is_current = known != runs_.end() && known->second.finished_at >= finished_at;
+  if (known != runs_.end() && !known->second.is_one_off && !job.is_one_off) {
+    if (!is_current) known->second = Run{finished_at};
+    return;
+  }
   Run run = is_current ? known->second : Run{finished_at};
   run.is_one_off = job.is_one_off;
   put(job.uid, run);
@@ -34,8 +38,10 @@ void LastRuns::describe(const model::Execution& execution, Run* run) {
   run->is_known = true;
   run->exit_code = execution.exit_code;
   run->length.reset();
-  if (!execution.started_at.is_zero() && !execution.lost)
-    run->length = std::max(execution.finished_at - execution.started_at, Duration(0));
+  // An attempt that never started has its end as its start.
+  if (!execution.lost && !execution.started_at.is_zero() &&
+      execution.started_at < execution.finished_at)
+    run->length = execution.finished_at - execution.started_at;
 }
 
 void LastRuns::note_result(const state::AttemptFinished& result) {
@@ -44,6 +50,11 @@ void LastRuns::note_result(const state::AttemptFinished& result) {
   {
     const std::lock_guard lock(mutex_);
     const auto known = runs_.find(result.uid);
+    // It corrects the latest attempt, or is the late result of an older one. The store knows which.
+    if (known != runs_.end() && run.finished_at < known->second.finished_at) {
+      known->second.is_known = false;
+      return;
+    }
     if (known != runs_.end() && !known->second.is_one_off) {
       known->second = run;
       return;
@@ -95,12 +106,11 @@ LastRuns::Runs LastRuns::select(std::size_t one_off_jobs) {
 // No run that was launched before the one which decided the job's status is considered.
 Result<void> LastRuns::read_stored(std::uint64_t uid, Run* run) {
   DK_ASSIGN(const auto job, state::read_message<store::JobState>(reader_, store::keys::state(uid)));
-  const std::string rows = store::keys::executions_of(uid);
-  std::string from = rows;
-  store::keys::append_u64(&from, static_cast<std::uint64_t>(job.status_group()));
+  const std::string from = store::keys::executions_from(uid, job.status_group());
+  const std::string end = store::keys::end_of(store::keys::executions_of(uid));
   Instant latest;
   run->is_known = true;
-  DK_TRY(state::scan_rows<store::Execution>(reader_, from, store::keys::end_of(rows),
+  DK_TRY(state::scan_rows<store::Execution>(reader_, from, end,
                                             [&](std::string_view, const store::Execution& row) {
                                               if (model::get_time(row.finished_at()) <= latest)
                                                 return true;
@@ -129,7 +139,8 @@ std::vector<telemetry::Series> LastRuns::read(std::size_t one_off_series) {
   std::size_t reads = 0;
   state::JobSummary job;
   for (auto& [uid, run] : select(one_off_series / kSeriesPerJob)) {
-    if (!index_.find(uid, &job)) continue;
+    if (!index_.find(uid, &job) || (job.last_success.is_zero() && job.last_error.is_zero()))
+      continue;
     // A read that fails is repeated with the next scrape.
     if (!run.is_known && reads++ < kStoreReadsLimit && !read_stored(uid, &run))
       reads = kStoreReadsLimit;

@@ -32,7 +32,7 @@ class LastRuns {
 
   // Starts again with the jobs of the index.
   void load();
-  // For a job that was loaded or saved.
+  // For a job that was loaded or has changed.
   void note_job(const state::JobSummary& job);
   void note_result(const state::AttemptFinished& result);
   void forget(std::uint64_t uid);

@@ -51,10 +51,10 @@ ServerMetrics::ServerMetrics(const Services& services)
 
 // As in Dkron, an edit counts as removing the job from the scheduler and adding it again.
 void ServerMetrics::on_change(const state::JobChanged& change) {
-  if (!change.definition_changed) return;
   const state::JobSummary& job = change.summary;
-  if (has_last_runs_) jobs_->last_runs().note_job(job);
-  if (!services_.leader.is_established()) return;
+  if (has_last_runs_ && (change.definition_changed || !job.is_running))
+    jobs_->last_runs().note_job(job);
+  if (!change.definition_changed || !services_.leader.is_established()) return;
   const auto is_scheduled = [](const state::JobSummary& one) {
     return !one.disabled && !one.has_parent;
   };

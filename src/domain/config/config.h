@@ -118,13 +118,13 @@ struct RunOffers {
   Duration longest_pause = seconds(10);
 };
 
-// Where metrics are sent, as host:port; empty: nowhere.
 // Which jobs have series of their own in a server's metrics.
 struct JobMetrics {
   std::size_t one_off_series = 10'000;
   bool has_recurring_jobs = true;
 };
 
+// Where metrics are sent, as host:port; empty: nowhere.
 struct Statsd {
   std::string plain;
   std::string dog;

@@ -48,6 +48,16 @@ class LastRuns(ClusterTest):
         eventually(lambda: list(by_job(follower)[SUCCESS]) == ["works"], "the series of a deleted job end")
 
 
+class Corners(ServerTest):
+    def test_an_attempt_that_never_started_has_no_duration_and_deleted_executions_no_series(self):
+        server = self.server(arguments=["--enable-prometheus"]).start()
+        server.set_job("nowhere", schedule=soon(1), tags={"kind": "absent"})
+        found = eventually(lambda: SUCCESS in (found := by_job(server)) and found, "the failure")
+        self.assertEqual((found[SUCCESS], found.get(DURATION)), ({"nowhere": 0}, None))
+        self.assertLess(server.call("DELETE", "/v1/jobs/nowhere/executions").status, 300)
+        self.assertNotIn(SUCCESS, by_job(server))
+
+
 class Limits(ServerTest):
     def add_timers(self, server, prefix, count, schedule):
         for number in range(count):
