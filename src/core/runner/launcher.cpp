@@ -365,6 +365,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
       entry.targets = targets;
       entry.time = step.first;
       entry.proposed_at = now;
+      entry.excuses_next = (is_excused || was_missed) && !step.next.is_zero() && step.next <= now;
     } else {
       commands->push_back(miss_command(summary, step, now));
       entry.skipped_times = step.count;
@@ -489,6 +490,7 @@ void Launcher::on_outcome(const std::vector<Pending>& pending,
       }
     }
     if (i + 1 == pending.size() || pending[i + 1].uid != p.uid) arm(p.uid);
+    if (p.excuses_next && (*outcomes)[i].code == ErrorCode::Ok) excused_.insert(p.uid);
     if ((*outcomes)[i].code == ErrorCode::Canceled && p.is_launch) {
       deferred_.insert(p.uid);
       put_off(p.uid, services_.clock.wall() + kNodePollInterval);
@@ -534,7 +536,8 @@ void Launcher::load(std::vector<std::uint64_t> uids) {
   const Instant again = services_.clock.wall() + kRetryPause;
   for (const std::uint64_t uid : uids) {
     loading_.erase(uid);
-    put_off(uid, again);
+    due_.remove(uid);
+    timetable_.postpone(uid, again);
   }
 }
 

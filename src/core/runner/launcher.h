@@ -106,6 +106,7 @@ class Launcher {
     // Zero unless only the leader can have delayed the command: its latest scheduled time.
     Instant due{};
     std::uint32_t skipped_times = 0;
+    bool excuses_next = false;  // The job is catching up, and its next time is already due.
   };
 
   DueQueue::LaneId lane_of(const state::JobSummary& job) const;

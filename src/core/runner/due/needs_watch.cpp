@@ -75,6 +75,8 @@ Result<NeedsWatch::Check> NeedsWatch::read(const store::Reader& reader, std::uin
     const auto needs = state::weigh_needs(command.needs(), model::get_time(waiting.since()), now);
     DK_ASSIGN(const auto verdict,
               state::may_end_wait(reader, *job, model::get_time(waiting.time()), needs.state, now));
+    // Times start in order, and what has met this one's needs may have met those of older ones.
+    if (known.count > 0 && verdict.starts()) return read(reader, uid, zone, now, awake, {});
     if (needs.state == state::NeedsState::Unmet) {
       check.pause = std::min(check.pause, needs.deadline - now);
     } else if (verdict.reason != store::LedgerRow::PAUSED) {

@@ -16,21 +16,26 @@ void OverloadWatch::add_late(Instant due) {
 
 void OverloadWatch::add_delay(Instant due) {
   const Duration now = clock_.steady();
-  if (rounds_ == 0 || now - last_at_ > kQuiet) {
+  if (rounds_ == 0 || has_ended()) {
     totals_ = {};
     rounds_ = 0;
     first_at_ = now;
   }
   last_at_ = now;
   if (rounds_ > 0 && due <= round_recorded_at_) return;
-  rounds_ = std::min(rounds_ + 1, kRounds);
+  ++rounds_;
   round_recorded_at_ = clock_.wall();
   totals_.length = now - first_at_;
 }
 
+bool OverloadWatch::has_ended() const {
+  const Duration quiet = clock_.steady() - last_at_;
+  return quiet > kLongestGap ||
+         (is_overload() && quiet > std::max(kQuiet, 2 * totals_.length / (rounds_ - 1)));
+}
+
 std::optional<Overload> OverloadWatch::find() const {
-  if (rounds_ < kRounds || totals_.length < kLeastLength || clock_.steady() - last_at_ > kQuiet)
-    return std::nullopt;
+  if (!is_overload() || has_ended()) return std::nullopt;
   return totals_;
 }
 

@@ -23,7 +23,8 @@ class OverloadWatch {
  public:
   static constexpr int kRounds = 3;
   static constexpr Duration kLeastLength = seconds(10);
-  // Longer than a minute, so that jobs which are due every minute keep it going.
+  static constexpr Duration kLongestGap = minutes(16);  // Between two rounds.
+  // Overload ends after this long without a delay, or twice its average gap if that is longer.
   static constexpr Duration kQuiet = seconds(90);
 
   explicit OverloadWatch(const Clock& clock) : clock_(clock) {}
@@ -33,15 +34,17 @@ class OverloadWatch {
   void add_late(Instant due);
   void clear() { rounds_ = 0; }
 
-  // Nullopt before kRounds and kLeastLength, and after kQuiet without a delay.
+  // Nullopt before kRounds and kLeastLength, and once it has ended.
   std::optional<Overload> find() const;
 
  private:
   void add_delay(Instant due);
+  bool is_overload() const { return rounds_ >= kRounds && totals_.length >= kLeastLength; }
+  bool has_ended() const;
 
   const Clock& clock_;
   Overload totals_;
-  int rounds_ = 0;
+  std::int64_t rounds_ = 0;
   Instant round_recorded_at_;
   Duration first_at_{0};  // These two are steady times.
   Duration last_at_{0};

@@ -28,11 +28,12 @@ TEST_F(OverloadWatchTest, skips_that_keep_coming_are_overload_until_they_stop) {
   EXPECT_FALSE(watch_.find()) << "it starts again";
 }
 
-TEST_F(OverloadWatchTest, a_job_that_is_late_every_minute_is_overload) {
-  for (int minute = 0; minute < 3; ++minute) {
+TEST_F(OverloadWatchTest,
+       a_job_that_is_late_every_five_minutes_is_overload_also_between_its_times) {
+  for (int round = 0; round < 3; ++round) {
     EXPECT_FALSE(watch_.find());
-    clock_.advance(minutes(1));
     watch_.add_late(clock_.wall() - seconds(20));
+    clock_.advance(minutes(5));
   }
   EXPECT_TRUE(watch_.find());
   watch_.clear();
