@@ -36,7 +36,7 @@ set(programs "DKRON_BINARY=$<TARGET_FILE:dkron>" "DKRON_GOSSIP_PEER=$<TARGET_FIL
 if(CMAKE_BUILD_TYPE STREQUAL "Release")
   add_test(NAME counts COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench/count/count.py --check)
   set_tests_properties(counts PROPERTIES
-    TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS "integration;measured;cores=0.8" COST 60 ENVIRONMENT "${programs}")
+    TIMEOUT 900 SKIP_RETURN_CODE 77 LABELS "integration;measured;cores=0.8" COST 90 ENVIRONMENT "${programs}")
 endif()
 add_test(NAME tools.count COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/bench/count/test_count.py)
 set_tests_properties(tools.count PROPERTIES TIMEOUT 1800 LABELS "static;batch"

@@ -21,7 +21,7 @@ void add_jobs(cluster::KnownCode code, const std::set<std::string>& jobs, const 
 
 void JobFindings::load(const state::JobIndex& index) {
   *this = {};
-  index.visit([this](const state::JobSummary& job) { update(job); });
+  index.visit_notable(Instant(), [this](const state::JobSummary& job) { update(job); });
 }
 
 void JobFindings::update(const state::JobSummary& job) {
