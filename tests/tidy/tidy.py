@@ -22,8 +22,9 @@ BANNED = [
     (re.compile(r"using namespace std;"), "using namespace std"),
     (re.compile(r"\b(TODO|FIXME|XXX)\b"), "a promise instead of code"),
 ]
-# A benchmark lets time pass. Otherwise only blocking code that polls another process may sleep.
-POLLERS = ("live_group.cpp", "recover_online.cpp", "http_delivery.cpp", "import_command.cpp")
+# A benchmark lets time pass. Otherwise only blocking code that polls another process may sleep, and a compaction,
+# which has a thread to itself.
+POLLERS = ("live_group.cpp", "recover_online.cpp", "http_delivery.cpp", "import_command.cpp", "rocks_options.cpp")
 SLEEP = re.compile(r"std::this_thread::sleep|\busleep\(|\bsleep_for\b")
 SCRIPT_SLEEP = re.compile(r"""time\.sleep|\[\s*["']sleep["']""")
 FORK = re.compile(r"(?<![_a-zA-Z])v?fork\(\)")

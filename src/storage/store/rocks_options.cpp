@@ -1,5 +1,7 @@
 #include "storage/store/rocks_options.h"
 
+#include <rocksdb/compaction_filter.h>
+#include <rocksdb/db.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
@@ -13,9 +15,12 @@
 #include <array>
 #include <cstdarg>
 #include <cstdio>
+#include <thread>
+#include <utility>
 
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
+#include "storage/store/compaction_pace.h"
 #include "storage/store/keys.h"
 #include "storage/store/kind_partitioner.h"
 
@@ -67,7 +72,61 @@ class LowCompactionPriority final : public rocksdb::EventListener {
   }
 };
 
+// It keeps every row. A filter is RocksDB's only hook inside a compaction.
+class PacedCompaction final : public rocksdb::CompactionFilter {
+ public:
+  explicit PacedCompaction(const CompactionPace& pace) : pace_(pace) {}
+  const char* Name() const override { return "PacedCompaction"; }
+  bool Filter(int, const rocksdb::Slice&, const rocksdb::Slice&, std::string*,
+              bool*) const override {
+    constexpr unsigned kRowsPerCheck = 1'024;
+    constexpr Duration kPause = milliseconds(10);
+    if (++rows_ % kRowsPerCheck != 0) return false;
+    while (pace_.must_wait()) std::this_thread::sleep_for(kPause);
+    return false;
+  }
+
+ private:
+  const CompactionPace& pace_;
+  mutable unsigned rows_ = 0;  // Each compaction has its own filter.
+};
+
+class PacedCompactions final : public rocksdb::CompactionFilterFactory {
+ public:
+  explicit PacedCompactions(std::shared_ptr<const CompactionPace> pace) : pace_(std::move(pace)) {}
+  const char* Name() const override { return "PacedCompactions"; }
+  std::unique_ptr<rocksdb::CompactionFilter> CreateCompactionFilter(
+      const rocksdb::CompactionFilter::Context&) override {
+    return std::make_unique<PacedCompaction>(*pace_);
+  }
+
+ private:
+  const std::shared_ptr<const CompactionPace> pace_;
+};
+
+class FlushedFileCount final : public rocksdb::EventListener {
+ public:
+  explicit FlushedFileCount(std::shared_ptr<CompactionPace> pace) : pace_(std::move(pace)) {}
+  void OnFlushCompleted(rocksdb::DB* db, const rocksdb::FlushJobInfo&) override { count(db); }
+  void OnCompactionBegin(rocksdb::DB* db, const rocksdb::CompactionJobInfo&) override { count(db); }
+
+ private:
+  void count(rocksdb::DB* db) const {
+    std::string files;
+    if (!db->GetProperty(rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &files)) return;
+    pace_->note_flushed_files(std::stoi(files),
+                              db->GetOptions().level0_file_num_compaction_trigger);
+  }
+
+  const std::shared_ptr<CompactionPace> pace_;
+};
+
 }  // namespace
+
+void pace_compactions(const std::shared_ptr<CompactionPace>& pace, rocksdb::Options* options) {
+  options->compaction_filter_factory = std::make_shared<PacedCompactions>(pace);
+  options->listeners.push_back(std::make_shared<FlushedFileCount>(pace));
+}
 
 rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache) {
   rocksdb::Options options;

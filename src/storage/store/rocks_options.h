@@ -13,7 +13,10 @@ struct Options;
 
 namespace dkron::store {
 
+class CompactionPace;
+
 rocksdb::Options database_options(std::shared_ptr<rocksdb::Cache> block_cache);
+void pace_compactions(const std::shared_ptr<CompactionPace>& pace, rocksdb::Options* options);
 
 // For DB::SetOptions(): larger write buffers and rarer compactions. A database starts at step 1.
 inline constexpr std::size_t kWriteStepsLimit = 12;

@@ -17,6 +17,7 @@
 
 #include "lib/base/log.h"
 #include "lib/base/time.h"
+#include "storage/store/compaction_pace.h"
 #include "storage/store/generations.h"
 #include "storage/store/offline.h"
 #include "storage/store/overlay.h"
@@ -249,8 +250,9 @@ class RocksStore final : public Store {
 
   Result<void> open_database() {
     rocksdb::DB* db = nullptr;
-    const auto status =
-        rocksdb::DB::Open(database_options(block_cache_), database_path().string(), &db);
+    auto options = database_options(block_cache_);
+    pace_compactions(pace_, &options);
+    const auto status = rocksdb::DB::Open(options, database_path().string(), &db);
     if (!status.ok()) return failure(status);
     row_cache_.clear();
     slot_->fill(db);
@@ -267,6 +269,7 @@ class RocksStore final : public Store {
 
   Result<void> commit() override {
     grow_write_buffer();
+    pace_->note_write();
     if (++commits_ % kCommitsPerCacheResize == 0) resize_block_cache();
     rocksdb::WriteBatch batch = batch_->to_write_batch();
     rocksdb::Status status;
@@ -510,6 +513,7 @@ class RocksStore final : public Store {
   std::size_t buffer_steps_ = 1;  // Raft thread only.
   std::uint64_t commits_ = 0;     // Raft thread only.
   const std::shared_ptr<rocksdb::Cache> block_cache_ = rocksdb::NewLRUCache(kBlockCacheStepBytes);
+  const std::shared_ptr<CompactionPace> pace_ = std::make_shared<CompactionPace>(system_clock());
   RowCache row_cache_{2 * kJobRowsStepBytes, kOtherRowsBytes};
   std::shared_ptr<Slot> slot_;
   LiveReader reader_;
