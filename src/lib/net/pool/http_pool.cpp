@@ -2,6 +2,7 @@
 
 #include <curl/curl.h>
 #include <poll.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <iterator>
@@ -43,6 +44,15 @@ std::string pool_key(const FetchOptions& request, ConnectionPool::Use use) {
   return key;
 }
 
+// Its bytes. Empty if the socket is not connected.
+std::string peer_address_of(int socket) {
+  sockaddr_storage address{};
+  socklen_t size = sizeof address;
+  if (socket < 0 || ::getpeername(socket, reinterpret_cast<sockaddr*>(&address), &size) != 0)
+    return "";
+  return {reinterpret_cast<const char*>(&address), size};
+}
+
 std::string_view origin_in(std::string_view key) {
   return key.substr(0, key.find(' '));
 }
@@ -53,7 +63,7 @@ ConnectionPool::Connection::Connection(std::shared_ptr<const std::string> key, D
     : key_(std::move(key)),
       share_(curl_share_init()),
       easy_(curl_easy_init()),
-      retire_at_(now + kLifetime) {
+      opened_at_(now) {
   DK_ASSERT(share_ != nullptr && easy_ != nullptr);
   curl_share_setopt(share_, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);
   curl_easy_setopt(easy_, CURLOPT_SHARE, share_);
@@ -92,7 +102,8 @@ ConnectionPool::Idle::iterator ConnectionPool::find_reusable(Server& server, Dur
   for (auto one = server.idle.end(); one != server.idle.begin();) {
     const Connection& connection = **--one;
     if (now - connection.idle_since_ >= server.limit.reusable_for()) break;
-    if (connection.reusable_at_ <= now && now < connection.retire_at_ + kIdleTimeout) return one;
+    if (connection.reusable_at_ <= now && now < server.end_of(connection) + kIdleTimeout)
+      return one;
   }
   return server.idle.end();
 }
@@ -103,6 +114,7 @@ std::unique_ptr<ConnectionPool::Connection> ConnectionPool::take(const FetchOpti
   auto& [key, server] = *servers_.try_emplace(pool_key(request, use)).first;
   if (server.key == nullptr) {
     server.key = std::make_shared<const std::string>(key);
+    server.use = use;
     next_sweep_ = std::min(next_sweep_, now + kIdleTimeout);
     next_expiry_ = std::min(next_expiry_, next_sweep_);
   }
@@ -111,6 +123,8 @@ std::unique_ptr<ConnectionPool::Connection> ConnectionPool::take(const FetchOpti
     std::unique_ptr<Connection> connection = std::move(*found);
     server.idle.erase(found);
     --size_;
+    if (server.connections() > 1 && server.lease.begin_renewal(now))
+      return std::make_unique<Connection>(server.key, now);
     connection->idled_for_ = now - connection->idle_since_;
     connection->was_reused_ = connection->socket_ >= 0;
     if (!connection->is_closing()) return connection;
@@ -133,8 +147,13 @@ ConnectionPool::Supply ConnectionPool::supply_for(const FetchOptions& request, D
 
 void ConnectionPool::give_back(std::unique_ptr<Connection> connection, const Headers& response,
                                Duration now) {
-  if (connection->share_ == nullptr || now >= connection->retire_at_) return;
+  if (connection->share_ == nullptr) return;
   Server& server = servers_.at(*connection->key_);
+  if (!connection->was_reused_ && server.use == Use::Direct) {
+    connection->address_ = peer_address_of(connection->socket_);
+    server.lease.confirm(connection->address_, connection->opened_at_);
+  }
+  if (now >= server.end_of(*connection)) return;
   if (!connection->was_reused_) {
     connection->served_ = connection->socket_ >= 0 ? server.served : nullptr;
     server.served_at_once = std::max(server.served_at_once, server.served_now());

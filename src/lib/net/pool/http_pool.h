@@ -21,6 +21,7 @@
 
 #include "lib/base/time.h"
 #include "lib/net/http/http_client.h"
+#include "lib/net/pool/connection_lease.h"
 #include "lib/net/pool/idle_limit.h"
 
 namespace dkron::net {
@@ -31,8 +32,7 @@ class ConnectionPool {
   // Some servers close after each response without announcing it. So a new connection is reused
   // only once it has stayed open for this long, unless the server has promised to keep it.
   static constexpr Duration kProbation = milliseconds(25);
-  // A busy connection is replaced after this time, so that DNS and trust changes take effect.
-  static constexpr Duration kLifetime = seconds(30);
+  static constexpr Duration kLifetime = ConnectionLease::kLifetime;
   // For how many servers without connections the pool remembers what it has learned.
   static constexpr std::size_t kRememberedServers = 1'024;
   // Before an idle connection makes room for a new one. It doubles with each further one.
@@ -73,7 +73,8 @@ class ConnectionPool {
     std::string host_header_;
     void* share_;
     void* const easy_;
-    const Duration retire_at_;
+    const Duration opened_at_;
+    std::string address_;  // Of its peer, if that is the server itself.
     int socket_ = -1;  // Owned by libcurl. -1: it has closed the connection.
     bool was_reused_ = false;
     std::shared_ptr<const bool> served_;  // Its server's, once it has had a response.
@@ -113,10 +114,15 @@ class ConnectionPool {
     std::shared_ptr<const bool> served = std::make_shared<const bool>();
     Idle idle;
     IdleLimit limit;
+    ConnectionLease lease;
+    Use use = Use::Curl;
     std::size_t served_at_once = 0;
     std::optional<Duration> dropped_since;  // Of the latest idle connection that was given up.
     Duration used_at{0};
 
+    Duration end_of(const Connection& one) const {
+      return lease.end_of(one.address_, one.opened_at_);
+    }
     std::size_t connections() const { return static_cast<std::size_t>(key.use_count()) - 1; }
     std::size_t served_now() const { return static_cast<std::size_t>(served.use_count()) - 1; }
   };

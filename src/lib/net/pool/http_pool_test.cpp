@@ -222,6 +222,18 @@ TEST_F(IdleConnectionTest, they_bridge_a_pause_that_the_server_was_seen_to_allow
   EXPECT_EQ(pool_.size(), 0U) << "no request has come";
 }
 
+TEST_F(IdleConnectionTest, one_new_connection_renews_the_others_for_a_limited_time) {
+  const auto count_new = [this](Duration until) {
+    std::size_t count = 0;
+    while (now_ < until) count += burst(4, milliseconds(500));
+    return count;
+  };
+  EXPECT_EQ(count_new(seconds(19)), 4U);
+  EXPECT_EQ(count_new(seconds(119)), 5U);
+  count_new(ConnectionLease::kLongestLifetime + seconds(2));
+  for (std::size_t first = 0; first < 4; ++first) EXPECT_EQ(receive(ends_[first]), "");
+}
+
 TEST_F(IdleConnectionTest, an_announced_limit_is_believed_and_never_reached) {
   const Headers response{{"Keep-Alive", "timeout=5, max=100"}};
   burst(4, seconds(4), response);
