@@ -127,7 +127,10 @@ std::unique_ptr<ConnectionPool::Connection> ConnectionPool::take(const FetchOpti
       return std::make_unique<Connection>(server.key, now);
     connection->idled_for_ = now - connection->idle_since_;
     connection->was_reused_ = connection->socket_ >= 0;
-    if (!connection->is_closing()) return connection;
+    if (!connection->is_closing()) {
+      server.limit.on_reuse(connection->idled_for_, now);
+      return connection;
+    }
     note_dropped(*connection, now);
   }
   if (const auto since = std::exchange(server.dropped_since, std::nullopt))
@@ -253,15 +256,15 @@ void ConnectionPool::close_expired(Duration now) {
 
 void ConnectionPool::close_idle(Server& server, Duration now) {
   const Duration trial = server.limit.try_for(now);
-  const Duration keep_for = std::max(trial, server.limit.keep_for());
+  const Duration usual = server.limit.keep_for(now);
   const std::size_t others = std::max<std::size_t>(server.served_at_once, 1) - 1;
-  const std::size_t limit = trial > Duration(0) ? std::min<std::size_t>(others, 1) : others;
   std::size_t kept = 0;
   size_ -= std::erase_if(server.idle, [&](const std::unique_ptr<Connection>& connection) {
     const Duration idle_for = now - connection->idle_since_;
     if (idle_for >= kIdleTimeout) {
       if (connection->socket_ < 0) return true;
-      if (idle_for >= keep_for || kept == limit) {
+      const Duration keep_for = kept == 0 ? std::max(trial, usual) : usual;
+      if (idle_for >= keep_for || kept == others) {
         if (idle_for >= IdleLimit::kShortest) {
           connection->is_closing() ? server.limit.on_found_closed(idle_for, now)
                                    : server.limit.on_found_open(idle_for);

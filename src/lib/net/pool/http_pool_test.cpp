@@ -234,6 +234,14 @@ TEST_F(IdleConnectionTest, one_new_connection_renews_the_others_for_a_limited_ti
   for (std::size_t first = 0; first < 4; ++first) EXPECT_EQ(receive(ends_[first]), "");
 }
 
+TEST_F(IdleConnectionTest, a_rare_larger_burst_does_not_cost_the_connections_of_the_usual_one) {
+  for (int round = 0; round < 6; ++round) burst(4, seconds(1));
+  burst(8, seconds(1));
+  for (int round = 0; round < 5; ++round) EXPECT_EQ(burst(4, seconds(1)), 0U) << round;
+  burst(8, seconds(1));
+  for (int round = 0; round < 3; ++round) EXPECT_EQ(burst(4, seconds(1)), 0U) << round;
+}
+
 TEST_F(IdleConnectionTest, an_announced_limit_is_believed_and_never_reached) {
   const Headers response{{"Keep-Alive", "timeout=5, max=100"}};
   burst(4, seconds(4), response);

@@ -11,7 +11,23 @@ namespace {
 // The next pause may be a little longer.
 constexpr Duration kPauseJitter = milliseconds(100);
 
+Duration limit_to_bridge(Duration pause) {
+  return std::chrono::ceil<seconds>(pause + kPauseJitter + IdleLimit::kMargin);
+}
+
 }  // namespace
+
+Duration IdleLimit::keep_for(Duration now) const {
+  const Duration wanted = wanted_ - kMargin <= reusable_for() ? wanted_ - kMargin : kNone;
+  if (now >= in_use_until_) return wanted;
+  return std::max(wanted, std::min(in_use_ - kMargin, reusable_for()));
+}
+
+void IdleLimit::on_reuse(Duration idle_for, Duration now) {
+  if (idle_for < kShortest - kMargin) return;
+  in_use_ = limit_to_bridge(idle_for);
+  in_use_until_ = now + 2 * in_use_;
+}
 
 Duration IdleLimit::try_for(Duration now) const {
   return !announced_ && wanted_ > observed_ && now >= no_trial_until_ ? wanted_ : kNone;
@@ -29,7 +45,7 @@ void IdleLimit::on_response(std::string_view keep_alive, Duration now) {
 
 void IdleLimit::on_miss(Duration pause) {
   DK_ASSERT(pause >= kNone);
-  const Duration limit = std::chrono::ceil<seconds>(pause + kPauseJitter + kMargin);
+  const Duration limit = limit_to_bridge(pause);
   wanted_ = limit <= kLongest ? limit : kShortest;
 }
 

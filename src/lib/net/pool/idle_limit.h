@@ -28,9 +28,7 @@ class IdleLimit {
   Duration reusable_for() const { return announced_.value_or(observed_) - kMargin; }
   // How long to keep a connection for the requests that are likely to come. Zero if there are none,
   // or if the server is not known to allow it.
-  Duration keep_for() const {
-    return wanted_ - kMargin <= reusable_for() ? wanted_ - kMargin : kNone;
-  }
+  Duration keep_for(Duration now) const;
   // How long to keep one connection unused, to see whether the server allows that. Zero: not at
   // all.
   Duration try_for(Duration now) const;
@@ -39,6 +37,8 @@ class IdleLimit {
   void on_response(std::string_view keep_alive, Duration now);
   // A request has opened a connection, although one was last used this long before.
   void on_miss(Duration pause);
+  // A request has reused a connection.
+  void on_reuse(Duration idle_for, Duration now);
   void on_found_open(Duration idle_for);
   // Of a connection that was idle for longer than every server allows.
   void on_found_closed(Duration idle_for, Duration now);
@@ -49,6 +49,9 @@ class IdleLimit {
   std::optional<Duration> announced_;
   Duration observed_ = kShortest;
   Duration wanted_ = kShortest;  // The limit that would bridge the latest pause.
+  // The same for a pause that connections are bridging, which a rarer one must not displace.
+  Duration in_use_ = kShortest;
+  Duration in_use_until_{0};
   Duration no_trial_until_{0};
 };
 
