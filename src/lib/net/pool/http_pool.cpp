@@ -60,10 +60,7 @@ std::string_view origin_in(std::string_view key) {
 }  // namespace
 
 ConnectionPool::Connection::Connection(std::shared_ptr<const std::string> key, Duration now)
-    : key_(std::move(key)),
-      share_(curl_share_init()),
-      easy_(curl_easy_init()),
-      opened_at_(now) {
+    : key_(std::move(key)), share_(curl_share_init()), easy_(curl_easy_init()), opened_at_(now) {
   DK_ASSERT(share_ != nullptr && easy_ != nullptr);
   curl_share_setopt(share_, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);
   curl_easy_setopt(easy_, CURLOPT_SHARE, share_);

@@ -75,7 +75,7 @@ class ConnectionPool {
     void* const easy_;
     const Duration opened_at_;
     std::string address_;  // Of its peer, if that is the server itself.
-    int socket_ = -1;  // Owned by libcurl. -1: it has closed the connection.
+    int socket_ = -1;      // Owned by libcurl. -1: it has closed the connection.
     bool was_reused_ = false;
     std::shared_ptr<const bool> served_;  // Its server's, once it has had a response.
     Duration reusable_at_{0};

@@ -162,6 +162,7 @@ Result<void> TlsStream::open(UniqueFd connection, const TlsRole& role) {
   given_ = UniqueFd(ends[1]);
   BIO* bio = make_socket_bio(connection.get());
   ::SSL_set_bio(session(), bio, bio);
+  ::SSL_set_read_ahead(session(), 1);  // Otherwise each record takes two reads.
   ErrorCondition error;
   outer_.descriptor.assign(connection.get(), error);
   if (error) return fail(ErrorCode::Io, "tls: " + error.message());
@@ -345,6 +346,8 @@ void TlsStream::carry() {
 void TlsStream::carry_in() {
   std::array<char, kChunkBytes> chunk;
   while (flush_in() && !outer_.is_at_end && carried_ < kTurnBytes) {
+    // A side that still waits to become readable will get its own turn.
+    if (outer_.waits_to_read && ::SSL_has_pending(session()) == 0) break;
     ::ERR_clear_error();
     const int got = ::SSL_read(session(), chunk.data(), static_cast<int>(chunk.size()));
     if (got > 0) {
@@ -391,7 +394,7 @@ bool TlsStream::flush_in() {
 // From the plain side to TLS.
 void TlsStream::carry_out() {
   std::array<char, kChunkBytes> chunk;
-  while (flush_out() && !inner_.is_at_end && carried_ < kTurnBytes) {
+  while (flush_out() && !inner_.is_at_end && carried_ < kTurnBytes && !inner_.waits_to_read) {
     const ssize_t got = ::recv(inner_fd(), chunk.data(), chunk.size(), 0);
     if (got > 0) {
       outer_.pending.assign(chunk.data(), static_cast<std::size_t>(got));
