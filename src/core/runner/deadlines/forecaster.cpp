@@ -261,8 +261,8 @@ Result<StepFacts> Forecaster::follow_needs(const store::JobDefinition& job, Inst
   const store::WaitingTime* waiting = judge.find(scheduled_at);
   const Instant since =
       waiting != nullptr ? model::get_time(waiting->since()) : std::max(scheduled_at, now());
-  DK_ASSIGN(const auto needs, judge.judge(scheduled_at));
-  for (const store::NeedStatus& need : needs) {
+  for (int position = 0; position < job.needs_size(); ++position) {
+    DK_ASSIGN(const store::NeedStatus need, judge.judge(scheduled_at, position));
     if (state::is_met(need)) continue;
     result->awaits_needs = true;
     const std::string& needed = need.need().job();

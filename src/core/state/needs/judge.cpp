@@ -14,6 +14,7 @@
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 
 namespace dkron::state {
 namespace {
@@ -153,11 +154,10 @@ Result<NeedStatus> judge_need(const store::Reader& reader, const store::Need& ne
   return status;
 }
 
-void add_status(const store::JobDefinition& job, const store::Need& need, NeedStatus status,
-                NeedStatuses* statuses) {
+NeedStatus with_need(const store::JobDefinition& job, const store::Need& need, NeedStatus status) {
   *status.mutable_need() = need;
   status.mutable_need()->set_max_wait_ns(max_wait_of(job, need).count());
-  statuses->Add(std::move(status));
+  return status;
 }
 
 Instant time_of(const store::WaitingTime& waiting) {
@@ -171,7 +171,7 @@ Result<NeedStatuses> judge_needs(const store::Reader& reader, const store::JobDe
   NeedStatuses statuses;
   for (const store::Need& need : job.needs()) {
     DK_ASSIGN(auto status, judge_need(reader, need, time, zone));
-    add_status(job, need, std::move(status), &statuses);
+    statuses.Add(with_need(job, need, std::move(status)));
   }
   return statuses;
 }
@@ -223,23 +223,31 @@ Result<const NeedStatus*> WaitJudge::search(int need, std::size_t index) {
   }
 }
 
-Result<NeedStatuses> WaitJudge::judge(Instant time) {
+Result<NeedStatus> WaitJudge::judge(Instant time, int position) {
+  DK_ASSERT(position >= 0 && position < job_.needs_size());
+  const store::Need& need = job_.needs(position);
   const store::WaitingTime* waiting = find(time);
-  if (waiting == nullptr) return judge_needs(reader_, job_, time, &zone_);
+  if (waiting == nullptr) {
+    DK_ASSIGN(auto status, judge_need(reader_, need, time, &zone_));
+    return with_need(job_, need, std::move(status));
+  }
+  DK_ASSIGN(const NeedStatus* found,
+            search(position, static_cast<std::size_t>(waiting - times_.data())));
+  NeedStatus status = *found;
+  const auto is_same = [&need](const store::Need& met) {
+    return met.job() == need.job() && met.within_ns() == need.within_ns();
+  };
+  const bool is_forgotten =
+      status.state() == NeedStatus::UNKNOWN || status.state() == NeedStatus::NO_TIME;
+  if (is_forgotten && std::ranges::any_of(waiting->met(), is_same))
+    status.set_state(NeedStatus::SUCCEEDED);
+  return with_need(job_, need, std::move(status));
+}
+
+Result<NeedStatuses> WaitJudge::judge(Instant time) {
   NeedStatuses statuses;
-  for (int i = 0; i < job_.needs_size(); ++i) {
-    const store::Need& need = job_.needs(i);
-    DK_ASSIGN(const NeedStatus* found,
-              search(i, static_cast<std::size_t>(waiting - times_.data())));
-    NeedStatus status = *found;
-    const auto is_same = [&need](const store::Need& met) {
-      return met.job() == need.job() && met.within_ns() == need.within_ns();
-    };
-    const bool is_forgotten =
-        status.state() == NeedStatus::UNKNOWN || status.state() == NeedStatus::NO_TIME;
-    if (is_forgotten && std::ranges::any_of(waiting->met(), is_same))
-      status.set_state(NeedStatus::SUCCEEDED);
-    add_status(job_, need, std::move(status), &statuses);
+  for (int position = 0; position < job_.needs_size(); ++position) {
+    DK_ASSIGN(*statuses.Add(), judge(time, position));
   }
   return statuses;
 }

@@ -33,6 +33,8 @@ class WaitJudge {
   const store::WaitingTime* find(Instant time) const;  // Null if it is not among times().
   // As judge_needs(), but a need that a waiting time has met stays so when its records are trimmed.
   Result<NeedStatuses> judge(Instant time);
+  // The same for one need, by its position in the job.
+  Result<store::NeedStatus> judge(Instant time, int position);
 
  private:
   struct Judged {
