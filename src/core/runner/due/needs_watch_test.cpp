@@ -265,6 +265,36 @@ TEST_P(JobNeedsWithRivals, times_that_are_released_together_run_one_after_anothe
   EXPECT_THAT(dispatched(), testing::ElementsAre(10, 11, 16, 21));
 }
 
+TEST_P(JobNeedsWithRivals, removing_the_last_need_releases_all_times_one_after_another) {
+  save("a", "", 10);
+  save("r", need_of("a") + GetParam(), 11, "@every 5s");
+  pass_until(22);
+  save("r", GetParam(), 0, "@every 5s");
+  for (int runs = 0; runs < 3; ++runs) {
+    ASSERT_EQ(open_runs("r").size(), 1U);
+    end("r");
+  }
+  EXPECT_THAT(dispatched(), testing::ElementsAre(10, 11, 16, 21));
+}
+
+TEST_F(JobNeeds, a_run_that_ends_between_two_verdicts_does_not_let_the_later_time_start) {
+  save("a", "", 10);
+  save("r", need_of("a") + "concurrency: 'forbid'", 11, "@every 5s");
+  pass_until(22);
+  end("a");
+  auto done = bench_.done_of("r", 22, true);
+  done.set_group(open_runs("r").at(0).group());
+  ASSERT_EQ(bench_.apply(state::Kind::Done, done).message, "");
+  const store::Reader& reader = bench_.store.reader();
+  const auto starts = [&](std::int64_t second) {
+    return state::may_end_wait(reader, state::find_job_rows(reader, "r").value().value(),
+                               at(kStart + second), state::NeedsState::Met, at(kStart + 23))
+        ->starts();
+  };
+  EXPECT_FALSE(starts(21));
+  EXPECT_TRUE(starts(16));
+}
+
 TEST_F(JobNeeds, a_hold_ends_the_wait_and_removing_the_need_starts_the_run) {
   save("a", "", 10);
   save("r", need_of("a"), 11, "@every 5s");
