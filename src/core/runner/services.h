@@ -90,6 +90,14 @@ class GroupIds {
  public:
   explicit GroupIds(const Clock& clock) : clock_(clock) {}
   std::int64_t next() { return last_ = std::max(clock_.wall().unix_nanos(), last_ + 1); }
+  // Later IDs exceed one that another leader gave out, unless its clock was far ahead. That
+  // leader has also used the IDs right after it, so each successor skips a different number.
+  void continue_after(std::int64_t id) {
+    const Instant now = clock_.wall();
+    const std::int64_t own = std::max(now.unix_nanos(), last_);
+    if (id > own && Duration(id - own) <= hours(1))
+      last_ = id + Duration(seconds(1)).count() + now.nanos();
+  }
 
  private:
   const Clock& clock_;

@@ -9,6 +9,7 @@
 #include "core/runner/owed/owed_watch.h"
 #include "core/runner/owed/skip_watch.h"
 #include "core/runner/success_watch.h"
+#include "core/state/pipelines/pipeline_rows.h"
 #include "lib/base/assert.h"
 
 namespace dkron::runner {
@@ -47,10 +48,18 @@ void Engine::start(const Decided& decided, const OnStarted& done) {
   term_.begin();
   // The runner acts on what changes during the read. It is harmless if the read has it too.
   if (may_launch_) runner_.start();
-  const auto read = [&store = services_.store] { return state::list_open_work(*store.snapshot()); };
-  const auto then = [this, decided, done](Result<state::OpenWork> work) {
+  using Work = std::pair<state::OpenWork, std::vector<state::ActiveRun>>;
+  const auto read = [&store = services_.store]() -> Result<Work> {
+    const auto reader = store.snapshot();
+    DK_ASSIGN(auto open, state::list_open_work(*reader));
+    DK_ASSIGN(auto pipelines, state::list_active_runs(*reader, std::string(state::kActiveRunRows)));
+    return Work{std::move(open), std::move(pipelines)};
+  };
+  const auto then = [this, decided, done](Result<Work> work) {
     if (!work) return fail_start(work.error(), done);
-    take_over(std::move(*work), decided, done);
+    // Pipeline runs pass a step in the order of their IDs, and this clock may be behind.
+    for (const state::ActiveRun& run : work->second) groups_.continue_after(run.root.group());
+    take_over(std::move(work->first), decided, done);
   };
   if (!term_.read(read, then)) fail_start({ErrorCode::Overloaded, "the workers are busy"}, done);
 }
