@@ -56,14 +56,16 @@ Result<bool> has_later_time(Txn& txn, const store::JobState& state, Instant time
   return is_found;
 }
 
-// NONE if the job's missed-run policy allows a run for the time now.
+// NONE if the job's missed-run policy allows a run for the time now. With `is_in_time`, the start
+// rules have already accepted its delay.
 Result<LedgerRow::Reason> ask_missed_run_policy(Txn& txn, const store::JobDefinition& definition,
                                                 const store::JobState& state, Instant time,
-                                                Instant now) {
+                                                Instant now, bool is_in_time = false) {
   const JobFacts job = facts_of(definition, state);
   const Duration default_window =
       std::max<Duration>(model::MissedRuns().window, Duration(definition.wait_for_node_ns()));
-  if (now - time > job.max_delay.value_or(default_window + longest_wait_of(definition)))
+  if (!(is_in_time && job.max_delay) &&
+      now - time > job.max_delay.value_or(default_window + longest_wait_of(definition)))
     return job.skips_missed ? LedgerRow::POLICY_SKIP : LedgerRow::OUTSIDE_WINDOW;
   // With `replace`, the old time would cancel the run of a newer one. `queue` keeps times in order.
   const bool runs_all = definition.missed_runs().policy() == store::MissedRuns::ALL &&
@@ -127,7 +129,11 @@ Result<void> review_restart(Txn& txn, const store::JobDefinition& definition,
   if (!verdict->starts() && verdict->action != Verdict::Action::Queue) return {};
   DK_ASSIGN(const auto row, txn.read<LedgerRow>(store::keys::ledger(state.uid(), request.time)));
   if (!row.has_no_start()) return {};
-  DK_ASSIGN(auto reason, ask_missed_run_policy(txn, definition, state, request.time, request.now));
+  // From this version, a wait behind another run does not count, as for any queued time.
+  constexpr ClusterVersion kExcusedRestartVersion = 11;
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(auto reason, ask_missed_run_policy(txn, definition, state, request.time, request.now,
+                                               version >= kExcusedRestartVersion));
   DK_ASSIGN(const bool is_unwanted, is_taken_care_of(txn, state.uid(), request.time));
   if (is_unwanted) reason = LedgerRow::LOST;
   if (reason != LedgerRow::NONE) *verdict = {Verdict::Action::Skip, reason};
