@@ -342,10 +342,10 @@ state::ClusterVersion Core::max_cluster_version() const {
 }
 
 cluster::Findings Core::own_findings() {
-  cluster::Findings found =
-      cluster::check_node({config().node_name, certificate_expiry_, disk_.value(), is_stalled_,
-                           security_.secrets().count_undecryptable(), security_.warnings(peers_)},
-                          system_clock().wall());
+  cluster::Findings found = cluster::check_node(
+      {config().node_name, certificate_expiry_, disk_.value(), is_stalled_,
+       security_.secrets().count_undecryptable(), security_.warnings(peers_), loop_delay_.stalls()},
+      system_clock().wall());
   add_findings(&found, job_directory_findings_);
   if (managed_ != nullptr) add_findings(&found, managed_->findings());
   return found;

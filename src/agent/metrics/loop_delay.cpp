@@ -9,12 +9,18 @@ LoopDelay::LoopDelay(TaskLoop& loop, telemetry::Metrics& metrics)
                                 "How late the main loop ran a timer, sampled ten times a second.",
                                 {0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10})),
       timer_(loop.make_timer()) {
-  start_timer();
+  timer_->start(Duration(0), [this] { start_timer(); });  // Starting the node is no delay.
+}
+
+cluster::Stalls LoopDelay::stalls() const {
+  return stalls_.sum(system_clock().steady());
 }
 
 void LoopDelay::start_timer() {
   timer_->start(kInterval, [this, due = system_clock().steady() + kInterval] {
-    delays_.observe(to_seconds(system_clock().steady() - due));
+    const Duration now = system_clock().steady();
+    delays_.observe(to_seconds(now - due));
+    stalls_.add_delay(now - due, now);
     start_timer();
   });
 }

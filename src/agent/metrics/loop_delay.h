@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "coordination/cluster/health/recent_stalls.h"
 #include "lib/base/task_loop.h"
 #include "lib/telemetry/metrics.h"
 
@@ -15,11 +16,14 @@ class LoopDelay {
 
   LoopDelay(TaskLoop& loop, telemetry::Metrics& metrics);
 
+  cluster::Stalls stalls() const;
+
  private:
   void start_timer();
 
   const telemetry::Histogram delays_;
   const std::unique_ptr<Timer> timer_;
+  cluster::RecentStalls stalls_;
 };
 
 }  // namespace dkron::agent

@@ -154,5 +154,26 @@ class StarvedLeader(ServerTest):
         self.assertRegex(finding["cause"], r"times skipped: [1-9]")
 
 
+class StarvedServers(ClusterTest):
+    @cases.takes(20)
+    def test_it_is_a_finding_although_the_leader_keeps_changing(self):
+        cluster = self.cluster(servers=3).start()
+
+        def stalling():
+            findings = cluster.wait_leader().get("/v1/cluster/health")["findings"]
+            return {(one["node"], one["severity"]) for one in findings if one["code"] == "node_stalling"}
+
+        for _ in range(3):
+            self.assertEqual(stalling(), set())
+            for server in cluster.servers:
+                freeze(server.process.pid)
+            threading.Event().wait(2.2)
+            for server in cluster.servers:
+                os.kill(server.process.pid, signal.SIGCONT)
+            for server in cluster.servers:
+                server.call("GET", "/health")
+        eventually(lambda: stalling() == {(server.name, "degraded") for server in cluster.servers}, "the findings")
+
+
 if __name__ == "__main__":
     cases.main()

@@ -81,6 +81,14 @@ Findings check_node(const NodeFacts& node, Instant now) {
                                      std::to_string(node.undecryptable_secrets) +
                                      " of the secrets, so their jobs fail while it is the leader"));
   }
+  if (node.stalls.count >= RecentStalls::kTooMany) {
+    static_assert(RecentStalls::kWindow == minutes(2));
+    found.push_back(make_finding(
+        "node_stalling", name,
+        name + " has stalled " + std::to_string(node.stalls.count) +
+            " times in the last 2 minutes, for " +
+            format_duration(std::chrono::floor<seconds>(node.stalls.total)) + " in total"));
+  }
   for (const std::string& warning : node.security_warnings)
     found.push_back(make_finding("insecure_setting", name, warning));
   return found;

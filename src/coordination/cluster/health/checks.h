@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "coordination/cluster/health/finding.h"
+#include "coordination/cluster/health/recent_stalls.h"
 #include "core/archive/continuous/status.h"
 #include "core/archive/ownership.h"
 #include "lib/base/time.h"
@@ -33,6 +34,7 @@ struct NodeFacts {
   bool is_journal_stalled = false;
   std::size_t undecryptable_secrets = 0;
   std::vector<std::string> security_warnings{};
+  Stalls stalls{};
 };
 Findings check_node(const NodeFacts& node, Instant now);
 

@@ -77,6 +77,8 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "If their number does not fall, spread or reduce the load, or add capacity"},
     {"scheduler_overloaded", Severity::Degraded, "The leader cannot launch runs on time",
      "Check the CPU and the disks of the servers, or spread or reduce the load"},
+    {"node_stalling", Severity::Degraded, "A node keeps stalling",
+     "Check the CPU limit, the swap and the other work on its host"},
     {"backup_failing", Severity::Degraded, "Automatic snapshots are failing",
      "See the leader's log"},
     {"continuous_backup_failing", Severity::Degraded, "The continuous backup is failing",
