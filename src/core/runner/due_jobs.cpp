@@ -136,7 +136,7 @@ Result<std::set<std::uint64_t>> list_busy_jobs(const store::Reader& reader,
   std::set<std::uint64_t> uids(work.jobs_awaiting_needs.begin(), work.jobs_awaiting_needs.end());
   for (const store::OpenGroup& run : work.groups) uids.insert(run.uid());
   for (const store::FollowUp& follow_up : work.follow_ups) uids.insert(follow_up.uid());
-  DK_ASSIGN(const auto active, state::list_active_runs(reader, std::string(state::kActiveRunRows)));
+  DK_ASSIGN(const auto active, state::list_all_active_runs(reader));
   for (const state::ActiveRun& run : active) {
     uids.insert(run.root.uid());
     DK_ASSIGN(const auto steps, state::list_steps(reader, run.root));

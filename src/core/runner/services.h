@@ -13,6 +13,7 @@
 
 #include "core/needs/needs.h"
 #include "core/state/changes.h"
+#include "core/state/definitions/definition_cache.h"
 #include "core/state/index/job_index.h"
 #include "domain/model/jobs/job.h"
 #include "lib/base/clock.h"
@@ -21,7 +22,6 @@
 #include "lib/telemetry/metrics.h"
 #include "storage/raft/node.h"
 #include "storage/store/store.h"
-#include "core/state/definitions/definition_cache.h"
 
 namespace dkron::runner {
 
@@ -90,13 +90,17 @@ class GroupIds {
  public:
   explicit GroupIds(const Clock& clock) : clock_(clock) {}
   std::int64_t next() { return last_ = std::max(clock_.wall().unix_nanos(), last_ + 1); }
-  // Later IDs exceed one that another leader gave out, unless its clock was far ahead. That
-  // leader has also used the IDs right after it, so each successor skips a different number.
-  void continue_after(std::int64_t id) {
+  // Later IDs exceed those that other leaders gave out, unless their clocks were far ahead. Such a
+  // leader has also used the IDs right after its newest, so each successor skips a different
+  // number.
+  void continue_after(const std::vector<std::int64_t>& ids) {
     const Instant now = clock_.wall();
     const std::int64_t own = std::max(now.unix_nanos(), last_);
-    if (id > own && Duration(id - own) <= hours(1))
-      last_ = id + Duration(seconds(1)).count() + now.nanos();
+    std::int64_t newest = own;
+    for (const std::int64_t id : ids) {
+      if (Duration(id - own) <= hours(1)) newest = std::max(newest, id);
+    }
+    if (newest > own) last_ = newest + Duration(seconds(1)).count() + now.nanos();
   }
 
  private:

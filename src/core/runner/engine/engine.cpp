@@ -52,13 +52,15 @@ void Engine::start(const Decided& decided, const OnStarted& done) {
   const auto read = [&store = services_.store]() -> Result<Work> {
     const auto reader = store.snapshot();
     DK_ASSIGN(auto open, state::list_open_work(*reader));
-    DK_ASSIGN(auto pipelines, state::list_active_runs(*reader, std::string(state::kActiveRunRows)));
+    DK_ASSIGN(auto pipelines, state::list_all_active_runs(*reader));
     return Work{std::move(open), std::move(pipelines)};
   };
   const auto then = [this, decided, done](Result<Work> work) {
     if (!work) return fail_start(work.error(), done);
     // Pipeline runs pass a step in the order of their IDs, and this clock may be behind.
-    for (const state::ActiveRun& run : work->second) groups_.continue_after(run.root.group());
+    std::vector<std::int64_t> ids;
+    for (const state::ActiveRun& run : work->second) ids.push_back(run.root.group());
+    groups_.continue_after(ids);
     take_over(std::move(work->first), decided, done);
   };
   if (!term_.read(read, then)) fail_start({ErrorCode::Overloaded, "the workers are busy"}, done);

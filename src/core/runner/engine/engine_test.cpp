@@ -1,8 +1,10 @@
 #include "core/runner/engine/engine.h"
 
+#include <cstdint>
 #include <optional>
 
 #include "core/runner/leader_fixture.h"
+#include "core/state/pipelines/pipeline_rows.h"
 
 namespace dkron::runner {
 namespace {
@@ -32,6 +34,25 @@ TEST_F(EngineTest, dispatches_the_open_runs_before_it_launches) {
   settle();
   EXPECT_EQ(result_.value().value().open_runs, 1U);
   EXPECT_EQ(dispatched(), (std::vector<std::int64_t>{1, 5}));
+}
+
+TEST_F(EngineTest, run_ids_continue_after_every_active_pipeline_run_of_a_clock_that_was_ahead) {
+  const std::int64_t now = leader_.clock.wall().unix_nanos();
+  const std::int64_t ahead = now + Duration(minutes(5)).count();
+  store::Root root;
+  const auto add_run = [&](std::uint64_t uid, std::int64_t group) {
+    root.set_uid(uid);
+    root.set_group(group);
+    bench_.store.batch().put(state::active_run_key(root), "r");
+  };
+  for (std::uint64_t uid = 100; uid < 1'200; ++uid) add_run(uid, now - 1);
+  add_run(2'000, ahead);
+  add_run(2'001, now + Duration(hours(24)).count());
+  ASSERT_TRUE(bench_.store.commit());
+  start();
+  leader_.work();
+  EXPECT_GT(groups_.next(), ahead);
+  EXPECT_LT(groups_.next(), ahead + Duration(minutes(1)).count());
 }
 
 TEST_F(EngineTest, a_start_that_is_stopped_does_not_complete) {

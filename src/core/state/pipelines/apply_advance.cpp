@@ -236,7 +236,9 @@ Result<Outcome> apply_advance_pipeline(Txn& txn, const store::AdvancePipelineCom
 }
 
 Result<bool> end_restored_pipelines(Txn& restored, Instant now) {
-  DK_ASSIGN(const auto unfinished, list_active_runs(restored.batch(), std::string(kActiveRunRows)));
+  // The budget ends before this list does.
+  DK_ASSIGN(const auto unfinished, list_active_runs(restored.batch(), std::string(kActiveRunRows),
+                                                    model::kActiveRunsLimit));
   for (const ActiveRun& active : unfinished) {
     if (!restored.take_step_budget()) return false;
     DK_ASSIGN(auto pipeline, stop_restored(restored, active.root));

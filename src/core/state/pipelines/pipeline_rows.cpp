@@ -128,10 +128,14 @@ Result<std::vector<ActiveRun>> list_active_runs(const store::Reader& reader,
     run.root.set_uid(store::keys::read_u64(key));
     run.root.set_group(static_cast<std::int64_t>(store::keys::read_u64(key.substr(8))));
     run.kind = static_cast<ActiveRun::Kind>(value.at(0));
-    return runs.size() < std::min(limit, model::kActiveRunsLimit);
+    return runs.size() < limit;
   };
   DK_TRY(reader.scan(prefix, store::keys::end_of(prefix), add));
   return runs;
+}
+
+Result<std::vector<ActiveRun>> list_all_active_runs(const store::Reader& reader) {
+  return list_active_runs(reader, std::string(kActiveRunRows), SIZE_MAX);
 }
 
 }  // namespace dkron::state

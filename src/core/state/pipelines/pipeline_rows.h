@@ -56,9 +56,9 @@ struct ActiveRun {
   Kind kind = Kind::Regular;
 };
 ActiveRun::Kind kind_of(const store::PipelineRun& run);
-// The oldest ones with this prefix, and at most `limit` or model::kActiveRunsLimit.
+// Those with this prefix, by root and oldest first, and at most `limit`.
 Result<std::vector<ActiveRun>> list_active_runs(const store::Reader& reader,
-                                                const std::string& prefix,
-                                                std::size_t limit = SIZE_MAX);
+                                                const std::string& prefix, std::size_t limit);
+Result<std::vector<ActiveRun>> list_all_active_runs(const store::Reader& reader);
 
 }  // namespace dkron::state

@@ -42,7 +42,8 @@ Result<bool> has_earlier_run(const store::Reader& reader, const Pipeline& pipeli
   DK_ASSIGN(const bool is_found, has_earlier_run_among(oldest, pipeline, job, keeps_order));
   if (is_found || oldest.size() < kOldestRuns || oldest.back().root.group() >= root.group())
     return is_found;
-  DK_ASSIGN(const auto all, list_active_runs(reader, active_runs_of(root.uid())));
+  DK_ASSIGN(const auto all,
+            list_active_runs(reader, active_runs_of(root.uid()), model::kActiveRunsLimit));
   return has_earlier_run_among(all, pipeline, job, keeps_order);
 }
 
