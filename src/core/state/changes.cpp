@@ -41,7 +41,7 @@ std::uint32_t lane_of(const store::JobDefinition& definition) {
 
 bool has_fixed_times(const store::JobDefinition& definition) {
   if (definition.schedules().empty()) return model::is_one_time_schedule(definition.schedule());
-  return std::ranges::all_of(definition.schedules(), model::is_one_time_schedule);
+  return std::ranges::all_of(definition.schedules(), model::is_fixed_time);
 }
 
 }  // namespace

@@ -34,10 +34,6 @@ Result<void> validate_failure_options(const Job& job) {
   return {};
 }
 
-bool is_fixed_time(const std::string& expression) {
-  return expression.find("@at ") != expression.npos;
-}
-
 Result<void> validate_timer_options(const Job& job) {
   if (job.delete_after != Duration(0) &&
       (job.delete_after < seconds(1) || job.delete_after > hours(24 * 1'830)))
@@ -290,6 +286,10 @@ std::string schedule_text(const Job& job) {
 
 bool is_one_time_schedule(std::string_view schedule) {
   return schedule.starts_with("@at ") || schedule.starts_with("@after ");
+}
+
+bool is_fixed_time(std::string_view entry) {
+  return entry.find("@at ") != entry.npos;
 }
 
 bool has_only_fixed_times(const Job& job) {

@@ -169,7 +169,7 @@ struct Job {
   Instant held_until{};                     // Zero: until it is released.
   std::vector<std::string> sticky_nodes{};  // Where a job with sticky placement last ran.
   std::vector<std::string> needed_by{};
-  std::uint32_t waiting_times = 0;  // Scheduled times that wait for `needs`.
+  std::uint32_t waiting_times = 0;        // Scheduled times that wait for `needs`.
   std::uint32_t ignored_http_status = 0;  // See store::JobState.
   // What the calendars come to, when it was read from the store; null: every day.
   std::shared_ptr<const cron::Days> days;
@@ -199,6 +199,8 @@ std::string schedule_text(const Job& job);
 
 // Whether the schedule is @at or @after, and so gives only one time.
 bool is_one_time_schedule(std::string_view schedule);
+// Whether an entry of `schedules` is @at.
+bool is_fixed_time(std::string_view entry);
 // Whether the job has `schedules`, and all of them are @at.
 bool has_only_fixed_times(const Job& job);
 
