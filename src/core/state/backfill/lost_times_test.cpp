@@ -294,6 +294,25 @@ TEST_F(LostTimes, a_restart_queues_behind_a_run_in_progress) {
   EXPECT_TRUE(take_turn());
 }
 
+TEST_F(LostTimes, a_restart_is_not_skipped_for_its_wait_behind_a_run) {
+  job_.set_concurrency("queue");
+  job_.mutable_missed_runs()->set_policy(store::MissedRuns::SKIP);
+  bench_.set_job(job_);
+  launch(10);
+  end(End::Lost);
+  store::ManualRunCommand manual;
+  manual.set_name(job_.name());
+  manual.set_group(group_at(11));
+  manual.add_targets("n1");
+  ASSERT_EQ(bench_.apply(Kind::ManualRun, manual).code, ErrorCode::Ok);
+  prove();
+  EXPECT_FALSE(take_turn());
+  group_ = group_at(11);
+  now_ = 600;
+  end(End::Success);
+  EXPECT_TRUE(take_turn());
+}
+
 TEST_F(LostTimes, a_queue_leaves_the_time_to_a_catch_up_once_a_later_one_has_started) {
   job_.set_concurrency("queue");
   job_.mutable_missed_runs()->set_policy(store::MissedRuns::ALL);

@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "lib/base/assert.h"
+
 namespace dkron::state {
 
 class EditLog {
@@ -27,6 +29,7 @@ class EditLog {
   void add_all() { position_ += kLimit + 1; }
 
   Edits read_since(std::uint64_t position) {
+    DK_ASSERT(position <= position_);
     ring_.resize(kLimit);
     if (position_ - position > kLimit) return {position_, std::nullopt};
     std::vector<std::uint64_t> uids;

@@ -188,7 +188,9 @@ WaitJudge::WaitJudge(const store::Reader& reader, const store::JobDefinition& jo
       job_(job),
       zone_(zone),
       times_(std::move(times)),
-      judged_(static_cast<std::size_t>(job.needs_size())) {}
+      judged_(static_cast<std::size_t>(job.needs_size())) {
+  DK_ASSERT(std::ranges::is_sorted(times_, {}, time_of));
+}
 
 const store::WaitingTime* WaitJudge::find(Instant time) const {
   const auto found = std::ranges::lower_bound(times_, time, {}, time_of);
