@@ -53,6 +53,11 @@ long control_socket(BIO*, int command, long, void*) {
   return command == BIO_CTRL_FLUSH ? 1 : 0;
 }
 
+// Clearing an empty queue costs as much as encrypting a small message.
+void clear_tls_errors() {
+  if (::ERR_peek_error() != 0) ::ERR_clear_error();
+}
+
 // HTTP, gRPC and Raft all begin with a capital letter, and no TLS record does.
 bool begins_plain_text(char byte) {
   return byte >= 'A' && byte <= 'Z';
@@ -345,14 +350,20 @@ void TlsStream::carry() {
 // From TLS to the plain side.
 void TlsStream::carry_in() {
   std::array<char, kChunkBytes> chunk;
+  // After a short read, the next one would most likely find nothing.
+  bool was_short = false;
   while (flush_in() && !outer_.is_at_end && carried_ < kTurnBytes) {
     // A side that still waits to become readable will get its own turn.
-    if (outer_.waits_to_read && ::SSL_has_pending(session()) == 0) break;
-    ::ERR_clear_error();
+    if ((was_short || outer_.waits_to_read) && ::SSL_has_pending(session()) == 0) {
+      outer_.wants_read = true;
+      break;
+    }
+    clear_tls_errors();
     const int got = ::SSL_read(session(), chunk.data(), static_cast<int>(chunk.size()));
     if (got > 0) {
       inner_.pending.assign(chunk.data(), static_cast<std::size_t>(got));
       carried_ += static_cast<std::size_t>(got);
+      was_short = inner_.pending.size() < chunk.size();
       continue;
     }
     if (::SSL_get_error(session(), got) == SSL_ERROR_ZERO_RETURN) {
@@ -394,11 +405,17 @@ bool TlsStream::flush_in() {
 // From the plain side to TLS.
 void TlsStream::carry_out() {
   std::array<char, kChunkBytes> chunk;
+  bool was_short = false;
   while (flush_out() && !inner_.is_at_end && carried_ < kTurnBytes && !inner_.waits_to_read) {
+    if (was_short) {
+      inner_.wants_read = true;
+      break;
+    }
     const ssize_t got = ::recv(inner_fd(), chunk.data(), chunk.size(), 0);
     if (got > 0) {
       outer_.pending.assign(chunk.data(), static_cast<std::size_t>(got));
       carried_ += static_cast<std::size_t>(got);
+      was_short = outer_.pending.size() < chunk.size();
     } else if (got == 0 || (errno != EAGAIN && errno != EINTR)) {
       inner_.is_at_end = true;
     } else if (errno == EAGAIN) {
@@ -418,7 +435,7 @@ bool TlsStream::flush_out() {
   std::string& pending = outer_.pending;
   std::size_t sent = 0;
   while (sent < pending.size()) {
-    ::ERR_clear_error();
+    clear_tls_errors();
     const int size =
         ::SSL_write(session(), pending.data() + sent, static_cast<int>(pending.size() - sent));
     if (size > 0) {
