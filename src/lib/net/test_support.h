@@ -25,6 +25,21 @@
 
 namespace dkron::net::test {
 
+// A listening socket on a free port of the loopback address. Sets `origin` to its http:// URL.
+inline UniqueFd listen_for_http(std::string* origin) {
+  UniqueFd listener(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t size = sizeof address;
+  auto* generic = reinterpret_cast<sockaddr*>(&address);
+  EXPECT_EQ(::bind(listener.get(), generic, size), 0);
+  EXPECT_EQ(::getsockname(listener.get(), generic, &size), 0);
+  EXPECT_EQ(::listen(listener.get(), 8), 0);
+  *origin = "http://127.0.0.1:" + std::to_string(ntohs(address.sin_port));
+  return listener;
+}
+
 constexpr Duration kPatience = seconds(20);
 
 class LoopThread {

@@ -21,16 +21,9 @@ class DirectTransferTest : public testing::Test {
     bool is_truncated = false;
   };
 
-  DirectTransferTest() : listener_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof address;
-    auto* generic = reinterpret_cast<sockaddr*>(&address);
-    EXPECT_EQ(::bind(listener_.get(), generic, size), 0);
-    EXPECT_EQ(::getsockname(listener_.get(), generic, &size), 0);
-    EXPECT_EQ(::listen(listener_.get(), 8), 0);
-    request_.url = origin_ = "http://127.0.0.1:" + std::to_string(ntohs(address.sin_port));
+  DirectTransferTest() {
+    listener_ = test::listen_for_http(&origin_);
+    request_.url = origin_;
   }
 
   std::future<Result<FetchResult>> start(bool is_direct) const {
