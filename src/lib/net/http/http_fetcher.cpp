@@ -25,8 +25,8 @@
 #include "lib/base/heap.h"
 #include "lib/net/direct/direct_transfer.h"
 #include "lib/net/http/http_exchange.h"
-#include "lib/net/pool/http_pool.h"
 #include "lib/net/http/http_url.h"
+#include "lib/net/pool/http_pool.h"
 #include "lib/net/socket_watch.h"
 
 namespace dkron::net {
@@ -56,12 +56,14 @@ std::size_t file_limit() {
 struct Order {
   std::uint64_t id = 0;
   FetchOptions options;
-  Fetcher::Done done;  // Null: cancel.
+  Fetcher::Done done;       // Null: cancel.
   Duration waits_since{0};  // For a connection with TLS.
 };
 
-ConnectionPool::Use use_of(const FetchOptions& request) {
-  return can_send_directly(request) ? ConnectionPool::Use::Direct : ConnectionPool::Use::Curl;
+// It reads the versions of the request's files, so it is not kept while the request waits.
+ConnectionPool::Target target_of(const FetchOptions& request) {
+  using enum ConnectionPool::Use;
+  return ConnectionPool::Target(request, can_send_directly(request) ? Direct : Curl);
 }
 
 struct Transfer {
@@ -130,7 +132,7 @@ class MultiFetcher final : public Fetcher {
   bool can_begin_queued() const { return !queued_.empty() && has_room(); }
   void begin_in_turn(Order&& order);
   void begin_handshakes();
-  void begin(Order&& order);
+  void begin(Order&& order, const ConnectionPool::Target& target);
   void stop_waiting(Transfer* transfer);
   void cancel_open(std::uint64_t id);
   // Performs what the exchange wants next, or hands out its result.
@@ -161,12 +163,12 @@ class MultiFetcher final : public Fetcher {
 
   // Of the thread.
   CURLM* multi_ = nullptr;
-  std::vector<Order> taken_;    // From orders_.
-  std::size_t next_taken_ = 0;  // The first that is not yet processed.
-  std::deque<Order> queued_;  // Until fewer exchanges are open.
+  std::vector<Order> taken_;        // From orders_.
+  std::size_t next_taken_ = 0;      // The first that is not yet processed.
+  std::deque<Order> queued_;        // Until fewer exchanges are open.
   std::deque<Order> awaiting_tls_;  // They count as open.
-  Duration reused_at_{0};  // When the last of them got an open connection.
-  Duration handshake_at_{0};  // When the first of them stops waiting for one.
+  Duration reused_at_{0};           // When the last of them got an open connection.
+  Duration handshake_at_{0};        // When the first of them stops waiting for one.
   ConnectionPool pool_;
   std::unordered_map<std::uint64_t, std::unique_ptr<Transfer>> open_;
   std::vector<Transfer*> direct_;                 // By socket.
@@ -242,11 +244,12 @@ void MultiFetcher::admit(Order&& order) {
 }
 
 void MultiFetcher::begin_in_turn(Order&& order) {
-  if (!order.options.url.starts_with("https:")) return begin(std::move(order));
+  const ConnectionPool::Target target = target_of(order.options);
+  if (!order.options.url.starts_with("https:")) return begin(std::move(order), target);
   order.waits_since = system_clock().steady();
-  const auto supply = pool_.supply_for(order.options, order.waits_since, use_of(order.options));
-  supply == ConnectionPool::Supply::Idle ? begin(std::move(order))
-                                         : awaiting_tls_.push_back(std::move(order));
+  pool_.supply_for(target, order.waits_since) == ConnectionPool::Supply::Idle
+      ? begin(std::move(order), target)
+      : awaiting_tls_.push_back(std::move(order));
 }
 
 void MultiFetcher::begin_handshakes() {
@@ -256,7 +259,8 @@ void MultiFetcher::begin_handshakes() {
   for (std::size_t count = 0; count < kBeginsPerPoll && !awaiting_tls_.empty(); ++count) {
     const Duration now = system_clock().steady();
     Order& first = awaiting_tls_.front();
-    const auto supply = pool_.supply_for(first.options, now, use_of(first.options));
+    const ConnectionPool::Target target = target_of(first.options);
+    const auto supply = pool_.supply_for(target, now);
     if (supply == Idle) reused_at_ = now;
     const Duration wait_until = std::min(std::max(reused_at_, first.waits_since) + kReuseGap,
                                          first.waits_since + kLongestReuseWait);
@@ -267,22 +271,22 @@ void MultiFetcher::begin_handshakes() {
     if (supply != Idle && ++handshakes > kHandshakesPerPoll) return;
     Order order = std::move(first);
     awaiting_tls_.pop_front();
-    begin(std::move(order));
+    begin(std::move(order), target);
   }
 }
 
-void MultiFetcher::begin(Order&& order) {
+void MultiFetcher::begin(Order&& order, const ConnectionPool::Target& target) {
   if (order.options.on_begin) order.options.on_begin();
   const std::uint64_t id = order.id;
-  const ConnectionPool::Use use = use_of(order.options);
-  auto connection = pool_.take(order.options, system_clock().steady(), use);
+  auto connection = pool_.take(target, system_clock().steady());
   auto [entry, is_new] =
       open_.emplace(id, std::make_unique<Transfer>(std::move(order), std::move(connection)));
   DK_ASSERT(is_new);
   pool_.shrink_to(open_limit_ - open_.size());
   Transfer* transfer = entry->second.get();
   Exchange& exchange = transfer->exchange;
-  transfer->is_direct = use == ConnectionPool::Use::Direct && transfer->connection != nullptr;
+  transfer->is_direct =
+      target.use == ConnectionPool::Use::Direct && transfer->connection != nullptr;
   if (!transfer->is_direct) return go_on(transfer, exchange.begin());
   if (!exchange.begin_direct(std::move(transfer->options.headers))) return finish(transfer);
   if (transfer->connection->socket() < 0) return perform(transfer, exchange.connect());

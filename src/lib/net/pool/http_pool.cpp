@@ -105,13 +105,16 @@ ConnectionPool::Idle::iterator ConnectionPool::find_reusable(Server& server, Dur
   return server.idle.end();
 }
 
-std::unique_ptr<ConnectionPool::Connection> ConnectionPool::take(const FetchOptions& request,
-                                                                 Duration now, Use use) {
-  if (needs_own_connection(request)) return nullptr;
-  auto& [key, server] = *servers_.try_emplace(pool_key(request, use)).first;
+ConnectionPool::Target::Target(const FetchOptions& request, Use wanted)
+    : use(wanted), key(needs_own_connection(request) ? std::string() : pool_key(request, wanted)) {}
+
+std::unique_ptr<ConnectionPool::Connection> ConnectionPool::take(const Target& target,
+                                                                 Duration now) {
+  if (target.key.empty()) return nullptr;
+  auto& [key, server] = *servers_.try_emplace(target.key).first;
   if (server.key == nullptr) {
     server.key = std::make_shared<const std::string>(key);
-    server.use = use;
+    server.use = target.use;
     next_sweep_ = std::min(next_sweep_, now + kIdleTimeout);
     next_expiry_ = std::min(next_expiry_, next_sweep_);
   }
@@ -135,10 +138,9 @@ std::unique_ptr<ConnectionPool::Connection> ConnectionPool::take(const FetchOpti
   return std::make_unique<Connection>(server.key, now);
 }
 
-ConnectionPool::Supply ConnectionPool::supply_for(const FetchOptions& request, Duration now,
-                                                  Use use) {
-  const auto found = servers_.find(pool_key(request, use));
-  if (found == servers_.end() || needs_own_connection(request)) return Supply::None;
+ConnectionPool::Supply ConnectionPool::supply_for(const Target& target, Duration now) {
+  const auto found = servers_.find(target.key);
+  if (found == servers_.end()) return Supply::None;
   Server& server = found->second;
   if (find_reusable(server, now) != server.idle.end()) return Supply::Idle;
   return server.connections() >= server.idle.size() + kBusyConnections ? Supply::Busy

@@ -84,10 +84,18 @@ class ConnectionPool {
     Duration idled_for_{0};  // Before its present request.
   };
 
-  // A connection with the request's origin and TLS settings: the most recently used, or a new one.
-  // Null if the request needs a connection to itself, which a Connection header asks for.
-  std::unique_ptr<Connection> take(const FetchOptions& request, Duration now, Use use = Use::Curl);
-  Supply supply_for(const FetchOptions& request, Duration now, Use use);
+  // Which connections can carry a request: those with its origin, its TLS settings and that use.
+  struct Target {
+    explicit Target(const FetchOptions& request, Use wanted = Use::Curl);
+
+    Use use;
+    // Empty if the request needs a connection to itself, which a Connection header asks for.
+    std::string key;
+  };
+
+  // The most recently used connection, or a new one. Null if the target has no key.
+  std::unique_ptr<Connection> take(const Target& target, Duration now);
+  Supply supply_for(const Target& target, Duration now);
   // After a successful exchange, with the headers of its response.
   void give_back(std::unique_ptr<Connection> connection, const Headers& response, Duration now);
   // The server has closed the connection without a response.

@@ -20,6 +20,8 @@
 namespace dkron::net {
 namespace {
 
+using Target = ConnectionPool::Target;
+
 class ConnectionReuseTest : public testing::Test {
  protected:
   ConnectionReuseTest() {
@@ -106,7 +108,7 @@ TEST_F(ConnectionReuseTest,
   request.url = url_;
   promise_ = "";
   ASSERT_TRUE(initialise_curl());
-  auto connection = pool.take(request, Duration(0));
+  auto connection = pool.take(Target(request), Duration(0));
   const auto* pooled = connection.get();
   UniqueFd server;
   {
@@ -118,16 +120,16 @@ TEST_F(ConnectionReuseTest,
   }
   connection->note_socket();
   pool.give_back(std::move(connection), {}, Duration(0));
-  EXPECT_NE(pool.take(request, Duration(0)).get(), pooled);
+  EXPECT_NE(pool.take(Target(request), Duration(0)).get(), pooled);
   const Duration now = ConnectionPool::kProbation;
   for (int use = 0; use < 2; ++use) {
-    connection = pool.take(request, now);
+    connection = pool.take(Target(request), now);
     ASSERT_EQ(connection.get(), pooled);
     pool.give_back(std::move(connection), {}, now);
   }
   // As the close notification of TLS would.
   ASSERT_TRUE(write_all(server.get(), "x", ""));
-  connection = pool.take(request, now);
+  connection = pool.take(Target(request), now);
   EXPECT_EQ(receive(server), "") << "it was closed, not reused";
 }
 
@@ -177,7 +179,7 @@ class IdleConnectionTest : public ConnectionReuseTest {
     const std::size_t before = ends_.size();
     std::vector<Pooled> used(count);
     for (Pooled& connection : used) {
-      connection = pool_.take(request_, now_, ConnectionPool::Use::Direct);
+      connection = pool_.take(Target(request_, ConnectionPool::Use::Direct), now_);
       if (connection->socket() < 0) connect(*connection);
     }
     for (Pooled& connection : used) pool_.give_back(std::move(connection), response, now_);
@@ -304,12 +306,12 @@ class ConnectionPoolTest : public testing::Test {
     add_marked_connection();
   }
   void add_marked_connection() {
-    auto connection = pool_.take(request_, Duration(0));
+    auto connection = pool_.take(Target(request_), Duration(0));
     curl_easy_setopt(connection->handle(), CURLOPT_PRIVATE, this);
     pool_.give_back(std::move(connection), {}, Duration(0));
   }
   bool reuses(const FetchOptions& request, Duration now = Duration(0)) {
-    auto connection = pool_.take(request, now);
+    auto connection = pool_.take(Target(request), now);
     char* mark = nullptr;
     if (connection != nullptr) curl_easy_getinfo(connection->handle(), CURLINFO_PRIVATE, &mark);
     if (mark == nullptr) return false;
