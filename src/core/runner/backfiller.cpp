@@ -133,7 +133,7 @@ void Backfiller::propose(std::uint64_t uid, const Result<Next>& next) {
     command.set_id(next->backfill.id());
     command.set_position(next->backfill.launched() + static_cast<std::uint32_t>(commands.size()));
     model::set_time(command.mutable_scheduled_at(), time);
-    command.set_group(groups_.next());
+    command.set_group(groups_.next_for(uid));
     state::add_targets(&command, targets);
     command.set_has_limited_node(has_limited_node(services_.nodes, command.targets()));
     if (!next->needs.empty()) {

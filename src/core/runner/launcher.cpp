@@ -356,7 +356,8 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     Pending entry{summary.uid, step.is_launch, step.late};
     if (!is_excused && (step.is_launch || is_caused_by_delay(step.reason))) entry.due = step.last;
     if (step.is_launch) {
-      store::LaunchCommand command = launch_command(summary, step, now, groups_.next());
+      store::LaunchCommand command =
+          launch_command(summary, step, now, groups_.next_for(summary.uid));
       command.set_was_paused(step.late && state::find_pause(pauses_, step.first) != nullptr);
       command.set_waits_for_conflicts(limit.has_value());
       add_nodes(services_.nodes, services_.random, *planned.job, needs, targets, &command);
@@ -392,8 +393,8 @@ bool Launcher::waits_for_conflicts(const state::JobSummary& summary, const Plann
   return true;
 }
 
-bool Launcher::is_blocked(const model::Job& job, const state::StartFacts& facts,
-                          Instant time, bool is_catching_up) const {
+bool Launcher::is_blocked(const model::Job& job, const state::StartFacts& facts, Instant time,
+                          bool is_catching_up) const {
   state::StartRequest request{state::RunKind::Scheduled, time, services_.clock.wall()};
   request.is_catching_up = is_catching_up;
   if (!facts.rivals.taken.nodes.empty()) {

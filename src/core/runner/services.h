@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "core/state/changes.h"
 #include "core/state/definitions/definition_cache.h"
 #include "core/state/index/job_index.h"
+#include "core/state/machine.h"
 #include "domain/model/jobs/job.h"
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
@@ -86,26 +88,40 @@ struct Services {
 };
 
 // Unique and growing on this leader: the wall clock in nanoseconds, or one more than the last.
+// An ID is also read as a launch time, so IDs follow a clock that is set back as far as jobs do.
 class GroupIds {
  public:
   explicit GroupIds(const Clock& clock) : clock_(clock) {}
-  std::int64_t next() { return last_ = std::max(clock_.wall().unix_nanos(), last_ + 1); }
-  // Later IDs exceed those that other leaders gave out, unless their clocks were far ahead. Such a
-  // leader has also used the IDs right after its newest, so each successor skips a different
-  // number.
-  void continue_after(const std::vector<std::int64_t>& ids) {
+  std::int64_t next() {
+    const std::int64_t now = clock_.wall().unix_nanos();
+    const bool was_set_back = Duration(last_ - now) > state::kClockBack;
+    return last_ = was_set_back ? now : std::max(now, last_ + 1);
+  }
+  // For a job that may be the root of a pipeline, whose runs pass a step in the order of their IDs.
+  std::int64_t next_for(std::uint64_t uid) {
+    const std::int64_t id = next();
+    const auto ahead = ahead_.find(uid);
+    if (ahead == ahead_.end()) return id;
+    if (ahead->second >= id && Duration(ahead->second - id) <= 2 * state::kClockBack)
+      return ++ahead->second;
+    ahead_.erase(ahead);
+    return id;
+  }
+  // The root's later IDs exceed one that another leader gave out, unless its clock was so far ahead
+  // that the job is rescheduled. That leader has also used the IDs right after it, so each
+  // successor skips a different number.
+  void continue_after(const store::Root& root) {
     const Instant now = clock_.wall();
-    const std::int64_t own = std::max(now.unix_nanos(), last_);
-    std::int64_t newest = own;
-    for (const std::int64_t id : ids) {
-      if (Duration(id - own) <= hours(1)) newest = std::max(newest, id);
-    }
-    if (newest > own) last_ = newest + Duration(seconds(1)).count() + now.nanos();
+    const Duration lead(root.group() - now.unix_nanos());
+    if (lead <= Duration(0) || lead > state::kClockBack) return;
+    std::int64_t& ahead = ahead_[root.uid()];
+    ahead = std::max(ahead, root.group() + Duration(seconds(1)).count() + now.nanos());
   }
 
  private:
   const Clock& clock_;
   std::int64_t last_ = 0;
+  std::map<std::uint64_t, std::int64_t> ahead_;  // The last ID of such roots, by uid.
 };
 
 }  // namespace dkron::runner

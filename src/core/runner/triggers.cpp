@@ -263,7 +263,8 @@ raft::Command Triggers::command_for(const Pending& trigger) {
   command.set_name(trigger.follow_up.children(0));
   command.set_parent_uid(trigger.follow_up.uid());
   command.set_parent_group(trigger.follow_up.group());
-  command.set_group(groups_.next());
+  const bool is_turn = trigger.kind == state::RunKind::Queued;
+  command.set_group(is_turn ? groups_.next_for(trigger.follow_up.uid()) : groups_.next());
   if (trigger.job)
     add_nodes(services_.nodes, services_.random, *trigger.job, trigger.needs, &command);
   model::set_time(command.mutable_now(), services_.clock.wall());

@@ -58,9 +58,7 @@ void Engine::start(const Decided& decided, const OnStarted& done) {
   const auto then = [this, decided, done](Result<Work> work) {
     if (!work) return fail_start(work.error(), done);
     // Pipeline runs pass a step in the order of their IDs, and this clock may be behind.
-    std::vector<std::int64_t> ids;
-    for (const state::ActiveRun& run : work->second) ids.push_back(run.root.group());
-    groups_.continue_after(ids);
+    for (const state::ActiveRun& run : work->second) groups_.continue_after(run.root);
     take_over(std::move(work->first), decided, done);
   };
   if (!term_.read(read, then)) fail_start({ErrorCode::Overloaded, "the workers are busy"}, done);

@@ -36,9 +36,9 @@ TEST_F(EngineTest, dispatches_the_open_runs_before_it_launches) {
   EXPECT_EQ(dispatched(), (std::vector<std::int64_t>{1, 5}));
 }
 
-TEST_F(EngineTest, run_ids_continue_after_every_active_pipeline_run_of_a_clock_that_was_ahead) {
+TEST_F(EngineTest, only_a_root_continues_after_the_run_ids_of_a_clock_that_was_ahead) {
   const std::int64_t now = leader_.clock.wall().unix_nanos();
-  const std::int64_t ahead = now + Duration(minutes(5)).count();
+  const std::int64_t ahead = now + Duration(minutes(3)).count();
   store::Root root;
   const auto add_run = [&](std::uint64_t uid, std::int64_t group) {
     root.set_uid(uid);
@@ -51,8 +51,23 @@ TEST_F(EngineTest, run_ids_continue_after_every_active_pipeline_run_of_a_clock_t
   ASSERT_TRUE(bench_.store.commit());
   start();
   leader_.work();
-  EXPECT_GT(groups_.next(), ahead);
-  EXPECT_LT(groups_.next(), ahead + Duration(minutes(1)).count());
+  const std::int64_t first = groups_.next_for(2'000);
+  EXPECT_GT(first, ahead);
+  EXPECT_GT(groups_.next_for(2'000), first);
+  for (const std::uint64_t other : {1U, 100U, 2'001U})
+    EXPECT_LT(groups_.next_for(other), now + Duration(seconds(1)).count());
+  leader_.clock.advance(minutes(4));
+  EXPECT_EQ(groups_.next_for(2'000), leader_.clock.wall().unix_nanos());
+}
+
+TEST(GroupIds, grow_across_a_small_step_back_of_the_clock_and_follow_a_large_one) {
+  ManualClock clock(Instant::from_unix(1'780'000'000));
+  GroupIds groups(clock);
+  const std::int64_t first = groups.next();
+  clock.step_wall(-minutes(1));
+  EXPECT_EQ(groups.next(), first + 1);
+  clock.step_wall(-minutes(30));
+  EXPECT_EQ(groups.next(), clock.wall().unix_nanos());
 }
 
 TEST_F(EngineTest, a_start_that_is_stopped_does_not_complete) {

@@ -113,7 +113,7 @@ void OwedWatch::propose(const std::vector<OwedStep>& steps) {
       finish.set_has_limited_node(has_limited_node(services_.nodes, finish.targets()));
     }
     ++runs;
-    finish.set_group(groups_.next());
+    finish.set_group(groups_.next_for(finish.uid()));
     model::set_time(finish.mutable_now(), services_.clock.wall());
     commands.push_back(state::make_command(state::Kind::FinishOwed, finish));
   }
