@@ -125,6 +125,8 @@ class FlushedFileCount final : public rocksdb::EventListener {
 
 void pace_compactions(const std::shared_ptr<CompactionPace>& pace, rocksdb::Options* options) {
   options->compaction_filter_factory = std::make_shared<PacedCompactions>(pace);
+  // With a filter, RocksDB would by default rewrite every file after 30 days.
+  options->periodic_compaction_seconds = 0;
   options->listeners.push_back(std::make_shared<FlushedFileCount>(pace));
 }
 

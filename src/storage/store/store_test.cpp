@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdio>
+#include <filesystem>
 #include <fstream>
 #include <future>
 #include <map>
@@ -94,6 +95,18 @@ TEST_P(StoreTest, a_batch_reads_its_own_writes_and_nobody_else_does_before_the_c
   ASSERT_TRUE(store_->commit());
   EXPECT_EQ(scan_of(store_->reader()), (Rows{{"a", "1"}, {"b", "22"}, {"d", "4"}}));
   EXPECT_EQ(scan_of(store_->batch()), scan_of(store_->reader()));
+}
+
+TEST(DiskStore, does_not_rewrite_files_for_their_age) {
+  const TemporaryDirectory directory;
+  ASSERT_TRUE(Store::open(directory.path()));
+  std::vector<std::string> settings;
+  for (const auto& file : std::filesystem::directory_iterator(directory.path() / "db")) {
+    if (!file.path().filename().string().starts_with("OPTIONS")) continue;
+    std::ifstream text(file.path());
+    for (std::string word; text >> word;) settings.push_back(word);
+  }
+  EXPECT_GT(std::ranges::count(settings, "periodic_compaction_seconds=0"), 0);
 }
 
 TEST_P(StoreTest, a_discarded_batch_leaves_nothing) {
