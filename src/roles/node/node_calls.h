@@ -18,7 +18,7 @@ class NodeCalls final : public rpc::NodeService {
   NodeCalls(OwnRuns& own, std::function<void(bool force, rpc::OnDone)> leave)
       : own_(own), leave_(std::move(leave)) {}
   void run(rpc::RunRequest request, std::shared_ptr<rpc::RunStream> stream) override {
-    own_.order(std::move(request), std::move(stream));
+    own_.order(request, std::move(stream));
   }
   void leave(bool force, rpc::OnDone done) override { leave_(force, std::move(done)); }
   Result<bool> stop_run(const rpc::StopOrder& order) override { return own_.stop(order); }

@@ -124,7 +124,7 @@ node::NodeRuns::Known OwnRuns::start(node::RunOrder order) {
   return known;
 }
 
-void OwnRuns::order(rpc::RunRequest request, std::shared_ptr<rpc::RunStream> stream) {
+void OwnRuns::order(const rpc::RunRequest& request, std::shared_ptr<rpc::RunStream> stream) {
   auto order = read_order(request);
   if (!order) {
     stream->finish(fail(order.error()));

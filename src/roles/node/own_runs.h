@@ -66,7 +66,7 @@ class OwnRuns {
 
   void order(const state::AttemptOpened& attempt, const model::RunSecrets& secrets = {},
              Instant start_by = {});
-  void order(rpc::RunRequest request, std::shared_ptr<rpc::RunStream> stream);
+  void order(const rpc::RunRequest& request, std::shared_ptr<rpc::RunStream> stream);
 
   // See rpc::NodeService.
   bool stop(const node::RunKey& key, const std::string& why);

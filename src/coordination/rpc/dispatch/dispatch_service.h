@@ -22,7 +22,7 @@ class DispatchCall {
  public:
   using Reactor = grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
   // Called on the main loop.
-  using OnRun = std::function<void(RunRequest, std::shared_ptr<RunStream>)>;
+  using OnRun = std::function<void(RunRequest&&, std::shared_ptr<RunStream>)>;
 
   // A progress report waits this long, so that it shares a message with the result of a short run.
   static constexpr Duration kProgressDelay = milliseconds(5);

@@ -149,7 +149,7 @@ void Handlers::on_node(const CallPtr& call, std::function<void(NodeService&)> wo
   });
 }
 
-void Handlers::State::run(RunRequest request, const std::shared_ptr<RunStream>& stream) const {
+void Handlers::State::run(RunRequest&& request, const std::shared_ptr<RunStream>& stream) const {
   if (node == nullptr) return;
   try {
     node->run(std::move(request), stream);
@@ -166,7 +166,7 @@ void Handlers::run(RunRequest request, std::shared_ptr<RunStream> stream) const 
 }
 
 DispatchCall::OnRun Handlers::run_starter() const {
-  return [state = state_](RunRequest request, const std::shared_ptr<RunStream>& stream) {
+  return [state = state_](RunRequest&& request, const std::shared_ptr<RunStream>& stream) {
     if (state->refuses_runs) return stream->finish(fail(ErrorCode::Unavailable, kShuttingDown));
     state->run(std::move(request), stream);
   };

@@ -93,7 +93,7 @@ class Handlers {
     Duration bootstrapping_until{0};
     bool refuses_runs = false;
 
-    void run(RunRequest request, const std::shared_ptr<RunStream>& stream) const;
+    void run(RunRequest&& request, const std::shared_ptr<RunStream>& stream) const;
   };
   using Work = std::function<void(ServerService&)>;
   // Runs it on the main loop.
