@@ -1,7 +1,7 @@
 #include "extensions/executor/run_environment.h"
 
 #include <boost/json.hpp>
-#include <unordered_set>
+#include <boost/unordered/unordered_flat_set.hpp>
 #include <utility>
 
 #include "extensions/executor/broker_settings.h"
@@ -85,8 +85,9 @@ std::vector<std::string> make_environment(const std::vector<std::string>& inheri
 
 std::vector<std::string> merge_environment(std::vector<std::string> entries) {
   // Views stay valid: moving the vector's strings happens only after the last look.
-  std::unordered_set<std::string_view> seen;
+  boost::unordered_flat_set<std::string_view> seen(entries.size());
   std::vector<std::size_t> kept;
+  kept.reserve(entries.size());
   for (std::size_t i = entries.size(); i-- > 0;) {
     const std::string_view entry = entries[i];
     if (seen.insert(entry.substr(0, entry.find('='))).second) kept.push_back(i);

@@ -113,10 +113,15 @@ std::string without_password(std::string_view url) {
   return shown.append("***").append(url.substr(start + at));
 }
 
-std::string url_origin(std::string_view url) {
+void append_url_origin(std::string_view url, std::string* text) {
   const std::string_view host = host_and_port(url);
-  if (host.empty()) return "";
-  return std::string(url.substr(0, url.find("//") + 2)).append(host);
+  if (!host.empty()) text->append(url.substr(0, url.find("//") + 2)).append(host);
+}
+
+std::string url_origin(std::string_view url) {
+  std::string origin;
+  append_url_origin(url, &origin);
+  return origin;
 }
 
 std::string escaped_target(std::string_view url) {

@@ -20,6 +20,7 @@ std::string without_password(std::string_view url);
 
 // "https://user:secret@host:8080/token" -> "https://host:8080"; "" when there is no host.
 std::string url_origin(std::string_view url);
+void append_url_origin(std::string_view url, std::string* text);
 
 // Path and query as Go sends them: the path with everything escaped that a URL cannot hold, and the
 // query with its blanks escaped.

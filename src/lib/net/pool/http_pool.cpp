@@ -33,7 +33,7 @@ std::string pool_key(const FetchOptions& request, ConnectionPool::Use use) {
   constexpr std::size_t kUsualKeyBytes = 95;
   std::string key;
   key.reserve(kUsualKeyBytes);
-  key += url_origin(request.url);
+  append_url_origin(request.url, &key);
   key += use == ConnectionPool::Use::Direct ? " direct" : " curl";
   key += request.verify_peer ? " verified " : " unverified ";
   key += request.uses_proxy ? "proxy " : "- ";
