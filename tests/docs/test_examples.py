@@ -67,7 +67,9 @@ class Examples(PageTest):
         cluster, server = self.one_server()
         self.follow("docs/runs.md", cluster, {"load has failed": lambda: eventually(
             lambda: server.get("/v1/jobs?attention=failing"), "the failure")})
-        self.follow("docs/jobs.md", self.one_server()[0])
+        cluster, _ = self.one_server()
+        for page in ("jobs", "run-now", "choosing-nodes", "concurrency", "retries", "timeouts", "http-jobs"):
+            self.follow(f"docs/{page}.md", cluster)
 
     def test_pools_values_executors_and_plugins(self):
         cluster, server = self.one_server()
@@ -81,12 +83,17 @@ class Examples(PageTest):
 
     def test_pipelines(self):
         self.follow("docs/pipelines.md", self.one_server()[0])
+        cluster, _ = self.one_server()
+        for page in ("dependencies", "needs"):
+            self.follow(f"docs/{page}.md", cluster)
 
     def test_deadlines(self):
         self.follow("docs/deadlines.md", self.one_server()[0])
 
     def test_jobs_as_code(self):
-        self.follow("docs/jobs-as-code.md", self.one_server()[0])
+        cluster, _ = self.one_server()
+        for page in ("jobs-as-code", "convert"):
+            self.follow(f"docs/{page}.md", cluster)
 
     def test_secrets(self):
         cluster, server = self.one_server()
@@ -100,9 +107,9 @@ class Examples(PageTest):
         self.follow(page, cluster, sections=lambda heading: heading != setup)
 
     def test_schedules(self):
-        cluster, server = self.one_server()
-        server.set_job("report", schedule="0 30 6 * * *")
-        self.follow("docs/schedules.md", cluster)
+        cluster, _ = self.one_server()
+        for page in ("schedules", "time-zones", "calendars", "missed-runs", "backfill", "ledger"):
+            self.follow(f"docs/{page}.md", cluster)
 
     def test_simulation(self):
         self.follow("docs/simulation.md", self.one_server("report")[0])
@@ -111,7 +118,8 @@ class Examples(PageTest):
         _, server = self.one_server("report")
         server.call("PUT", "/v1/calendars/holidays", {"dates": ["2035-01-01"]})
         base = {"name": "example", "schedule": "@daily", "executor": "shell", "executor_config": {"command": "true"}}
-        for page in ("jobs", "schedules", "executors", "notifications"):
+        for page in ("jobs", "run-now", "choosing-nodes", "dependencies", "schedules", "calendars", "missed-runs",
+                     "executors", "http-jobs", "notifications", "reference/job-fields", "reference/executor-rules"):
             for block in blocks(f"docs/{page}.md", "json"):
                 # Disabled, so that no example runs or contacts the hosts that it names.
                 job = {**base, **json.loads(block["body"]), "disabled": True}
