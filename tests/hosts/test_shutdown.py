@@ -1,4 +1,4 @@
-"""What a shutdown, a restart and `systemctl kill` do to running jobs (docs/concepts.md, "Shutdown and reboot")."""
+"""What a shutdown, a restart and `systemctl kill` do to running jobs (docs/reference/failure-rules.md)."""
 
 import cases
 from harness import ZERO_TIME, eventually

@@ -214,7 +214,7 @@ class Checks:
         sure = {True: set(), False: set()}
         for before, after in zip(changes, changes[1:]):
             until = int(after.begin)
-            # A job that is behind when its day is excluded keeps only its oldest due time (docs/schedules.md).
+            # A job that is behind when its day is excluded keeps only its oldest due time (docs/calendars.md).
             last = max((time for time in launched_at if before.end < time < until), default=None)
             if after.is_closed and last and launched_at[last] > after.begin:
                 until = int(last) + 1

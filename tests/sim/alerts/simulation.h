@@ -1,6 +1,6 @@
 // The real leader and its Courier, with receivers that fail, throttle and lose their responses, and
 // with failovers, recoveries, a pause, a deleted job and retries by a user. The rules come from
-// "Delivery" in docs/notifications.md:
+// "The queue" in docs/reference/incidents.md:
 //
 //  1. Every committed failure reaches the job's own webhook, or else that of the servers.
 //  2. A failure that arrives again has the same ID, also within a digest.

@@ -1,4 +1,4 @@
-// A job's own deadline applies wherever its run has waited (docs/schedules.md, "Missed runs").
+// A job's own deadline applies wherever its run has waited (docs/missed-runs.md).
 //
 // A scheduled run of a job that sets `missed_runs` or uses `@after` never starts later than that
 // deadline, counted from its scheduled time. A job with `needs` gets its max_wait on top. Other

@@ -1,4 +1,4 @@
-// A scheduled time waits for the jobs that it needs (docs/schedules.md, "Waiting for other jobs").
+// A scheduled time waits for the jobs that it needs (docs/needs.md).
 //
 //   - It is launched only if the latest scheduled time of each needed job in the window has had a
 //     successful run, or a manual run has succeeded since that time.

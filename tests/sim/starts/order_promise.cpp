@@ -1,4 +1,4 @@
-// A queued run is never overtaken (docs/jobs.md, "Concurrency").
+// A queued run is never overtaken (docs/concurrency.md).
 //
 //   - With `queue`, a job's later scheduled time never starts before an earlier one.
 //   - Among jobs that share a key with the scope `cluster`, no scheduled or dependent run starts
