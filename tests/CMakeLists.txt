@@ -115,7 +115,7 @@ dkron_integration_test(cluster_alerts TIMEOUT 400 CORES 0.2 SECONDS 75 ARGUMENTS
 dkron_integration_test(durable_alerts TIMEOUT 500 CORES 0.6 SECONDS 45
   SOURCES core/state/outbox roles/leader/notifications)
 dkron_integration_test(dry_run TIMEOUT 120 CORES 0.2 SECONDS 3
-  SOURCES roles/api tools/jobfile docs/operations/access-control.md)
+  SOURCES roles/api tools/jobfile docs/operations/teams.md)
 dkron_integration_test(surprises TIMEOUT 180 CORES 0.3 SECONDS 20
   SOURCES domain/model/jobs roles/api/jobs core/needs lib/cron)
 dkron_integration_test(services TIMEOUT 120 CORES 0.3 SECONDS 10
@@ -169,7 +169,7 @@ dkron_integration_test(golden_metrics TIMEOUT 180 CORES 0.2 SECONDS 20
   SOURCES lib/telemetry agent/metrics tests/golden/metrics)
 dkron_integration_test(metrics TIMEOUT 180 CORES 0.2 SECONDS 20 SOURCES lib/telemetry agent/metrics)
 dkron_integration_test(monitoring TIMEOUT 180 CORES 1.1 SECONDS 30
-  SOURCES agent/metrics deploy/monitoring docs/operations/monitoring.md)
+  SOURCES agent/metrics deploy/monitoring docs/operations/prometheus.md docs/reference/alert-rules.md)
 dkron_integration_test(openapi TIMEOUT 120 CORES 0.8 SECONDS 5 SOURCES roles/api ui/lint-openapi.mjs)
 dkron_integration_test(keys TIMEOUT 180 CORES 0.2 SECONDS 20 SOURCES coordination/gossip tools/cli/cluster)
 dkron_integration_test(cluster TIMEOUT 400 CORES 0.6 SECONDS 80

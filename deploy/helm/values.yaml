@@ -1,4 +1,4 @@
-# docs/operations/kubernetes.md explains these values, and values.schema.json checks them.
+# docs/reference/helm-chart.md explains these values, and values.schema.json checks them.
 
 image:
   repository: dkron

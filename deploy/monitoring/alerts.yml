@@ -1,4 +1,4 @@
-# Prometheus alert rules for dkron. See docs/operations/monitoring.md.
+# Prometheus alert rules for dkron. See docs/operations/prometheus.md.
 #
 # Servers with the same `job` and `namespace` labels are taken to be one cluster. The `runbook`
 # annotation names the section of the manual that says what to do.

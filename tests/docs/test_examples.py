@@ -129,7 +129,16 @@ class Examples(PageTest):
                 self.assertEqual((answer.status, answer.headers["X-Dkron-Warning"]), (201, None), block["body"])
 
     def test_access_control(self):
-        self.follow("docs/operations/access-control.md", self.one_server()[0])
+        cluster, _ = self.one_server()
+        for page in ("access-control", "teams", "audit"):
+            self.follow(f"docs/operations/{page}.md", cluster)
+
+    def test_troubleshooting(self):
+        cluster, server = self.one_server("report")
+        web = Receiver(self, WebServer((server.ip, 0), Web))
+        web.server.statuses = {}
+        self.run_command(f"dkron notify add ops http://{server.ip}:{web.port}/dkron", server)
+        self.follow("docs/operations/troubleshooting.md", cluster)
 
     def test_notifications(self):
         cluster, server = self.one_server()
@@ -156,7 +165,8 @@ class Examples(PageTest):
 
     def test_settings_are_valid(self):
         path = self.cluster(servers=0).directory / "dkron.yml"
-        for page in ("operations/discovery", "operations/monitoring", "operations/tls"):
+        for page in ("operations/discovery", "operations/monitoring", "operations/prometheus", "operations/tls",
+                     "reference/monitoring-rules"):
             for body in bodies(f"docs/{page}.md", "yaml"):
                 if "/etc/dkron" in body:  # test_tls creates these files and uses the block.
                     continue
@@ -170,7 +180,7 @@ class Examples(PageTest):
 
     def test_several_nodes_on_one_machine(self):
         cluster = self.cluster(servers=3)
-        example = shell_command("docs/operations/install.md", "dkron agent")
+        example = shell_command("docs/reference/service.md", "dkron agent")
         for node in cluster.servers:
             command = example.replace("server2", node.name).replace("127.0.0.2", node.ip)
             command = command.replace("--retry-join=127.0.0.1", f"--retry-join={cluster['server1'].ip}")
@@ -179,7 +189,7 @@ class Examples(PageTest):
 
     def test_cluster_by_hand(self):
         cluster = self.cluster(servers=3)
-        (example,) = bodies("docs/operations/cluster.md", "yaml")
+        (example,) = bodies("docs/operations/manual-setup.md", "yaml")
         for number, node in enumerate(cluster.servers, 1):
             path = configure(node, example.replace("server1", node.name).replace("1:8946", f"{number}:8946"))
             configure(node, f"advertise-addr: {node.ip}:8946\n")  # A loopback address is not advertised by default.
@@ -187,6 +197,7 @@ class Examples(PageTest):
             configure(node, f"datacenter: {('east', 'west', 'north')[number - 1]}\n")
         cluster.start()
         eventually(lambda: cluster["server1"].get("/v1/cluster/health")["failure_tolerance"] == 1, "three voters work")
+        self.run_block(bodies("docs/operations/manual-setup.md", "console")[0], cluster["server1"])
         self.follow("docs/operations/discovery.md", cluster)
         self.follow("docs/operations/sites.md", cluster)
 
@@ -205,41 +216,50 @@ class Examples(PageTest):
             eventually(lambda: all(cluster[name].members()["server4"]["statusText"] == "failed"
                                    for name in ("server1", "server2")), "server4 has failed")
 
-        self.follow("docs/operations/cluster.md", cluster, {
+        self.follow("docs/operations/maintenance.md", cluster, {
             "server3 is ready": wait_for_server3,
             "server2 leads": lambda: eventually(lambda: cluster.wait_leader().name == "server2", "server2 leads"),
+        })
+        self.follow("docs/operations/cluster.md", cluster, {
             "server3 has left": cluster["server3"].wait_exit,
             "server4 joins and fails": add_and_kill_server4,
         })
 
     def test_backup(self):
         cluster, server = self.one_server("report")
-        self.follow("docs/operations/backup.md", cluster, {"the job is back": lambda: server.get("/v1/jobs/report")})
+        for page in ("backup", "restore"):
+            self.follow(f"docs/operations/{page}.md", cluster)
+        self.follow("docs/operations/restore-new-cluster.md", cluster,
+                    {"the job is back": lambda: server.get("/v1/jobs/report")})
+        self.follow("docs/reference/backup-rules.md", cluster)
 
     def test_monitoring(self):
-        page = "docs/operations/monitoring.md"
         cluster, server = self.one_server()
-        self.follow(page, cluster)
+        for page in ("prometheus", "monitoring", "packages"):
+            self.follow(f"docs/operations/{page}.md", cluster)
         server.set_job("tick", schedule="@every 1s")
         # The stream has no end, so grep stops at the first event. curl exits when it next writes.
-        stream = shell_command(page, "/v1/events")
+        stream = shell_command("docs/reference/monitoring-rules.md", "/v1/events")
         self.run_command(f"grep -m1 '^event:' <({stream} 2>/dev/null)", server, "event: run_finished")
 
     def test_upgrade(self):
         """A restart stands in for installing a package. `./dev test upgrade` uses the released program."""
-        page = "docs/operations/upgrade.md"
+        page, rollback = "docs/operations/upgrade.md", "docs/operations/rollback.md"
         cluster = self.cluster(servers=1)
         server = cluster["server1"]
-        (hold,) = bodies(page, "yaml")
+        (hold,) = bodies(rollback, "yaml")
         path = configure(server, hold)
         server.arguments.append(f"--config={path}")
         cluster.start()
-        for command in shell_commands(page):
+        (ready,) = bodies(page, "console")
+        for command in shell_commands(page) + shell_commands(rollback):
             if command.startswith("sudo apt install"):
                 systemctl("restart", server)
                 cluster.wait_leader()
+                self.run_block(ready, server)
             else:
                 self.run_command(command, server)
+        self.run_block(bodies(rollback, "console")[0], server)
         self.assertEqual(server.get("/v1/cluster/version")["cluster_version"], 1)
 
         path.write_text("log-level: info\n")
@@ -296,18 +316,20 @@ class Examples(PageTest):
 
     def test_migration(self):
         """A second dkron cluster stands in for Dkron 4, whose API it shares."""
-        page = "docs/migrating-from-dkron.md"
+        page, rollback = "docs/migrating-from-dkron.md", "docs/migration-rollback.md"
         old, new = self.one_server("report")[1], self.one_server()[1]
-        self.run_command(shell_command(page, "8080 --check").replace("old-server", old.ip), new)
+        check, cutover = bodies(page, "console")
+        self.run_block(check.replace("old-server", old.ip), new)
         self.assertEqual(new.get("/v1/jobs"), [])
-        for part, running in (("--disabled", old), ("--cutover", new), ("8080 --rollback", old), ("--cutover", new)):
-            self.run_command(shell_command(page, part).replace("old-server", old.ip), new)
+        disabled = f"$ {shell_command(page, '--disabled')}\n"
+        for block, running in ((disabled, old), (cutover, new), (bodies(rollback, "console")[0], old), (cutover, new)):
+            self.run_block(block.replace("old-server", old.ip), new)
             self.assertEqual([server for server in (old, new) if not server.get("/v1/jobs/report")["disabled"]],
                              [running])
-        self.run_command(shell_command(page, "--source-only").replace("old-server", old.ip), new)
+        self.run_command(shell_command(rollback, "--source-only").replace("old-server", old.ip), new)
         self.assertFalse(old.get("/v1/jobs/report")["disabled"])
         new.call("DELETE", "/v1/jobs/report")
-        self.run_block(bodies(page, "console")[0].replace("old-server", old.ip), new)
+        self.run_block((check + cutover).replace("old-server", old.ip), new)
 
     def test_tls(self):
         cluster, server = self.one_server()
@@ -380,7 +402,8 @@ class SecuredExamples(PageTest):
         self.follow("docs/operations/credentials.md", cluster)
         new = cluster.add("new1", True)
         self.run_block("$ dkron snapshot save ../new1/monday.snapshot && mv new-kit ../new1\n", first)
-        self.run_block(f"$ {shell_command('docs/operations/backup.md', 'init --restore')}\nRestored ...\n", new)
+        restore = shell_command("docs/operations/restore-new-cluster.md", "init --restore")
+        self.run_block(f"$ {restore}\nRestored ...\n", new)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,8 @@ from harness import ROOT
 from pages import BLOCK, COMMAND, matches
 
 INSTALL = "docs/operations/install.md"
+PACKAGES = "docs/operations/packages.md"
+SERVICE = "docs/reference/service.md"
 UPGRADE = "docs/operations/upgrade.md"
 
 
@@ -24,7 +26,7 @@ def apt_install(host, deb, page=INSTALL):
 
 
 def change_user(host):
-    host.run("useradd --system --user-group batch\n" + example(INSTALL, "User=batch"))
+    host.run("useradd --system --user-group batch\n" + example(SERVICE, "User=batch"))
 
 
 def follow(page, hosts, events):

@@ -5,7 +5,7 @@ import re
 import cases
 from host_disks import package
 from hosts import HostTest
-from manual import INSTALL, apt_install, change_user, example, follow, output_of
+from manual import INSTALL, PACKAGES, apt_install, change_user, example, follow, output_of
 
 IDENTITY = 'echo "$(id -un) $PWD $HOME"'
 JOBS = "/var/lib/dkron-jobs"
@@ -89,7 +89,7 @@ class Install(HostTest):
     def test_the_archive(self):
         host = self.host()
         host.upload(package("DKRON_TAR"), "/root/dkron_test.tar.gz")
-        host.run(example(INSTALL, "sudo tar"))
+        host.run(example(PACKAGES, "sudo tar"))
         change_user(host)
         host.run("systemctl start dkron; systemctl reload dkron")
         host.wait_ready()

@@ -1,4 +1,4 @@
-"""The procedures of docs/operations/kubernetes.md, on the chart's pods. `./dev soak -R soak.helm` runs them."""
+"""The procedures of docs/operations/kubernetes*.md, on the chart's pods. `./dev soak -R soak.helm` runs them."""
 
 import json
 import re

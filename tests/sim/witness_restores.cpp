@@ -43,8 +43,8 @@ void Witness::watch_restored(const model::Job& job) {
 }
 
 // For a job that exists, the restore is an edit, except that a one-time schedule that has passed is
-// recorded as restored. A deleted job continues after the restore (docs/operations/backup.md,
-// "Restoring single jobs").
+// recorded as restored. A deleted job continues after the restore (docs/reference/backup-rules.md,
+// "What a restored job gets").
 void Witness::on_restored_jobs(const std::string& payload) {
   const auto command = decode<store::RestoreObjectsCommand>(payload);
   for (const auto& plan : command.plans()) {

@@ -35,7 +35,7 @@ class DryRun(AccessTest):
         admin.ok("PUT", "/v1/pools/db", {"max_running": 1})
         admin.ok("POST", "/v1/jobs", job("billing-a", schedule="@monthly", not_on=["off"], pool="db",
                                          tags={"team": "billing"}))
-        page = (ROOT / "docs/operations/access-control.md").read_text()
+        page = (ROOT / "docs/operations/teams.md").read_text()
         policy = json.loads(re.search(r"(?s)```json billing.json\n(.*?)```", page)[1])
         team, blind = admin.grant("team", policy), admin.grant("blind", {"job": policy["job"]})
         file = admin.server.directory / "jobs.yaml"

@@ -19,7 +19,8 @@ from credentials import Authority
 
 RULES = ROOT / "deploy/monitoring/alerts.yml"
 DASHBOARD = ROOT / "deploy/monitoring/dashboard.json"
-MANUAL = ROOT / "docs/operations/monitoring.md"
+MANUAL = ROOT / "docs/operations/prometheus.md"
+ALERT_TABLE = ROOT / "docs/reference/alert-rules.md"
 ALERTS = dict(re.findall(r"- alert: (\w+).*?runbook: (\S+)", RULES.read_text(), re.DOTALL))
 VARIABLES = {"$job": "dkron", "$namespace": ".*", "$__rate_interval": "1m"}
 
@@ -54,8 +55,8 @@ class Rules(unittest.TestCase):
         self.assertIn(f"{len(ALERTS)} rules found", self.promtool(["check", "config"], example))
 
     def test_the_manual_links_each_alert_to_its_runbook(self):
-        rows = re.findall(r"^\| \[`(\w+)`\]\((.*?)\)", MANUAL.read_text(), re.MULTILINE)
-        self.assertEqual([(alert, (MANUAL.parent / link).resolve()) for alert, link in rows],
+        rows = re.findall(r"^\| \[`(\w+)`\]\((.*?)\)", ALERT_TABLE.read_text(), re.MULTILINE)
+        self.assertEqual([(alert, (ALERT_TABLE.parent / link).resolve()) for alert, link in rows],
                          [(alert, ROOT / link) for alert, link in ALERTS.items()])
 
 

@@ -1,4 +1,4 @@
-// Backups and drills, checked against docs/operations/backup.md. The real state machine, backup
+// Backups and drills, checked against docs/reference/backup-rules.md. The real state machine, backup
 // writer, retention rules and drill schedule run without Raft, over a temporary directory.
 #pragma once
 
