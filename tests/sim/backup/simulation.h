@@ -1,5 +1,5 @@
-// Backups and drills, checked against docs/reference/backup-rules.md. The real state machine, backup
-// writer, retention rules and drill schedule run without Raft, over a temporary directory.
+// Backups and drills, checked against docs/reference/backup-rules.md. The real state machine,
+// backup writer, retention rules and drill schedule run without Raft, over a temporary directory.
 #pragma once
 
 #include <cstdint>

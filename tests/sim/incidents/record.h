@@ -1,5 +1,6 @@
 // IncidentRecord: what was really wrong and what the receiver got. Its rules come from "Incidents"
-// in docs/reference/incidents.md and "Heartbeat calls" in docs/reference/monitoring-rules.md:
+// in docs/reference/incidents.md and "Heartbeat calls" in
+// docs/reference/monitoring-rules.md:
 //
 //  1. Apart from duplicates with the same ID, each key is opened, perhaps updated, and resolved.
 //  2. A problem that lasts a minute under one leader is in an incident by then, and until it ends.
