@@ -56,6 +56,9 @@ if(DKRON_TESTS)
     ENVIRONMENT "DKRON_BINARY=$<TARGET_FILE:dkron>")
   dkron_test_inputs(ui.unit NEEDS ui_packages SOURCES ui roles/api/openapi.json)
   dkron_test_inputs(ui.browser SOURCES ui extensions/oidc roles/api/pages)
+  add_test(NAME docs.search COMMAND ${DKRON_NODE} manual/search.test.js ${DKRON_MANUAL} WORKING_DIRECTORY ${source})
+  set_tests_properties(docs.search PROPERTIES TIMEOUT 60 LABELS docs)
+  dkron_test_inputs(docs.search NEEDS manual SOURCES docs CHANGELOG.md ui/manual)
   add_test(NAME soak.ui_speed CONFIGURATIONS soak
     COMMAND ${DKRON_NPM} run --silent test:browser -- many WORKING_DIRECTORY ${source})
   set_tests_properties(soak.ui_speed PROPERTIES

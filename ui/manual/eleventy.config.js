@@ -21,7 +21,9 @@ function searchIndex(pages) {
   records.sort((a, b) => (a.id < b.id ? -1 : 1)); // Eleventy's order depends on the files' dates.
   const library = read('node_modules/minisearch/dist/umd/index.js').replace(/^\/\/# sourceMapping.*/m, '');
   const license = read('node_modules/minisearch/LICENSE.txt');
-  return `/* MiniSearch\n${license}*/\n${library}\nwindow.manualSections = ${JSON.stringify(records)};\n`;
+  const sections = `window.manualSections = ${JSON.stringify(records)};`;
+  // The function keeps the names of search.js apart from those of manual.js.
+  return `/* MiniSearch\n${license}*/\n${library}\n${sections}\n(() => {\n${read('manual/search.js')}})();\n`;
 }
 
 function addFile(config, name, render) {

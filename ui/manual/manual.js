@@ -5,7 +5,6 @@
 const ROOT = new URL('.', document.currentScript.src);
 const MAX_RESULTS = 20;
 const EXCERPT_LENGTH = 170;
-const COMMON_WORDS = new Set('a an and are can did do does how i in is my of the to what why'.split(' '));
 
 try {
   document.documentElement.dataset.theme = JSON.parse(localStorage.getItem('dkron.preferences')).theme;
@@ -19,52 +18,12 @@ function element(tag, properties, ...children) {
   return made;
 }
 
-/** Drops an English ending, so that "retry" finds "Retries". */
-const stem = (word) => word.toLowerCase().replace(/(?<=^[a-z]{3,})(ies|ing|ed|es|(?<!s)s|y|e)$/, '');
-
-/** A name such as `max_wait` is indexed whole and by its parts. */
-const termsOf = (word) => [...new Set([word, ...word.split(/[_-]/)])].map(stem);
-
-/** A heading's neighboring words also count as one, so that "timezone" finds "Time zones". */
-function wordsOf(text, field) {
-  const words = text.match(/[\p{L}\p{N}]+(?:[_-][\p{L}\p{N}]+)*/gu) ?? [];
-  return field === 'heading' ? [...words, ...words.slice(1).map((word, at) => words[at] + word)] : words;
-}
-
-/** The reference, and pages for developers, rank below the pages that say how to do something. */
-function weightOf(address) {
-  if (/^(internals|changelog|contributing|index|benchmarks)/.test(address)) return 0.3;
-  return /^reference|troubleshooting/.test(address) ? 0.6 : 1;
-}
-
 // The index is a script, because a page that was opened from a disk cannot fetch files.
-async function loadIndex() {
+async function loadSearch() {
   await new Promise((onload, onerror) =>
     document.head.append(element('script', { src: new URL('search-index.js', ROOT), onload, onerror })),
   );
-  const fields = ['page', 'heading', 'text'];
-  const index = new window.MiniSearch({
-    fields,
-    storeFields: fields,
-    tokenize: wordsOf,
-    processTerm: termsOf,
-    searchOptions: {
-      processTerm: (word) => !COMMON_WORDS.has(word.toLowerCase()) && stem(word),
-      boost: { heading: 4, page: 1.5 },
-      boostDocument: weightOf,
-      combineWith: 'AND',
-      prefix: (_, at, terms) => at === terms.length - 1,
-      weights: { prefix: 0.05, fuzzy: 0.5 },
-    },
-  });
-  await index.addAllAsync(window.manualSections, { chunkSize: 100 });
-  return index;
-}
-
-/** Allows for misspellings only if nothing matches exactly. */
-function search(index, query) {
-  const exact = index.search(query);
-  return exact.length > 0 ? exact : index.search(query, { fuzzy: 0.25 });
+  return window.loadManualSearch();
 }
 
 function excerptOf({ text, terms }) {
@@ -93,7 +52,8 @@ function startSearch(dialog, opener) {
   async function update() {
     if (!loading) status.textContent = 'Loading…';
     try {
-      const results = search(await (loading ??= loadIndex()), input.value);
+      const search = await (loading ??= loadSearch());
+      const results = search(input.value);
       list.replaceChildren(...results.slice(0, MAX_RESULTS).map(resultLink));
       status.textContent = input.value.trim() ? countText(results.length) : '';
     } catch {
