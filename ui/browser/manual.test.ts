@@ -70,3 +70,22 @@ test('on a phone and from a disk, the menu and the search work', async () => {
   await openFirstResult(page, 'how do I pause a poool', /pools.html#pausing-a-pool$/);
   await finish(seen);
 });
+
+test.each([true, false])('a button copies commands or a file (clipboard API: %s)', async (hasApi) => {
+  const seen = await open('/settings', { permissions: ['clipboard-read', 'clipboard-write'] });
+  const page = await seen.page.context().newPage();
+  await page.goto(`${SITE}dependencies.html`);
+  // A page that is served over plain HTTP cannot use the API.
+  if (!hasApi) await page.evaluate('navigator.clipboard.writeText = undefined');
+  async function copied(text: string) {
+    const block = page.locator('figure', { hasText: text });
+    await block.getByRole('button', { name: 'Copy' }).click();
+    await block.getByRole('button', { name: 'Copied' }).waitFor();
+    return page.evaluate(() => navigator.clipboard.readText());
+  }
+  expect(await copied('dkron job apply')).toBe(
+    'dkron job apply chain.yaml\ndkron job run fetch --wait\ndkron job logs load',
+  );
+  expect(await copied('parent_job: fetch')).toMatch(/^- name: fetch\n.*echo loaded}$/s);
+  await finish(seen);
+});

@@ -1,10 +1,12 @@
-// The manual's script in the browser: the theme and the search. Pages are readable without it.
-/* global document, window, localStorage, URL */
+// The manual's script in the browser: the theme, the search and the copy buttons.
+// Pages are readable without it.
+/* global document, window, localStorage, navigator, setTimeout, URL */
 'use strict';
 
 const ROOT = new URL('.', document.currentScript.src);
 const MAX_RESULTS = 20;
 const EXCERPT_LENGTH = 170;
+const COPY_FEEDBACK_MS = 2000;
 
 try {
   document.documentElement.dataset.theme = JSON.parse(localStorage.getItem('dkron.preferences')).theme;
@@ -87,7 +89,40 @@ function startSearch(dialog, opener) {
   });
 }
 
+/** Of a terminal session, only the commands are copied: no prompts and no output. */
+function textToCopy(block) {
+  const commands = [...block.querySelectorAll('b')].map((command) => command.textContent);
+  return commands.length > 0 ? commands.join('\n') : block.textContent.trimEnd();
+}
+
+/** Resolves to whether it worked. Browsers offer the clipboard API only over HTTPS and on this machine. */
+async function copy(text, button) {
+  try {
+    await navigator.clipboard.writeText(text);
+    return true;
+  } catch {
+    const field = element('textarea', { value: text, readOnly: true });
+    button.after(field);
+    field.select();
+    const isCopied = document.execCommand('copy');
+    field.remove();
+    button.focus();
+    return isCopied;
+  }
+}
+
+function addCopyButton(block) {
+  const button = element('button', { type: 'button', className: 'copy' }, 'Copy');
+  button.setAttribute('aria-live', 'polite');
+  button.addEventListener('click', async () => {
+    button.textContent = (await copy(textToCopy(block), button)) ? 'Copied' : 'Failed';
+    setTimeout(() => (button.textContent = 'Copy'), COPY_FEEDBACK_MS);
+  });
+  block.after(button);
+}
+
 document.addEventListener('DOMContentLoaded', () => {
+  document.querySelectorAll('figure pre').forEach(addCopyButton);
   startSearch(document.querySelector('dialog'), document.querySelector('.find'));
   const outline = document.querySelector('.outline details');
   const wide = window.matchMedia('(min-width: 1200px)');
