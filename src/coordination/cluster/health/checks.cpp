@@ -81,7 +81,7 @@ Findings check_node(const NodeFacts& node, Instant now) {
                                      std::to_string(node.undecryptable_secrets) +
                                      " of the secrets, so their jobs fail while it is the leader"));
   }
-  if (node.stalls.count >= RecentStalls::kTooMany) {
+  if (node.stalls.is_too_much) {
     static_assert(RecentStalls::kWindow == minutes(2));
     found.push_back(make_finding(
         "node_stalling", name,
