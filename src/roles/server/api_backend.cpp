@@ -1,6 +1,7 @@
 #include "roles/server/api_backend.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "core/state/cluster/regions.h"
@@ -33,12 +34,17 @@ void ApiBackend::manage_keys(gossip::KeyAction action, const std::string& key, O
 
 // The leader's view, or this server's own when no leader responds.
 void ApiBackend::peers(OnPeers done) {
-  const OnPeers respond = std::move(done);
   if (!services_.monitor.rpc_error(services_.replica.raft().status().leader_name).empty())
-    return respond(services_.rpc.raft_configuration());
+    return done(services_.rpc.raft_configuration());
+  const auto respond = [once = std::make_shared<OnPeers>(std::move(done))](const auto& peers) {
+    if (const OnPeers first = std::exchange(*once, nullptr)) first(peers);
+  };
+  const std::shared_ptr<Timer> timer = services_.loop.make_timer();
+  timer->start(kPeersTimeout, [this, respond] { respond(services_.rpc.raft_configuration()); });
   services_.locator.route(
       false,
-      [this, respond](const Result<rpc::RaftConfiguration>& of_leader) {
+      [this, respond, timer](const Result<rpc::RaftConfiguration>& of_leader) {
+        timer->cancel();
         respond(of_leader ? *of_leader : services_.rpc.raft_configuration());
       },
       [this](const auto& d) { d(services_.rpc.raft_configuration()); },

@@ -28,6 +28,8 @@ class ApiBackend final : public api::ClusterBackend,
                          public api::StatusBackend {
  public:
   static constexpr Duration kBusyTimeout = seconds(5);
+  // For the leader's view of the servers. Then this server gives its own.
+  static constexpr Duration kPeersTimeout = seconds(2);
 
   struct Services {
     std::string node_name;

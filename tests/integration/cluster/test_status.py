@@ -1,10 +1,12 @@
 """`dkron status`, `dkron members`, the cluster gauges, and reads on a server that has no state yet."""
 
 import json
+import os
+import signal
 
 import cases
 from cluster import ClusterTest
-from harness import eventually, run_dkron
+from harness import eventually, freeze, run_dkron
 
 
 def status(server, *arguments):
@@ -43,6 +45,14 @@ class Status(ClusterTest):
         result = status(first)
         self.assertEqual((result.returncode, result.stdout), (2, ""))
         self.assertIn("Error: ", result.stderr)
+
+    def test_a_follower_responds_although_the_leader_has_just_frozen(self):
+        cluster = self.cluster(servers=3).start()
+        leader, follower = cluster.wait_leader(), cluster.followers()[0]
+        freeze(leader.process.pid)
+        self.addCleanup(os.kill, leader.process.pid, signal.SIGCONT)
+        health = follower.call("GET", "/v1/cluster/health", timeout=10).json
+        self.assertEqual(health["answered_by"], follower.name)
 
     def test_a_server_without_state_refuses_reads(self):
         server = self.cluster(servers=1, expect=3, arguments=["--enable-prometheus"])["server1"].start()
