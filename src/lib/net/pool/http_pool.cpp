@@ -191,7 +191,10 @@ void ConnectionPool::renew_patience(const std::string& origin, Duration now, Wai
     open += server.served_now();
     served_at_once = std::max(served_at_once, server.served_at_once);
   }
-  waiting->patience = open <= served_at_once ? kLongPatience : kPatience;
+  const std::uint64_t streak = waiting->served_after_room;
+  const bool is_full = streak >= kFullAfter && streak % kFullProbe != 0;
+  const Duration usual = is_full ? Duration(0) : kPatience;
+  waiting->patience = open <= served_at_once ? kLongPatience : usual;
   waiting->ends_at = now + waiting->patience;
   if (size_ > 0) next_expiry_ = std::min(next_expiry_, waiting->ends_at);
 }
@@ -209,8 +212,11 @@ void ConnectionPool::begin_waiting(const std::string& origin, Duration now) {
 void ConnectionPool::end_waiting(const std::string& origin, Duration now) {
   const auto found = waiting_.find(origin);
   DK_ASSERT(found != waiting_.end());
-  found->second.since = now;
-  if (--found->second.count > 0) return renew_patience(origin, now, &found->second);
+  Waiting& waiting = found->second;
+  waiting.since = now;
+  const bool has_made_room = std::exchange(waiting.has_made_room, false);
+  waiting.served_after_room = has_made_room ? waiting.served_after_room + 1 : 0;
+  if (--waiting.count > 0) return renew_patience(origin, now, &waiting);
   waiting_.erase(found);
 }
 
@@ -228,7 +234,8 @@ void ConnectionPool::make_room(Duration now) {
         server.served_at_once = server.served_now();
         server.idle.pop_back();
         --size_;
-        waiting.patience = std::min<Duration>(waiting.patience * 2, kLifetime);
+        waiting.has_made_room = true;
+        waiting.patience = std::clamp<Duration>(waiting.patience * 2, kPatience, kLifetime);
         waiting.ends_at = now + waiting.patience;
       }
       next_expiry_ = std::min(next_expiry_, waiting.ends_at);

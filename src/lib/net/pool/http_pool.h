@@ -41,6 +41,11 @@ class ConnectionPool {
   // kIdleTimeout.
   static constexpr Duration kLongPatience = seconds(1);
 
+  // If this many new connections in a row were served only after an idle one had made room, the
+  // server is full, and there is no patience. Every kFullProbe-th one checks that again.
+  static constexpr std::uint64_t kFullAfter = 3;
+  static constexpr std::uint64_t kFullProbe = 16;
+
   // Whether a connection is for libcurl's transfers or for DirectTransfers.
   enum class Use : std::uint8_t { Curl, Direct };
   // For a request: an idle connection, so many busy ones that one may soon be free, or neither.
@@ -140,7 +145,9 @@ class ConnectionPool {
     std::size_t count = 0;
     Duration since{0};  // Or since the latest of them has ended.
     Duration patience{0};
-    Duration ends_at{0};  // Of the patience.
+    Duration ends_at{0};                  // Of the patience.
+    bool has_made_room = false;           // Since the latest of them has ended.
+    std::uint64_t served_after_room = 0;  // How many in a row have ended only after that.
   };
 
   static Idle::iterator find_reusable(Server& server, Duration now);

@@ -286,6 +286,30 @@ TEST_F(IdleConnectionTest, one_on_trial_outlasts_the_handshakes_with_a_distant_s
   EXPECT_EQ(pool_.size(), 1U);
 }
 
+TEST_F(IdleConnectionTest, they_make_room_at_once_at_a_server_that_is_seen_to_be_full) {
+  const std::string origin = url_origin(url_);
+  for (int request = 0; request < 40; ++request) pool_.begin_waiting(origin, now_);
+  // Returns whether the connection that was served stayed open for the usual patience.
+  const auto serve_next = [&] {
+    Pooled connection = pool_.take(Target(request_, ConnectionPool::Use::Direct), now_);
+    connect(*connection);
+    pool_.give_back(std::move(connection), {}, now_);
+    pool_.end_waiting(origin, now_);
+    pass(milliseconds(1));
+    return pool_.size() > 0;
+  };
+  std::vector<int> patient;
+  for (int served = 0; served < 32; ++served) {
+    if (serve_next()) patient.push_back(served);
+    pass(ConnectionPool::kPatience);
+  }
+  EXPECT_EQ(patient, (std::vector{0, 1, 2, 16}));
+  EXPECT_TRUE(serve_next());
+  pool_.end_waiting(origin, now_);  // Served although the other is still open.
+  pass(milliseconds(1));
+  EXPECT_EQ(pool_.size(), 1U);
+}
+
 TEST_F(IdleConnectionTest, they_make_room_ever_more_slowly_for_a_new_one_that_gets_no_response) {
   burst(4, Duration(0));
   pool_.begin_waiting(url_origin(url_), now_);
