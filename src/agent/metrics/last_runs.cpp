@@ -77,7 +77,19 @@ void LastRuns::put(std::uint64_t uid, const Run& run) {
   if (!run.is_one_off && !limits_.has_recurring_jobs) return;
   runs_.emplace(uid, run);
   if (run.is_one_off) one_offs_.emplace(run.finished_at, uid);
-  if (one_offs_.size() > limits_.one_off_series / kSeriesPerJob) erase(one_offs_.begin()->second);
+  if (one_offs_.size() <= limits_.one_off_series / kSeriesPerJob) return;
+  erase(one_offs_.begin()->second);
+  has_displaced_ = true;
+}
+
+// It visits every job, so it waits until deletions have freed half of the places.
+void LastRuns::refill() {
+  {
+    const std::lock_guard lock(mutex_);
+    if (2 * one_offs_.size() >= limits_.one_off_series / kSeriesPerJob) return;
+    if (!std::exchange(has_displaced_, false)) return;
+  }
+  index_.visit([this](const state::JobSummary& job) { note_job(job); });
 }
 
 void LastRuns::erase(std::uint64_t uid) {
@@ -136,6 +148,7 @@ std::vector<telemetry::Series> LastRuns::read(std::size_t one_off_series) {
                       "How long the job's most recently finished attempt ran, on any node.");
   auto code = gauge("dkron.job.last_exit_code",
                     "Exit code of the job's most recently finished attempt, if it has one.");
+  refill();
   std::size_t reads = 0;
   state::JobSummary job;
   for (auto& [uid, run] : select(one_off_series / kSeriesPerJob)) {

@@ -54,6 +54,7 @@ class LastRuns {
   static void describe(const model::Execution& execution, Run* run);
   void put(std::uint64_t uid, const Run& run);
   void erase(std::uint64_t uid);
+  void refill();
   Runs select(std::size_t one_off_jobs);
   Result<void> read_stored(std::uint64_t uid, Run* run);
 
@@ -63,6 +64,7 @@ class LastRuns {
   std::mutex mutex_;  // Guards the members below. The index is never asked under it.
   boost::unordered_flat_map<std::uint64_t, Run> runs_;
   std::set<std::pair<Instant, std::uint64_t>> one_offs_;
+  bool has_displaced_ = false;  // Whether the index may have one-off jobs that did not fit.
 };
 
 }  // namespace dkron::agent

@@ -89,6 +89,16 @@ class Limits(ServerTest):
         server.run("later13")
         self.assertEqual(by_job(server)[SUCCEEDED]["later13"], 1)
 
+    def test_displaced_jobs_get_their_gauges_back_when_the_others_are_deleted(self):
+        server = self.server(arguments=["--enable-prometheus", "--metrics-one-off-series=10"]).start()
+        self.add_timers(server, "later", 5, soon(86_400))
+        for number in range(5):
+            server.run(f"later{number}")
+        self.assertNotIn("later0", by_job(server).get(SUCCESS, {}))
+        for number in range(1, 5):
+            server.call("DELETE", f"/v1/jobs/later{number}")
+        self.assertEqual(list(by_job(server)[SUCCESS]), ["later0"])
+
     def test_the_series_of_recurring_jobs_can_be_turned_off(self):
         server = self.server(arguments=["--enable-prometheus", "--metrics-recurring-jobs=false"]).start()
         self.add_timers(server, "nightly", 2, "0 0 2 1 1 *")
