@@ -42,24 +42,6 @@ IncidentText describe_finding(const Problem& finding, const alerts::Destination&
           .page = "/cluster"};
 }
 
-Result<IncidentText> describe_outage(const store::Reader& reader, const IncidentStep& step) {
-  DK_ASSIGN(const auto outages, state::read_message<store::Outages>(reader, state::kOutagesKey));
-  const Instant began = Instant::from_unix_nanos(step.incident.since_ns());
-  const store::Outage& last =
-      outages.list().empty() ? store::Outage::default_instance() : *outages.list().rbegin();
-  const Instant since = Instant::from_unix_nanos(last.since_ns()).floor_seconds();
-  const Instant until = Instant::from_unix_nanos(last.until_ns()).floor_seconds();
-  if (until < began.floor_seconds())
-    return IncidentText{.title = "The server that had no leader has one again", .page = "/cluster"};
-  const char* rest = step.problems.empty() ? "" : ", and needs attention";
-  return IncidentText{.title = "The cluster is back after " + format_duration(until - since) +
-                               " without a leader" + rest,
-                      .text = "The outage lasted from " + format_rfc3339(since) + " to " +
-                              format_rfc3339(until) + ": " + state::describe_outage_cause(last) +
-                              ".",
-                      .page = "/"};
-}
-
 std::string resolution_text(const IncidentStep& step) {
   if (step.leaves_rest) return "What is left is not for this destination; see `dkron status`.";
   const std::string& key = step.incident.key();
@@ -74,7 +56,10 @@ std::string resolution_text(const IncidentStep& step) {
 Result<IncidentText> describe_step(const MessageContext& context, const IncidentStep& step) {
   IncidentText all;
   if (step.incident.was_down()) {
-    DK_ASSIGN(all, describe_outage(context.reader, step));
+    DK_ASSIGN(const auto outages,
+              state::read_message<store::Outages>(context.reader, state::kOutagesKey));
+    all = describe_outage_end(outages, Instant::from_unix_nanos(step.incident.since_ns()),
+                              !step.problems.empty());
   }
   if (step.erases) {
     const std::string& job = step.incident.job();
@@ -118,6 +103,27 @@ void hide_foreign_root(IncidentStep* step) {
 }
 
 }  // namespace
+
+IncidentText describe_outage_end(const store::Outages& outages, Instant began, bool has_problems) {
+  const store::Outage& last =
+      outages.list().empty() ? store::Outage::default_instance() : *outages.list().rbegin();
+  const Instant since = Instant::from_unix_nanos(last.since_ns()).floor_seconds();
+  const Instant until = Instant::from_unix_nanos(last.until_ns()).floor_seconds();
+  began = began.floor_seconds();
+  if (until < began)
+    return {.title = "The server that had no leader has one again", .page = "/cluster"};
+  // Leaders that came and went divide an incident, and its shortest parts are not recorded.
+  const bool was_unstable = since - began > state::kShortestOutage;
+  const std::string span = format_rfc3339(since) + " to " + format_rfc3339(until);
+  return {.title = "The cluster is back after " +
+                   format_duration(until - (was_unstable ? began : since)) + " without a " +
+                   (was_unstable ? "stable leader" : "leader") +
+                   (has_problems ? ", and needs attention" : ""),
+          .text = (was_unstable ? "The trouble began at " + format_rfc3339(began) + ". The last"
+                                : std::string("The")) +
+                  " outage lasted from " + span + ": " + state::describe_outage_cause(last) + ".",
+          .page = "/"};
+}
 
 void set_texts(const IncidentText& text, store::AlertMessage* message) {
   const std::string line = text.title.substr(0, text.title.find_first_of("\r\n"));
