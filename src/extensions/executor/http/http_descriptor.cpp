@@ -41,7 +41,8 @@ std::vector<Setting> http_settings() {
       file_setting(
           "tlsRootCAsFile", "CA file",
           "A PEM file with the CA certificates used to verify the server. The default is the "
-          "system's."),
+          "system's. As in Dkron 4, they are also used if the file is missing or invalid, with a "
+          "warning in the output."),
       file_setting("tlsCertificateFile", "Client certificate file",
                    "A PEM file with a client certificate."),
       file_setting("tlsCertificateKeyFile", "Client key file",
