@@ -88,28 +88,22 @@ struct Services {
 };
 
 // Unique and growing on this leader: the wall clock in nanoseconds, or one more than the last.
-// An ID is also read as a launch time, so IDs follow a clock that is set back as far as jobs do.
 class GroupIds {
  public:
   explicit GroupIds(const Clock& clock) : clock_(clock) {}
-  std::int64_t next() {
-    const std::int64_t now = clock_.wall().unix_nanos();
-    const bool was_set_back = Duration(last_ - now) > state::kClockBack;
-    return last_ = was_set_back ? now : std::max(now, last_ + 1);
-  }
+  std::int64_t next() { return last_ = std::max(clock_.wall().unix_nanos(), last_ + 1); }
   // For a job that may be the root of a pipeline, whose runs pass a step in the order of their IDs.
   std::int64_t next_for(std::uint64_t uid) {
     const std::int64_t id = next();
     const auto ahead = ahead_.find(uid);
     if (ahead == ahead_.end()) return id;
-    if (ahead->second >= id && Duration(ahead->second - id) <= 2 * state::kClockBack)
-      return ++ahead->second;
+    if (ahead->second >= id) return ++ahead->second;
     ahead_.erase(ahead);
     return id;
   }
   // The root's later IDs exceed one that another leader gave out, unless its clock was so far ahead
-  // that the job is rescheduled. That leader has also used the IDs right after it, so each
-  // successor skips a different number.
+  // that the job is rescheduled. Other jobs are left alone, because an ID is also a launch time.
+  // That leader has also used the IDs right after it, so each successor skips a different number.
   void continue_after(const store::Root& root) {
     const Instant now = clock_.wall();
     const Duration lead(root.group() - now.unix_nanos());

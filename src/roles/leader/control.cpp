@@ -283,7 +283,7 @@ Result<void> LeaderControl::check_inputs(const model::Job& job,
 void LeaderControl::run_job(model::Job job, const state::RunJob& request, OnRun done) {
   store::ManualRunCommand command;
   command.set_name(job.name);
-  command.set_group(services_.groups.next());
+  command.set_group(services_.groups.next_for(job.uid));
   using Time = needs::RunTraits::Time;
   const needs::Needs needs =
       needs::of_run(job, {.time = request.scheduled_at.is_zero() ? Time::Current : Time::Past,

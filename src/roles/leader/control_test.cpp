@@ -29,5 +29,23 @@ TEST(LeaderControl, a_committed_write_is_not_refused_when_its_job_cannot_be_read
   EXPECT_EQ(response.error().code, ErrorCode::OutcomeUnknown);
 }
 
+TEST(LeaderControl, a_manual_run_of_a_root_follows_the_run_of_a_clock_that_was_ahead) {
+  runner::testing_support::Leader leader;
+  store::Root active;
+  active.set_uid(leader.bench.set_job(runner::testing_support::job_named("a")));
+  active.set_group((leader.clock.wall() + minutes(3)).unix_nanos());
+  runner::GroupIds groups(leader.clock);
+  groups.continue_after(active);
+  const executor::Registry executors;
+  const cluster::PeerTable peers(leader.clock, "global");
+  LeaderControl control(
+      {leader.services(), groups, executors, peers, [] { return true; }, nullptr, nullptr});
+  control.submit(state::RunJob{"a"}, [](const Result<state::StartedRun>&) {});
+  leader.work();
+
+  ASSERT_TRUE(leader.bench.try_apply(leader.proposals.at(0).commands));
+  EXPECT_GT(leader.bench.changes_of<state::AttemptOpened>().at(0).group, active.group());
+}
+
 }  // namespace
 }  // namespace dkron::leader

@@ -60,16 +60,6 @@ TEST_F(EngineTest, only_a_root_continues_after_the_run_ids_of_a_clock_that_was_a
   EXPECT_EQ(groups_.next_for(2'000), leader_.clock.wall().unix_nanos());
 }
 
-TEST(GroupIds, grow_across_a_small_step_back_of_the_clock_and_follow_a_large_one) {
-  ManualClock clock(Instant::from_unix(1'780'000'000));
-  GroupIds groups(clock);
-  const std::int64_t first = groups.next();
-  clock.step_wall(-minutes(1));
-  EXPECT_EQ(groups.next(), first + 1);
-  clock.step_wall(-minutes(30));
-  EXPECT_EQ(groups.next(), clock.wall().unix_nanos());
-}
-
 TEST_F(EngineTest, a_start_that_is_stopped_does_not_complete) {
   start();
   leader_.work();
