@@ -191,8 +191,7 @@ void ConnectionPool::renew_patience(const std::string& origin, Duration now, Wai
     open += server.served_now();
     served_at_once = std::max(served_at_once, server.served_at_once);
   }
-  const std::uint64_t streak = waiting->served_after_room;
-  const bool is_full = streak >= kFullAfter && streak % kFullProbe != 0;
+  const bool is_full = waiting->served_after_room % kFullFor >= kFullAfter;
   const Duration usual = is_full ? Duration(0) : kPatience;
   waiting->patience = open <= served_at_once ? kLongPatience : usual;
   waiting->ends_at = now + waiting->patience;

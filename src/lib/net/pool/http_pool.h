@@ -42,9 +42,9 @@ class ConnectionPool {
   static constexpr Duration kLongPatience = seconds(1);
 
   // If this many new connections in a row were served only after an idle one had made room, the
-  // server is full, and there is no patience. Every kFullProbe-th one checks that again.
-  static constexpr std::uint64_t kFullAfter = 3;
-  static constexpr std::uint64_t kFullProbe = 16;
+  // server is full, and there is no patience. That is checked again after kFullFor of them.
+  static constexpr std::uint64_t kFullAfter = 8;
+  static constexpr std::uint64_t kFullFor = 64;
 
   // Whether a connection is for libcurl's transfers or for DirectTransfers.
   enum class Use : std::uint8_t { Curl, Direct };

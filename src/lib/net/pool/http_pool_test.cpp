@@ -288,7 +288,7 @@ TEST_F(IdleConnectionTest, one_on_trial_outlasts_the_handshakes_with_a_distant_s
 
 TEST_F(IdleConnectionTest, they_make_room_at_once_at_a_server_that_is_seen_to_be_full) {
   const std::string origin = url_origin(url_);
-  for (int request = 0; request < 40; ++request) pool_.begin_waiting(origin, now_);
+  for (int request = 0; request < 90; ++request) pool_.begin_waiting(origin, now_);
   // Returns whether the connection that was served stayed open for the usual patience.
   const auto serve_next = [&] {
     Pooled connection = pool_.take(Target(request_, ConnectionPool::Use::Direct), now_);
@@ -299,11 +299,11 @@ TEST_F(IdleConnectionTest, they_make_room_at_once_at_a_server_that_is_seen_to_be
     return pool_.size() > 0;
   };
   std::vector<int> patient;
-  for (int served = 0; served < 32; ++served) {
+  for (int served = 0; served < 65; ++served) {
     if (serve_next()) patient.push_back(served);
     pass(ConnectionPool::kPatience);
   }
-  EXPECT_EQ(patient, (std::vector{0, 1, 2, 16}));
+  EXPECT_EQ(patient, (std::vector{0, 1, 2, 3, 4, 5, 6, 7, 64}));
   EXPECT_TRUE(serve_next());
   pool_.end_waiting(origin, now_);  // Served although the other is still open.
   pass(milliseconds(1));
