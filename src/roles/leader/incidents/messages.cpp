@@ -1,6 +1,7 @@
 #include "roles/leader/incidents/messages.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "core/state/cluster/outages.h"
 #include "core/state/typed_rows.h"
@@ -40,6 +41,20 @@ IncidentText describe_finding(const Problem& finding, const alerts::Destination&
   return {.title = finding.title,
           .text = (jobs.empty() ? "" : "Jobs include: " + joined(jobs) + "\n") + finding.text,
           .page = "/cluster"};
+}
+
+// An incident can stay open for its owed work, and so include separate outages.
+Instant start_of_episode(const store::Outages& outages, Instant incident_began) {
+  constexpr Duration kStableFor = seconds(30);
+  Instant start;
+  for (const store::Outage& outage :
+       std::ranges::subrange(outages.list().rbegin(), outages.list().rend())) {
+    const Instant until = Instant::from_unix_nanos(outage.until_ns());
+    if (until < incident_began) break;
+    if (!start.is_zero() && start - until > kStableFor) return start;
+    start = Instant::from_unix_nanos(outage.since_ns());
+  }
+  return incident_began;
 }
 
 std::string resolution_text(const IncidentStep& step) {
@@ -113,6 +128,7 @@ IncidentText describe_outage_end(const store::Outages& outages, Instant began, b
   if (until < began)
     return {.title = "The server that had no leader has one again", .page = "/cluster"};
   // Leaders that came and went divide an incident, and its shortest parts are not recorded.
+  began = start_of_episode(outages, began).floor_seconds();
   const bool was_unstable = since - began > state::kShortestOutage;
   const std::string span = format_rfc3339(since) + " to " + format_rfc3339(until);
   return {.title = "The cluster is back after " +

@@ -19,6 +19,12 @@ TEST(OutageMessage, covers_the_whole_incident_if_leaders_came_and_went) {
   EXPECT_EQ(message.title,
             "The cluster is back after 40s without a stable leader, and needs attention");
   EXPECT_THAT(message.text, testing::HasSubstr("began at " + format_rfc3339(began)));
+
+  last = outages.add_list();
+  last->set_since_ns((began + seconds(90)).unix_nanos());
+  last->set_until_ns((began + seconds(110)).unix_nanos());
+  EXPECT_EQ(describe_outage_end(outages, began, false).title,
+            "The cluster is back after 20s without a leader");
 }
 
 }  // namespace
