@@ -58,7 +58,8 @@ void Engine::start(const Decided& decided, const OnStarted& done) {
   const auto then = [this, decided, done](Result<Work> work) {
     if (!work) return fail_start(work.error(), done);
     // Pipeline runs pass a step in the order of their IDs, and this clock may be behind.
-    for (const state::ActiveRun& run : work->second) groups_.continue_after(run.root);
+    for (const state::ActiveRun& run : work->second)
+      groups_.continue_after(run.root, run.kind != state::ActiveRun::Kind::Regular);
     take_over(std::move(work->first), decided, done);
   };
   if (!term_.read(read, then)) fail_start({ErrorCode::Overloaded, "the workers are busy"}, done);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "core/runner/leader_fixture.h"
 #include "core/state/pipelines/pipeline_rows.h"
@@ -39,21 +40,25 @@ TEST_F(EngineTest, dispatches_the_open_runs_before_it_launches) {
 TEST_F(EngineTest, only_a_root_continues_after_the_run_ids_of_a_clock_that_was_ahead) {
   const std::int64_t now = leader_.clock.wall().unix_nanos();
   const std::int64_t ahead = now + Duration(minutes(3)).count();
+  using Kind = state::ActiveRun::Kind;
   store::Root root;
-  const auto add_run = [&](std::uint64_t uid, std::int64_t group) {
+  const auto add_run = [&](std::uint64_t uid, std::int64_t group, Kind kind = Kind::Regular) {
     root.set_uid(uid);
     root.set_group(group);
-    bench_.store.batch().put(state::active_run_key(root), "r");
+    bench_.store.batch().put(state::active_run_key(root), std::string(1, static_cast<char>(kind)));
   };
   for (std::uint64_t uid = 100; uid < 1'200; ++uid) add_run(uid, now - 1);
   add_run(2'000, ahead);
-  add_run(2'001, now + Duration(hours(24)).count());
+  const std::int64_t far_ahead = now + Duration(hours(24)).count();
+  add_run(2'001, far_ahead);
+  add_run(2'002, far_ahead, Kind::CatchUp);
   ASSERT_TRUE(bench_.store.commit());
   start();
   leader_.work();
   const std::int64_t first = groups_.next_for(2'000);
   EXPECT_GT(first, ahead);
   EXPECT_GT(groups_.next_for(2'000), first);
+  EXPECT_GT(groups_.next_for(2'002), far_ahead);
   for (const std::uint64_t other : {1U, 100U, 2'001U})
     EXPECT_LT(groups_.next_for(other), now + Duration(seconds(1)).count());
   leader_.clock.advance(minutes(4));
