@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/state/alerts/rules.h"
+#include "core/state/cluster/outages.h"
 #include "core/state/outbox/rules.h"
 
 namespace dkron::state {
@@ -56,6 +57,7 @@ Result<Outcome> apply_outage_alert(Txn& txn, const store::OutageAlert& command) 
       reported.add_accepted_by(name);
   }
   txn.put(kAlertStateKey, state);
+  DK_TRY(mark_alerted_outages(txn));
   return Outcome{};
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/alerts/alert_rows.h"
 #include "core/state/machine.h"
 #include "core/state/txn.h"
 #include "lib/base/text/lists.h"
@@ -75,6 +76,22 @@ bool merge_outage_report(const store::ReportOutageCommand& report, store::Outage
   return outages->SerializeAsString() != before;
 }
 
+Result<void> mark_alerted_outages(Txn& txn) {
+  DK_ASSIGN(const auto alerts, txn.read<store::AlertState>(kAlertStateKey));
+  if (!alerts.has_reported()) return {};
+  DK_ASSIGN(auto outages, txn.read<store::Outages>(kOutagesKey));
+  bool has_changed = false;
+  for (Outage& outage : *outages.mutable_list()) {
+    if (outage.has_alert() || outage.until_ns() < alerts.reported().since_ns() ||
+        outage.since_ns() > alerts.reported().sent_at_ns())
+      continue;
+    outage.set_has_alert(true);
+    has_changed = true;
+  }
+  if (has_changed) txn.put(kOutagesKey, outages);
+  return {};
+}
+
 std::string_view outage_cause_name(Outage::Cause cause) {
   switch (cause) {
     case Outage::SUSPENDED: return "suspended";
@@ -106,6 +123,7 @@ Result<Outcome> apply_report_outage(Txn& txn, const store::ReportOutageCommand& 
     return refuse(ErrorCode::TooLarge, "the report of an outage exceeds 8 KiB");
   DK_ASSIGN(auto outages, txn.read<store::Outages>(kOutagesKey));
   if (merge_outage_report(command, &outages)) txn.put(kOutagesKey, outages);
+  DK_TRY(mark_alerted_outages(txn));
   return Outcome{};
 }
 

@@ -26,6 +26,9 @@ inline constexpr int kOutageServersLimit = 16;
 void merge_outage_cause(const store::Outage& seen, store::Outage* outage);
 // Returns whether the report has changed them.
 bool merge_outage_report(const store::ReportOutageCommand& report, store::Outages* outages);
+// Marks the stored outages that a server has alerted about. The alert and the outage are reported
+// separately, in any order.
+Result<void> mark_alerted_outages(Txn& txn);
 
 // "quorum_lost". Programs depend on it.
 std::string_view outage_cause_name(store::Outage::Cause cause);

@@ -40,6 +40,7 @@ Result<OutageLog> OutageLog::read(const store::Reader& reader, Instant now) {
     PastOutage outage{Instant::from_unix_nanos(row.since_ns()),
                       Instant::from_unix_nanos(row.until_ns()),
                       state::outage_cause_name(row.cause()), state::describe_outage_cause(row)};
+    outage.has_alert = row.has_alert();
     if (outage.until > now + state::kClockBack) continue;  // A wrong clock has measured it.
     for (const store::Recovery& recovery : recoveries.list()) {
       const Instant at = model::get_time(recovery.at());

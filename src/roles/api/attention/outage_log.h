@@ -17,6 +17,7 @@ struct PastOutage {
   std::string_view code;
   std::string cause;
   bool has_recovery = false;
+  bool has_alert = false;
 
   bool overlaps(Instant first, Instant last) const;
   // "the outage from TIME to TIME: quorum was lost".
