@@ -19,7 +19,8 @@ inline bool differs_only_in_jitter(const model::Job& before, const model::Job& j
   return before.schedule == job.schedule && before.schedules == job.schedules &&
          before.timezone == job.timezone && before.dst_policy == job.dst_policy &&
          before.starts_at == job.starts_at && before.only_on == job.only_on &&
-         before.not_on == job.not_on && !before.disabled && !before.is_child();
+         before.not_on == job.not_on && before.on_closed == job.on_closed && !before.disabled &&
+         !before.is_child();
 }
 
 // Where the job's newest decided time lies after the edit; zero unless it has become later.

@@ -153,6 +153,17 @@ constexpr Generator kGenerators[] = {
      [](Draw& d) {
        if (!d.job.is_child()) d.job.must_succeed = d.pick({"each", "each", "latest"});
      }},
+    {"on_closed", 2,
+     [](Draw& d) {
+       if (d.job.has_calendars()) d.job.on_closed = d.pick({"skip", "next", "previous"});
+     }},
+    {"on_no_node", 4,
+     [](Draw& d) {
+       const model::MissedRuns missed = d.job.missed();
+       if (!d.job.is_child() && missed.policy != model::MissedPolicy::Skip &&
+           missed.window > Duration(0))
+         d.job.on_no_node = d.pick({"wait", "wait", "fail"});
+     }},
     {"notify", 8, [](Draw& d) { d.job.notify = {"ops"}; }},
     {"needs", 4,
      [](Draw& d) {

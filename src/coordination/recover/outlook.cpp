@@ -43,9 +43,9 @@ runner::DueJob read_due_job(Members* fields) {
 Instant find_deadline(const model::Job& job, const store::SchedulerBacklog& backlog, Instant now) {
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   if (!schedule || job.next.is_zero() || job.next > now) return {};
-  const model::MissedRuns missed = runner::missed_runs_with_wait(job.missed(), job.wait_for_node);
+  const model::MissedRuns missed = runner::missed_runs_with_wait(job.missed(), job.node_wait());
   const model::MissedRuns extended =
-      runner::missed_runs_with_wait(state::missed_runs_at(job, backlog, now), job.wait_for_node);
+      runner::missed_runs_with_wait(state::missed_runs_at(job, backlog, now), job.node_wait());
   const scheduler::Step launch =
       scheduler::plan({*schedule, extended, job.next, now, job.expires_at}).back();
   if (!launch.is_launch) return {};

@@ -62,7 +62,7 @@ std::map<std::uint64_t, Admitted> list_admitted(const state::OpenWork& work, Ins
 std::vector<Instant> list_launches(const model::Job& job, const cron::Schedule& schedule,
                                    const state::StartFacts& facts, Instant first, Instant now) {
   if (first.is_zero() || first > now) return {};
-  const model::MissedRuns missed = missed_runs_with_wait(job.missed(), job.wait_for_node);
+  const model::MissedRuns missed = missed_runs_with_wait(job.missed(), job.node_wait());
   const scheduler::Step last =
       scheduler::plan({schedule, missed, first, now, job.expires_at}).back();
   if (!last.is_launch) return {};

@@ -315,6 +315,8 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   }
   auto plan = steps_of(summary, planned, now);
   if (!plan) {
+    if (summary.node_window_s > 0)
+      services_.node_waits->note(summary.uid, services_.clock.steady());
     catch_up_.add_backlog(*planned.job, now + kNodePollInterval);
     return put_off(summary.uid, now + kNodePollInterval);
   }
@@ -443,9 +445,9 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
   const auto has_node = [&] {
     return !services_.nodes.select(job, job.tags, planned.needs).empty();
   };
-  auto steps = job.wait_for_node == Duration(0)
+  auto steps = job.node_wait() == Duration(0)
                    ? std::optional(scheduler::plan(input))
-                   : plan_with_node_wait(input, job.wait_for_node, has_node());
+                   : plan_with_node_wait(input, job.node_wait(), has_node());
   if (!steps) return std::nullopt;
   return attribute_to_pauses(std::move(*steps), job, planned.schedule, pauses_, now);
 }

@@ -4,6 +4,11 @@
 
 namespace dkron::runner {
 
+Duration find_node_window(const state::JobIndex& index, std::uint64_t root_uid) {
+  state::JobSummary root;
+  return index.find(root_uid, &root) ? Duration(seconds(root.node_window_s)) : Duration(0);
+}
+
 model::MissedRuns missed_runs_with_wait(model::MissedRuns missed, Duration wait) {
   if (wait == Duration(0)) return missed;
   const bool skips = missed.policy == model::MissedPolicy::Skip;

@@ -1,13 +1,16 @@
-// Waiting for nodes: after an election, and in the plan for a job with `wait_for_node`.
+// Waiting for nodes: after an election, and in the plan for a job with `wait_for_node` or
+// `on_no_node`.
 //
 // Nothing is recorded while a time waits, and the plan depends only on its arguments. A new leader
 // therefore finds the time due and waits for the rest of the period. Pure, thread-safe.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <vector>
 
 #include "core/scheduler/plan.h"
+#include "core/state/index/job_index.h"
 
 namespace dkron::runner {
 
@@ -19,6 +22,9 @@ inline constexpr Duration kNodesGrace = seconds(30);
 constexpr bool may_nodes_return(Duration leading_for) {
   return leading_for < kNodesGrace;
 }
+
+// For how long `on_no_node` lets the runs of this root and of its steps wait. 0 if it is deleted.
+Duration find_node_window(const state::JobIndex& index, std::uint64_t root_uid);
 
 // The wait does not count against the missed-run window. The policy still decides whether all of
 // the times that have waited run, or only the latest.

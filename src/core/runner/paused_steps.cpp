@@ -12,7 +12,7 @@ namespace {
 Instant find_last_prevented(const model::Job& job, const cron::Schedule& schedule, Instant first,
                             Instant resumed_at, Instant now) {
   if (now - resumed_at <= scheduler::kOnTime) return resumed_at;
-  const model::MissedRuns missed = missed_runs_with_wait(job.missed(), job.wait_for_node);
+  const model::MissedRuns missed = missed_runs_with_wait(job.missed(), job.node_wait());
   const scheduler::Step last =
       scheduler::plan({schedule, missed, first, resumed_at, job.expires_at}).back();
   return last.is_launch ? last.first - nanoseconds(1) : resumed_at;

@@ -53,6 +53,15 @@ Result<Instant> read_decided_until(const store::Reader& reader, const model::Job
   return model::get_time(row.decided_until());
 }
 
+// Open days by which every time that could move to the day of `time` does so.
+std::shared_ptr<const cron::Days> days_that_gather_on(Instant time,
+                                                      const cron::Schedule& schedule) {
+  const std::int32_t day = schedule.day_of(time);
+  const std::int32_t later = day + 2 * cron::kMoveLimitDays;
+  return std::make_shared<const cron::Days>(
+      std::vector<cron::DayRange>{{day, day}, {later, later + 7}});
+}
+
 }  // namespace
 
 // Without calendars, it is the same object that the launch rule and the node will use.
@@ -145,7 +154,8 @@ std::optional<Instant> corrected_next(const state::JobSummary& summary, const Pl
     return std::nullopt;
   // A time that was due when its calendar changed still gets its run.
   model::Job on_any_day = *planned.job;
-  on_any_day.days = nullptr;
+  on_any_day.days =
+      on_any_day.moves_closed_times() ? days_that_gather_on(summary.next, schedule) : nullptr;
   const auto unrestricted = model::parse_schedule(on_any_day, schedule.zone());
   if (unrestricted && includes_next(*unrestricted)) return std::nullopt;
   const Instant right = nearest_activation(schedule, summary.next, summary.last_instant);

@@ -8,11 +8,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "core/needs/needs.h"
+#include "core/runner/due/node_wait_log.h"
 #include "core/state/changes.h"
 #include "core/state/definitions/definition_cache.h"
 #include "core/state/index/job_index.h"
@@ -85,6 +87,8 @@ struct Services {
   state::DefinitionCache* definitions = nullptr;  // The state machine's. It only saves time.
   // Runs that have waited do not start meanwhile, because the outage counts against their deadline.
   std::function<bool()> is_outage_unrecorded = [] { return false; };
+  // Copies of these services share it.
+  std::shared_ptr<NodeWaitLog> node_waits = std::make_shared<NodeWaitLog>();
 };
 
 // Unique and growing on this leader: the wall clock in nanoseconds, or one more than the last.

@@ -123,6 +123,7 @@ Result<void> Triggers::read(const store::Reader& reader, Instant now, Pending* t
     trigger->kind = asked.request.kind;
     trigger->is_behind_earlier_run = asked.request.is_behind_earlier_run;
     trigger->due_at = find_due_time(asked);
+    trigger->root_uid = asked.root ? asked.root->uid() : job->definition.uid();
     trigger->verdict = state::may_start(facts, asked.request);
     if (asked.pipeline) trigger->weight = weight_of_step(*asked.pipeline);
     DK_ASSIGN(const auto step, state::preview_step(reader, asked, job->definition));
@@ -220,7 +221,9 @@ bool Triggers::expects_nodes(const Pending& trigger) const {
 
 bool Triggers::waits_for_node(const Pending& trigger) {
   const model::Job& job = *trigger.job;
-  if (job.wait_for_node == Duration(0) && !without_node_since_.contains(job.uid))
+  const Duration window = find_node_window(services_.index, trigger.root_uid);
+  const Duration longest_wait = std::max(job.wait_for_node, window);
+  if (longest_wait == Duration(0) && !without_node_since_.contains(job.uid))
     return expects_nodes(trigger) && lacks_node(trigger);
   NodeWaits& waits = without_node_since_[job.uid];
   const std::pair key{trigger.follow_up.uid(), trigger.follow_up.group()};
@@ -231,15 +234,18 @@ bool Triggers::waits_for_node(const Pending& trigger) {
   const auto failed = failed_turns_.find(job.uid);
   const bool has_waited_in_line =
       is_turn && failed != failed_turns_.end() && since - failed->second < kNextTurnDelay &&
-      services_.clock.wall() - Instant::from_unix_nanos(-key.second) >= job.wait_for_node;
+      services_.clock.wall() - Instant::from_unix_nanos(-key.second) >= longest_wait;
   // Nor may a turn keep the job's next time from its outcome once that has waited in full.
   const bool delays_next_time = !job.next.is_zero() && is_turn &&
-                                services_.clock.wall() - job.next >= job.wait_for_node &&
+                                services_.clock.wall() - job.next >= longest_wait &&
                                 !may_nodes_return(now - awake_since_);
   const bool has_no_node = lacks_node(trigger);
-  const bool is_within_wait = waits.size() <= kNodeWaitsLimit && now - since < job.wait_for_node &&
+  const bool is_within_wait = waits.size() <= kNodeWaitsLimit && now - since < longest_wait &&
                               !has_waited_in_line && !delays_next_time;
-  if (has_no_node && is_within_wait) return true;
+  if (has_no_node && is_within_wait) {
+    if (window > Duration(0)) services_.node_waits->note(job.uid, now);
+    return true;
+  }
   if (has_no_node && expects_nodes(trigger)) {
     if (waits.size() > kNodeWaitsLimit) waits.erase(key);  // The older waits keep their places.
     return true;

@@ -53,6 +53,7 @@ class Triggers {
     std::optional<model::Job> job{};  // Nullopt if it was deleted.
     state::RunKind kind = state::RunKind::Dependent;
     Instant due_at{};
+    std::uint64_t root_uid = 0;
     state::Verdict verdict{};
     needs::Needs needs{};
     std::size_t weight = 1;  // What its command costs to apply, relative to a plain one.

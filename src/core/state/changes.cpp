@@ -1,7 +1,9 @@
 #include "core/state/changes.h"
 
 #include <algorithm>
+#include <chrono>
 
+#include "core/state/definitions/node_wait.h"
 #include "core/state/runs/gaps.h"
 #include "domain/model/news.h"
 #include "domain/model/rows.h"
@@ -61,6 +63,8 @@ void summarize_definition(const store::JobDefinition& definition, JobSummary* su
   summary->has_pool = !definition.pool().empty();
   summary->is_one_off = has_fixed_times(definition);
   summary->lane = lane_of(definition);
+  summary->node_window_s =
+      static_cast<std::uint32_t>(std::chrono::ceil<seconds>(node_window_of(definition)).count());
 }
 
 OwedTimes owed_times_of(const store::JobState& state) {
@@ -90,6 +94,7 @@ void summarize_state(const store::JobState& state, JobSummary* summary) {
   summary->has_failed_pipeline = state.pipelines().failed_run() != 0;
   summary->has_children = !state.dependent_jobs().empty();
   summary->is_overdue = state.is_success_overdue();
+  summary->waits_for_node = state.waits_for_node();
   summary->is_held = state.has_hold();
   summary->is_queued = state.is_queued();
   summary->has_ignored_http_status = state.ignored_http_status() != 0;

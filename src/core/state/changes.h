@@ -46,6 +46,7 @@ struct JobFlags {
   bool has_failed_pipeline : 1 = false;
   bool has_children : 1 = false;
   bool is_overdue : 1 = false;
+  bool waits_for_node : 1 = false;  // For over a minute.
   bool has_finish_by : 1 = false;
   bool is_deadline_at_risk : 1 = false;
   bool has_missed_deadline : 1 = false;
@@ -86,7 +87,8 @@ struct JobDetails {
   std::int32_t success_count = 0;
   std::int32_t error_count = 0;
   OwedTimes owed{};
-  std::uint32_t last_gap = 0;  // See last_gap_of().
+  std::uint32_t last_gap = 0;       // See last_gap_of().
+  std::uint32_t node_window_s = 0;  // See Job::node_window().
   friend bool operator==(const JobDetails&, const JobDetails&) = default;
 };
 

@@ -107,6 +107,7 @@ enum class Kind : std::uint16_t {
   DeleteSilence = 103,
   UpdateIncidents = 104,
   ReportOutageAlert = 105,
+  MarkNodeWait = 106,
 };
 
 inline constexpr std::uint16_t kCommandVersion = 1;

@@ -188,6 +188,8 @@ raft::Command RandomCommands::job_command() {
     case 5:
       return from_text(Kind::TrimLedger, "uid: {} now {}", job.uid(), time(30 * 86'400 - 200));
     case 6:
+      if (one_in(2))
+        return from_text(Kind::MarkNodeWait, "uid: {} is_waiting: {}", job.uid(), below(2));
       return from_text(
           Kind::SuccessOverdue, "uid: {} deadline <seconds: {}>", job.uid(),
           any<store::JobState>(store::keys::state(job.uid())).success_deadline().seconds());

@@ -9,7 +9,8 @@ namespace {
 // Compares all that parse_schedule() reads.
 bool has_same_times(const Job& a, const Job& b) {
   return a.name == b.name && a.has_same_schedule(b) && a.timezone == b.timezone &&
-         a.dst_policy == b.dst_policy && a.jitter == b.jitter && a.days == b.days;
+         a.dst_policy == b.dst_policy && a.jitter == b.jitter && a.days == b.days &&
+         a.on_closed == b.on_closed;
 }
 
 }  // namespace

@@ -57,4 +57,10 @@ std::optional<std::int32_t> Days::next(std::int32_t day) const {
   return std::max(day, range->first);
 }
 
+std::optional<std::int32_t> Days::previous(std::int32_t day) const {
+  const auto after = std::ranges::upper_bound(ranges_, day, {}, &DayRange::first);
+  if (after == ranges_.begin()) return std::nullopt;
+  return std::min(day, (after - 1)->last);
+}
+
 }  // namespace dkron::cron

@@ -28,9 +28,16 @@ class Days {
   Days without(const Days& others) const;
   // The first of them at or behind `day`.
   std::optional<std::int32_t> next(std::int32_t day) const;
+  // The last of them on or before `day`.
+  std::optional<std::int32_t> previous(std::int32_t day) const;
 
  private:
   std::vector<DayRange> ranges_;
 };
+
+// What happens to a scheduled time on a day that is not open.
+enum class OnClosed : std::uint8_t { Skip, Next, Previous };
+// A time that would have to move further is skipped.
+inline constexpr std::int32_t kMoveLimitDays = 90;
 
 }  // namespace dkron::cron

@@ -4,7 +4,9 @@
 // for the day rule and for the DST policy. Immutable values, free of threads.
 #pragma once
 
+#include <bit>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +28,14 @@ struct FieldSet {
   bool is_star_weekday = false;
   SpecialDays special{};
 };
+
+// The lowest set bit at or above `from`.
+inline std::optional<int> next_bit(std::uint64_t bits, int from) {
+  if (from > 63) return std::nullopt;
+  const std::uint64_t rest = bits >> from;
+  if (rest == 0) return std::nullopt;
+  return from + std::countr_zero(rest);
+}
 
 // What parsing found out about an accepted expression.
 struct Remarks {

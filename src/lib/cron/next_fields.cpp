@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <bit>
-#include <chrono>
 #include <optional>
+
+#include "lib/cron/run_days.h"
 
 namespace dkron::cron {
 namespace {
@@ -18,14 +19,6 @@ using LocalSeconds = std::int64_t;
 
 std::int64_t floor_div(std::int64_t a, std::int64_t b) {
   return a / b - (a % b < 0 ? 1 : 0);
-}
-
-// The lowest set bit at or above `from`.
-std::optional<int> next_bit(std::uint64_t bits, int from) {
-  if (from > 63) return std::nullopt;
-  const std::uint64_t rest = bits >> from;
-  if (rest == 0) return std::nullopt;
-  return from + std::countr_zero(rest);
 }
 
 int lowest(std::uint64_t bits) {
@@ -54,67 +47,18 @@ std::optional<std::int64_t> next_time(const FieldSet& f, std::int64_t second_of_
   return time(*later, lowest(f.minutes), lowest(f.seconds));
 }
 
-// The matching days of one month; bit d is day d.
-std::uint64_t days_of_month(const FieldSet& f, std::chrono::year_month month) {
-  using std::chrono::sys_days;
-  const unsigned length = static_cast<unsigned>((month / std::chrono::last).day());
-  const unsigned first = std::chrono::weekday(sys_days(month / 1)).c_encoding();
-  std::uint64_t weeks = 0;
-  for (int shift = 0; shift < 42; shift += 7) weeks |= f.weekdays << shift;
-  const std::uint64_t by_weekday = (weeks >> first) << 1 | f.special.by_day_of_week(length, first);
-  const std::uint64_t by_day = f.days | f.special.by_day_of_month(length, first);
-  const std::uint64_t all = ((std::uint64_t{1} << length) - 1) << 1;
-  const bool either = !f.is_star_day && !f.is_star_weekday;
-  return (either ? by_day | by_weekday : by_day & by_weekday) & all;
-}
-
-// The first day that the fields select at or after `day`, both counted from 1970; none beyond
-// `last_day`.
-std::optional<std::int64_t> next_selected(const FieldSet& f, std::int64_t day,
-                                          std::int64_t last_day) {
-  using std::chrono::sys_days;
-  const std::chrono::year_month_day start{sys_days(std::chrono::days(day))};
-  std::chrono::year_month month = start.year() / start.month();
-  int from = static_cast<int>(static_cast<unsigned>(start.day()));
-  for (;;) {
-    const std::int64_t first = sys_days(month / 1).time_since_epoch().count();
-    if (first + from - 1 > last_day) return std::nullopt;
-    if ((f.months >> static_cast<unsigned>(month.month()) & 1U) != 0) {
-      if (const auto found = next_bit(days_of_month(f, month), from)) {
-        const std::int64_t hit = first + *found - 1;
-        return hit > last_day ? std::nullopt : std::optional(hit);
-      }
-    }
-    month += std::chrono::months(1);
-    from = 1;
-  }
-}
-
-// The same among `days`. Each step leaves one of their ranges behind.
-std::optional<std::int64_t> next_day(const FieldSet& f, const Days* days, std::int64_t day,
-                                     std::int64_t last_day) {
-  for (;;) {
-    const auto selected = next_selected(f, day, last_day);
-    if (!selected || days == nullptr) return selected;
-    const auto allowed = days->next(static_cast<std::int32_t>(*selected));
-    if (!allowed || *allowed > last_day) return std::nullopt;
-    if (*allowed == *selected) return selected;
-    day = *allowed;
-  }
-}
-
 // The first match in [from, end).
-std::optional<LocalSeconds> find_match(const FieldSet& f, const Days* days, LocalSeconds from,
+std::optional<LocalSeconds> find_match(const FieldSet& f, const RunDays& days, LocalSeconds from,
                                        LocalSeconds end) {
   if (from >= end) return std::nullopt;
   const std::int64_t today = floor_div(from, kDaySeconds);
   const std::int64_t last_day = floor_div(end - 1, kDaySeconds);
-  auto day = next_day(f, days, today, last_day);
+  auto day = days.next(today, last_day);
   if (!day) return std::nullopt;
   auto time = next_time(f, *day == today ? from - today * kDaySeconds : 0);
   if (!time) {
     // Nothing is left of today; any other matching day has a first time.
-    day = next_day(f, days, today + 1, last_day);
+    day = days.next(today + 1, last_day);
     if (!day) return std::nullopt;
     time = next_time(f, 0);
   }
@@ -139,8 +83,9 @@ std::int64_t offset_at(const TimeZone& zone, std::int64_t at) {
 }  // namespace
 
 Instant next_activation(const FieldSet& fields, const TimeZone& zone, DstPolicy policy, Instant t,
-                        const Days* days) {
+                        const Days* open, OnClosed on_closed) {
   if (selects_no_date(fields)) return {};
+  const RunDays days(fields, open, on_closed);
   std::int64_t at = t.unix_seconds();
   if (at < kLeastSeconds || at > kMostSeconds) return {};
   const std::int64_t horizon = at + kHorizonYears * 366 * kDaySeconds;

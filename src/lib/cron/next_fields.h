@@ -17,9 +17,9 @@ namespace dkron::cron {
 constexpr int kHorizonYears = 40;
 
 // The first activation strictly after `t`; the zero Instant when none lies within the horizon.
-// Without `days` on any day.
+// Without `open` on any day.
 Instant next_activation(const FieldSet& fields, const TimeZone& zone, DstPolicy policy, Instant t,
-                        const Days* days = nullptr);
+                        const Days* open = nullptr, OnClosed on_closed = OnClosed::Skip);
 
 // True for dates that no calendar has (30 February).
 bool selects_no_date(const FieldSet& fields);

@@ -1,6 +1,7 @@
 #include "lib/cron/schedule.h"
 
 #include <algorithm>
+#include <chrono>
 #include <mutex>
 
 #include "lib/base/assert.h"
@@ -9,6 +10,7 @@
 #include "lib/cron/fields.h"
 #include "lib/cron/iso_duration.h"
 #include "lib/cron/next_fields.h"
+#include "lib/cron/run_days.h"
 
 namespace dkron::cron {
 
@@ -20,6 +22,8 @@ class ScheduleUnion {
  public:
   void add(Schedule schedule) { parts_.push_back({std::move(schedule)}); }
   bool empty() const { return parts_.empty(); }
+  std::size_t size() const { return parts_.size(); }
+  const Schedule& at(std::size_t index) const { return parts_.at(index).schedule; }
 
   Instant next_after(Instant t) {
     const std::lock_guard lock(mutex_);
@@ -54,6 +58,7 @@ struct Schedule::Impl {
   DstPolicy dst_policy = DstPolicy::Reference;
   Duration delay{0};
   std::shared_ptr<const Days> days;
+  OnClosed on_closed = OnClosed::Skip;
   Duration interval{0};
   Instant instant;
   Duration grace{0};
@@ -232,6 +237,13 @@ Result<DstPolicy> parse_dst_policy(std::string_view text) {
                  ", expected reference, run_once_after_gap or skip");
 }
 
+Result<OnClosed> parse_on_closed(std::string_view text) {
+  if (text.empty() || text == "skip") return OnClosed::Skip;
+  if (text == "next") return OnClosed::Next;
+  if (text == "previous") return OnClosed::Previous;
+  return invalid(R"(on_closed must be "skip", "next" or "previous")");
+}
+
 std::string_view to_string(DstPolicy policy) {
   switch (policy) {
     case DstPolicy::Reference: return "reference";
@@ -250,6 +262,7 @@ Result<Schedule> Schedule::parse(std::string_view expression, std::string_view j
   impl->dst_policy = options.dst_policy;
   impl->delay = options.delay;
   impl->days = options.days;
+  impl->on_closed = options.on_closed;
   Schedule schedule;
   schedule.impl_ = impl;
 
@@ -353,7 +366,7 @@ Instant Schedule::next_after(Instant t) const {
     case Kind::Fields: {
       if (s.parts != nullptr) return s.parts->next_after(t);
       const Instant next =
-          next_activation(s.fields, s.zone, s.dst_policy, t - s.delay, s.days.get());
+          next_activation(s.fields, s.zone, s.dst_policy, t - s.delay, s.days.get(), s.on_closed);
       return next.is_zero() ? next : next + s.delay;
     }
     case Kind::Every: return t.floor_seconds() + s.interval;
@@ -365,6 +378,55 @@ Instant Schedule::next_after(Instant t) const {
   }
   DK_ASSERT(false);
   return Instant();
+}
+
+Instant Schedule::continue_from(const Schedule& before, Instant pending, Instant now) const {
+  const Impl& s = *impl_;
+  const Impl& old = *before.impl_;
+  if (s.parts != nullptr && old.parts != nullptr && s.parts->size() == old.parts->size()) {
+    Instant first;
+    for (std::size_t i = 0; i < s.parts->size(); ++i) {
+      const Instant next = s.parts->at(i).continue_from(old.parts->at(i), pending, now);
+      if (!next.is_zero() && (first.is_zero() || next < first)) first = next;
+    }
+    return first;
+  }
+  const Instant own = before.next_after(pending - nanoseconds(1));
+  if (s.kind != Kind::Fields || s.parts != nullptr || old.parts != nullptr || own.is_zero())
+    return next_after(now);
+  const RunDays days(s.fields, s.days.get(), s.on_closed);
+  const std::int32_t old_day = before.day_of(own);
+  const auto source = RunDays(old.fields, old.days.get(), old.on_closed).find_first_source(old_day);
+  const auto day = source ? days.find_run_day(*source, old_day + kHorizonYears * 366) : source;
+  if (!day) return {};
+  if (*day == old_day) return next_after(own - old.delay + s.delay - nanoseconds(1));
+  const Instant next = next_after_day(static_cast<std::int32_t>(*day) - 1);
+  // If both days have times of their own, the move has only merged them.
+  const bool is_merged = days.is_selected(*day) && days.is_selected(old_day);
+  return next <= now && is_merged ? next_after(now) : next;
+}
+
+std::int32_t Schedule::day_of(Instant time) const {
+  const Instant undelayed = time - impl_->delay;
+  const seconds local(undelayed.unix_seconds() + zone().to_civil(undelayed).utc_offset_seconds);
+  return static_cast<std::int32_t>(std::chrono::floor<std::chrono::days>(local).count());
+}
+
+Instant Schedule::next_after_day(std::int32_t day) const {
+  const Instant as_utc = Instant::from_unix((std::int64_t{day} + 1) * 86'400);
+  const auto midnight = zone().from_civil(TimeZone::utc().to_civil(as_utc).civil);
+  const Instant start =
+      midnight.kind == TimeZone::Kind::Skipped ? midnight.transition : midnight.before;
+  return next_after(start + impl_->delay - nanoseconds(1));
+}
+
+bool Schedule::has_fixed_hours() const {
+  const Impl& s = *impl_;
+  if (s.parts == nullptr) return s.kind == Kind::Fields && !s.fields.is_star_hour;
+  for (std::size_t i = 0; i < s.parts->size(); ++i) {
+    if (s.parts->at(i).has_fixed_hours()) return true;
+  }
+  return false;
 }
 
 Duration Schedule::interval() const {

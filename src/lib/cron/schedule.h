@@ -7,6 +7,7 @@
 // never fire (the search jumps from match to match and is bounded by work, not by seconds).
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -26,6 +27,9 @@ enum class DstPolicy { Reference, RunOnceAfterGap, Skip };
 Result<DstPolicy> parse_dst_policy(std::string_view text);
 std::string_view to_string(DstPolicy policy);
 
+// "skip", "next", "previous"; "" is Skip.
+Result<OnClosed> parse_on_closed(std::string_view text);
+
 struct Options {
   // Where an expression without zone of its own is evaluated: the job's `timezone`, else the
   // server's zone. It holds for calendar descriptors (@daily ...) too. Dkron differs: the reference
@@ -41,6 +45,7 @@ struct Options {
   bool is_zone_named = false;
   // `zone` also replaces the one that the expression names, which need not exist.
   bool is_zone_forced = false;
+  OnClosed on_closed = OnClosed::Skip;  // For the days that are not in `days`.
 };
 
 // Replaces every `~` by a value derived from the job's name (spec engine 4.5).
@@ -68,6 +73,17 @@ class Schedule {
   // gives T before T, `t` + 1 ns within the grace period, else none; that it is used up is the
   // caller's state (spec engine 4.4).
   Instant next_after(Instant t) const;
+
+  // The first time that stands for `pending`, or for a later time of `before`. That is the same
+  // expression of kind Fields, with other open days or another OnClosed. A time that has been moved
+  // can end up before `now`.
+  Instant continue_from(const Schedule& before, Instant pending, Instant now) const;
+  // The local day of a time, before its delay.
+  std::int32_t day_of(Instant time) const;
+  // The first time on a later local day.
+  Instant next_after_day(std::int32_t day) const;
+  // Whether a change of the clocks can skip or repeat a time, depending on the DstPolicy.
+  bool has_fixed_hours() const;
 
   // Every: the interval. At, After: the instant T. After: the grace period.
   Duration interval() const;

@@ -6,14 +6,17 @@
 #include <iterator>
 
 #include "core/scheduler/plan.h"
+#include "core/state/calendars/calendars.h"
 #include "core/state/needs/judge.h"
 #include "core/state/owed/owed_rows.h"
 #include "core/state/views.h"
+#include "domain/model/calendars/schedule_notices.h"
 #include "domain/model/jobs/job_warnings.h"
 #include "domain/model/jobs/pipeline_warnings.h"
 #include "domain/model/rows.h"
 #include "domain/secrets/vault.h"
 #include "extensions/executor/secret_settings.h"
+#include "extensions/executor/shell/shell_notices.h"
 #include "lib/base/log.h"
 #include "roles/leader/sample_sender.h"
 
@@ -121,6 +124,12 @@ bool may_have_rival_defaults(const model::Job& job) {
   return (job.is_child() || !job.dependent_jobs.empty()) && model::has_input_defaults(job);
 }
 
+model::SharedJob with_days(const Services& services, const model::SharedJob& job) {
+  if (!job->has_calendars()) return job;
+  model::Job copy = *job;
+  return state::read_days(services.store.reader(), &copy) ? model::SharedJob(std::move(copy)) : job;
+}
+
 // A header's value may hold printable ASCII only.
 std::string to_header_value(std::string text) {
   for (char& c : text) c = c >= ' ' && c < 0x7f ? c : '?';
@@ -129,25 +138,30 @@ std::string to_header_value(std::string text) {
 
 }  // namespace
 
-std::vector<std::string> find_pipeline_notices(const Services& services, const auth::Grant& grant,
-                                               const model::Job& stored) {
-  if (!may_have_rival_defaults(stored)) return {};
+std::vector<std::string> find_slow_notices(const Services& services, const auth::Grant& grant,
+                                           const model::SharedJob& stored) {
+  std::vector<std::string> notices = model::find_schedule_notices(
+      with_days(services, stored), TimeZone::local(), services.clock.wall());
+  std::ranges::move(executor::find_shell_notices(*stored), std::back_inserter(notices));
+  if (!may_have_rival_defaults(*stored)) return notices;
   const auto is_shown = [&grant](const std::string& name) {
     return auth::may(grant.principal(), auth::Capability::Read, name);
   };
-  return model::find_default_notices(
-      stored, {stored_definitions(services), stored_children(services), is_shown});
+  std::ranges::move(model::find_default_notices(*stored, {stored_definitions(services),
+                                                          stored_children(services), is_shown}),
+                    std::back_inserter(notices));
+  return notices;
 }
 
 void add_notice_headers(const Services& services, const ExchangePtr& exchange,
                         const model::Job& stored, Instant asked_at,
-                        std::vector<std::string> pipeline_notices) {
+                        std::vector<std::string> slow_notices) {
   std::vector<std::string> notices = model::job_notices(
       stored, [&services, &stored] { return services.jobs.has_limited_node(stored); });
   const Instant now = services.clock.wall();
   add_moved_time_notices(stored, asked_at, now, &notices);
   if (auto gap = find_jitter_gap_notice(stored, now)) notices.push_back(std::move(*gap));
-  std::ranges::move(pipeline_notices, std::back_inserter(notices));
+  std::ranges::move(slow_notices, std::back_inserter(notices));
   if (auto each = model::find_must_succeed_notice(stored);
       !each.empty() && services.cluster.versions().committed >= state::kOwedVersion)
     notices.push_back(std::move(each));
@@ -181,9 +195,9 @@ model::JobReview review_job(const Services& services, const model::SharedJob& sh
 }
 
 bool is_quick_to_review(const Services& services, const model::Job& job) {
-  return job.on_parent != "always" && job.needs.empty() && !may_be_oversized_root(services, job) &&
-         (job.finish_by.empty() || !job.is_child()) && !may_have_rival_defaults(job) &&
-         executor::is_quick_to_check(services.executors, job);
+  return job.on_parent != "always" && job.needs.empty() && !job.has_calendars() &&
+         !may_be_oversized_root(services, job) && (job.finish_by.empty() || !job.is_child()) &&
+         !may_have_rival_defaults(job) && executor::is_quick_to_check(services.executors, job);
 }
 
 std::vector<std::string> find_warnings(const Services& services, const model::Job& stored,

@@ -43,12 +43,12 @@ void log_warnings(const std::string& job_name, const std::vector<std::string>& w
 void add_warning_header(const ExchangePtr& exchange, const std::vector<std::string>& warnings);
 
 // Reads the store unless is_quick_to_review().
-std::vector<std::string> find_pipeline_notices(const Services& services, const auth::Grant& grant,
-                                               const model::Job& stored);
+std::vector<std::string> find_slow_notices(const Services& services, const auth::Grant& grant,
+                                           const model::SharedJob& stored);
 // One X-Dkron-Notice for each of those and of the job's own, up to kWarningLimitBytes in all.
 // `asked_at` is a time before the save.
 void add_notice_headers(const Services& services, const ExchangePtr& exchange,
                         const model::Job& stored, Instant asked_at,
-                        std::vector<std::string> pipeline_notices);
+                        std::vector<std::string> slow_notices);
 
 }  // namespace dkron::api

@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/runner/node_waits.h"
 #include "core/state/cluster/regions.h"
 #include "lib/base/assert.h"
 #include "lib/base/log.h"
@@ -67,7 +68,15 @@ RemoteRuns::Services Leader::remote_services() {
               [this](model::Job* job, state::ClusterVersion node_version) {
                 adapt_to_node(job, node_version, services_.executors);
               },
-          .vault = services_.vault};
+          .vault = services_.vault,
+          .node_window =
+              [this](std::uint64_t root) {
+                return runner::find_node_window(runner_services_.index, root);
+              },
+          .on_node_wait =
+              [this](std::uint64_t uid) {
+                runner_services_.node_waits->note(uid, services_.clock.steady());
+              }};
 }
 
 void Leader::add_duty(Duty duty) {

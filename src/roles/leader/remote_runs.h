@@ -6,9 +6,9 @@
 // result arrives over the dispatch stream or through ExecutionDone; a Dkron 4 agent sends it in the
 // stream's last message. An attempt is recorded as lost if its node is down or unreachable for
 // `lost_after`, and a later result replaces that record. An attempt that a failed node never
-// received moves to another node. One that a live node does not start in that time, for example
-// because its disk hangs, is withdrawn, unless it starts first. The leader only; everything here is
-// rebuilt from the replicated state. Main loop's thread.
+// received moves to another node, or waits for one by `on_no_node`. One that a live node does not
+// start in that time, for example because its disk hangs, is withdrawn, unless it starts first. The
+// leader only; everything here is rebuilt from the replicated state. Main loop's thread.
 #pragma once
 
 #include <algorithm>
@@ -78,6 +78,9 @@ class RemoteRuns {
                                                                        state::ClusterVersion) {};
     // Null: runs get no secrets, so those that need some fail.
     const secrets::Vault* vault = nullptr;
+    // By the uid of a root; see runner::find_node_window().
+    std::function<Duration(std::uint64_t)> node_window = [](std::uint64_t) { return Duration(0); };
+    std::function<void(std::uint64_t uid)> on_node_wait = [](std::uint64_t) {};
   };
   explicit RemoteRuns(Services services);
   ~RemoteRuns();
@@ -132,6 +135,7 @@ class RemoteRuns {
   void on_end(const std::string& node, const node::RunKey& key, const Result<void>& end);
   void order_later(Attempt& attempt);
   bool may_offer_again(const Attempt& attempt) const;
+  bool is_within_node_window(const Attempt& attempt) const;
   void offer_elsewhere(Attempt& attempt);
   void answered(Attempt& attempt);
   void waits_no_more(const std::string& node);

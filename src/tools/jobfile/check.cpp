@@ -1,14 +1,23 @@
 #include "tools/jobfile/check.h"
 
+#include <algorithm>
+#include <iterator>
 #include <string_view>
 #include <utility>
 
+#include "domain/model/calendars/schedule_notices.h"
 #include "domain/model/jobs/job_size.h"
 #include "domain/model/jobs/job_warnings.h"
 #include "extensions/executor/config_warnings.h"
 #include "extensions/executor/secret_settings.h"
+#include "extensions/executor/shell/shell_notices.h"
 
 namespace dkron::jobfile {
+
+bool is_converted(const model::Job& job) {
+  return job.metadata && job.metadata->contains(kConvertedKey) &&
+         job.metadata->at(kConvertedKey) == "true";
+}
 
 Result<void> check_job(const model::Job& job, const executor::Registry& executors) {
   const auto valid = model::validate(job, TimeZone::utc()).and_then([&] {
@@ -28,6 +37,14 @@ std::vector<std::string> find_job_warnings(model::Job job, const executor::Regis
   for (std::string& warning : model::job_warnings(job, TimeZone::utc(), now))
     warnings.push_back(std::move(warning));
   return warnings;
+}
+
+std::vector<std::string> find_job_notices(const model::Job& job, Instant now) {
+  std::vector<std::string> notices = model::job_notices(job);
+  std::ranges::move(model::find_schedule_notices(job, TimeZone::utc(), now),
+                    std::back_inserter(notices));
+  std::ranges::move(executor::find_shell_notices(job), std::back_inserter(notices));
+  return notices;
 }
 
 std::string with_hint(const std::string& error) {

@@ -17,6 +17,7 @@
 #include "tools/jobfile/check.h"
 #include "tools/jobfile/destinations.h"
 #include "tools/jobfile/job_graph.h"
+#include "tools/jobfile/unmet_needs.h"
 
 namespace dkron::jobfile {
 namespace {
@@ -239,7 +240,7 @@ Result<void> Planner::add_job(const JobDefinition& definition) {
   DK_TRY(check_destinations(definition));
   DK_TRY(link_calendars(definition, &step));
   for (const std::string& warning : find_job_warnings(*step.after, executors_, options_.now))
-    report(&plan_.warnings, definition, warning);
+    report(is_converted(job) ? &plan_.converted_warnings : &plan_.warnings, definition, warning);
   steps_.emplace(job.name, std::move(step));
   return {};
 }
@@ -416,13 +417,15 @@ void Planner::check_pipelines() {
   };
   const model::PipelineLookups lookups{find, list_children, [](const auto&) { return true; }};
   for (auto& [name, step] : steps_) {
-    step.notices = model::job_notices(*step.after);
+    step.notices = find_job_notices(*step.after, options_.now);
     for (std::string& notice : model::find_default_notices(*step.after, lookups))
       step.notices.push_back(std::move(notice));
     if (const auto warning = model::find_blocking_warning(*step.after, find))
       report(&plan_.warnings, *defined_[name], *warning);
     if (const auto warning = model::find_deadline_warning(*step.after, find))
       report(&plan_.warnings, *defined_[name], *warning);
+    for (const std::string& warning : find_unmet_needs(*step.after, find, options_.now))
+      report(&plan_.warnings, *defined_[name], warning);
     if (step.after->is_child() || !children.contains(name)) continue;
     // A server gets the root before its new steps, so it cannot give this warning.
     if (const auto warning = model::find_size_warning(name, list_children))

@@ -109,6 +109,7 @@ struct Plan {
   // Each starts with a file and line, if it has one. With errors, the steps must not be used.
   std::vector<std::string> errors;
   std::vector<std::string> warnings;
+  std::vector<std::string> converted_warnings;  // See kConvertedKey.
   // Unlike `warnings`, these have no counterpart in the server's responses.
   std::vector<std::string> file_warnings;
 

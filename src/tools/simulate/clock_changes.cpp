@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "lib/base/try.h"
+
 namespace dkron::simulate {
 namespace {
 
@@ -13,10 +15,12 @@ bool is_due_at(const cron::Schedule& schedule, Instant time) {
 
 // The job's schedule, without jitter, if the clocks stayed at this UTC offset.
 Result<cron::Schedule> at_fixed_offset(const model::Job& job, Duration offset) {
+  DK_ASSIGN(const auto on_closed, cron::parse_on_closed(job.on_closed));
   return model::parse_expressions(job, {.zone = TimeZone::fixed(offset),
                                         .days = job.days,
                                         .is_zone_named = true,
-                                        .is_zone_forced = true});
+                                        .is_zone_forced = true,
+                                        .on_closed = on_closed});
 }
 
 // Whether the schedule has the minute and second of `time` in each hour of that local day.

@@ -193,7 +193,7 @@ Result<StepFacts> Forecaster::judge_undecided(std::uint64_t uid, Instant schedul
   const model::Job& job = root->job();
   if (options_.resume == Resume::No) {
     pending.cause = "has not been launched";
-    if (job.wait_for_node > Duration(0)) pending.cause = "is waiting for a node";
+    if (job.node_wait() > Duration(0)) pending.cause = "is waiting for a node";
     if (!pauses.has_pause()) return pending;
     pending.cause = "is waiting for the scheduler to be resumed";
   }
@@ -201,7 +201,7 @@ Result<StepFacts> Forecaster::judge_undecided(std::uint64_t uid, Instant schedul
   if (awaits_reports || options_.resume == Resume::SkipsDue)
     return stopped_step("will not be launched for this time");
   const model::MissedRuns missed =
-      missed_runs_with_wait(state::missed_runs_at(job, pauses.backlog(), now()), job.wait_for_node);
+      missed_runs_with_wait(state::missed_runs_at(job, pauses.backlog(), now()), job.node_wait());
   // A plan counts all the times that it covers, so it is made only where it can launch this one.
   const Instant newer = scheduler::following(root->schedule(), scheduled_at);
   const bool is_newest = newer.is_zero() || newer > now();

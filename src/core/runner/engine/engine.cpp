@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/runner/backfiller.h"
+#include "core/runner/due/node_wait_watch.h"
 #include "core/runner/expiry/job_expiry.h"
 #include "core/runner/owed/owed_watch.h"
 #include "core/runner/owed/skip_watch.h"
@@ -22,7 +23,8 @@ struct Engine::Watches {
         deadlines(services, options.deadlines, [this] { expiry.check_unfinished(); }),
         expiry(services, options.watches),
         owed(services, groups, options.watches),
-        skips(services) {}
+        skips(services),
+        node_waits(services) {}
 
   Backfiller backfiller;
   SuccessWatch success;
@@ -30,6 +32,7 @@ struct Engine::Watches {
   JobExpiry expiry;
   OwedWatch owed;
   SkipWatch skips;
+  NodeWaitWatch node_waits;
 };
 
 Engine::Engine(const Services& services, const EngineOptions& options)
@@ -121,6 +124,7 @@ void Engine::notify_runner_and_watches(const state::Change& change) {
     state::notify(watches_->expiry, kind);
     state::notify(watches_->owed, kind);
     state::notify(watches_->skips, kind);
+    state::notify(watches_->node_waits, kind);
   };
   std::visit(notify_all, change);
 }
@@ -131,6 +135,7 @@ void Engine::on_job_loaded(const state::JobChanged& job) {
   watches_->success.on_change(job);
   watches_->deadlines.on_change(job);
   watches_->expiry.on_change(job);
+  watches_->node_waits.on_change(job);
   watches_->owed.on_job_loaded(job.summary);
 }
 

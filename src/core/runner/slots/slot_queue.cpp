@@ -365,9 +365,12 @@ bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
   }
   if (obstacle == store::LedgerRow::NO_TARGET) {
     const Duration since = line.without_node_since.emplace(line.without_node_since.value_or(now));
+    const Duration window = find_node_window(services_.index, state::root_of(*waiter.run).uid());
     if (std::min(now - since, services_.clock.wall() - waiter.since) <
-        std::max(kNodesGrace, waiter.job->wait_for_node))
+        std::max({kNodesGrace, waiter.job->wait_for_node, window})) {
+      if (window > Duration(0)) services_.node_waits->note(waiter.run->uid(), now);
       return false;
+    }
     drop(waiter, obstacle,
          "its node became unavailable while it waited, and no other could take it");
     return true;

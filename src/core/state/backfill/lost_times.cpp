@@ -6,6 +6,7 @@
 
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/definitions/max_wait.h"
+#include "core/state/definitions/node_wait.h"
 #include "core/state/runs/gaps.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_history.h"
@@ -63,7 +64,7 @@ Result<LedgerRow::Reason> ask_missed_run_policy(Txn& txn, const store::JobDefini
                                                 Instant now, bool is_in_time = false) {
   const JobFacts job = facts_of(definition, state);
   const Duration default_window =
-      std::max<Duration>(model::MissedRuns().window, Duration(definition.wait_for_node_ns()));
+      std::max<Duration>(model::MissedRuns().window, node_wait_of(definition));
   if (!(is_in_time && job.max_delay) &&
       now - time > job.max_delay.value_or(default_window + longest_wait_of(definition)))
     return job.skips_missed ? LedgerRow::POLICY_SKIP : LedgerRow::OUTSIDE_WINDOW;

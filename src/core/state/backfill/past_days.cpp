@@ -57,8 +57,9 @@ Result<cron::Days> joined_days_in(cron::DayRange wanted, const std::vector<std::
 Result<void> read_past_days(const store::Reader& reader, Instant from, Instant to,
                             model::Job* job) {
   if (job->only_on.empty() && job->not_on.empty()) return {};
-  const cron::DayRange wanted{model::day_of_second(from.unix_seconds()) - kDayMargin,
-                              model::day_of_second(to.unix_seconds()) + kDayMargin};
+  const std::int32_t margin = kDayMargin + (job->moves_closed_times() ? cron::kMoveLimitDays : 0);
+  const cron::DayRange wanted{model::day_of_second(from.unix_seconds()) - margin,
+                              model::day_of_second(to.unix_seconds()) + margin};
   const Deadline deadline = std::chrono::steady_clock::now() + kPastExpansionLimit;
   DK_ASSIGN(const auto only, joined_days_in(wanted, job->only_on, reader, deadline));
   DK_ASSIGN(const auto never, joined_days_in(wanted, job->not_on, reader, deadline));

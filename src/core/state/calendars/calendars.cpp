@@ -36,6 +36,16 @@ void set_contents(const CalendarChange& change, store::Calendar* calendar) {
   calendar->mutable_recurrence()->set_expanded_until(change.recurrence->expanded_until);
 }
 
+Instant find_next_after_change(const model::Job& before, const model::Job& job,
+                               const TimeZone& server_zone, Instant now) {
+  const auto schedule = model::parse_or_estimate_schedule(job, server_zone);
+  if (!schedule) return {};
+  const auto earlier =
+      job.moves_closed_times() ? model::parse_or_estimate_schedule(before, server_zone) : schedule;
+  return model::next_after_calendar_change(before, earlier.value_or(*schedule), job, *schedule,
+                                           now);
+}
+
 }  // namespace
 
 Result<std::optional<store::Calendar>> find_calendar(const store::Reader& reader,
@@ -135,12 +145,14 @@ Result<store::SetCalendarCommand> plan_change(const store::Reader& reader,
   Result<void> read;
   auto visited = visit_jobs(reader, [&](model::Job job) {
     if (!uses_calendar(job, change.name)) return true;
+    model::Job before = job;
     if (read = read_days(reader, &job, &change); !read) return false;
+    if (job.moves_closed_times()) read = read_days(reader, &before);
+    if (!read) return false;
     auto* move = command.add_moves();
     move->set_uid(job.uid);
     move->set_schedule_revision(job.schedule_revision);
-    const auto schedule = model::parse_or_estimate_schedule(job, server_zone);
-    const Instant next = schedule ? model::next_activation(job, *schedule, now) : Instant();
+    const Instant next = find_next_after_change(before, job, server_zone, now);
     if (!next.is_zero()) set_time(move->mutable_next(), next);
     return true;
   });

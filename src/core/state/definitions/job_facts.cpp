@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "core/state/definitions/max_wait.h"
+#include "core/state/definitions/node_wait.h"
 #include "domain/model/rows.h"
 #include "lib/base/text/go_text.h"
 #include "lib/cron/iso_duration.h"
@@ -28,7 +29,7 @@ void add_deadline(const store::JobDefinition& definition, JobFacts* facts) {
   facts->excuses_waits =
       skips || (!facts->grace && Duration(definition.missed_runs().window_ns()) ==
                                      model::MissedRuns::kDefaultWindow);
-  const Duration node_wait(definition.wait_for_node_ns());
+  const Duration node_wait = node_wait_of(definition);
   facts->skips_missed = skips && node_wait == Duration(0);
   if (facts->skips_missed) {
     facts->max_delay = std::min(facts->max_delay.value_or(kOnTimeDelay), kOnTimeDelay);

@@ -42,6 +42,7 @@ bool same_activations(const store::JobDefinition& a, const store::JobDefinition&
          a.jitter_ns() == b.jitter_ns() && a.disabled() == b.disabled() &&
          get_time(a.starts_at()) == get_time(b.starts_at()) &&
          same_names(a.only_on(), b.only_on()) && same_names(a.not_on(), b.not_on()) &&
+         a.on_closed() == b.on_closed() &&
          model::parents_of(a).empty() == model::parents_of(b).empty();
 }
 

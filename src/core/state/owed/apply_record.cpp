@@ -188,6 +188,7 @@ store::JobDefinition schedule_of(const store::JobDefinition& definition) {
   schedule.set_jitter_ns(definition.jitter_ns());
   *schedule.mutable_only_on() = definition.only_on();
   *schedule.mutable_not_on() = definition.not_on();
+  schedule.set_on_closed(definition.on_closed());
   if (definition.has_expires_at()) *schedule.mutable_expires_at() = definition.expires_at();
   return schedule;
 }

@@ -120,4 +120,13 @@ Result<Outcome> apply_success_overdue(Txn& txn, const store::SuccessOverdueComma
   return Outcome{};
 }
 
+Result<Outcome> apply_mark_node_wait(Txn& txn, const store::MarkNodeWaitCommand& command) {
+  DK_ASSIGN(auto found, txn.find_job(command.uid()));
+  if (!found) return refuse(ErrorCode::NotFound, "the job was deleted");
+  if (found->state.waits_for_node() == command.is_waiting()) return Outcome{};
+  found->state.set_waits_for_node(command.is_waiting());
+  txn.put_state(found->definition, &found->state);
+  return Outcome{};
+}
+
 }  // namespace dkron::state

@@ -89,6 +89,7 @@ void adopt_failure_options(const store::JobDefinition& before, const store::JobD
 // Runs when a command is otherwise complete.
 Result<void> disable_failing_jobs(Txn& txn);
 Result<Outcome> apply_success_overdue(Txn& txn, const store::SuccessOverdueCommand& command);
+Result<Outcome> apply_mark_node_wait(Txn& txn, const store::MarkNodeWaitCommand& command);
 
 // apply_launch.cpp
 // Another target of the run may have used the attempt's number on its node.

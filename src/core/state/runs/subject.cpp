@@ -90,6 +90,12 @@ Subject runs_subject() {
                                            return teller.job(c.uid()) +
                                                   " reported as overdue for a success";
                                          }),
+      command_row<apply_mark_node_wait>(Kind::MarkNodeWait, "MarkNodeWait", 11, Origin::Cluster,
+                                        [](auto& teller, auto& c) {
+                                          return teller.job(c.uid()) +
+                                                 (c.is_waiting() ? " reported as waiting for a node"
+                                                                 : " no longer waits for a node");
+                                        }),
       command_row<apply_recall_run>(Kind::RecallRun, "RecallRun", 9, Origin::Cluster,
                                     [](auto& teller, auto& c) {
                                       return "run of " + teller.job(c.uid()) +

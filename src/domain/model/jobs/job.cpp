@@ -31,6 +31,18 @@ Result<void> validate_failure_options(const Job& job) {
     return invalid("expect_success_within must be between 1s and 1830d");
   if (job.wait_for_node < Duration(0) || job.wait_for_node > Job::kWaitForNodeLimit)
     return invalid("wait_for_node must be between 0s and 7d");
+  if (job.on_no_node.empty()) return {};
+  if (job.on_no_node != "fail" && job.on_no_node != "wait")
+    return invalid(R"(on_no_node must be "fail" or "wait")");
+  if (job.is_child())
+    return invalid("on_no_node belongs on the root of the pipeline, and applies to all its steps");
+  const MissedRuns missed = job.missed();
+  if (job.on_no_node == "wait" &&
+      (missed.policy == MissedPolicy::Skip || missed.window == Duration(0))) {
+    return invalid(
+        "on_no_node \"wait\" waits within the missed_runs window, but this job never runs late; "
+        "remove it, or use the policy \"latest\" with a window");
+  }
   return {};
 }
 
@@ -98,6 +110,9 @@ Result<void> validate_parents(const Job& job) {
 Result<void> validate_calendars(const Job& job, std::optional<cron::Schedule::Kind> kind) {
   std::set<std::string> names(job.only_on.begin(), job.only_on.end());
   names.insert(job.not_on.begin(), job.not_on.end());
+  DK_TRY(cron::parse_on_closed(job.on_closed));
+  if (names.empty() && job.moves_closed_times())
+    return invalid("on_closed requires a calendar in only_on or not_on");
   if (names.empty()) return {};
   if (names.size() != job.only_on.size() + job.not_on.size())
     return invalid("a calendar can be listed only once in only_on and not_on");
@@ -262,6 +277,7 @@ Result<cron::Schedule> parse_with(const Job& job, cron::Options options) {
   auto policy = cron::parse_dst_policy(job.dst_policy);
   if (!policy) return fail(policy.error());
   options.dst_policy = *policy;
+  DK_ASSIGN(options.on_closed, cron::parse_on_closed(job.on_closed));
   options.delay = jitter_delay(job.name, job.jitter);
   return parse_expressions(job, options);
 }
@@ -358,18 +374,34 @@ Instant next_activation(const Job& job, const cron::Schedule& schedule, Instant 
   return schedule.next_after(job.last_instant <= now ? std::max(from, job.decided_until) : from);
 }
 
+Instant next_after_calendar_change(const Job& before, const cron::Schedule& before_schedule,
+                                   const Job& job, const cron::Schedule& schedule, Instant now) {
+  if (!before.moves_closed_times() || before.next <= now || job.disabled || job.is_child() ||
+      schedule.kind() != cron::Schedule::Kind::Fields)
+    return next_activation(job, schedule, now);
+  const Instant next = schedule.continue_from(before_schedule, before.next, now);
+  // A last outcome in the future comes from a clock that was wrong.
+  const Instant decided = std::max(
+      before.last_instant <= now ? std::max(before.last_instant, before.decided_until) : Instant(),
+      job.starts_at.is_zero() ? Instant() : job.starts_at - nanoseconds(1));
+  return next.is_zero() || next > decided ? next : schedule.next_after(decided);
+}
+
 Instant next_after_edit(const Job& before, const cron::Schedule& before_schedule, const Job& job,
                         const cron::Schedule& schedule, Instant now) {
   const auto is_scheduled = [](const Job& j) { return !j.disabled && !j.is_child(); };
   const Instant pending_after =
       before.last_instant <= now ? std::max(now, before.decided_until) : now;
-  const bool is_the_same = schedule.kind() == cron::Schedule::Kind::Fields &&
-                           before.has_same_schedule(job) && before.timezone == job.timezone &&
-                           before.dst_policy == job.dst_policy &&
-                           before.starts_at == job.starts_at && before.only_on == job.only_on &&
-                           before.not_on == job.not_on && is_scheduled(before) &&
-                           is_scheduled(job) && !before.next.is_zero();
-  const Instant pending = is_the_same ? before_schedule.next_after(pending_after) : Instant();
+  const bool has_same_days = before.only_on == job.only_on && before.not_on == job.not_on &&
+                             before.on_closed == job.on_closed;
+  const bool has_same_times = schedule.kind() == cron::Schedule::Kind::Fields &&
+                              before.has_same_schedule(job) && before.timezone == job.timezone &&
+                              before.dst_policy == job.dst_policy &&
+                              before.starts_at == job.starts_at && is_scheduled(before) &&
+                              is_scheduled(job) && !before.next.is_zero();
+  if (has_same_times && !has_same_days)
+    return next_after_calendar_change(before, before_schedule, job, schedule, now);
+  const Instant pending = has_same_times ? before_schedule.next_after(pending_after) : Instant();
   const Duration added = schedule.delay() - before_schedule.delay();
   // The due times of a job that is behind count as missed, but not those that its delay still held.
   const bool is_behind = before.next <= now && added < Duration(0);

@@ -5,6 +5,7 @@
 // outside.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -134,6 +135,8 @@ struct Job {
   std::string must_succeed{};  // "each", "latest", or "" for what `missed_runs` suggests.
   static constexpr std::size_t kNotifyLimit = 16;
   std::vector<std::string> notify{};  // Names of destinations.
+  std::string on_closed{};            // See cron::OnClosed.
+  std::string on_no_node{};           // "" or "fail", "wait". See node_window().
   // Saved by a confined caller. Its runs may not read the credentials of their node.
   bool is_confined = false;
 
@@ -185,6 +188,14 @@ struct Job {
   // A child has no activations.
   bool is_child() const { return !parent_job.empty() || !parents.empty(); }
   MissedRuns missed() const { return missed_runs.value_or(MissedRuns{}); }
+  bool has_calendars() const { return !only_on.empty() || !not_on.empty(); }
+  bool moves_closed_times() const { return !on_closed.empty() && on_closed != "skip"; }
+  // For how long `on_no_node` lets its scheduled times, and the steps below it, wait for a node.
+  Duration node_window() const {
+    return on_no_node == "wait" ? std::min(missed().window, kWaitForNodeLimit) : Duration(0);
+  }
+  // For how long its own runs wait for a node.
+  Duration node_wait() const { return std::max(wait_for_node, node_window()); }
 };
 
 // Lower-case letters, digits, `_` and `-`: of a job, and of what else has a name in a path.
@@ -229,6 +240,11 @@ Instant next_activation(const Job& job, const cron::Schedule& schedule, Instant 
 // by the difference, since it stays the same activation; it may be due by now.
 Instant next_after_edit(const Job& before, const cron::Schedule& before_schedule, const Job& job,
                         const cron::Schedule& schedule, Instant now);
+
+// The next activation of `job` after a change of its calendars or of `on_closed`. A time that
+// `before` had moved to another day is neither lost nor repeated, so it may be due by now.
+Instant next_after_calendar_change(const Job& before, const cron::Schedule& before_schedule,
+                                   const Job& job, const cron::Schedule& schedule, Instant now);
 
 // The tag counts of "value:count" (spec engine 5.3); an error for a malformed count.
 struct TagFilter {

@@ -189,6 +189,14 @@ DK_JOB_SETTING("must_succeed", must_succeed, Text, 11, kNotSensitive,
     .schema = R"("type": "string", "enum": ["", "each", "latest"])")
 DK_JOB_SETTING("notify", notify, List, 11, kNotSensitive,
     "Destinations that get this job's alerts, in addition to those that select it.")
+DK_JOB_SETTING("on_closed", on_closed, Text, 11, kNotSensitive,
+    "Whether a time on a day that the job's calendars exclude is skipped (`skip`, the default), "
+    "or moves to the `next` or the `previous` open day.",
+    .schema = R"("type": "string", "enum": ["", "skip", "next", "previous"])")
+DK_JOB_SETTING("on_no_node", on_no_node, Text, 11, kNotSensitive,
+    "Whether the job and its steps `fail` when no node can run them (the default), or `wait` for "
+    "one within the missed-run window.",
+    .schema = R"("type": "string", "enum": ["", "fail", "wait"])")
 DK_JOB_STATUS("consecutive_failures", consecutive_failures, Number, 7, kNotSensitive,
     "Failed runs since the last success. Counted only for a job with a failure limit or "
     "`notify_after_failures`, and omitted if 0.")

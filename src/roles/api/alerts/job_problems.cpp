@@ -44,6 +44,7 @@ constexpr ProblemRule kProblemRules[] = {
     {Trouble::AutoDisabled, Problem::Kind::AutoDisabled, alerts::Event::Job,
      alerts::Severity::Error},
     {Trouble::Overdue, Problem::Kind::Overdue, alerts::Event::Job, alerts::Severity::Error, true},
+    {Trouble::NoNode, Problem::Kind::NoNode, alerts::Event::Job, alerts::Severity::Error},
     {Trouble::Failing, Problem::Kind::Failure, alerts::Event::Job, alerts::Severity::Warning, false,
      true},
     {Trouble::PipelineFailed, Problem::Kind::Failure, alerts::Event::Job, alerts::Severity::Warning,
@@ -99,6 +100,7 @@ class ProblemReader {
       Problem problem = base;
       if (rule.event == alerts::Event::Deadline && is_status_cost_of_outage(deadlines))
         problem.key = leader::kOutageIncident;
+      if (rule.trouble == Trouble::NoNode) problem.key = leader::kNoNodeIncident;
       if (rule.trouble == Trouble::DeadlineMissed) {
         DK_ASSIGN(problem.is_unconfirmed, has_passed_before_restore(deadlines.last()));
       }
@@ -163,8 +165,9 @@ class ProblemReader {
     const Instant end = Instant::from_unix_nanos(deadline.finish_by());
     return std::ranges::any_of(outages_.all(), [&](const PastOutage& outage) {
       const Duration taken = std::min(outage.until, end) - std::max(outage.since, start);
-      return outage.until - outage.since >= leader::OutageAlerter::kAlertAfter &&
-             taken >= (end - start) / kOutageShareDivisor;
+      const bool has_incident =
+          outage.has_alert || outage.until - outage.since >= leader::OutageAlerter::kAlertAfter;
+      return has_incident && taken >= (end - start) / kOutageShareDivisor;
     });
   }
 

@@ -62,6 +62,7 @@ std::pair<Trouble, const char*> wording_of(const Problem& problem, const state::
     case Problem::Kind::AutoDisabled: return {Trouble::AutoDisabled, " was disabled: "};
     case Problem::Kind::Overdue: return {Trouble::Overdue, " is overdue: "};
     case Problem::Kind::HttpError: return {Trouble::HttpError, ": "};
+    case Problem::Kind::NoNode: return {Trouble::NoNode, " is waiting: "};
     default: break;
   }
   if (has_trouble(job, Trouble::Failing, {})) return {Trouble::Failing, " failed: "};

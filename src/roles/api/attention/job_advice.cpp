@@ -114,6 +114,11 @@ Result<JobAdvice> JobAdviser::advise_unheld(const state::FoundJob& job, Trouble 
                            format_duration(Duration(job.definition.expect_success_within_ns())),
                        "inspect", "See why with " + job_command("explain", state),
                        model::get_time(state.last_success())};
+    case Trouble::NoNode:
+      return JobAdvice{"no node has been able to run it for over a minute", "inspect",
+                       "Start or undrain a node that can run it, and the run starts automatically; "
+                       "see " +
+                           job_command("status", state)};
     case Trouble::Late: return on_delay(state);
     case Trouble::Missed: return on_missed_time(job);
     case Trouble::Owed:

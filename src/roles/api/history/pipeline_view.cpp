@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/definitions/node_wait.h"
 #include "core/state/history/run_index.h"
 #include "core/state/pipelines/trigger.h"
 #include "core/state/reasons.h"
@@ -54,7 +55,9 @@ Result<std::string> find_step_wait(const store::Reader& reader, const state::Pip
   DK_ASSIGN(const auto facts,
             state::read_start_facts(reader, job->definition, job->state, request));
   const state::Verdict verdict = state::may_start(facts, request);
-  if (verdict.starts() && job->definition.wait_for_node_ns() > 0) return "a node";
+  DK_ASSIGN(const bool may_wait,
+            state::may_wait_for_node(reader, job->definition, pipeline.run().root().uid()));
+  if (verdict.starts() && may_wait) return "a node";
   return std::string(verdict.awaited);
 }
 

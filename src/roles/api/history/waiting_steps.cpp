@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "core/state/definitions/node_wait.h"
 #include "core/state/pipelines/trigger.h"
 #include "core/state/start/policy.h"
 #include "domain/model/rows.h"
@@ -47,8 +48,9 @@ Result<store::LedgerRow::Reason> find_trigger_wait(const store::Reader& reader,
   DK_ASSIGN(const auto facts,
             state::read_start_facts(reader, job->definition, job->state, trigger.request));
   const state::Verdict verdict = state::may_start(facts, trigger.request);
-  if (verdict.starts() && job->definition.wait_for_node_ns() > 0)
-    return store::LedgerRow::NO_TARGET;
+  const std::uint64_t root = trigger.root ? trigger.root->uid() : job->definition.uid();
+  DK_ASSIGN(const bool may_wait, state::may_wait_for_node(reader, job->definition, root));
+  if (verdict.starts() && may_wait) return store::LedgerRow::NO_TARGET;
   if (verdict.starts() || verdict.action == state::Verdict::Action::Skip)
     return store::LedgerRow::NONE;
   return verdict.reason == store::LedgerRow::CONCURRENCY ? store::LedgerRow::QUEUED

@@ -22,6 +22,7 @@ enum class Trouble : std::uint8_t {
   PipelineFailed,
   Blocked,
   Overdue,
+  NoNode,
   Late,
   Missed,
   Owed,
@@ -43,6 +44,7 @@ inline constexpr auto kTroubleKinds = std::to_array<TroubleKind>({
     {Trouble::PipelineFailed, "pipeline_failed", "Pipeline failed"},
     {Trouble::Blocked, "blocked", "Blocked"},
     {Trouble::Overdue, "overdue", "Overdue"},
+    {Trouble::NoNode, "no_node", "Waiting for a node"},
     {Trouble::Late, "late", "Late"},
     {Trouble::Missed, "missed", "Missed a run"},
     {Trouble::Owed, "owed", "Work owed"},
@@ -62,6 +64,7 @@ inline bool has_trouble(const state::JobSummary& job, Trouble trouble, Instant l
     case Trouble::PipelineFailed: return is_enabled && job.has_failed_pipeline;
     case Trouble::Blocked: return is_enabled && job.is_blocked;
     case Trouble::Overdue: return job.is_overdue;
+    case Trouble::NoNode: return job.waits_for_node;
     case Trouble::Late:
       return is_enabled && !job.is_held && !job.next.is_zero() && job.next < late_before;
     case Trouble::Missed:

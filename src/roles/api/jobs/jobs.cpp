@@ -69,7 +69,7 @@ Reply answer_created(const Services& services, const ExchangePtr& exchange,
       services, exchange, !is_quick_to_review(services, *job),
       [&services, exchange, job] {
         return std::pair(review_job(services, job),
-                         find_pipeline_notices(services, exchange->grant(), *job));
+                         find_slow_notices(services, exchange->grant(), job));
       },
       [&services, exchange, job, asked_at,
        warnings = std::move(warnings)](const auto& reviewed) mutable {

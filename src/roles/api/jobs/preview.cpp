@@ -82,6 +82,7 @@ Reply preview(const Services& services, const ExchangePtr& exchange) {
   if (jitter) job.jitter = *jitter;
   job.only_on = split_nonempty(exchange->query("only_on"), ',');
   job.not_on = split_nonempty(exchange->query("not_on"), ',');
+  job.on_closed = exchange->query("on_closed");
   DK_TRY(model::validate(job, TimeZone::local()));
   const store::Reader& reader = services.store.reader();
   for (const auto* names : {&job.only_on, &job.not_on}) {

@@ -97,7 +97,7 @@ std::string explain_entry(const LedgerEntry& entry, const model::Job& job, Insta
            "capacity or for catch-up-rate.";
   if (entry.is_pending && row.reason() == LedgerRow::ACTIVE_RUNS)
     return "It is waiting for an earlier run to finish, because of the job's max_active_runs.";
-  if (entry.is_pending) return "It is waiting for a node that matches the job (wait_for_node).";
+  if (entry.is_pending) return "It is waiting for a node that matches the job.";
   if (entry.has_run()) return explain_launched(row, job);
   if (row.reason() == LedgerRow::AWAITING_NEEDS)
     return row.blocked_by_job().empty()

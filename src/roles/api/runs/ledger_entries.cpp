@@ -95,8 +95,8 @@ Result<LedgerRow::Reason> find_due_obstacle(const store::Reader& reader, const m
       return LedgerRow::ACTIVE_RUNS;
   }
   const bool is_behind = state::is_current(launching.backlog(), now) && job.open_groups == 0;
-  if (is_behind && delay > job.wait_for_node + kLaunchDelay) return LedgerRow::OVERLOAD;
-  return job.wait_for_node > Duration(0) ? LedgerRow::NO_TARGET : LedgerRow::NONE;
+  if (is_behind && delay > job.node_wait() + kLaunchDelay) return LedgerRow::OVERLOAD;
+  return job.node_wait() > Duration(0) ? LedgerRow::NO_TARGET : LedgerRow::NONE;
 }
 
 class LedgerCorrector {

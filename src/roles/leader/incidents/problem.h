@@ -32,7 +32,8 @@ struct Problem {
     AutoDisabled,
     Overdue,
     Failure,  // That is not owed, as of a manual run.
-    HttpError
+    HttpError,
+    NoNode
   };
   Kind kind = Kind::Finding;
   alerts::Event event = alerts::Event::Cluster;

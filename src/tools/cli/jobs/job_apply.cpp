@@ -130,6 +130,7 @@ json::array job_plan_json(const jobfile::Plan& plan, const JobStore& store, Inst
 Reply show_job_plan(const Flags& flags, const jobfile::Plan& plan, const JobStore& store,
                     Instant now) {
   print_warnings(plan.warnings);
+  print_warnings(plan.converted_warnings, "notice: ");
   if (!shows_text(flags)) {
     const json::array data = job_plan_json(plan, store, now);
     return {.data = data, .status = data.empty() ? 0 : 1};
@@ -339,15 +340,17 @@ Result<Reply> validate_job_files(const Flags& flags) {
   const auto definitions = read_job_arguments(flags, now);
   if (!definitions) return fail(definitions.error());
   const jobfile::Plan plan = jobfile::make_offline_plan(*definitions, now, executors_for_checks());
+  std::vector<std::string> notices = plan.notices();
+  notices.insert(notices.end(), plan.converted_warnings.begin(), plan.converted_warnings.end());
   print_warnings(plan.warnings);
-  print_warnings(plan.notices(), "notice: ");
+  print_warnings(notices, "notice: ");
   print_notes("error: ", plan.errors);
   const std::size_t errors = definitions->errors.size() + plan.errors.size();
   const std::size_t warnings = definitions->warnings.size() + plan.warnings.size();
   json::object report{{"jobs", definitions->jobs.size()},
                       {"calendars", definitions->calendars.size()},
                       {"pools", definitions->pools.size()},
-                      {"notices", notes_of(plan.notices(), {})},
+                      {"notices", notes_of(notices, {})},
                       {"errors", notes_of(definitions->errors, plan.errors)},
                       {"warnings", notes_of(definitions->warnings, plan.warnings)}};
   std::string others;

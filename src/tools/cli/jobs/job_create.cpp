@@ -1,7 +1,9 @@
 // `dkron job create`: a new job from flags, with safer choices than the defaults of the API.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
+#include <span>
 #include <utility>
 
 #include "domain/model/jobs/job_warnings.h"
@@ -26,19 +28,28 @@ constexpr std::array kJobCreateOptions{
     Option{"format", Type::String, "", "Print the job file instead of a summary: yaml or json"},
     Option{"schedule", Type::String, "",
            "When to run, such as \"0 30 2 * * *\" (seconds first), \"@every 5m\" or @manually"},
+    Option{"parent", Type::Strings, "",
+           "Run after this job has succeeded, instead of on a schedule. Can be repeated"},
     Option{"timezone", Type::String, "", "Time zone of the schedule. Defaults to the leader's"},
     Option{"description", Type::String, "", "What the job does, for lists and alerts"},
     Option{"url", Type::String, "", "Request this URL instead of running a command"},
     Option{"method", Type::String, "GET", "Method of the request"},
+    Option{"header", Type::String, "",
+           "Header of the request, as \"Name: value\". Can be repeated"},
+    Option{"env", Type::String, "",
+           "Environment variable of the command, as NAME=value. Can be repeated"},
     Option{"shell", Type::Bool, "", "Run the command, given as one argument, with /bin/sh"},
     Option{"tag", Type::String, "",
            "Run on one of the nodes with this tag, as key=value. Can be repeated"},
     Option{"pool", Type::String, "", "Pool that limits the job's runs"},
+    Option{"concurrency", Type::String, "allow",
+           "What happens if a run is due while the last one is in progress: allow, forbid,\n"
+           "queue or replace"},
     Option{"timeout", Type::Duration, "", "Time limit for one attempt"},
     Option{"retries", Type::Uint16, "0", "Further attempts after a failure"},
     Option{"missed-window", Type::Duration, "",
-           "How late a run may start, as after an outage. Defaults to half the time\n"
-           "between runs, from 1m to 24h"},
+           "How late a run may start, after an outage or a wait for a node. Defaults to\n"
+           "half the time between runs, from 1m to 24h"},
     Option{"must-succeed", Type::String, "",
            "Which scheduled times are owed until they succeed: each or latest.\n"
            "Defaults to each if the job uses DKRON_SCHEDULED_AT"},
@@ -82,22 +93,75 @@ Result<model::StringMap> read_created_action(const Flags& flags) {
   return model::StringMap{{"command", joined(words, " ", jobfile::shell_quote)}};
 }
 
+// Unlike list_values(), it keeps commas and blanks.
+std::span<const std::string> whole_values(const Flags& flags, const std::string& name) {
+  const auto given = flags.given.find(name);
+  return given == flags.given.end() ? std::span<const std::string>() : given->second;
+}
+
+Result<void> add_created_variables(const Flags& flags, model::StringMap* config) {
+  model::StringMap variables;
+  for (const std::string& entry : whole_values(flags, "env")) {
+    const std::size_t equals = entry.find('=');
+    if (equals == 0 || equals == entry.npos) return usage_error("--env must be NAME=value");
+    if (!variables.emplace(entry.substr(0, equals), entry.substr(equals + 1)).second)
+      return usage_error("--env sets " + go::quote(entry.substr(0, equals)) + " twice");
+  }
+  if (!variables.empty()) (*config)["env"] = jobfile::env_setting(variables);
+  return {};
+}
+
+Result<void> add_created_headers(const Flags& flags, model::StringMap* config) {
+  json::array lines;
+  for (const std::string& line : whole_values(flags, "header")) {
+    const std::size_t colon = line.find(':');
+    if (colon == 0 || colon == line.npos || line.find_first_of(" \t") < colon ||
+        line.find_first_of("\r\n") != line.npos)
+      return usage_error("--header must be one line, as in \"Accept: application/json\"");
+    lines.emplace_back(line);
+  }
+  if (!lines.empty()) (*config)["headers"] = json::serialize(lines);
+  return {};
+}
+
 Result<Duration> read_positive_duration(const Flags& flags, const std::string& name) {
   DK_ASSIGN(const Duration value, config::read_duration(flags.get(name, kJobCreateOptions)));
   if (value <= Duration(0)) return usage_error("--" + name + " must be longer than 0s");
   return value;
 }
 
+// A time runs once whatever the clocks do, and is made up for after an outage or a node's reboot.
+Result<void> add_created_timing(const Flags& flags, Instant now, model::Job* job) {
+  std::optional<Duration> window = model::suggest_missed_window(*job, now);
+  if (flags.has("missed-window")) {
+    DK_ASSIGN(window, read_positive_duration(flags, "missed-window"));
+  }
+  if (window) job->missed_runs = model::MissedRuns{model::MissedPolicy::Latest, *window};
+  const auto schedule = model::parse_schedule(*job, TimeZone::utc());
+  if (!schedule) return {};  // The check of the whole job reports it.
+  if (schedule->has_fixed_hours()) job->dst_policy = to_string(cron::DstPolicy::RunOnceAfterGap);
+  if (window || schedule->kind() != cron::Schedule::Kind::Manually) job->on_no_node = "wait";
+  return {};
+}
+
 Result<model::Job> read_created_job(const Flags& flags, Instant now) {
   const auto text = [&flags](const char* name) { return flags.get(name, kJobCreateOptions); };
-  if (text("schedule").empty())
-    return usage_error("--schedule is required, such as @daily, \"@every 5m\" or @manually");
+  const std::vector<std::string> parents = list_values(flags, "parent");
+  if (std::ranges::count(parents, "") > 0) return usage_error("--parent must be a job's name");
+  if (text("schedule").empty() && parents.empty()) {
+    return usage_error(
+        "--schedule is required, such as @daily, \"@every 5m\" or @manually, unless you give "
+        "--parent");
+  }
   DK_TRY(check_create_encoding(flags));
   model::Job job;
   job.name = flags.positional.front();
   job.description = text("description");
   job.schedule = text("schedule");
   job.timezone = text("timezone");
+  if (parents.size() == 1) job.parent_job = parents.front();
+  if (parents.size() > 1) job.parents = parents;
+  job.concurrency = text("concurrency");
   job.pool = text("pool");
   job.must_succeed = text("must-succeed");
   job.notify = list_values(flags, "notify");
@@ -106,6 +170,8 @@ Result<model::Job> read_created_job(const Flags& flags, Instant now) {
   job.notify_on = {"failure", "missed"};
   job.executor = flags.has("url") ? "http" : "shell";
   DK_ASSIGN(job.executor_config, read_created_action(flags));
+  DK_TRY(add_created_variables(flags, &*job.executor_config));
+  DK_TRY(add_created_headers(flags, &*job.executor_config));
   DK_ASSIGN(job.tags, read_one_node_tags(flags));
   for (const auto& [key, value] : *job.tags) {
     if (!value.ends_with(":1"))
@@ -115,11 +181,7 @@ Result<model::Job> read_created_job(const Flags& flags, Instant now) {
     DK_ASSIGN(const Duration timeout, read_positive_duration(flags, "timeout"));
     (*job.executor_config)["timeout"] = jobfile::short_duration(format_duration(timeout));
   }
-  std::optional<Duration> window = model::suggest_missed_window(job, now);
-  if (flags.has("missed-window")) {
-    DK_ASSIGN(window, read_positive_duration(flags, "missed-window"));
-  }
-  if (window) job.missed_runs = model::MissedRuns{model::MissedPolicy::Latest, *window};
+  if (!job.is_child()) DK_TRY(add_created_timing(flags, now, &job));
   DK_TRY(jobfile::check_job(job, executors_for_checks()));
   return job;
 }
@@ -146,25 +208,43 @@ std::string describe_recipients(const ApiClient& client, const model::Job& job) 
                        : joined(names);
 }
 
-void print_created_job(const ApiClient& client, const model::Job& job, const TimeZone& server_zone,
+std::string window_text(Duration window) {
+  return shown_duration(window, jobfile::short_duration(format_duration(window)));
+}
+
+// A step follows its root. Empty if the caller may not read that.
+std::string describe_node_wait(JobStore& store, model::Job job) {
+  const bool is_step = job.is_child();
+  for (std::size_t depth = 0; job.is_child(); ++depth) {
+    const auto parent = store.find_job(job.all_parents().front());
+    if (!parent || !parent->value || depth == model::Job::kParentsLimit) return "";
+    job = *parent->value;
+  }
+  if (job.node_window() > Duration(0))
+    return "waits up to " + window_text(job.node_window()) + (is_step ? ", like " + job.name : "");
+  return is_step ? "fails; to wait instead, set on_no_node to wait on job " + job.name : "";
+}
+
+void print_created_job(const ApiClient& client, JobStore& store, const model::Job& job,
                        Instant now) {
   const auto row = [](const char* label, const std::string& text) {
     print_line(fmt::format("  {:<13} {}", label, text));
   };
   row("Runs on:", describe_created_nodes(*job.tags));
   row("Succeeds on:", job.executor == "http" ? "status 2xx" : "exit code 0");
-  if (job.missed_runs) {
-    const Duration window = job.missed_runs->window;
-    row("If missed:", "runs the latest time, up to " +
-                          shown_duration(window, jobfile::short_duration(format_duration(window))) +
-                          " late");
-  }
+  if (job.missed_runs)
+    row("If missed:",
+        "runs the latest time, up to " + window_text(job.missed_runs->window) + " late");
+  if (const std::string wait = describe_node_wait(store, job); !wait.empty())
+    row("If no node:", wait);
   if (job.must_succeed == "each") {
     row("Must succeed:", "each time; a failed or missed one is owed until you finish it");
   } else if (job.missed_runs) {
     row("Must succeed:", "the latest time; a success makes up for earlier ones");
   }
   row("Notifies:", describe_recipients(client, job));
+  if (job.is_child()) return row("Runs after:", joined(job.all_parents(), " and "));
+  const TimeZone server_zone = store.guess_server_zone();
   const auto schedule = model::parse_schedule(job, server_zone);
   const std::vector<Instant> runs = model::next_runs(job, server_zone, now, kCreatedRunsShown);
   const char* label = "Next runs:";
@@ -177,7 +257,7 @@ void print_created_job(const ApiClient& client, const model::Job& job, const Tim
 
 // Gives the server's warnings.
 Result<std::vector<std::string>> send_created_job(JobStore& store, const model::Job& job,
-                                                  bool is_dry_run) {
+                                                  bool is_dry_run, Instant now) {
   const Error exists{
       ErrorCode::Conflict,
       fmt::format("job {0} already exists; change it with `dkron job edit {0}`", job.name)};
@@ -185,15 +265,18 @@ Result<std::vector<std::string>> send_created_job(JobStore& store, const model::
   // The write is conditional too, but a dry run is not.
   DK_ASSIGN(const auto stored, store.find_job(job.name));
   if (stored.value) return fail(exists);
-  if (is_dry_run) return store.try_out(step);
+  if (is_dry_run) {
+    print_warnings(jobfile::find_job_notices(job, now), "notice: ");
+    return store.try_out(step);
+  }
   const auto warning = store.carry_out(step);
   if (!warning) return fail(warning.error().code == ErrorCode::Conflict ? exists : warning.error());
   print_warnings(store.further_notices(), "notice: ");
   return warning->empty() ? std::vector<std::string>() : std::vector{*warning};
 }
 
-// An older cluster would refuse or ignore the field.
-bool takes_must_succeed(const ApiClient& client) {
+// An older cluster would refuse or ignore must_succeed and on_no_node.
+bool has_cluster_version_11(const ApiClient& client) {
   const auto response = client.ask("GET", "/v1/owed?limit=1");
   return response && ApiClient::is_success(*response);
 }
@@ -204,16 +287,20 @@ Result<Reply> create_job(const Flags& flags) {
   const bool as_json = wants_json_file(flags);
   DK_ASSIGN(model::Job job, read_created_job(flags, now));
   const bool is_offline = is_dry_run && flags.has("format");
-  if (!model::find_must_succeed_notice(job).empty() &&
-      (is_offline || takes_must_succeed(client_of(flags))))
-    job.must_succeed = "each";
+  const bool has_each_time = !model::find_must_succeed_notice(job).empty();
+  if (has_each_time || !job.on_no_node.empty()) {
+    const bool is_current = is_offline || has_cluster_version_11(client_of(flags));
+    if (is_current && has_each_time) job.must_succeed = "each";
+    if (!is_current) job.on_no_node.clear();
+  }
   const std::string file = jobfile::write_job_file({{jobfile::canonical_job(job)}}, as_json);
   if (is_offline) {
     print_warnings(jobfile::find_job_warnings(job, executors_for_checks(), now));
+    print_warnings(jobfile::find_job_notices(job, now), "notice: ");
     return print_job_file(file);
   }
   JobStore store(client_of(flags), now);
-  DK_ASSIGN(const auto warnings, send_created_job(store, job, is_dry_run));
+  DK_ASSIGN(const auto warnings, send_created_job(store, job, is_dry_run, now));
   if (flags.has("format")) {
     DK_TRY(print_job_file(file));
   } else {
@@ -221,7 +308,7 @@ Result<Reply> create_job(const Flags& flags) {
     if (const auto stored = store.find_job(job.name); stored && stored->value)
       job.next = stored->value->next;
     print_line("job " + job.name + (is_dry_run ? " would be created" : " created"));
-    print_created_job(client_of(flags), job, store.guess_server_zone(), now);
+    print_created_job(client_of(flags), store, job, now);
   }
   print_warnings(warnings);
   return Reply{};
@@ -230,20 +317,25 @@ Result<Reply> create_job(const Flags& flags) {
 }  // namespace
 
 Command job_create_command() {
-  return {
-      .name = "create",
-      .summary = "Create a job that runs a command or requests a URL",
-      .description =
-          "Creates a job that runs on one node, makes up for a recently missed run, and notifies\n"
-          "of failed and missed runs. A request succeeds only with a 2xx status. The arguments\n"
-          "after -- reach the program unchanged. An existing job is never replaced.",
-      .operands = {"NAME [-- COMMAND...]", "expected a job name"},
-      .options = kJobCreateOptions,
-      .run = create_job,
-      .output = file_output(),
-      .rules = {{"method", FlagRule::Kind::Requires, "url"},
-                {"shell", FlagRule::Kind::Excludes, "url"}},
-      .target_flags = {"schedule", "url"}};
+  return {.name = "create",
+          .summary = "Create a job that runs a command or requests a URL",
+          .description =
+              "Creates a job that runs on one node, waits for a node that is away, makes up for a\n"
+              "recently missed run, and notifies of failed and missed runs. It runs once when the\n"
+              "clocks change. A request succeeds only with a 2xx status. The arguments after --\n"
+              "reach the program unchanged. An existing job is never replaced.",
+          .operands = {"NAME [-- COMMAND...]", "expected a job name"},
+          .options = kJobCreateOptions,
+          .run = create_job,
+          .output = file_output(),
+          .rules = {{"method", FlagRule::Kind::Requires, "url"},
+                    {"header", FlagRule::Kind::Requires, "url"},
+                    {"shell", FlagRule::Kind::Excludes, "url"},
+                    {"env", FlagRule::Kind::Excludes, "url"},
+                    {"parent", FlagRule::Kind::Excludes, "schedule"},
+                    {"parent", FlagRule::Kind::Excludes, "missed-window"},
+                    {"parent", FlagRule::Kind::Excludes, "must-succeed"}},
+          .target_flags = {"schedule", "parent", "url"}};
 }
 
 }  // namespace dkron::cli

@@ -167,7 +167,7 @@ Result<std::string> status_query(const std::string& status) {
   if (std::ranges::count(kResults, status) > 0) return "&status=" + status;
   constexpr auto kReasons = std::to_array<std::string_view>(
       {"failing", "pipeline_failed", "auto_disabled", "blocked", "overdue", "deadline_at_risk",
-       "deadline_missed", "late", "missed", "owed", "http_error", "held"});
+       "deadline_missed", "no_node", "late", "missed", "owed", "http_error", "held"});
   if (std::ranges::count(kReasons, status) > 0) return "&attention=" + status;
   if (status == "attention") return "&attention=any";
   if (status == "disabled") return "&disabled=true";

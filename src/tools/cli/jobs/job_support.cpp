@@ -45,7 +45,8 @@ bool shows_trouble(const json::object& job, api::Trouble trouble) {
     case Late: return false;  // That takes the server's clock.
     case Missed:
       return is_enabled && instant_of(job, "last_missed") > instant_of(job, "last_success");
-    case Owed: return false;  // An older server has no such list.
+    case NoNode:
+    case Owed: return false;  // An older server knows neither.
     case HttpError: return is_enabled && job.contains("ignored_http_status");
   }
   return false;

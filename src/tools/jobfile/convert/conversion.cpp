@@ -65,11 +65,15 @@ void Conversion::add_job(const Source& source, model::Job job, const std::option
   job.tags = options_.tags;
   if (times) set_times(*times, &job);
   if (job.timezone.empty()) job.timezone = options_.timezone;
+  const auto valid = check_job(job, executors_);
+  const auto warnings =
+      valid ? find_job_warnings(job, executors_, now_) : std::vector<std::string>();
+  if (!warnings.empty())
+    (job.metadata ? *job.metadata : job.metadata.emplace())[kConvertedKey] = "true";
   FileEntry entry{canonical_job(job), {"From " + source.to_string()}};
   if (!take_room(source, to_indented_json(entry.definition).size() + entry.comments[0].size()))
     return;
-  if (const auto valid = check_job(job, executors_); !valid)
-    return add_error(source, valid.error().message);
+  if (!valid) return add_error(source, valid.error().message);
   if (times && job.timezone.empty() && files_without_zone_.insert(source.file).second) {
     add_warning(source,
                 "no time zone is named, so the schedules use that of the cluster's leader, not "
@@ -78,8 +82,7 @@ void Conversion::add_job(const Source& source, model::Job job, const std::option
   if (times && !times->years.empty() &&
       *times->years.rbegin() < leading_number<int>(format_rfc3339(now_)))
     add_warning(source, "the years of the schedule are over, so the job never runs");
-  for (const std::string& warning : find_job_warnings(job, executors_, now_))
-    add_warning(source, warning);
+  for (const std::string& warning : warnings) add_warning(source, warning);
   jobs_.push_back(std::move(entry));
 }
 

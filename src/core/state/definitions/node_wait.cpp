@@ -1,0 +1,28 @@
+#include "core/state/definitions/node_wait.h"
+
+#include <algorithm>
+
+#include "core/state/definitions/job_rows.h"
+#include "domain/model/jobs/job.h"
+#include "lib/base/try.h"
+
+namespace dkron::state {
+
+Duration node_window_of(const store::JobDefinition& job) {
+  if (job.on_no_node() != "wait") return Duration(0);
+  if (!job.has_missed_runs()) return model::MissedRuns::kDefaultWindow;
+  return std::min(Duration(job.missed_runs().window_ns()), model::Job::kWaitForNodeLimit);
+}
+
+Duration node_wait_of(const store::JobDefinition& job) {
+  return std::max(Duration(job.wait_for_node_ns()), node_window_of(job));
+}
+
+Result<bool> may_wait_for_node(const store::Reader& reader, const store::JobDefinition& step,
+                               std::uint64_t root_uid) {
+  if (step.wait_for_node_ns() > 0) return true;
+  DK_ASSIGN(const auto root, find_job_rows(reader, root_uid));
+  return root && node_window_of(root->definition) > Duration(0);
+}
+
+}  // namespace dkron::state
