@@ -101,6 +101,7 @@ dkron_integration_test(job_files TIMEOUT 180 CORES 0.5 SECONDS 5
   tests/integration/jobs/job_files_oracle.py)
 dkron_integration_test(job_convert TIMEOUT 180 CORES 1 SECONDS 5 SOURCES tools/jobfile tools/cli/jobs lib/cron)
 dkron_integration_test(job_create TIMEOUT 180 CORES 0.8 SECONDS 3 SOURCES tools/jobfile tools/cli/jobs)
+dkron_integration_test(safe_defaults TIMEOUT 180 CORES 0.2 SECONDS 15 SOURCES tools/jobfile tools/cli/jobs lib/cron)
 dkron_integration_test(demo TIMEOUT 300 CORES 0.5 SECONDS 10 SOURCES tools/cli/demo examples/jobs)
 dkron_integration_test(timers TIMEOUT 120 CORES 0.3 SECONDS 8
   SOURCES core/scheduler core/runner/expiry core/state/jobs domain/model/jobs)

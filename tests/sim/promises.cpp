@@ -14,6 +14,7 @@
 #include "domain/model/rows.h"
 #include "owed.pb.h"
 #include "random_job.h"
+#include "starts/node_wait.h"
 #include "starts/promise.h"
 #include "storage/store/keys.h"
 
@@ -189,7 +190,7 @@ void Promises::check_launch(const store::LaunchCommand& launch, const store::Lau
   if (time_.now() - history.edited_at > kEditDelay) {
     const bool lacks_node =
         answer.reason() == LedgerRow::NO_TARGET || answer.reason() == LedgerRow::DRAINED;
-    if (lacks_node && delay < job->wait_for_node)
+    if (lacks_node && delay < promised_node_wait(*job))
       broken(job->uid, time, "a time fails before its wait for a node has ended");
     if (job->missed().policy == model::MissedPolicy::All && delay > kPromptly &&
         (job->concurrency == "forbid" || job->concurrency == "queue"))
@@ -296,14 +297,15 @@ void Promises::check_deadlines(Instant now) const {
 
 // A due time may wait only while some job that can block it is active.
 void Promises::check_progress(const model::Job& job, Instant now) const {
-  if (job.next.is_zero() || now - job.next <= job.wait_for_node + kPromptly) return;
+  if (job.next.is_zero() || now - job.next <= promised_node_wait(job) + kPromptly) return;
   const auto row = decode<store::JobState>(*must(reader_.get(store::keys::state(job.uid))));
   if (job.max_active_runs > 0 && row.pipelines().active() >= job.max_active_runs) return;
   for (const model::Job& other : all_jobs(reader_)) {
     const bool is_rival = other.uid == job.uid || (!job.concurrency_key.empty() &&
                                                    other.concurrency_key == job.concurrency_key);
     const Duration idle = time_.now() - jobs_.at(other.uid).changed_at;
-    if (is_rival && (other.open_groups > 0 || idle <= other.wait_for_node + kPromptly)) return;
+    if (is_rival && (other.open_groups > 0 || idle <= promised_node_wait(other) + kPromptly))
+      return;
   }
   broken(job.uid, job.next, "a due time waits although nothing blocks it");
 }

@@ -1,4 +1,5 @@
 #include "witness.h"
+#include "starts/node_wait.h"
 
 #include <algorithm>
 
@@ -250,15 +251,15 @@ void Witness::check_policy(const Watched& w, const store::MissCommand& command) 
   if (time_.now() - w.edited_at < seconds(30)) return;
   if (command.reason() == store::LedgerRow::PAUSED ||
       command.reason() == store::LedgerRow::RESTORED)
-    return;  // Promises checks these.
+    return;                                                    // Promises checks these.
   if (command.reason() == store::LedgerRow::DEQUEUED) return;  // A user has canceled them.
   const Instant now = get_time(command.now());
   const bool skips_after_wait =
-      w.job.wait_for_node > Duration(0) && w.job.missed().policy == model::MissedPolicy::Skip;
+      promised_node_wait(w.job) > Duration(0) && w.job.missed().policy == model::MissedPolicy::Skip;
   const Duration window = w.schedule->kind() == cron::Schedule::Kind::After
                               ? w.schedule->grace()
                               : std::max(skips_after_wait ? Duration(0) : w.job.missed().window,
-                                         w.job.wait_for_node + kOnTime);
+                                         promised_node_wait(w.job) + kOnTime);
   const bool is_outside = now - get_time(command.last()) > window;
   if (command.reason() == store::LedgerRow::OUTSIDE_WINDOW) {
     if (!is_outside) fail_simulation("an instant inside the window counts as outside: " + say(w));
@@ -518,7 +519,8 @@ void Witness::check_nothing_overdue(Instant now, Duration tolerance) const {
                             (w.job.concurrency == "forbid" || w.job.concurrency == "queue" ||
                              w.job.max_active_runs > 0);
     if (!may_replay && !w.next.is_zero() &&
-        now - w.next > tolerance + (can_find_node(w.job) ? Duration(0) : w.job.wait_for_node)) {
+        now - w.next >
+            tolerance + (can_find_node(w.job) ? Duration(0) : promised_node_wait(w.job))) {
       fail_simulation("an instant has no outcome at " + text(now) + ": " + say(w));
     }
   }

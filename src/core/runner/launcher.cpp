@@ -315,7 +315,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   }
   auto plan = steps_of(summary, planned, now);
   if (!plan) {
-    if (summary.node_window_s > 0)
+    if (summary.node_window_s > 0 && !summary.is_held)
       services_.node_waits->note(summary.uid, services_.clock.steady());
     catch_up_.add_backlog(*planned.job, now + kNodePollInterval);
     return put_off(summary.uid, now + kNodePollInterval);

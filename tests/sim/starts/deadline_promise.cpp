@@ -12,6 +12,7 @@
 #include "core/state/pools/pools.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
+#include "starts/node_wait.h"
 #include "starts/promise.h"
 
 namespace dkron::sim {
@@ -32,8 +33,8 @@ std::optional<Duration> find_deadline(const model::Job& job) {
   }
   Duration wait{0};
   for (const model::Need& need : job.needs) wait = std::max(wait, max_wait_for(need, job));
-  if (job.wait_for_node == Duration(0)) return deadline + wait;
-  return std::max(deadline, job.wait_for_node + kShortestDeadline) + wait;
+  if (promised_node_wait(job) == Duration(0)) return deadline + wait;
+  return std::max(deadline, promised_node_wait(job) + kShortestDeadline) + wait;
 }
 
 bool has_excused_waits(const model::Job& job) {

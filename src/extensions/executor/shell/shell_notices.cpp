@@ -32,6 +32,11 @@ bool has_pipe(std::string_view script) {
     const char before = i == 0 ? ' ' : script[i - 1];
     if (c == '\\' && quote != '\'') {
       ++i;
+    } else if (quote == '"' && script.substr(i).starts_with("$(")) {
+      const std::size_t end = std::min(script.find(')', i), script.size());
+      const std::string_view inner = script.substr(i, end - i);
+      if (inner.find(" | ") != inner.npos) return true;
+      i = end;
     } else if (quote != 0) {
       if (c == quote) quote = 0;
     } else if (c == '\'' || c == '"') {

@@ -89,13 +89,12 @@ Result<LedgerRow::Reason> find_due_obstacle(const store::Reader& reader, const m
   const Duration delay = now - job.next;
   if (launching.has_pause()) return LedgerRow::PAUSED;
   if (delay <= kLaunchDelay) return LedgerRow::NONE;
-  if (job.max_active_runs > 0) {
-    DK_ASSIGN(const auto rows, state::find_job_rows(reader, job.uid));
-    if (rows && state::is_at_active_limit(rows->definition, rows->state))
-      return LedgerRow::ACTIVE_RUNS;
-  }
+  DK_ASSIGN(const auto rows, state::find_job_rows(reader, job.uid));
+  if (rows && state::is_at_active_limit(rows->definition, rows->state))
+    return LedgerRow::ACTIVE_RUNS;
+  if (rows && rows->state.waits_for_node()) return LedgerRow::NO_TARGET;
   const bool is_behind = state::is_current(launching.backlog(), now) && job.open_groups == 0;
-  if (is_behind && delay > job.node_wait() + kLaunchDelay) return LedgerRow::OVERLOAD;
+  if (is_behind && delay > job.wait_for_node + kLaunchDelay) return LedgerRow::OVERLOAD;
   return job.node_wait() > Duration(0) ? LedgerRow::NO_TARGET : LedgerRow::NONE;
 }
 

@@ -73,9 +73,11 @@ executor_config:
   payload: )" + encode_base64("one\ntwo\n") + R"(
   shell: "true"
 owner_email: ops@example.com
+metadata:
+  dkron_converted: "true"
 notify_on:
   - failure
-)");
+)");  // The label is for the warning about the empty registry.
   EXPECT_EQ(job(1).name, "back_up-2");
   EXPECT_EQ(job(1).owner_email, "");
   EXPECT_EQ(setting(1, "command"), R"(exec /bin/bash -c 'B=1 back_up '\''it'\''')");

@@ -1,0 +1,88 @@
+// on_no_node: waiting for a node within the missed-run window.
+#include "core/runner/due/node_wait_watch.h"
+
+#include <gmock/gmock.h>
+
+#include "core/runner/leader_fixture.h"
+
+namespace dkron::runner {
+namespace {
+
+using testing::ElementsAre;
+
+// The job "a" is due after ten seconds, on n1, and its step "b" runs on n2.
+class NodeWindowTest : public testing_support::LeaderFixture {
+ protected:
+  void start(const std::string& absent_node) {
+    store::SetJobCommand root;
+    store::JobDefinition& job = *root.mutable_definition() = testing_support::job_named("a");
+    job.set_schedule("@every 1h");
+    job.set_on_no_node("wait");
+    job.mutable_missed_runs()->set_window_ns(Duration(minutes(5)).count());
+    model::set_time(root.mutable_now(), leader_.clock.wall());
+    model::set_time(root.mutable_next(), leader_.clock.wall() + seconds(10));
+    ASSERT_EQ(bench_.apply(state::Kind::SetJob, root).code, ErrorCode::Ok);
+    publish();
+    store::JobDefinition step = testing_support::job_named("b", "a");
+    (*step.mutable_tags()->mutable_entries())["node"] = "n2";
+    bench_.set_job(step);
+    publish();
+    leader_.nodes.dead.insert(absent_node);
+    become_leader();
+  }
+  bool needs_attention(const std::string& job) const { return bench_.state(job).waits_for_node(); }
+};
+
+TEST_F(NodeWindowTest, a_time_waits_across_a_failover_and_needs_attention_after_a_minute) {
+  start("n1");
+  pass_until(68);
+  EXPECT_FALSE(needs_attention("a"));
+  pass_until(73);
+  EXPECT_TRUE(needs_attention("a"));
+  step_down();
+  become_leader();
+  for (int second = 74; second < 200; ++second) {
+    pass_until(second);
+    ASSERT_TRUE(needs_attention("a")) << second;
+  }
+  leader_.nodes.dead.clear();
+  pass_until(207);
+  EXPECT_THAT(dispatched(), ElementsAre(10));
+  EXPECT_FALSE(needs_attention("a"));
+}
+
+TEST_F(NodeWindowTest, a_time_fails_at_the_end_of_its_window) {
+  start("n1");
+  pass_until(309);
+  EXPECT_EQ(rows(), Texts{});
+  pass_until(318);
+  EXPECT_EQ(rows(), Texts{"10+1 no target"});
+  EXPECT_FALSE(needs_attention("a"));
+}
+
+TEST_F(NodeWindowTest, a_step_waits_within_the_window_of_its_root) {
+  start("n2");
+  pass_until(10);
+  finish(0, true);
+  pass_until(300);
+  EXPECT_EQ(bench_.state("b").error_count(), 0);
+  EXPECT_TRUE(needs_attention("b"));
+  EXPECT_FALSE(needs_attention("a"));
+  leader_.nodes.dead.clear();
+  pass_until(308);
+  EXPECT_EQ(leader_.nodes.dispatched.back().node, "n2");
+  EXPECT_FALSE(needs_attention("b"));
+}
+
+TEST_F(NodeWindowTest, a_new_leader_clears_the_mark_of_a_wait_that_has_ended) {
+  start("n1");
+  pass_until(80);
+  step_down();
+  leader_.nodes.dead.clear();
+  become_leader();
+  pass_until(93);
+  EXPECT_FALSE(needs_attention("a"));
+}
+
+}  // namespace
+}  // namespace dkron::runner

@@ -1,0 +1,94 @@
+"""What `job create` promises, and the notices that other jobs get."""
+
+import datetime
+import json
+
+import cases
+from cluster import ClusterTest
+from harness import ServerTest, eventually, run_dkron, soon
+
+DAY = datetime.timedelta(days=1)
+
+
+def dkron(test, node, *arguments, status=0, stdin=""):
+    result = run_dkron(*arguments, stdin=stdin, environment={"DKRON_API_ADDR": node.address})
+    test.assertEqual(result.returncode, status, result.stdout + result.stderr)
+    return result.stdout + result.stderr
+
+
+class AbsentNodes(ClusterTest):
+    @cases.takes(15)
+    def test_a_job_and_its_step_wait_for_their_rebooting_nodes(self):
+        cluster = self.cluster(servers=1).start()
+        server = cluster.wait_leader()
+        first, second = (cluster.add(name, False, arguments=[f"--tag=kind={name}"]) for name in ("first", "second"))
+        first.start()
+        eventually(lambda: len(server.members()) == 2, "the worker has joined")
+        created = dkron(self, server, "job", "create", "night", "--schedule", soon(3), "--tag=kind=first", "--", "true")
+        self.assertIn("If no node:   waits up to 1h", created)
+        created = dkron(self, server, "job", "create", "step", "--parent=night", "--tag=kind=second", "--", "true")
+        self.assertIn("waits up to 1h, like night", created)
+        first.stop()
+        eventually(lambda: server.get("/v1/jobs?attention=late"), "its time has passed")
+        first.start()
+        self.assertTrue(server.wait_finished("night")[0]["success"])
+        self.assertIn("a node", dkron(self, server, "pipeline", "show", "night"))
+        second.start()
+        self.assertEqual([one["success"] for one in server.wait_finished("step")], [True])
+
+
+class Notices(ServerTest):
+    def setUp(self):
+        self.node = self.server().start()
+
+    def dkron(self, *arguments, **options):
+        return dkron(self, self.node, *arguments, **options)
+
+    def test_flags_of_create(self):
+        create = ("job", "create", "--schedule=0 30 2 * * *", "--timezone=Europe/Berlin")
+        output = self.dkron(*create, "a", "--env", "A=1, 2", "--env=B=", "--concurrency=queue", "--", "printenv", "A")
+        self.assertNotIn("notice: job a: when the clocks", output)
+        job = self.node.get("/v1/jobs/a")
+        self.assertEqual((job["dst_policy"], job["concurrency"]), ("run_once_after_gap", "queue"))
+        self.node.run("a")
+        self.assertEqual(self.node.finished("a")[0]["output"], "1, 2\n")
+        self.dkron(*create, "b", "--url", self.node.address, "--header", "Accept: a, b")
+        self.assertEqual(json.loads(self.node.get("/v1/jobs/b")["executor_config"]["headers"]), ["Accept: a, b"])
+        self.assertIn("pipefail", self.dkron(*create, "c", "--shell", "--", "false | cat"))
+        for flags in (["--env=A"], ["--env=A=1", "--env=A=2"], ["--parent=a"], ["--header=A: b"]):
+            self.assertIn(flags[0].split("=")[0], self.dkron(*create, "d", *flags, "--", "true", status=1))
+
+    def test_a_time_on_a_closed_day_moves_in_every_view(self):
+        closed = datetime.datetime.now(datetime.timezone.utc).date() + 3 * DAY
+        past = closed - 14 * DAY
+
+        def file(**fields):
+            job = {"name": "pay", "schedule": f"0 0 9 {closed.day} * *", "timezone": "UTC", "not_on": ["closed"],
+                   "executor": "shell", "executor_config": {"command": "printenv DKRON_SCHEDULED_AT"}, **fields}
+            return json.dumps([{"kind": "calendar", "name": "closed", "dates": [str(closed), str(past)]}, job])
+
+        self.assertIn(f"exclude {closed},", self.dkron("job", "validate", "--strict", "-", stdin=file()))
+        self.assertEqual(self.dkron("job", "apply", "-", stdin=file()).count(f"exclude {closed},"), 1)
+        self.assertIn(f"exclude {closed},", self.node.call("POST", "/v1/jobs", json.loads(file())[1]).headers["X-Dkron-Notice"])
+        for on_closed, step in (("next", DAY), ("previous", -DAY)):
+            moved = f"{closed + step}T09:00:00Z"
+            self.assertNotIn("exclude", self.dkron("job", "apply", "-", stdin=file(on_closed=on_closed)))
+            self.assertEqual(self.node.get("/v1/jobs/pay")["next"], moved)
+            self.assertIn(moved, self.dkron("job", "next", "pay"))
+            self.assertIn(moved, self.dkron("simulate", "-f", "-", "--to=+7d", "--ledger=pay", stdin=file(on_closed=on_closed)))
+        self.dkron("job", "apply", "-", stdin=file(on_closed="next", schedule=f"0 0 9 {past.day} * *"))
+        self.dkron("job", "backfill", "pay", "--from", f"{past - 2 * DAY}T00:00:00Z",
+                   "--to", f"{past + 2 * DAY}T00:00:00Z")
+        self.assertEqual(self.node.wait_finished("pay")[0]["output"], f"{past + DAY}T09:00:00Z\n")
+
+    def test_validate_passes_what_convert_has_warned_about(self):
+        crontab = "PATH=/opt/bin:$PATH\n0 9 1,15 * 1 /bin/true\n"
+        converted = run_dkron("job", "convert", "--from=crontab", "-", stdin=crontab)
+        self.assertIn("either the day of the month", converted.stderr)
+        self.assertRegex(self.dkron("job", "validate", "--strict", "-", stdin=converted.stdout), "notice: .*either the day")
+        by_hand = converted.stdout.replace("dkron_converted", "other")
+        self.assertIn("warning:", self.dkron("job", "validate", "--strict", "-", stdin=by_hand, status=1))
+
+
+if __name__ == "__main__":
+    cases.main()
