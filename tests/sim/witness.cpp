@@ -1,5 +1,4 @@
 #include "witness.h"
-#include "starts/node_wait.h"
 
 #include <algorithm>
 
@@ -9,6 +8,7 @@
 #include "moved_times.h"
 #include "random_job.h"
 #include "report.h"
+#include "starts/node_wait.h"
 #include "storage/store/keys.h"
 #include "trace.h"
 
@@ -254,12 +254,10 @@ void Witness::check_policy(const Watched& w, const store::MissCommand& command) 
     return;                                                    // Promises checks these.
   if (command.reason() == store::LedgerRow::DEQUEUED) return;  // A user has canceled them.
   const Instant now = get_time(command.now());
-  const bool skips_after_wait =
-      promised_node_wait(w.job) > Duration(0) && w.job.missed().policy == model::MissedPolicy::Skip;
-  const Duration window = w.schedule->kind() == cron::Schedule::Kind::After
-                              ? w.schedule->grace()
-                              : std::max(skips_after_wait ? Duration(0) : w.job.missed().window,
-                                         promised_node_wait(w.job) + kOnTime);
+  const Duration wait = promised_node_wait(w.job);
+  const bool skips = wait > Duration(0) && w.job.missed().policy == model::MissedPolicy::Skip;
+  Duration window = std::max(skips ? Duration(0) : w.job.missed().window, wait + kOnTime);
+  if (w.schedule->kind() == cron::Schedule::Kind::After) window = w.schedule->grace();
   const bool is_outside = now - get_time(command.last()) > window;
   if (command.reason() == store::LedgerRow::OUTSIDE_WINDOW) {
     if (!is_outside) fail_simulation("an instant inside the window counts as outside: " + say(w));

@@ -20,7 +20,5 @@ Result<Outcome> apply_delete_silence(Txn& txn, const store::DeleteSilenceCommand
 
 // apply_incidents.cpp
 Result<Outcome> apply_update_incidents(Txn& txn, const store::UpdateIncidentsCommand& command);
-Result<void> prepare_outage_alert(const PrepareContext& context, store::OutageAlert* alert);
-Result<Outcome> apply_outage_alert(Txn& txn, const store::OutageAlert& command);
 
 }  // namespace dkron::state

@@ -65,9 +65,6 @@ Subject alerts_subject() {
       command_row<apply_update_incidents>(Kind::UpdateIncidents, "UpdateIncidents", kAlertsVersion,
                                           Origin::Cluster,
                                           [](auto&, auto&) { return "incidents updated"; }),
-      command_row<apply_outage_alert, prepare_outage_alert>(
-          Kind::ReportOutageAlert, "ReportOutageAlert", kAlertsVersion, Origin::Cluster,
-          [](auto&, auto&) { return "alert about an outage recorded"; }),
   };
   subject.rows = {{.prefix = kDestinationRows,
                    .is_readable = is_destination_row,

@@ -1,8 +1,10 @@
 #include "core/state/cluster/outages.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/state/alerts/alert_rows.h"
+#include "core/state/command_table.h"
 #include "core/state/machine.h"
 #include "core/state/txn.h"
 #include "lib/base/text/lists.h"
@@ -13,6 +15,7 @@ namespace {
 using store::Outage;
 
 constexpr std::size_t kOutageReportLimitBytes = 8'192;
+constexpr std::size_t kOutageAlertLimitBytes = 32'768;
 
 bool is_long_enough(const Outage& outage) {
   return Duration(outage.until_ns() - outage.since_ns()) >= kShortestOutage;
@@ -48,6 +51,23 @@ void correct_outage(const Outage& seen, store::Outages* outages) {
   if (!is_long_enough(outage)) outages->mutable_list()->RemoveLast();
 }
 
+// An outage and the alert about it are reported separately, in any order.
+Result<void> mark_alerted_outages(Txn& txn) {
+  DK_ASSIGN(const auto alerts, txn.read<store::AlertState>(kAlertStateKey));
+  if (!alerts.has_reported()) return {};
+  DK_ASSIGN(auto outages, txn.read<store::Outages>(kOutagesKey));
+  bool has_changed = false;
+  for (Outage& outage : *outages.mutable_list()) {
+    if (outage.has_alert() || outage.until_ns() < alerts.reported().since_ns() ||
+        outage.since_ns() > alerts.reported().sent_at_ns())
+      continue;
+    outage.set_has_alert(true);
+    has_changed = true;
+  }
+  if (has_changed) txn.put(kOutagesKey, outages);
+  return {};
+}
+
 }  // namespace
 
 void merge_outage_cause(const Outage& seen, Outage* outage) {
@@ -74,22 +94,6 @@ bool merge_outage_report(const store::ReportOutageCommand& report, store::Outage
     add_outage(seen, outages);
   }
   return outages->SerializeAsString() != before;
-}
-
-Result<void> mark_alerted_outages(Txn& txn) {
-  DK_ASSIGN(const auto alerts, txn.read<store::AlertState>(kAlertStateKey));
-  if (!alerts.has_reported()) return {};
-  DK_ASSIGN(auto outages, txn.read<store::Outages>(kOutagesKey));
-  bool has_changed = false;
-  for (Outage& outage : *outages.mutable_list()) {
-    if (outage.has_alert() || outage.until_ns() < alerts.reported().since_ns() ||
-        outage.since_ns() > alerts.reported().sent_at_ns())
-      continue;
-    outage.set_has_alert(true);
-    has_changed = true;
-  }
-  if (has_changed) txn.put(kOutagesKey, outages);
-  return {};
 }
 
 std::string_view outage_cause_name(Outage::Cause cause) {
@@ -123,6 +127,28 @@ Result<Outcome> apply_report_outage(Txn& txn, const store::ReportOutageCommand& 
     return refuse(ErrorCode::TooLarge, "the report of an outage exceeds 8 KiB");
   DK_ASSIGN(auto outages, txn.read<store::Outages>(kOutagesKey));
   if (merge_outage_report(command, &outages)) txn.put(kOutagesKey, outages);
+  DK_TRY(mark_alerted_outages(txn));
+  return Outcome{};
+}
+
+Result<void> prepare_outage_alert(const PrepareContext&, store::OutageAlert* alert) {
+  if (alert->ByteSizeLong() <= kOutageAlertLimitBytes) return {};
+  return fail(ErrorCode::TooLarge, "the alert about an outage exceeds 32 KiB");
+}
+
+// Several servers may report one outage, and each may do so twice.
+Result<Outcome> apply_outage_alert(Txn& txn, const store::OutageAlert& command) {
+  DK_ASSIGN(auto state, txn.read<store::AlertState>(kAlertStateKey));
+  if (command.sent_at_ns() <= state.outages_until_ns()) return Outcome{};
+  if (!state.has_reported()) *state.mutable_reported() = command;
+  store::OutageAlert& reported = *state.mutable_reported();
+  reported.set_sent_at_ns(std::max(reported.sent_at_ns(), command.sent_at_ns()));
+  for (const std::string& name : command.accepted_by()) {
+    if (std::ranges::count(reported.accepted_by(), name) == 0 &&
+        std::cmp_less(reported.accepted_by_size(), kDestinationsLimit))
+      reported.add_accepted_by(name);
+  }
+  txn.put(kAlertStateKey, state);
   DK_TRY(mark_alerted_outages(txn));
   return Outcome{};
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "alerts.pb.h"
 #include "lib/base/error.h"
 #include "lib/base/time.h"
 #include "outages.pb.h"
@@ -13,6 +14,7 @@
 namespace dkron::state {
 
 class Txn;
+struct PrepareContext;
 
 inline constexpr std::string_view kOutagesKey = "y/outages";
 // A shorter time without a leader is a failover.
@@ -26,9 +28,6 @@ inline constexpr int kOutageServersLimit = 16;
 void merge_outage_cause(const store::Outage& seen, store::Outage* outage);
 // Returns whether the report has changed them.
 bool merge_outage_report(const store::ReportOutageCommand& report, store::Outages* outages);
-// Marks the stored outages that a server has alerted about. The alert and the outage are reported
-// separately, in any order.
-Result<void> mark_alerted_outages(Txn& txn);
 
 // "quorum_lost". Programs depend on it.
 std::string_view outage_cause_name(store::Outage::Cause cause);
@@ -36,5 +35,8 @@ std::string_view outage_cause_name(store::Outage::Cause cause);
 std::string describe_outage_cause(const store::Outage& outage);
 
 Result<raft::Outcome> apply_report_outage(Txn& txn, const store::ReportOutageCommand& command);
+// About what a server has sent to the destinations while it had no leader.
+Result<void> prepare_outage_alert(const PrepareContext& context, store::OutageAlert* alert);
+Result<raft::Outcome> apply_outage_alert(Txn& txn, const store::OutageAlert& command);
 
 }  // namespace dkron::state

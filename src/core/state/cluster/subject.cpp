@@ -1,6 +1,7 @@
 // The descriptor of the cluster itself, its scheduler and its nodes.
 #include <algorithm>
 
+#include "core/state/alerts/alert_rows.h"
 #include "core/state/cluster/announced_findings.h"
 #include "core/state/cluster/outages.h"
 #include "core/state/cluster/rules.h"
@@ -91,6 +92,9 @@ Subject cluster_subject() {
       command_row<apply_announce_findings, prepare_as_sent>(
           Kind::AnnounceFindings, "AnnounceFindings", kAnnouncedFindingsVersion, Origin::Cluster,
           [](auto&, auto&) { return "health findings announced"; }),
+      command_row<apply_outage_alert, prepare_outage_alert>(
+          Kind::ReportOutageAlert, "ReportOutageAlert", kAlertsVersion, Origin::Cluster,
+          [](auto&, auto&) { return "alert about an outage recorded"; }),
       command_row<apply_report_outage, prepare_as_sent>(
           Kind::ReportOutage, "ReportOutage", kOutagesVersion, Origin::Cluster,
           [](auto&, auto&) { return "outage recorded"; }),
