@@ -168,6 +168,29 @@ TEST_F(ConfigTest, tells_all_wrong_values_at_once_without_showing_them) {
           file + ": line 1, column 1)");
 }
 
+TEST_F(ConfigTest, reads_a_boolean_in_the_same_way_from_every_source) {
+  const auto expect = [](const Result<Loaded>& loaded, bool is_on) {
+    ASSERT_TRUE(loaded) << loaded.error().message;
+    EXPECT_EQ(loaded->config.server, is_on);
+    EXPECT_EQ(loaded->config.notifications.findings,
+              is_on ? std::vector<std::string>{"true"} : std::vector<std::string>());
+  };
+  const std::vector<std::string> words{"true",  "True",  "tRUE",  "Yes", "y", "ON",  "t", "1",
+                                       "false", "False", "fALSE", "No",  "n", "OFF", "f", "0"};
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string& word = words[i];
+    const bool is_on = i < words.size() / 2;
+    SCOPED_TRACE(word);
+    sources_.environment = {{"DKRON_WEBHOOK_ENDPOINT", "https://hooks.example.com/ops"},
+                            {"DKRON_WEBHOOK_PAYLOAD", "text"}};
+    expect(load_with({"--server=" + word, "--notify-findings=" + word}), is_on);
+    write("c.yml", "server: " + word + "\nnotify-findings: " + word + "\n");
+    expect(load_with({"--config", "c.yml"}), is_on);
+    sources_.environment.insert({{"DKRON_SERVER", word}, {"DKRON_NOTIFY_FINDINGS", word}});
+    expect(load_with({}), is_on);
+  }
+}
+
 TEST_F(ConfigTest, drops_quotes_that_templates_left) {
   sources_.environment = {{"DKRON_REGION", "\"eu\""},
                           {"DKRON_RETRY_JOIN", "provider=k8s label_selector=\"a=b\", \"host\""}};

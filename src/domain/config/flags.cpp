@@ -78,6 +78,7 @@ Result<Flags> parse_flags(std::span<const std::string> arguments, std::span<cons
       return invalid("flag needs an argument: --" + name);
     }
     if (auto checked = check_flag(*option, value); !checked) return fail(checked.error());
+    if (option->type == Type::Bool) value = read_bool(value) ? "true" : "false";
     flags.given[name].push_back(std::move(value));
   }
   return flags;

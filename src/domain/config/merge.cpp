@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "lib/base/text/ascii.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
 
@@ -70,25 +69,17 @@ bool ignores_blanks(const Option& option) {
          });
 }
 
-// The Booleans of YAML 1.1.
-std::string as_boolean(std::string text) {
-  const std::string word = ascii_lower(text);
-  if (word == "yes" || word == "on") return "true";
-  if (word == "no" || word == "off") return "false";
-  return text;
-}
-
 // A value of the environment or of a file.
 Result<std::optional<List>> read_text(const Option& option, std::string_view raw) {
   std::string text(ignores_blanks(option) ? go::trim_space(without_quotes(go::trim_space(raw)))
                                           : without_quotes(raw));
   if (option.type == Type::Strings)
     return is_headers(option) ? join_headers(split_at_commas(text)) : split_at_commas(text);
-  if (option.type == Type::Bool) text = as_boolean(std::move(text));
   if (text.empty()) return List{text};
   if (auto checked = check_value(option.type, text); !checked) {
     return wrong(option.name, why_bad(option.type, checked.error()));
   }
+  if (option.type == Type::Bool) text = read_bool(text) ? "true" : "false";
   return List{text};
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "lib/base/text/boolean.h"
 #include "lib/base/text/go_text.h"
 
 namespace dkron::config {
@@ -50,7 +51,7 @@ std::string_view type_word(Type type) {
 Result<void> check_value(Type type, std::string_view text) {
   switch (type) {
     case Type::Bool:
-      if (!go::parse_bool(text)) return parse_error("strconv.ParseBool", text, "invalid syntax");
+      if (!parse_boolean(text)) return parse_error("strconv.ParseBool", text, "invalid syntax");
       return {};
     case Type::Int:
       if (auto n = parse_number<std::int64_t>("strconv.ParseInt", text); !n) return fail(n.error());
@@ -85,7 +86,7 @@ std::string value_hint(Type type) {
 }
 
 bool read_bool(std::string_view text) {
-  return go::parse_bool(text).value_or(false);
+  return parse_boolean(text).value_or(false);
 }
 
 std::int64_t read_int(std::string_view text) {

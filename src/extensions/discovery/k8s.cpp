@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "extensions/discovery/discovery.h"
+#include "lib/base/text/boolean.h"
 #include "lib/base/text/go_text.h"
 #include "lib/net/http/http.h"
 #include "lib/net/http/http_client.h"
@@ -42,7 +43,7 @@ struct PodListing {
 Result<PodListing> make_listing(const Query& query, const KubernetesAccess& access) {
   PodListing listing;
   if (const std::string_view text = query.parameter("host_network"); !text.empty()) {
-    const auto flag = go::parse_bool(text);
+    const auto flag = parse_boolean(text);
     if (!flag) {
       return k8s_failed(ErrorCode::InvalidArgument,
                         "invalid host_network: " + flag.error().message);

@@ -7,6 +7,7 @@
 
 #include "extensions/discovery/discovery.h"
 #include "extensions/discovery/mdns_socket.h"
+#include "lib/base/text/boolean.h"
 #include "lib/base/text/go_text.h"
 
 namespace dkron::discovery {
@@ -34,7 +35,7 @@ tl::unexpected<Error> wrong_mdns(const std::string& text) {
 Result<void> read_flag(const Query& query, const char* key, bool* flag) {
   const std::string_view text = query.parameter(key);
   if (text.empty()) return {};
-  const auto value = go::parse_bool(text);
+  const auto value = parse_boolean(text);
   if (!value)
     return wrong_mdns(std::string("Failed to parse ") + key + ": " + value.error().message);
   *flag = *value;

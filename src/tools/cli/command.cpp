@@ -1,11 +1,13 @@
 #include "tools/cli/command.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cstdio>
 
 #include "domain/config/mistakes.h"
+#include "lib/base/text/boolean.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
@@ -82,6 +84,28 @@ void expand_short_flags(const Found& found, std::vector<std::string>* arguments)
       return option.type == config::Type::Bool && word == std::string("--").append(option.name);
     });
     if (word.starts_with("--") && word.find('=') == std::string::npos && !is_boolean) ++i;
+  }
+}
+
+// In `--flag false`, the word is an argument. Reading it as the value would change the meaning of
+// `job run --wait no`, and would turn an installed server into an agent at its next upgrade.
+void warn_of_detached_booleans(const Found& found, std::vector<std::string> arguments) {
+  if (found.command->takes == Command::Arguments::Raw) return;
+  expand_short_flags(found, &arguments);
+  const std::vector<config::Option> options = found.options();
+  for (std::size_t i = 0; i + 1 < arguments.size() && arguments[i] != "--"; ++i) {
+    const std::string& word = arguments[i];
+    const auto option = std::ranges::find_if(options, [&word](const config::Option& one) {
+      return word.starts_with("--") && word.substr(2) == one.name;
+    });
+    if (option == options.end()) continue;
+    if (option->type != config::Type::Bool) {
+      ++i;
+    } else if (!parse_boolean(arguments[i + 1]).value_or(true)) {
+      print_to(stderr, fmt::format("warning: {0} is on, because \"{1}\" after a space is not its "
+                                   "value. To turn it off, write {0}={1}\n",
+                                   word, arguments[i + 1]));
+    }
   }
 }
 
@@ -168,6 +192,7 @@ Result<int> run_prepared(const Found& found, const config::Flags& flags) {
 }
 
 int run_command(const Found& found, std::vector<std::string> arguments) {
+  warn_of_detached_booleans(found, arguments);
   auto flags = read_flags(found, std::move(arguments));
   if (!flags) return report_flag_error(found, flags.error());
   if (flags->wants_help || !found.command->run) {

@@ -1,5 +1,7 @@
 """No command ignores an argument or a flag, and destructive commands name their target."""
 
+import pathlib
+import tempfile
 import time
 
 import cases
@@ -39,6 +41,24 @@ class Arguments(ClusterTest):
                 self.assert_refused(run_dkron(*arguments, "--api-addr", server.address), message)
         self.assert_refused(server.dkron("leave", "s5"), "use --node NAME")
         self.assertEqual(server.get("/v1/jobs/kept")["name"], "kept")
+
+    def test_a_boolean_flag_takes_any_spelling_and_warns_of_a_value_after_a_space(self):
+        with tempfile.TemporaryDirectory() as directory:
+            config = pathlib.Path(directory, "dkron.yml")
+            config.write_text("advertise-addr: 127.0.0.1\n")
+
+            def check(*arguments):
+                result = run_dkron("agent", f"--config={config}", f"--data-dir={directory}", "--check-config=True",
+                                   *arguments)
+                self.assertEqual(result.returncode, 0, result.stderr)
+                return result
+
+            self.assertEqual(check("--server=Yes").stdout, check("--server").stdout)
+            self.assertIn('warning: --server is on, because "false" after a space is not its value. '
+                          "To turn it off, write --server=false", check("--server", "false").stderr)
+            for arguments in (("--server", "true"), ("--server=off",), ("--datacenter", "--server", "no")):
+                self.assertNotIn("is on", check(*arguments).stderr)
+        self.assert_refused(run_dkron("demo", "--empty", "No"), "write --empty=No")
 
     def test_help_topics_and_config_are_not_ignored(self):
         self.assert_refused(run_dkron("help", "raft", "nope"), 'unknown command "nope" for "dkron raft"')

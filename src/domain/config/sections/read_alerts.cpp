@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <string>
 
+#include "lib/base/text/boolean.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/try.h"
 
@@ -31,8 +32,10 @@ Result<void> check_finding_destination(const std::string& entry, const Notificat
 
 Result<void> read_finding_destinations(const List& entries, Notifications* out) {
   for (const std::string& text : entries) {
-    const std::string entry(go::trim_space(text));
-    if (entry.empty() || entry == "false" || std::ranges::count(out->findings, entry) > 0) continue;
+    std::string entry(go::trim_space(text));
+    if (const auto is_on = parse_boolean(entry))
+      entry = *is_on ? Notifications::kServersWebhook : "";
+    if (entry.empty() || std::ranges::count(out->findings, entry) > 0) continue;
     DK_TRY(check_finding_destination(entry, *out));
     out->findings.push_back(entry);
   }
