@@ -18,6 +18,7 @@
 #include "lib/base/text/numbers.h"
 #include "lib/codec/document.h"
 #include "tools/jobfile/destinations.h"
+#include "tools/jobfile/entry_kind.h"
 #include "tools/jobfile/tree.h"
 
 namespace dkron::jobfile {
@@ -155,7 +156,7 @@ void DefinitionReader::add_entry(const Source& source, const codec::JsonValue& e
     if (field == "disabled") sets_disabled = !value.is(codec::ValueKind::Null);
     if (field == "owner") sets_owner = !value.is(codec::ValueKind::Null);
     if (field == "kind") kind = ascii_lower(value.text());
-    if (field == "$schema" || (field == "kind" && (kind == "job" || kind == "calendar"))) continue;
+    if (field == "$schema" || field == "kind") continue;
     kept.key(RawJson{key.raw()}).value(RawJson{value.raw()});
   }
   const std::string fields = kept.take();
@@ -167,6 +168,8 @@ void DefinitionReader::add_entry(const Source& source, const codec::JsonValue& e
                      "this is a Kubernetes manifest; use `dkron job convert --from kubernetes`");
   }
   std::vector<std::string> warnings;
+  if (const auto checked = is_map ? check_entry_is_job(entry, &warnings) : Result<void>(); !checked)
+    return add_error(source.to_string(), checked.error().message);
   auto job = model::read_job(is_map ? codec::JsonValue(fields) : entry, true, &warnings);
   const std::string where =
       source.to_string() + (name.empty() ? "" : ": job " + name.substr(0, model::kNameLimitBytes));

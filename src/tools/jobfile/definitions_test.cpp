@@ -44,6 +44,35 @@ TEST(Definitions, refuses_an_empty_directory_and_a_loop_of_links) {
   EXPECT_THAT(read_path(directory.path()).errors, ElementsAre(HasSubstr("symbolic links")));
 }
 
+TEST(Definitions, names_a_wrong_or_missing_kind_as_the_cause) {
+  for (const auto& [fields, error] : std::map<std::string, std::string>{
+           {"kind: calender, dates: [2035-02-01]",
+            R"(unknown kind "calender"; did you mean "calendar"?)"},
+           {"kind: Pools", R"(unknown kind "Pools"; did you mean "pool"?)"},
+           {"kind: webhook, url: x", R"(unknown kind "webhook"; did you mean "destination"?)"},
+           {"kind: Deployment", "use job, calendar, pool or destination"},
+           {"knd: calender", R"(unknown field "knd"; did you mean "kind"?)"},
+           {"type: pool", R"(unknown field "type"; did you mean "kind"?)"},
+           {"max_running: 1", "add `kind: pool`"},
+           {"kind: null, dates: []", "add `kind: calendar`"}}) {
+    const Definitions read = parse_definitions("a.yaml", "{name: a, " + fields + "}", kTestNow);
+    EXPECT_THAT(read.errors, ElementsAre(HasSubstr(error))) << fields;
+    EXPECT_TRUE(read.jobs.empty()) << fields;
+  }
+}
+
+TEST(Definitions, accepts_any_letter_case_of_kind_and_a_job_with_an_unknown_kind) {
+  const Definitions read = parse_definitions("a.yaml",
+                                             "- {Kind: Calendar, name: c, dates: [2035-02-01]}\n"
+                                             "- {kind: task, name: a, schedule: '@daily'}\n"
+                                             "- {name: pool, description: calendar}\n",
+                                             kTestNow);
+  EXPECT_THAT(read.errors, ElementsAre());
+  EXPECT_THAT(read.warnings, ElementsAre(HasSubstr("job a: unknown kind \"task\" is ignored")));
+  EXPECT_EQ(read.calendars.size(), 1U);
+  EXPECT_EQ(read.jobs.size(), 2U);
+}
+
 TEST(Definitions, reports_every_bad_entry_with_its_line) {
   const Definitions read = parse_definitions(
       "a.yaml",
