@@ -22,12 +22,15 @@ class Shutdown(HostTest):
 
     def start_job(self, name, trap=TRAP, until=None, **settings):
         command = f"{trap}; touch /tmp/{name}; until {until or f'[ -e /tmp/{name}.go ]'}; do sleep 0.2; done"
+        self.launch(name, command, **settings)
+        self.node.wait_until(f"test -e /tmp/{name}")
+
+    def launch(self, name, command, **settings):
         job = {"name": name, "schedule": "@manually", "executor": "shell"}
         self.node.api("POST", "/v1/jobs", {**job, "executor_config": {"command": command, "shell": "true", **settings}})
         self.node.api("POST", "/v1/jobs", {**job, "name": f"{name}-child", "parent_job": name,
                                            "executor_config": {"command": "true"}})
         self.node.api("POST", f"/v1/jobs/{name}/run")
-        self.node.wait_until(f"test -e /tmp/{name}")
 
     def result(self, name):
         self.node.wait_ready()
@@ -60,6 +63,38 @@ class Shutdown(HostTest):
         self.assertTrue(self.result("finishes")["success"])
         self.assertRegex(host.run("journalctl --output=cat _PID=1; ls /srv/disk/node"),
                          "(?s)Stopped dkron.service.*Stopped dkron-jobs.service.*Unmounted srv-data.mount")
+
+    def test_a_reboot_fails_the_jobs_whose_work_runs_in_another_cgroup(self):
+        # The drain outlasts every job, so none of them is signaled by dkron.
+        host = self.start(drain="60s", prepare="""
+            echo 'dkron ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/dkron
+            install -d -o dkron /srv/flags""")
+        host.write("/srv/work", "trap 'echo cleaned; exit 0' TERM; touch /srv/flags/$1\n"
+                                "until [ -e /srv/flags/$1.go ]; do sleep 0.2; done\n")
+        outside = {"login": "exec sudo -i sh /srv/work login",
+                   "nested": "sudo -i sh /srv/work nested; true",
+                   "scope": "sudo systemd-run --quiet --scope sh /srv/work scope; true",
+                   "unit": "sudo systemd-run --quiet --wait --pipe sh /srv/work unit; true",
+                   "continues": "sudo -i sh /srv/work continues; until [ -e /tmp/stopping ]; do sleep 0.2; done"}
+        waits = "touch /srv/flags/{}; until [ -e /tmp/stopping ]; do sleep 0.2; done"
+        others = {"earlier": "sudo -i sh /srv/work earlier",
+                  "returned": f"sudo -i sh /srv/work returned; {waits.format('back')}",
+                  "inside": f"sudo sh -c '{waits.format('inside')}'"}
+        for name, command in {**outside, **others}.items():
+            self.launch(name, command)
+            host.wait_until(f"test -e /srv/flags/{name}")
+        host.run("touch /srv/flags/returned.go /srv/flags/earlier.go")
+        host.wait_until("test -e /srv/flags/back")
+        self.assertTrue(self.result("earlier")["success"])
+        # It stops just before dkron does.
+        host.run("systemd-run -r -p After=dkron.service -p 'ExecStop=/bin/touch /tmp/stopping' true")
+        host.reboot()
+        for name in outside:
+            with self.subTest(name):
+                self.assert_interrupted(name, ending="exit status 0" if name != "login" else "")
+        for name in others:
+            with self.subTest(name):
+                self.assertTrue(self.result(name)["success"], self.result(name))
 
     def test_jobs_survive_a_restart_and_a_stop_but_not_the_reboot_after_them(self):
         host = self.start()

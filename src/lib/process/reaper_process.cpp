@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -23,6 +24,7 @@
 #include "lib/process/reaper.h"
 #include "lib/process/reaper_link.h"
 #include "lib/process/shutdown/interruption.h"
+#include "lib/process/shutdown/outside_work.h"
 #include "lib/process/starters.h"
 
 namespace dkron::process {
@@ -59,6 +61,7 @@ struct OwnedChild {
   std::optional<reaper::Exit> exit;
   std::unique_ptr<ValuesFile> values;
   UniqueFd output{};  // Keeps the file system mounted until the exit is stored on it.
+  std::optional<Instant> exited_at{};  // Set before `exit` while OutsideWork has no verdict.
 };
 
 // See reaper::Watch.
@@ -103,11 +106,11 @@ class ReaperProcess {
     std::array<epoll_event, kEvents> events;
     while (has_work()) {
       const bool must_look = abort_orphans() || !unwritten_.empty();
-      const int timeout_ms = is_shutting_down_ ? kShutdownPollMs : must_look ? kLookEveryMs : -1;
-      const int count = ::epoll_wait(epoll_.get(), events.data(), kEvents, timeout_ms);
+      const int count = ::epoll_wait(epoll_.get(), events.data(), kEvents, timeout_ms(must_look));
       // It hears of nothing any more; who ordered the runs notices that it is gone.
       if (count < 0 && errno != EINTR) return;
       for (int i = 0; i < count; ++i) handle(events[static_cast<std::size_t>(i)].data.u64);
+      for (const std::uint64_t token : outside_work_.poll()) on_exit(token);
       for (const std::uint64_t token : std::exchange(unwritten_, {})) leave_behind(token);
     }
     await_outputs();
@@ -117,6 +120,12 @@ class ReaperProcess {
   }
 
  private:
+  int timeout_ms(bool must_look) const {
+    const int own_ms = is_shutting_down_ ? kShutdownPollMs : must_look ? kLookEveryMs : -1;
+    const int other_ms = outside_work_.timeout_ms();
+    return own_ms < 0 || other_ms < 0 ? std::max(own_ms, other_ms) : std::min(own_ms, other_ms);
+  }
+
   bool has_work() {
     const bool has_node = control_.is_open() || !connections_.empty();
     if (!is_shutting_down_) return has_node || !children_.empty() || !watched_.empty();
@@ -168,6 +177,7 @@ class ReaperProcess {
   UniqueFd epoll_{::epoll_create1(EPOLL_CLOEXEC)};
   UniqueFd control_;
   Interrupter interrupter_;
+  OutsideWork outside_work_;
   OutputCopier outputs_;  // Ends last: a process that outlives its run may go on writing.
   Starters starters_;
   std::uint64_t last_connection_ = kConnectionBit;
@@ -267,6 +277,7 @@ void ReaperProcess::on_started(Starters::Outcome outcome) {
              std::move(outcome.values)};
     if (is_shutting_down_) interrupter_.interrupt(Interruption::Shutdown, &child.job);
     watch(child.pidfd.get(), outcome.token);
+    outside_work_.add(outcome.token, id.pid);
     if (connection.is_over) leave_id(child);
   } else {
     news.mutable_refusal()->set_code(static_cast<int>(started.error().code));
@@ -324,7 +335,15 @@ void ReaperProcess::on_exit(std::uint64_t token) {
   const auto pidfd = static_cast<id_t>(child.pidfd.get());
   if (::waitid(P_PIDFD, pidfd, &info, flags) != 0 || info.si_pid == 0) return;
   ::epoll_ctl(epoll_.get(), EPOLL_CTL_DEL, child.pidfd.get(), nullptr);
-  child.exit = to_message({to_exit_status(info), system_clock().wall(), child.job.interruption});
+  if (!child.exited_at) child.exited_at = system_clock().wall();
+  if (child.job.interruption == Interruption::None) {
+    const OutsideWork::Verdict verdict = outside_work_.judge_exit(token);
+    if (verdict == OutsideWork::Verdict::Pending) return;
+    if (verdict == OutsideWork::Verdict::Interrupted)
+      child.job.interruption = Interruption::Shutdown;
+  }
+  outside_work_.remove(token);
+  child.exit = to_message({to_exit_status(info), *child.exited_at, child.job.interruption});
   if (const auto values = std::exchange(child.values, nullptr)) values->save();
   if (!is_heard(child)) {
     unwritten_.insert(token);
@@ -344,6 +363,7 @@ void ReaperProcess::collect(std::uint64_t token) {
   while (::waitid(P_PIDFD, pidfd, &ignored, WEXITED) != 0 && errno == EINTR) {
   }
   children_.erase(found);
+  outside_work_.remove(token);
 }
 
 // The file first: who finds the process gone looks for it.
