@@ -21,16 +21,17 @@ struct HelpGroup {
   std::string_view commands;
 };
 
+// The commands that most users need. The rest is listed under one heading for other commands.
 constexpr HelpGroup kHelpGroups[] = {
     {"", "Setup", "demo init join agent context import"},
     {"", "Job", "job runs pipeline deadlines owed catch-up pool calendar secret notify simulate"},
-    {"", "Cluster", "status members node scheduler raft region leave plugins stop-jobs"},
-    {"", "Backup and Recovery", "snapshot drill recover recovery-kit debug"},
-    {"", "Security", "login logout acl audit join-token rotate tls keys keygen"},
+    {"", "Cluster", "status node scheduler region"},
+    {"", "Backup and Recovery", "snapshot drill recover recovery-kit"},
+    {"", "Security", "login logout acl audit join-token rotate"},
     {"job", "Basic", "create list get edit delete"},
     {"job", "Run", "run cancel replay backfill enable disable hold release"},
-    {"job", "Inspection", "status explain logs executions ledger next history"},
-    {"job", "Job File", "apply diff validate export convert rollback schema"}};
+    {"job", "Inspection", "status explain logs next history"},
+    {"job", "Job File", "apply diff validate export convert rollback"}};
 
 std::string list_commands(const Found& found) {
   std::size_t width = kNameColumn;
@@ -55,6 +56,7 @@ std::string list_commands(const Found& found) {
     }
   }
   if (rest.empty()) return text;
+  if (!text.empty()) std::ranges::sort(rest, {}, &Command::name);
   return text + (text.empty() ? "\nAvailable" : "\nOther") + " Commands:\n" +
          joined(rest, "", line);
 }

@@ -123,9 +123,10 @@ class Conventions(unittest.TestCase):
         return process
 
     def test_help_is_grouped(self):
-        other = self.pages[""].text.partition("Other Commands:\n")[2].partition("\n\n")[0]
-        self.assertEqual([line.split()[0] for line in other.splitlines()], ["completion", "doc", "help", "version"])
-        self.assertNotIn("Other Commands:", self.pages["job"].text)
+        for page, names in (("", "completion debug doc help keygen keys leave members plugins raft stop-jobs tls version"),
+                            ("job", "executions ledger schema")):
+            other = self.pages[page].text.partition("Other Commands:\n")[2].partition("\n\n")[0]
+            self.assertEqual([line.split()[0] for line in other.splitlines()], names.split())
 
     def test_every_help_has_an_example_and_links_to_a_section_that_exists(self):
         problems_of_link = runpy.run_path(ROOT / "tests/docs/links.py")["problems_of_link"]
