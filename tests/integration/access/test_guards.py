@@ -1,5 +1,6 @@
 """What a token with few permissions cannot reach or use up, and what the audit log says, on real nodes."""
 
+import json
 import os
 import pathlib
 import socket
@@ -156,6 +157,22 @@ class Limits(AccessTest):
         self.assertEqual(attention["counts"]["any"], 1)
         self.assertEqual([run["cause"] for run in reader.ok("GET", "/v1/runs")["runs"]], ["exit code 3"])
         self.assertIn("Job team-a: exit code 3: private", admin.grant("team", TEAM).dkron("status").stdout)
+
+    def test_status_shows_a_team_its_jobs_and_exits_with_2_only_without_a_leader(self):
+        cluster, admin = self.secured(servers=2)
+        for name in ("team-a", "other"):
+            admin.ok("POST", "/v1/jobs", job(name, "false"))
+            admin.ok("POST", f"/v1/jobs/{name}/run?wait=true")
+        team = admin.grant("team", TEAM)
+        for arguments in ((), ("-o", "json")):
+            status = team.dkron("status", *arguments)
+            self.assertEqual((status.returncode, "Error" in status.stderr), (0, False), status.stderr)
+            self.assertEqual(("team-a" in status.stdout, "Job other" in status.stdout), (True, False), status.stdout)
+        entries = json.loads(status.stdout)["attention"]["entries"]
+        self.assertEqual([entry["job"] for entry in entries], ["team-a"])
+        next(server for server in cluster.servers if server is not admin.server).kill()
+        eventually(lambda: (status := team.dkron("status")).returncode == 2 and "Issue: " in status.stdout,
+                   "the team learns that there is no leader")
 
     def test_user_input_creates_no_metric_label_and_no_line_of_the_status(self):
         _, admin = self.secured(arguments=["--enable-prometheus"])

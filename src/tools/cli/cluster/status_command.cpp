@@ -3,7 +3,6 @@
 
 #include <array>
 #include <boost/json.hpp>
-#include <cstdio>
 #include <map>
 #include <string>
 #include <string_view>
@@ -141,19 +140,6 @@ constexpr std::array kStatusOptions{
     kApiAddr, Option{"fail-on", Type::String, "",
                      "With the value owed, also exit with status 1 if any work is owed"}};
 
-// A team's token may read its jobs, but not the health of the cluster.
-std::string own_attention_text(const ApiClient& client, const json::object& attention) {
-  return text_of(attention, "headline") + "\n" +
-         attention_text(attention, without_credentials(client.base_url()));
-}
-
-void print_own_attention(const ApiClient& client) {
-  const auto attention = object_from(client.call("GET", "/v1/attention"));
-  if (!attention) return;
-  print_line(own_attention_text(client, *attention));
-  std::fflush(stdout);
-}
-
 Reply failing_on_owed(Reply reply, const json::object* attention) {
   const json::object* owed = codec::find_object(attention, "owed");
   if (owed == nullptr) reply.notes.emplace_back("Error: the server cannot tell yet what is owed");
@@ -161,12 +147,29 @@ Reply failing_on_owed(Reply reply, const json::object* attention) {
   return reply;
 }
 
-Result<Reply> fetch_own_owed_status(const ApiClient& client) {
-  DK_ASSIGN(const auto attention, object_from(client.call("GET", "/v1/attention?consistent=true")));
-  return failing_on_owed({.data = json::object{{"attention", attention}},
-                          .text = own_attention_text(client, attention),
-                          .notes = {"note: this token may not read the health of the cluster"}},
-                         &attention);
+// Every token that may read a job sees the critical findings. All but one mean there is no leader.
+int own_exit_status(const json::object& attention) {
+  int status = 0;
+  for (const json::value& value : array_in(attention, "entries")) {
+    const json::object* entry = value.if_object();
+    if (entry == nullptr || text_of(*entry, "severity") != "critical") continue;
+    if (text_of(*entry, "code") != "cannot_commit") return kExitUnavailable;
+    status = kExitDegraded;
+  }
+  return status;
+}
+
+// A team's token may read its jobs, but not the health of the cluster.
+Result<Reply> fetch_own_status(const ApiClient& client, bool fails_on_owed) {
+  const std::string path = fails_on_owed ? "/v1/attention?consistent=true" : "/v1/attention";
+  DK_ASSIGN(const auto attention, object_from(client.call("GET", path)));
+  Reply reply{.data = json::object{{"attention", attention}},
+              .text = text_of(attention, "headline") + "\n" +
+                      attention_text(attention, without_credentials(client.base_url())),
+              .status = own_exit_status(attention),
+              .notes = {"note: this token may not read the health of the cluster"}};
+  if (reply.status != 0 || !fails_on_owed) return reply;
+  return failing_on_owed(std::move(reply), &attention);
 }
 
 Result<Reply> fetch_cluster_status(const Flags& flags) {
@@ -174,8 +177,11 @@ Result<Reply> fetch_cluster_status(const Flags& flags) {
     return invalid("--fail-on must be owed");
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto response, client.ask("GET", "/v1/cluster/health?with_attention=true"));
-  if (response.status == 403 && flags.has("fail-on")) return fetch_own_owed_status(client);
-  if (response.status == 403 && shows_text(flags)) print_own_attention(client);
+  if (response.status == 403) {
+    // A token that may not read any job either gets the refusal of the first request.
+    auto own = fetch_own_status(client, flags.has("fail-on"));
+    if (own || flags.has("fail-on")) return own;
+  }
   if (!ApiClient::is_success(response)) return ApiClient::failure(response, ErrorCode::Io);
   const std::string& body = response.body;
   DK_ASSIGN(const auto value, parse(body));
@@ -265,7 +271,9 @@ Command status_command() {
       "Shows the leader, the servers, how many more of them can fail, and what needs attention,\n"
       "the worst first. Exits with 0 if the cluster is healthy, 1 if it is degraded, and 2 if it\n"
       "has no leader or the API is unreachable. Warnings and failed runs do not change the exit\n"
-      "status, but an enabled job that no live node can run makes the cluster degraded.";
+      "status, but an enabled job that no live node can run makes the cluster degraded.\n"
+      "A token that may read only some jobs sees what needs attention among them. It gets 1\n"
+      "only if the leader cannot commit.";
   command.options = kStatusOptions;
   command.run = run_status;
   command.output = summary_with(kServerTable, kRegionTable);
