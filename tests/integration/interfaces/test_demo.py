@@ -40,7 +40,8 @@ class DemoTest(unittest.TestCase):
         self.succeed(demo, "dkron job run ping --wait && dkron job validate --strict examples")
         self.assertIn("export", run_dkron("job", "list", environment={"DKRON_API_ADDR": demo.urls[0]}).stdout)
         for headers in ({"Origin": "http://localhost:3000"}, {"Origin": "null"}, {"Host": "page.example"}):
-            self.assertIn(http("POST", demo.urls[0] + "/v1/jobs/ping/run", headers=headers).status, (403, 421))
+            for url in (demo.urls[0], demo.ui_url):
+                self.assertIn(http("POST", url + "/v1/jobs/ping/run", headers=headers).status, (403, 421))
 
         self.assertIn("there is no node server9", demo.type("stop server2 server9"))
         self.assertIn("cannot start: server2 is running", demo.type("start server2"))
@@ -48,6 +49,7 @@ class DemoTest(unittest.TestCase):
         self.assertIn("outside the demo", demo.type("dkron join"))
         self.assertIn("longer than 64 KiB", demo.type("#" * 70000))
         self.assertEqual(demo.type("freeze server1"), "server1 is frozen\n")
+        self.assertEqual(http("GET", demo.ui_url + "/health/live").status, 200)
         eventually(lambda: "(leader)" in demo.type("nodes"), "another server leads")
         for line, state in (("thaw server1", "running"), ("kill agent1", "stopped"), ("start agent1", "running"),
                             ("destroy server3", "destroyed"), ("restart server3", "running")):
@@ -62,6 +64,18 @@ class DemoTest(unittest.TestCase):
         self.assertEqual([path.name for path in home.iterdir()], [".dkron"])
         other.setblocking(False)
         self.assertRaises(BlockingIOError, other.accept)
+
+    def test_the_address_of_the_web_ui_survives_the_loss_of_any_server(self):
+        demo = self.enterContext(Demo("--empty"))
+        page = http("GET", demo.urls[0] + "/docs/reference/api.html").text
+        job = {"name": "a", "schedule": "@manually", "executor": "shell", "executor_config": {"command": "true"}}
+        self.assertEqual(demo.type("stop leader"), "server1 is stopped\n")
+        eventually(lambda: http("POST", demo.ui_url + "/v1/jobs", job, {"Origin": demo.ui_url}).status == 201,
+                   "the web UI can save a job")
+        for line in ("kill server2", "start server1", "destroy server3"):
+            demo.type(line)
+            self.assertEqual(http("GET", demo.ui_url + "/ui/").status, 200, line)
+        self.assertEqual(http("GET", demo.ui_url + "/docs/reference/api.html").text, page)
 
     def test_killing_its_process_group_ends_frozen_nodes_and_detached_processes(self):
         demo = self.enterContext(Demo("--empty"))

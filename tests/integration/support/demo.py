@@ -32,6 +32,7 @@ class Demo:
             self.close()
             raise
         self.directory = pathlib.Path(re.search(r"Directory: +(.*)", self.banner)[1])
+        self.ui_url = re.search(r"Web UI: +(.*)/ui/", self.banner)[1]
         del self.environment["DKRON_DEMO_PROMPT"]
         self.urls = sorted(self.environment["DKRON_API_ADDR"].split(","))
 

@@ -23,7 +23,7 @@ namespace {
 constexpr Duration kDemoTimeout = seconds(60);
 constexpr Duration kDemoPollInterval = milliseconds(25);
 constexpr std::size_t kDemoKeyBytes = 32;
-constexpr int kDemoServers = 3;
+constexpr int kDemoServers = DemoPorts::kServers;
 constexpr std::string_view kExampleUrl = "http://127.0.0.1:8080";
 
 std::string end_of_log(const Path& log) {
@@ -86,6 +86,7 @@ Result<void> DemoCluster::bootstrap() {
   environment_["XDG_CONFIG_HOME"] = root / "config";
   environment_["DKRON_CONFIG"] = client_file();
   DK_TRY(write_shared_files());
+  DK_ASSIGN(ui_relay_, UiRelay::start(ports_));
   // If the first server is listening, the others join at their first attempt.
   DK_TRY(start(nodes_.front()));
   for (DemoNode& node : std::span(nodes_).subspan(1)) DK_TRY(launch(node));
@@ -181,8 +182,13 @@ Result<void> DemoCluster::launch(DemoNode& node) {
             ProcessTree::start({arguments, environment, home, log_of(node)}, directory_.lease()));
   std::erase_if(node.trees, [](const auto& earlier) { return earlier->is_empty(); });
   node.trees.push_back(std::move(tree));
-  node.is_frozen = false;
+  set_frozen(node, false);
   return {};
+}
+
+void DemoCluster::set_frozen(DemoNode& node, bool is_frozen) const {
+  node.is_frozen = is_frozen;
+  if (node.is_server) ui_relay_->set_frozen(node.number, is_frozen);
 }
 
 Result<void> DemoCluster::await(const DemoNode& node, const std::function<bool()>& is_ready) const {
@@ -236,14 +242,14 @@ Result<void> DemoCluster::restart(DemoNode& node) {
 Result<void> DemoCluster::freeze(DemoNode& node) {
   if (!node.is_alive() || node.is_frozen) return wrong_node_state(node);
   node.trees.back()->send_signal(SIGSTOP);
-  node.is_frozen = true;
+  set_frozen(node, true);
   return {};
 }
 
 Result<void> DemoCluster::thaw(DemoNode& node) {
   if (!node.is_alive() || !node.is_frozen) return wrong_node_state(node);
   node.trees.back()->send_signal(SIGCONT);
-  node.is_frozen = false;
+  set_frozen(node, false);
   return {};
 }
 

@@ -13,6 +13,7 @@
 #include "tools/cli/demo/demo_directory.h"
 #include "tools/cli/demo/demo_ports.h"
 #include "tools/cli/demo/process_tree.h"
+#include "tools/cli/demo/ui_relay.h"
 
 namespace dkron::cli {
 
@@ -54,6 +55,7 @@ class DemoCluster {
   std::vector<DemoNode>& nodes() { return nodes_; }
   std::string find_leader() const;  // Empty if there is none.
   std::string url_of(const DemoNode& node) const;
+  std::string ui_url() const { return "http://" + ports_.endpoint(ports_.ui()); }
   // For DKRON_API_ADDR: the servers that are running, or else all of them. The leader is first, so
   // that a command sees what the previous one wrote.
   std::string api_addresses() const;
@@ -66,12 +68,14 @@ class DemoCluster {
   std::string settings_of(const DemoNode& node) const;
   Result<void> launch(DemoNode& node);
   Result<void> await(const DemoNode& node, const std::function<bool()>& is_ready) const;
+  void set_frozen(DemoNode& node, bool is_frozen) const;
   bool is_complete(const DemoNode& server) const;
 
   const DemoDirectory& directory_;
   DemoPorts ports_;
   std::string gossip_key_;
   std::map<std::string, std::string> environment_;
+  std::unique_ptr<UiRelay> ui_relay_;
   std::vector<DemoNode> nodes_;
   std::vector<std::unique_ptr<ProcessTree>> commands_;  // They may have background processes.
 };

@@ -26,7 +26,7 @@ namespace {
 constexpr std::array kDemoOptions{
     Option{"address", Type::String, "127.0.0.1", "Loopback address on which the nodes listen"},
     Option{"port", Type::Uint16, "",
-           "First of 12 consecutive ports, which serves the web UI.\n"
+           "First of 12 consecutive ports, which is the HTTP port of server1.\n"
            "By default, the demo looks for free ports from 18080 on"},
     Option{"empty", Type::Bool, "", "Start without the example jobs"},
     Option{"no-prompt", Type::Bool, "", "Read no input, and run until interrupted"}};
@@ -160,7 +160,7 @@ Result<Reply> run_demo(const Flags& flags) {
   DemoCluster cluster(*directory, std::move(ports));
   DK_TRY(cluster.bootstrap());
   if (!flags.is_on("empty")) DK_TRY(cluster.load_examples());
-  const std::string url = cluster.url_of(cluster.nodes().front());
+  const std::string url = cluster.ui_url();
   print(
       fmt::format("\nWeb UI:           {}/ui/\nTutorial:         {}\nDirectory:        {}\n"
                   "Other terminals:  export DKRON_CONFIG={}\n"

@@ -57,11 +57,22 @@ Result<DemoPorts> DemoPorts::reserve(const std::string& address, std::optional<i
                           ports.error().message, kDemoPortCount));
 }
 
-bool DemoPorts::is_listening(int port) const {
-  const UniqueFd socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+Result<UniqueFd> DemoPorts::listen(int port) const {
+  in_addr host{};
+  ::inet_pton(AF_INET, address.c_str(), &host);
+  DK_ASSIGN(UniqueFd socket, bind_demo_port(host, port, SOCK_STREAM));
+  if (::listen(socket.get(), SOMAXCONN) == 0) return socket;
+  const int reason = errno;
+  return fail_errno(fmt::format("cannot listen on port {}", port), reason);
+}
+
+UniqueFd DemoPorts::connect(int port) const {
+  UniqueFd socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_in target{AF_INET, htons(static_cast<std::uint16_t>(port)), {}, {}};
   ::inet_pton(AF_INET, address.c_str(), &target.sin_addr);
-  return ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&target), sizeof target) == 0;
+  if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&target), sizeof target) != 0)
+    socket.reset();
+  return socket;
 }
 
 }  // namespace dkron::cli

@@ -14,15 +14,19 @@ namespace dkron::cli {
 
 struct DemoPorts {
   static constexpr int kNodes = 4;
+  static constexpr int kServers = 3;  // The first nodes.
 
   // Without `first`, it takes the first free block.
   static Result<DemoPorts> reserve(const std::string& address, std::optional<int> first);
 
   int http(int node) const { return first + node; }
+  int ui() const { return http(kServers); }  // The agent has no HTTP port.
   int gossip(int node) const { return first + kNodes + node; }
   int rpc(int node) const { return first + 2 * kNodes + node; }
   std::string endpoint(int port) const { return address + ":" + std::to_string(port); }
-  bool is_listening(int port) const;
+  Result<UniqueFd> listen(int port) const;
+  UniqueFd connect(int port) const;  // Not open if nothing listens there.
+  bool is_listening(int port) const { return connect(port).is_open(); }
 
   std::string address;
   int first = 0;
