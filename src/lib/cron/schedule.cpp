@@ -394,16 +394,47 @@ Instant Schedule::continue_from(const Schedule& before, Instant pending, Instant
   const Instant own = before.next_after(pending - nanoseconds(1));
   if (s.kind != Kind::Fields || s.parts != nullptr || old.parts != nullptr || own.is_zero())
     return next_after(now);
+  const auto source =
+      RunDays(old.fields, old.days.get(), old.on_closed).find_first_source(before.day_of(own));
+  return source ? move(*source, own - old.delay + s.delay, now) : Instant();
+}
+
+Instant Schedule::continue_unmoved(Instant now) const {
+  const Impl& s = *impl_;
+  if (s.kind != Kind::Fields) return next_after(now);
+  if (s.parts == nullptr) {
+    const Instant own = next_activation(s.fields, s.zone, s.dst_policy, now - s.delay);
+    return own.is_zero() ? own : move(day_of(own + s.delay), own + s.delay, now);
+  }
+  Instant first;
+  for (std::size_t i = 0; i < s.parts->size(); ++i) {
+    const Instant next = s.parts->at(i).continue_unmoved(now);
+    if (!next.is_zero() && (first.is_zero() || next < first)) first = next;
+  }
+  return first;
+}
+
+// `pending` stands for the first selected day from `source_day` on.
+Instant Schedule::move(std::int64_t source_day, Instant pending, Instant now) const {
+  const Impl& s = *impl_;
+  DK_ASSERT(s.kind == Kind::Fields && s.parts == nullptr);
   const RunDays days(s.fields, s.days.get(), s.on_closed);
-  const std::int32_t old_day = before.day_of(own);
-  const auto source = RunDays(old.fields, old.days.get(), old.on_closed).find_first_source(old_day);
-  const auto day = source ? days.find_run_day(*source, old_day + kHorizonYears * 366) : source;
+  const std::int32_t old_day = day_of(pending);
+  const auto day = days.find_run_day(source_day, old_day + kHorizonYears * 366);
   if (!day) return {};
-  if (*day == old_day) return next_after(own - old.delay + s.delay - nanoseconds(1));
-  const Instant next = next_after_day(static_cast<std::int32_t>(*day) - 1);
-  // If both days have times of their own, the move has only merged them.
-  const bool is_merged = days.is_selected(*day) && days.is_selected(old_day);
-  return next <= now && is_merged ? next_after(now) : next;
+  if (*day == old_day) return next_after(pending - nanoseconds(1));
+  const bool has_own_times = days.is_selected(*day);
+  if (!has_own_times) {
+    // The earlier times of its old day have their outcome.
+    Civil civil = zone().to_civil(pending - s.delay).civil;
+    civil.day += static_cast<int>(*day - old_day);
+    const auto moved = zone().from_civil(normalize(civil));
+    return next_after(std::min(moved.before, moved.transition) + s.delay - nanoseconds(1));
+  }
+  const Instant first = next_after_day(static_cast<std::int32_t>(*day) - 1);
+  if (!days.is_selected(old_day)) return first;
+  // Both days have times of their own, so the move only merges them. What is due stays so.
+  return pending <= now ? pending : std::max(first, next_after(now));
 }
 
 std::int32_t Schedule::day_of(Instant time) const {

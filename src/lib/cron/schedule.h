@@ -74,10 +74,13 @@ class Schedule {
   // caller's state (spec engine 4.4).
   Instant next_after(Instant t) const;
 
-  // The first time that stands for `pending`, or for a later time of `before`. That is the same
-  // expression of kind Fields, with other open days or another OnClosed. A time that has been moved
-  // can end up before `now`.
+  // These two are for a schedule of kind Fields whose open days or OnClosed have just changed. Each
+  // finds the first time without an outcome, wherever it moves to. That can be before `now`.
+  //
+  // `pending` is that time in `before`, which has the same expression.
   Instant continue_from(const Schedule& before, Instant pending, Instant now) const;
+  // The times up to `now` have their outcome, and none of them was moved.
+  Instant continue_unmoved(Instant now) const;
   // The local day of a time, before its delay.
   std::int32_t day_of(Instant time) const;
   // The first time on a later local day.
@@ -103,6 +106,8 @@ class Schedule {
 
  private:
   struct Impl;
+  Instant move(std::int64_t source_day, Instant pending, Instant now) const;
+
   std::shared_ptr<const Impl> impl_;
 };
 

@@ -15,6 +15,8 @@ namespace {
 constexpr std::size_t kSlotBatch = 256;
 // No change announces a new node, the end of a node's backlog, or an expired wait.
 constexpr Duration kSlotPoll = milliseconds(500);
+// Of one line. The later runs are reviewed once these have left it.
+constexpr std::size_t kReviewedWithoutNode = 1'000;
 constexpr Duration kBacklogPoll = milliseconds(10);
 // A pool that is this little behind its rate catches up.
 constexpr Duration kRateSlack = milliseconds(50);
@@ -352,7 +354,27 @@ bool SlotQueue::has_room(const std::string& name) {
   return false;
 }
 
-// Returns whether the waiter has left its line.
+// The jobs of one line need the same nodes, but each has its own time to wait for them.
+void SlotQueue::review_without_node(const WaitLine& line, Duration absence) {
+  std::vector<const Waiter*> expired;
+  std::size_t count = 0;
+  for (const Waiter* waiter : line.ready) {
+    if (++count > kReviewedWithoutNode || drops_.size() + expired.size() >= kSlotBatch) break;
+    const Duration window = find_node_window(services_.index, state::root_of(*waiter->run).uid());
+    if (std::min(absence, services_.clock.wall() - waiter->since) >=
+        std::max({kNodesGrace, waiter->job->wait_for_node, window})) {
+      expired.push_back(waiter);
+    } else if (window > Duration(0)) {
+      services_.node_waits->note(waiter->run->uid(), services_.clock.steady());
+    }
+  }
+  for (const Waiter* waiter : expired) {
+    drop(*waiter, store::LedgerRow::NO_TARGET,
+         "its node became unavailable while it waited, and no other could take it");
+  }
+}
+
+// Returns whether the waiter has started.
 bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
   const std::string& name = waiter.target->pool();
   WaitLine& line = waiter.line->second;
@@ -365,15 +387,8 @@ bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
   }
   if (obstacle == store::LedgerRow::NO_TARGET) {
     const Duration since = line.without_node_since.emplace(line.without_node_since.value_or(now));
-    const Duration window = find_node_window(services_.index, state::root_of(*waiter.run).uid());
-    if (std::min(now - since, services_.clock.wall() - waiter.since) <
-        std::max({kNodesGrace, waiter.job->wait_for_node, window})) {
-      if (window > Duration(0)) services_.node_waits->note(waiter.run->uid(), now);
-      return false;
-    }
-    drop(waiter, obstacle,
-         "its node became unavailable while it waited, and no other could take it");
-    return true;
+    review_without_node(line, now - since);
+    return false;
   }
   line.without_node_since.reset();
   if (obstacle == store::LedgerRow::OVERLOAD) wake_after(kBacklogPoll);

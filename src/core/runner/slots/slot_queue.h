@@ -95,6 +95,7 @@ class SlotQueue {
   void decide();
   void start_in_turns();
   bool has_room(const std::string& name);
+  void review_without_node(const WaitLine& line, Duration absence);
   bool try_to_start(const Waiter& waiter, Placer& placer);
   void propose();
 

@@ -218,6 +218,17 @@ TEST_F(SlotQueueTest, a_run_goes_on_without_nodes_that_left_while_it_waited) {
   EXPECT_EQ(bench_.state("a").status(), "success");
 }
 
+TEST_F(SlotQueueTest, each_job_of_a_line_has_its_own_wait_for_a_node) {
+  block_a("on_no_node: 'wait' missed_runs <window_ns: 600000000000>");
+  save("c");
+  run("c");
+  leader_.nodes.dead = {"n1"};
+  finish(0, true);
+  pass_until(40);
+  EXPECT_EQ(bench_.state("a").open_groups(), 1U);
+  EXPECT_EQ(bench_.state("c").status(), "failed");
+}
+
 TEST_F(SlotQueueTest, each_dropped_target_has_an_execution) {
   block_a("tags <entries <key: 'fleet' value: 'all'>>");
   pass_until(62);

@@ -14,6 +14,7 @@
 #include "domain/model/values.h"
 #include "lib/base/checksum.h"
 #include "lib/base/try.h"
+#include "lib/cron/time_range.h"
 
 namespace dkron::model {
 namespace {
@@ -376,14 +377,24 @@ Instant next_activation(const Job& job, const cron::Schedule& schedule, Instant 
 
 Instant next_after_calendar_change(const Job& before, const cron::Schedule& before_schedule,
                                    const Job& job, const cron::Schedule& schedule, Instant now) {
-  if (!before.moves_closed_times() || before.next <= now || job.disabled || job.is_child() ||
-      schedule.kind() != cron::Schedule::Kind::Fields)
+  if ((!before.moves_closed_times() && !job.moves_closed_times()) || job.disabled ||
+      job.is_child() || schedule.kind() != cron::Schedule::Kind::Fields)
     return next_activation(job, schedule, now);
-  const Instant next = schedule.continue_from(before_schedule, before.next, now);
   // A last outcome in the future comes from a clock that was wrong.
-  const Instant decided = std::max(
-      before.last_instant <= now ? std::max(before.last_instant, before.decided_until) : Instant(),
-      job.starts_at.is_zero() ? Instant() : job.starts_at - nanoseconds(1));
+  const Instant last = before.last_instant <= now ? before.last_instant : Instant();
+  Instant next;
+  if (before.moves_closed_times() && !before.next.is_zero()) {
+    next = schedule.continue_from(before_schedule, before.next, now);
+  } else {
+    next = schedule.continue_unmoved(now);
+    // A time that was skipped can still move into the future, unlike one that has an outcome.
+    const Instant skipped = schedule.next_after(now);
+    const Instant copy = last.is_zero() ? last : schedule.continue_unmoved(last - nanoseconds(1));
+    const bool is_copy = !copy.is_zero() && schedule.day_of(copy) == schedule.day_of(skipped);
+    if (!skipped.is_zero() && !is_copy && (next.is_zero() || skipped < next)) next = skipped;
+  }
+  Instant decided = last.is_zero() ? last : std::max(last, before.decided_until);
+  if (!job.starts_at.is_zero()) decided = std::max(decided, job.starts_at - nanoseconds(1));
   return next.is_zero() || next > decided ? next : schedule.next_after(decided);
 }
 
@@ -394,13 +405,22 @@ Instant next_after_edit(const Job& before, const cron::Schedule& before_schedule
       before.last_instant <= now ? std::max(now, before.decided_until) : now;
   const bool has_same_days = before.only_on == job.only_on && before.not_on == job.not_on &&
                              before.on_closed == job.on_closed;
-  const bool has_same_times = schedule.kind() == cron::Schedule::Kind::Fields &&
-                              before.has_same_schedule(job) && before.timezone == job.timezone &&
-                              before.dst_policy == job.dst_policy &&
-                              before.starts_at == job.starts_at && is_scheduled(before) &&
-                              is_scheduled(job) && !before.next.is_zero();
-  if (has_same_times && !has_same_days)
-    return next_after_calendar_change(before, before_schedule, job, schedule, now);
+  const bool has_same_expression =
+      schedule.kind() == cron::Schedule::Kind::Fields && before.has_same_schedule(job) &&
+      before.timezone == job.timezone && is_scheduled(before) && is_scheduled(job);
+  // An earlier change may have left out a time that had run on another day.
+  if (has_same_expression &&
+      (!has_same_days ||
+       (before.moves_closed_times() && before.next > before_schedule.next_after(pending_after)))) {
+    if (before.next.is_zero() || before.next > now)
+      return next_after_calendar_change(before, before_schedule, job, schedule, now);
+    Job recorded = before;  // The edit records the due times as missed.
+    recorded.last_instant = cron::newest_due(before_schedule, before.next, now);
+    recorded.next = before_schedule.next_after(now);
+    return next_after_calendar_change(recorded, before_schedule, job, schedule, now);
+  }
+  const bool has_same_times = has_same_expression && before.dst_policy == job.dst_policy &&
+                              before.starts_at == job.starts_at && !before.next.is_zero();
   const Instant pending = has_same_times ? before_schedule.next_after(pending_after) : Instant();
   const Duration added = schedule.delay() - before_schedule.delay();
   // The due times of a job that is behind count as missed, but not those that its delay still held.

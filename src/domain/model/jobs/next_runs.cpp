@@ -29,7 +29,10 @@ std::optional<Duration> suggest_missed_window(Job job, Instant now) {
   constexpr std::size_t kRunsCompared = 16;
   job.timezone.clear();  // A change of daylight saving time must not affect the result.
   const std::vector<Instant> runs = next_runs(job, TimeZone::utc(), now, kRunsCompared);
-  if (runs.empty() || job.schedule.find("@after") != std::string::npos) return std::nullopt;
+  if (runs.empty()) return std::nullopt;
+  const auto schedule = parse_schedule(job, TimeZone::utc());
+  if (schedule && schedule->kind() == cron::Schedule::Kind::After)
+    return std::max(schedule->grace(), MissedRuns::kDefaultWindow);
   Duration window = hours(runs.size() == 1 ? 1 : 24);
   for (std::size_t i = 1; i < runs.size(); ++i)
     window = std::min(window, (runs[i] - runs[i - 1]) / 2);

@@ -23,9 +23,10 @@ constexpr int kQueryPollMs = 5;
 constexpr std::size_t kSampledFileLimitBytes = std::size_t{64} * 1024;
 
 // These stay in the job's cgroup, and wait for work that a daemon runs in another one.
+// systemctl is left out, because a job may be the one that reboots its host.
 constexpr std::string_view kDelegatingPrograms[] = {
-    "systemd-run",    "run0",   "systemctl", "machinectl", "docker",
-    "docker-compose", "podman", "nerdctl",   "lxc",        "incus"};
+    "systemd-run", "run0",    "machinectl", "docker", "docker-compose",
+    "podman",      "nerdctl", "lxc",        "incus"};
 
 Path proc_directory(pid_t pid) {
   return Path("/proc") / std::to_string(pid);
