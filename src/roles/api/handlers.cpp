@@ -3,6 +3,7 @@
 #include "core/state/access/job_access.h"
 #include "core/state/views.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 
 namespace dkron::api {
@@ -62,6 +63,8 @@ Response answer_stored(const ExchangePtr& exchange, int status, const model::Job
 Result<model::Execution> require_execution(const Services& services, const model::Job& job,
                                            const std::string& id) {
   DK_ASSIGN(auto run, state::find_execution(*services.store.snapshot(), job, id));
+  if (!run && whole_number<std::int64_t>(id).value_or(0) > 0)
+    return fail(ErrorCode::NotFound, "execution of run " + id + " not found");
   if (!run) return fail(ErrorCode::NotFound, "execution " + id + " not found");
   return std::move(*run);
 }

@@ -9,6 +9,7 @@
 #include "lib/base/try.h"
 #include "roles/api/dry_run_rule.h"
 #include "roles/api/pages/help_link.h"
+#include "roles/api/runs/run_id.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -16,6 +17,14 @@ namespace {
 
 std::vector<std::string_view> split(std::string_view path) {
   return path.empty() ? std::vector<std::string_view>() : split_at(path.substr(1), '/');
+}
+
+// Routes that take a run begin with /v1/jobs/JOB/KIND/RUN.
+constexpr std::size_t kJobSegment = 2;
+constexpr std::size_t kRunSegment = 4;
+
+bool is_run_parameter(std::string_view segment) {
+  return segment == ":execution" || segment == ":group" || segment == ":run";
 }
 
 // What is no text could be neither stored nor found, and must not get as far as the log.
@@ -113,6 +122,19 @@ void Router::add_tree(std::string prefix, auth::Rule rule, RouteHandler handler,
 bool Router::match_segments(const Route& route, const std::vector<std::string_view>& segments,
                             std::vector<std::string>* parameters) {
   const std::size_t count = route.segments.size();
+  if (segments.size() > count && count > kRunSegment &&
+      is_run_parameter(route.segments[kRunSegment])) {
+    // A script puts the value of DKRON_RUN_ID into a path as it is, with its slashes.
+    const auto first = segments.begin() + kRunSegment;
+    const auto end = first + std::ssize(segments) - std::ssize(route.segments) + 1;
+    std::string run(*first);
+    for (auto part = first + 1; part != end; ++part) run.append("/").append(*part);
+    if (!parse_run_id(run, segments[kJobSegment])) return false;
+    std::vector<std::string_view> merged(segments.begin(), first);
+    merged.push_back(run);
+    merged.insert(merged.end(), end, segments.end());
+    return match_segments(route, merged, parameters);
+  }
   // Only the name of a secret takes the rest of the path.
   if (segments.size() < count || (segments.size() > count && route.segments.back() != ":secret"))
     return false;

@@ -13,6 +13,7 @@
 #include "tools/cli/conventions/context_flag.h"
 #include "tools/cli/conventions/misspellings.h"
 #include "tools/cli/conventions/operands.h"
+#include "tools/cli/conventions/run_operands.h"
 #include "tools/cli/conventions/spellings.h"
 #include "tools/cli/conventions/watch.h"
 #include "tools/cli/default_addresses.h"
@@ -154,6 +155,7 @@ Result<void> prepare_flags(const Found& found, config::Flags* flags) {
   DK_TRY(check_extra_operands(found, *flags));
   DK_TRY(rename_range_flags(found, flags));
   sign_time_offsets(found, flags);
+  DK_TRY(expand_run_operands(found, flags));
   if (found.command->takes_api_variable) DK_TRY(add_api_variable(*found.command, flags));
   DK_TRY(check_flag_rules(found, *flags));
   DK_TRY(check_targets(found, *flags));

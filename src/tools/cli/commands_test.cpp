@@ -169,7 +169,7 @@ TEST_F(Commands, the_dispatcher_checks_operands) {
   EXPECT_EQ(check({"job", "get"}), "expected exactly one job name");
   EXPECT_EQ(check({"job", "get", ""}), "expected exactly one job name");
   EXPECT_THAT(check({"job", "get", "a", "b"}), testing::StartsWith("unexpected argument \"b\""));
-  EXPECT_EQ(check({"job", "replay", "a"}), "expected a job name and an execution ID");
+  EXPECT_EQ(check({"job", "replay", "a"}), "expected a job name and a run");
   EXPECT_EQ(check({"job", "delete", "--all=false"}), "expected at least one job name");
   EXPECT_EQ(check({"job", "delete", "--all"}), "ok");
   EXPECT_EQ(check({"job", "delete", "a", ""}), "a job name must not be empty");

@@ -45,7 +45,7 @@ std::vector<Setting> rabbitmq_settings() {
       {"message.delivery_mode", "Delivery mode", Integer, Rare,
        "2 makes the message persistent. With 0 or 1, it is transient.", "0"},
       {"message.messageId", "Message ID", Text, Rare,
-       "The message's ID. The default is the run ID."},
+       "The message's ID. The default is the value of DKRON_RUN_ID."},
       {"message.correlation_id", "Correlation ID", Text, Rare, "The message's correlation ID."},
       {"message.headers", "Headers", Text, Rare,
        R"(Message headers as JSON, such as {"source": "cron"}.)"},

@@ -23,6 +23,7 @@
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/jobs/load_wait.h"
 #include "roles/api/pools/wait_causes.h"
+#include "roles/api/runs/run_lookup.h"
 
 namespace dkron::api {
 namespace {
@@ -48,7 +49,8 @@ Result<std::int64_t> read_range_end(const Exchange& exchange, const std::string&
   return state::index_time(*time);
 }
 
-Result<state::RunQuery> read_run_query(const Exchange& exchange, Instant now) {
+Result<state::RunQuery> read_run_query(const Exchange& exchange, std::string_view run,
+                                       Instant now) {
   state::RunQuery query{now};
   DK_ASSIGN(query.limit, read_limit(exchange, 50, 1'000));
   DK_ASSIGN(query.ended_since, read_range_end(exchange, "since", Instant()));
@@ -56,14 +58,14 @@ Result<state::RunQuery> read_run_query(const Exchange& exchange, Instant now) {
   if (until < query.ended_since)
     return invalid("since must not be later than until, or in the future");
   query.before = {until, UINT64_MAX};
-  if (const std::string_view text = exchange.query("run"); !text.empty()) {
-    const std::size_t dash = text.find('-');
-    const std::int64_t time = whole_number<std::int64_t>(text.substr(0, dash)).value_or(0);
+  if (!run.empty()) {
+    const std::size_t dash = run.find('-');
+    const std::int64_t time = whole_number<std::int64_t>(run.substr(0, dash)).value_or(0);
     if (time <= 0 || time >= state::kLastIndexTime)
-      return invalid("run must be a run ID or an execution ID");
+      return invalid("run must be a run's number, the value of DKRON_RUN_ID, or an execution's ID");
     // An execution ID begins with its start time, by the clock of its node.
-    const std::int64_t skew = dash == text.npos ? 0 : 5 * state::kSecondNs;
-    if (dash == text.npos) query.launched_since = time;
+    const std::int64_t skew = dash == run.npos ? 0 : 5 * state::kSecondNs;
+    if (dash == run.npos) query.launched_since = time;
     query.ended_since = std::max(query.ended_since, time - skew);
     query.before.time = std::min(until, time + skew);
   }
@@ -244,16 +246,32 @@ Result<std::string> interruptions_json(const store::Reader& reader, const state:
   return json.take();
 }
 
+// The parameter `run`. A value of DKRON_RUN_ID becomes the run's number, and selects its job.
+Result<std::string> read_selected_run(const Services& services, const Exchange& exchange,
+                                      RunSelection* selection) {
+  const std::string named(exchange.query("job"));
+  const auto given = parse_run_id(exchange.query("run"), named);
+  if (!given) return std::string(exchange.query("run"));
+  const bool may_read = exchange.grant().allows(auth::Capability::Read, named);
+  DK_ASSIGN(const RunId id, resolve_run_hash(services, exchange.grant().principal(), *given,
+                                             may_read ? named : ""));
+  if (!selection->names.empty() && !selection->names.contains(id.job))
+    return run_of_other_job(id, *selection->names.begin());
+  selection->names = {id.job};
+  return std::to_string(id.run);
+}
+
 Result<std::string> run_list_json(const Services& services, const Exchange& exchange) {
   const auto reader = services.store.snapshot();
-  DK_ASSIGN(auto query, read_run_query(exchange, services.clock.wall()));
-  DK_ASSIGN(const auto selection, read_run_selection(services, *reader, exchange));
-  query.filter = [&, id = exchange.query("run")](const RunSummary& run) {
+  DK_ASSIGN(auto selection, read_run_selection(services, *reader, exchange));
+  DK_ASSIGN(const std::string id, read_selected_run(services, exchange, &selection));
+  DK_ASSIGN(auto query, read_run_query(exchange, id, services.clock.wall()));
+  query.filter = [&](const RunSummary& run) {
     return selection.includes(run) && !is_obsolete(*reader, run) &&
            (id.find('-') == id.npos || has_execution(*reader, run.uid(), run.time(), id));
   };
   query.jobs = std::bind_front(&RunSelection::few_jobs, &selection);
-  if (exchange.query("run").empty() && selection.node.empty()) {
+  if (id.empty() && selection.node.empty()) {
     DK_ASSIGN(query.due_times, list_due_times(*reader, services.index, query));
   }
   DK_ASSIGN(const auto outages, OutageLog::read(*reader, query.now));

@@ -7,6 +7,7 @@
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/job_warnings.h"
 #include "extensions/executor/secret_settings.h"
+#include "lib/base/assert.h"
 #include "lib/base/error_detail.h"
 #include "lib/base/log.h"
 #include "lib/base/text/json_writer.h"
@@ -16,6 +17,7 @@
 #include "roles/api/jobs/job_query.h"
 #include "roles/api/jobs/routes.h"
 #include "roles/api/pipelines/step_starts.h"
+#include "roles/api/runs/run_lookup.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -194,6 +196,19 @@ Reply set_job(const Services& services, const ExchangePtr& exchange,
       });
 }
 
+// The cause names nodes and their tags, like the output of a run that found no node.
+void add_no_node_cause(const Services& services, const auth::Grant& grant, const model::Job& job,
+                       std::string* body) {
+  DK_ASSERT(body->starts_with('{') && body->ends_with('}'));
+  const auto cause = services.jobs.find_run_obstacle(job, model::JobReview());
+  if (!cause) return;
+  const bool may_see_nodes = auth::may(grant.principal(), auth::Capability::Logs, job.name);
+  auto json = JsonWriter::object();
+  json.value(RawJson{std::string_view(*body).substr(1, body->size() - 2)});  // All of its fields.
+  json.field("no_node_cause", may_see_nodes ? *cause : "no live node can run the job");
+  *body = json.take();
+}
+
 Reply get_job(const Services& services, const ExchangePtr& exchange) {
   const store::Reader& reader = services.store.reader();
   DK_ASSIGN(const auto job, state::require_job(reader, exchange->parameter(0)));
@@ -202,7 +217,11 @@ Reply get_job(const Services& services, const ExchangePtr& exchange) {
     DK_ASSIGN(const Instant late_before, read_late_before(reader, services.clock.wall()));
     response.http.body = with_troubles(response.http.body, services.index, job.uid, late_before);
   }
-  return response;
+  if (!exchange->flag("explain_nodes")) return response;
+  return on_loop(services, exchange, [&services, exchange, job, response]() mutable -> Reply {
+    add_no_node_cause(services, exchange->grant(), job, &response.http.body);
+    return response;
+  });
 }
 
 Reply delete_job(const Services& services, const ExchangePtr& exchange) {
@@ -411,9 +430,11 @@ void add_single_job_routes(Router& router, const Services& services) {
   router.add(Method::Post, "/v1/jobs/:job/run", auth::on_job(auth::Capability::Trigger),
              loop_handler(services, run_job), {.audit_kind = auth::AuditKind::Run});
   router.add(Method::Get, "/v1/jobs/:job/executions/:execution/replay",
-             auth::on_job(auth::Capability::Logs), loop_handler(services, preview_replay));
+             auth::on_job(auth::Capability::Logs),
+             taking_run(services, RunScope::Job, loop_handler(services, preview_replay)));
   router.add(Method::Post, "/v1/jobs/:job/executions/:execution/replay",
-             auth::on_job(auth::Capability::Run), loop_handler(services, repeat_run),
+             auth::on_job(auth::Capability::Run),
+             taking_run(services, RunScope::Job, loop_handler(services, repeat_run)),
              {.audit_kind = auth::AuditKind::Run});
   router.add(Method::Post, "/v1/jobs/:job/toggle", auth::on_job(auth::Capability::Toggle),
              loop_handler(services, toggle_job));

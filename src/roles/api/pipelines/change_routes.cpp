@@ -14,6 +14,7 @@
 #include "roles/api/pipelines/routes.h"
 #include "roles/api/pipelines/run_to_resume.h"
 #include "roles/api/pipelines/step_starts.h"
+#include "roles/api/runs/run_lookup.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -219,14 +220,19 @@ Reply change_pipeline(const Services& services, const ExchangePtr& exchange) {
 
 void add_pipeline_change_routes(Router& router, const Services& services) {
   const std::string path = "/v1/jobs/:job/pipeline-runs/:run/";
-  router.add(net::Method::Post, path + "resume", auth::on_job(auth::Capability::Run),
-             loop_handler(services, change_pipeline<read_resume_request, plan_resume_or_mark>),
-             {.body_limit_bytes = kMarkBodyLimitBytes, .audit_kind = auth::AuditKind::Run});
-  router.add(net::Method::Post, path + "mark", auth::on_job(auth::Capability::Run),
-             loop_handler(services, change_pipeline<read_mark_request, plan_resume_or_mark>),
-             {.body_limit_bytes = kMarkBodyLimitBytes});
+  router.add(
+      net::Method::Post, path + "resume", auth::on_job(auth::Capability::Run),
+      taking_run(services, RunScope::Pipeline,
+                 loop_handler(services, change_pipeline<read_resume_request, plan_resume_or_mark>)),
+      {.body_limit_bytes = kMarkBodyLimitBytes, .audit_kind = auth::AuditKind::Run});
+  router.add(
+      net::Method::Post, path + "mark", auth::on_job(auth::Capability::Run),
+      taking_run(services, RunScope::Pipeline,
+                 loop_handler(services, change_pipeline<read_mark_request, plan_resume_or_mark>)),
+      {.body_limit_bytes = kMarkBodyLimitBytes});
   router.add(net::Method::Post, path + "cancel", auth::on_job(auth::Capability::Cancel),
-             loop_handler(services, change_pipeline<read_cancel_request, plan_cancel>),
+             taking_run(services, RunScope::Pipeline,
+                        loop_handler(services, change_pipeline<read_cancel_request, plan_cancel>)),
              {.body_limit_bytes = kMarkBodyLimitBytes});
 }
 

@@ -9,6 +9,7 @@
 #include "roles/api/jobs/load_wait.h"
 #include "roles/api/pipelines/pipeline_json.h"
 #include "roles/api/pipelines/routes.h"
+#include "roles/api/runs/run_lookup.h"
 
 namespace dkron::api {
 namespace {
@@ -125,7 +126,8 @@ void add_pipeline_read_routes(Router& router, const Services& services) {
   router.add(net::Method::Get, path, auth::on_job(auth::Capability::Read),
              worker_handler(services, get_pipelines<read_pipeline_runs>));
   router.add(net::Method::Get, path + "/:run", auth::on_job(auth::Capability::Read),
-             worker_handler(services, get_pipelines<read_pipeline_run>));
+             taking_run(services, RunScope::Pipeline,
+                        worker_handler(services, get_pipelines<read_pipeline_run>)));
 }
 
 }  // namespace dkron::api

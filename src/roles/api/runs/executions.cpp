@@ -11,6 +11,7 @@
 #include "lib/base/try.h"
 #include "roles/api/paging.h"
 #include "roles/api/runs/routes.h"
+#include "roles/api/runs/run_lookup.h"
 
 namespace dkron::api {
 namespace {
@@ -185,7 +186,8 @@ void add_execution_routes(Router& router, const Services& services) {
   router.add(net::Method::Get, "/v1/jobs/:job/executions", auth::on_job(auth::Capability::Logs),
              worker_handler(services, get_executions));
   router.add(net::Method::Get, "/v1/jobs/:job/executions/:execution",
-             auth::on_job(auth::Capability::Logs), worker_handler(services, get_execution));
+             auth::on_job(auth::Capability::Logs),
+             taking_run(services, RunScope::Job, worker_handler(services, get_execution)));
   router.add(net::Method::Delete, "/v1/jobs/:job/executions", auth::on_job(auth::Capability::Write),
              loop_handler(services, delete_executions));
   router.add(net::Method::Get, "/v1/busy", auth::on_some_jobs(auth::Capability::Read),

@@ -11,6 +11,7 @@
 #include "lib/base/try.h"
 #include "roles/api/pools/wait_causes.h"
 #include "roles/api/runs/routes.h"
+#include "roles/api/runs/run_lookup.h"
 
 namespace dkron::api {
 namespace {
@@ -29,7 +30,7 @@ std::string next_times_json(const model::Job& job, Instant now, std::size_t coun
 
 Reply get_run_result(const Services& services, const ExchangePtr& exchange) {
   const auto group = go::parse_int(exchange->parameter(1));
-  if (!group) return invalid("a run is identified by its group_id");
+  if (!group) return invalid("a run is named by its number, or by the value of DKRON_RUN_ID");
   return on_worker(services, exchange, [&services, group = *group](const ExchangePtr& e) -> Reply {
     DK_ASSIGN(const auto job, state::require_job(services.store.reader(), e->parameter(0)));
     const auto reader = services.store.snapshot();
@@ -61,7 +62,7 @@ Reply get_next_times(const Services& services, const ExchangePtr& exchange) {
 
 void add_job_run_routes(Router& router, const Services& services) {
   router.add(net::Method::Get, "/v1/jobs/:job/runs/:group", auth::on_job(auth::Capability::Logs),
-             loop_handler(services, get_run_result));
+             taking_run(services, RunScope::Job, loop_handler(services, get_run_result)));
   router.add(net::Method::Get, "/v1/jobs/:job/next", auth::on_job(auth::Capability::Read),
              loop_handler(services, get_next_times));
 }

@@ -15,6 +15,7 @@
 #include "roles/api/event_stream.h"
 #include "roles/api/runs/continuing_work.h"
 #include "roles/api/runs/routes.h"
+#include "roles/api/runs/run_lookup.h"
 #include "roles/api/warnings.h"
 #include "storage/store/keys.h"
 
@@ -273,9 +274,11 @@ void add_live_run_routes(Router& router, const Services& services) {
   router.add(net::Method::Post, "/v1/jobs/:job/cancel", auth::on_job(auth::Capability::Cancel),
              loop_handler(services, cancel_whole_job));
   router.add(net::Method::Post, "/v1/jobs/:job/executions/:execution/cancel",
-             auth::on_job(auth::Capability::Cancel), loop_handler(services, cancel_execution));
+             auth::on_job(auth::Capability::Cancel),
+             taking_run(services, RunScope::Job, loop_handler(services, cancel_execution)));
   router.add(net::Method::Get, "/v1/jobs/:job/executions/:execution/output",
-             auth::on_job(auth::Capability::Logs), loop_handler(services, get_output));
+             auth::on_job(auth::Capability::Logs),
+             taking_run(services, RunScope::Job, loop_handler(services, get_output)));
 }
 
 }  // namespace dkron::api

@@ -146,11 +146,16 @@ Result<Reply> cancel_pipeline(const Flags& flags) {
 }  // namespace
 
 Command pipeline_command() {
-  const char* no_job = "expected a job name and an optional run ID";
+  const char* no_job = "expected a job name and an optional run";
   const FlagRule dry_run_cannot_wait{"dry-run", FlagRule::Kind::Excludes, "wait"};
   Command group;
   group.name = "pipeline";
   group.summary = "Show, resume and cancel runs of jobs that depend on each other";
+  group.description =
+      "Shows, resumes and cancels runs of jobs that depend on each other. RUN is the number in "
+      "the\n"
+      "column RUN, of the pipeline run or of any of its steps. It can also be a step's\n"
+      "$DKRON_RUN_ID, which makes JOB optional.";
   group.is_ours = true;
   group.commands = {
       {"cancel",
@@ -186,7 +191,8 @@ Command pipeline_command() {
        .target_flags = {"from"}},
       {"show",
        "Show the outcome of every step of a pipeline run",
-       "Shows a pipeline run as a tree, by default the latest one. JOB is any of its jobs.",
+       "Shows a pipeline run as a tree, by default the latest one. JOB is any of its jobs.\n"
+       "RUN is the number in the column RUN, or a step's $DKRON_RUN_ID.",
        {"JOB [RUN]", no_job},
        kPipelineShowOptions,
        show_pipeline,

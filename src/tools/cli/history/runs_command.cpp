@@ -1,4 +1,6 @@
 // `dkron runs`: the runs and scheduled times of all jobs.
+#include "tools/cli/history/runs_command.h"
+
 #include <array>
 #include <boost/json.hpp>
 #include <set>
@@ -28,7 +30,7 @@ constexpr std::array kRunsOptions{
     Option{"owner", Type::String, "", "Show only the jobs of this owner"},
     Option{"pool", Type::String, "", "Show only the jobs of this pool"},
     Option{"node", Type::String, "", "Show only runs on this node"},
-    Option{"run", Type::String, "", "Show only the run with this ID"},
+    Option{"run", Type::String, "", "Show only this run: its number, or $DKRON_RUN_ID"},
     Option{"limit", Type::Int, "50", "Maximum number of rows, up to 100000"}};
 
 Result<std::string> runs_query(const Flags& flags) {
@@ -102,6 +104,8 @@ constexpr Column kRunColumns[] = {
      "may_have_run marked_by scheduled_at count count_is_minimum attempts",
      run_note}};
 constexpr Table kRunTable{"RunSummary", kRunColumns, "run_id"};
+constexpr Column kRunsOfJobColumns[] = {kRunColumns[5], kRunColumns[0], kRunColumns[2],
+                                        kRunColumns[3], kRunColumns[4], kRunColumns[6]};
 
 Result<Reply> list_all_runs(const Flags& flags) {
   DK_ASSIGN(const auto query, runs_query(flags));
@@ -139,6 +143,8 @@ Result<Reply> list_all_runs(const Flags& flags) {
 }
 
 }  // namespace
+
+const Table kRunsOfJobTable{"RunSummary", kRunsOfJobColumns, "run_id"};
 
 Command runs_command() {
   Command command{"runs",

@@ -56,10 +56,11 @@ Command job_command() {
   cancel.name = "cancel";
   cancel.summary = "Cancel runs";
   cancel.description =
-      "Cancels one execution of a job, or all of its runs if EXECUTION is omitted. Without\n"
+      "Cancels one run of a job on all its nodes, or all of its runs if RUN is omitted. Without\n"
       "NAME, cancels the runs that --all, --node or --where selects.\n"
-      "EXECUTION may also be the ID of a run or a pipeline run.";
-  cancel.operands = Operands("[NAME [EXECUTION]]", "expected a job name, --where, --node or --all")
+      "RUN is the number in the column RUN, or $DKRON_RUN_ID, which makes NAME optional. An\n"
+      "execution's ID cancels the run only on that node.";
+  cancel.operands = Operands("[NAME [RUN]]", "expected a job name, --where, --node or --all")
                         .unless({"where", "node", "all"});
   cancel.options = cancel_options();
   cancel.run = cancel_runs;
@@ -86,10 +87,11 @@ Command job_command() {
       job_backfill_command(),
       job_logs_command(),
       {"replay",
-       "Replay an earlier execution",
-       "Starts a run with the inputs and the scheduled time of an earlier execution. The run\n"
-       "uses the job's current definition. EXECUTION may also be the ID of a run.",
-       {"NAME EXECUTION", "expected a job name and an execution ID"},
+       "Replay an earlier run",
+       "Starts a run with the inputs and the scheduled time of an earlier one, and the job's\n"
+       "current definition. RUN is the number in the column RUN, an execution's ID, or\n"
+       "$DKRON_RUN_ID, which makes NAME optional.",
+       {"NAME RUN", "expected a job name and a run"},
        replay_options(),
        replay_run,
        {}},

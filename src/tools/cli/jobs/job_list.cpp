@@ -240,6 +240,7 @@ std::string output_title(const json::object& execution) {
 }
 
 constexpr Column kExecutionColumns[] = {
+    {"RUN", "group_id", text_or_dash, Column::Shown::OnRequest},
     {"ID", "id"},
     {"STARTED", "started_at", time_of},
     {"FINISHED", "finished_at", time_of},
@@ -255,6 +256,7 @@ Result<Reply> list_executions(const Flags& flags) {
   const std::string path = job_path(flags.positional.front()) +
                            "/executions?_start=0&_end=" + flags.get("limit", kExecutionsOptions);
   DK_ASSIGN(Reply reply, fetch_list(flags, path, "finished_at"));
+  if (prints_to_terminal()) reply.extra_columns = {"RUN"};
   if (!flags.is_on("output")) return reply;
   reply.is_verbatim = true;
   for (const json::value& value : reply.data.get_array()) {

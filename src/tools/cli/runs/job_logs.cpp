@@ -165,11 +165,13 @@ Result<void> print_output_until_end(const ApiClient& client, const std::string& 
 Command job_logs_command() {
   return {
       .name = "logs",
-      .summary = "Show the output of an execution",
+      .summary = "Show the output of a run",
       .description =
-          "Shows the output of an execution. If EXECUTION is omitted, shows the latest one.\n"
-          "With the ID of a run or a pipeline run, it shows the job's last attempt in that run.",
-      .operands = {"NAME [EXECUTION]", "expected a job name and an optional execution ID"},
+          "Shows the output of the job's last attempt in a run or a pipeline run, by default the\n"
+          "latest. RUN is the number in the column RUN, an execution's ID, or $DKRON_RUN_ID, "
+          "which\n"
+          "makes NAME optional.",
+      .operands = {"NAME [RUN]", "expected a job name and an optional run"},
       .options = kLogsOptions,
       .run = show_logs,
       .commands = {},

@@ -16,6 +16,7 @@
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/output/changes.h"
+#include "tools/cli/time_text.h"
 
 namespace dkron::cli {
 namespace {
@@ -337,7 +338,9 @@ Result<Reply> start_run(const Flags& flags, const std::string& name, const std::
   if (!ApiClient::is_success(*answer)) return ApiClient::failure(*answer);
   if (!consent.has_warned) print_warning_of(*answer);
   const std::string group(net::find_header(answer->headers, "X-Dkron-Group"));
-  print_line("job " + name + " started, group " + (group.empty() ? "unknown" : group));
+  // Scripts read the number after the word "group".
+  print_line("job " + name + " started, " + (prints_to_terminal() ? "run " : "group ") +
+             (group.empty() ? "unknown" : group));
   const PipelineRunRef pipeline{
       name, std::string(net::find_header(answer->headers, "X-Dkron-Pipeline-Run"))};
   json::object started{{"job", name}, {"run_id", group}};
