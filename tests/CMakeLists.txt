@@ -275,6 +275,8 @@ dkron_integration_test(pipeline_commands TIMEOUT 120 CORES 0.4 SECONDS 15
   SOURCES core/state/pipelines roles/api/pipelines tools/cli/runs)
 dkron_integration_test(repairs TIMEOUT 180 CORES 0.5 SECONDS 15
   SOURCES core/state/pipelines roles/api/pipelines roles/api/backfill tools/cli/history)
+dkron_integration_test(job_status TIMEOUT 120 CORES 0.3 SECONDS 6 SOURCES tools/cli/jobs roles/api/jobs)
+dkron_integration_test(run_ids TIMEOUT 120 CORES 0.3 SECONDS 6 SOURCES tools/cli/conventions roles/api/runs)
 dkron_integration_test(queued_runs TIMEOUT 180 CORES 0.5 SECONDS 20
   SOURCES core/runner core/state/pipelines core/state/start roles/api/history roles/leader)
 dkron_integration_test(values TIMEOUT 120 CORES 0.3 SECONDS 15

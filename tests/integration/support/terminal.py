@@ -1,5 +1,6 @@
 """The program on a terminal of its own, as a person sits before it."""
 
+import contextlib
 import os
 import pty
 import re
@@ -40,6 +41,14 @@ class Terminal:
             except OSError:  # The program has ended.
                 raise AssertionError(f"it ended without {pattern!r}:\n{self.unread}") from None
         text, self.unread = self.unread[:match.end()], self.unread[match.end():]
+        return text
+
+    def read_to_end(self):
+        data = b""
+        with contextlib.suppress(OSError):  # The program has ended.
+            while select.select([self.master], [], [], DEADLINE_S)[0] and (part := os.read(self.master, 65536)):
+                data += part
+        text, self.unread = self.unread + data.decode(errors="replace"), ""
         return text
 
     def send(self, line):

@@ -130,7 +130,7 @@ constexpr HelpExample kHelpExamples[] = {
     {"job rollback", "Return to a revision that `dkron job history` lists",
      "dkron job rollback ping --to \"$REVISION\""},
     {"job schema", "Save the schema for your editor", "dkron job schema > job-file.schema.json"},
-    {"job status", "See how the last run of a job ended", "dkron job status pdf"},
+    {"job status", "See what a job runs, and how its last runs ended", "dkron job status pdf"},
     {"job validate", "Check the job files in a directory", "dkron job validate -f examples/"},
     {"join", "Join with a token from `dkron join-token create`",
      "sudo dkron join - < join-token.txt"},

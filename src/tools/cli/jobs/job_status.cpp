@@ -5,11 +5,15 @@
 #include <cstdint>
 #include <utility>
 
+#include "domain/model/jobs/job_json.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
 #include "tools/cli/history/deadlines_command.h"
+#include "tools/cli/history/pipeline_text.h"
+#include "tools/cli/history/runs_command.h"
+#include "tools/cli/jobs/job_description.h"
 #include "tools/cli/jobs/job_files.h"
 #include "tools/cli/jobs/job_support.h"
 #include "tools/cli/output/columns.h"
@@ -137,7 +141,9 @@ json::object with_unfinished_runs(const ApiClient& client, const std::string& na
 
 Result<Reply> show_job_status(const Flags& flags) {
   const std::string& name = flags.positional.front();
-  const std::string query = shows_text(flags) ? std::string("?") + kWithTroubles : "";
+  const bool describes = shows_text(flags) && prints_to_terminal();
+  std::string query = shows_text(flags) ? std::string("?") + kWithTroubles : "";
+  if (describes) query += "&explain_nodes=true";
   const ApiClient client = client_of(flags);
   DK_ASSIGN(const auto job, object_from(client.call("GET", job_path(name) + query)));
   const auto executions =
@@ -178,9 +184,16 @@ Result<Reply> show_job_status(const Flags& flags) {
   if (job.contains("finish_by")) {
     DK_ASSIGN(status["deadlines"], array_from(client.call("GET", job_path(name) + "/deadlines")));
   }
-  return Reply{
-      .data = status,
-      .text = job_status_text(with_unfinished_runs(client, name, status), system_clock().wall())};
+  // The short form also serves for a job of a later release that this one cannot parse.
+  auto definition = model::parse_job(json::serialize(job));
+  if (definition) {
+    definition->dependent_jobs = strings_in(job, "dependent_jobs");
+    definition->needed_by = strings_in(job, "needed_by");
+  }
+  const json::object shown = with_unfinished_runs(client, name, status);
+  return Reply{.data = status,
+               .text = describes && definition ? describe_job(client, *definition, shown)
+                                               : job_status_text(shown, system_clock().wall())};
 }
 
 // Objects with the fields job and time.
@@ -232,16 +245,14 @@ Result<Reply> show_next_times(const Flags& flags) {
 }  // namespace
 
 std::vector<Command> job_status_commands() {
-  return {{"status",
-           "Show what a job is doing, and how its last run ended",
-           "",
-           one_job_name(),
-           kPlainOptions,
-           show_job_status,
-           {}},
-          {"next", "Show the next scheduled times",
-           "Shows the next scheduled times of a job. Without NAME, shows the jobs that run next.",
-           "[NAME]", kJobNextOptions, show_next_times, list_of(kNextJobTable, kNextTimeTable)}};
+  return {
+      {"status", "Describe a job, and show what it is doing",
+       "On a terminal, shows what the job runs, when and where, what is owed and why, its last\n"
+       "runs, and whom it notifies. Otherwise it shows a short summary.",
+       one_job_name(), kPlainOptions, show_job_status, summary_with(kRunsOfJobTable)},
+      {"next", "Show the next scheduled times",
+       "Shows the next scheduled times of a job. Without NAME, shows the jobs that run next.",
+       "[NAME]", kJobNextOptions, show_next_times, list_of(kNextJobTable, kNextTimeTable)}};
 }
 
 }  // namespace dkron::cli
