@@ -124,7 +124,7 @@ groups:
           severity: warning
         annotations:
           summary: "Scheduled runs were not launched: {{ $labels.reason }}."
-          runbook: docs/schedules.md#the-ledger
+          runbook: docs/reference/scheduling-rules.md#reasons-in-the-ledger
 
       # Only a leader is sure to be current. The look back keeps these three firing during an election.
       - alert: DkronDeadlineMissed

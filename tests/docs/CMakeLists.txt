@@ -13,7 +13,7 @@ dkron_docs_test(structure structure.py)
 dkron_docs_test(tutorial test_tutorial.py)
 set_tests_properties(docs.tutorial PROPERTIES LABELS "docs;cores=0.3" COST 45)
 
-dkron_test_inputs(docs.reference SOURCES docs/reference domain/config tools/cli agent/metrics)
+dkron_test_inputs(docs.reference SOURCES docs/reference domain/config domain/model tools/cli agent/metrics)
 dkron_test_inputs(docs.examples NEEDS dkron_test_plugins SOURCES README.md docs examples tests/plugins)
 dkron_test_inputs(docs.structure SOURCES docs)
 dkron_test_inputs(docs.tutorial SOURCES tools/cli/demo examples/jobs docs/tutorial.md docs/demo.md)

@@ -45,6 +45,13 @@ def problems_of_sources():
                     yield f"{file.relative_to(ROOT)}: {problem}"
 
 
+def problems_of_releases():
+    """A released CLI links to these sections in the manual of whichever server it talks to."""
+    for section in (ROOT / "tests/docs/released_sections.txt").read_text().split():
+        for problem in problems_of_link(ROOT / "README.md", section):
+            yield f"a released CLI needs it: {problem}"
+
+
 def problems_of(page):
     text = page.read_text()
     for link in LINK.finditer(FENCED.sub("", text)):
@@ -63,6 +70,7 @@ def main():
     problems = [f"{page.relative_to(ROOT)}: {problem}" for page in pages for problem in problems_of(page)]
     problems += problems_of_alerts()
     problems += problems_of_sources()
+    problems += problems_of_releases()
     print(*problems, f"{len(pages)} pages, {len(problems)} problems", sep="\n")
     return 1 if problems else 0
 

@@ -1,5 +1,5 @@
 """Checks the manual's rules: docs/index.md lists every page, a task page begins with an example and its output, and
-only the upgrade page says what older versions do."""
+only the upgrade page and its notes say what older versions do."""
 
 import pathlib
 import re
@@ -40,9 +40,10 @@ class Structure(unittest.TestCase):
 
     def test_only_the_upgrade_page_says_what_needs_which_version(self):
         # The changelog and the benchmarks compare releases.
-        pages = set(listed()) - {*listed("Development"), "operations/upgrade.md", "../CHANGELOG.md", "benchmarks.md"}
+        pages = set(listed()) - {*listed("Development"), "operations/upgrade.md", "reference/upgrade-notes.md",
+                                 "../CHANGELOG.md", "benchmarks.md"}
         found = {page: notes for page in pages if (notes := version_notes((DOCS / page).read_text()))}
-        self.assertEqual(found, {}, "Move these to the table in docs/operations/upgrade.md")
+        self.assertEqual(found, {}, "Move these to the table in docs/reference/upgrade-notes.md")
 
     def test_version_notes_are_recognized_across_links_and_lines(self):
         for text in ("It requires\n[cluster\nversion](upgrade.md) 10.", "never on an [older node](x.md)",

@@ -166,7 +166,7 @@ class Examples(PageTest):
     def test_settings_are_valid(self):
         path = self.cluster(servers=0).directory / "dkron.yml"
         for page in ("operations/discovery", "operations/monitoring", "operations/prometheus", "operations/tls",
-                     "reference/monitoring-rules"):
+                     "reference/monitoring-rules", "reference/discovery-providers"):
             for body in bodies(f"docs/{page}.md", "yaml"):
                 if "/etc/dkron" in body:  # test_tls creates these files and uses the block.
                     continue

@@ -59,7 +59,7 @@ void expect_generated(const std::string& file, const std::string& expected) {
 }
 
 TEST(Reasons, the_manual_has_the_table) {
-  expect_generated("docs/schedules.md", manual_reason_table());
+  expect_generated("docs/reference/scheduling-rules.md", manual_reason_table());
 }
 
 TEST(Reasons, the_web_ui_has_the_table) {

@@ -15,7 +15,8 @@ class Manual(ClusterTest):
         path, _, anchor = address.partition("#")
         page = server.call("GET", path)
         self.assertEqual(page.status, 200, address)
-        self.assertIn(f' id="{anchor}"', page.text)
+        if anchor:
+            self.assertIn(f' id="{anchor}"', page.text)
 
     def assert_help(self, server, method, path, status, section):
         error = server.call(method, path)
@@ -43,7 +44,7 @@ class Manual(ClusterTest):
         survivor, lost = self.cluster(servers=2).start().servers
         survivor.set_job("report")
         self.assert_help(survivor, "POST", "/v1/jobs", 400, "jobs.html#fields")
-        self.assert_help(survivor, "POST", "/v1/jobs/report/backfill", 400, "schedules.html#backfill")
+        self.assert_help(survivor, "POST", "/v1/jobs/report/backfill", 400, "backfill.html")
         self.assertIsNone(survivor.call("GET", "/a" * 33).headers["Link"])
 
         lost.kill()

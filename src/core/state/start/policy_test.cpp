@@ -199,17 +199,20 @@ TEST(StartPolicy, a_run_that_has_started_on_one_node_continues_on_the_others) {
 // ---- The manual
 
 // The second cell of the row whose first cell starts with `first`.
-std::string manual_cell(const std::string& page, const std::string& first) {
-  std::istringstream text(read_file(source_path("docs") / page, 1 << 20).value());
+std::string manual_cell(const std::string& section, const std::string& first) {
+  std::istringstream text(
+      read_file(source_path("docs/reference/waiting-rules.md"), 1 << 20).value());
+  bool is_in_section = false;
   for (std::string line; std::getline(text, line);) {
-    if (line.starts_with("| " + first)) return line.substr(line.find(" | ") + 3);
+    if (line.starts_with("## ")) is_in_section = line == "## " + section;
+    if (is_in_section && line.starts_with("| " + first)) return line.substr(line.find(" | ") + 3);
   }
-  ADD_FAILURE() << page << " has no row " << first;
+  ADD_FAILURE() << section << " has no row " << first;
   return "";
 }
 
 struct Statement {
-  std::string page;
+  std::string section;
   std::string row;
   std::string words;  // Of its second cell.
   std::string situation;
@@ -218,34 +221,35 @@ struct Statement {
 
 TEST(StartPolicy, does_what_the_manual_says_about_holds_pauses_and_waiting_runs) {
   const std::vector<Statement> statements = {
-      {"jobs.md", "Scheduled and dependent runs, incl", "Skipped", "hold", "SSS????? SS???"},
-      {"jobs.md", "New manual runs", "Refused", "hold", "???RR??? ?????"},
-      {"jobs.md", "A backfill, including", "Waits for the release", "hold", "??????W? ????W"},
-      {"jobs.md", "Runs in progress, their", "Continue", "hold", "?????.?? ??..?"},
-      {"schedules.md", "Scheduled runs that are queued or wait for a slot, and backfills",
+      {"A hold", "Scheduled and dependent runs, incl", "Skipped", "hold", "SSS????? SS???"},
+      {"A hold", "New manual runs", "Refused", "hold", "???RR??? ?????"},
+      {"A hold", "A backfill, including", "Waits for the release", "hold", "??????W? ????W"},
+      {"A hold", "Runs in progress, their", "Continue", "hold", "?????.?? ??..?"},
+      {"A paused scheduler", "Scheduled runs that are queued or wait for a slot, and backfills",
        "Wait for the resume", "pause", "?W????WW W???W"},
-      {"schedules.md", "Runs in progress, their", "Continue", "pause", "??.??.?? ?.?.?"},
-      {"schedules.md", "Runs in progress, their",
+      {"A paused scheduler", "Runs in progress, their", "Continue", "pause", "??.??.?? ?.?.?"},
+      {"A paused scheduler", "Runs in progress, their",
        "retries, dependent jobs and all queued runs wait", "recovery pause", "?WW??W?? ?W?W?"},
-      {"schedules.md", "Manual runs and", "Work as usual", "pause", "???..??? ??.??"},
-      {"pools.md", "The job is disabled", "Scheduled and dependent runs are skipped", "disabled",
-       "???????? SS..."},
-      {"pools.md", "The job is [held]", "Scheduled and dependent runs are skipped", "hold",
+      {"A paused scheduler", "Manual runs and", "Work as usual", "pause", "???..??? ??.??"},
+      {"Waiting runs", "The job is disabled", "Scheduled and dependent runs are skipped",
+       "disabled", "???????? SS..."},
+      {"Waiting runs", "The job is [held]", "Scheduled and dependent runs are skipped", "hold",
        "???????? SS..?"},
-      {"pools.md", "The job is [held]", "Backfill runs keep waiting", "hold", "???????? ????W"},
-      {"pools.md", "The job's [deadline]", "Scheduled runs are skipped", "past window",
+      {"Waiting runs", "The job is [held]", "Backfill runs keep waiting", "hold", "???????? ????W"},
+      {"Waiting runs", "The job's [missed-run window]", "Scheduled runs are skipped", "past window",
        "???????? S...."},
-      {"pools.md", "`expires_at` passes", "It still starts", "expired", "???????? ....."},
-      {"pools.md", "The scheduler is paused", "Scheduled and backfill runs keep waiting", "pause",
-       "???????? W...W"},
-      {"pools.md", "The scheduler is paused", "`--missed=skip` skips the scheduled ones",
+      {"Waiting runs", "`expires_at` passes", "It still starts", "expired", "???????? ....."},
+      {"Waiting runs", "The scheduler is paused", "Scheduled and backfill runs keep waiting",
+       "pause", "???????? W...W"},
+      {"Waiting runs", "The scheduler is paused", "`--missed=skip` skips the scheduled ones",
        "skipping resume", "???????? S...."},
-      {"pools.md", "The pool is paused", "It keeps waiting", "pool pause", "???????? WWWWW"},
-      {"pools.md", "A recovery", "After the takeover by a standby, only retries do", "takeover",
+      {"Waiting runs", "The pool is paused", "It keeps waiting", "pool pause", "???????? WWWWW"},
+      {"Waiting runs", "A recovery", "After the takeover by a standby, only retries do", "takeover",
        "???????? SSS.S"}};
   for (const Statement& statement : statements) {
-    SCOPED_TRACE(statement.page + ": " + statement.row);
-    EXPECT_NE(manual_cell(statement.page, statement.row).find(statement.words), std::string::npos);
+    SCOPED_TRACE(statement.section + ": " + statement.row);
+    EXPECT_NE(manual_cell(statement.section, statement.row).find(statement.words),
+              std::string::npos);
     std::string letters = row_of(statement.situation);
     for (std::size_t i = 0; i < letters.size(); ++i) {
       if (statement.letters.at(i) == '?') letters[i] = '?';

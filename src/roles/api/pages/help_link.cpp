@@ -21,29 +21,29 @@ struct HelpTopic {
 
 // Below /v1/jobs/NAME.
 constexpr auto kJobHelpTopics = std::to_array<HelpTopic>({
-    {"/backfill", "docs/schedules.md#backfill"},
+    {"/backfill", "docs/backfill.md"},
     {"/cancel", "docs/jobs.md#canceling-runs"},
-    {"/dismiss", "docs/schedules.md#catching-up"},
+    {"/dismiss", "docs/owed-work.md#mark-or-dismiss-it"},
     {"/executions", "docs/jobs.md#executions-and-output"},
-    {"/explain", "docs/schedules.md#the-ledger"},
+    {"/explain", "docs/ledger.md"},
     {"/hold", "docs/jobs.md#holding-a-job"},
-    {"/ledger", "docs/schedules.md#the-ledger"},
+    {"/ledger", "docs/ledger.md"},
     {"/pipeline", "docs/pipelines.md"},
-    {"/run", "docs/jobs.md#running-a-job-manually"},
+    {"/run", "docs/run-now.md"},
 });
 
 constexpr auto kHelpTopics = std::to_array<HelpTopic>({
     {"/v1/acl/polic", "docs/operations/access-control.md#policies"},
     {"/v1/acl", "docs/operations/access-control.md#tokens"},
-    {"/v1/audit", "docs/operations/access-control.md#audit-log"},
+    {"/v1/audit", "docs/operations/audit.md"},
     {"/v1/auth", "docs/operations/single-sign-on.md#log-in"},
     {"/v1/bulk", "docs/jobs.md#changing-many-jobs"},
-    {"/v1/calendars", "docs/schedules.md#calendars"},
+    {"/v1/calendars", "docs/calendars.md"},
     {"/v1/credentials", "docs/operations/credentials.md"},
     {"/v1/deadlines", "docs/deadlines.md"},
     {"/v1/jobs", "docs/jobs.md#fields"},
     {"/v1/join", "docs/operations/credentials.md#join-tokens"},
-    {"/v1/missed", "docs/schedules.md#catching-up"},
+    {"/v1/missed", "docs/missed-runs.md"},
     {"/v1/nodes", "docs/operations/cluster.md"},
     {"/v1/notif", "docs/notifications.md#delivery"},
     {"/v1/peers", "docs/operations/cluster.md#removing-a-failed-server"},
