@@ -88,7 +88,7 @@ class Conventions(unittest.TestCase):
         return NAMES.get(f"{page.name} {word}") or NAMES.get(word)
 
     def values(self, page, words):
-        others = {"FILE": self.snapshot, "LOCATION": self.backups, "EXECUTION": "1", "NAME": "new"}
+        others = {"FILE": self.snapshot, "LOCATION": self.backups, "RUN": "1", "NAME": "new"}
         return [self.name_for(page, word) or others[word] for word in words]
 
     def line(self, page, word=None, value=None):
