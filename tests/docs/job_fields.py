@@ -54,7 +54,8 @@ SETTINGS = {
     "What and where": {
         "executor": Entry("../executors.md"),
         "executor_config": Entry(
-            "executors.md", note="`headers`, `env` or `body` can be an object or a list, which is stored as JSON text."),
+            "executors.md",
+            note="`headers`, `env` or `body` can be an object or a list, which is stored as JSON text."),
         "processors": Entry("processors.md"),
         "inputs": Entry("../run-now.md#inputs"),
         "outputs": Entry("../values.md"),

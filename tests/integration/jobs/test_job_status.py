@@ -29,7 +29,8 @@ class OldServer(http.server.BaseHTTPRequestHandler):
     BODIES = {"/v1/jobs/old": {"name": "old", "schedule": "@daily", "executor": "shell", "status": "failed",
                                "executor_config": {"command": "false"}, "success_count": 0, "error_count": 1},
               "/v1/jobs/old/executions": [{"group": 1799076841498049240, "attempt": 1, "node_name": "n1",
-                                           "started_at": "2027-01-01T00:00:00Z", "finished_at": "2027-01-01T00:00:01Z"}]}
+                                           "started_at": "2027-01-01T00:00:00Z",
+                                           "finished_at": "2027-01-01T00:00:01Z"}]}
 
     def do_GET(self):
         found = self.BODIES.get(self.path.partition("?")[0])
@@ -48,7 +49,8 @@ class OldServer(http.server.BaseHTTPRequestHandler):
 class JobStatus(PipelineTest):
     def status(self, name, token=None, address=None):
         credentials = [f"--token={token or self.token}"] if self.token else []
-        with Terminal("job", "status", name, "--api-addr", address or self.s.address, *credentials, cwd="/") as terminal:
+        with Terminal("job", "status", name, "--api-addr", address or self.s.address, *credentials,
+                      cwd="/") as terminal:
             text = terminal.read_to_end()
             self.assertEqual(terminal.wait(), 0, text)
         return re.sub(" +", " ", text.replace("\r", ""))

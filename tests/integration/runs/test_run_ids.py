@@ -58,7 +58,8 @@ class RunIds(PipelineTest):
         (root, number), (load, _), (alone, _) = map(self.started, ("root", "load", "alone"))
         for operands in (load, f"root {load}", f"send {load}", f"load {root}"):
             self.assertEqual(json.loads(self.dkron(f"pipeline show {operands} -o json").stdout)["id"], number)
-        self.assertIn("none of the stored pipeline runs of job root", self.dkron(f"pipeline show root {alone}", 1).stderr)
+        self.assertIn("none of the stored pipeline runs of job root",
+                      self.dkron(f"pipeline show root {alone}", 1).stderr)
         self.assertIn("not to job root", self.dkron(f"job cancel root {load}", 1).stderr)
         self.assertEqual(self.call("POST", f"/v1/jobs/root/pipeline-runs/{load}/cancel", {"dry_run": True}).json["id"],
                          number)

@@ -46,7 +46,7 @@ std::string without_user_information(const std::string& addresses) {
 
 std::string shown_setting(std::string_view name, const std::string& value) {
   const bool is_address = name == "url" || name == "brokerAddress";
-  const std::string text = mask_credentials(is_address ? without_user_information(value) : value);
+  std::string text = mask_credentials(is_address ? without_user_information(value) : value);
   if (text.size() <= kShownSettingBytes) return text;
   return std::string(
              model::whole_characters(std::string_view(text).substr(0, kShownSettingBytes))) +
@@ -112,7 +112,8 @@ std::string tags_text(const model::StringMap& tags) {
     const auto filter = model::parse_tag_filter(value).value_or(model::TagFilter{value, {}});
     if (filter.count) count = std::min(*filter.count, count.value_or(*filter.count));
     // Every node has this tag.
-    if (key != "role" || filter.value != "dkron") conditions.push_back(key + "=" + filter.value);
+    if (key != "role" || filter.value != "dkron")
+      conditions.push_back(fmt::format("{}={}", key, filter.value));
   }
   const std::string nodes = !count        ? "every node"
                             : *count == 1 ? "one node"

@@ -53,9 +53,7 @@ std::size_t end_of_shell_word(std::string_view text, std::size_t start, char quo
     const char c = text[i];
     if (c == '\\') {
       ++i;
-    } else if (quote == 0 && (c == ' ' || c == '\t' || c == '\n')) {
-      return i;
-    } else if (c == quote && outer != 0) {
+    } else if (quote == 0 ? c == ' ' || c == '\t' || c == '\n' : c == quote && outer != 0) {
       return i;
     } else if (c == '\'' || c == '"') {
       quote = quote == 0 ? c : quote == c ? '\0' : quote;
