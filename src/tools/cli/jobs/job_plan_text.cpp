@@ -140,7 +140,7 @@ void describe_work(const model::Job& job, Description* description) {
   if (!others.empty()) description->add("Also sets:", some_names(others) + " (not shown)");
   std::vector<std::string> secrets;
   for (const auto* uses : {&job.secrets.env, &job.secrets.config}) {
-    for (const auto& [use, secret] : *uses) secrets.push_back(secret + " as " + use);
+    for (const auto& [use, secret] : *uses) secrets.push_back(fmt::format("{} as {}", secret, use));
   }
   description->add("Secrets:", some_names(secrets));
   if (job.max_run_time > Duration(0))
