@@ -17,8 +17,8 @@ import { Palette } from './parts/palette';
 import { ResumeDialog } from './parts/resume-dialog';
 import { ResumeRunDialogs } from './parts/resume-run';
 import { RunDialogs } from './parts/run-dialog';
+import { RUNNING_ADDRESS } from './lib/addresses';
 import { usePage, useScrollMemory } from './lib/scroll';
-import { BusyPage } from './pages/busy';
 import { JobPage } from './pages/job';
 import { JobsPage, lastJobsAddress } from './pages/jobs';
 import { Overview } from './pages/overview';
@@ -53,11 +53,11 @@ function Place({
   end?: boolean;
 }) {
   return (
-    <NavLink to={to} end={end}>
+    <NavLink to={to} end={end} title={count ? `${count} running` : undefined}>
       <Icon name={icon} />
       <span>{text}</span>
       {!!count && (
-        <span className="count" aria-label={`${count} running`}>
+        <span className="count" aria-hidden="true">
           {count > 999 ? '999+' : count}
         </span>
       )}
@@ -91,8 +91,7 @@ function Header({ openPalette }: { openPalette: () => void }) {
         <Place to="/" end icon="overview" text="Overview" />
         <Place to={lastJobsAddress()} icon="jobs" text="Jobs" />
         <Place to="/pipelines" icon="pipeline" text="Pipelines" />
-        <Place to="/runs" icon="runs" text="Runs" />
-        <Place to="/busy" icon="busy" text="Running" count={running} />
+        <Place to="/runs" icon="runs" text="Runs" count={running} />
         <Place to="/alerts" icon="bell" text="Alerts" />
         <Allowed to="GET /v1/members">
           <Place to="/cluster" icon="cluster" text="Cluster" />
@@ -150,7 +149,7 @@ const Pages = () => (
     <Route path="/jobs/:name/show/:tab" element={<JobPage />} />
     <Route path="/pipelines" element={<PipelinesPage />} />
     <Route path="/runs" element={<RunsPage />} />
-    <Route path="/busy" element={<BusyPage />} />
+    <Route path="/busy" element={<Navigate to={RUNNING_ADDRESS} replace />} />
     <Route path="/alerts" element={<AlertsPage />} />
     <Route path="/cluster" element={<ClusterPage />} />
     <Route path="/calendars" element={<CalendarsPage />} />

@@ -20,7 +20,12 @@ const REQUEST_LIMIT = 20; // A page can be empty although more follow.
 const POLL_MS = 15_000; // Too much to read again after every event.
 
 /** The newest runs of the `length` milliseconds up to `end`, or up to now. `next_cursor` is set if there are more. */
-export const useRuns = (filter: Record<string, string>, length: number, end?: number) =>
+export const useRuns = (
+  filter: Record<string, string>,
+  length: number,
+  end: number | undefined,
+  enabled: boolean,
+) =>
   useQuery({
     queryKey: ['runs', filter, length, end],
     queryFn: async ({ signal }): Promise<History> => {
@@ -37,6 +42,7 @@ export const useRuns = (filter: Record<string, string>, length: number, end?: nu
       }
       return { ...all, from, to };
     },
+    enabled,
     refetchInterval: POLL_MS,
     placeholderData: keepPreviousData,
   });

@@ -51,6 +51,12 @@ export const useJobs = (search: string, start: number, end: number) =>
 export const useJobCount = (search: string, enabled = true) =>
   useQuery({ ...jobsPage(search, 0, 0), placeholderData: keepPreviousData, enabled }).data?.total;
 
+/** Those of the named jobs that exist and that the user may read. */
+export async function readJobs(names: string[]): Promise<Job[]> {
+  const ids = new URLSearchParams(names.map((name) => ['id', name]));
+  return (await getPage<Job>(`v1/jobs?${ids}&_start=0&_end=${names.length}&with_troubles=true`)).rows;
+}
+
 export const useBusy = () =>
   useQuery({
     queryKey: ['busy'],
@@ -181,7 +187,9 @@ export const useMetrics = () =>
 
 /** What says when a job is due. */
 export type Timed = Pick<Job, 'name'> &
-  Partial<Pick<Job, 'schedule' | 'schedules' | 'timezone' | 'dst_policy' | 'only_on' | 'not_on'>>;
+  Partial<
+    Pick<Job, 'schedule' | 'schedules' | 'timezone' | 'dst_policy' | 'only_on' | 'not_on' | 'on_closed'>
+  >;
 
 export function previewQuery(job: Timed, count: number) {
   const schedules = schedulesOf(job).filter(Boolean);
@@ -190,6 +198,7 @@ export function previewQuery(job: Timed, count: number) {
     dst_policy: job.dst_policy ?? '',
     only_on: (job.only_on ?? []).join(),
     not_on: (job.not_on ?? []).join(),
+    on_closed: job.on_closed ?? '',
     count: String(count),
   });
   for (const schedule of schedules)

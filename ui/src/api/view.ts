@@ -1,6 +1,6 @@
 // The view: a job filter that applies to every page. It precedes the "#" in the URL, so every link keeps it.
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { parseFilterText } from '../lib/filter';
+import { type Filter, parseFilterText } from '../lib/filter';
 import { makeStore } from '../lib/store';
 import { get } from './client';
 import type { Job } from './types';
@@ -22,8 +22,11 @@ export function setView(text: string) {
 }
 
 /** Narrows a list that the server cannot filter. The result is undefined until it is known. */
-export function useInView<Row extends { job_name: string }>(rows?: Row[]): Row[] | undefined {
-  const search = String(new URLSearchParams(useView()));
+export function useInView<Row extends { job_name: string }>(
+  rows?: Row[],
+  filter: Filter = {},
+): Row[] | undefined {
+  const search = String(new URLSearchParams({ ...useView(), ...filter }));
   const names = search ? [...new Set(rows?.map((row) => row.job_name))].sort() : [];
   const { data } = useQuery({
     queryKey: ['in-view', search, names],

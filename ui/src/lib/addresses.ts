@@ -1,4 +1,6 @@
-// Addresses of a job's runs in the web UI.
+// Addresses of runs in the web UI.
+
+export const RUNNING_ADDRESS = '/runs?show=running';
 
 const runsAddress = (job: string) => `/jobs/${encodeURIComponent(job)}/show/executions`;
 
@@ -12,6 +14,9 @@ export const groupAddress = (job: string, group: string) =>
 /** Without an `id`, the latest pipeline run. */
 export const pipelineAddress = (job: string, id = '', step = '') =>
   `/jobs/${encodeURIComponent(job)}/show/pipeline?${new URLSearchParams({ ...(id && { id }), ...(step && { step }) })}`;
+
+/** The Pipeline tab with the jobs as they are defined now. */
+export const dependenciesAddress = (job: string) => `${pipelineAddress(job)}show=dependencies`;
 
 /** One run is a page of its own, although it has the path of the list. */
 export const namesRun = (search: string) => /[?&](run|group)=/.test(search);

@@ -1,5 +1,6 @@
-// The jobs around one job, in columns: parents at the left, dependents at the right.
+// The jobs around one job, in columns: parents and needed jobs at the left, dependents at the right.
 import type { Job } from '../api/types';
+import { isHidden } from './pipeline';
 import { parentsOf } from './words';
 
 export interface Node {
@@ -10,6 +11,7 @@ export interface Node {
 export interface Edge {
   from: string;
   to: string;
+  isNeed?: boolean; // `to` keeps its own schedule, and waits for a success of `from`.
 }
 export interface Graph {
   nodes: Node[];
@@ -17,7 +19,7 @@ export interface Graph {
   isCut: boolean; // There are more than are shown.
 }
 
-const LIMIT = 80;
+export const GRAPH_LIMIT = 80;
 const UP = 6;
 
 /** `read` gives the jobs that exist of the names. Loops end since each job is visited once. */
@@ -27,7 +29,7 @@ export async function collectGraph(start: Job, read: (names: string[]) => Promis
   let isCut = false;
   const add = (name: string, level: number) => {
     if (nodes.has(name)) return false;
-    if (nodes.size >= LIMIT) return !(isCut = true);
+    if (nodes.size >= GRAPH_LIMIT) return !(isCut = true);
     nodes.set(name, { name, level });
     return true;
   };
@@ -57,7 +59,32 @@ export async function collectGraph(start: Job, read: (names: string[]) => Promis
     for (const name of dependentsOf(job)) link(job.name, name);
   }
   straighten(nodes, [...edges.values()], start.name);
-  return { nodes: [...nodes.values()], edges: [...edges.values()], isCut };
+  const needs = findNeeds([...nodes.values()]);
+  const added = needs.nodes.filter(({ name, level }) => add(name, level));
+  await fill(added.map(({ name }) => name).filter((name) => !isHidden(name)));
+  const drawn = needs.edges.filter(({ from, to }) => nodes.has(from) && nodes.has(to));
+  return { nodes: [...nodes.values()], edges: [...edges.values(), ...drawn], isCut };
+}
+
+/** The `needs` that lead to or from the nodes, and the further nodes at their other ends. */
+export function findNeeds(nodes: Node[]): Pick<Graph, 'nodes' | 'edges'> {
+  const known = new Set(nodes.map(({ name }) => name));
+  const added = new Map<string, Node>();
+  const edges = new Map<string, Edge>();
+  const link = (from: string, to: string) => edges.set(`${from} ${to}`, { from, to, isNeed: true });
+  // Hidden jobs share one name, so each side of the graph gets its own node for them.
+  const add = (given: string, level: number, side: 'needed' | 'waiting') => {
+    const name = isHidden(given) ? `(hidden, ${side})` : given;
+    const earlier = added.get(name)?.level ?? level;
+    if (!known.has(name))
+      added.set(name, { name, level: (side === 'needed' ? Math.min : Math.max)(earlier, level) });
+    return name;
+  };
+  for (const { name, level, job } of nodes) {
+    for (const need of job?.needs ?? []) link(add(need.job, level - 1, 'needed'), name);
+    for (const other of job?.needed_by ?? []) link(name, add(other, level + 1, 'waiting'));
+  }
+  return { nodes: [...added.values()], edges: [...edges.values()] };
 }
 
 /** A job that is reached by ways of several lengths stands at the end of the longest. In a loop there is none. */

@@ -50,7 +50,7 @@ export function explainRow(row: LedgerRow): Reason {
   if (row.outcome === 'waiting')
     return {
       title: 'Waiting for a node',
-      text: 'No matching node is available. The run starts if one appears within the job’s “Wait for a node” time.',
+      text: 'No matching node is available. The run starts if one appears before the job’s wait for a node ends.',
     };
   if (row.outcome === 'pending')
     return {

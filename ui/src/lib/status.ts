@@ -22,6 +22,7 @@ export type State =
   | 'blocked'
   | 'unneeded'
   | 'overdue'
+  | 'nodeless'
   | 'endangered'
   | 'breached'
   | 'held'
@@ -49,6 +50,7 @@ export const STATE_NAMES: Record<State, string> = {
   blocked: 'Blocked',
   unneeded: 'Not needed',
   overdue: 'Overdue',
+  nodeless: 'Waiting for a node',
   endangered: 'Deadline at risk',
   breached: 'Deadline missed',
   held: 'On hold',
@@ -107,6 +109,7 @@ const TROUBLE_STATES: Record<Trouble, State> = {
   pipeline_failed: 'incomplete',
   blocked: 'blocked',
   overdue: 'overdue',
+  no_node: 'nodeless',
   late: 'late',
   missed: 'missed',
   owed: 'owed',
@@ -131,7 +134,7 @@ const MILD_TROUBLES: Trouble[] = ['missed', 'owed', 'http_error'];
 /** What the job is doing, or else the worst of its troubles as the server ranks them. */
 export function jobState(job: Job, facts: Facts): State {
   if (facts.isRunning) return 'running';
-  if (facts.isWaiting) return 'waiting';
+  if (facts.isWaiting) return job.troubles?.includes('no_node') ? 'nodeless' : 'waiting';
   if (facts.last?.retry_at) return 'retrying';
   if (job.disabled) return job.disabled_reason ? 'stopped' : 'disabled';
   if (job.held_since) return 'held';
@@ -180,6 +183,12 @@ export function groupRuns(executions: Execution[]): Run[] {
     return { group, started, executions: members, state: runState(members) };
   });
   return runs.sort((a, b) => b.started - a.started);
+}
+
+/** The execution that explains the run's state. */
+export function mainExecution({ executions, state }: Run): Execution {
+  const wanted = state === 'partial' ? 'failed' : state;
+  return executions.findLast((execution) => executionState(execution) === wanted) ?? executions.at(-1)!;
 }
 
 /** The last attempt of each node counts. */

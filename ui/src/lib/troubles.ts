@@ -11,6 +11,7 @@ export const ATTENTION: [string, State][] = [
   ['pipeline_failed', 'incomplete'],
   ['blocked', 'blocked'],
   ['overdue', 'overdue'],
+  ['no_node', 'nodeless'],
   ['late', 'late'],
   ['missed', 'missed'],
   ['owed', 'owed'],

@@ -8,7 +8,7 @@ import { useMayOnJob } from '../api/permissions';
 import { useWaiting } from '../api/pools';
 import { useBusy, useJob } from '../api/queries';
 import type { Job } from '../api/types';
-import { namesRun } from '../lib/addresses';
+import { dependenciesAddress, namesRun } from '../lib/addresses';
 import { respectText, schedulesOf } from '../lib/draft';
 import { isInPipeline, isStep } from '../lib/pipeline';
 import type { Capability } from '../lib/routes';
@@ -27,7 +27,6 @@ import { useJobState } from './jobs/row';
 import { JobOverview } from './job/overview';
 import { RunPage } from './job/run-page';
 
-const Dependencies = later(async () => ({ default: (await import('./job/dependencies')).Dependencies }));
 const History = later(async () => ({ default: (await import('./job/history')).History }));
 const HoldDialog = later(() => import('./job/hold-dialog'));
 const Pipeline = later(() => import('./job/pipeline'));
@@ -41,7 +40,6 @@ const TABS: [string, string, Capability?][] = [
   ['', 'Overview'],
   ['executions', 'Runs'],
   ['pipeline', 'Pipeline'],
-  ['dependencies', 'Dependencies'],
   ['settings', 'Settings', 'write'],
   ['history', 'History'],
 ];
@@ -189,6 +187,7 @@ export function JobPage({ tab: given }: { tab?: string }) {
     tabs.current?.scrollTo({ left: (chosen?.offsetLeft ?? 0) - 60 });
   }, [tab, isThere]);
   if (MERGED_TABS.includes(tab)) return <Navigate to={jobAddress(name, 'executions')} replace />;
+  if (tab === 'dependencies') return <Navigate to={dependenciesAddress(name)} replace />;
   if (!job) {
     return (
       <div className="page">
@@ -204,12 +203,13 @@ export function JobPage({ tab: given }: { tab?: string }) {
       </div>
     );
   }
+  const hasPipeline = tab === 'pipeline' || isInPipeline(job) || !!job.needs || !!job.needed_by;
   return (
     <div className="page job">
       <JobHead job={job} />
       <HoldNotice job={job} />
       <nav className="tabs" ref={tabs} aria-label="Job sections">
-        {TABS.filter(([path, , need]) => (path === 'pipeline' ? isInPipeline(job) : !need || may(need))).map(
+        {TABS.filter(([path, , need]) => (path === 'pipeline' ? hasPipeline : !need || may(need))).map(
           ([path, text]) => (
             <NavLink key={path} to={jobAddress(name, path)} end className={tab === path ? 'active' : ''}>
               {text}
@@ -219,8 +219,7 @@ export function JobPage({ tab: given }: { tab?: string }) {
       </nav>
       {tab === '' && <JobOverview job={job} />}
       {tab === 'executions' && (isOneRun ? <RunPage job={job} /> : <RunList key={name} job={job} />)}
-      {tab === 'pipeline' && <Pipeline key={name} job={name} />}
-      {tab === 'dependencies' && <Dependencies job={job} />}
+      {tab === 'pipeline' && <Pipeline key={name} job={job} />}
       {tab === 'history' && <History job={job} />}
       {tab === 'settings' && <JobForm key={name} stored={job} />}
     </div>

@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { Link } from 'react-router-dom';
 import { useMayCall } from '../api/permissions';
 import { type Pool, usePools } from '../api/pools';
+import { RUNNING_ADDRESS } from '../lib/addresses';
 import { countOf, formatCount } from '../lib/count';
 import { filterAddress } from '../lib/filter';
 import { shortDuration } from '../lib/time';
@@ -77,7 +78,7 @@ export default function PoolsPage() {
       <header className="page-head">
         <div>
           <p className="crumbs">
-            <Link to="/busy">Running</Link>
+            <Link to={RUNNING_ADDRESS}>Running now</Link>
           </p>
           <h1>Pools</h1>
         </div>

@@ -1,4 +1,4 @@
-// What happened in all jobs over a period. Every choice is part of the URL.
+// What happened in all jobs over a period, and what is running now. Every choice is part of the URL.
 import { useState } from 'react';
 import { useSearchParams } from 'react-router-dom';
 import { type History, type ListedRun, type Span, useRuns } from '../api/history';
@@ -17,6 +17,8 @@ import { WriteButton } from '../parts/write-button';
 import { type Choose, SavedFilters, SearchField } from './jobs/filters';
 import CatchUpDialog from './runs/catch-up';
 import { RunTable } from './runs/list';
+import { Running } from './runs/running';
+import { RunsTabs } from './runs/tabs';
 import { Timeline } from './runs/timeline';
 
 const HOUR_MS = 3_600_000;
@@ -141,10 +143,12 @@ export default function RunsPage() {
   const filter = readFilter(parameters.get('filter'));
   const jobs = { ...useView(), ...filter };
   const [outcome, node, byNode] = [read('outcome'), read('node'), read('rows') === 'node'];
+  const showsRunning = read('show') === 'running';
   const query = useRuns(
     { ...jobs, ...(outcome && { outcome }), ...(node && { node }) },
     Math.max(1, span.to - span.from),
     isCustom ? until : undefined,
+    !showsRunning,
   );
   const problem = span.from < span.to ? query.error?.message : 'The period must end after it starts.';
   const history = span.from < span.to ? query.data : undefined;
@@ -166,23 +170,28 @@ export default function RunsPage() {
           Catch up …
         </WriteButton>
       </header>
+      <RunsTabs showsRunning={showsRunning} />
       <div className="run-filters">
-        <Select
-          label="Period"
-          value={isCustom ? '' : hours}
-          options={[...PERIODS, ['', 'Custom']]}
-          onChange={(value) => (value ? put({ hours: value, since: '', until: '' }) : show(span))}
-        />
-        {isCustom && (
-          <TimeField label="From" time={since} onChange={(from) => show({ ...span, from }, true)} />
+        {!showsRunning && (
+          <>
+            <Select
+              label="Period"
+              value={isCustom ? '' : hours}
+              options={[...PERIODS, ['', 'Custom']]}
+              onChange={(value) => (value ? put({ hours: value, since: '', until: '' }) : show(span))}
+            />
+            {isCustom && (
+              <TimeField label="From" time={since} onChange={(from) => show({ ...span, from }, true)} />
+            )}
+            {isCustom && <TimeField label="To" time={until} onChange={(to) => show({ ...span, to }, true)} />}
+            <Select
+              label="Outcome"
+              value={outcome}
+              options={OUTCOME_OPTIONS}
+              onChange={(outcome) => put({ outcome })}
+            />
+          </>
         )}
-        {isCustom && <TimeField label="To" time={until} onChange={(to) => show({ ...span, to }, true)} />}
-        <Select
-          label="Outcome"
-          value={outcome}
-          options={OUTCOME_OPTIONS}
-          onChange={(outcome) => put({ outcome })}
-        />
         <Select
           label="Node"
           value={node}
@@ -191,35 +200,39 @@ export default function RunsPage() {
         />
         <SavedFilters filter={filter} choose={choose} />
       </div>
-      <div className="stack" aria-busy={query.isPlaceholderData}>
-        {problem && (
-          <p className="notice error" role="alert">
-            {problem}
-          </p>
-        )}
-        {history && <Incomplete history={history} show={show} />}
-        {history?.runs.length ? (
-          <>
-            <section className="card">
-              <header>
-                <Legend runs={history.runs} />
-                <div className="segments" role="group" aria-label="Rows">
-                  <button type="button" aria-pressed={!byNode} onClick={() => put({ rows: '' })}>
-                    By job
-                  </button>
-                  <button type="button" aria-pressed={byNode} onClick={() => put({ rows: 'node' })}>
-                    By node
-                  </button>
-                </div>
-              </header>
-              <Timeline history={history} byNode={byNode} onZoom={show} />
-            </section>
-            <RunTable runs={history.runs} />
-          </>
-        ) : (
-          !problem && <p className="empty soft">{history ? 'No matching runs were found.' : 'Loading …'}</p>
-        )}
-      </div>
+      {showsRunning ? (
+        <Running filter={filter} node={node} />
+      ) : (
+        <div className="stack" aria-busy={query.isPlaceholderData}>
+          {problem && (
+            <p className="notice error" role="alert">
+              {problem}
+            </p>
+          )}
+          {history && <Incomplete history={history} show={show} />}
+          {history?.runs.length ? (
+            <>
+              <section className="card">
+                <header>
+                  <Legend runs={history.runs} />
+                  <div className="segments" role="group" aria-label="Rows">
+                    <button type="button" aria-pressed={!byNode} onClick={() => put({ rows: '' })}>
+                      By job
+                    </button>
+                    <button type="button" aria-pressed={byNode} onClick={() => put({ rows: 'node' })}>
+                      By node
+                    </button>
+                  </div>
+                </header>
+                <Timeline history={history} byNode={byNode} onZoom={show} />
+              </section>
+              <RunTable runs={history.runs} />
+            </>
+          ) : (
+            !problem && <p className="empty soft">{history ? 'No matching runs were found.' : 'Loading …'}</p>
+          )}
+        </div>
+      )}
       {catchUp && <CatchUpDialog filter={catchUp} onClose={() => setCatchUp(undefined)} />}
     </div>
   );

@@ -4,11 +4,12 @@ import { useEffect, useState } from 'react';
 import { useLocation, useNavigate } from 'react-router-dom';
 import { useMayCall, useMayOnJob } from '../api/permissions';
 import { jobsPage, useJob } from '../api/queries';
-import { runAddress } from '../lib/addresses';
+import { groupAddress, runAddress, RUNNING_ADDRESS } from '../lib/addresses';
 import { manualHref } from '../lib/manual';
 import { formatCount } from '../lib/count';
 import { filterAddress, searchOf } from '../lib/filter';
 import { setPreferences } from '../lib/preferences';
+import { isRunNumber, parseRunId } from '../lib/run-id';
 import { jobState } from '../lib/status';
 import { Icon, type IconName, StateIcon } from './icon';
 import { Dialog } from './overlay';
@@ -27,12 +28,16 @@ interface Entry {
   isWrite?: boolean;
 }
 
+/** The job whose page is open. */
+function useOpenJob() {
+  const part = /^\/jobs\/([^/]+)\/show/.exec(useLocation().pathname)?.[1];
+  return part && decodeURIComponent(part);
+}
+
 function useCommands(): Entry[] {
   const navigate = useNavigate();
   const start = useStart();
-  const { pathname } = useLocation();
-  const part = /^\/jobs\/([^/]+)\/show/.exec(pathname)?.[1];
-  const job = part && decodeURIComponent(part);
+  const job = useOpenJob();
   const whole = useJob(job ?? '').data;
   const may = useMayOnJob(job ?? '');
   const mayCall = useMayCall();
@@ -59,7 +64,7 @@ function useCommands(): Entry[] {
     go('jobs', 'Jobs', '/jobs'),
     go('alert', 'Failing jobs', '/jobs?filter=%7B%22status%22%3A%22failed%22%7D'),
     go('runs', 'Runs of all jobs', '/runs'),
-    go('busy', 'Running now', '/busy'),
+    go('busy', 'Running now', RUNNING_ADDRESS),
     go('bell', 'Alerts', '/alerts'),
     mayCall('GET /v1/members') && go('cluster', 'Cluster', '/cluster'),
     go('settings', 'Settings', '/settings'),
@@ -117,6 +122,16 @@ export function Palette({ onClose }: { onClose: () => void }) {
       icon: <Icon name="jobs" />,
       action: () => navigate(filterAddress({ owner })),
     });
+  const openJob = useOpenJob();
+  const named = openJob && isRunNumber(text) ? { job: openJob, run: text.trim() } : parseRunId(text);
+  if (named)
+    found.unshift({
+      key: 'run',
+      text: `Open run ${named.run}`,
+      note: named.job,
+      icon: <Icon name="runs" />,
+      action: () => navigate(groupAddress(named.job, named.run)),
+    });
   const entries = text ? [...found, ...commands] : [...commands.slice(0, 9), ...found.slice(0, 4)];
   const index = Math.min(chosen, entries.length - 1);
   const block = writeBlock.use();
@@ -161,7 +176,7 @@ export function Palette({ onClose }: { onClose: () => void }) {
             aria-controls="palette-list"
             aria-activedescendant={entries.length > 0 ? `palette-${index}` : undefined}
             aria-label="Search jobs and commands"
-            placeholder="Search jobs, pages and commands"
+            placeholder="Search jobs, pages and commands, or paste a run"
             value={text}
             onChange={(event) => {
               setText(event.target.value);

@@ -1,32 +1,29 @@
-// The jobs that this one waits for, and those that wait for it.
+// The jobs that this one waits for, and those that wait for it, as they are defined now.
 import { Link } from 'react-router-dom';
 import { useQuery } from '@tanstack/react-query';
-import { getPage } from '../../api/client';
-import { useBusy } from '../../api/queries';
+import { readJobs, useBusy } from '../../api/queries';
 import type { Job } from '../../api/types';
+import { dependenciesAddress } from '../../lib/addresses';
 import { collectGraph, type Graph } from '../../lib/graph';
+import { isHidden } from '../../lib/pipeline';
 import { jobState, STATE_NAMES } from '../../lib/status';
 import { parentsOf } from '../../lib/words';
 import { StateIcon } from '../../parts/icon';
 import { jobAddress } from '../../parts/palette';
 import { When } from '../../parts/time';
-import { GraphView } from './graph';
-
-async function readJobs(names: string[]): Promise<Job[]> {
-  const ids = names.map((name) => `id=${encodeURIComponent(name)}`).join('&');
-  return (await getPage<Job>(`v1/jobs?${ids}&_start=0&_end=${names.length}&with_troubles=true`)).rows;
-}
+import { GraphView, HiddenJob, NeedsLegend } from './graph';
 
 function Picture({ job, graph }: { job: Job; graph: Graph }) {
   const running = new Set(useBusy().data?.rows.map((run) => run.job_name));
   return (
     <section className="card">
       <header>
-        <h2>Parent and dependent jobs</h2>
+        <h2>Dependencies and their current state</h2>
         {graph.isCut && <span className="soft">Some jobs are not shown.</span>}
       </header>
       <GraphView label="Dependencies" nodes={graph.nodes} edges={graph.edges} focus={job.name}>
         {({ name, job: other }, style) => {
+          if (isHidden(name)) return <HiddenJob key={name} style={style} />;
           const state = other ? jobState(other, { now: Date.now(), isRunning: running.has(name) }) : 'new';
           const ended = [other?.last_success, other?.last_error]
             .filter((time) => !!time)
@@ -35,7 +32,7 @@ function Picture({ job, graph }: { job: Job; graph: Graph }) {
           return (
             <Link
               key={name}
-              to={jobAddress(name, 'dependencies')}
+              to={dependenciesAddress(name)}
               title={name}
               aria-current={name === job.name ? 'page' : undefined}
               style={style}
@@ -57,13 +54,14 @@ function Picture({ job, graph }: { job: Job; graph: Graph }) {
           );
         }}
       </GraphView>
+      <NeedsLegend edges={graph.edges} />
     </section>
   );
 }
 
 export function Dependencies({ job }: { job: Job }) {
   const graph = useQuery({
-    queryKey: ['jobs', 'graph', job.name, parentsOf(job), job.dependent_jobs],
+    queryKey: ['jobs', 'graph', job.name, parentsOf(job), job.dependent_jobs, job.needs, job.needed_by],
     queryFn: () => collectGraph(job, readJobs),
   });
   if (graph.isError)

@@ -2,9 +2,9 @@
 import { type CSSProperties, type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 import type { Edge, Node } from '../../lib/graph';
 
-const WIDTH = 208;
+const WIDTH = 192;
 const HEIGHT = 56;
-const GAP_X = 48;
+const GAP_X = 36;
 const GAP_Y = 16;
 const SMALLEST_ZOOM = 0.75; // Still readable.
 
@@ -41,6 +41,22 @@ interface Props<Item> {
   children: (node: Item, style: CSSProperties) => ReactNode;
 }
 
+export const HiddenJob = ({ style }: { style: CSSProperties }) => (
+  <a className="outside" style={style}>
+    <span className="two">
+      <span>Hidden jobs</span>
+      <small>You may not read them</small>
+    </span>
+  </a>
+);
+
+export const NeedsLegend = ({ edges }: { edges: Edge[] }) =>
+  edges.some((edge) => edge.isNeed) && (
+    <small className="soft">
+      A dashed arrow is a need: the job at its tip has its own schedule, and waits for the other one.
+    </small>
+  );
+
 export function GraphView<Item extends Node>({ label, nodes, edges, focus, children }: Props<Item>) {
   const { places, width, height } = place(nodes);
   const box = useRef<HTMLDivElement>(null);
@@ -68,12 +84,17 @@ export function GraphView<Item extends Node>({ label, nodes, edges, focus, child
     >
       <div style={{ width, height, zoom }}>
         <svg width={width} height={height} aria-hidden="true">
-          {edges.map(({ from, to }) => {
+          {edges.map(({ from, to, isNeed }) => {
             const a = places.get(from);
             const b = places.get(to);
             if (!a || !b) return null;
             const [x1, y1, x2, y2] = [a.x + WIDTH, a.y + HEIGHT / 2, b.x - 5, b.y + HEIGHT / 2];
-            return <path key={`${from} ${to}`} d={`M${x1} ${y1}${way(x1, y1, x2, y2)}m-5-4l5 4-5 4`} />;
+            return (
+              <g key={`${from} ${to} ${isNeed}`}>
+                <path className={isNeed ? 'need' : undefined} d={`M${x1} ${y1}${way(x1, y1, x2, y2)}`} />
+                <path d={`M${x2 - 5} ${y2 - 4}l5 4-5 4`} />
+              </g>
+            );
           })}
         </svg>
         {nodes.map((node) => {

@@ -1,16 +1,12 @@
 // What a job needs, which jobs need it, and why one of its times is waiting.
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
-import { Link } from 'react-router-dom';
 import { get, jobPath } from '../../api/client';
 import { useLedger } from '../../api/queries';
 import type { Job } from '../../api/types';
 import { countOf } from '../../lib/count';
 import { shortDuration } from '../../lib/time';
 import { Fact } from '../../parts/fact';
-import { jobAddress } from '../../parts/palette';
-
-const JobLink = ({ name }: { name: string }) =>
-  name === '(hidden)' ? <>{name}</> : <Link to={jobAddress(name)}>{name}</Link>;
+import { JobLink } from './job-link';
 
 export function NeedFacts({ job }: { job: Job }) {
   return (

@@ -83,8 +83,8 @@ export function Alerts({ job }: { job: Job }) {
       {job.disabled && job.disabled_reason && (
         <p className="notice error">
           <span>
-            <strong>Disabled automatically:</strong> {job.disabled_reason}. Enable the job to resume scheduled
-            runs.
+            <strong>Disabled automatically:</strong> {job.disabled_reason}. It has no scheduled runs until you
+            enable it.
           </span>
         </p>
       )}
@@ -103,6 +103,14 @@ export function Alerts({ job }: { job: Job }) {
             <strong>Blocked by {job.blocked_by}.</strong> The pipeline stopped before it reached this job.
           </span>
           <Link to={pipelineAddress(job.name)}>Open the pipeline</Link>
+        </p>
+      )}
+      {job.troubles?.includes('no_node') && (
+        <p className="notice warning">
+          <span>
+            <strong>Waiting for a node.</strong> Start or undrain a node that can run this job, and the run
+            starts automatically.
+          </span>
         </p>
       )}
       {job.success_overdue && (

@@ -1,39 +1,28 @@
-// The runs of the pipeline that a job belongs to: one as a graph, and the recent ones as a grid.
-import { useState } from 'react';
-import { Link, useSearchParams } from 'react-router-dom';
+// A job's Pipeline tab: one pipeline run in detail and the recent ones as a grid, or the current dependencies.
+import { Link, Navigate, useSearchParams } from 'react-router-dom';
 import { change } from '../../api/client';
-import {
-  pipelinePath,
-  type PipelineRun,
-  type Step,
-  usePipelineRun,
-  usePipelineRuns,
-} from '../../api/history';
+import { pipelinePath, type PipelineRun, usePipelineRun, usePipelineRuns } from '../../api/history';
 import { useLedger } from '../../api/queries';
-import { groupAddress, pipelineAddress } from '../../lib/addresses';
+import type { Job } from '../../api/types';
+import { pipelineAddress } from '../../lib/addresses';
 import { countOf } from '../../lib/count';
-import { isHidden, isUnsuccessful } from '../../lib/pipeline';
+import { isHidden, isInPipeline, isUnsuccessful } from '../../lib/pipeline';
 import { useZone } from '../../lib/preferences';
 import { explainRow } from '../../lib/reasons';
-import { pipelineState, resultState, STATE_NAMES } from '../../lib/status';
+import { parseRunId } from '../../lib/run-id';
+import { pipelineState, STATE_NAMES } from '../../lib/status';
 import { formatDuration, formatTime } from '../../lib/time';
 import { useActions } from '../../parts/actions';
-import { Allowed } from '../../parts/allowed';
-import { Fact } from '../../parts/fact';
 import { Icon, StateBadge, StateIcon } from '../../parts/icon';
 import { jobAddress } from '../../parts/palette';
-import { askResume, ResumeButton } from '../../parts/resume-run';
+import { ResumeButton } from '../../parts/resume-run';
 import { Moment, Took, useNow } from '../../parts/time';
 import { WriteButton } from '../../parts/write-button';
-import { MarkDialog, type MarkTarget } from '../pipelines/mark-dialog';
 import { Changes, Obstacles } from '../pipelines/run-notes';
-import { GraphView } from './graph';
-
-/** A lost step keeps its outcome while its node, which has returned, still runs it. */
-const stepState = (step: Step) => (step.still_running ? 'running' : resultState(step.outcome, step.cause));
-
-const JobLink = ({ name }: { name: string }) =>
-  isHidden(name) ? name : <Link to={jobAddress(name)}>{name}</Link>;
+import { Dependencies } from './dependencies';
+import { JobLink } from './job-link';
+import { StepGraph, stepState } from './step-graph';
+import { StepPanel } from './step-panel';
 
 function CancelRunButton({ job, run }: { job: string; run: PipelineRun }) {
   const { confirmed } = useActions();
@@ -51,31 +40,6 @@ function CancelRunButton({ job, run }: { job: string; run: PipelineRun }) {
       <Icon name="stop" size={14} />
       Cancel …
     </WriteButton>
-  );
-}
-
-function StepActions({ job, id, step }: { job: string; id: string; step: Step }) {
-  // The dialog keeps its step if a newer run replaces this one on the page.
-  const [marked, setMarked] = useState<MarkTarget>();
-  const hasFailed = isUnsuccessful(step.outcome) && step.outcome !== 'blocked';
-  return (
-    <>
-      {!isHidden(step.job) && (hasFailed || step.outcome === 'success') && (
-        <div className="row">
-          {step.changed !== 'deleted' && (
-            <WriteButton needs={['run', step.job]} onClick={() => askResume({ job, id, from: step.job })}>
-              Resume from this step …
-            </WriteButton>
-          )}
-          {hasFailed && (
-            <WriteButton needs={['run', step.job]} onClick={() => setMarked({ job, id, step: step.job })}>
-              Mark as done …
-            </WriteButton>
-          )}
-        </div>
-      )}
-      {marked && <MarkDialog {...marked} onClose={() => setMarked(undefined)} />}
-    </>
   );
 }
 
@@ -97,57 +61,8 @@ function UnstartedRoot({ latest }: { latest: PipelineRun }) {
   );
 }
 
-function StepDetails({ step }: { step: Step }) {
-  const values = Object.entries(step.values ?? {});
-  return (
-    <dl className="figures step">
-      <Fact name="Step">
-        <JobLink name={step.job} />
-      </Fact>
-      <Fact name="Outcome">{step.text}</Fact>
-      {step.warning && <Fact name="Warning">{step.warning}</Fact>}
-      {step.started_at && (
-        <Fact name="Started">
-          <Moment at={step.started_at} />
-        </Fact>
-      )}
-      {step.expected_end && (
-        <Fact name="Expected end">
-          <Moment at={step.expected_end} />
-        </Fact>
-      )}
-      {step.finish_by && (
-        <Fact name="Finish by">
-          <Moment at={step.finish_by} />
-        </Fact>
-      )}
-      {step.run_id && (
-        <Allowed to={['logs', step.job]}>
-          <Fact name="Output">
-            <Link to={groupAddress(step.job, step.run_id)}>Open run</Link>
-          </Fact>
-        </Allowed>
-      )}
-      {values.length > 0 && (
-        <Fact name="Values for the steps below">
-          <span className="tags verbatim">
-            {values.map(([name, value]) => (
-              <code key={name}>
-                {name}={value}
-              </code>
-            ))}
-          </span>
-        </Fact>
-      )}
-    </dl>
-  );
-}
-
 function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepName: string | null }) {
   const { steps } = run;
-  const levels = new Map<string, number>(); // Parents are listed before their children.
-  for (const step of steps)
-    levels.set(step.job, Math.max(-1, ...step.parents.map((name) => levels.get(name) ?? -1)) + 1);
   const chosen =
     steps.find((step) => step.job === stepName) ??
     steps.find((step) => step.outcome.endsWith('failed')) ??
@@ -161,7 +76,7 @@ function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepNam
         </h2>
         <StateBadge state={pipelineState(run)} />
         <span className="soft spring">
-          <Took from={run.started_at} to={run.finished_at ?? undefined} />
+          <Took from={run.started_at} to={run.finished_at ?? undefined} /> · run {run.id}
           {run.expected_end && (
             <>
               {' '}
@@ -180,41 +95,10 @@ function OneRun({ job, run, stepName }: { job: string; run: PipelineRun; stepNam
       {run.cause && <p className="soft run-cause">{run.cause}</p>}
       <Obstacles run={run} />
       <Changes run={run} />
-      <GraphView
-        label="Steps"
-        focus={chosen?.job ?? ''}
-        nodes={steps.map((step) => ({ name: step.job, level: levels.get(step.job)!, step }))}
-        edges={steps.flatMap((step) => step.parents.map((from) => ({ from, to: step.job })))}
-      >
-        {({ name, step }, style) => (
-          <Link
-            key={name}
-            to={pipelineAddress(job, run.id, name)}
-            replace
-            title={[name, step.text, step.cause].filter(Boolean).join(': ')}
-            className={`state-${stepState(step)}`}
-            aria-current={step === chosen || undefined}
-            style={style}
-          >
-            <StateIcon state={stepState(step)} label={false} />
-            <span className="two">
-              <span>{name}</span>
-              <small>
-                {step.text}
-                {step.changed && ` · ${step.changed}`}
-                {step.started_at && (
-                  <>
-                    {' '}
-                    · <Took from={step.started_at} to={step.finished_at ?? undefined} />
-                  </>
-                )}
-              </small>
-            </span>
-          </Link>
-        )}
-      </GraphView>
-      {chosen && <StepDetails step={chosen} />}
-      {chosen && <StepActions job={job} id={run.id} step={chosen} />}
+      <div className="pipeline-run">
+        <StepGraph job={job} run={run} chosen={chosen} />
+        {chosen && <StepPanel job={job} id={run.id} step={chosen} />}
+      </div>
     </section>
   );
 }
@@ -286,11 +170,37 @@ function Grid({ job, runs, chosen }: { job: string; runs: PipelineRun[]; chosen?
   );
 }
 
-export default function Pipeline({ job }: { job: string }) {
+/** The chosen run and step stay in the address. */
+function ViewChoice({ showsDependencies }: { showsDependencies: boolean }) {
+  const [parameters, setParameters] = useSearchParams();
+  const choose = (isDependencies: boolean) => {
+    const search = new URLSearchParams(parameters);
+    if (isDependencies) search.set('show', 'dependencies');
+    else search.delete('show');
+    setParameters(search, { replace: true });
+  };
+  return (
+    <div className="segments" role="group" aria-label="Show">
+      <button type="button" aria-pressed={!showsDependencies} onClick={() => choose(false)}>
+        Pipeline runs
+      </button>
+      <button type="button" aria-pressed={showsDependencies} onClick={() => choose(true)}>
+        Current dependencies
+      </button>
+    </div>
+  );
+}
+
+export default function Pipeline({ job }: { job: Job }) {
   const [parameters] = useSearchParams();
-  const recent = usePipelineRuns(job);
-  const one = usePipelineRun(job, parameters.get('id') || recent.data?.[0]?.id);
-  const error = one.error ?? recent.error;
+  const id = parameters.get('id') ?? '';
+  const named = parseRunId(id);
+  const recent = usePipelineRuns(job.name);
+  const one = usePipelineRun(job.name, named ? '' : id || recent.data?.[0]?.id);
+  if (named) return <Navigate to={pipelineAddress(named.job, named.run, named.job)} replace />;
+  const hasRuns = !!id || !!recent.data?.length;
+  const showsDependencies = parameters.get('show') === 'dependencies' || (!hasRuns && !recent.isPending);
+  const error = (hasRuns || isInPipeline(job)) && (one.error ?? recent.error);
   return (
     <div className="stack">
       {error && (
@@ -298,10 +208,19 @@ export default function Pipeline({ job }: { job: string }) {
           Could not load the pipeline run: {error.message}
         </p>
       )}
-      {recent.data?.length === 0 && <p className="empty soft">This pipeline has no recorded runs yet.</p>}
-      {recent.data?.[0] && <UnstartedRoot latest={recent.data[0]} />}
-      {one.data && <OneRun job={job} run={one.data} stepName={parameters.get('step')} />}
-      {!!recent.data?.length && <Grid job={job} runs={recent.data} chosen={one.data?.id} />}
+      {hasRuns && <ViewChoice showsDependencies={showsDependencies} />}
+      {isInPipeline(job) && recent.data?.length === 0 && (
+        <p className="soft">This pipeline has no recorded runs yet.</p>
+      )}
+      {showsDependencies ? (
+        <Dependencies job={job} />
+      ) : (
+        <>
+          {recent.data?.[0] && <UnstartedRoot latest={recent.data[0]} />}
+          {one.data && <OneRun job={job.name} run={one.data} stepName={parameters.get('step')} />}
+          {!!recent.data?.length && <Grid job={job.name} runs={recent.data} chosen={one.data?.id} />}
+        </>
+      )}
     </div>
   );
 }

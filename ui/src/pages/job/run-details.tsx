@@ -26,6 +26,7 @@ function Facts({ job, execution }: { job: Job; execution: Execution }) {
   const { exit_code: code, timed_out: isOver, cancelled_by: who } = execution;
   return (
     <dl>
+      {execution.group_id && <Fact name="Run">{execution.group_id}</Fact>}
       {execution.scheduled_at && (
         <Fact name="Scheduled for">
           <Moment at={execution.scheduled_at} zone={job.timezone} />

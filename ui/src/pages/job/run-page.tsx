@@ -5,7 +5,8 @@ import { useExecutions } from '../../api/queries';
 import type { Execution, Job } from '../../api/types';
 import { groupAddress, runAddress } from '../../lib/addresses';
 import { awaited } from '../../lib/reasons';
-import { executionState, groupRuns, type Run, STATE_NAMES } from '../../lib/status';
+import { parseRunId } from '../../lib/run-id';
+import { executionState, groupRuns, mainExecution, type Run, STATE_NAMES } from '../../lib/status';
 import { useStarted } from '../../parts/actions';
 import { Icon, StateIcon } from '../../parts/icon';
 import { jobAddress } from '../../parts/palette';
@@ -38,19 +39,16 @@ function Attempts({ job, run, chosen }: { job: Job; run: Run; chosen: Execution 
   );
 }
 
-/** The execution that explains the run's state. */
-function mainExecution({ executions, state }: Run): Execution {
-  const wanted = state === 'partial' ? 'failed' : state;
-  return executions.findLast((execution) => executionState(execution) === wanted) ?? executions.at(-1)!;
-}
-
 export function RunPage({ job }: { job: Job }) {
   const [parameters] = useSearchParams();
-  const [id, group] = [parameters.get('run'), parameters.get('group')];
+  const id = parameters.get('run'); // An execution, a run, or "latest".
+  const group = parameters.get('group') ?? id;
   const isStarting = useStarted().includes(group ?? '');
   const { data, error, isFetching, isStale } = useExecutions(job.name, 1_000);
   const waiting = useWaiting({ job: job.name }).data?.rows.find((one) => one.group_id === group);
   const runs = groupRuns(data?.rows ?? []);
+  const named = parseRunId(group);
+  if (named) return <Navigate to={groupAddress(named.job, named.run)} replace />;
   // A run that starts later does not replace the one that is being read.
   if (id === 'latest' && runs[0] && !(isFetching && isStale))
     return <Navigate to={groupAddress(job.name, runs[0].group)} replace />;

@@ -6,7 +6,7 @@ import { useOutlook } from '../../api/outlook';
 import { useBusy, useReadiness, useStats } from '../../api/queries';
 import type { Job } from '../../api/types';
 import { useInView, useView } from '../../api/view';
-import { runAddress } from '../../lib/addresses';
+import { runAddress, RUNNING_ADDRESS } from '../../lib/addresses';
 import { formatCount } from '../../lib/count';
 import { MINUTE } from '../../lib/load';
 import { useZone } from '../../lib/preferences';
@@ -29,7 +29,7 @@ export function Running() {
     <section className="card">
       <header>
         <h2>Running now</h2>
-        {!!all?.length && <Link to="/busy">All {formatCount(all.length)}</Link>}
+        {!!all?.length && <Link to={RUNNING_ADDRESS}>All {formatCount(all.length)}</Link>}
       </header>
       {isUnsure && (
         <p className="note">The leader is unreachable, so this list may be incomplete or out of date.</p>

@@ -118,7 +118,7 @@ export function Timeline({
           ))}
           {chosen && <div className="band chosen" style={place(chosen, history)} />}
         </div>
-        <ul aria-label="Timeline">
+        <ul aria-label="Chart">
           {rows.slice(0, count).map((row) => (
             <li key={row.name}>
               {byNode ? (

@@ -1,26 +1,26 @@
-// What runs where, and since when.
-import { runAddress } from '../lib/addresses';
-import { countOf, formatCount } from '../lib/count';
+// The executions in progress, by node.
+import { runAddress } from '../../lib/addresses';
+import { countOf, formatCount } from '../../lib/count';
+import type { Filter } from '../../lib/filter';
 import { Link } from 'react-router-dom';
-import { useWaiting } from '../api/pools';
-import { useBusy, useIsGone } from '../api/queries';
-import type { Execution } from '../api/types';
-import { useInView, useViewText } from '../api/view';
-import { useActions, useCanCancel, useCancelled } from '../parts/actions';
-import { Allowed } from '../parts/allowed';
-import { Icon, StateIcon } from '../parts/icon';
-import { Moment, Took } from '../parts/time';
-import { jobAddress } from '../parts/palette';
-import { WriteButton } from '../parts/write-button';
+import { useBusy, useIsGone } from '../../api/queries';
+import type { Execution } from '../../api/types';
+import { useInView, useViewText } from '../../api/view';
+import { useActions, useCanCancel, useCancelled } from '../../parts/actions';
+import { Allowed } from '../../parts/allowed';
+import { Icon, StateIcon } from '../../parts/icon';
+import { Moment, Took } from '../../parts/time';
+import { jobAddress } from '../../parts/palette';
+import { WriteButton } from '../../parts/write-button';
 
 const SHOWN = 500;
 
-function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
+function NodeRuns({ node, runs, isFiltered }: { node: string; runs: Execution[]; isFiltered: boolean }) {
   const actions = useActions();
   const canCancel = useCanCancel();
   const cancelled = useCancelled();
   const isGone = useIsGone(node);
-  const showsAll = !useViewText();
+  const showsAll = !useViewText() && !isFiltered; // Otherwise, the button would cancel runs that are not listed.
   return (
     <section className="card">
       <header>
@@ -103,28 +103,24 @@ function NodeRuns({ node, runs }: { node: string; runs: Execution[] }) {
   );
 }
 
-export function BusyPage() {
+/** An empty `node` stands for all nodes. */
+export function Running({ filter, node }: { filter: Filter; node: string }) {
   const { data, error } = useBusy();
-  const rows = useInView(data?.rows);
-  const waiting = useWaiting({}).data?.total;
+  const rows = useInView(data?.rows, filter)?.filter((run) => !node || run.node_name === node);
+  const isFiltered = Object.keys(filter).length > 0;
   const nodes = new Map<string, Execution[]>();
   for (const run of rows?.slice(0, SHOWN) ?? []) {
-    const node = run.node_name ?? '';
-    nodes.set(node, [...(nodes.get(node) ?? []), run]);
+    const name = run.node_name ?? '';
+    nodes.set(name, [...(nodes.get(name) ?? []), run]);
   }
   return (
-    <div className="page">
-      <header className="page-head">
-        <h1>Running now</h1>
-        <span className="soft">
-          {rows && countOf(rows.length, 'execution', 'executions')}
-          {rows && rows.length > SHOWN && `, showing the oldest ${SHOWN}`}
-        </span>
-        <span className="spring" />
-        <Allowed to="GET /v1/waiting">
-          <Link to="/pools">{waiting ? `${formatCount(waiting)} waiting for a slot` : 'Pools'}</Link>
-        </Allowed>
-      </header>
+    <div className="stack">
+      {!!rows?.length && (
+        <p className="soft">
+          {countOf(rows.length, 'execution', 'executions')}
+          {rows.length > SHOWN && `, showing the oldest ${SHOWN}`}
+        </p>
+      )}
       {error && !data && (
         <div className="notice error" role="alert">
           {error.message}
@@ -137,17 +133,15 @@ export function BusyPage() {
       )}
       {rows?.length === 0 && !data?.missing && !error && (
         <div className="empty">
-          <strong>No jobs are running.</strong>
+          <strong>No {isFiltered || node ? 'matching jobs' : 'jobs'} are running.</strong>
           <span className="soft">Executions appear here while they run.</span>
         </div>
       )}
-      <div className="stack">
-        {[...nodes]
-          .sort(([a], [b]) => a.localeCompare(b))
-          .map(([node, runs]) => (
-            <NodeRuns key={node} node={node} runs={runs} />
-          ))}
-      </div>
+      {[...nodes]
+        .sort(([a], [b]) => a.localeCompare(b))
+        .map(([name, runs]) => (
+          <NodeRuns key={name} node={name} runs={runs} isFiltered={isFiltered} />
+        ))}
     </div>
   );
 }
