@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { checkLook, finish } from './browser';
+import { checkLook, finish, openGroups } from './browser';
 import { useServer } from './single';
 
 const { server, open } = useServer();
@@ -40,6 +40,7 @@ test('a destination is added, chosen by a job, silenced and deleted', async () =
   await page.getByRole('row', { name: /ops.*the jobs that name it/ }).waitFor();
 
   await page.goto(`${server.address}/ui/#/jobs/export/show/settings`);
+  await openGroups(page, 'Notifications and deadline');
   await page.getByRole('group', { name: 'Destinations' }).getByLabel('ops').check();
   await page.getByText('This job notifies nobody').waitFor({ state: 'hidden' });
   await click('Review and save');

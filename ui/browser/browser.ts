@@ -122,3 +122,9 @@ export const overflow = (page: Page) =>
       ...[...document.querySelectorAll('html, dialog')].map((box) => box.scrollWidth - box.clientWidth),
     ),
   );
+
+/** Opens groups of the job form that are closed. */
+export async function openGroups(page: Page, ...titles: string[]) {
+  for (const title of titles)
+    await page.locator('details:not([open]) > summary').getByText(title, { exact: true }).click();
+}

@@ -1,6 +1,6 @@
 // Behind a proxy that adds a path; without a connection; with the server's events.
 import { afterAll, expect, onTestFinished, test } from 'vitest';
-import { finish, screenshot, violations } from './browser';
+import { finish, openGroups, screenshot, violations } from './browser';
 import { type Proxy, startProxy } from './proxy';
 import { useServer } from './single';
 
@@ -14,8 +14,10 @@ afterAll(() => proxy?.close());
 
 test('below a path, nothing outside of it is asked', async () => {
   const seen = await openBehindProxy('/');
-  for (const place of ['Jobs', 'Cluster', 'Settings', 'Running'])
+  for (const place of ['Jobs', 'Cluster', 'Settings', 'Runs'])
     await seen.page.getByRole('link', { name: place, exact: true }).first().click();
+  await seen.page.getByRole('link', { name: 'Running now' }).click();
+  await seen.page.getByText('No jobs are running.').waitFor();
   await seen.page.getByRole('link', { name: 'Jobs', exact: true }).first().click();
   await seen.page.getByRole('button', { name: 'Run hello now' }).click();
   await seen.page.getByText('hello was started.').waitFor();
@@ -25,6 +27,7 @@ test('below a path, nothing outside of it is asked', async () => {
 test('a lost connection is told, keeps what was typed, and ends by itself', async () => {
   const seen = await openBehindProxy('/jobs/hello/show/settings');
   const { page } = seen;
+  await openGroups(page, 'Owner and labels');
   await page.getByLabel('Owner', { exact: true }).fill('me');
   proxy.isCut = true;
   await page.getByRole('alert').getByText('No connection').waitFor();
@@ -42,6 +45,7 @@ test('a lost connection is told, keeps what was typed, and ends by itself', asyn
 test('who needs a token is asked for it, and what was typed is still there', async () => {
   const seen = await openBehindProxy('/jobs/hello/show/settings');
   const { page } = seen;
+  await openGroups(page, 'Owner and labels');
   await page.getByLabel('Owner', { exact: true }).fill('me');
   proxy.token = 'secret';
   onTestFinished(() => void (proxy.token = ''));

@@ -1,6 +1,6 @@
 // What runs are given, and which runs keep others away.
 import { expect, test } from 'vitest';
-import { finish, screenshot, violations } from './browser';
+import { finish, openGroups, screenshot, violations } from './browser';
 import { useServer } from './single';
 
 const { server, open } = useServer();
@@ -9,7 +9,7 @@ test('a job declares its inputs, and a run by hand asks for them', async () => {
   await server.set('dump', 'echo "$TABLE, $MODE"');
   const seen = await open('/jobs/dump/show/settings');
   const { page } = seen;
-  await page.getByText('Inputs', { exact: true }).click();
+  await openGroups(page, 'Secrets, inputs and outputs');
   for (const name of ['TABLE', 'MODE']) {
     await page.getByRole('button', { name: 'Add input' }).click();
     await page.getByLabel('Input name').last().fill(name);
@@ -106,6 +106,8 @@ test('jobs with the same key keep each other away, and the due times tell it', a
   await server.call('POST', '/v1/jobs/load/run');
   const seen = await open('/jobs/clean/show/settings');
   const { page } = seen;
+  await openGroups(page, 'Concurrency and pool');
+  await page.getByLabel('Concurrency', { exact: true }).waitFor();
   expect(await page.getByLabel('Concurrency scope').count()).toBe(0);
   await page.getByLabel('Concurrency', { exact: true }).selectOption('Forbid: skip the new run');
   await page.getByLabel('Concurrency scope').selectOption('Node');

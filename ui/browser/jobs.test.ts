@@ -1,7 +1,7 @@
 // What people do with jobs.
 import { setTimeout as pause } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { checkLook, finish } from './browser';
+import { checkLook, finish, openGroups } from './browser';
 import { useServer } from './single';
 
 const { server, open } = useServer();
@@ -46,7 +46,10 @@ test('the form makes safe choices, and the description is shown', async () => {
     executor_config: { expectCode: '2xx' },
     missed_runs: { policy: 'latest', window: '12h0m0s' },
     notify_on: ['failure', 'missed'],
+    on_no_node: 'wait',
+    dst_policy: 'run_once_after_gap',
   });
+  await page.getByText('the job and its steps wait within the missed-run window').waitFor();
   await page.getByRole('link', { name: 'Jobs', exact: true }).first().click();
   await page.getByRole('row').getByText('Checks the shop').waitFor();
   await finish(seen);
@@ -55,7 +58,6 @@ test('the form makes safe choices, and the description is shown', async () => {
 test('the form has a field for every setting that the server describes', async () => {
   const seen = await open('/jobs/create');
   const { page } = seen;
-  await page.getByRole('button', { name: 'Show all options' }).click();
   await page.getByText('More settings').click();
   for (const { name, settings } of await server.call('GET', '/v1/executors')) {
     await page.getByLabel('Executor', { exact: true }).selectOption(name);
@@ -112,7 +114,7 @@ test('what a job says of its failures, its news and its days is set in the form'
   await page.getByText('old was deleted.').waitFor();
 
   await page.goto(`${server.address}/ui/#/jobs/careful/show/settings`);
-  await page.getByText('Calendars, start and end dates').click();
+  await openGroups(page, 'Calendars and dates', 'Concurrency and pool', 'Notifications and deadline');
   await page.getByRole('group', { name: 'Not on days in' }).getByLabel('holidays').check();
   await page.getByLabel('Retry on').fill('75, 100-120');
   await page.getByLabel('Initial delay').fill('30s');
@@ -126,7 +128,7 @@ test('what a job says of its failures, its news and its days is set in the form'
   await page.getByLabel('Disable the job').selectOption('After several failed runs in a row');
   await page.getByLabel('Expect a success within').fill('26h');
   await page.getByLabel('One node').check();
-  await page.getByText('Node tags and waiting').click();
+  await openGroups(page, 'Nodes');
   await page.getByLabel('Wait for a node').fill('5m');
   await page.getByRole('button', { name: 'Review and save' }).click();
   await save('careful');
@@ -152,8 +154,7 @@ test('a job runs behind several others', async () => {
   const seen = await open('/jobs/create');
   const { page } = seen;
   await page.getByLabel('Name', { exact: true }).fill('merge');
-  await page.getByRole('button', { name: 'Show all options' }).click();
-  await page.getByText('Dependencies').click();
+  await openGroups(page, 'Dependencies');
   await page.getByLabel('Parent job', { exact: true }).fill('left');
   await page.getByLabel('Parent job 2').fill('right');
   await page.getByLabel('Parents needed').selectOption('Any: run after each parent');
@@ -264,6 +265,13 @@ test('all that runs on a node is cancelled together', async () => {
   const seen = await open('/busy');
   const { page } = seen;
   await page.getByRole('link', { name: 'busy-b', exact: true }).waitFor();
+  expect(page.url()).toContain('#/runs?show=running');
+  await page.getByLabel('Filter jobs').fill('busy-a');
+  await page.getByText('1 execution', { exact: true }).waitFor();
+  await page.getByLabel('Filter jobs').fill('busy');
+  await page.getByText('2 executions').waitFor();
+  expect(await page.getByRole('button', { name: 'Cancel all on node1' }).count()).toBe(0);
+  await page.getByLabel('Filter jobs').fill('');
   await page.getByRole('button', { name: 'Cancel all on node1' }).click();
   await page.getByRole('button', { name: 'Cancel runs' }).click();
   await page.getByText('No jobs are running.').waitFor();

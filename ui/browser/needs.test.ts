@@ -1,6 +1,6 @@
 // A job that waits for another one.
 import { expect, test } from 'vitest';
-import { checkLook, finish } from './browser';
+import { checkLook, finish, openGroups } from './browser';
 import { useServer } from './single';
 
 const { server, open } = useServer();
@@ -10,7 +10,7 @@ test('a need is added in the form, and the job page says why a time waits', asyn
   await server.set('report', 'true', { schedule: '@every 2s' });
   const seen = await open('/jobs/report/show/settings');
   const { page } = seen;
-  await page.getByText('Wait for other jobs').click();
+  await openGroups(page, 'Dependencies');
   await page.getByRole('button', { name: 'Add needed job' }).click();
   await page.getByLabel('Needed job').fill('export');
   await page.getByLabel('Maximum wait', { exact: true }).fill('2h');
@@ -27,6 +27,9 @@ test('a need is added in the form, and the job page says why a time waits', asyn
   await checkLook(shown.page, 'needs-waiting');
   await shown.page.getByRole('link', { name: 'export', exact: true }).click();
   await shown.page.getByText('Needed by').waitFor();
+  await shown.page.getByRole('link', { name: 'Pipeline', exact: true }).click();
+  await shown.page.getByRole('group', { name: 'Dependencies' }).getByText('report').waitFor();
+  expect(await shown.page.locator('.graph .need').count()).toBe(1);
   await finish(shown);
 });
 

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { promisify } from 'node:util';
 import type { Locator, Page } from 'playwright-core';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { checkLook, finish } from './browser';
+import { checkLook, finish, openGroups } from './browser';
 import { BINARY, Server } from './server';
 import { useServer } from './single';
 
@@ -148,7 +148,7 @@ test('the form chooses each for a job that uses its time, and drops it for a ste
   await page.getByText('so each time must succeed').waitFor();
   await page.getByText('each scheduled time', { exact: true }).waitFor();
   await page.getByRole('link', { name: 'Edit', exact: true }).click();
-  await page.locator('summary', { hasText: 'Dependencies' }).click();
+  await openGroups(page, 'Dependencies');
   await page.getByLabel('Parent job', { exact: true }).fill('prepare');
   expect(await page.getByLabel('Must succeed').count()).toBe(0);
   await press(page, 'Review and save');
@@ -235,5 +235,6 @@ test('below cluster version 11, the form leaves the field out', async () => {
   await press(page, 'Create job');
   await page.getByRole('button', { name: 'Run now' }).waitFor();
   expect(await page.getByText(/Must succeed|Owed work/).count()).toBe(0);
+  expect(await node.call('GET', '/v1/jobs/archive')).not.toHaveProperty('on_no_node');
   await finish(seen);
 });

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
-import { checkLook, finish, screenshot } from './browser';
+import { checkLook, finish, openGroups, screenshot } from './browser';
 import { BINARY } from './server';
 import { useServer } from './single';
 
@@ -111,6 +111,7 @@ test('the form sets a limit and a finally step, which runs after a cancel', asyn
     await press(page, 'Save');
     await page.getByText(message).waitFor();
   };
+  await openGroups(page, 'Concurrency and pool');
   await page.getByLabel('Maximum active runs').fill('1');
   await save(/rent was saved/);
   for (const [condition, message] of [
@@ -155,5 +156,46 @@ test('a step that may have run starts again only if the user chooses that', asyn
   await page.getByLabel('Also start the steps that may have run').check();
   await press(page, 'Resume');
   await expectStatus('order', 'success');
+  await finish(seen);
+});
+
+test('the selected step shows its cause and log, and $DKRON_RUN_ID leads to its run', async () => {
+  await server.set('prices', 'true', { schedule: '@yearly' });
+  await server.set('fetch', 'echo fetched', {
+    schedule: '@yearly',
+    needs: [{ job: 'prices', within: '1h' }],
+  });
+  await server.set('café', 'echo "id=$DKRON_RUN_ID"; echo "no <b>space</b>"; exit 3', after('fetch'));
+  await server.run('fetch');
+  await expectStatus('fetch', 'failed');
+  const seen = await open('/jobs/fetch/show/pipeline');
+  const { page } = seen;
+  const panel = page.getByRole('region', { name: 'Selected step' });
+  const steps = page.getByRole('group', { name: 'Steps' });
+  await panel.locator('.step').getByText('exit code 3: no <b>space</b>').waitFor();
+  const id = (await panel.getByLabel('Output').getByText(/^id=/).innerText()).slice('id='.length).trim();
+  const run = id.split('/')[1]!;
+  await steps.getByText('needed by fetch').waitFor();
+  expect(await steps.locator('.need').count()).toBe(1);
+  await checkLook(page, 'pipeline-step');
+  await steps.getByRole('link', { name: /^fetch/ }).press('Enter');
+  await panel.getByLabel('Output').getByText('fetched').waitFor();
+
+  const go = (route: string) => page.goto(`${server.address}/ui/#/jobs/fetch/show/${route}`);
+  const execution = page.getByRole('region', { name: 'Selected execution' });
+  for (const [route, place] of [
+    [`executions?run=${id}`, execution],
+    [`pipeline?id=${id}`, panel],
+    [`executions?group=${encodeURIComponent(id)}`, execution],
+  ] as const) {
+    await go(route);
+    await place.getByText(run, { exact: true }).waitFor();
+  }
+  await go('dependencies'); // A tab of earlier releases.
+  await page.getByRole('group', { name: 'Dependencies' }).getByText('prices').waitFor();
+  await page.keyboard.press('Control+k');
+  await page.getByRole('combobox', { name: 'Search jobs and commands' }).fill(id);
+  await page.keyboard.press('Enter');
+  await execution.getByText(run, { exact: true }).waitFor();
   await finish(seen);
 });

@@ -1,6 +1,6 @@
 // A pool from its creation to a run that waits in it.
 import { expect, test } from 'vitest';
-import { checkLook, finish, screenshot } from './browser';
+import { checkLook, finish, openGroups, screenshot } from './browser';
 import { useServer } from './single';
 
 const { server, open } = useServer(undefined, ['--max-running-jobs=8']);
@@ -24,8 +24,7 @@ test('a job joins a new pool, and its run waits until the limit is raised', asyn
 
   await server.set('report', 'true', { schedule: '0 0 6 29 2 *', tags: { role: 'dkron:1' } });
   await go('/jobs/report/show/settings');
-  for (const text of ['More schedules', 'Placement', 'Pool and priority', 'Limits'])
-    await page.getByText(text, { exact: true }).click();
+  await openGroups(page, 'Calendars and dates', 'Nodes', 'Concurrency and pool', 'Limits');
   await click('Another schedule');
   await page.getByRole('group', { name: 'Preferred tags' }).getByRole('button', { name: 'Add' }).click();
   await page.getByLabel('Choose a node').selectOption('sticky');

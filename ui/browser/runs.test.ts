@@ -1,6 +1,6 @@
 // Runs across jobs, views, pipeline runs, holds and alerts.
 import { expect, test } from 'vitest';
-import { checkLook, finish } from './browser';
+import { checkLook, finish, openGroups } from './browser';
 import { useServer } from './single';
 
 const after = (...parents: string[]) => ({ schedule: '', parents });
@@ -52,7 +52,7 @@ test('a saved filter becomes the view of every page, and limits bulk actions', a
   const seen = await open('/runs?filter={"owner":"billing"}');
   const { page } = seen;
   const go = (name: string) => page.getByRole('link', { name, exact: true }).click();
-  const rows = () => page.getByRole('list', { name: 'Timeline' }).getByRole('listitem').allTextContents();
+  const rows = () => page.getByRole('list', { name: 'Chart' }).getByRole('listitem').allTextContents();
   await page.getByRole('button', { name: 'Save this filter' }).click();
   await page.getByLabel('Filter name').fill('Billing');
   await page.keyboard.press('Enter');
@@ -94,11 +94,12 @@ test('a job from files is held, edited after a warning, and released', async () 
   await page.getByRole('button', { name: 'Hold job' }).click();
   await page.getByText(': <i>migration</i>').waitFor();
 
+  await openGroups(page, 'Notifications and deadline');
   await page.getByRole('button', { name: 'Send a test notification' }).click();
   await page.getByText('No destination is configured.').waitFor();
   await page.getByLabel('Notify after failures').fill('3');
   await page.getByLabel('Short run').check();
-  await page.getByText('Values for dependent jobs').click();
+  await openGroups(page, 'Secrets, inputs and outputs');
   await page.getByRole('group', { name: 'Outputs' }).getByRole('button', { name: 'Add' }).click();
   await page.getByLabel('Outputs: name 1').fill('id');
   await page.getByLabel('Outputs: value 1').fill('/id');

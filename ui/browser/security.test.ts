@@ -93,7 +93,6 @@ test('a user with only job rules sees only what they may do, and is never denied
     'Jobs',
     'Pipelines',
     'Runs',
-    'Running',
     'Alerts',
     'Settings',
   ]);
@@ -107,12 +106,16 @@ test('a user with only job rules sees only what they may do, and is never denied
   await page.getByRole('link', { name: 'billing-read' }).click();
   await page.getByRole('heading', { name: 'Definition' }).waitFor();
   const tabs = page.getByRole('navigation', { name: 'Job sections' }).getByRole('link');
-  expect(await tabs.allTextContents()).toEqual(['Overview', 'Runs', 'Dependencies', 'History']);
+  expect(await tabs.allTextContents()).toEqual(['Overview', 'Runs', 'History']);
   await tabs.getByText('Runs').click();
   await page.getByText('This job has not run yet.').waitFor();
   expect(await page.locator('.job-actions button, [role=alert]').count()).toBe(0);
   await places.getByText('Runs').click();
   await page.getByRole('table').getByText('billing-read').waitFor();
+  await page.getByRole('link', { name: 'Running now' }).click();
+  await page.getByText('No jobs are running.').waitFor();
+  await page.goto(`${server.address}/ui/#/jobs/billing-read/show/dependencies`);
+  await page.getByText('This job has no parent or dependent jobs.').waitFor();
   expect(await server.call('GET', '/v1/audit?result=denied&caller=team')).toEqual([]);
 
   await places.getByText('Pipelines').click();

@@ -105,6 +105,15 @@ export const PLACEMENTS: [NonNullable<Job['placement']>, string][] = [
   ['sticky', 'Same node as the last run'],
 ];
 
+export const ON_CLOSED: [NonNullable<Job['on_closed']>, string][] = [
+  ['skip', 'Skip the time'],
+  ['next', 'Run on the next open day'],
+  ['previous', 'Run on the previous open day'],
+];
+
+export const hasCalendars = (job: Pick<Draft, 'only_on' | 'not_on'>) =>
+  listOf(job.only_on).length + listOf(job.not_on).length > 0;
+
 /** Of what people can be told. */
 export const NEWS: [string, string][] = [
   ['success', 'Success'],
@@ -115,7 +124,7 @@ export const NEWS: [string, string][] = [
   ['too_long', 'Long run'],
   ['too_short', 'Short run'],
   ['pipeline_failed', 'Failed pipeline'],
-  ['pipeline_recovered', 'Recovered pipeline'],
+  ['pipeline_recovered', 'Pipeline success after a failure'],
 ];
 
 /** Without `notify_on` it is each end, or what the metadata say, as in the original. */

@@ -23,6 +23,7 @@ import {
 } from '../lib/draft';
 import { suggestsEach } from '../lib/must-succeed';
 import { onOneNode } from '../lib/targets';
+import { withoutRefused, withSuggestedDst, withSuggestedWait } from '../lib/timing';
 import { requiredTags } from '../lib/usable';
 import { hasHiddenWebhook, hideWebhook, restoreWebhook } from '../lib/webhook';
 import { messageOf } from '../parts/actions';
@@ -30,6 +31,7 @@ import { Diff } from '../parts/diff';
 import { ask, Dialog, tell } from '../parts/overlay';
 import { jobAddress } from '../parts/palette';
 import { writeBlock, WriteButton } from '../parts/write-button';
+import { WasRefused } from './edit/group';
 import { JsonEditor } from './edit/json-editor';
 import { tracksOwedQuery } from './edit/must-succeed';
 import { NobodyWarning } from './edit/notify';
@@ -40,7 +42,7 @@ interface FormProps {
   base: Draft; // What it is compared with.
   etag?: string; // Of the version that `base` is; it is changed only while it is still that one.
   isNew: boolean;
-  suggests?: boolean; // Whether the form chooses a missed-run window and `must_succeed` unless the user does.
+  suggests?: boolean; // Whether the form makes the choices of `dkron job create` unless the user makes others.
   onSaved: (job: Job) => void;
 }
 
@@ -70,7 +72,10 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
   const [problem, setProblem] = useState('');
   const parsed = parseDraft(text);
   // The text has a placeholder for the URL of the job's webhook. This is the job that would be saved.
-  const edited = 'error' in parsed ? undefined : restoreWebhook(parsed.draft, base);
+  const edited =
+    'error' in parsed
+      ? undefined
+      : restoreWebhook(asJson ? parsed.draft : withoutRefused(parsed.draft), base);
   const isChanged = text !== baseText;
   const isReady = !('error' in parsed) && (isNew ? parsed.draft.name !== '' : isChanged);
 
@@ -101,24 +106,28 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
     setRestored(false);
     setRound(round + 1);
   };
+  // The form keeps a value that another change has made invalid, in case the user takes that change back.
+  const showJson = () => {
+    if (!asJson && 'draft' in parsed && toText(withoutRefused(parsed.draft)) !== toText(parsed.draft))
+      put(toText(withoutRefused(parsed.draft)));
+    setAsJson(true);
+  };
   // JSON is saved as it is written. If the schedule is invalid, saving reports that.
   const completed = async (draft: Draft) => {
     if (!suggests || asJson || schedulesOf(draft).length === 0) return draft;
     const preview = await client
       .fetchQuery({ ...previewQuery(draft, 1), retry: false })
       .catch(() => undefined);
-    const choosesEach =
-      !draft.must_succeed &&
-      suggestsEach(draft) &&
-      (await client.fetchQuery(tracksOwedQuery).catch(() => false));
-    return withSuggestedWindow(
-      choosesEach ? { ...draft, must_succeed: 'each' } : draft,
-      preview?.missed_run_window,
+    const timed = withSuggestedDst(withSuggestedWindow(draft, preview?.missed_run_window));
+    if (!(await client.fetchQuery(tracksOwedQuery).catch(() => false))) return timed;
+    return withSuggestedWait(
+      !draft.must_succeed && suggestsEach(draft) ? { ...timed, must_succeed: 'each' } : timed,
     );
   };
   const save = async () => {
     if (!edited) return;
     setSaving(true);
+    setProblem('');
     try {
       const answer = isNew
         ? await change<Job>('POST', 'v1/jobs', await completed(edited), { 'If-None-Match': '*' })
@@ -129,7 +138,9 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
             etag ? { 'If-Match': etag } : {},
           );
       const value = { ...answer.value, etag: answer.etag };
-      const warning = [answer.warning, answer.notice].filter(Boolean).join('; ');
+      const warning = [answer.warning, answer.notice && `Notice: ${answer.notice}`]
+        .filter(Boolean)
+        .join('; ');
       dropDraft(slot);
       const choice =
         value.must_succeed && !edited.must_succeed
@@ -180,20 +191,22 @@ function Form({ slot, base, etag, isNew, suggests = false, onSaved }: FormProps)
         >
           Form
         </button>
-        <button type="button" aria-pressed={asJson} onClick={() => setAsJson(true)}>
+        <button type="button" aria-pressed={asJson} onClick={showJson}>
           JSON
         </button>
       </div>
       {asJson || 'error' in parsed ? (
         <JsonEditor text={text} onChange={put} />
       ) : (
-        <Sections
-          key={round}
-          draft={parsed.draft}
-          isNew={isNew}
-          suggests={suggests}
-          onChange={(next) => put(toText(next))}
-        />
+        <WasRefused value={problem !== ''}>
+          <Sections
+            key={round}
+            draft={parsed.draft}
+            isNew={isNew}
+            suggests={suggests}
+            onChange={(next) => put(toText(next))}
+          />
+        </WasRefused>
       )}
       {edited && <NobodyWarning draft={edited} />}
       <div className="save-bar">

@@ -1,5 +1,5 @@
 // Parts of forms.
-import { createContext, type ReactNode, useContext, useId, useState } from 'react';
+import { type ReactNode, useId, useState } from 'react';
 import { shortDuration } from '../lib/time';
 import { Icon } from './icon';
 
@@ -22,15 +22,9 @@ export function Field(props: {
   );
 }
 
-/** While it is true, a form leaves out each `More` that has nothing set. */
-export const ShortForm = createContext(false);
-
 /** Fields that few need; open when one of them is set. */
 export function More({ text, isSet, children }: { text: string; isSet: boolean; children: ReactNode }) {
-  const [isOpen, setOpen] = useState(isSet);
-  const isHidden = useContext(ShortForm) && !isOpen;
-  if (isHidden && isSet) setOpen(true);
-  if (isHidden) return null;
+  const [isOpen] = useState(isSet);
   return (
     <details className="more" open={isOpen}>
       <summary>

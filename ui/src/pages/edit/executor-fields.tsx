@@ -3,10 +3,9 @@ import { useRef, useState } from 'react';
 import { useExecutors } from '../../api/queries';
 import type { ExecutorSetting, StringMap } from '../../api/types';
 import type { Draft, Put } from '../../lib/draft';
-import { payloadLabel } from '../../lib/payload';
 import { needsShell } from '../../lib/shell';
-import { More, PairsField, Select, Switch, TextField } from '../../parts/fields';
-import { Inputs } from './inputs';
+import { PairsField, Select, Switch, TextField } from '../../parts/fields';
+import { Group } from './group';
 
 const isTrue = (value = '') => /^(1|t|T|true|True|TRUE)$/.test(value);
 
@@ -120,8 +119,9 @@ export function ExecutorFields({ draft, put }: { draft: Draft; put: Put }) {
           </div>
         )}
       {!executors.isPending && (
-        <More
-          text="More settings"
+        <Group
+          title="More settings"
+          note="Further settings of the executor"
           isSet={
             known.length === 0 || rare.some(({ name }) => config[name]) || Object.keys(others).length > 0
           }
@@ -140,12 +140,7 @@ export function ExecutorFields({ draft, put }: { draft: Draft; put: Put }) {
               })
             }
           />
-        </More>
-      )}
-      {(!payloadLabel(executor) || draft.inputs) && (
-        <More text="Inputs" isSet={Object.keys(draft.inputs ?? {}).length > 0}>
-          <Inputs draft={draft} put={put} />
-        </More>
+        </Group>
       )}
     </>
   );

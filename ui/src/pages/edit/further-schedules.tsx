@@ -1,7 +1,7 @@
 // The schedules of a job after its first one.
 import { type Draft, type Put, schedulesOf, withSchedules } from '../../lib/draft';
 import { describeSchedule } from '../../lib/words';
-import { Field, More } from '../../parts/fields';
+import { Field } from '../../parts/fields';
 import { Icon } from '../../parts/icon';
 
 const LIMIT = 16;
@@ -10,7 +10,7 @@ export function FurtherSchedules({ draft, put }: { draft: Draft; put: Put }) {
   const [first = '', ...others] = schedulesOf(draft);
   const set = (next: string[]) => put(withSchedules([first, ...next]));
   return (
-    <More text="More schedules" isSet={others.length > 0}>
+    <>
       {others.map((schedule, i) => (
         <Field
           key={i}
@@ -50,6 +50,6 @@ export function FurtherSchedules({ draft, put }: { draft: Draft; put: Put }) {
         </button>
         <span className="hint">A time that several schedules share runs once.</span>
       </div>
-    </More>
+    </>
   );
 }

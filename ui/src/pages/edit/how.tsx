@@ -3,7 +3,8 @@ import { usePools } from '../../api/pools';
 import { useState } from 'react';
 import { CONCURRENCY, countsOthers, type Draft, listOf, type Put, withConcurrency } from '../../lib/draft';
 import { parentsOf } from '../../lib/words';
-import { DurationField, More, Select, Switch, TextField, WordsField } from '../../parts/fields';
+import { DurationField, Select, Switch, TextField, WordsField } from '../../parts/fields';
+import { Group } from './group';
 
 interface Props {
   draft: Draft;
@@ -117,7 +118,7 @@ function AfterFailures({ draft, put }: Props) {
 function PoolFields({ draft, put }: { draft: Draft; put: Put }) {
   const pools = usePools().data?.map((pool) => pool.name);
   return (
-    <More text="Pool and priority" isSet={!!(draft.pool || draft.priority)}>
+    <>
       <TextField
         label="Pool"
         mono
@@ -133,16 +134,18 @@ function PoolFields({ draft, put }: { draft: Draft; put: Put }) {
         onChange={(text) => put({ priority: text === '' ? undefined : Number(text) })}
         hint="0 to 1000. Waiting runs with a higher priority start first."
       />
-    </More>
+    </>
   );
 }
 
-export function How({ draft, put }: Props) {
+export function FailuresGroup({ draft, put }: Props) {
+  const hasRetries = !!(draft.retries || listOf(draft.retry_on).length || draft.retry_node || draft.retry);
   return (
-    <section className="card form">
-      <header>
-        <h2>How</h2>
-      </header>
+    <Group
+      title="Retries and failures"
+      note="Further attempts, their backoff, and disabling the job"
+      isSet={hasRetries || !!(draft.stop_on_failure || draft.disable_after_failures || draft.disabled)}
+    >
       <TextField
         label="Retries"
         type="number"
@@ -150,6 +153,29 @@ export function How({ draft, put }: Props) {
         onChange={(text) => put({ retries: number(text) })}
         hint="Number of further attempts after a failure."
       />
+      <Retries draft={draft} put={put} />
+      <AfterFailures draft={draft} put={put} />
+      <Switch
+        label="Enabled"
+        value={!draft.disabled}
+        onChange={(yes) => put({ disabled: !yes })}
+        hint="You can still run a disabled job manually."
+      />
+    </Group>
+  );
+}
+
+export function ConcurrencyGroup({ draft, put }: Props) {
+  return (
+    <Group
+      title="Concurrency and pool"
+      note="Overlapping runs, shared limits and priority"
+      isSet={
+        (draft.concurrency || 'allow') !== 'allow' ||
+        !!(draft.max_active_runs || draft.pool || draft.priority)
+      }
+      hasError={!!draft.max_active_runs && parentsOf(draft).length > 0}
+    >
       <Select
         label="Concurrency"
         value={draft.concurrency || 'allow'}
@@ -190,50 +216,43 @@ export function How({ draft, put }: Props) {
           error={parentsOf(draft).length > 0 ? 'Only a job without a parent can have this limit.' : ''}
         />
       )}
-      <AfterFailures draft={draft} put={put} />
-      <Switch
-        label="Enabled"
-        value={!draft.disabled}
-        onChange={(yes) => put({ disabled: !yes })}
-        hint="You can still run a disabled job manually."
-      />
-      <More
-        text="Retry settings"
-        isSet={!!(listOf(draft.retry_on).length || draft.retry_node || draft.retry)}
-      >
-        <Retries draft={draft} put={put} />
-      </More>
       <PoolFields draft={draft} put={put} />
-      <More
-        text="Limits"
-        isSet={!!(draft.max_run_time || draft.keep_executions || draft.ephemeral || draft.delete_after)}
-      >
-        <DurationField
-          label="Maximum run time"
-          value={draft.max_run_time}
-          onChange={(max_run_time) => put({ max_run_time })}
-          hint="For example, 1h30m. A longer run is canceled and not retried."
-        />
-        <TextField
-          label="Executions to keep"
-          type="number"
-          value={draft.keep_executions ? String(draft.keep_executions) : ''}
-          placeholder="100"
-          onChange={(text) => put({ keep_executions: number(text) || undefined })}
-        />
-        <DurationField
-          label="Delete after"
-          value={draft.delete_after}
-          onChange={(delete_after) => put({ delete_after })}
-          hint="For example, 24h. Deletes a job with no further scheduled time this long after its last outcome."
-        />
-        <Switch
-          label="Ephemeral"
-          value={!!draft.ephemeral}
-          onChange={(ephemeral) => put({ ephemeral })}
-          hint="Deletes the job after its first successful run."
-        />
-      </More>
-    </section>
+    </Group>
+  );
+}
+
+export function LimitsGroup({ draft, put }: Props) {
+  return (
+    <Group
+      title="Limits"
+      note="Maximum run time, executions to keep, and deleting the job"
+      isSet={!!(draft.max_run_time || draft.keep_executions || draft.ephemeral || draft.delete_after)}
+    >
+      <DurationField
+        label="Maximum run time"
+        value={draft.max_run_time}
+        onChange={(max_run_time) => put({ max_run_time })}
+        hint="For example, 1h30m. A longer run is canceled and not retried."
+      />
+      <TextField
+        label="Executions to keep"
+        type="number"
+        value={draft.keep_executions ? String(draft.keep_executions) : ''}
+        placeholder="100"
+        onChange={(text) => put({ keep_executions: number(text) || undefined })}
+      />
+      <DurationField
+        label="Delete after"
+        value={draft.delete_after}
+        onChange={(delete_after) => put({ delete_after })}
+        hint="For example, 24h. Deletes a job with no further scheduled time this long after its last outcome."
+      />
+      <Switch
+        label="Ephemeral"
+        value={!!draft.ephemeral}
+        onChange={(ephemeral) => put({ ephemeral })}
+        hint="Deletes the job after its first successful run."
+      />
+    </Group>
   );
 }

@@ -20,7 +20,8 @@ export function Needs({ draft, put }: { draft: Draft; put: Put }) {
   return (
     <>
       <p className="wide soft">
-        Each scheduled time waits until the latest scheduled time of these jobs has succeeded.
+        A job with its own schedule can need other jobs instead. Each scheduled time then waits until their
+        latest scheduled time has succeeded.
       </p>
       {needs.map((need, i) => (
         <fieldset key={`${i} of ${needs.length}`} className="input form wide">

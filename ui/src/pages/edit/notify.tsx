@@ -58,8 +58,8 @@ export function NobodyWarning({ draft }: { draft: Draft }) {
   return (
     <p className="notice warning" role="status">
       <span>
-        <strong>This job notifies nobody</strong> when it fails. Choose a destination for it, or{' '}
-        <Link to="/alerts">add one</Link>.
+        <strong>This job notifies nobody</strong> when it fails. Choose a destination under “Notifications and
+        deadline”, or <Link to="/alerts">add one</Link>.
       </span>
     </p>
   );

@@ -3,6 +3,7 @@ import { useState } from 'react';
 import type { Draft, Put } from '../../lib/draft';
 import { PairsField, TextField } from '../../parts/fields';
 import { Icon } from '../../parts/icon';
+import { Group } from './group';
 
 // The settings that the form suggests for each built-in processor.
 const KNOWN = new Map([
@@ -27,10 +28,11 @@ export function Processors({ draft, put }: { draft: Draft; put: Put }) {
     put({ processors: rest });
   };
   return (
-    <section className="card form">
-      <header>
-        <h2>Output</h2>
-      </header>
+    <Group
+      title="Processors"
+      note="Send the output to a file, syslog or another system"
+      isSet={Object.keys(processors).length > 0}
+    >
       {Object.entries(processors).map(([processor, config]) => (
         <div key={processor} className="processor wide">
           <PairsField
@@ -63,6 +65,6 @@ export function Processors({ draft, put }: { draft: Draft; put: Put }) {
           Add
         </button>
       </div>
-    </section>
+    </Group>
   );
 }

@@ -1,7 +1,7 @@
 // The secrets that a job's runs receive. The job holds only their names.
 import type { StringMap } from '../../api/types';
 import type { Draft, Put } from '../../lib/draft';
-import { More, PairsField } from '../../parts/fields';
+import { PairsField } from '../../parts/fields';
 
 export function SecretFields({ draft, put }: { draft: Draft; put: Put }) {
   const set = (part: 'env' | 'config') => (names: StringMap | null) =>
@@ -11,7 +11,7 @@ export function SecretFields({ draft, put }: { draft: Draft; put: Put }) {
       ),
     });
   return (
-    <More text="Secrets" isSet={!!draft.secrets}>
+    <>
       <PairsField
         label="Secret variables"
         value={draft.secrets?.env}
@@ -24,6 +24,6 @@ export function SecretFields({ draft, put }: { draft: Draft; put: Put }) {
         onChange={set('config')}
         hint="A key of the executor’s configuration and the name of a secret."
       />
-    </More>
+    </>
   );
 }

@@ -1,15 +1,16 @@
-// The form of a job.
-import { useState } from 'react';
-import { type Draft, NEW_JOB, type Put } from '../../lib/draft';
-import { More, PairsField, ShortForm, TextField } from '../../parts/fields';
-import { Icon } from '../../parts/icon';
+// The form of a job: the fields that most jobs need, and below them the groups that open on demand.
+import type { Draft, Put } from '../../lib/draft';
+import { TextField } from '../../parts/fields';
+import { DataGroup } from './data';
+import { DaysGroup } from './days';
+import { DependenciesGroup } from './dependencies';
 import { ExecutorFields } from './executor-fields';
-import { How } from './how';
+import { ConcurrencyGroup, FailuresGroup, LimitsGroup } from './how';
+import { MissedGroup } from './missed';
 import { Processors } from './processors';
-import { SecretFields } from './secrets';
 import { When } from './when';
-import { Where } from './where';
-import { Who } from './who';
+import { NodesGroup, RunOn, useNodeChoice } from './where';
+import { NotificationsGroup, OwnerGroup } from './who';
 
 interface Props {
   draft: Draft;
@@ -18,72 +19,50 @@ interface Props {
   onChange: (draft: Draft) => void;
 }
 
-const SHORT_FIELDS = ['name', 'description', 'schedule', 'timezone', 'executor', 'executor_config', 'tags'];
-
-/** Whether the short form shows everything that the draft sets. */
-const fitsShortForm = (draft: Draft) =>
-  Object.entries(draft).every(
-    ([name, value]) =>
-      SHORT_FIELDS.includes(name) || JSON.stringify(value) === JSON.stringify(NEW_JOB[name as keyof Draft]),
-  );
-
 export function Sections({ draft, isNew, suggests, onChange }: Props) {
   const put: Put = (change) => onChange({ ...draft, ...change });
-  const [isShort, setShort] = useState(() => isNew && fitsShortForm(draft));
+  const nodes = useNodeChoice(draft, put);
   return (
-    <ShortForm value={isShort}>
-      <div className={isShort ? 'card short-form' : 'stack'}>
-        <section className="card form">
-          <header>
-            <h2>What</h2>
-          </header>
-          {isNew && (
-            <TextField
-              label="Name"
-              mono
-              required
-              value={draft.name}
-              onChange={(name) => put({ name })}
-              error={
-                /[^\p{Ll}0-9_-]/u.test(draft.name) ? 'Use only lowercase letters, digits, “-” and “_”.' : ''
-              }
-              hint="You cannot change the name later."
-            />
-          )}
+    <div className="stack">
+      <section className="card form basics" aria-label="Main settings">
+        {isNew && (
           <TextField
-            label="Description"
-            wide
-            rows={String(draft.description).includes('\n') ? 3 : undefined}
-            value={draft.description ?? ''}
-            onChange={(description) => put({ description })}
-            hint="Shown in lists and alerts."
+            label="Name"
+            mono
+            required
+            value={draft.name}
+            onChange={(name) => put({ name })}
+            error={
+              /[^\p{Ll}0-9_-]/u.test(draft.name) ? 'Use only lowercase letters, digits, “-” and “_”.' : ''
+            }
+            hint="You cannot change the name later."
           />
-          <ExecutorFields draft={draft} put={put} />
-          <SecretFields draft={draft} put={put} />
-          <More text="Values for dependent jobs" isSet={!!draft.outputs}>
-            <PairsField
-              label="Outputs"
-              value={draft.outputs}
-              onChange={(outputs) => put({ outputs: outputs ?? undefined })}
-              hint="Each is a JSON pointer into the run’s output, such as /batch/id. Children get DKRON_VALUE_<name>."
-            />
-          </More>
-        </section>
-        <When suggests={suggests} draft={draft} put={put} />
-        <Where draft={draft} put={put} />
-        {isShort ? (
-          <button type="button" onClick={() => setShort(false)}>
-            <Icon name="down" size={16} />
-            Show all options
-          </button>
-        ) : (
-          <>
-            <How draft={draft} put={put} />
-            <Who draft={draft} isNew={isNew} put={put} />
-            <Processors draft={draft} put={put} />
-          </>
         )}
-      </div>
-    </ShortForm>
+        <TextField
+          label="Description"
+          wide={!isNew}
+          rows={String(draft.description).includes('\n') ? 3 : undefined}
+          value={draft.description ?? ''}
+          onChange={(description) => put({ description })}
+          hint="Shown in lists and alerts."
+        />
+        <ExecutorFields draft={draft} put={put} />
+        <When suggests={suggests} draft={draft} put={put} />
+        <RunOn nodes={nodes} />
+      </section>
+      <section className="card groups" aria-label="Further settings">
+        <FailuresGroup draft={draft} put={put} />
+        <NotificationsGroup draft={draft} isNew={isNew} put={put} />
+        <DependenciesGroup draft={draft} put={put} />
+        <NodesGroup nodes={nodes} draft={draft} put={put} />
+        <ConcurrencyGroup draft={draft} put={put} />
+        <DaysGroup draft={draft} put={put} />
+        <MissedGroup suggests={suggests} draft={draft} put={put} />
+        <DataGroup draft={draft} put={put} />
+        <LimitsGroup draft={draft} put={put} />
+        <OwnerGroup draft={draft} put={put} />
+        <Processors draft={draft} put={put} />
+      </section>
+    </div>
   );
 }

@@ -6,7 +6,8 @@ import type { StringMap } from '../../api/types';
 import { type Draft, PLACEMENTS, type Put } from '../../lib/draft';
 import { matchingNodes, narrowingTags, nodeCount, onAllNodes, onOneNode } from '../../lib/targets';
 import { allowsTags, canRun, rulesFor, selectableTags, type WriteRule } from '../../lib/usable';
-import { Choice, DurationField, More, PairsField, Select } from '../../parts/fields';
+import { Choice, DurationField, PairsField, Select } from '../../parts/fields';
+import { Group } from './group';
 
 function describeNodes({ nodes, count }: ReturnType<typeof matchingNodes>): string {
   if (nodes.length === 0) return 'No available node has these tags and this executor, so the job cannot run.';
@@ -24,7 +25,8 @@ function describeRules(rules: WriteRule[]): string {
   return `Your permissions require these node tags: ${choices.join(', or ')}.`;
 }
 
-export function Where({ draft, put }: { draft: Draft; put: Put }) {
+/** The choice of one or all nodes and the node tags are shown apart, but both edit `tags`. */
+export function useNodeChoice(draft: Draft, put: Put) {
   const members = useMembers().data ?? [];
   const region = useActiveRegion();
   const [round, setRound] = useState(0); // A choice rewrites the tags, so their rows start again.
@@ -43,7 +45,6 @@ export function Where({ draft, put }: { draft: Draft; put: Put }) {
     ...new Set(usable.filter(({ Name }) => available.has(Name)).flatMap(selectableTags)),
   ].sort();
   const isAllowed = allowsTags(rules, tags);
-  const hasPlacement = !!(draft.placement || draft.prefer_tags);
   const count = nodeCount(tags);
   const choice = count === 1 ? 'one' : count === Infinity ? 'all' : 'some';
   const options: [string, string][] = [
@@ -62,39 +63,48 @@ export function Where({ draft, put }: { draft: Draft; put: Put }) {
   // The choice of one node stays unless the typed tags have a count of their own.
   const narrow = (typed: StringMap) =>
     put({ tags: choice === 'one' && nodeCount(typed) === Infinity ? onOneNode(typed) : typed });
+  const status = !isAllowed ? describeRules(rules) : members.length > 0 && describeNodes(matching);
+  const hasProblem = !isAllowed || matching.nodes.length === 0;
+  return { choice, options, choose, narrow, round, tags, tagNames, isAllowed, status, hasProblem };
+}
+
+type NodeChoice = ReturnType<typeof useNodeChoice>;
+
+export const RunOn = ({ nodes }: { nodes: NodeChoice }) => (
+  <>
+    <Choice label="Run on" value={nodes.choice} options={nodes.options} onChange={nodes.choose} />
+    <p className={`wide ${nodes.hasProblem ? 'error-text' : 'soft'}`} role="status">
+      {nodes.status}
+    </p>
+  </>
+);
+
+export function NodesGroup({ nodes, draft, put }: { nodes: NodeChoice; draft: Draft; put: Put }) {
+  const { choice, narrow, round, tags, tagNames, isAllowed } = nodes;
+  const hasPlacement = !!(draft.placement || draft.prefer_tags);
   return (
-    <section className="card form">
-      <header>
-        <h2>Where</h2>
-      </header>
-      <Choice label="Run on" value={choice} options={options} onChange={choose} />
-      <p
-        className={`wide ${!isAllowed || matching.nodes.length === 0 ? 'error-text' : 'soft'}`}
-        role="status"
-      >
-        {!isAllowed ? describeRules(rules) : members.length > 0 && describeNodes(matching)}
-      </p>
-      <More
-        text="Node tags and waiting"
-        isSet={!isAllowed || Object.keys(narrowingTags(tags)).length > 0 || !!draft.wait_for_node}
-      >
-        <PairsField
-          key={round}
-          label="Node tags"
-          value={narrowingTags(tags)}
-          names={tagNames}
-          onChange={(typed) => narrow(typed ?? {})}
-          hint="Only nodes with all of these tags are used. Add “:2” to a value to run on two of them."
-        />
-        <DurationField
-          label="Wait for a node"
-          value={draft.wait_for_node}
-          onChange={(wait_for_node) => put({ wait_for_node })}
-          hint="For example, 10m. If no node matches, a run waits this long instead of failing."
-        />
-      </More>
+    <Group
+      title="Nodes"
+      note="Tags that a node must have, and how one is chosen"
+      isSet={hasPlacement || Object.keys(narrowingTags(tags)).length > 0 || !!draft.wait_for_node}
+      hasError={!isAllowed}
+    >
+      <PairsField
+        key={round}
+        label="Node tags"
+        value={narrowingTags(tags)}
+        names={tagNames}
+        onChange={(typed) => narrow(typed ?? {})}
+        hint="Only nodes with all of these tags are used. Add “:2” to a value to run on two of them."
+      />
+      <DurationField
+        label="Wait for a node"
+        value={draft.wait_for_node}
+        onChange={(wait_for_node) => put({ wait_for_node })}
+        hint="For example, 10m. If no node matches, a run waits this long instead of failing."
+      />
       {(choice !== 'all' || hasPlacement) && (
-        <More text="Placement" isSet={hasPlacement}>
+        <>
           <Select
             label="Choose a node"
             value={draft.placement || 'random'}
@@ -108,8 +118,8 @@ export function Where({ draft, put }: { draft: Draft; put: Put }) {
             onChange={(prefer_tags) => put({ prefer_tags })}
             hint="Nodes with these tags are used first. The other matching nodes are the fallback."
           />
-        </More>
+        </>
       )}
-    </section>
+    </Group>
   );
 }

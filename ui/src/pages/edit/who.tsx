@@ -1,24 +1,24 @@
 // Whose job it is, and what they are told of it.
-import { type Draft, NEWS, newsOf, type Put, withNews } from '../../lib/draft';
+import { type Draft, NEW_JOB, NEWS, newsOf, type Put, withNews } from '../../lib/draft';
 import { webhookOf } from '../../lib/webhook';
 import { DurationField, PairsField, Several, TextField } from '../../parts/fields';
 import { NotificationTest } from '../../parts/notification-test';
+import { Group } from './group';
 import { DestinationChoice } from './notify';
 
-export function Who({ draft, put, isNew }: { draft: Draft; isNew: boolean; put: Put }) {
+/** While the events are the usual ones, the group stays closed and its note names them. */
+export function NotificationsGroup({ draft, put, isNew }: { draft: Draft; isNew: boolean; put: Put }) {
   const news = newsOf(draft);
+  const names = NEWS.filter(([word]) => news.includes(word)).map(([, name]) => name.toLowerCase());
+  const isSet =
+    (!!draft.notify_on && String(draft.notify_on) !== String(NEW_JOB.notify_on)) ||
+    !!(draft.notify || draft.notify_after_failures || draft.finish_by || draft.expect_success_within);
   return (
-    <section className="card form">
-      <header>
-        <h2>Who</h2>
-      </header>
-      <TextField label="Owner" value={draft.owner ?? ''} onChange={(owner) => put({ owner })} />
-      <TextField
-        label="Owner email"
-        type="email"
-        value={draft.owner_email ?? ''}
-        onChange={(owner_email) => put({ owner_email })}
-      />
+    <Group
+      title="Notifications and deadline"
+      note={`Notifies on: ${names.join(', ') || 'nothing'}`}
+      isSet={isSet}
+    >
       <DestinationChoice draft={draft} put={put} />
       <Several
         label="Notify on"
@@ -73,6 +73,26 @@ export function Who({ draft, put, isNew }: { draft: Draft; isNew: boolean; put: 
         onChange={(expect_success_within) => put({ expect_success_within })}
         hint="For example, 26h. Notifies when the job has not succeeded for this long, whatever the reason."
       />
+      {!isNew && <NotificationTest job={draft.name} />}
+    </Group>
+  );
+}
+
+export function OwnerGroup({ draft, put }: { draft: Draft; put: Put }) {
+  const hasLabels = Object.keys(draft.metadata ?? {}).length > 0;
+  return (
+    <Group
+      title="Owner and labels"
+      note="Owner, display name and metadata"
+      isSet={hasLabels || !!(draft.owner || draft.owner_email || draft.displayname)}
+    >
+      <TextField label="Owner" value={draft.owner ?? ''} onChange={(owner) => put({ owner })} />
+      <TextField
+        label="Owner email"
+        type="email"
+        value={draft.owner_email ?? ''}
+        onChange={(owner_email) => put({ owner_email })}
+      />
       <TextField
         label="Display name"
         value={draft.displayname ?? ''}
@@ -89,7 +109,6 @@ export function Who({ draft, put, isNew }: { draft: Draft; isNew: boolean; put: 
             : 'Searchable labels.'
         }
       />
-      {!isNew && <NotificationTest job={draft.name} />}
-    </section>
+    </Group>
   );
 }

@@ -8,7 +8,7 @@ import { useOwed } from '../../api/owed';
 import { useExecutions } from '../../api/queries';
 import type { Job } from '../../api/types';
 import { groupAddress, runAddress } from '../../lib/addresses';
-import { CONCURRENCY, PLACEMENTS, schedulesOf } from '../../lib/draft';
+import { CONCURRENCY, hasCalendars, ON_CLOSED, PLACEMENTS, schedulesOf } from '../../lib/draft';
 import { declaredInputs } from '../../lib/inputs';
 import { durationScale } from '../../lib/scale';
 import { groupRuns, isRunning, type Run, runDuration, STATE_NAMES } from '../../lib/status';
@@ -226,8 +226,24 @@ function Facts({ job }: { job: Job }) {
         )}
         <Fact name="Retries">{job.retries}</Fact>
         <Fact name="Missed runs">
-          {missed ? `${missed.policy}, within ${missed.window}` : 'latest, within 1 min'}
+          {missed
+            ? `${missed.policy}, within ${shortDuration(missed.window ?? '1m')}`
+            : 'latest, within 1 min'}
         </Fact>
+        {job.on_no_node && (
+          <Fact name="If no node">
+            {job.on_no_node === 'wait'
+              ? 'the job and its steps wait within the missed-run window'
+              : 'the run fails'}
+          </Fact>
+        )}
+        {!!job.only_on?.length && <Fact name="Only on days in">{job.only_on.join(', ')}</Fact>}
+        {!!job.not_on?.length && <Fact name="Not on days in">{job.not_on.join(', ')}</Fact>}
+        {hasCalendars(job) && (
+          <Fact name="On a closed day">
+            {ON_CLOSED.find(([name]) => name === (job.on_closed || 'skip'))?.[1]}
+          </Fact>
+        )}
         {job.must_succeed && <Fact name="Must succeed">{job.must_succeed} scheduled time</Fact>}
         {isTime(job.starts_at) && (
           <Fact name="Starts at">

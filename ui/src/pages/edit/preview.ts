@@ -1,0 +1,15 @@
+// The next times of the job as the form would save it, and the missed-run window that the form suggests.
+import { usePreview } from '../../api/queries';
+import { type Draft, listOf, schedulesOf } from '../../lib/draft';
+import { shortDuration } from '../../lib/time';
+import { withoutRefused, withSuggestedDst } from '../../lib/timing';
+
+export function useDraftPreview(draft: Draft, suggests: boolean) {
+  const saved = withoutRefused(suggests ? withSuggestedDst(draft) : draft);
+  const timed = { ...saved, only_on: listOf(draft.only_on), not_on: listOf(draft.not_on) };
+  const preview = usePreview(timed, 5);
+  const suggested = shortDuration(
+    (suggests && schedulesOf(draft)[0] && preview.data?.missed_run_window) || '',
+  );
+  return { timed, preview, suggested };
+}
