@@ -41,6 +41,8 @@ CONDITIONS = {
 
 def matches(shown, output, numbers_vary=False):
     def plain(text):
+        # The page shows a terminal. The output is read from a pipe, where `job run` has Dkron's word for a run.
+        text = text.replace(" started, group ", " started, run ")
         text = re.sub(r" +", " ", VARYING.sub("*", text))
         return re.sub(r"\d+", "*", text) if numbers_vary else text
 

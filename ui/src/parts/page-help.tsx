@@ -10,7 +10,6 @@ const SECTIONS: [RegExp, string][] = [
   [/\/show\/executions/, 'docs/web-ui.md#runs-of-one-job'],
   [/^\/jobs\//, 'docs/jobs.md#fields'],
   [/^\/runs/, 'docs/web-ui.md#runs-of-all-jobs'],
-  [/^\/busy/, 'docs/web-ui.md#running'],
   [/^\/alerts/, 'docs/web-ui.md#alerts'],
   [/^\/cluster/, 'docs/web-ui.md#cluster'],
   [/^\/calendars/, 'docs/calendars.md'],

@@ -53,11 +53,20 @@ TEST_F(NodeWindowTest, a_time_waits_across_a_failover_and_needs_attention_after_
 
 TEST_F(NodeWindowTest, a_time_fails_at_the_end_of_its_window) {
   start("n1");
-  pass_until(309);
+  pass_until(304);
   EXPECT_EQ(rows(), Texts{});
   pass_until(318);
   EXPECT_EQ(rows(), Texts{"10+1 no target"});
   EXPECT_FALSE(needs_attention("a"));
+}
+
+TEST_F(NodeWindowTest, the_wait_does_not_lengthen_the_window) {
+  start("n2");
+  step_down();
+  pass_until(312);
+  become_leader();
+  pass_until(313);
+  EXPECT_THAT(dispatched(), testing::IsEmpty());
 }
 
 TEST_F(NodeWindowTest, a_step_waits_within_the_window_of_its_root) {

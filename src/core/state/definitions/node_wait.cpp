@@ -15,7 +15,8 @@ Duration node_window_of(const store::JobDefinition& job) {
 }
 
 Duration node_wait_of(const store::JobDefinition& job) {
-  return std::max(Duration(job.wait_for_node_ns()), node_window_of(job));
+  return std::max(Duration(job.wait_for_node_ns()),
+                  node_window_of(job) - model::Job::kNodeWindowMargin);
 }
 
 Result<bool> may_wait_for_node(const store::Reader& reader, const store::JobDefinition& step,

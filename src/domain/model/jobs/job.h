@@ -194,8 +194,9 @@ struct Job {
   Duration node_window() const {
     return on_no_node == "wait" ? std::min(missed().window, kWaitForNodeLimit) : Duration(0);
   }
-  // For how long its own runs wait for a node.
-  Duration node_wait() const { return std::max(wait_for_node, node_window()); }
+  // For how long its own runs wait for a node. The failure is recorded while the window is open.
+  static constexpr Duration kNodeWindowMargin = seconds(5);
+  Duration node_wait() const { return std::max(wait_for_node, node_window() - kNodeWindowMargin); }
 };
 
 // Lower-case letters, digits, `_` and `-`: of a job, and of what else has a name in a path.
