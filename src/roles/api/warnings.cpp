@@ -30,7 +30,8 @@ std::optional<std::string> find_secret_obstacle(const Services& services, const 
   return "runs will fail: " + error;
 }
 
-// Only a save that shortens the jitter gives a cron expression a next time in the past.
+// Only a save that shortens the jitter, or that moves a time to another day, gives a cron
+// expression a next time in the past.
 void add_moved_time_notices(const model::Job& job, Instant asked_at, Instant now,
                             std::vector<std::string>* notices) {
   if (job.revision != job.schedule_revision || job.next.is_zero() || job.next > asked_at) return;
@@ -54,10 +55,13 @@ void add_moved_time_notices(const model::Job& job, Instant asked_at, Instant now
   const auto last =
       std::ranges::find(steps.rbegin(), steps.rend(), false, &scheduler::Step::is_launch);
   if (last == steps.rend()) return;
+  // By default, a catch-up looks back one day.
+  const std::string since = now - next > hours(23) ? " --since " + format_rfc3339(next) : "";
   notices->push_back(fmt::format(
-      "the shorter jitter moves its times from {} to {} into the past, where they count as "
-      "missed; run them with: dkron catch-up {}",
-      format_rfc3339(next), format_rfc3339(last->last), job.name));
+      "{} moves its times from {} to {} into the past, where they count as missed; run them with: "
+      "dkron catch-up {}{}",
+      job.has_calendars() || !job.on_closed.empty() ? "the edit" : "the shorter jitter",
+      format_rfc3339(next), format_rfc3339(last->last), job.name, since));
 }
 
 std::optional<std::string> find_jitter_gap_notice(const model::Job& job, Instant now) {

@@ -8,10 +8,11 @@ namespace {
 class DispatchWindowTest : public testing::Test {
  protected:
   // The job's window is ten minutes, and a run is lost after one.
-  void dispatch_to_failing_node(ErrorCode end) {
+  void dispatch_to_failing_node(ErrorCode end, bool is_inherited = false, Instant started_at = {}) {
     peers_.apply(cluster::testing_support::member("n1"));
     state::AttemptOpened attempt{std::make_shared<model::Job>(), 100, "n1", 1, 9, clock_.wall()};
-    attempt.is_first_order = true;
+    attempt.is_first_order = !is_inherited;
+    attempt.started_at = started_at;
     attempt.origin.cause = model::RunOrigin::Cause::Schedule;
     runs_.dispatch(attempt);
     client_.runs.back()->handlers.on_end(fail(end, "gone"));
@@ -42,7 +43,8 @@ class DispatchWindowTest : public testing::Test {
                     .on_result = [this](auto&&...) { ++results_; },
                     .on_unbegun = [](const auto&, const Task& stays) { stays(); },
                     .node_window = [](std::uint64_t) { return Duration(minutes(10)); },
-                    .on_node_wait = [this](std::uint64_t) { ++waits_; }}};
+                    .on_node_wait = [this](std::uint64_t) { ++waits_; },
+                    .has_other_node = [](const auto&) { return false; }}};
 };
 
 TEST_F(DispatchWindowTest, an_attempt_that_never_arrived_starts_when_its_node_returns) {
@@ -70,6 +72,18 @@ TEST_F(DispatchWindowTest, an_attempt_that_may_have_started_is_lost_as_soon_as_e
   pass(seconds(62));
   EXPECT_EQ(results_, 1);
   EXPECT_EQ(waits_, 0);
+}
+
+TEST_F(DispatchWindowTest, a_new_leader_continues_the_wait) {
+  dispatch_to_failing_node(ErrorCode::Unavailable, true);
+  pass(minutes(9));
+  EXPECT_EQ(results_, 0);
+}
+
+TEST_F(DispatchWindowTest, a_new_leader_does_not_wait_for_a_run_that_has_started) {
+  dispatch_to_failing_node(ErrorCode::Unavailable, true, clock_.wall());
+  pass(seconds(62));
+  EXPECT_EQ(results_, 1);
 }
 
 }  // namespace

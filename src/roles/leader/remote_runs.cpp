@@ -252,6 +252,17 @@ bool RemoteRuns::is_within_node_window(const Attempt& attempt) const {
   return window > Duration(0) && waited < window;
 }
 
+// An attempt that has started never waits, so a lost run is noticed as soon as ever. A new leader
+// cannot be sure that its predecessor was waiting. It goes by the lack of a recorded start, unless
+// a retry could use another node. The node's journal decides when it returns.
+bool RemoteRuns::may_await_node(const Attempt& attempt) const {
+  if (attempt.stream != nullptr || !attempt.stop_because.empty() || !is_within_node_window(attempt))
+    return false;
+  const state::AttemptOpened& opened = attempt.opened;
+  return !attempt.may_run || (!opened.is_first_order && attempt.is_waiting() &&
+                              opened.started_at.is_zero() && !services_.has_other_node(opened));
+}
+
 void RemoteRuns::order_later(Attempt& attempt) {
   const std::string node = attempt.opened.node;
   const node::RunKey key = key_of(attempt.opened);
@@ -390,10 +401,7 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
         attempt.stop_because + "; a Dkron 4 agent cannot cancel a run, so it may still be running");
   }
   if (is_gone) offer_elsewhere(attempt);
-  // Only an attempt that cannot have started waits, so a lost one is noticed as soon as ever.
-  if (is_gone && !attempt.may_run && attempt.stream == nullptr && attempt.stop_because.empty() &&
-      is_within_node_window(attempt))
-    return services_.on_node_wait(attempt.opened.job->uid);
+  if (is_gone && may_await_node(attempt)) return services_.on_node_wait(attempt.opened.job->uid);
   // Who left in good order still finishes what it runs.
   const bool is_finishing = peer != nullptr && peer->status != gossip::MemberStatus::Failed &&
                             attempt.stream != nullptr && !attempt.is_waiting();

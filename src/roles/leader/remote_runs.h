@@ -81,6 +81,8 @@ class RemoteRuns {
     // By the uid of a root; see runner::find_node_window().
     std::function<Duration(std::uint64_t)> node_window = [](std::uint64_t) { return Duration(0); };
     std::function<void(std::uint64_t uid)> on_node_wait = [](std::uint64_t) {};
+    std::function<bool(const state::AttemptOpened&)> has_other_node =
+        [](const state::AttemptOpened&) { return true; };
   };
   explicit RemoteRuns(Services services);
   ~RemoteRuns();
@@ -136,6 +138,7 @@ class RemoteRuns {
   void order_later(Attempt& attempt);
   bool may_offer_again(const Attempt& attempt) const;
   bool is_within_node_window(const Attempt& attempt) const;
+  bool may_await_node(const Attempt& attempt) const;
   void offer_elsewhere(Attempt& attempt);
   void answered(Attempt& attempt);
   void waits_no_more(const std::string& node);

@@ -174,6 +174,15 @@ class Limits(AccessTest):
         eventually(lambda: (status := team.dkron("status")).returncode == 2 and "Issue: " in status.stdout,
                    "the team learns that there is no leader")
 
+    def test_status_tells_a_team_that_its_job_has_no_node(self):
+        _, admin = self.secured()
+        for name in ("team-a", "other"):
+            admin.ok("POST", "/v1/jobs", {**job(name), "schedule": "@hourly", "tags": {"kind": "absent"}})
+        eventually(lambda: "no live node can run 2" in admin.dkron("status").stdout, "the jobs have no node")
+        shown = admin.grant("team", TEAM).dkron("status").stdout
+        self.assertIn("dkron job status team-a", shown)
+        self.assertNotRegex(shown, "other|No jobs need attention")
+
     def test_user_input_creates_no_metric_label_and_no_line_of_the_status(self):
         _, admin = self.secured(arguments=["--enable-prometheus"])
         admin.ok("POST", "/v1/jobs", job("a", processors={"made-up": {}}))

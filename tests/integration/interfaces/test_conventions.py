@@ -123,7 +123,8 @@ class Conventions(unittest.TestCase):
         return process
 
     def test_help_is_grouped(self):
-        for page, names in (("", "completion debug doc help keygen keys leave members plugins raft stop-jobs tls version"),
+        for page, names in (("", "completion debug doc help keygen keys leave members plugins raft stop-jobs tls "
+                                 "version"),
                             ("job", "executions ledger schema")):
             other = self.pages[page].text.partition("Other Commands:\n")[2].partition("\n\n")[0]
             self.assertEqual([line.split()[0] for line in other.splitlines()], names.split())

@@ -16,6 +16,8 @@ MASKED = {
     "backup --api-key=hunter2 --token $TOKEN": "backup --api-key=*** --token $TOKEN",
     "mysqldump -uroot -phunter2 shop": "mysqldump -uroot -p*** shop",
     "curl -u me:hunter2 -H 'Authorization: Bearer hunter2' -s": "curl -u *** -H 'Authorization: ***' -s",
+    "curl -su me:hunter2 -o x": "curl -su *** -o x",
+    "TOKEN=hunter2;rm x; mysql -p; ls": "TOKEN=***;rm x; mysql -p; ls",
     "psql postgres://me:hunter2@db/shop": "psql postgres://***@db/shop",
     "post https://example.invalid/hunter2hunter2hunter2?a=hunter2": "post https://example.invalid/***?a=***",
     """post '{"token": "hunter2"}'""": """post '{"token": ***'""",

@@ -28,13 +28,16 @@ class AbsentNodes(ClusterTest):
         self.assertIn("If no node:   waits up to 1h", created)
         created = dkron(self, server, "job", "create", "step", "--parent=night", "--tag=kind=second", "--", "true")
         self.assertIn("waits up to 1h, like night", created)
+        dkron(self, server, "job", "create", "unwanted", "--schedule", soon(3), "--tag=kind=first", "--", "true")
         first.stop()
-        eventually(lambda: server.get("/v1/jobs?attention=late"), "its time has passed")
+        eventually(lambda: len(server.get("/v1/jobs?attention=late")) == 2, "their times have passed")
+        dkron(self, server, "job", "cancel", "unwanted")
         first.start()
         self.assertTrue(server.wait_finished("night")[0]["success"])
         self.assertIn("a node", dkron(self, server, "pipeline", "show", "night"))
         second.start()
         self.assertEqual([one["success"] for one in server.wait_finished("step")], [True])
+        self.assertEqual(server.executions("unwanted"), [])
 
 
 class Notices(ServerTest):
@@ -55,6 +58,9 @@ class Notices(ServerTest):
         self.dkron(*create, "b", "--url", self.node.address, "--header", "Accept: a, b")
         self.assertEqual(json.loads(self.node.get("/v1/jobs/b")["executor_config"]["headers"]), ["Accept: a, b"])
         self.assertIn("pipefail", self.dkron(*create, "c", "--shell", "--", "false | cat"))
+        self.dkron("job", "create", "a2", "--parent=a", "--", "true")
+        output = self.dkron("job", "create", "a3", "--parent=a", "--parent=a2", "--", "true")
+        self.assertIn("Runs after:   a and a2", output)
         for flags in (["--env=A"], ["--env=A=1", "--env=A=2"], ["--parent=a"], ["--header=A: b"]):
             self.assertIn(flags[0].split("=")[0], self.dkron(*create, "d", *flags, "--", "true", status=1))
 
@@ -69,13 +75,14 @@ class Notices(ServerTest):
 
         self.assertIn(f"exclude {closed},", self.dkron("job", "validate", "--strict", "-", stdin=file()))
         self.assertEqual(self.dkron("job", "apply", "-", stdin=file()).count(f"exclude {closed},"), 1)
-        self.assertIn(f"exclude {closed},", self.node.call("POST", "/v1/jobs", json.loads(file())[1]).headers["X-Dkron-Notice"])
+        saved = self.node.call("POST", "/v1/jobs", json.loads(file())[1])
+        self.assertIn(f"exclude {closed},", saved.headers["X-Dkron-Notice"])
         for on_closed, step in (("next", DAY), ("previous", -DAY)):
             moved = f"{closed + step}T09:00:00Z"
             self.assertNotIn("exclude", self.dkron("job", "apply", "-", stdin=file(on_closed=on_closed)))
             self.assertEqual(self.node.get("/v1/jobs/pay")["next"], moved)
             self.assertIn(moved, self.dkron("job", "next", "pay"))
-            self.assertIn(moved, self.dkron("simulate", "-f", "-", "--to=+7d", "--ledger=pay", stdin=file(on_closed=on_closed)))
+            self.assertIn(moved, self.dkron("simulate", "--to=+7d", "--ledger=pay"))
         self.dkron("job", "apply", "-", stdin=file(on_closed="next", schedule=f"0 0 9 {past.day} * *"))
         self.dkron("job", "backfill", "pay", "--from", f"{past - 2 * DAY}T00:00:00Z",
                    "--to", f"{past + 2 * DAY}T00:00:00Z")
@@ -85,7 +92,8 @@ class Notices(ServerTest):
         crontab = "PATH=/opt/bin:$PATH\n0 9 1,15 * 1 /bin/true\n"
         converted = run_dkron("job", "convert", "--from=crontab", "-", stdin=crontab)
         self.assertIn("either the day of the month", converted.stderr)
-        self.assertRegex(self.dkron("job", "validate", "--strict", "-", stdin=converted.stdout), "notice: .*either the day")
+        checked = self.dkron("job", "validate", "--strict", "-", stdin=converted.stdout)
+        self.assertRegex(checked, "notice: .*either the day")
         by_hand = converted.stdout.replace("dkron_converted", "other")
         self.assertIn("warning:", self.dkron("job", "validate", "--strict", "-", stdin=by_hand, status=1))
 

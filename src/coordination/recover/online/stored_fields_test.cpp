@@ -36,6 +36,7 @@ std::vector<StoredSample> stored_samples() {
        "consecutive_failures disabled_reason success_deadline is_success_overdue recalled_until "
        "recalled_at erased_group sticky_nodes blocked_by blocked_run pipeline_runs released_at "
        "decided_until queued_at owed settled_run settled_missed disabled_from last_gap "
+       "waits_for_node "
        "deadline_status needed_by waiting_times ignored_http_status pipelines hold.by hold.since"},
       {"i/a", "Pool", "name: 'a'", "jobs changed_at changed_by resumed_at pause.by pause.since"},
       {"c/a", "Calendar", "", "revision jobs changed_at changed_by recurrence.expanded_until"},

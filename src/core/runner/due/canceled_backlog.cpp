@@ -21,8 +21,9 @@ Result<std::optional<store::MissCommand>> plan_backlog_cancellation(const store:
   if (state::cluster_version_of(cluster) < state::kDequeueVersion || pauses.has_pause())
     return std::nullopt;
   DK_ASSIGN(const auto job, state::find_job(reader, uid));
-  if (!job || job->next.is_zero() || job->next > now || !CatchUp::applies_to(*job))
-    return std::nullopt;
+  if (!job || job->next.is_zero() || job->next > now) return std::nullopt;
+  const bool may_await_node = job->node_window() > Duration(0) && now - job->next > seconds(1);
+  if (!may_await_node && !CatchUp::applies_to(*job)) return std::nullopt;
   // The launcher is about to record these, and some of them may have run.
   DK_ASSIGN(const auto restore, state::read_restore(reader));
   const Instant decided =

@@ -1,4 +1,5 @@
-// Canceling the overdue times that a job runs one after another (catch_up.h).
+// Canceling the overdue times that a job runs one after another (catch_up.h), or that wait for
+// a node by `on_no_node`.
 //
 // To a user they are queued runs, but they have no rows, and only the schedule can list them.
 // Reads the disk: worker threads only.

@@ -244,7 +244,11 @@ void SlotQueue::drop_expired() {
       const bool was_held = waiter->run->kind() == store::OpenGroup::BACKFILL &&
                             waiter->job->facts.released_at > cutoff;
       const bool follows_backfill = waiter->yields && pools_[name].backfilled_at > cutoff;
-      if (!waiter->awaits_release && !was_held && !follows_backfill) expired.push_back(waiter);
+      const bool awaits_node =
+          waiter->line->second.without_node_since &&
+          find_node_window(services_.index, state::root_of(*waiter->run).uid()) > Duration(0);
+      if (!waiter->awaits_release && !was_held && !follows_backfill && !awaits_node)
+        expired.push_back(waiter);
     }
   }
   for (const Waiter* waiter : expired) {

@@ -225,8 +225,12 @@ TEST_F(SlotQueueTest, each_job_of_a_line_has_its_own_wait_for_a_node) {
   leader_.nodes.dead = {"n1"};
   finish(0, true);
   pass_until(40);
-  EXPECT_EQ(bench_.state("a").open_groups(), 1U);
   EXPECT_EQ(bench_.state("c").status(), "failed");
+  pass_until(500);  // The pool's max_wait is for slots.
+  EXPECT_EQ(bench_.state("a").open_groups(), 1U);
+  leader_.nodes.dead.clear();
+  pass_until(502);
+  EXPECT_EQ(started(), "ba");
 }
 
 TEST_F(SlotQueueTest, each_dropped_target_has_an_execution) {

@@ -65,6 +65,14 @@ TEST_F(MovedTimes, a_time_that_an_edit_records_as_missed_does_not_run_too) {
       "06-10T09:00");
 }
 
+TEST_F(MovedTimes, an_earlier_start_brings_earlier_times) {
+  Job before = closed("05-10", "next");
+  before.starts_at = in_2035("09-01T00:00");
+  before.next = in_2035("09-10T09:00");
+  for (const Job& after : {closed("05-10", "next"), closed("06-10", "previous")})
+    EXPECT_EQ(next(next_after_edit, before, after, "01-10T09:00", "02-01T12:00"), "02-10T09:00");
+}
+
 TEST_F(MovedTimes, a_later_edit_does_not_bring_back_a_time_that_has_run) {
   Job before = closed("05-10", "next");
   Job after = before;

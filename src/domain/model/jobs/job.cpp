@@ -408,8 +408,9 @@ Instant next_after_edit(const Job& before, const cron::Schedule& before_schedule
   const bool has_same_expression =
       schedule.kind() == cron::Schedule::Kind::Fields && before.has_same_schedule(job) &&
       before.timezone == job.timezone && is_scheduled(before) && is_scheduled(job);
+  const bool has_same_start = before.starts_at == job.starts_at || before.starts_at <= now;
   // An earlier change may have left out a time that had run on another day.
-  if (has_same_expression &&
+  if (has_same_expression && has_same_start &&
       (!has_same_days ||
        (before.moves_closed_times() && before.next > before_schedule.next_after(pending_after)))) {
     if (before.next.is_zero() || before.next > now)

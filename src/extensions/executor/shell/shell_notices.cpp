@@ -30,7 +30,8 @@ bool has_pipe(std::string_view script) {
   for (std::size_t i = 0; i < script.size(); ++i) {
     const char c = script[i];
     const char before = i == 0 ? ' ' : script[i - 1];
-    if (c == '\\' && quote != '\'') {
+    const bool is_or = quote == 0 && script.substr(i).starts_with("||");
+    if (is_or || (c == '\\' && quote != '\'')) {
       ++i;
     } else if (quote == '"' && script.substr(i).starts_with("$(")) {
       const std::size_t end = std::min(script.find(')', i), script.size());
@@ -45,8 +46,6 @@ bool has_pipe(std::string_view script) {
       i = std::min(script.find('\n', i), script.size());
     } else if (c == '(' || c == ')') {
       parentheses = std::max(0, parentheses + (c == '(' ? 1 : -1));
-    } else if (c == '|' && script.substr(i + 1).starts_with('|')) {
-      ++i;
     } else if (c == '|' && before != '>') {
       const std::size_t end = script.find_first_of("();\n'\"", i);
       const bool is_pattern = parentheses == 0 && end != script.npos && script[end] == ')';

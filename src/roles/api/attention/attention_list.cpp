@@ -42,7 +42,8 @@ JobAdviser::Leader leader_in(const Finding& finding) {
   return may_be_cut_off ? JobAdviser::Leader::Unknown : JobAdviser::Leader::Missing;
 }
 
-// A caller who may not read the cluster's health still learns that no runs start.
+// A caller who may not read the cluster's health still learns that no runs start, or that its own
+// jobs have no node.
 void select_findings(const auth::Grant& grant, cluster::Findings* findings) {
   std::erase_if(*findings, [](const Finding& one) {  // Their jobs are listed one by one.
     return one.is("pipelines_failed") || one.is("deadlines_at_risk") || one.is("deadlines_missed");
@@ -52,8 +53,20 @@ void select_findings(const auth::Grant& grant, cluster::Findings* findings) {
   });
   const auth::Action health{auth::kByPath, auth::bit(auth::Verb::Read), "/v1/cluster/health"};
   if (auth::authorize(grant.shared_principal(), health)) return;
-  std::erase_if(*findings, [](const Finding& one) { return !stops_scheduling(one); });
   for (Finding& one : *findings) {
+    std::erase_if(one.jobs, [&](const std::string& job) {
+      return !one.is("jobs_without_node") ||
+             !auth::may(grant.principal(), auth::Capability::Read, job);
+    });
+  }
+  std::erase_if(*findings,
+                [](const Finding& one) { return !stops_scheduling(one) && one.jobs.empty(); });
+  for (Finding& one : *findings) {
+    if (!one.jobs.empty()) {
+      one.cause = "no live node can run some of your jobs";
+      one.next_step = "See why with `dkron job status " + one.jobs.front() + "`";
+      continue;
+    }
     const char* cause = leader_in(one) == JobAdviser::Leader::Unknown
                             ? "this server cannot tell whether scheduled runs start"
                             : "no scheduled runs start";

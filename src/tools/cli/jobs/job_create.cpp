@@ -9,6 +9,7 @@
 #include "domain/model/jobs/job_warnings.h"
 #include "domain/model/jobs/next_runs.h"
 #include "domain/model/unicode.h"
+#include "extensions/executor/shell/shell_notices.h"
 #include "lib/base/clock.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
@@ -296,7 +297,7 @@ Result<Reply> create_job(const Flags& flags) {
   const std::string file = jobfile::write_job_file({{jobfile::canonical_job(job)}}, as_json);
   if (is_offline) {
     print_warnings(jobfile::find_job_warnings(job, executors_for_checks(), now));
-    print_warnings(jobfile::find_job_notices(job, now), "notice: ");
+    print_warnings(executor::find_shell_notices(job), "notice: ");
     return print_job_file(file);
   }
   JobStore store(client_of(flags), now);
@@ -335,7 +336,7 @@ Command job_create_command() {
                     {"parent", FlagRule::Kind::Excludes, "schedule"},
                     {"parent", FlagRule::Kind::Excludes, "missed-window"},
                     {"parent", FlagRule::Kind::Excludes, "must-succeed"}},
-          .target_flags = {"schedule", "parent", "url"}};
+          .target_flags = {"schedule", "url"}};
 }
 
 }  // namespace dkron::cli

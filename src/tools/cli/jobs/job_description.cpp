@@ -103,7 +103,10 @@ class JobDescriber {
     out_.add("Description:", joined(split_trimmed(job_.description, '\n'), " "));
     out_.add("Owner:", job_.owner);
     const std::string reason = text_of(stored_, "disabled_reason");
-    out_.add("State:", text_of(status_, "state") + (reason.empty() ? "" : " because " + reason));
+    const bool awaits_node = array_in(status_, "running").empty() &&
+                             std::ranges::count(strings_in(stored_, "troubles"), "no_node") > 0;
+    out_.add("State:", (awaits_node ? "waiting for a node" : text_of(status_, "state")) +
+                           (reason.empty() ? "" : " because " + reason));
     if (job_.disabled && text_of(status_, "state") != "disabled")
       out_.add("Disabled:", "no further scheduled runs start");
     if (!stored_.contains("held_since")) return;

@@ -45,6 +45,10 @@ bool looks_random(std::string_view word) {
          (!is_compound || std::ranges::any_of(word, is_upper));
 }
 
+bool ends_shell_word(char c) {
+  return std::string_view(" \t\n;&|)<>").find(c) != std::string_view::npos;
+}
+
 // Where the shell word at `start` ends. `quote` is the quote that is open there, or 0.
 std::size_t end_of_shell_word(std::string_view text, std::size_t start, char quote) {
   DK_ASSERT(start <= text.size());
@@ -53,7 +57,7 @@ std::size_t end_of_shell_word(std::string_view text, std::size_t start, char quo
     const char c = text[i];
     if (c == '\\') {
       ++i;
-    } else if (quote == 0 ? c == ' ' || c == '\t' || c == '\n' : c == quote && outer != 0) {
+    } else if (quote == 0 ? ends_shell_word(c) : c == quote && outer != 0) {
       return i;
     } else if (c == '\'' || c == '"') {
       quote = quote == 0 ? c : quote == c ? '\0' : quote;
@@ -66,6 +70,10 @@ std::size_t end_of_shell_word(std::string_view text, std::size_t start, char quo
 std::size_t start_of_credential(std::string_view text, std::size_t start, std::size_t end) {
   const std::string_view word = text.substr(start, end - start);
   const std::size_t next_word = text.find_first_not_of(" \t", end);
+  const bool is_bundle = word.starts_with('-') && !word.starts_with("--") && word.ends_with('u');
+  if (is_bundle && next_word != end && text.substr(0, start).find("curl") != text.npos &&
+      word.find('u') == word.size() - 1)
+    return next_word;
   for (const auto& [program, option] : kPasswordOptions) {
     if (!word.starts_with(option) || text.substr(0, start).find(program) == text.npos) continue;
     if (word == option) return text.substr(end).starts_with('=') ? end + 1 : next_word;
@@ -84,7 +92,7 @@ std::size_t start_of_credential(std::string_view text, std::size_t start, std::s
 
 // A reference to a variable is no credential, and tells where one comes from.
 bool needs_mask(std::string_view value) {
-  return !value.starts_with('$') && !value.starts_with("\"$") && !value.starts_with(' ') &&
+  return !value.starts_with('$') && !value.starts_with("\"$") && !ends_shell_word(value.front()) &&
          !value.starts_with(kCredentialMask);
 }
 

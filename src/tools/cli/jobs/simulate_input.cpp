@@ -8,6 +8,7 @@
 
 #include "domain/model/calendars/calendar.h"
 #include "domain/model/jobs/job_json.h"
+#include "lib/base/clock.h"
 #include "lib/base/text/saved_text.h"
 #include "tools/cli/api_command.h"
 #include "tools/cli/jobs/job_files.h"
@@ -92,6 +93,10 @@ Result<void> add_jobs_of_cluster(const ApiClient& client, simulate::Scenario* sc
                   "job " + text_of(value.as_object(), "name") + ": " + job.error().message);
     }
     job->next = instant_of(value.as_object(), "next");
+    // A time that has already run on another day is left out, unless the past is simulated.
+    if (job->moves_closed_times() && job->next > scenario->from &&
+        scenario->from > system_clock().wall() - minutes(1))
+      job->decided_until = job->next - nanoseconds(1);
     job->held_since = instant_of(value.as_object(), "held_since");
     job->held_until = instant_of(value.as_object(), "held_until");
     uses_calendars = uses_calendars || !job->only_on.empty() || !job->not_on.empty();
