@@ -9,6 +9,17 @@ Duration find_node_window(const state::JobIndex& index, std::uint64_t root_uid) 
   return index.find(root_uid, &root) ? Duration(seconds(root.node_window_s)) : Duration(0);
 }
 
+bool may_wait_for_node(const Services& services, const state::AttemptOpened& attempt) {
+  using Cause = model::RunOrigin::Cause;
+  const model::RunOrigin& origin = attempt.origin;
+  const model::Job& job = *attempt.job;
+  return origin.cause != Cause::Manual && origin.cause != Cause::ManualWithInputs &&
+         find_node_window(services.index, origin.root_uid != 0 ? origin.root_uid : job.uid) >
+             Duration(0) &&
+         services.nodes.select(job, job.tags, needs::of_run(job, needs::traits_of(attempt)))
+             .empty();
+}
+
 model::MissedRuns missed_runs_with_wait(model::MissedRuns missed, Duration wait) {
   if (wait == Duration(0)) return missed;
   const bool skips = missed.policy == model::MissedPolicy::Skip;

@@ -2,13 +2,15 @@
 // `on_no_node`.
 //
 // Nothing is recorded while a time waits, and the plan depends only on its arguments. A new leader
-// therefore finds the time due and waits for the rest of the period. Pure, thread-safe.
+// therefore finds the time due and waits for the rest of the period. Main loop's thread for
+// the functions that take the index or the services; the others are pure.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <vector>
 
+#include "core/runner/services.h"
 #include "core/scheduler/plan.h"
 #include "core/state/index/job_index.h"
 
@@ -25,6 +27,9 @@ constexpr bool may_nodes_return(Duration leading_for) {
 
 // For how long `on_no_node` lets the runs of this root and of its steps wait. 0 if it is deleted.
 Duration find_node_window(const state::JobIndex& index, std::uint64_t root_uid);
+// For an attempt that never reached its node: whether it goes back to waiting, because no node can
+// run it. Someone is waiting for the result of a manual run, so that one does not.
+bool may_wait_for_node(const Services& services, const state::AttemptOpened& attempt);
 
 // The wait does not count against the missed-run window. The policy still decides whether all of
 // the times that have waited run, or only the latest.

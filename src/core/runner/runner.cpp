@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/runner/node_choice.h"
+#include "core/runner/node_waits.h"
 #include "core/runner/report.h"
 #include "core/state/commands.h"
 #include "core/state/runs/open_run.h"
@@ -312,7 +313,8 @@ void Runner::move(const state::AttemptOpened& attempt, Task stays) {
   const std::vector<state::RunTarget> others =
       other_nodes(services_.nodes, services_.random, *attempt.job,
                   needs::of_run(*attempt.job, needs::traits_of(attempt)));
-  if (!term_.is_active() || awaits_reports() || are_retries_paused() || others.empty())
+  if (!term_.is_active() || awaits_reports() || are_retries_paused() ||
+      (others.empty() && !may_wait_for_node(services_, attempt)))
     return stays();
   auto command =
       retry_command({attempt.job->uid, attempt.group, attempt.node, attempt.attempt}, others);

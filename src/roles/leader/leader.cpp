@@ -44,45 +44,37 @@ Leader::Leader(Services services)
       members_timer_(services_.loop.make_timer()) {}
 
 RemoteRuns::Services Leader::remote_services() {
-  return {
-      .loop = services_.loop,
-      .clock = services_.clock,
-      .peers = services_.peers,
-      .client = services_.client,
-      .identity = [this] { return services_.raft.identity(); },
-      .lost_after = services_.lost_run_timeout,
-      .on_began = std::bind_front(&Leader::on_run_began, this),
-      .on_started = std::bind_front(&Leader::on_run_started, this),
-      .on_result =
-          [this](std::uint64_t uid, model::Execution execution, rpc::OnDone done) {
-            services_.deliver_result({std::move(execution), uid},
-                                     rpc::ignore_response(std::move(done)));
-          },
-      .on_unbegun = [this](const state::AttemptOpened& attempt,
-                           Task stays) { engine_.runner().move(attempt, std::move(stays)); },
-      .offers = services_.dispatch_retries,
-      .needs =
-          [this](const state::AttemptOpened& attempt) {
-            return needs_of_attempt(attempt, services_.executors);
-          },
-      .adapt =
-          [this](model::Job* job, state::ClusterVersion node_version) {
-            adapt_to_node(job, node_version, services_.executors);
-          },
-      .vault = services_.vault,
-      .node_window =
-          [this](std::uint64_t root) {
-            return runner::find_node_window(runner_services_.index, root);
-          },
-      .on_node_wait =
-          [this](std::uint64_t uid) {
-            runner_services_.node_waits->note(uid, services_.clock.steady());
-          },
-      .has_other_node =
-          [this](const state::AttemptOpened& attempt) {
-            const needs::Needs needs = needs_of_attempt(attempt, services_.executors);
-            return !runner_services_.nodes.select(*attempt.job, attempt.job->tags, needs).empty();
-          }};
+  return {.loop = services_.loop,
+          .clock = services_.clock,
+          .peers = services_.peers,
+          .client = services_.client,
+          .identity = [this] { return services_.raft.identity(); },
+          .lost_after = services_.lost_run_timeout,
+          .on_began = std::bind_front(&Leader::on_run_began, this),
+          .on_started = std::bind_front(&Leader::on_run_started, this),
+          .on_result =
+              [this](std::uint64_t uid, model::Execution execution, rpc::OnDone done) {
+                services_.deliver_result({std::move(execution), uid},
+                                         rpc::ignore_response(std::move(done)));
+              },
+          .on_unbegun = [this](const state::AttemptOpened& attempt,
+                               Task stays) { engine_.runner().move(attempt, std::move(stays)); },
+          .offers = services_.dispatch_retries,
+          .needs =
+              [this](const state::AttemptOpened& attempt) {
+                return needs_of_attempt(attempt, services_.executors);
+              },
+          .adapt =
+              [this](model::Job* job, state::ClusterVersion node_version) {
+                adapt_to_node(job, node_version, services_.executors);
+              },
+          .vault = services_.vault,
+          .has_node_window =
+              [this](const state::AttemptOpened& attempt) {
+                const std::uint64_t root = attempt.origin.root_uid;
+                return runner::find_node_window(runner_services_.index,
+                                                root != 0 ? root : attempt.job->uid) > Duration(0);
+              }};
 }
 
 void Leader::add_duty(Duty duty) {

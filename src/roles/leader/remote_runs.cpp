@@ -233,34 +233,8 @@ void RemoteRuns::on_end(const std::string& node, const node::RunKey& key, const 
 // Counted while nobody can have begun it; whose stream broke is followed for as long as may be.
 bool RemoteRuns::may_offer_again(const Attempt& attempt) const {
   return attempt.may_run || attempt.opened.job->wait_for_node > Duration(0) ||
-         is_within_node_window(attempt) || !services_.offers.retries ||
+         services_.has_node_window(attempt.opened) || !services_.offers.retries ||
          attempt.tries <= *services_.offers.retries;
-}
-
-// A root's window counts from its scheduled time, and that of a step from its launch. Someone is
-// waiting for the result of a manual run.
-bool RemoteRuns::is_within_node_window(const Attempt& attempt) const {
-  using Cause = model::RunOrigin::Cause;
-  const state::AttemptOpened& opened = attempt.opened;
-  const Cause cause = opened.origin.cause;
-  if (cause == Cause::Manual || cause == Cause::ManualWithInputs) return false;
-  const bool is_first_try = cause == Cause::Schedule && opened.attempt == 1;
-  const Duration waited = is_first_try ? services_.clock.wall() - opened.scheduled_at
-                                       : services_.clock.steady() - attempt.ordered_at;
-  const std::uint64_t root = opened.origin.root_uid != 0 ? opened.origin.root_uid : opened.job->uid;
-  const Duration window = services_.node_window(root);
-  return window > Duration(0) && waited < window;
-}
-
-// An attempt that has started never waits, so a lost run is noticed as soon as ever. A new leader
-// cannot be sure that its predecessor was waiting. It goes by the lack of a recorded start, unless
-// a retry could use another node. The node's journal decides when it returns.
-bool RemoteRuns::may_await_node(const Attempt& attempt) const {
-  if (attempt.stream != nullptr || !attempt.stop_because.empty() || !is_within_node_window(attempt))
-    return false;
-  const state::AttemptOpened& opened = attempt.opened;
-  return !attempt.may_run || (!opened.is_first_order && attempt.is_waiting() &&
-                              opened.started_at.is_zero() && !services_.has_other_node(opened));
 }
 
 void RemoteRuns::order_later(Attempt& attempt) {
@@ -401,7 +375,6 @@ void RemoteRuns::look(const cluster::Peer* peer, Attempt& attempt) {
         attempt.stop_because + "; a Dkron 4 agent cannot cancel a run, so it may still be running");
   }
   if (is_gone) offer_elsewhere(attempt);
-  if (is_gone && may_await_node(attempt)) return services_.on_node_wait(attempt.opened.job->uid);
   // Who left in good order still finishes what it runs.
   const bool is_finishing = peer != nullptr && peer->status != gossip::MemberStatus::Failed &&
                             attempt.stream != nullptr && !attempt.is_waiting();

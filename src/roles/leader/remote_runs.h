@@ -78,11 +78,10 @@ class RemoteRuns {
                                                                        state::ClusterVersion) {};
     // Null: runs get no secrets, so those that need some fail.
     const secrets::Vault* vault = nullptr;
-    // By the uid of a root; see runner::find_node_window().
-    std::function<Duration(std::uint64_t)> node_window = [](std::uint64_t) { return Duration(0); };
-    std::function<void(std::uint64_t uid)> on_node_wait = [](std::uint64_t) {};
-    std::function<bool(const state::AttemptOpened&)> has_other_node =
-        [](const state::AttemptOpened&) { return true; };
+    // Whether `on_no_node` applies to it, so that it is dispatched until its node is known to be
+    // gone.
+    std::function<bool(const state::AttemptOpened&)> has_node_window =
+        [](const state::AttemptOpened&) { return false; };
   };
   explicit RemoteRuns(Services services);
   ~RemoteRuns();
@@ -137,8 +136,6 @@ class RemoteRuns {
   void on_end(const std::string& node, const node::RunKey& key, const Result<void>& end);
   void order_later(Attempt& attempt);
   bool may_offer_again(const Attempt& attempt) const;
-  bool is_within_node_window(const Attempt& attempt) const;
-  bool may_await_node(const Attempt& attempt) const;
   void offer_elsewhere(Attempt& attempt);
   void answered(Attempt& attempt);
   void waits_no_more(const std::string& node);

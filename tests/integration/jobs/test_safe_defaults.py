@@ -39,6 +39,26 @@ class AbsentNodes(ClusterTest):
         self.assertEqual([one["success"] for one in server.wait_finished("step")], [True])
         self.assertEqual(server.executions("unwanted"), [])
 
+    @cases.takes(25)
+    def test_a_run_that_never_reached_its_killed_node_waits_without_its_slot(self):
+        cluster = self.cluster(servers=1).start()
+        server = cluster.wait_leader()
+        worker = cluster.add("worker", False, arguments=["--tag=kind=worker"]).start()
+        eventually(lambda: len(server.members()) == 2, "the worker has joined")
+        dkron(self, server, "pool", "apply", "one", "--max-running=1")
+        for name, pool in (("night", ["--pool=one"]), ("held", [])):
+            dkron(self, server, "job", "create", name, "--schedule", soon(2), "--tag=kind=worker", *pool, "--", "true")
+        worker.kill()
+        eventually(lambda: [run["outcome"] for run in server.get("/v1/runs")["runs"]] == ["waiting"] * 2
+                   and all(one["Status"] != 1 for one in server.get("/v1/members") if one["Name"] == "worker"),
+                   "both runs wait")
+        server.set_job("other", pool="one", tags={"role": "dkron:1"})
+        server.run("other")
+        dkron(self, server, "job", "hold", "held", "--reason=test")
+        worker.start()
+        self.assertEqual([one["success"] for one in server.wait_finished("night")], [True])
+        self.assertEqual(server.executions("held"), [])
+
 
 class Notices(ServerTest):
     def setUp(self):

@@ -14,6 +14,10 @@ using testing::ElementsAre;
 class NodeWindowTest : public testing_support::LeaderFixture {
  protected:
   void start(const std::string& absent_node) {
+    store::SetClusterVersionCommand version;
+    version.set_version(state::kMaxClusterVersion);
+    bench_.apply(state::Kind::SetClusterVersion, version);
+    publish();
     store::SetJobCommand root;
     store::JobDefinition& job = *root.mutable_definition() = testing_support::job_named("a");
     job.set_schedule("@every 1h");
@@ -29,6 +33,14 @@ class NodeWindowTest : public testing_support::LeaderFixture {
     publish();
     leader_.nodes.dead.insert(absent_node);
     become_leader();
+  }
+  // n1 fails right after the launch, and never receives the attempt.
+  void start_undelivered() {
+    start("n2");
+    pass_until(10);
+    leader_.nodes.dead.insert("n1");
+    runner_.move(leader_.nodes.dispatched.at(0), [] { ADD_FAILURE() << "the attempt stays"; });
+    settle();
   }
   bool needs_attention(const std::string& job) const { return bench_.state(job).waits_for_node(); }
 };
@@ -67,6 +79,37 @@ TEST_F(NodeWindowTest, the_wait_does_not_lengthen_the_window) {
   become_leader();
   pass_until(313);
   EXPECT_THAT(dispatched(), testing::IsEmpty());
+}
+
+TEST_F(NodeWindowTest, an_undelivered_attempt_waits_again_also_after_a_failover) {
+  start_undelivered();
+  step_down();
+  become_leader();
+  pass_until(200);
+  EXPECT_THAT(dispatched(), ElementsAre(10));
+  EXPECT_TRUE(needs_attention("a"));
+  leader_.nodes.dead.erase("n1");
+  pass_until(202);
+  EXPECT_THAT(dispatched(), ElementsAre(10, 10));
+}
+
+TEST_F(NodeWindowTest, an_undelivered_attempt_is_missed_at_the_end_of_the_window) {
+  start_undelivered();
+  pass_until(320);
+  EXPECT_EQ(bench_.state("a").open_groups(), 0U);
+  EXPECT_EQ(bench_.ledger("a").front().group(), 0);  // It is known not to have run.
+}
+
+TEST_F(NodeWindowTest, an_undelivered_attempt_of_a_disabled_job_does_not_start) {
+  start_undelivered();
+  store::JobDefinition job = bench_.definition("a");
+  job.set_disabled(true);
+  bench_.set_job(job);
+  publish();
+  leader_.nodes.dead.erase("n1");
+  pass_until(20);
+  EXPECT_THAT(dispatched(), ElementsAre(10));
+  EXPECT_EQ(bench_.state("a").open_groups(), 0U);
 }
 
 TEST_F(NodeWindowTest, a_step_waits_within_the_window_of_its_root) {

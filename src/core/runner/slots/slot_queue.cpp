@@ -245,7 +245,7 @@ void SlotQueue::drop_expired() {
                             waiter->job->facts.released_at > cutoff;
       const bool follows_backfill = waiter->yields && pools_[name].backfilled_at > cutoff;
       const bool awaits_node =
-          waiter->line->second.without_node_since &&
+          (waiter->line->second.without_node_since || waiter->line->second.node_back_at > cutoff) &&
           find_node_window(services_.index, state::root_of(*waiter->run).uid()) > Duration(0);
       if (!waiter->awaits_release && !was_held && !follows_backfill && !awaits_node)
         expired.push_back(waiter);
@@ -394,7 +394,8 @@ bool SlotQueue::try_to_start(const Waiter& waiter, Placer& placer) {
     review_without_node(line, now - since);
     return false;
   }
-  line.without_node_since.reset();
+  if (std::exchange(line.without_node_since, std::nullopt))
+    line.node_back_at = services_.clock.wall();
   if (obstacle == store::LedgerRow::OVERLOAD) wake_after(kBacklogPoll);
   if (node.empty()) return false;
 

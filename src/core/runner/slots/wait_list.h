@@ -60,6 +60,7 @@ struct WaitLine {
   store::LedgerRow::Reason obstacle = store::LedgerRow::NONE;  // The most recent one.
   Instant blocked_at;
   std::optional<Duration> without_node_since;
+  Instant node_back_at{};  // When that last ended.
 };
 using WaitLines = std::map<WaitLine::Key, WaitLine>;
 

@@ -106,24 +106,10 @@ class RunSearch {
     if (found_.size() > query_.limit + 1) found_.erase(std::prev(found_.end()));
   }
 
-  // It was launched just before its node was found to be gone.
-  bool awaits_absent_node(const store::OpenGroup& run) const {
-    const auto is_unstarted = [](const store::Target& target) {
-      return target.phase() == store::Target::OPEN && !target.has_started_at();
-    };
-    if (query_.now - Instant::from_unix_nanos(run.group()) < minutes(1) ||
-        !std::ranges::all_of(run.targets(), is_unstarted))
-      return false;
-    const auto job = read_message<store::JobState>(reader_, store::keys::state(run.uid()));
-    return job && job->waits_for_node();
-  }
-
   Result<void> add_open_runs() {
     std::vector<store::RunSummary> runs;
     DK_TRY(scan_prefix<store::OpenGroup>(reader_, "g/", [&](std::string_view, const auto& run) {
-      if (run.group() > query_.before.time) return true;
-      runs.push_back(summarize_run("", run, query_.now));
-      if (awaits_absent_node(run)) runs.back().set_outcome(store::RunSummary::WAITING);
+      if (run.group() <= query_.before.time) runs.push_back(summarize_run("", run, query_.now));
       return true;
     }));
     std::ranges::sort(runs, std::greater<>(), &store::RunSummary::time);

@@ -271,6 +271,8 @@ Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command) {
   DK_ASSIGN(const auto facts, read_start_facts(txn.batch(), definition, state, request));
   const Verdict verdict = may_start(facts, request);
   if (!verdict.starts()) return refusal_of(verdict, request.kind, state);
+  const bool awaits_node =
+      command.is_move() && command.others().empty() && facts.version >= kNodeWindowVersion;
   for (int index = 0; index < group->targets_size(); ++index) {
     store::Target& target = *group->mutable_targets(index);
     if (target.node() != command.node()) continue;
@@ -281,7 +283,7 @@ Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command) {
     target.clear_retry_at();
     DK_TRY(place_retry(txn, command, facts.rivals.taken, *group, &target));
     if (command.is_move()) {
-      if (target.node() == command.node())
+      if (target.node() == command.node() && !awaits_node)
         return refuse(ErrorCode::Conflict, "no other node is available");
       txn.publish(AttemptMoved{command.uid(), command.group(), command.node(), command.attempt()});
     }
@@ -289,12 +291,14 @@ Result<Outcome> apply_retry(Txn& txn, const store::RetryCommand& command) {
     target.set_fence(fence);
     DK_TRY(call_hooks(&Hooks::run_retrying, txn, definition, &*group));
     target.clear_pool();
-    DK_ASSIGN(const bool waits, needs_slot(txn, definition, command.has_limited_node()));
+    DK_ASSIGN(const bool waits,
+              needs_slot(txn, definition, command.has_limited_node() || awaits_node));
     if (waits) {
       const Instant admitted_at = admission_time(*group, target);
       set_time(target.mutable_admitted_at(), admitted_at);
       begin_wait(definition, get_time(command.now()), &target);
     }
+    if (awaits_node) DK_TRY(undo_admission(txn, &*group, &target));
     txn.put(group_key, *group);
     txn.put_state(definition, &state);
     if (waits) {

@@ -50,4 +50,19 @@ Result<void> show_wait_in_ledger(Txn& txn, const store::OpenGroup& run) {
   });
 }
 
+Result<void> undo_admission(Txn& txn, store::OpenGroup* run, store::Target* target) {
+  DK_ASSERT(target->phase() == store::Target::WAITING);
+  target->clear_journal();
+  if (run->targets_size() > 1 || target->attempt() - target->skipped_attempts() > 1) return {};
+  target->clear_admitted_at();
+  return edit_ledger_row(txn, *run, [target](store::LedgerRow& row) {
+    row.clear_wait();
+    row.mutable_wait()->set_pool(target->pool());
+  });
+}
+
+bool lacks_node(const store::JobState& job, const store::Target& waiting) {
+  return job.waits_for_node() || (waiting.journal() == 0 && waiting.pool().empty());
+}
+
 }  // namespace dkron::state

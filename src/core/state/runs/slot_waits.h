@@ -39,4 +39,11 @@ Result<void> edit_ledger_row(Txn& txn, const store::OpenGroup& run, Edit edit) {
   return {};
 }
 
+inline constexpr ClusterVersion kNodeWindowVersion = 11;
+// For an attempt that never reached its node, and now waits for one. If it is the run's only
+// attempt, the run counts as unstarted again, so that holds, edits and its window apply.
+Result<void> undo_admission(Txn& txn, store::OpenGroup* run, store::Target* target);
+// For views: whether it waits because no node is there, and not for a slot.
+bool lacks_node(const store::JobState& job, const store::Target& waiting);
+
 }  // namespace dkron::state

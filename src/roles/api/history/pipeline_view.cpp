@@ -7,6 +7,7 @@
 #include "core/state/pipelines/trigger.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/run_outcome.h"
+#include "core/state/runs/slot_waits.h"
 #include "core/state/start/policy.h"
 #include "core/state/typed_rows.h"
 #include "core/state/views.h"
@@ -44,6 +45,7 @@ Result<std::string> find_step_wait(const store::Reader& reader, const state::Pip
     DK_ASSIGN(const auto verdict,
               state::may_take_slot(reader, job->definition, job->state, run, target,
                                    model::get_time(target.waiting_since())));
+    if (verdict.awaited.empty() && state::lacks_node(job->state, target)) return "a node";
     return state::awaited_text(!verdict.awaited.empty() ? verdict.reason
                                : target.pool().empty()  ? store::LedgerRow::NODE_FULL
                                                         : store::LedgerRow::POOL_FULL,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/state/runs/slot_waits.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 
@@ -43,7 +44,9 @@ Result<void> visit_waiting_attempts(
               state::may_take_slot(reader, job->definition, job->state, run, target,
                                    model::get_time(target.waiting_since())));
     const bool waits = verdict.action == state::Verdict::Action::Wait;
-    visit(run, target, waits ? verdict.reason : store::LedgerRow::NONE);
+    const auto otherwise = state::lacks_node(job->state, target) ? store::LedgerRow::NO_TARGET
+                                                                 : store::LedgerRow::NONE;
+    visit(run, target, waits ? verdict.reason : otherwise);
     return {};
   };
   DK_TRY(state::visit_waiting(reader, uid, [&](const auto& run, const auto& target) {
