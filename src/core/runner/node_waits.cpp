@@ -9,13 +9,17 @@ Duration find_node_window(const state::JobIndex& index, std::uint64_t root_uid) 
   return index.find(root_uid, &root) ? Duration(seconds(root.node_window_s)) : Duration(0);
 }
 
-bool may_wait_for_node(const Services& services, const state::AttemptOpened& attempt) {
+bool has_node_window(const state::JobIndex& index, const state::AttemptOpened& attempt) {
   using Cause = model::RunOrigin::Cause;
   const model::RunOrigin& origin = attempt.origin;
-  const model::Job& job = *attempt.job;
+  const std::uint64_t root = origin.root_uid != 0 ? origin.root_uid : attempt.job->uid;
   return origin.cause != Cause::Manual && origin.cause != Cause::ManualWithInputs &&
-         find_node_window(services.index, origin.root_uid != 0 ? origin.root_uid : job.uid) >
-             Duration(0) &&
+         find_node_window(index, root) > Duration(0);
+}
+
+bool may_wait_for_node(const Services& services, const state::AttemptOpened& attempt) {
+  const model::Job& job = *attempt.job;
+  return has_node_window(services.index, attempt) &&
          services.nodes.select(job, job.tags, needs::of_run(job, needs::traits_of(attempt)))
              .empty();
 }

@@ -27,8 +27,10 @@ constexpr bool may_nodes_return(Duration leading_for) {
 
 // For how long `on_no_node` lets the runs of this root and of its steps wait. 0 if it is deleted.
 Duration find_node_window(const state::JobIndex& index, std::uint64_t root_uid);
+// Whether that applies to the attempt. Someone is waiting for a manual run, so it does not there.
+bool has_node_window(const state::JobIndex& index, const state::AttemptOpened& attempt);
 // For an attempt that never reached its node: whether it goes back to waiting, because no node can
-// run it. Someone is waiting for the result of a manual run, so that one does not.
+// run it.
 bool may_wait_for_node(const Services& services, const state::AttemptOpened& attempt);
 
 // The wait does not count against the missed-run window. The policy still decides whether all of

@@ -71,9 +71,7 @@ RemoteRuns::Services Leader::remote_services() {
           .vault = services_.vault,
           .has_node_window =
               [this](const state::AttemptOpened& attempt) {
-                const std::uint64_t root = attempt.origin.root_uid;
-                return runner::find_node_window(runner_services_.index,
-                                                root != 0 ? root : attempt.job->uid) > Duration(0);
+                return runner::has_node_window(runner_services_.index, attempt);
               }};
 }
 

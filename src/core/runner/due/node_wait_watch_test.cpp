@@ -93,10 +93,12 @@ TEST_F(NodeWindowTest, an_undelivered_attempt_waits_again_also_after_a_failover)
   EXPECT_THAT(dispatched(), ElementsAre(10, 10));
 }
 
-TEST_F(NodeWindowTest, an_undelivered_attempt_is_missed_at_the_end_of_the_window) {
+TEST_F(NodeWindowTest, an_undelivered_attempt_fails_at_the_end_of_the_window) {
   start_undelivered();
   pass_until(320);
   EXPECT_EQ(bench_.state("a").open_groups(), 0U);
+  EXPECT_EQ(bench_.state("a").status(), "failed");
+  EXPECT_EQ(bench_.ledger("a").front().reason(), store::LedgerRow::NO_TARGET);
   EXPECT_EQ(bench_.ledger("a").front().group(), 0);  // It is known not to have run.
 }
 

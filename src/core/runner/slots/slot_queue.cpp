@@ -365,8 +365,12 @@ void SlotQueue::review_without_node(const WaitLine& line, Duration absence) {
   for (const Waiter* waiter : line.ready) {
     if (++count > kReviewedWithoutNode || drops_.size() + expired.size() >= kSlotBatch) break;
     const Duration window = find_node_window(services_.index, state::root_of(*waiter->run).uid());
-    if (std::min(absence, services_.clock.wall() - waiter->since) >=
-        std::max({kNodesGrace, waiter->job->wait_for_node, window})) {
+    // It fails for lack of a node, before it would be missed for being late.
+    const bool ends_window =
+        window > Duration(0) && waiter->deadline &&
+        services_.clock.wall() >= *waiter->deadline - model::Job::kNodeWindowMargin;
+    if (ends_window || std::min(absence, services_.clock.wall() - waiter->since) >=
+                           std::max({kNodesGrace, waiter->job->wait_for_node, window})) {
       expired.push_back(waiter);
     } else if (window > Duration(0)) {
       services_.node_waits->note(waiter->run->uid(), services_.clock.steady());

@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "core/state/runs/open_run.h"
+
 namespace dkron::state {
 
 Result<bool> needs_slot(Txn& txn, const store::JobDefinition& definition, bool has_limited_node) {
@@ -53,8 +55,9 @@ Result<void> show_wait_in_ledger(Txn& txn, const store::OpenGroup& run) {
 Result<void> undo_admission(Txn& txn, store::OpenGroup* run, store::Target* target) {
   DK_ASSERT(target->phase() == store::Target::WAITING);
   target->clear_journal();
-  if (run->targets_size() > 1 || target->attempt() - target->skipped_attempts() > 1) return {};
+  if (target->attempt() - target->skipped_attempts() > 1) return {};
   target->clear_admitted_at();
+  if (!is_unstarted(*run)) return {};
   return edit_ledger_row(txn, *run, [target](store::LedgerRow& row) {
     row.clear_wait();
     row.mutable_wait()->set_pool(target->pool());

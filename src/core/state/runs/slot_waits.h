@@ -40,8 +40,8 @@ Result<void> edit_ledger_row(Txn& txn, const store::OpenGroup& run, Edit edit) {
 }
 
 inline constexpr ClusterVersion kNodeWindowVersion = 11;
-// For an attempt that never reached its node, and now waits for one. If it is the run's only
-// attempt, the run counts as unstarted again, so that holds, edits and its window apply.
+// For an attempt that never reached its node, and now waits for one. A first attempt counts as
+// unstarted again, so that holds, edits and the window apply to it.
 Result<void> undo_admission(Txn& txn, store::OpenGroup* run, store::Target* target);
 // For views: whether it waits because no node is there, and not for a slot.
 bool lacks_node(const store::JobState& job, const store::Target& waiting);
