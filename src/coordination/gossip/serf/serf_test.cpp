@@ -322,6 +322,20 @@ TEST(Serf, a_failed_member_can_be_pruned_everywhere) {
   EXPECT_EQ(cluster["b"].count("reap c"), 1u);
 }
 
+// Serf ignores a prune that is not later than its own time of the leave, and adds one to that time
+// with each exchange of states.
+TEST(Serf, a_prune_is_well_after_the_leave_that_it_follows) {
+  TestCluster cluster;
+  cluster.form({"a", "b", "c"});
+  cluster.crash("c");
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see("c", kFailed); }, seconds(30)));
+  ASSERT_TRUE(cluster["a"]->force_leave("c", false));
+  const LamportTime after_leave = cluster["a"]->clocks().member;
+  ASSERT_TRUE(cluster["a"]->force_leave("c", true));
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_see("c", kGone); }, seconds(5)));
+  EXPECT_GT(cluster["b"]->clocks().member, after_leave + 10);
+}
+
 TEST(Serf, a_living_member_contradicts_being_made_to_leave) {
   for (const bool prune : {false, true}) {
     TestCluster cluster;

@@ -66,9 +66,16 @@ Result<> Serf::force_leave(const std::string& name, bool prune) {
     return fail(ErrorCode::InvalidArgument,
                 "a node cannot force itself to leave; make it leave gracefully instead");
   }
-  if (roster_.members().find(name) == nullptr) {
+  const KnownMember* known = roster_.members().find(name);
+  if (known == nullptr) {
     return fail(ErrorCode::NotFound, "no member is named \"" + name + "\"");
   }
+  // Every exchange of states adds one to the time of a leave, so Serf's copy can be ahead of this
+  // clock, and Serf ignores a prune that is not later.
+  constexpr LamportTime kPruneLead = 64;
+  if (prune && known->member.status == MemberStatus::Left)
+    roster_.clock().witness(std::min(roster_.clock().time(), LamportClock::kLast - kPruneLead) +
+                            kPruneLead);
   const LeaveIntent intent{roster_.clock().time(), name, prune};
   roster_.clock().increment();
   on_message(intent);
