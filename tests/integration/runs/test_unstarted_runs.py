@@ -92,7 +92,7 @@ class UnstartedRuns(ClusterTest):
         self.assertLess(leader.call("PUT", "/v1/pools/one", {"max_running": 1, "max_wait": "1s"}).status, 300)
         leader.set_job("holder", "sleep 1000", pool="one")
         leader.run("holder", wait=False)
-        self.set_timer("timer", soon(0), pool="one")
+        self.set_timer("timer", soon(2), pool="one")
         eventually(lambda: self.missed() == {"timer": (1, 0, ["pool full"])}, "the timer is dropped")
         self.assertEqual(self.catch_up("timer"), 1)
         eventually(lambda: leader.get("/v1/jobs/timer/backfill")["failed"] == 1, "the catch-up run is dropped")
