@@ -46,8 +46,8 @@ std::shared_ptr<const state::StartFacts> read_rival_facts(const store::Reader& r
   return std::make_shared<const state::StartFacts>(read().value_or(state::StartFacts()));
 }
 
-Result<Instant> read_decided_until(const store::Reader& reader, const model::Job& job) {
-  if (job.jitter == Duration(0)) return Instant();
+Result<Instant> read_decided_until(const store::Reader& reader, const state::JobSummary& job) {
+  if (job.next > job.last_instant) return Instant();
   DK_ASSIGN(const auto row,
             state::read_message<store::JobState>(reader, store::keys::state(job.uid)));
   return model::get_time(row.decided_until());
@@ -115,7 +115,7 @@ std::vector<Planned> PlanReader::read(const std::vector<state::JobSummary>& jobs
       if (may_estimate(reader_)) schedule = model::parse_or_estimate_schedule(with_next, zone_);
     }
     if (!schedule) continue;
-    const auto decided_until = read_decided_until(reader_, **job);
+    const auto decided_until = read_decided_until(reader_, summary);
     const auto moved_at = find_moving_edit(**job, *schedule, summary.next);
     if (!decided_until || !moved_at) {
       log::error("scheduler: Cannot read job",

@@ -64,10 +64,15 @@ void add_moved_time_notices(const model::Job& job, Instant asked_at, Instant now
       format_rfc3339(next), format_rfc3339(last->last), job.name, since));
 }
 
-std::optional<std::string> find_jitter_gap_notice(const model::Job& job, Instant now) {
+std::optional<std::string> find_gap_notice(const model::Job& job, Instant now) {
   if (job.decided_until <= now || job.next.is_zero()) return std::nullopt;
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   if (!schedule || schedule->next_after(now) > job.decided_until) return std::nullopt;
+  if (job.jitter == Duration(0) || job.moves_closed_times()) {
+    return "its time at " + format_rfc3339(job.decided_until) +
+           " already came due before it was moved, so its next run is at " +
+           format_rfc3339(job.next);
+  }
   return "the longer jitter delays its next run until " + format_rfc3339(job.next) +
          ", so that no time comes due twice; choose a shorter jitter to run it sooner";
 }
@@ -164,7 +169,7 @@ void add_notice_headers(const Services& services, const ExchangePtr& exchange,
       stored, [&services, &stored] { return services.jobs.has_limited_node(stored); });
   const Instant now = services.clock.wall();
   add_moved_time_notices(stored, asked_at, now, &notices);
-  if (auto gap = find_jitter_gap_notice(stored, now)) notices.push_back(std::move(*gap));
+  if (auto gap = find_gap_notice(stored, now)) notices.push_back(std::move(*gap));
   std::ranges::move(slow_notices, std::back_inserter(notices));
   if (auto each = model::find_must_succeed_notice(stored);
       !each.empty() && services.cluster.versions().committed >= state::kOwedVersion)

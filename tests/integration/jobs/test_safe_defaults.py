@@ -59,6 +59,17 @@ class AbsentNodes(ClusterTest):
         self.assertEqual([one["success"] for one in server.wait_finished("night")], [True])
         self.assertEqual(server.executions("held"), [])
 
+    def test_a_run_that_has_started_is_lost_without_waiting_for_its_node(self):
+        cluster = self.cluster_with_worker(servers=1, arguments=["--lost-run-timeout=1s"])
+        server = cluster.wait_leader()
+        [worker] = [node for node in cluster.nodes.values() if not node.is_server]
+        mark = cluster.directory / "started"
+        dkron(self, server, "job", "create", "night", "--schedule", soon(2), "--tag=kind=worker", "--",
+              "sh", "-c", f"touch {mark}; sleep 20")
+        eventually(mark.exists, "the run has started")
+        worker.kill()
+        eventually(lambda: server.ledger("night")[0].get("may_have_run"), "the run is lost")
+
 
 class Notices(ServerTest):
     def setUp(self):
@@ -107,6 +118,39 @@ class Notices(ServerTest):
         self.dkron("job", "backfill", "pay", "--from", f"{past - 2 * DAY}T00:00:00Z",
                    "--to", f"{past + 2 * DAY}T00:00:00Z")
         self.assertEqual(self.node.wait_finished("pay")[0]["output"], f"{past + DAY}T09:00:00Z\n")
+
+    def test_a_moved_time_that_has_run_stays_done_through_later_changes(self):
+        due = datetime.datetime.fromisoformat(soon(3).removeprefix("@at "))
+        # The time belongs to tomorrow, which is closed.
+        source = due + DAY
+        job = {"schedule": f"{due.second} {due.minute} {due.hour} {source.day} * *", "timezone": "UTC",
+               "not_on": ["shut"], "on_closed": "previous"}
+
+        def close(day):
+            self.assertLess(self.node.call("PUT", "/v1/calendars/shut", {"dates": [str(day.date())]}).status, 300)
+
+        def check():
+            self.assertEqual(self.node.get("/v1/jobs/rent")["next"], following)
+            self.assertEqual(self.node.get("/v1/jobs/rent/next")[0], following)
+
+        close(source)
+        self.node.set_job("rent", **job)
+        self.node.wait_finished("rent")
+        following = self.node.get("/v1/jobs/rent")["next"]
+        self.dkron("job", "disable", "rent")
+        close(source + 5 * DAY)
+        self.dkron("job", "enable", "rent")
+        check()
+        self.node.set_job("rent", **job, disabled=True)
+        self.node.set_job("rent", **job)
+        check()
+        del job["on_closed"]
+        self.node.set_job("rent", **job)
+        check()
+        close(source + 6 * DAY)
+        check()
+        self.node.set_job("rent", **job, dst_policy="skip")
+        check()
 
     def test_validate_passes_what_convert_has_warned_about(self):
         crontab = "PATH=/opt/bin:$PATH\n0 9 1,15 * 1 /bin/true\n"

@@ -6,6 +6,7 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/calendars/rules.h"
 #include "core/state/index/rules.h"
+#include "core/state/jobs/jitter.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 
@@ -42,10 +43,12 @@ Result<Outcome> apply_set_calendar(Txn& txn, const store::SetCalendarCommand& co
     auto& [definition, state] = *found;
     // What is due by now was so by the days of before, and has its turn yet.
     // With on_closed, it moves like any other time, or it would run on both days.
-    const bool is_moved = !definition.on_closed().empty() && definition.on_closed() != "skip" &&
-                          move.has_next() && get_time(move.next()) > get_time(state.last_instant());
+    const bool is_moved = move.has_decided_until() && move.has_next() &&
+                          get_time(move.next()) > get_time(state.last_instant());
     const bool is_due =
         !is_moved && state.has_next() && get_time(state.next()) <= get_time(calendar.changed_at());
+    if (!is_due && move.has_decided_until())
+      DK_TRY(set_decided_until(txn, get_time(move.decided_until()), &state));
     if (!is_due) state.clear_next();
     if (!is_due && move.has_next()) DK_TRY(set_next_time(txn, &state, move.next()));
     definition.set_schedule_revision(txn.index());

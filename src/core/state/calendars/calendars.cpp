@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/state/views.h"
+#include "domain/model/calendars/moved_times.h"
 #include "domain/model/rows.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
@@ -36,14 +37,13 @@ void set_contents(const CalendarChange& change, store::Calendar* calendar) {
   calendar->mutable_recurrence()->set_expanded_until(change.recurrence->expanded_until);
 }
 
-Instant find_next_after_change(const model::Job& before, const model::Job& job,
-                               const TimeZone& server_zone, Instant now) {
+model::Continuation continue_after_change(const model::Job& before, const model::Job& job,
+                                          const TimeZone& server_zone, Instant now) {
   const auto schedule = model::parse_or_estimate_schedule(job, server_zone);
   if (!schedule) return {};
   const auto earlier =
       job.moves_closed_times() ? model::parse_or_estimate_schedule(before, server_zone) : schedule;
-  return model::next_after_calendar_change(before, earlier.value_or(*schedule), job, *schedule,
-                                           now);
+  return model::continue_on_other_days(before, earlier.value_or(*schedule), job, *schedule, now);
 }
 
 }  // namespace
@@ -152,8 +152,9 @@ Result<store::SetCalendarCommand> plan_change(const store::Reader& reader,
     auto* move = command.add_moves();
     move->set_uid(job.uid);
     move->set_schedule_revision(job.schedule_revision);
-    const Instant next = find_next_after_change(before, job, server_zone, now);
+    const auto [next, decided_until] = continue_after_change(before, job, server_zone, now);
     if (!next.is_zero()) set_time(move->mutable_next(), next);
+    if (decided_until) set_time(move->mutable_decided_until(), *decided_until);
     return true;
   });
   if (!visited || !read) return fail(!visited ? visited.error() : read.error());

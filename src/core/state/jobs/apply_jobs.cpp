@@ -83,22 +83,16 @@ store::JobAnswer answer_of(store::JobDefinition definition, store::JobState stat
   return answer;
 }
 
-Result<void> follow_jitter(Txn& txn, const store::JobDefinition& before,
-                           const store::JobDefinition& after, Instant now, store::JobState* state) {
-  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  if (version < kMovedTimesVersion) return {};
-  const Instant moved = move_decided_time(before, after, get_time(state->last_instant()),
-                                          get_time(state->decided_until()), now);
-  moved.is_zero() ? state->clear_decided_until() : set_time(state->mutable_decided_until(), moved);
-  return {};
-}
-
 // The activations of a job are about to follow another rule.
+// `on_other_days` is the last decided time, if the change moves times between days.
 Result<void> leave_schedule(Txn& txn, const store::Overdue& overdue, Instant now,
                             const store::JobDefinition& before, const store::JobDefinition& after,
-                            store::JobState* state) {
+                            store::JobState* state, std::optional<Instant> on_other_days = {}) {
   DK_TRY(record_overdue(txn, overdue, now, before, state));
-  DK_TRY(follow_jitter(txn, before, after, now, state));
+  const Instant delayed =
+      move_decided_time(before, after, get_time(state->last_instant()),
+                        on_other_days ? Instant() : get_time(state->decided_until()), now);
+  DK_TRY(set_decided_until(txn, std::max(delayed, on_other_days.value_or(Instant())), state));
   // A job that waits for a future that will not come for long is freed by an edit.
   return void_future(txn, state, now);
 }
@@ -151,7 +145,10 @@ Result<Outcome> apply_set_job(Txn& txn, const store::SetJobCommand& command) {
   if (activations_moved) {
     if (stored) {
       const Instant now = get_time(command.now());
-      DK_TRY(leave_schedule(txn, command.overdue(), now, stored->definition, definition, &state));
+      std::optional<Instant> on_other_days;
+      if (command.has_decided_until()) on_other_days = get_time(command.decided_until());
+      DK_TRY(leave_schedule(txn, command.overdue(), now, stored->definition, definition, &state,
+                            on_other_days));
     }
     definition.set_schedule_revision(txn.index());
     DK_TRY(set_next_row(txn, &state, command.next(), command.has_next()));

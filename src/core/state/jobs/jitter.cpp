@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "core/state/machine.h"
+#include "core/state/txn.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -25,16 +26,34 @@ Duration delay_of(const store::JobDefinition& job) {
   return model::jitter_delay(job.name(), Duration(job.jitter_ns()));
 }
 
+bool has_same_expression(const store::JobDefinition& a, const store::JobDefinition& b) {
+  return a.schedule() == b.schedule() && std::ranges::equal(a.schedules(), b.schedules()) &&
+         a.timezone() == b.timezone();
+}
+
 }  // namespace
 
 Instant move_decided_time(const store::JobDefinition& before, const store::JobDefinition& after,
                           Instant last_instant, Instant decided_until, Instant now) {
   DK_ASSERT(before.name() == after.name());
   const Duration delay = delay_of(after);
+  if (delay == Duration(0) && (decided_until.is_zero() || !has_same_expression(before, after)))
+    return {};
   // The edit voids what a wrong clock has decided.
-  if (delay == Duration(0) || last_instant.is_zero() || last_instant - now > kClockBack) return {};
+  if (last_instant.is_zero() || last_instant - now > kClockBack) return {};
   const Instant moved = std::max(last_instant, decided_until) + (delay - delay_of(before));
   return moved > last_instant ? moved : Instant();
+}
+
+Result<void> set_decided_until(Txn& txn, Instant decided_until, store::JobState* state) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kMovedTimesVersion) return {};
+  if (decided_until > model::get_time(state->last_instant())) {
+    model::set_time(state->mutable_decided_until(), decided_until);
+  } else {
+    state->clear_decided_until();
+  }
+  return {};
 }
 
 }  // namespace dkron::state

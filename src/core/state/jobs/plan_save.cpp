@@ -4,6 +4,7 @@
 
 #include "core/state/jobs/jitter.h"
 #include "core/state/owed/owed_rows.h"
+#include "domain/model/calendars/moved_times.h"
 #include "domain/model/rows.h"
 #include "lib/cron/following.h"
 #include "lib/cron/time_range.h"
@@ -79,17 +80,21 @@ Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* s
     return fail(ErrorCode::InvalidArgument, "the job is larger than 256 KiB");
   }
   if (const auto schedule = job.schedule(zone)) {
-    Instant next = before ? model::next_after_edit(*stored, *before, *job, *schedule, now)
-                          : model::next_activation(*job, *schedule, now);
-    if (stored != nullptr && job->jitter > Duration(0) && !next.is_zero()) {
+    auto [next, decided_until] =
+        before ? model::continue_after_edit(*stored, *before, *job, *schedule, now)
+               : model::Continuation{model::next_activation(*job, *schedule, now)};
+    if (decided_until) model::set_time(command.mutable_decided_until(), *decided_until);
+    if (stored != nullptr && !next.is_zero() &&
+        (job->jitter > Duration(0) || !stored->decided_until.is_zero())) {
       if (before && command.overdue().has_first()) {
         *command.mutable_overdue() =
             find_overdue(*stored, before, find_dropped_until(*before, *schedule, next, now));
       }
       const Instant newest =
           std::max(stored->last_instant, model::get_time(command.overdue().last()));
-      const Instant decided = move_decided_time(model::to_definition(*stored), command.definition(),
-                                                newest, stored->decided_until, now);
+      const Instant decided =
+          move_decided_time(model::to_definition(*stored), command.definition(), newest,
+                            decided_until ? Instant() : stored->decided_until, now);
       if (version >= kMovedTimesVersion && next <= decided) next = schedule->next_after(decided);
     }
     if (!next.is_zero()) model::set_time(command.mutable_next(), next);

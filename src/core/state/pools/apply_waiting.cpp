@@ -151,6 +151,7 @@ struct EndingWait {
     target.set_node(command.chosen_node());
     target.set_journal(command.journal());
     target.clear_waiting_since();
+    target.clear_lacks_node();
     if (!target.has_admitted_at()) *target.mutable_admitted_at() = command.now();
     DK_TRY(skip_used_attempts(txn, run, &target));
     DK_ASSIGN(const std::uint64_t fence, next_fence(txn, &state));

@@ -55,6 +55,7 @@ Result<void> show_wait_in_ledger(Txn& txn, const store::OpenGroup& run) {
 Result<void> undo_admission(Txn& txn, store::OpenGroup* run, store::Target* target) {
   DK_ASSERT(target->phase() == store::Target::WAITING);
   target->clear_journal();
+  target->set_lacks_node(true);
   if (target->attempt() - target->skipped_attempts() > 1) return {};
   target->clear_admitted_at();
   if (!is_unstarted(*run)) return {};
@@ -65,7 +66,7 @@ Result<void> undo_admission(Txn& txn, store::OpenGroup* run, store::Target* targ
 }
 
 bool lacks_node(const store::JobState& job, const store::Target& waiting) {
-  return job.waits_for_node() || (waiting.journal() == 0 && waiting.pool().empty());
+  return job.waits_for_node() || waiting.lacks_node();
 }
 
 }  // namespace dkron::state

@@ -1,8 +1,9 @@
 // A change of a job's calendars or of `on_closed` neither loses nor repeats a time.
+#include "domain/model/calendars/moved_times.h"
+
 #include <gtest/gtest.h>
 
 #include "domain/model/calendars/calendar.h"
-#include "domain/model/jobs/job.h"
 
 namespace dkron::model {
 namespace {
@@ -24,45 +25,45 @@ class MovedTimes : public testing::Test {
     return job;
   }
   // The times of `before` have their outcome up to `last`.
-  static std::string next(decltype(next_after_edit) change, Job before, const Job& after,
+  static std::string next(decltype(continue_after_edit) change, Job before, const Job& after,
                           const std::string& last, const std::string& now) {
     const auto old = parse_schedule(before, TimeZone::utc()).value();
     before.last_instant = in_2035(last);
     if (before.next.is_zero()) before.next = old.next_after(before.last_instant);
     const auto schedule = parse_schedule(after, TimeZone::utc()).value();
-    return format_rfc3339(change(before, old, after, schedule, in_2035(now))).substr(5, 11);
+    return format_rfc3339(change(before, old, after, schedule, in_2035(now)).next).substr(5, 11);
   }
 };
 
 TEST_F(MovedTimes, a_due_time_moves_when_its_day_is_closed) {
-  EXPECT_EQ(next(next_after_calendar_change, closed("", "next"), closed("05-10", "next"),
-                 "04-10T09:00", "05-10T12:00"),
+  EXPECT_EQ(next(continue_on_other_days, closed("", "next"), closed("05-10", "next"), "04-10T09:00",
+                 "05-10T12:00"),
             "05-11T09:00");
 }
 
 TEST_F(MovedTimes, only_the_rest_of_a_day_moves) {
   const std::string twice = "0 0 9,15 10 * *";
-  EXPECT_EQ(next(next_after_calendar_change, closed("", "next", twice),
-                 closed("05-10", "next", twice), "05-10T09:00", "05-10T12:00"),
+  EXPECT_EQ(next(continue_on_other_days, closed("", "next", twice), closed("05-10", "next", twice),
+                 "05-10T09:00", "05-10T12:00"),
             "05-11T15:00");
 }
 
 TEST_F(MovedTimes, choosing_a_policy_saves_a_time_but_repeats_none) {
-  EXPECT_EQ(
-      next(next_after_edit, closed("", ""), closed("05-10", "next"), "05-10T09:00", "05-10T12:00"),
-      "06-10T09:00");
-  EXPECT_EQ(next(next_after_edit, closed("05-10", ""), closed("05-10", "next"), "04-10T09:00",
+  EXPECT_EQ(next(continue_after_edit, closed("", ""), closed("05-10", "next"), "05-10T09:00",
+                 "05-10T12:00"),
+            "06-10T09:00");
+  EXPECT_EQ(next(continue_after_edit, closed("05-10", ""), closed("05-10", "next"), "04-10T09:00",
                  "05-10T12:00"),
             "05-11T09:00");
-  EXPECT_EQ(next(next_after_edit, closed("05-10", ""), closed("05-10", "previous"), "04-10T09:00",
-                 "05-09T12:00"),
+  EXPECT_EQ(next(continue_after_edit, closed("05-10", ""), closed("05-10", "previous"),
+                 "04-10T09:00", "05-09T12:00"),
             "05-09T09:00");
 }
 
 TEST_F(MovedTimes, a_time_that_an_edit_records_as_missed_does_not_run_too) {
-  EXPECT_EQ(
-      next(next_after_edit, closed("", ""), closed("05-10", "next"), "04-10T09:00", "05-10T12:00"),
-      "06-10T09:00");
+  EXPECT_EQ(next(continue_after_edit, closed("", ""), closed("05-10", "next"), "04-10T09:00",
+                 "05-10T12:00"),
+            "06-10T09:00");
 }
 
 TEST_F(MovedTimes, an_earlier_start_brings_earlier_times) {
@@ -70,15 +71,32 @@ TEST_F(MovedTimes, an_earlier_start_brings_earlier_times) {
   before.starts_at = in_2035("09-01T00:00");
   before.next = in_2035("09-10T09:00");
   for (const Job& after : {closed("05-10", "next"), closed("06-10", "previous")})
-    EXPECT_EQ(next(next_after_edit, before, after, "01-10T09:00", "02-01T12:00"), "02-10T09:00");
+    EXPECT_EQ(next(continue_after_edit, before, after, "01-10T09:00", "02-01T12:00"),
+              "02-10T09:00");
 }
 
-TEST_F(MovedTimes, a_later_edit_does_not_bring_back_a_time_that_has_run) {
-  Job before = closed("05-10", "next");
-  Job after = before;
-  before.next = in_2035("06-10T09:00");
-  after.dst_policy = "skip";
-  EXPECT_EQ(next(next_after_edit, before, after, "05-10T09:00", "05-10T12:00"), "06-10T09:00");
+TEST_F(MovedTimes, a_time_that_has_run_is_decided_on_its_new_day_even_while_disabled) {
+  for (const bool disabled : {false, true}) {
+    Job before = closed("", "next");
+    Job after = closed("05-10", "next");
+    before.disabled = after.disabled = disabled;
+    before.last_instant = in_2035("05-10T09:00");
+    const auto continued = continue_on_other_days(
+        before, parse_schedule(before, TimeZone::utc()).value(), after,
+        parse_schedule(after, TimeZone::utc()).value(), in_2035("05-10T12:00"));
+    EXPECT_EQ(continued.decided_until, in_2035("05-11T09:00"));
+    EXPECT_EQ(continued.next, disabled ? Instant() : in_2035("06-10T09:00"));
+  }
+}
+
+TEST_F(MovedTimes, the_rest_of_a_day_comes_back_when_it_reopens) {
+  const std::string twice = "0 0 9,15 10 * *";
+  Job before = closed("05-10", "next", twice);
+  before.decided_until = in_2035("05-11T09:00");
+  before.next = in_2035("05-11T15:00");
+  EXPECT_EQ(
+      next(continue_on_other_days, before, closed("", "next", twice), "05-10T09:00", "05-10T13:00"),
+      "05-10T15:00");
 }
 
 }  // namespace

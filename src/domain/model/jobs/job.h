@@ -156,7 +156,7 @@ struct Job {
   std::string status;
   Instant next;
   Instant last_instant;
-  Instant decided_until;  // See state/jobs/jitter.h. Zero: no edit has moved `last_instant`.
+  Instant decided_until;  // See state/jobs/jitter.h. Zero: no change has moved `last_instant`.
   std::uint32_t open_groups = 0;
   std::uint32_t consecutive_failures = 0;  // Counted only while the job has a failure limit.
   std::string disabled_reason;             // Empty unless the failure limit disabled the job.
@@ -236,16 +236,6 @@ Duration jitter_delay(std::string_view job_name, Duration jitter);
 // and schedules that never fire; not before starts_at. `last_instant` keeps the phase of @every and
 // tells a used-up @after.
 Instant next_activation(const Job& job, const cron::Schedule& schedule, Instant now);
-
-// The next activation of `job`, an edit of `before`. Where only the jitter is another one it moves
-// by the difference, since it stays the same activation; it may be due by now.
-Instant next_after_edit(const Job& before, const cron::Schedule& before_schedule, const Job& job,
-                        const cron::Schedule& schedule, Instant now);
-
-// The next activation of `job` after a change of its calendars or of `on_closed`. A time that
-// `before` had moved to another day is neither lost nor repeated, so it may be due by now.
-Instant next_after_calendar_change(const Job& before, const cron::Schedule& before_schedule,
-                                   const Job& job, const cron::Schedule& schedule, Instant now);
 
 // The tag counts of "value:count" (spec engine 5.3); an error for a malformed count.
 struct TagFilter {

@@ -1,4 +1,5 @@
 #include "domain/model/jobs/job.h"
+#include "domain/model/calendars/moved_times.h"
 
 #include <gtest/gtest.h>
 
@@ -245,10 +246,10 @@ TEST(NextActivation, another_jitter_moves_it_and_neither_repeats_nor_leaves_out_
   ASSERT_GT(with.delay(), seconds(1));
   const Instant minute = time("2026-01-01T12:00:00Z");
   plain.next = minute + minutes(1);  // The run of 12:00 has begun.
-  EXPECT_EQ(next_after_edit(plain, without, late, with, minute + nanoseconds(1)),
+  EXPECT_EQ(continue_after_edit(plain, without, late, with, minute + nanoseconds(1)).next,
             minute + minutes(1) + with.delay());
   late.next = minute + with.delay();  // That of 12:00 lies ahead.
-  EXPECT_EQ(next_after_edit(late, with, plain, without, minute + seconds(1)), minute);
+  EXPECT_EQ(continue_after_edit(late, with, plain, without, minute + seconds(1)).next, minute);
 }
 
 TEST(NextActivation, nothing_is_due_before_starts_at) {

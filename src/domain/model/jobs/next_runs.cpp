@@ -13,8 +13,6 @@ std::vector<Instant> next_runs(const Job& job, const TimeZone& server_zone, Inst
   Job state = job;
   if (schedule->kind() == cron::Schedule::Kind::Every && !job.next.is_zero())
     state.last_instant = job.next - schedule->interval();
-  // A time that has already run on an earlier day is left out, even if its own day has reopened.
-  if (job.moves_closed_times() && job.next > now) now = job.next - nanoseconds(1);
   while (runs.size() < count) {
     const Instant run = next_activation(state, *schedule, now);
     if (run.is_zero() || (!job.expires_at.is_zero() && run > job.expires_at)) break;

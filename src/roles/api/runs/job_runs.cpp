@@ -22,9 +22,6 @@ std::string next_times_json(const model::Job& job, Instant now, std::size_t coun
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   auto json = JsonWriter::array();
   if (!schedule) return json.take();
-  // An edit may have left out a time that `on_closed` had run on another day.
-  if (schedule->kind() == cron::Schedule::Kind::Fields && job.next > now)
-    now = job.next - nanoseconds(1);
   for (const Instant time : model::next_runs(job, TimeZone::local(), now, count)) {
     json.value(format_rfc3339(time, schedule->zone().to_civil(time).utc_offset_seconds));
   }
