@@ -69,7 +69,7 @@ std::optional<std::string> find_gap_notice(const model::Job& job, Instant now) {
   const auto schedule = model::parse_schedule(job, TimeZone::local());
   if (!schedule || schedule->next_after(now) > job.decided_until) return std::nullopt;
   if (job.jitter == Duration(0) || job.moves_closed_times()) {
-    return "its time at " + format_rfc3339(job.decided_until) +
+    return "its time at " + format_rfc3339(schedule->next_after(now)) +
            " already came due before it was moved, so its next run is at " +
            format_rfc3339(job.next);
   }

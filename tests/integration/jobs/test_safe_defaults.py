@@ -2,6 +2,8 @@
 
 import datetime
 import json
+import tempfile
+from pathlib import Path
 
 import cases
 from cluster import ClusterTest
@@ -151,6 +153,13 @@ class Notices(ServerTest):
         check()
         self.node.set_job("rent", **job, dst_policy="skip")
         check()
+        snapshot = str(Path(self.enterContext(tempfile.TemporaryDirectory())) / "rent.snap")
+        self.dkron("snapshot", "save", snapshot)
+        self.node.call("DELETE", "/v1/jobs/rent")
+        self.dkron("snapshot", "restore", snapshot, "--only", "rent", "--yes")
+        eventually(lambda: self.node.get("/v1/jobs/rent")["next"] == following, "the restored job skips the time")
+        hourly = self.node.set_job("rent", schedule="@hourly", jitter="1m")
+        self.assertLess(datetime.datetime.fromisoformat(hourly["next"]), due + DAY / 2)
 
     def test_validate_passes_what_convert_has_warned_about(self):
         crontab = "PATH=/opt/bin:$PATH\n0 9 1,15 * 1 /bin/true\n"

@@ -9,6 +9,7 @@
 #include "core/state/backup/partial_restore.h"
 #include "core/state/deadlines/rules.h"
 #include "core/state/definitions/job_versions.h"
+#include "core/state/index/rules.h"
 #include "core/state/jobs/rules.h"
 #include "core/state/needs/rules.h"
 #include "core/state/pipelines/rules.h"
@@ -141,6 +142,8 @@ Result<void> adopt_history(Txn& txn, const store::Reader& snapshot, const std::s
   DK_ASSIGN(const auto job, txn.find_job(name));
   DK_ASSERT(archived && job && job->state.open_groups() == 0);
   store::JobState state = with_archived_results(job->state, archived->state);
+  // The history may show that the next time has already run, before it was moved.
+  if (state.has_next()) DK_TRY(set_next_time(txn, &state, job->state.next()));
   HistoryCopier copier(txn, snapshot, archived->state.uid(), state.uid());
   for (const RowKind* kind : row_kinds()) {
     if (!is_history_kind(*kind)) continue;

@@ -36,12 +36,13 @@ bool has_same_expression(const store::JobDefinition& a, const store::JobDefiniti
 Instant move_decided_time(const store::JobDefinition& before, const store::JobDefinition& after,
                           Instant last_instant, Instant decided_until, Instant now) {
   DK_ASSERT(before.name() == after.name());
-  const Duration delay = delay_of(after);
-  if (delay == Duration(0) && (decided_until.is_zero() || !has_same_expression(before, after)))
-    return {};
   // The edit voids what a wrong clock has decided.
   if (last_instant.is_zero() || last_instant - now > kClockBack) return {};
-  const Instant moved = std::max(last_instant, decided_until) + (delay - delay_of(before));
+  const Duration delay = delay_of(before);
+  // A move to another day says nothing about the times of another expression.
+  if (!has_same_expression(before, after))
+    decided_until = std::min(decided_until, last_instant + delay);
+  const Instant moved = std::max(last_instant, decided_until) + (delay_of(after) - delay);
   return moved > last_instant ? moved : Instant();
 }
 

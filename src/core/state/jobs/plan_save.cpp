@@ -29,9 +29,10 @@ Instant find_dropped_until(const cron::Schedule& before, const cron::Schedule& a
 }
 
 // A job that stays disabled by its failure limit owes the times of its new schedule too.
-void plan_disabled_times(model::Job job, const cron::Schedule& schedule, Instant now,
-                         store::SetJobCommand* command) {
+void plan_disabled_times(model::Job job, const cron::Schedule& schedule, Instant decided_until,
+                         Instant now, store::SetJobCommand* command) {
   job.disabled = false;
+  job.decided_until = decided_until;
   const Instant next = model::next_activation(job, schedule, now);
   if (!next.is_zero()) model::set_time(command->mutable_next_if_enabled(), next);
 }
@@ -84,23 +85,24 @@ Result<store::SetJobCommand> plan_save(model::SharedJob job, const model::Job* s
         before ? model::continue_after_edit(*stored, *before, *job, *schedule, now)
                : model::Continuation{model::next_activation(*job, *schedule, now)};
     if (decided_until) model::set_time(command.mutable_decided_until(), *decided_until);
-    if (stored != nullptr && !next.is_zero() &&
-        (job->jitter > Duration(0) || !stored->decided_until.is_zero())) {
+    Instant decided = decided_until.value_or(Instant());
+    if (stored != nullptr && (job->jitter > Duration(0) || !stored->decided_until.is_zero())) {
       if (before && command.overdue().has_first()) {
         *command.mutable_overdue() =
             find_overdue(*stored, before, find_dropped_until(*before, *schedule, next, now));
       }
       const Instant newest =
           std::max(stored->last_instant, model::get_time(command.overdue().last()));
-      const Instant decided =
-          move_decided_time(model::to_definition(*stored), command.definition(), newest,
-                            decided_until ? Instant() : stored->decided_until, now);
-      if (version >= kMovedTimesVersion && next <= decided) next = schedule->next_after(decided);
+      decided = std::max(
+          decided, move_decided_time(model::to_definition(*stored), command.definition(), newest,
+                                     decided_until ? Instant() : stored->decided_until, now));
+      if (version >= kMovedTimesVersion && !next.is_zero() && next <= decided)
+        next = schedule->next_after(decided);
     }
     if (!next.is_zero()) model::set_time(command.mutable_next(), next);
     if (version >= kOwedVersion && job->disabled && stored != nullptr &&
         !stored->disabled_reason.empty())
-      plan_disabled_times(*job, *schedule, now, &command);
+      plan_disabled_times(*job, *schedule, decided, now, &command);
   }
   command.set_calendars_revision(job->calendars_revision);
   model::set_time(command.mutable_now(), now);

@@ -91,6 +91,7 @@ struct EndingWait {
   // A launch would now leave this target out: its node is gone, or the job asks for fewer nodes.
   bool is_surplus(const model::Job& job) const {
     if (target.has_admitted_at() || run.targets_size() == 1) return false;
+    if (target.lacks_node() && !is_unstarted(run)) return false;  // The others have counted on it.
     const auto targets = std::ranges::count_if(run.targets(), std::not_fn(is_retired));
     if (targets == 1) return false;
     if (command.chosen_node().empty() && command.reason() == LedgerRow::NO_TARGET) return true;

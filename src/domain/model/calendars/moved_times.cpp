@@ -8,6 +8,8 @@
 namespace dkron::model {
 namespace {
 
+constexpr Duration kMoveLimit = hours(24 * cron::kMoveLimitDays);
+
 bool is_scheduled(const Job& job) {
   return !job.disabled && !job.is_child();
 }
@@ -25,32 +27,49 @@ Instant earlier_of(Instant a, Instant b) {
   return a.is_zero() || (!b.is_zero() && b < a) ? b : a;
 }
 
-// The first time of `schedule` that has no outcome on any day. It ignores whether the job is
-// disabled, and when it starts.
-Instant first_undecided(const Job& before, const cron::Schedule& before_schedule,
-                        const cron::Schedule& schedule, Instant now) {
-  const Instant last = last_outcome(before, now);
-  const Instant from = pending_after(before, now);
-  const bool is_due = before.next > last && before.next <= now;
-  const Instant pending = is_due ? before.next : before_schedule.next_after(from);
-  if (before.moves_closed_times() && !pending.is_zero()) {
-    const Instant next = schedule.continue_from(before_schedule, pending, now);
-    return last.is_zero() ? earlier_of(next, schedule.next_after(now)) : next;
-  }
-  // A time that was skipped can still move into the future, unlike one that has an outcome.
-  const Instant skipped = schedule.next_after(from);
-  const Instant copy = last.is_zero() ? last : schedule.continue_unmoved(last - nanoseconds(1));
-  const bool is_copy = !copy.is_zero() && schedule.day_of(copy) == schedule.day_of(skipped);
-  return earlier_of(schedule.continue_unmoved(from), is_copy ? Instant() : skipped);
+// The latest time of `schedule` in (after, until]. Zero if there is none.
+Instant newest_in(const cron::Schedule& schedule, Instant after, Instant until) {
+  const Instant first = schedule.next_after(after);
+  return first.is_zero() || first > until ? Instant() : cron::newest_due(schedule, first, until);
 }
 
-// The latest time after `last` and before `next`. Zero if there is none.
-Instant newest_between(const cron::Schedule& schedule, Instant last, Instant next, Instant now) {
-  if (last.is_zero()) return {};
-  const Instant until =
-      next.is_zero() ? now + hours(24 * 2 * cron::kMoveLimitDays) : next - nanoseconds(1);
-  const Instant first = schedule.next_after(last);
-  return first.is_zero() || first > until ? Instant() : cron::newest_due(schedule, first, until);
+// Where the job's latest time up to `last` would have been, had `previous` not moved it. A run on
+// a day with times of its own stands only for those, and any other for the next such day.
+Instant find_source(Job job, const TimeZone& zone, Instant last) {
+  const auto moved = parse_schedule(job, zone);
+  job.days = nullptr;
+  const auto plain = parse_schedule(job, zone);
+  const Instant time = moved && plain ? newest_in(*moved, last - kMoveLimit, last) : Instant();
+  if (time.is_zero()) return {};
+  const std::int32_t day_before = moved->day_of(time) - 1;
+  const Instant first = plain->next_after_day(day_before);
+  return first.is_zero() ? first : first + (time - moved->next_after_day(day_before));
+}
+
+// The unmoved time up to which the job's times have their outcome. Zero if none has.
+Instant find_decided_source(const Job& job, const TimeZone& zone, Instant now) {
+  const Instant last = last_outcome(job, now);
+  if (last.is_zero()) return last;
+  Instant decided = std::max(last, job.decided_until);
+  if (job.on_closed != "previous") return decided;
+  if (job.schedules.empty()) return std::max(decided, find_source(job, zone, last));
+  Job one = job;
+  for (const std::string& entry : job.schedules) {
+    one.schedules = {entry};
+    decided = std::max(decided, find_source(one, zone, last));
+  }
+  return decided;
+}
+
+// Where the time that was next has moved to.
+Instant find_pending(const Job& before, const cron::Schedule& before_schedule,
+                     const cron::Schedule& schedule, Instant now) {
+  const Instant from = pending_after(before, now);
+  const bool is_due = before.next > last_outcome(before, now) && before.next <= now;
+  const Instant pending = is_due ? before.next : before_schedule.next_after(from);
+  return before.moves_closed_times() && !pending.is_zero()
+             ? schedule.continue_from(before_schedule, pending, now)
+             : schedule.continue_unmoved(from);
 }
 
 }  // namespace
@@ -61,8 +80,18 @@ Continuation continue_on_other_days(const Job& before, const cron::Schedule& bef
       schedule.kind() != cron::Schedule::Kind::Fields)
     return {next_activation(job, schedule, now)};
   const Instant last = last_outcome(before, now);
-  const Instant first = first_undecided(before, before_schedule, schedule, now);
-  const Instant decided = newest_between(schedule, last, first, now);
+  Instant source = find_decided_source(before, before_schedule.zone(), now);
+  if (!source.is_zero()) source = source + (schedule.delay() - before_schedule.delay());
+  // Times that were skipped can still move into the future, unlike those that have an outcome.
+  const Instant undecided = source.is_zero() ? now : schedule.continue_unmoved(source);
+  const bool has_passed = !undecided.is_zero() && undecided <= now;
+  const Instant first = earlier_of(find_pending(before, before_schedule, schedule, now),
+                                   has_passed ? schedule.next_after(now) : undecided);
+  const Instant end = earlier_of(first, undecided);
+  const Instant until = end.is_zero() ? source + kMoveLimit : end - nanoseconds(1);
+  const Instant decided = source.is_zero()
+                              ? source
+                              : std::max(std::min(source, until), newest_in(schedule, last, until));
   if (!is_scheduled(job) || first.is_zero()) return {Instant(), decided};
   // What moves into the time before the job was enabled, or before its start, is not due.
   Instant after = is_scheduled(before) ? last : now;

@@ -1,4 +1,6 @@
 // A change of a job's calendars or of `on_closed` neither loses nor repeats a time.
+#include <span>
+
 #include "domain/model/calendars/moved_times.h"
 
 #include <gtest/gtest.h>
@@ -87,6 +89,68 @@ TEST_F(MovedTimes, a_time_that_has_run_is_decided_on_its_new_day_even_while_disa
     EXPECT_EQ(continued.decided_until, in_2035("05-11T09:00"));
     EXPECT_EQ(continued.next, disabled ? Instant() : in_2035("06-10T09:00"));
   }
+}
+
+// The job's next time after several changes of its days or policy, which all happen at `now`.
+class ChangedDays : public MovedTimes {
+ protected:
+  static std::string next_after_all(std::vector<Job> versions, const std::string& last,
+                                    const std::string& now) {
+    Job job = versions.front();
+    job.last_instant = in_2035(last);
+    job.next = parse_schedule(job, TimeZone::utc())->next_after(job.last_instant);
+    for (Job& changed : std::span(versions).subspan(1)) {
+      changed.last_instant = job.last_instant;
+      changed.decided_until = job.decided_until;
+      const auto continued =
+          continue_on_other_days(job, parse_schedule(job, TimeZone::utc()).value(), changed,
+                                 parse_schedule(changed, TimeZone::utc()).value(), in_2035(now));
+      job = changed;
+      job.next = continued.next;
+      job.decided_until = continued.decided_until.value_or(job.decided_until);
+    }
+    return format_rfc3339(job.next).substr(5, 11);
+  }
+};
+
+TEST_F(ChangedDays, a_time_stays_done_when_the_policy_goes_before_its_day_reopens) {
+  for (const Job& last : {closed("", ""), closed("05-10", "next"), closed("", "previous")}) {
+    EXPECT_EQ(next_after_all({closed("05-10", "previous"), closed("05-10", ""), last},
+                             "05-09T09:00", "05-09T12:00"),
+              "06-10T09:00");
+  }
+}
+
+TEST_F(ChangedDays, times_that_never_ran_come_back_when_their_days_reopen) {
+  EXPECT_EQ(next_after_all({closed("02-01..2035-09-30", "next"), closed("", "next")}, "01-10T09:00",
+                           "02-02T12:00"),
+            "02-10T09:00");
+  EXPECT_EQ(next_after_all({closed("05-10", "previous"), closed("05-10..2035-07-31", "previous"),
+                            closed("", "previous")},
+                           "05-09T09:00", "05-09T12:00"),
+            "06-10T09:00");
+  const std::string daily = "0 0 9 * * *";
+  const Job open = closed("", "previous", daily);
+  EXPECT_EQ(next_after_all({open, closed("05-12..2035-05-18", "previous", daily), open},
+                           "05-11T09:00", "05-11T12:00"),
+            "05-12T09:00");
+}
+
+TEST_F(ChangedDays, each_entry_of_a_list_keeps_its_outcome) {
+  std::vector<Job> versions{closed("05-07..2035-05-10", "previous", ""),
+                            closed("", "previous", "")};
+  for (Job& job : versions) job.schedules = {"0 0 9 10 * *", "0 0 15 6 * *"};
+  EXPECT_EQ(next_after_all(versions, "05-06T15:00", "05-06T16:00"), "06-06T15:00");
+}
+
+TEST_F(MovedTimes, a_clock_that_is_ahead_decides_nothing) {
+  Job before = closed("", "next");
+  before.disabled = true;
+  before.last_instant = in_2035("01-10T09:00");
+  const auto schedule = parse_schedule(before, TimeZone::utc()).value();
+  EXPECT_LE(continue_on_other_days(before, schedule, before, schedule, in_2035("12-01T00:00"))
+                .decided_until,
+            before.last_instant);
 }
 
 TEST_F(MovedTimes, the_rest_of_a_day_comes_back_when_it_reopens) {
