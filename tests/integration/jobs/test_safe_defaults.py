@@ -134,6 +134,7 @@ class Notices(ServerTest):
         def check():
             self.assertEqual(self.node.get("/v1/jobs/rent")["next"], following)
             self.assertEqual(self.node.get("/v1/jobs/rent/next")[0], following)
+            self.assertNotIn("launched", self.dkron("simulate", "--to=+3d", "--ledger=rent"))
 
         close(source)
         self.node.set_job("rent", **job)

@@ -20,7 +20,8 @@ class NodeWindowTest : public testing_support::LeaderFixture {
     publish();
     store::SetJobCommand root;
     store::JobDefinition& job = *root.mutable_definition() = testing_support::job_named("a");
-    job.set_schedule("@every 1h");
+    job.set_schedule(schedule_);
+    job.set_concurrency(concurrency_);
     job.set_on_no_node("wait");
     job.mutable_missed_runs()->set_window_ns(Duration(minutes(5)).count());
     model::set_time(root.mutable_now(), leader_.clock.wall());
@@ -43,6 +44,9 @@ class NodeWindowTest : public testing_support::LeaderFixture {
     settle();
   }
   bool needs_attention(const std::string& job) const { return bench_.state(job).waits_for_node(); }
+
+  std::string schedule_ = "@every 1h";
+  std::string concurrency_ = "allow";
 };
 
 TEST_F(NodeWindowTest, a_time_waits_across_a_failover_and_needs_attention_after_a_minute) {
@@ -112,6 +116,23 @@ TEST_F(NodeWindowTest, an_undelivered_attempt_of_a_disabled_job_does_not_start) 
   pass_until(20);
   EXPECT_THAT(dispatched(), ElementsAre(10));
   EXPECT_EQ(bench_.state("a").open_groups(), 0U);
+}
+
+TEST_F(NodeWindowTest, an_undelivered_attempt_gives_way_to_the_latest_time) {
+  schedule_ = "@every 1m";
+  concurrency_ = "forbid";
+  start_undelivered();
+  pass_until(140);
+  leader_.nodes.dead.erase("n1");
+  pass_until(148);
+  EXPECT_THAT(dispatched(), ElementsAre(10, 130));
+}
+
+TEST_F(NodeWindowTest, a_wait_for_a_node_says_nothing_about_the_limits_of_pools) {
+  start_undelivered();
+  pass_until(100);
+  EXPECT_EQ(runner_.pool_usage().at("").waiting, 1U);
+  EXPECT_EQ(runner_.pool_usage().at("").oldest_wait, leader_.clock.wall());
 }
 
 TEST_F(NodeWindowTest, a_step_waits_within_the_window_of_its_root) {

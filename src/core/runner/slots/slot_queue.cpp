@@ -146,8 +146,10 @@ std::map<std::string, state::PoolUsage> SlotQueue::usage() const {
                    .is_paused = pool.limits.has_pause()};
   for (const auto& [name, pool] : waiting_.pools()) {
     usage[name].waiting = pool.by_age.size();
-    // A run that waits for the end of a hold says nothing about its pool.
-    const auto oldest = std::ranges::find(pool.by_age, false, &Waiter::awaits_release);
+    // A run that waits for the end of a hold, or for a node, says nothing about its pool.
+    const auto oldest = std::ranges::find_if(pool.by_age, [this](const Waiter* waiter) {
+      return !waiter->awaits_release && !awaits_node(*waiter, services_.clock.wall());
+    });
     usage[name].oldest_wait = oldest == pool.by_age.end()
                                   ? services_.clock.wall()
                                   : std::max((*oldest)->since, waits_since(name));
@@ -225,6 +227,23 @@ Instant SlotQueue::waits_since(const std::string& pool) const {
       found == pools_.end() ? Instant() : model::get_time(found->second.limits.resumed_at()));
 }
 
+// Whether `on_no_node` has let it wait for a node at any moment after `since`.
+bool SlotQueue::awaits_node(const Waiter& waiter, Instant since) const {
+  const WaitLine& line = waiter.line->second;
+  return (line.without_node_since || line.node_back_at > since) &&
+         find_node_window(services_.index, state::root_of(*waiter.run).uid()) > Duration(0);
+}
+
+// An attempt that never reached its node is like a time that was not launched for lack of one: a
+// later time replaces it, unless the job runs every missed time.
+bool SlotQueue::is_superseded(const Waiter& waiter) const {
+  state::JobSummary job;
+  return waiter.target->lacks_node() && !waiter.job->runs_all_missed &&
+         state::is_scheduled(*waiter.run) && state::is_unstarted(*waiter.run) &&
+         services_.index.find(waiter.run->uid(), &job) && job.next > job.last_instant &&
+         job.next <= services_.clock.wall();
+}
+
 // A pause or a hold is no reason to fail, so the limit counts from its end. What a new leader takes
 // over gets some time to start. Backfill runs do not fail for waiting for each other.
 void SlotQueue::drop_expired() {
@@ -244,10 +263,8 @@ void SlotQueue::drop_expired() {
       const bool was_held = waiter->run->kind() == store::OpenGroup::BACKFILL &&
                             waiter->job->facts.released_at > cutoff;
       const bool follows_backfill = waiter->yields && pools_[name].backfilled_at > cutoff;
-      const bool awaits_node =
-          (waiter->line->second.without_node_since || waiter->line->second.node_back_at > cutoff) &&
-          find_node_window(services_.index, state::root_of(*waiter->run).uid()) > Duration(0);
-      if (!waiter->awaits_release && !was_held && !follows_backfill && !awaits_node)
+      if (!waiter->awaits_release && !was_held && !follows_backfill &&
+          !awaits_node(*waiter, cutoff))
         expired.push_back(waiter);
     }
   }
@@ -361,6 +378,7 @@ bool SlotQueue::has_room(const std::string& name) {
 // The jobs of one line need the same nodes, but each has its own time to wait for them.
 void SlotQueue::review_without_node(const WaitLine& line, Duration absence) {
   std::vector<const Waiter*> expired;
+  std::vector<const Waiter*> superseded;
   std::size_t count = 0;
   for (const Waiter* waiter : line.ready) {
     if (++count > kReviewedWithoutNode || drops_.size() + expired.size() >= kSlotBatch) break;
@@ -369,13 +387,16 @@ void SlotQueue::review_without_node(const WaitLine& line, Duration absence) {
     const bool ends_window =
         window > Duration(0) && waiter->deadline &&
         services_.clock.wall() >= *waiter->deadline - model::Job::kNodeWindowMargin;
-    if (ends_window || std::min(absence, services_.clock.wall() - waiter->since) >=
-                           std::max({kNodesGrace, waiter->job->wait_for_node, window})) {
+    if (is_superseded(*waiter)) {
+      superseded.push_back(waiter);
+    } else if (ends_window || std::min(absence, services_.clock.wall() - waiter->since) >=
+                                  std::max({kNodesGrace, waiter->job->wait_for_node, window})) {
       expired.push_back(waiter);
     } else if (window > Duration(0)) {
       services_.node_waits->note(waiter->run->uid(), services_.clock.steady());
     }
   }
+  for (const Waiter* waiter : superseded) drop(*waiter, store::LedgerRow::SUPERSEDED, "");
   for (const Waiter* waiter : expired) {
     drop(*waiter, store::LedgerRow::NO_TARGET,
          "its node became unavailable while it waited, and no other could take it");

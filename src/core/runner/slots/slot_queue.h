@@ -88,6 +88,8 @@ class SlotQueue {
             const std::string& why = {});
   Reason last_obstacle(const Waiter& waiter);
   Instant waits_since(const std::string& pool) const;
+  bool awaits_node(const Waiter& waiter, Instant since) const;
+  bool is_superseded(const Waiter& waiter) const;
   void drop_expired();
   void read_outages();
   void drop_missed_in_outages(const std::vector<state::Standstill>& outages);

@@ -23,6 +23,7 @@ const WaitingJob* WaitList::share_job(const state::AttemptWaiting& attempt) {
   if (shared.attempts++ == 0 || shared.revision != job.revision) {
     shared.revision = job.revision;
     shared.wait_for_node = job.wait_for_node;
+    shared.runs_all_missed = job.missed().policy == model::MissedPolicy::All;
     shared.placement = job.placement;
     shared.prefer_tags = job.prefer_tags;
   }

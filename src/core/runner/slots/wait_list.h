@@ -30,8 +30,9 @@ struct NodeNeeds {
 // What the waiting attempts of one job share, so that each costs the same whatever the job's size.
 struct WaitingJob {
   std::size_t attempts = 0;
-  std::uint64_t revision = 0;  // Of the definition that the next three come from.
+  std::uint64_t revision = 0;  // Of the definition that the next four come from.
   Duration wait_for_node{0};
+  bool runs_all_missed = false;
   std::string placement;
   std::optional<model::StringMap> prefer_tags;
   std::vector<std::string> sticky_nodes;

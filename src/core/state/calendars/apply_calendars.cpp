@@ -6,7 +6,6 @@
 #include "core/state/calendars/calendars.h"
 #include "core/state/calendars/rules.h"
 #include "core/state/index/rules.h"
-#include "core/state/jobs/jitter.h"
 #include "domain/model/rows.h"
 #include "storage/store/keys.h"
 

@@ -58,6 +58,17 @@ Result<void> uncount_job(Txn& txn, std::uint64_t uid) {
   return {};
 }
 
+Result<void> set_decided_until(Txn& txn, Instant decided_until, store::JobState* state) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kMovedTimesVersion) return {};
+  if (decided_until > model::get_time(state->last_instant())) {
+    model::set_time(state->mutable_decided_until(), decided_until);
+  } else {
+    state->clear_decided_until();
+  }
+  return {};
+}
+
 Result<void> set_next_time(Txn& txn, store::JobState* state, const store::Time& proposed) {
   const bool is_moved_repeat = state->has_decided_until() &&
                                model::get_time(proposed) <= model::get_time(state->decided_until());

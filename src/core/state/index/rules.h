@@ -21,5 +21,8 @@ Result<void> uncount_job(Txn& txn, std::uint64_t uid);
 // now. That time is refused, but not the command: `next` is then at most `last_instant`, which no
 // rule launches, and which makes the leader propose the first undecided time at once.
 Result<void> set_next_time(Txn& txn, store::JobState* state, const store::Time& proposed);
+inline constexpr ClusterVersion kMovedTimesVersion = 11;
+// Stores `decided_until`, unless the cluster is too old or it adds nothing to `last_instant`.
+Result<void> set_decided_until(Txn& txn, Instant decided_until, store::JobState* state);
 
 }  // namespace dkron::state

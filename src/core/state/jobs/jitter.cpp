@@ -5,7 +5,6 @@
 #include <string_view>
 
 #include "core/state/machine.h"
-#include "core/state/txn.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -44,17 +43,6 @@ Instant move_decided_time(const store::JobDefinition& before, const store::JobDe
     decided_until = std::min(decided_until, last_instant + delay);
   const Instant moved = std::max(last_instant, decided_until) + (delay_of(after) - delay);
   return moved > last_instant ? moved : Instant();
-}
-
-Result<void> set_decided_until(Txn& txn, Instant decided_until, store::JobState* state) {
-  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  if (version < kMovedTimesVersion) return {};
-  if (decided_until > model::get_time(state->last_instant())) {
-    model::set_time(state->mutable_decided_until(), decided_until);
-  } else {
-    state->clear_decided_until();
-  }
-  return {};
 }
 
 }  // namespace dkron::state

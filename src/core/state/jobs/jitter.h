@@ -7,21 +7,13 @@
 // the command brings that value. Pure functions, thread-safe.
 #pragma once
 
-#include "core/state/features.h"
-#include "lib/base/error.h"
 #include "lib/base/time.h"
 #include "store.pb.h"
 
 namespace dkron::state {
 
-class Txn;
-
-inline constexpr ClusterVersion kMovedTimesVersion = 11;
-
 // The job's `decided_until` after an edit at `now`. Zero unless it is later than `last_instant`.
 Instant move_decided_time(const store::JobDefinition& before, const store::JobDefinition& after,
                           Instant last_instant, Instant decided_until, Instant now);
-// Stores `decided_until`, unless the cluster is too old or it adds nothing to `last_instant`.
-Result<void> set_decided_until(Txn& txn, Instant decided_until, store::JobState* state);
 
 }  // namespace dkron::state

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/state/index/rules.h"
 #include "core/state/jobs/jitter.h"
 #include "core/state/owed/owed_rows.h"
 #include "domain/model/calendars/moved_times.h"

@@ -213,6 +213,8 @@ Result<Outcome> apply_end_wait(Txn& txn, const store::EndWaitCommand& command) {
     return wait.drop(LedgerRow::NONE,
                      "canceled by " + target->canceled_by() + " while it was waiting for a slot");
   if (definition.revision() != command.job_revision()) return wait.keep_waiting();
+  if (command.reason() == LedgerRow::SUPERSEDED && target->lacks_node() && is_unstarted(run))
+    return wait.skip({.action = Verdict::Action::Skip, .reason = LedgerRow::SUPERSEDED});
   if (wait.is_surplus(job->parsed->job)) return wait.retire();
   if (!command.failure().empty()) return wait.drop(command.reason(), command.failure());
   DK_ASSIGN(const bool is_usable, wait.is_usable(command.chosen_node()));

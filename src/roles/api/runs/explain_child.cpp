@@ -37,7 +37,7 @@ std::string result_clause(const RunRecord& run, const WaitingRuns& waiting) {
   const char* result = run.outcome == store::RunSummary::SUCCESS    ? "succeeded"
                        : run.outcome == store::RunSummary::CANCELED ? "was canceled"
                        : !run.is_in_progress()                      ? "failed"
-                       : waiting.contains(run.group)                ? "is waiting for a slot"
+                       : waiting.contains(run.group)                ? "is waiting to start"
                                                                     : "is still in progress";
   return std::string("whose last run ") + result + " (run " + std::to_string(run.group) + " at " +
          format_rfc3339(Instant::from_unix_nanos(run.group).floor_seconds()) + ")";

@@ -81,6 +81,18 @@ Result<void> add_jobs_of_files(std::span<const std::string> paths, simulate::Sce
   return fail(ErrorCode::Corrupt, message);
 }
 
+// The times before the job's next one had their run before a change moved them. A simulation of
+// the past starts afresh.
+void leave_out_decided_times(const simulate::Scenario& scenario, model::Job* job) {
+  const Instant now = system_clock().wall();
+  if (job->next.is_zero() || scenario.from < now - minutes(1) ||
+      contradicts_zone(*job, scenario.server_zone))
+    return;
+  const auto schedule = model::parse_schedule(*job, scenario.server_zone);
+  if (schedule && (job->moves_closed_times() || schedule->next_after(now) < job->next))
+    job->decided_until = job->next - nanoseconds(1);
+}
+
 Result<void> add_jobs_of_cluster(const ApiClient& client, simulate::Scenario* scenario) {
   const auto jobs = fetch_objects(client, "/v1/jobs");
   if (!jobs) return fail(jobs.error());
@@ -93,10 +105,7 @@ Result<void> add_jobs_of_cluster(const ApiClient& client, simulate::Scenario* sc
                   "job " + text_of(value.as_object(), "name") + ": " + job.error().message);
     }
     job->next = instant_of(value.as_object(), "next");
-    // A time that has already run on another day is left out, unless the past is simulated.
-    if (job->moves_closed_times() && job->next > scenario->from &&
-        scenario->from > system_clock().wall() - minutes(1))
-      job->decided_until = job->next - nanoseconds(1);
+    leave_out_decided_times(*scenario, &*job);
     job->held_since = instant_of(value.as_object(), "held_since");
     job->held_until = instant_of(value.as_object(), "held_until");
     uses_calendars = uses_calendars || !job->only_on.empty() || !job->not_on.empty();
