@@ -33,32 +33,21 @@ Instant newest_in(const cron::Schedule& schedule, Instant after, Instant until) 
   return first.is_zero() || first > until ? Instant() : cron::newest_due(schedule, first, until);
 }
 
-// Where the job's latest time up to `last` would have been, had `previous` not moved it. A run on
-// a day with times of its own stands only for those, and any other for the next such day.
-Instant find_source(Job job, const TimeZone& zone, Instant last) {
-  const auto moved = parse_schedule(job, zone);
-  job.days = nullptr;
-  const auto plain = parse_schedule(job, zone);
-  const Instant time = moved && plain ? newest_in(*moved, last - kMoveLimit, last) : Instant();
-  if (time.is_zero()) return {};
-  const std::int32_t day_before = moved->day_of(time) - 1;
-  const Instant first = plain->next_after_day(day_before);
-  return first.is_zero() ? first : first + (time - moved->next_after_day(day_before));
-}
-
-// The unmoved time up to which the job's times have their outcome. Zero if none has.
-Instant find_decided_source(const Job& job, const TimeZone& zone, Instant now) {
+// The unmoved time up to which the times of one expression have their outcome. Zero if none has.
+// A run on a day with times of its own stands only for those, and one that `previous` has moved
+// stands for the next such day.
+Instant find_decided_source(const Job& job, const cron::Schedule& moved,
+                            const cron::Schedule& plain, Instant now) {
   const Instant last = last_outcome(job, now);
   if (last.is_zero()) return last;
-  Instant decided = std::max(last, job.decided_until);
-  if (job.on_closed != "previous") return decided;
-  if (job.schedules.empty()) return std::max(decided, find_source(job, zone, last));
-  Job one = job;
-  for (const std::string& entry : job.schedules) {
-    one.schedules = {entry};
-    decided = std::max(decided, find_source(one, zone, last));
-  }
-  return decided;
+  const Instant decided = std::max(last, job.decided_until);
+  const Instant time =
+      job.on_closed == "previous" ? newest_in(moved, last - kMoveLimit, last) : Instant();
+  if (time.is_zero()) return decided;
+  const std::int32_t day_before = moved.day_of(time) - 1;
+  const Instant first = plain.next_after_day(day_before);
+  return first.is_zero() ? decided
+                         : std::max(decided, first + (time - moved.next_after_day(day_before)));
 }
 
 // Where the time that was next has moved to.
@@ -72,6 +61,53 @@ Instant find_pending(const Job& before, const cron::Schedule& before_schedule,
              : schedule.continue_unmoved(from);
 }
 
+// Of one expression, whether or not the job is scheduled.
+struct Progress {
+  Instant first_undecided;
+  Instant decided_until;
+};
+
+Progress find_progress(const Job& before, const cron::Schedule& before_schedule,
+                       const cron::Schedule& schedule, Instant now) {
+  Job on_any_day = before;
+  on_any_day.days = nullptr;
+  const auto plain = parse_schedule(on_any_day, before_schedule.zone()).value_or(before_schedule);
+  const Instant pending = find_pending(before, before_schedule, schedule, now);
+  const Instant found = find_decided_source(before, before_schedule, plain, now);
+  if (found.is_zero()) return {earlier_of(pending, schedule.next_after(now)), Instant()};
+  const Instant source = found + (schedule.delay() - before_schedule.delay());
+  const Instant undecided = schedule.continue_unmoved(source);
+  // After a run that `next` had moved, only the pending time shows how much of its day is left.
+  const bool is_exact = plain.next_after(found - nanoseconds(1)) == found;
+  Instant first = is_exact ? undecided : earlier_of(pending, undecided);
+  // Times that were skipped can still move into the future, unlike those that have an outcome.
+  if (!undecided.is_zero() && undecided <= now)
+    first = earlier_of(pending, schedule.next_after(now));
+  const Instant end = earlier_of(first, undecided);
+  const Instant until = end.is_zero() ? source + kMoveLimit : end - nanoseconds(1);
+  return {first,
+          std::max(std::min(source, until), newest_in(schedule, before.last_instant, until))};
+}
+
+Progress find_list_progress(Job before, const cron::Schedule& before_schedule, Job job,
+                            const cron::Schedule& schedule, Instant now) {
+  const Job list = before;
+  Progress all;
+  for (const std::string& entry : list.schedules) {
+    before.schedules = job.schedules = {entry};
+    const auto old_times = parse_schedule(before, before_schedule.zone());
+    const auto new_times = parse_schedule(job, schedule.zone());
+    // This host lacks the job's time zone.
+    if (!old_times || !new_times) return find_progress(list, before_schedule, schedule, now);
+    const Progress one = find_progress(before, *old_times, *new_times, now);
+    all = {earlier_of(all.first_undecided, one.first_undecided),
+           std::max(all.decided_until, one.decided_until)};
+  }
+  if (!all.first_undecided.is_zero())
+    all.decided_until = std::min(all.decided_until, all.first_undecided - nanoseconds(1));
+  return all;
+}
+
 }  // namespace
 
 Continuation continue_on_other_days(const Job& before, const cron::Schedule& before_schedule,
@@ -79,22 +115,12 @@ Continuation continue_on_other_days(const Job& before, const cron::Schedule& bef
   if ((!before.moves_closed_times() && !job.moves_closed_times()) ||
       schedule.kind() != cron::Schedule::Kind::Fields)
     return {next_activation(job, schedule, now)};
-  const Instant last = last_outcome(before, now);
-  Instant source = find_decided_source(before, before_schedule.zone(), now);
-  if (!source.is_zero()) source = source + (schedule.delay() - before_schedule.delay());
-  // Times that were skipped can still move into the future, unlike those that have an outcome.
-  const Instant undecided = source.is_zero() ? now : schedule.continue_unmoved(source);
-  const bool has_passed = !undecided.is_zero() && undecided <= now;
-  const Instant first = earlier_of(find_pending(before, before_schedule, schedule, now),
-                                   has_passed ? schedule.next_after(now) : undecided);
-  const Instant end = earlier_of(first, undecided);
-  const Instant until = end.is_zero() ? source + kMoveLimit : end - nanoseconds(1);
-  const Instant decided = source.is_zero()
-                              ? source
-                              : std::max(std::min(source, until), newest_in(schedule, last, until));
+  const auto [first, decided] =
+      before.schedules.empty() ? find_progress(before, before_schedule, schedule, now)
+                               : find_list_progress(before, before_schedule, job, schedule, now);
   if (!is_scheduled(job) || first.is_zero()) return {Instant(), decided};
   // What moves into the time before the job was enabled, or before its start, is not due.
-  Instant after = is_scheduled(before) ? last : now;
+  Instant after = is_scheduled(before) ? last_outcome(before, now) : now;
   if (!job.starts_at.is_zero()) after = std::max(after, job.starts_at - nanoseconds(1));
   return {first > after ? first : schedule.next_after(after), decided};
 }

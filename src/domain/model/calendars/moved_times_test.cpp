@@ -143,6 +143,32 @@ TEST_F(ChangedDays, each_entry_of_a_list_keeps_its_outcome) {
   EXPECT_EQ(next_after_all(versions, "05-06T15:00", "05-06T16:00"), "06-06T15:00");
 }
 
+TEST_F(ChangedDays, an_entry_that_ran_early_does_not_cost_another_its_times) {
+  std::vector<Job> versions{closed("05-30..2035-06-01", "previous", ""),
+                            closed("", "previous", "")};
+  for (Job& job : versions) job.schedules = {"0 0 9 1 * *", "0 0 15 * * *"};
+  EXPECT_EQ(next_after_all(versions, "05-29T15:00", "05-29T16:00"), "05-30T15:00");
+}
+
+TEST_F(ChangedDays, a_shorter_closure_does_not_bring_back_its_first_day) {
+  const std::string weekly = "0 0 9 * * mon";
+  EXPECT_EQ(next_after_all({closed("", "next", weekly), closed("05-07..2035-05-15", "next", weekly),
+                            closed("05-07..2035-05-08", "next", weekly)},
+                           "05-07T09:00", "05-07T12:00"),
+            "05-14T09:00");
+}
+
+TEST_F(ChangedDays, a_change_between_the_times_of_a_moved_day_keeps_the_rest_of_it) {
+  const std::string twice = "0 0 9,15 10 * *";
+  EXPECT_EQ(next_after_all({closed("05-10", "previous", twice), closed("", "previous", twice)},
+                           "05-09T09:00", "05-09T12:00"),
+            "05-10T15:00");
+  EXPECT_EQ(
+      next_after_all({closed("05-10", "next", twice), closed("05-09..2035-05-10", "next", twice)},
+                     "05-11T09:00", "05-11T12:00"),
+      "05-11T15:00");
+}
+
 TEST_F(MovedTimes, a_clock_that_is_ahead_decides_nothing) {
   Job before = closed("", "next");
   before.disabled = true;
