@@ -63,7 +63,7 @@ struct Schedule::Impl {
   Instant instant;
   Duration grace{0};
   Remarks remarks;
-  std::unique_ptr<ScheduleUnion> parts;  // Not null: it replaces `fields`.
+  std::shared_ptr<ScheduleUnion> parts;  // Not null: it replaces `fields`.
 };
 
 namespace {
@@ -326,7 +326,7 @@ Result<Schedule> Schedule::parse_union(const std::vector<std::string>& expressio
   impl->kind = Kind::Fields;
   impl->zone = options.zone;
   impl->delay = options.delay;
-  impl->parts = std::make_unique<ScheduleUnion>();
+  impl->parts = std::make_shared<ScheduleUnion>();
   bool has_zone = false;
   for (std::size_t i = 0; i < expressions.size(); ++i) {
     const std::string entry = "entry " + std::to_string(i + 1) + " of schedules";
@@ -383,17 +383,9 @@ Instant Schedule::next_after(Instant t) const {
 Instant Schedule::continue_from(const Schedule& before, Instant pending, Instant now) const {
   const Impl& s = *impl_;
   const Impl& old = *before.impl_;
-  if (s.parts != nullptr && old.parts != nullptr && s.parts->size() == old.parts->size()) {
-    Instant first;
-    for (std::size_t i = 0; i < s.parts->size(); ++i) {
-      const Instant next = s.parts->at(i).continue_from(old.parts->at(i), pending, now);
-      if (!next.is_zero() && (first.is_zero() || next < first)) first = next;
-    }
-    return first;
-  }
+  DK_ASSERT(s.parts == nullptr && old.parts == nullptr);
   const Instant own = before.next_after(pending - nanoseconds(1));
-  if (s.kind != Kind::Fields || s.parts != nullptr || old.parts != nullptr || own.is_zero())
-    return next_after(now);
+  if (s.kind != Kind::Fields || own.is_zero()) return next_after(now);
   const auto source =
       RunDays(old.fields, old.days.get(), old.on_closed).find_first_source(before.day_of(own));
   return source ? move(*source, own - old.delay + s.delay, now) : Instant();
@@ -401,17 +393,10 @@ Instant Schedule::continue_from(const Schedule& before, Instant pending, Instant
 
 Instant Schedule::continue_unmoved(Instant now) const {
   const Impl& s = *impl_;
+  DK_ASSERT(s.parts == nullptr);
   if (s.kind != Kind::Fields) return next_after(now);
-  if (s.parts == nullptr) {
-    const Instant own = next_activation(s.fields, s.zone, s.dst_policy, now - s.delay);
-    return own.is_zero() ? own : move(day_of(own + s.delay), own + s.delay, now);
-  }
-  Instant first;
-  for (std::size_t i = 0; i < s.parts->size(); ++i) {
-    const Instant next = s.parts->at(i).continue_unmoved(now);
-    if (!next.is_zero() && (first.is_zero() || next < first)) first = next;
-  }
-  return first;
+  const Instant own = next_activation(s.fields, s.zone, s.dst_policy, now - s.delay);
+  return own.is_zero() ? own : move(day_of(own + s.delay), own + s.delay, now);
 }
 
 // `pending` stands for the first selected day from `source_day` on.
@@ -423,15 +408,10 @@ Instant Schedule::move(std::int64_t source_day, Instant pending, Instant now) co
   const auto day = days.find_run_day(source_day, old_day + kHorizonYears * 366);
   if (!day) return {};
   if (*day == old_day) return next_after(pending - nanoseconds(1));
-  const bool has_own_times = days.is_selected(*day);
-  if (!has_own_times) {
-    // The earlier times of its old day have their outcome.
-    Civil civil = zone().to_civil(pending - s.delay).civil;
-    civil.day += static_cast<int>(*day - old_day);
-    const auto moved = zone().from_civil(normalize(civil));
-    return next_after(std::min(moved.before, moved.transition) + s.delay - nanoseconds(1));
-  }
-  const Instant first = next_after_day(static_cast<std::int32_t>(*day) - 1);
+  const auto run_day = static_cast<std::int32_t>(*day);
+  // The earlier times of its old day have their outcome.
+  if (!days.is_selected(run_day)) return next_after(on_day(pending, run_day) - nanoseconds(1));
+  const Instant first = next_after_day(run_day - 1);
   if (!days.is_selected(old_day)) return first;
   // Both days have times of their own, so the move only merges them. What is due stays so.
   return pending <= now ? pending : std::max(first, next_after(now));
@@ -451,13 +431,34 @@ Instant Schedule::next_after_day(std::int32_t day) const {
   return next_after(start + impl_->delay - nanoseconds(1));
 }
 
+Instant Schedule::on_day(Instant time, std::int32_t day) const {
+  Civil civil = zone().to_civil(time - impl_->delay).civil;
+  civil.day += day - day_of(time);
+  const auto moved = zone().from_civil(normalize(civil));
+  return std::min(moved.before, moved.transition) + impl_->delay;
+}
+
+Schedule Schedule::on_any_day() const {
+  DK_ASSERT(impl_->parts == nullptr);
+  auto impl = std::make_shared<Impl>(*impl_);
+  impl->days = nullptr;
+  Schedule schedule;
+  schedule.impl_ = std::move(impl);
+  return schedule;
+}
+
+std::vector<Schedule> Schedule::entries() const {
+  if (impl_->parts == nullptr) return {*this};
+  std::vector<Schedule> all;
+  all.reserve(impl_->parts->size());
+  for (std::size_t i = 0; i < impl_->parts->size(); ++i) all.push_back(impl_->parts->at(i));
+  return all;
+}
+
 bool Schedule::has_fixed_hours() const {
-  const Impl& s = *impl_;
-  if (s.parts == nullptr) return s.kind == Kind::Fields && !s.fields.is_star_hour;
-  for (std::size_t i = 0; i < s.parts->size(); ++i) {
-    if (s.parts->at(i).has_fixed_hours()) return true;
-  }
-  return false;
+  return std::ranges::any_of(entries(), [](const Schedule& entry) {
+    return entry.kind() == Kind::Fields && !entry.impl_->fields.is_star_hour;
+  });
 }
 
 Duration Schedule::interval() const {

@@ -77,7 +77,7 @@ class Schedule {
   // These two are for a schedule of kind Fields whose open days or OnClosed have just changed. Each
   // finds the first time without an outcome, wherever it moves to. That can be before `now`.
   //
-  // `pending` is that time in `before`, which has the same expression.
+  // `pending` is that time in `before`, which has the same expression. Neither is for a union.
   Instant continue_from(const Schedule& before, Instant pending, Instant now) const;
   // The times up to `now` have their outcome, and none of them was moved.
   Instant continue_unmoved(Instant now) const;
@@ -85,6 +85,12 @@ class Schedule {
   std::int32_t day_of(Instant time) const;
   // The first time on a later local day.
   Instant next_after_day(std::int32_t day) const;
+  // The same time of day as `time`, by the local clock, on another day. Of two, it is the first.
+  Instant on_day(Instant time, std::int32_t day) const;
+  // The same expression with every day open. Not for a union.
+  Schedule on_any_day() const;
+  // The entries of a union that can fire, or else the schedule itself.
+  std::vector<Schedule> entries() const;
   // Whether a change of the clocks can skip or repeat a time, depending on the DstPolicy.
   bool has_fixed_hours() const;
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "lib/base/assert.h"
 #include "lib/cron/days.h"
 #include "lib/cron/time_range.h"
 
@@ -44,10 +45,21 @@ Instant find_decided_source(const Job& job, const cron::Schedule& moved,
   const Instant time =
       job.on_closed == "previous" ? newest_in(moved, last - kMoveLimit, last) : Instant();
   if (time.is_zero()) return decided;
-  const std::int32_t day_before = moved.day_of(time) - 1;
-  const Instant first = plain.next_after_day(day_before);
-  return first.is_zero() ? decided
-                         : std::max(decided, first + (time - moved.next_after_day(day_before)));
+  const Instant first = plain.next_after_day(moved.day_of(time) - 1);
+  return first.is_zero() ? decided : std::max(decided, plain.on_day(time, plain.day_of(first)));
+}
+
+// If `decided` is on a day without times of its own, `next` may have moved them there. The times up
+// to the result have their outcome in any case.
+Instant find_earliest_source(const cron::Schedule& plain, Instant decided) {
+  const Instant open = decided + nanoseconds(1);
+  const std::int32_t day = plain.day_of(open);
+  const Instant own = plain.next_after_day(day - 1);
+  if (!own.is_zero() && plain.day_of(own) == day) return decided;
+  const Instant before = newest_in(plain, decided - kMoveLimit - hours(48), decided);
+  if (before.is_zero()) return decided;
+  const Instant time = plain.on_day(open, plain.day_of(before));
+  return open == open.floor_seconds() ? time - nanoseconds(1) : time;
 }
 
 // Where the time that was next has moved to.
@@ -69,17 +81,17 @@ struct Progress {
 
 Progress find_progress(const Job& before, const cron::Schedule& before_schedule,
                        const cron::Schedule& schedule, Instant now) {
-  Job on_any_day = before;
-  on_any_day.days = nullptr;
-  const auto plain = parse_schedule(on_any_day, before_schedule.zone()).value_or(before_schedule);
+  const cron::Schedule plain = before_schedule.on_any_day();
   const Instant pending = find_pending(before, before_schedule, schedule, now);
   const Instant found = find_decided_source(before, before_schedule, plain, now);
   if (found.is_zero()) return {earlier_of(pending, schedule.next_after(now)), Instant()};
-  const Instant source = found + (schedule.delay() - before_schedule.delay());
+  const Duration added = schedule.delay() - before_schedule.delay();
+  const Instant source = found + added;
   const Instant undecided = schedule.continue_unmoved(source);
   // After a run that `next` had moved, only the pending time shows how much of its day is left.
-  const bool is_exact = plain.next_after(found - nanoseconds(1)) == found;
-  Instant first = is_exact ? undecided : earlier_of(pending, undecided);
+  const Instant rest = schedule.continue_unmoved(find_earliest_source(plain, found) + added);
+  Instant first = undecided;
+  if (!pending.is_zero() && !rest.is_zero()) first = earlier_of(first, std::max(pending, rest));
   // Times that were skipped can still move into the future, unlike those that have an outcome.
   if (!undecided.is_zero() && undecided <= now)
     first = earlier_of(pending, schedule.next_after(now));
@@ -89,17 +101,14 @@ Progress find_progress(const Job& before, const cron::Schedule& before_schedule,
           std::max(std::min(source, until), newest_in(schedule, before.last_instant, until))};
 }
 
-Progress find_list_progress(Job before, const cron::Schedule& before_schedule, Job job,
+Progress find_list_progress(const Job& before, const cron::Schedule& before_schedule,
                             const cron::Schedule& schedule, Instant now) {
-  const Job list = before;
+  const std::vector<cron::Schedule> old_entries = before_schedule.entries();
+  const std::vector<cron::Schedule> entries = schedule.entries();
+  DK_ASSERT(old_entries.size() == entries.size());
   Progress all;
-  for (const std::string& entry : list.schedules) {
-    before.schedules = job.schedules = {entry};
-    const auto old_times = parse_schedule(before, before_schedule.zone());
-    const auto new_times = parse_schedule(job, schedule.zone());
-    // This host lacks the job's time zone.
-    if (!old_times || !new_times) return find_progress(list, before_schedule, schedule, now);
-    const Progress one = find_progress(before, *old_times, *new_times, now);
+  for (std::size_t i = 0; i < entries.size(); ++i) {
+    const Progress one = find_progress(before, old_entries[i], entries[i], now);
     all = {earlier_of(all.first_undecided, one.first_undecided),
            std::max(all.decided_until, one.decided_until)};
   }
@@ -115,9 +124,7 @@ Continuation continue_on_other_days(const Job& before, const cron::Schedule& bef
   if ((!before.moves_closed_times() && !job.moves_closed_times()) ||
       schedule.kind() != cron::Schedule::Kind::Fields)
     return {next_activation(job, schedule, now)};
-  const auto [first, decided] =
-      before.schedules.empty() ? find_progress(before, before_schedule, schedule, now)
-                               : find_list_progress(before, before_schedule, job, schedule, now);
+  const auto [first, decided] = find_list_progress(before, before_schedule, schedule, now);
   if (!is_scheduled(job) || first.is_zero()) return {Instant(), decided};
   // What moves into the time before the job was enabled, or before its start, is not due.
   Instant after = is_scheduled(before) ? last_outcome(before, now) : now;

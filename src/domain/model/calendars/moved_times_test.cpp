@@ -1,9 +1,9 @@
 // A change of a job's calendars or of `on_closed` neither loses nor repeats a time.
-#include <span>
-
 #include "domain/model/calendars/moved_times.h"
 
 #include <gtest/gtest.h>
+
+#include <span>
 
 #include "domain/model/calendars/calendar.h"
 
@@ -156,6 +156,42 @@ TEST_F(ChangedDays, a_shorter_closure_does_not_bring_back_its_first_day) {
                             closed("05-07..2035-05-08", "next", weekly)},
                            "05-07T09:00", "05-07T12:00"),
             "05-14T09:00");
+}
+
+TEST_F(ChangedDays, a_shorter_closure_does_not_bring_back_a_moved_run_or_an_entry) {
+  const std::string weekly = "0 0 9 * * mon";
+  std::vector<Job> versions{closed("05-07", "next", weekly),
+                            closed("05-07..2035-05-15", "next", weekly),
+                            closed("05-07..2035-05-08", "next", weekly)};
+  EXPECT_EQ(next_after_all(versions, "05-08T09:00", "05-08T12:00"), "05-14T09:00");
+  versions.front() = closed("", "next");
+  for (Job& job : versions) {
+    job.schedule = "";
+    job.schedules = {weekly, "0 0 10 * * mon"};
+  }
+  EXPECT_EQ(next_after_all(versions, "05-07T10:00", "05-07T12:00"), "05-14T09:00");
+}
+
+TEST_F(ChangedDays, times_move_by_the_local_clock_when_it_changes) {
+  const std::string spring = "TZ=Europe/Berlin 0 0 1,9,10 25 * *";
+  EXPECT_EQ(next_after_all({closed("03-25", "previous", spring),
+                            closed("03-25..2035-03-26", "previous", spring)},
+                           "03-24T08:00", "03-24T08:30"),
+            "03-24T09:00");
+  const std::string autumn = "TZ=Europe/Berlin 0 0 1,9 28 * *";
+  EXPECT_EQ(next_after_all({closed("10-28", "previous", autumn), closed("", "previous", autumn)},
+                           "10-27T07:00", "10-27T12:00"),
+            "11-28T00:00");
+}
+
+TEST_F(MovedTimes, a_host_without_the_zone_keeps_the_rest_of_a_moved_day) {
+  Job job = closed("05-10", "next", "0 0 9,15 10 * *");
+  job.timezone = "Missing/Zone";
+  job.last_instant = in_2035("05-11T09:00");
+  job.next = in_2035("05-11T15:00");
+  const auto schedule = parse_or_estimate_schedule(job, TimeZone::utc()).value();
+  EXPECT_EQ(continue_on_other_days(job, schedule, job, schedule, in_2035("05-11T12:00")).next,
+            job.next);
 }
 
 TEST_F(ChangedDays, a_change_between_the_times_of_a_moved_day_keeps_the_rest_of_it) {
