@@ -94,6 +94,9 @@ class Notices(ServerTest):
         self.dkron("job", "create", "a2", "--parent=a", "--", "true")
         output = self.dkron("job", "create", "a3", "--parent=a", "--parent=a2", "--", "true")
         self.assertIn("Runs after:   a and a2", output)
+        self.dkron("notify", "add", "billing", "http://127.0.0.1:9/", "--no-test")
+        self.assertIn("destination billing", self.dkron(*create, "told", "--notify=billing", "--", "true"))
+        self.assertEqual(self.node.get("/v1/jobs/told")["notify"], ["billing"])
         for flags in (["--env=A"], ["--env=A=1", "--env=A=2"], ["--parent=a"], ["--header=A: b"]):
             self.assertIn(flags[0].split("=")[0], self.dkron(*create, "d", *flags, "--", "true", status=1))
 
@@ -116,6 +119,10 @@ class Notices(ServerTest):
             self.assertEqual(self.node.get("/v1/jobs/pay")["next"], moved)
             self.assertIn(moved, self.dkron("job", "next", "pay"))
             self.assertIn(moved, self.dkron("simulate", "--to=+7d", "--ledger=pay"))
+            self.dkron("job", "apply", "-", stdin=file(on_closed=on_closed, finish_by="1h"))
+            eventually(lambda: [(row["scheduled_at"], row["finish_by"]) for row in
+                                self.node.get("/v1/jobs/pay/deadlines")] == [(moved, moved.replace("T09", "T10"))],
+                       "the deadline has moved too")
         self.dkron("job", "apply", "-", stdin=file(on_closed="next", schedule=f"0 0 9 {past.day} * *"))
         self.dkron("job", "backfill", "pay", "--from", f"{past - 2 * DAY}T00:00:00Z",
                    "--to", f"{past + 2 * DAY}T00:00:00Z")
