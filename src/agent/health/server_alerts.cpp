@@ -158,7 +158,7 @@ std::set<std::string> ServerAlerts::unchecked_codes() const {
   const leader::SnapshotSchedule& snapshots = services_.parts.snapshots;
   if (snapshots.awaits_first_save())
     codes = {"backup_failing", "backup_stale", "backup_only_local"};
-  if (snapshots.awaits_first_save() || snapshots.has_failed_deletion())
+  if (snapshots.awaits_first_save() || snapshots.may_fail_to_delete())
     codes.insert("backup_deletions_failing");
   if (!heartbeat_.has_result() && !services_.parts.router.settings().heartbeat_url.empty())
     codes.insert("heartbeat_failing");

@@ -49,11 +49,12 @@ std::vector<SnapshotFile> SnapshotInventory::expired(std::size_t keep, const Pat
   const Instant recently = now - kInheritedFilesTime;
   const store::Tenure& leader = lineage_.current();
   // At this leader's first snapshot, that of a production may be just about to follow.
-  const bool has_saved_before = std::ranges::any_of(snapshots_, [&](const StoredSnapshot& one) {
-    return is_own(one) && one.meta->tenure == leader.id() && one.file.path.filename() != saved;
+  const bool has_shown_itself = std::ranges::any_of(snapshots_, [&](const StoredSnapshot& one) {
+    return is_own(one) && one.meta->tenure == leader.id() &&
+           (one.file.path.filename() != saved || now - one.meta->time >= kWriterSilence);
   });
   const Duration age = std::chrono::abs(now - Instant::from_unix_nanos(leader.began_at_ns()));
-  const bool is_new_leader = age < (has_saved_before ? kNewLeaderTime : kWriterSilence);
+  const bool is_new_leader = !has_shown_itself || age < kNewLeaderTime;
   std::vector<SnapshotFile> files;
   std::size_t count = 1;
   bool has_copy = false;

@@ -22,7 +22,8 @@ class SnapshotInventory {
   std::optional<SnapshotFile> newest_own() const;
   // The same, or a later file that is unreadable and so may be the cluster's own.
   std::optional<SnapshotFile> newest_possibly_own() const;
-  // The cluster's own snapshots beyond `keep`, oldest first. `saved` names the latest one.
+  // The cluster's own snapshots beyond `keep`, oldest first. `saved` names the latest one. If that
+  // is the leader's first, those of earlier leaders expire only kWriterSilence after it.
   std::vector<SnapshotFile> expired(std::size_t keep, const Path& saved, Instant now) const;
   // Fails if a file beyond `keep` is unreadable, because such a file never expires.
   Result<void> check_readable(std::size_t keep) const;

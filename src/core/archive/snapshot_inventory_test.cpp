@@ -47,6 +47,24 @@ TEST_F(SharedSnapshots, a_new_leader_waits_and_a_copy_waits_a_day) {
   EXPECT_EQ(expired(hours(25)), "10 20 40 ");
 }
 
+TEST_F(SharedSnapshots, a_late_first_snapshot_gives_production_time_to_show_itself) {
+  files_.erase(files_.begin() + 2);
+  files_.back().meta->time = start_ + minutes(10);
+  EXPECT_EQ(expired(minutes(10)), "");
+  EXPECT_EQ(expired(minutes(10) + kWriterSilence), "10 20 ");
+}
+
+TEST_F(SharedSnapshots, a_server_at_another_address_waits_a_day) {
+  tenures_.mutable_list(0)->set_address("10.0.0.1:6868");
+  tenures_.mutable_list(1)->set_address("10.0.0.1:7000");
+  EXPECT_EQ(expired(minutes(1)), "10 20 40 ");
+  tenures_.mutable_list(1)->set_address("10.9.0.7:6868");
+  EXPECT_EQ(expired(hours(23)), "40 ");
+  EXPECT_EQ(expired(hours(25)), "10 20 40 ");
+  tenures_.mutable_list(1)->set_node("another");
+  EXPECT_EQ(expired(minutes(1)), "10 20 40 ");
+}
+
 TEST_F(SharedSnapshots, a_copy_never_deletes_those_of_a_production_that_has_continued) {
   add(55, 1);
   EXPECT_EQ(expired(hours(24 * 30)), "40 ");

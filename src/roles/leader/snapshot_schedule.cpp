@@ -48,16 +48,14 @@ class SnapshotSchedule::Work {
     DK_ASSIGN(const auto file, destination_.save(store_, meta));
     // Without the permission to delete, failing here would upload a snapshot every five minutes.
     const auto pruned = prune(file.path.filename(), meta.time);
-    if (!pruned) log::warning("agent: Could not delete old snapshots", {{"error", pruned.error()}});
     const auto handed = hand_over(settings_.command, file.path, kCommandLimit);
     if (!handed) {
       log::warning("agent: snapshot-command failed",
                    {{"file", file.path.string()}, {"error", handed.error()}});
     }
-    return Saved{meta.time, file.size_bytes, !handed, pruned};
+    return Saved{meta.time, file.size_bytes, !handed, pruned, file.path.filename()};
   }
 
- private:
   Result<void> prune(const Path& saved, Instant now) {
     DK_ASSIGN(const auto inventory, list());
     for (const archive::SnapshotFile& file : inventory.expired(settings_.keep, saved, now))
@@ -65,6 +63,7 @@ class SnapshotSchedule::Work {
     return inventory.check_readable(settings_.keep);
   }
 
+ private:
   const store::Store& store_;
   const std::uint64_t cluster_id_;
   const config::Snapshots settings_;
@@ -105,6 +104,7 @@ void SnapshotSchedule::stop() {
   is_failing_ = false;
   has_saved_ = false;
   failed_deletions_ = 0;
+  first_saved_.reset();
   facts_ = {};
   save_at_.reset();
   term_.end();
@@ -112,6 +112,7 @@ void SnapshotSchedule::stop() {
 
 // The server may have led before, or share its directory with others.
 void SnapshotSchedule::look_at_files() {
+  if (prune_after_first_save()) return;
   const auto on_listed = [this](const Result<archive::SnapshotInventory>& files) {
     const Instant now = services_.clock.wall();
     const bool was_alone = facts_.other_writers.empty();
@@ -127,6 +128,26 @@ void SnapshotSchedule::look_at_files() {
   };
   const auto list = [work = work_] { return work->list(); };
   if (!term_.read(list, on_listed)) term_.after(seconds(1), [this] { look_at_files(); });
+}
+
+// A leader's first snapshot deletes none of earlier leaders, and its second may be a day away.
+bool SnapshotSchedule::prune_after_first_save() {
+  const Instant now = services_.clock.wall();
+  if (!first_saved_ || now - first_saved_->at < archive::kWriterSilence) return false;
+  const auto prune = [work = work_, name = first_saved_->name, now] {
+    return work->prune(name, now);
+  };
+  return term_.read(prune, [this](const Result<void>& pruned) {
+    first_saved_.reset();
+    note_deletions(pruned);
+    look_at_files();
+  });
+}
+
+void SnapshotSchedule::note_deletions(const Result<void>& pruned) {
+  if (!pruned) log::warning("agent: Could not delete old snapshots", {{"error", pruned.error()}});
+  failed_deletions_ = pruned ? 0 : failed_deletions_ + 1;
+  facts_.deletion_error = failed_deletions_ > 1 ? pruned.error().message : "";
 }
 
 void SnapshotSchedule::save_in(Duration pause) {
@@ -152,14 +173,13 @@ void SnapshotSchedule::save() {
 void SnapshotSchedule::on_saved(const Result<Saved>& saved) {
   is_good_.set(saved ? 1 : 0);
   is_failing_ = !saved || saved->has_command_failed;
-  has_saved_ = has_saved_ || saved.has_value();
   if (!saved) {
     failures_.add();
     log::warning("agent: Could not save the automatic snapshot", {{"error", saved.error()}});
     return save_in(kAgain);
   }
-  failed_deletions_ = saved->pruned ? 0 : failed_deletions_ + 1;
-  facts_.deletion_error = failed_deletions_ > 1 ? saved->pruned.error().message : "";
+  first_saved_ = std::exchange(has_saved_, true) ? std::nullopt : std::optional(*saved);
+  note_deletions(saved->pruned);
   newest_at_ = saved->at;
   size_.set(static_cast<double>(saved->size_bytes));
   log::info("agent: Saved and verified an automatic snapshot", {{"size_bytes", saved->size_bytes}});

@@ -50,7 +50,8 @@ class SnapshotSchedule {
   bool is_failing() const { return is_failing_; }
   // Whether this server is to save snapshots, but has saved none since it became the leader.
   bool awaits_first_save() const { return work_ != nullptr && !has_saved_; }
-  bool has_failed_deletion() const { return failed_deletions_ > 0; }
+  // Whether its last deletions have failed, or it has yet to try all of them.
+  bool may_fail_to_delete() const { return failed_deletions_ > 0 || first_saved_.has_value(); }
   // The time of the newest snapshot in S3, as far as this server knows.
   std::optional<Instant> last_upload() const {
     const bool is_remote = config::is_s3_url(settings_.directory.string());
@@ -65,8 +66,12 @@ class SnapshotSchedule {
     std::uint64_t size_bytes = 0;
     bool has_command_failed = false;
     Result<void> pruned{};
+    Path name{};
   };
   void look_at_files();
+  // Returns whether that has begun. It then looks at the files.
+  bool prune_after_first_save();
+  void note_deletions(const Result<void>& pruned);
   void save_in(Duration pause);
   void wait();
   void save();
@@ -80,6 +85,7 @@ class SnapshotSchedule {
   std::optional<Duration> save_at_;  // Steady time. Unknown until the files have been listed.
   archive::LocationFacts facts_;
   int failed_deletions_ = 0;
+  std::optional<Saved> first_saved_;  // Until the files of earlier leaders may be deleted.
   Instant newest_at_;  // Zero: none is known here.
   bool is_failing_ = false;
   bool has_saved_ = false;

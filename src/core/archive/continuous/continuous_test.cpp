@@ -333,11 +333,14 @@ TEST_F(ContinuousBackup, bounds_its_buffer) {
 }
 
 TEST(TimelineChoice, a_rehearsal_that_has_deleted_its_first_files_still_overlaps_production) {
-  const auto make = [](std::uint64_t epoch, std::int64_t began_at, std::int64_t base_at) {
+  bool is_image = false;
+  const auto make = [&](std::uint64_t epoch, std::int64_t began_at, std::int64_t base_at) {
     store::Tenures tenures;
+    if (is_image) tenures.add_list()->set_address("10.0.0.1:6868");
     store::Tenure& tenure = *tenures.add_list();
     tenure.set_id(epoch + 1);
-    tenure.set_is_copy(epoch > 0);
+    tenure.set_address(epoch > 0 ? "10.9.0.7:6868" : "10.0.0.1:6868");
+    tenure.set_is_copy(epoch > 0 && !is_image);
     tenure.set_began_at_ns(Instant::from_unix(began_at).unix_nanos());
     Timeline timeline;
     timeline.id = {7, epoch};
@@ -345,6 +348,9 @@ TEST(TimelineChoice, a_rehearsal_that_has_deleted_its_first_files_still_overlaps
     timeline.bases = {{.time = Instant::from_unix(base_at)}};
     return timeline;
   };
+  EXPECT_FALSE(choose_timeline({make(0, 10, 100), make(1, 90, 200)}, {}));
+  EXPECT_TRUE(choose_timeline({make(0, 10, 100), make(1, 110, 200)}, {}));
+  is_image = true;
   EXPECT_FALSE(choose_timeline({make(0, 10, 100), make(1, 90, 200)}, {}));
   EXPECT_TRUE(choose_timeline({make(0, 10, 100), make(1, 110, 200)}, {}));
 }

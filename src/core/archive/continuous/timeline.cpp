@@ -63,9 +63,9 @@ bool Timeline::overlaps(const Timeline& other) const {
   // A copy with a short retention soon deletes the files that show when it began.
   const auto start_of = [](const Timeline& one, const Timeline& rival) {
     Instant start = one.began_at();
-    for (const store::Tenure& tenure : one.lineage.tenures().list()) {
-      if (tenure.is_copy() && rival.lineage.find(tenure.id()) == nullptr)
-        start = std::min(start, Instant::from_unix_nanos(tenure.began_at_ns()));
+    for (const store::Tenure* tenure : one.lineage.list_possible_copies()) {
+      if (rival.lineage.find(tenure->id()) == nullptr)
+        start = std::min(start, Instant::from_unix_nanos(tenure->began_at_ns()));
     }
     return start;
   };

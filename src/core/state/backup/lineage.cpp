@@ -1,6 +1,7 @@
 #include "core/state/backup/lineage.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/state/typed_rows.h"
@@ -36,14 +37,25 @@ bool Lineage::contains(std::uint64_t tenure, std::uint64_t index) const {
   return find(tenure) != nullptr && index <= last_index_of(tenure);
 }
 
+// An image of a disk does not know that it is a copy, but it usually has another IP address.
+std::vector<const store::Tenure*> Lineage::list_possible_copies() const {
+  std::vector<const store::Tenure*> found;
+  std::map<std::string_view, std::string_view> hosts;  // By node.
+  for (const store::Tenure& tenure : tenures_.list()) {
+    const auto host = std::string_view(tenure.address()).substr(0, tenure.address().rfind(':'));
+    std::string_view& previous = hosts.try_emplace(tenure.node(), host).first->second;
+    if (std::exchange(previous, host) != host || tenure.is_copy()) found.push_back(&tenure);
+  }
+  return found;
+}
+
 Instant Lineage::inherited_at(std::uint64_t index) const {
   Instant first;
   const auto note = [&first](Instant time) {
     if (first.is_zero() || time < first) first = time;
   };
-  for (const store::Tenure& tenure : tenures_.list()) {
-    if (tenure.is_copy() && index < tenure.first_index())
-      note(Instant::from_unix_nanos(tenure.began_at_ns()));
+  for (const store::Tenure* tenure : list_possible_copies()) {
+    if (index < tenure->first_index()) note(Instant::from_unix_nanos(tenure->began_at_ns()));
   }
   for (const store::Recovery& recovery : recoveries_.list()) {
     if (index <= recovery.kept_index()) note(model::get_time(recovery.at()));

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <string_view>
+#include <vector>
 
 #include "backup.pb.h"
 #include "lib/base/time.h"
@@ -32,8 +33,10 @@ class Lineage {
   std::uint64_t last_index_of(std::uint64_t tenure) const;
   bool contains(std::uint64_t tenure, std::uint64_t index) const;
 
-  // When the cluster was first recovered, or started from a copied data directory, after the state
-  // had this index. Either may be a rehearsal. Zero if neither has happened.
+  // The tenures that began from a copied data directory, or on another host than their node's last.
+  std::vector<const store::Tenure*> list_possible_copies() const;
+  // When the cluster was first recovered, or such a tenure began, after the state had this index.
+  // Either may be a rehearsal. Zero if neither has happened.
   Instant inherited_at(std::uint64_t index) const;
   // The time of the latest recovery, or else of the first known tenure.
   Instant began_at() const;
