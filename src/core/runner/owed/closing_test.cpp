@@ -157,6 +157,52 @@ TEST_F(ClosingOwed, a_launch_that_lost_servers_report_closes_a_time_only_with_it
   EXPECT_EQ(owed(), "");
 }
 
+// The only node has lost a run of the job, and the user has agreed to repeat it.
+class RepeatOfLostRun : public ClosingOwed {
+ protected:
+  std::int64_t lose_and_return(const std::string& job) {
+    const std::int64_t run = open_runs(job).at(0).group();
+    leader_.nodes.dead.insert("n1");
+    report(job, run, "lost: true");
+    change_owed("action: FINISH include_may_have_run: true");
+    pass_until(15);
+    leader_.nodes.dead.clear();
+    pass_until(18);
+    return run;
+  }
+  void once() { save("a", "must_succeed: 'each'", 10, "@every 1000s"); }
+};
+
+TEST_F(RepeatOfLostRun, does_not_start_if_the_node_returns_with_a_success) {
+  once();
+  pass_until(10);
+  const std::int64_t run = lose_and_return("a");
+  report("a", run, "success: true");
+  pass_until(40);
+  EXPECT_EQ(started(), "a");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(RepeatOfLostRun, does_not_start_for_a_step_either) {
+  once();
+  step("b", "a");
+  pass_until(10);
+  end("a");
+  const std::int64_t run = lose_and_return("b");
+  report("b", run, "success: true");
+  pass_until(40);
+  EXPECT_EQ(started(), "ab");
+  EXPECT_EQ(owed(), "");
+}
+
+TEST_F(RepeatOfLostRun, starts_if_the_node_returns_without_a_result) {
+  once();
+  pass_until(10);
+  lose_and_return("a");
+  pass_until(27);
+  EXPECT_EQ(started(), "aa");
+}
+
 TEST_F(ClosingOwed, a_catch_up_of_the_root_leaves_its_steps_owed_with_its_values) {
   each("stop_on_failure: true");
   step("b", "a");

@@ -1,5 +1,6 @@
 #include "core/runner/owed/owed_step.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -136,6 +137,14 @@ Result<void> plan_next_finish(const store::Reader& reader, const state::FoundJob
       if (is_coming) return {};
     }
     DK_ASSIGN(step->launched_job, state::find_job(reader, step->uid));
+  }
+  const std::string& name = entry->step().empty() ? job.state.name() : entry->step();
+  const bool repeats =
+      plan.action == Action::Launch ||
+      (plan.action == Action::Resume && std::ranges::count(plan.resumed, name) > 0);
+  if (repeats && !is_spent && entry->attempt().lost()) {
+    step->lost_node = entry->attempt().node();
+    DK_ASSIGN(step->lost_job, state::find_job(reader, name));
   }
   step->finish = std::move(command);
   return {};

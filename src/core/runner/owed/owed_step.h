@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "domain/model/jobs/job.h"
@@ -20,6 +21,9 @@ struct OwedStep {
   std::optional<store::ListOwedTimesCommand> listing{};
   std::optional<store::FinishOwedCommand> finish{};  // Without its run's ID and nodes.
   std::optional<model::Job> launched_job{};          // Set if `finish` needs nodes.
+  // Set if `finish` repeats a lost attempt: its node, and its job, which may be a step.
+  std::string lost_node{};
+  std::optional<model::Job> lost_job{};
 };
 
 // Fills in the commands of a step that has its first two fields.

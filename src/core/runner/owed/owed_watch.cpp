@@ -88,6 +88,20 @@ void OwedWatch::begin_round() {
   }
 }
 
+// A repeat that has to wait for the lost node would start just before that node reports.
+bool OwedWatch::awaits_late_result(const OwedStep& step) {
+  if (!step.lost_job || step.lost_node.empty()) return false;
+  const Duration now = services_.clock.steady();
+  if (services_.nodes.is_alive(step.lost_node)) {
+    const auto absent = absent_at_.find(step.uid);
+    return absent != absent_at_.end() && now - absent->second < kReportTime;
+  }
+  absent_at_[step.uid] = now;
+  const model::Job& job = *step.lost_job;
+  return services_.nodes.select(job, job.tags, needs::of_run(job, {needs::RunTraits::Time::Past}))
+      .empty();
+}
+
 void OwedWatch::propose(const std::vector<OwedStep>& steps) {
   DK_ASSERT(is_in_round_);
   std::vector<raft::Command> commands;
@@ -99,11 +113,12 @@ void OwedWatch::propose(const std::vector<OwedStep>& steps) {
       adopted.push_back(step.uid);
     } else if (!unadopted_.contains(step.uid) && !has_work(services_.index.flags_of(step.uid))) {
       watched_.erase(step.uid);
+      absent_at_.erase(step.uid);
     }
     if (step.listing)
       commands.push_back(state::make_command(state::Kind::ListOwedTimes, *step.listing));
     // Like backfills, it leaves the rest of the admission capacity to regular runs.
-    if (!step.finish || runs >= Backfiller::kWaitingRunsLimit) continue;
+    if (!step.finish || runs >= Backfiller::kWaitingRunsLimit || awaits_late_result(step)) continue;
     store::FinishOwedCommand finish = *step.finish;
     if (const auto& job = step.launched_job) {
       const auto targets = services_.nodes.select(

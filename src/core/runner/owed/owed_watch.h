@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -22,6 +23,8 @@ struct OwedStep;
 class OwedWatch {
  public:
   static constexpr std::size_t kJobsPerRound = 64;
+  // For a node that has returned to report the real result of a lost attempt.
+  static constexpr Duration kReportTime = seconds(10);
 
   OwedWatch(const Services& services, GroupIds& groups, WatchPace pace);
 
@@ -40,6 +43,7 @@ class OwedWatch {
   void wake(std::uint64_t uid);
   void poll();
   void begin_round();
+  bool awaits_late_result(const OwedStep& step);
   void propose(const std::vector<OwedStep>& steps);
   void end_round();
 
@@ -51,6 +55,8 @@ class OwedWatch {
   std::set<std::uint64_t> changed_;    // Since they were last read.
   std::set<std::uint64_t> unadopted_;  // They may lack entries for their older records.
   std::uint64_t last_read_ = 0;        // The jobs take turns.
+  // By job: the steady time at which the node of its lost attempt was last seen to be away.
+  std::map<std::uint64_t, Duration> absent_at_;
   bool is_in_round_ = false;
   Term term_{services_};
   Term::Alarm poll_alarm_{term_};
