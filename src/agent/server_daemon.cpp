@@ -160,7 +160,8 @@ class ServerDaemon final : public Daemon {
     outages_.emplace(ServerOutages::Services{
         core_, *replica_, parts_->leader, *leaderless_, submit,
         [this](rpc::OnDone done) { backend_->catch_up(std::move(done)); },
-        [this] { return shutdown_->is_stopping(); }});
+        [this] { return shutdown_->is_stopping(); },
+        [this]() -> const cluster::HealthMonitor& { return health_->monitor(); }});
     health_.emplace(ServerHealth::Services{
         core_, *replica_, *parts_, *leaderless_, recovery_->online.coordinator(),
         [this] { return managed_ ? managed_->findings() : cluster::Findings(); }, *drills_,

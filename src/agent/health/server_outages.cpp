@@ -6,6 +6,7 @@
 #include <ctime>
 #include <utility>
 
+#include "coordination/cluster/health/assessment.h"
 #include "coordination/cluster/voters.h"
 #include "core/state/cluster/outages.h"
 #include "core/state/typed_rows.h"
@@ -26,6 +27,13 @@ class BootClock final : public Clock {
   }
 };
 const BootClock kBootClock;
+
+// Raft's heartbeats go on while the leader's main loop hangs, or while it cannot commit.
+bool seems_to_schedule(const cluster::HealthMonitor& monitor, const std::string& leader) {
+  const cluster::Findings* report = monitor.find_report(leader);
+  return report != nullptr ? !has_finding(*report, "cannot_commit", leader)
+                           : monitor.rpc_error(leader).empty();
+}
 
 }  // namespace
 
@@ -65,11 +73,11 @@ void ServerOutages::start() {
 cluster::OutageWatch::View ServerOutages::view() const {
   const raft::Status status = services_.replica.raft().status();
   const bool is_elected = status.role == raft::Status::Role::Leader;
-  const bool schedules =
-      services_.leader.is_established() && !status.cannot_commit && !services_.is_stopping();
+  const bool schedules = is_elected ? services_.leader.is_established() && !status.cannot_commit &&
+                                          !services_.is_stopping()
+                                    : seems_to_schedule(services_.monitor(), status.leader_name);
   const bool works = status.has_leader && !services_.replica.store().is_out_of_space() &&
-                     !services_.core.peers().is_witness(status.leader_name) &&
-                     (!is_elected || schedules);
+                     !services_.core.peers().is_witness(status.leader_name) && schedules;
   return {works, works && is_elected, status.term};
 }
 

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "agent/core.h"
+#include "coordination/cluster/health/monitor.h"
 #include "coordination/cluster/leaderless.h"
 #include "coordination/cluster/outages/outage_watch.h"
 #include "roles/leader/leader.h"
@@ -25,6 +26,7 @@ class ServerOutages {
     std::function<void(state::Write, std::function<void(Result<std::string>)>)> submit;
     std::function<void(rpc::OnDone)> catch_up;
     std::function<bool()> is_stopping;
+    std::function<const cluster::HealthMonitor&()> monitor;
   };
   explicit ServerOutages(Services services);
 

@@ -1,5 +1,7 @@
 """What is wrong, and why: the attention list, the causes in lists, and stored outages."""
 
+import ctypes
+import os
 import time
 
 import cases
@@ -9,6 +11,7 @@ from harness import ServerTest, eventually, parse_time, run_dkron
 from managed import succeed
 
 SKIP = {"schedule": "@every 1s", "missed_runs": {"policy": "skip"}}
+PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 
 
 def dkron(server, *arguments):
@@ -107,6 +110,23 @@ class Outages(ClusterTest):
         stay_down(stopped_at)
         outage = wait_outage(server.start(), stopped_at)
         self.assertAlmostEqual(parse_time(outage["since"]).timestamp(), stopped_at, delta=4)
+
+    @cases.takes(15)
+    def test_a_leader_whose_main_loop_hangs_causes_one(self):
+        cluster = self.cluster(servers=3).start()
+        leader, follower = cluster.wait_leader(), cluster.followers()[0]
+        leader.set_job("tick", **SKIP)
+        leader.wait_finished("tick", 3)
+        # Only the main thread stops, so Raft's heartbeats go on.
+        ptrace = ctypes.CDLL(None).ptrace
+        if ptrace(PTRACE_SEIZE, leader.process.pid, None, None) != 0:
+            self.skipTest("needs the permission to trace a process")
+        self.addCleanup(ptrace, PTRACE_DETACH, leader.process.pid, None, None)
+        self.assertEqual(ptrace(PTRACE_INTERRUPT, leader.process.pid, None, None), 0)
+        stalled_at = time.time()
+        os.waitpid(leader.process.pid, 0)
+        outage = wait_outage(follower, stalled_at)
+        self.assertAlmostEqual(parse_time(outage["since"]).timestamp(), stalled_at, delta=5)
 
     def test_an_outage_outlasts_the_recovery_that_ends_it(self):
         cluster = self.cluster(servers=3).start()
