@@ -35,6 +35,18 @@ class PoolPause(AccessTest):
         self.assertRegex(self.dkron("pool", "apply", "db", "--max-running=0").stderr, "^note: .* means no limit")
         self.assertEqual(self.dkron("pool", "apply", "db", "--max-running=5").stderr, "")
 
+    def test_the_api_warns_when_a_limit_is_removed_while_runs_wait(self):
+        self.start()
+        self.s.set_job("slow", "sleep 600", pool="db")
+        self.addCleanup(self.s.call, "POST", "/v1/jobs/slow/cancel")
+        for _ in range(3):
+            self.s.call("POST", "/v1/jobs/slow/run")
+        eventually(lambda: self.pool()["waiting"] == 2, "two runs wait")
+        expected = "without max_running, the pool no longer holds back 2 waiting runs"
+        self.assertIn(expected, self.s.call("PUT", "/v1/dry-run/pools/db", {}).text)
+        self.assertNotIn("X-Dkron-Warning", self.s.call("PUT", "/v1/pools/db", {"max_running": 1}).headers)
+        self.assertIn(expected, self.s.call("PUT", "/v1/pools/db", {}).headers["X-Dkron-Warning"])
+
     def test_a_pause_is_shown_and_survives_an_edit_a_restart_and_a_restore(self):
         self.start("--enable-prometheus")
         s, snapshot = self.s, self.s.directory / "snapshot"

@@ -24,8 +24,8 @@ export function PoolEditor({ pool, taken, onClose }: Props) {
   const isTaken = !pool && taken.includes(name);
   const send = async (method: string, done: string, body?: object) => {
     try {
-      await change(method, `v1/pools/${encodeURIComponent(name)}`, body);
-      tell(`${name} was ${done}.`);
+      const { warning } = await change(method, `v1/pools/${encodeURIComponent(name)}`, body);
+      tell(warning ? `${name} was ${done}: ${warning}.` : `${name} was ${done}.`);
       onClose();
     } catch (error) {
       setProblem(messageOf(error));
