@@ -347,6 +347,12 @@ cluster::Findings Core::own_findings() {
        security_.secrets().count_undecryptable(), security_.warnings(peers_), loop_delay_.stalls()},
       system_clock().wall());
   add_findings(&found, job_directory_findings_);
+  // The error itself can quote a secret from the file.
+  if (options_.service->has_reload_failed()) {
+    found.push_back(cluster::make_finding(
+        "reload_failed", config().node_name,
+        "the last reload of " + config().node_name + " failed, so it may not start again either"));
+  }
   if (managed_ != nullptr) add_findings(&found, managed_->findings());
   return found;
 }

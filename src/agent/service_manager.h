@@ -37,6 +37,7 @@ class ServiceManager {
   // Makes the current reload fail. It has no effect outside a reload.
   void reject_reload(const Error& error);
   void reloaded();
+  bool has_reload_failed() const { return !reload_error_.empty(); }
 
   // Keeps systemd from ending the drain early. A `drain_timeout` of 0 means no limit.
   void stopping(Duration drain_timeout);

@@ -133,7 +133,9 @@ ServerHealth::ServerHealth(const Services& services)
            [&core = services.core](const model::Job& job, const needs::Needs& needs) {
              const auto need = leader::executor_need(job, core.executors(), core.peers());
              return !core.peers().select(job.tags, system_random(), nullptr, needs, need).empty();
-           }}),
+           },
+           [&replica = services.replica] { return replica.is_loading_jobs(); }},
+          services.replica.index().size() > 0 || services.replica.is_loading_jobs()),
       regions_({services.core.loop(), system_clock(), services.core.request_workers(),
                 services.replica.store(), services.replica.raft(), services.core.peers(),
                 [&replica = services.replica] { return replica.cluster_version(); },
@@ -242,10 +244,13 @@ cluster::ClusterFacts ServerHealth::facts(const model::RaftConfiguration& peers)
   facts.loads[services_.core.config().node_name] = services_.core.load();
   if (backup_) facts.backup = backup_->status();
   const bool is_loading = services_.replica.is_loading_jobs();
-  if (is_loading) {
+  const bool is_behind = services_.replica.index().is_behind();
+  if (is_loading || coverage_.is_unchecked() || is_behind) {
     const std::string& name = services_.core.config().node_name;
     facts.reported.push_back(cluster::make_finding(
-        "jobs_loading", name, name + " has just started, and cannot list or check all jobs yet"));
+        "jobs_loading", name,
+        name + (is_behind ? " is behind the leader, so it may show earlier states of jobs"
+                          : " has just started, and cannot list or check all jobs yet")));
   }
   // Without a leader, the nodes that seem to be down may only be cut off from this server.
   const bool has_leader = services_.replica.raft().status().has_leader;

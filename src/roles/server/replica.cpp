@@ -237,7 +237,8 @@ void Replica::update(const state::Change& change) {
   }
 }
 
-void Replica::on_raft_change() const {
+void Replica::on_raft_change() {
+  if (raft_ != nullptr) index_.set_behind(raft_->status().is_behind);
   for (const Task& subscriber : raft_subscribers_) subscriber();
 }
 

@@ -86,7 +86,7 @@ class Replica {
   void update(const state::Change& change);
   void set_drained_nodes(const store::DrainedNodes& nodes);
   void set_regions(const store::Regions& regions);
-  void on_raft_change() const;
+  void on_raft_change();
 
   TaskLoop& loop_;
   const std::function<void(Error)> on_fatal_;

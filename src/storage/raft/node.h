@@ -223,6 +223,8 @@ struct Status {
   std::string disk_problem{};
   // This server has been unable to commit, or to reach the leader's commit index, for some seconds.
   bool cannot_commit = false;
+  // This follower has yet to apply entries that were committed more than a moment ago.
+  bool is_behind = false;
 
   bool operator==(const Status&) const = default;
 };

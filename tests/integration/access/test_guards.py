@@ -176,12 +176,33 @@ class Limits(AccessTest):
 
     def test_status_tells_a_team_that_its_job_has_no_node(self):
         _, admin = self.secured()
-        for name in ("team-a", "other"):
+        for name in ("team-a", *(f"other{number}" for number in range(11))):
             admin.ok("POST", "/v1/jobs", {**job(name), "schedule": "@hourly", "tags": {"kind": "absent"}})
-        eventually(lambda: "no live node can run 2" in admin.dkron("status").stdout, "the jobs have no node")
+        eventually(lambda: "no live node can run 12" in admin.dkron("status").stdout, "the jobs have no node")
         shown = admin.grant("team", TEAM).dkron("status").stdout
         self.assertIn("dkron job status team-a", shown)
         self.assertNotRegex(shown, "other|No jobs need attention")
+
+    def test_status_tells_a_team_that_its_runs_wait_in_a_paused_pool(self):
+        _, admin = self.secured()
+        team = admin.grant("team", TEAM)
+        admin.ok("PUT", "/v1/pools/db", {})
+        admin.ok("POST", "/v1/pools/db/pause")
+        for name, expected in (("other", "No jobs need attention"), ("team-a", "wait in a paused pool")):
+            admin.ok("POST", "/v1/jobs", {**job(name), "pool": "db"})
+            admin.ok("POST", f"/v1/jobs/{name}/run")
+            shown = team.dkron("status").stdout
+            self.assertIn(expected, shown)
+            self.assertNotIn("other", shown)
+
+    def test_a_team_is_not_advised_to_resume_the_step_of_another(self):
+        _, admin = self.secured()
+        admin.ok("POST", "/v1/jobs", {**job("other"), "executor_config": {"command": "false"}})
+        admin.ok("POST", "/v1/jobs", {**job("team-a"), "parent_job": "other"})
+        admin.ok("POST", "/v1/jobs/other/run")
+        team = admin.grant("team", TEAM)
+        entry, = eventually(lambda: team.ok("GET", "/v1/attention")["entries"], "its step is blocked")
+        self.assertEqual((entry["code"], entry["next_step"]), ("blocked", "Ask the owner of its pipeline"))
 
     def test_user_input_creates_no_metric_label_and_no_line_of_the_status(self):
         _, admin = self.secured(arguments=["--enable-prometheus"])

@@ -118,6 +118,10 @@ class Life(ServerTest):
         s.signal(signal.SIGHUP)
         s.wait_log("The new configuration is invalid; keeping the current one")
         self.assertEqual(s.get("/v1/members")[0]["Tags"]["rack"], "b")
+        self.assertIn("reload_failed", s.call("GET", "/v1/cluster/health").text)
+        file.write_text("tags:\n  rack: c\n")
+        s.signal(signal.SIGHUP)
+        eventually(lambda: "reload_failed" not in s.call("GET", "/v1/cluster/health").text, "the finding ends")
 
     def test_sigusr1_writes_the_metrics_to_the_log_and_goes_on(self):
         s = self.server().start()

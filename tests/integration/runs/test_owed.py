@@ -497,6 +497,7 @@ class Teams(ClusterTest):
                                               "executor_config": {"command": "false"}})
         admin.ok(leader, "POST", "/v1/jobs/other/mark", {"reason": "done manually"})
         eventually(lambda: team.ok(server, "GET", "/v1/owed").get("has_hidden_root"), "its step's work is hidden")
+        self.assertEqual(secured.dkron(team, *monitor).returncode, 1)
         eventually(lambda: "obsolete" in json.dumps(admin.ok(leader, "GET", "/v1/audit")), "the dismissal is audited")
 
 

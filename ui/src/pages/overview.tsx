@@ -75,7 +75,7 @@ function useHeadline(
   if (ready && !ready.leader) return { state: 'failed', text: noLeaderTitle(ready) };
   if (error) return { state: 'unknown', text: 'The jobs could not be loaded' };
   const worst = data?.entries.find((entry) => !entry.advice);
-  if (data?.owed?.times) return { state: 'owed', text: data.headline };
+  if (data?.owed?.times || data?.owed?.has_hidden_root) return { state: 'owed', text: data.headline };
   if (data && worst) return { state: entryState(worst), text: data.headline };
   if (!data || total === undefined) return { state: 'new', text: 'Loading …' };
   if (total > 0) return { state: 'success', text: data.headline };

@@ -17,7 +17,8 @@ struct HeartbeatFacts {
 
 inline bool may_send_heartbeat(const HeartbeatFacts& facts) {
   const auto stops_it = [](const Finding& finding) {
-    return finding.severity != Severity::Warning && finding.is_pressing;
+    return (finding.severity != Severity::Warning || finding.is("nodes_joining")) &&
+           finding.is_pressing;
   };
   return std::ranges::none_of(facts.findings, stops_it) && !facts.is_scheduler_paused &&
          !facts.outbox.is_cut_off && !facts.is_blind;

@@ -130,6 +130,10 @@ inline constexpr auto kFindingKinds = std::to_array<FindingKind>({
      "Set job-dir to a directory of their own, move their files there, and restart the node"},
     {"jobs_loading", Severity::Warning, "Jobs are still loading",
      "Check again in a few seconds, or ask another server"},
+    {"nodes_joining", Severity::Warning, "Jobs have no node yet",
+     "Check again in 10 seconds, when their nodes have had time to join"},
+    {"reload_failed", Severity::Warning, "A node could not reload its configuration",
+     "See its log, correct the configuration, and reload it again"},
     {"read_only", Severity::Warning, "Read-only mode", "Turn it off with POST /v1/unpause"},
     {"scheduler_paused", Severity::Warning, "Paused scheduler",
      "Run `dkron scheduler resume` to start scheduled runs again"},
@@ -203,6 +207,9 @@ struct Finding {
   std::string next_step;
   std::vector<std::string> jobs{};  // Examples. Show only those that the caller may read.
   bool is_pressing = true;          // False while no work depends on it. Only its server knows.
+  // Only its server knows these too. They tell whether a team's jobs are concerned.
+  std::vector<std::string> known_jobs{};
+  bool has_unknown_jobs = false;
 
   bool is(KnownCode known) const { return code == known.kind.code; }
   std::string text() const { return cause + ". " + next_step; }

@@ -31,9 +31,12 @@ std::string name_unfit_node(const PeerTable& peers, const Placement& placement) 
 
 }  // namespace
 
-JobCoverage::JobCoverage(Services services)
-    : services_(std::move(services)), timer_(services_.loop.make_timer()) {
-  timer_->start(kStartGrace - kGrace, [this] { tick(); });
+JobCoverage::JobCoverage(Services services, bool has_jobs)
+    : services_(std::move(services)),
+      timer_(services_.loop.make_timer()),
+      started_at_(services_.clock.steady()),
+      is_unchecked_(has_jobs) {
+  timer_->start(has_jobs ? kTick : kStartGrace - kGrace, [this] { tick(); });
 }
 
 void JobCoverage::on_job_saved(DefinitionRow definition) {
@@ -48,7 +51,7 @@ void JobCoverage::on_job_saved(DefinitionRow definition) {
 void JobCoverage::tick() {
   timer_->start(kTick, [this] { tick(); });
   check_placements();
-  if (is_reading_) return;
+  if (is_reading_ || services_.is_loading()) return;
   const Duration now = services_.clock.steady();
   const bool needs_count = std::ranges::any_of(verdicts_, [&](const auto& entry) {
     const std::optional<Duration>& since = entry.second.without_node_since;
@@ -125,6 +128,7 @@ void JobCoverage::scan(Duration started_at) {
     census_ = std::move(*census);
     std::erase_if(verdicts_, [this](const auto& entry) { return !census_.contains(entry.first); });
     for (const auto& entry : census_) verdicts_.try_emplace(entry.first);
+    if (std::exchange(is_unchecked_, false)) check_placements();
   };
   is_reading_ = true;
   take_census({services_.loop, services_.workers, services_.store, services_.clock.wall()},
@@ -132,21 +136,30 @@ void JobCoverage::scan(Duration started_at) {
 }
 
 Findings JobCoverage::findings() const {
+  const Duration now = services_.clock.steady();
+  const bool is_starting = now - started_at_ < kStartGrace;
   JobSample all;
   std::string too_old;  // One example.
   for (const auto& [placement, verdict] : verdicts_) {
     const std::optional<Duration>& since = verdict.without_node_since;
-    if (!since || *since > scanned_at_ || services_.clock.steady() - *since < kGrace) continue;
+    const bool is_early = since && *since - started_at_ < kStartGrace - kGrace;
+    if (!since || (is_starting ? !is_early : *since > scanned_at_ || now - *since < kGrace))
+      continue;
     const auto jobs = census_.find(placement);
     if (jobs == census_.end()) continue;
-    all.add(jobs->second, kExampleJobs);
+    all.add(jobs->second, kKnownJobs);
     if (too_old.empty()) too_old = name_unfit_node(services_.peers, placement);
   }
   if (all.count == 0) return {};
-  Finding finding = make_finding("jobs_without_node", "",
-                                 "no live node can run " + std::to_string(all.count) +
-                                     (all.count == 1 ? " enabled job" : " enabled jobs") + too_old);
-  finding.jobs = std::move(all.examples);
+  const std::string cause = "no live node can run " + std::to_string(all.count) +
+                            (all.count == 1 ? " enabled job" : " enabled jobs") + too_old;
+  Finding finding =
+      is_starting ? make_finding("nodes_joining", "", "this server has just started, and " + cause)
+                  : make_finding("jobs_without_node", "", cause);
+  finding.jobs = all.examples;
+  finding.jobs.resize(std::min(finding.jobs.size(), kExampleJobs));
+  finding.has_unknown_jobs = all.count > all.examples.size();
+  finding.known_jobs = std::move(all.examples);
   finding.is_pressing = all.is_pressing;
   return {finding};
 }

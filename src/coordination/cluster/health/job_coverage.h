@@ -27,6 +27,7 @@ class JobCoverage {
  public:
   static constexpr std::size_t kChecksPerTick = 128;
   static constexpr std::size_t kExampleJobs = 10;
+  static constexpr std::size_t kKnownJobs = 1'000;
   static constexpr Duration kTick = milliseconds(250);
   static constexpr Duration kStartGrace = seconds(10);  // For the members to join.
   static constexpr Duration kGrace = seconds(3);        // For a node to restart.
@@ -39,8 +40,10 @@ class JobCoverage {
     const PeerTable& peers;
     // The job has only its tags and its executor.
     std::function<bool(const model::Job&, const needs::Needs&)> has_node;
+    std::function<bool()> is_loading = [] { return false; };  // A scan would slow that down.
   };
-  explicit JobCoverage(Services services);
+  // A server that starts with jobs checks them at once.
+  explicit JobCoverage(Services services, bool has_jobs = false);
 
   using DefinitionRow = std::shared_ptr<const std::string>;
   void on_job_saved(DefinitionRow definition);
@@ -48,6 +51,8 @@ class JobCoverage {
   void on_state_replaced() { needs_scan_ = true; }
 
   Findings findings() const;
+  // Whether the jobs with which the server started have yet to be checked.
+  bool is_unchecked() const { return is_unchecked_; }
 
  private:
   struct Verdict {
@@ -66,6 +71,8 @@ class JobCoverage {
   std::map<Placement, Verdict> verdicts_;
   std::deque<DefinitionRow> saved_;
   std::size_t saved_bytes_ = 0;
+  const Duration started_at_;
+  bool is_unchecked_;
   bool needs_scan_ = true;
   bool are_counts_stale_ = false;
   bool is_reading_ = false;

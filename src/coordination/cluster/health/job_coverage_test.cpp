@@ -63,6 +63,22 @@ TEST_F(JobCoverageTest, follows_the_nodes_and_does_not_scan_while_all_jobs_have_
   EXPECT_EQ(cause_after(seconds(1)), "");
 }
 
+TEST_F(JobCoverageTest, a_restarted_server_warns_at_once_and_gives_the_nodes_time_to_join) {
+  for (int i = 0; i < 20; ++i) save("job" + std::to_string(i), "web");
+  JobCoverage restarted({loop_, clock_, workers_, bench_.store, peers_,
+                         [](const model::Job&, const needs::Needs&) { return false; }},
+                        true);
+  EXPECT_TRUE(restarted.is_unchecked());
+  cause_after(JobCoverage::kTick);
+  EXPECT_FALSE(restarted.is_unchecked());
+  for (Duration age = JobCoverage::kTick; age < seconds(15); age += JobCoverage::kTick) {
+    EXPECT_EQ(restarted.findings().at(0).code,
+              age < JobCoverage::kStartGrace ? "nodes_joining" : "jobs_without_node");
+    cause_after(JobCoverage::kTick);
+  }
+  EXPECT_EQ(restarted.findings().at(0).known_jobs.size(), 20U);
+}
+
 TEST_F(JobCoverageTest, reads_many_saved_jobs_in_pages_instead_of_scanning) {
   peers_.apply(web_);
   save("job", "web");

@@ -95,6 +95,9 @@ class JobIndex {
   bool is_loading() const;
   // The error for a request that needs all jobs while they are loading.
   Result<void> check_loaded() const;
+  // Whether this server has yet to apply what the leader has done, so that due times may have run.
+  bool is_behind() const { return is_behind_; }
+  void set_behind(bool is_behind) { is_behind_ = is_behind; }
 
   std::size_t size() const;
   bool find(const std::string& name, JobRef* ref) const;
@@ -132,6 +135,8 @@ class JobIndex {
   };
 
   struct Loading;
+
+  std::atomic<bool> is_behind_{false};
 
   // Takes the lock for a short operation, to which scans give way between their slices.
   std::unique_lock<std::mutex> lock_briefly() const;

@@ -1,11 +1,14 @@
 #include "roles/api/attention/attention_list.h"
 
 #include <algorithm>
+#include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "core/state/pools/pools.h"
 #include "core/state/views.h"
 #include "lib/base/text/json_writer.h"
 #include "lib/base/try.h"
@@ -31,8 +34,9 @@ bool stops_scheduling(const Finding& finding) {
 // These warnings mean that work is not being done, or that its failures go unreported.
 bool ranks_above_jobs(const Finding& finding) {
   return finding.severity != Severity::Warning || stops_scheduling(finding) ||
-         finding.is("agent_failed") || finding.is("pools_paused") || finding.is("runs_waiting") ||
-         finding.is("times_undecided") || finding.is("notifications_failing");
+         finding.is("agent_failed") || finding.is("nodes_joining") || finding.is("pools_paused") ||
+         finding.is("runs_waiting") || finding.is("times_undecided") ||
+         finding.is("notifications_failing");
 }
 
 JobAdviser::Leader leader_in(const Finding& finding) {
@@ -42,9 +46,65 @@ JobAdviser::Leader leader_in(const Finding& finding) {
   return may_be_cut_off ? JobAdviser::Leader::Unknown : JobAdviser::Leader::Missing;
 }
 
-// A caller who may not read the cluster's health still learns that no runs start, or that its own
-// jobs have no node.
-void select_findings(const auth::Grant& grant, cluster::Findings* findings) {
+// One of the caller's jobs that has a run waiting in a paused pool. Empty if there is none.
+Result<std::string> find_job_in_paused_pool(const store::Reader& reader,
+                                            const auth::Principal& caller) {
+  DK_ASSIGN(const auto pools, state::list_pools(reader));
+  std::set<std::string> paused;
+  for (const store::Pool& pool : pools) {
+    if (pool.has_pause()) paused.insert(pool.name());
+  }
+  std::set<std::uint64_t> uids;
+  DK_TRY(state::visit_waiting(reader, 0,
+                              [&](const store::OpenGroup& run, const store::Target& target) {
+                                if (paused.contains(target.pool())) uids.insert(run.uid());
+                              }));
+  for (const std::uint64_t uid : uids) {
+    DK_ASSIGN(const auto name, reader.get(store::keys::name_of(uid)));
+    if (name && auth::may(caller, auth::Capability::Read, *name)) return *name;
+  }
+  return std::string();
+}
+
+// What a caller who may not read the cluster's health learns of a finding: that no runs start,
+// that this server cannot tell, or that its own jobs have no node or wait in a paused pool.
+Result<std::optional<Finding>> restrict_finding(const store::Reader& reader,
+                                                const auth::Principal& caller, const Finding& one) {
+  constexpr std::size_t kShownJobs = 10;
+  Finding told{one.code, one.severity, "", "no scheduled runs start", "Ask the cluster's operator"};
+  if (stops_scheduling(one)) {
+    if (leader_in(one) == JobAdviser::Leader::Unknown)
+      told.cause = "this server cannot tell whether scheduled runs start";
+    return told;
+  }
+  if (one.is("pools_paused")) {
+    DK_ASSIGN(std::string job, find_job_in_paused_pool(reader, caller));
+    if (job.empty()) return std::nullopt;
+    told.cause = "runs of your jobs wait in a paused pool";
+    told.next_step = "See them with `dkron pool waiting`, and ask the cluster's operator";
+    told.jobs = {std::move(job)};
+    return told;
+  }
+  if (one.is("jobs_loading"))
+    return cluster::make_finding("jobs_loading", "",
+                                 "this server's view of your jobs is incomplete");
+  if (!one.is("jobs_without_node") && !one.is("nodes_joining")) return std::nullopt;
+  for (const std::string& job : one.known_jobs) {
+    if (told.jobs.size() < kShownJobs && auth::may(caller, auth::Capability::Read, job))
+      told.jobs.push_back(job);
+  }
+  if (told.jobs.empty()) {
+    told.cause = "no live node can run many jobs, which may include yours";
+    told.next_step = "Check yours with `dkron job status NAME`";
+    return one.has_unknown_jobs ? std::optional(told) : std::nullopt;
+  }
+  told.cause = "no live node can run some of your jobs";
+  told.next_step = "See why with `dkron job status " + told.jobs.front() + "`";
+  return told;
+}
+
+Result<void> select_findings(const store::Reader& reader, const auth::Grant& grant,
+                             cluster::Findings* findings) {
   std::erase_if(*findings, [](const Finding& one) {  // Their jobs are listed one by one.
     return one.is("pipelines_failed") || one.is("deadlines_at_risk") || one.is("deadlines_missed");
   });
@@ -52,26 +112,12 @@ void select_findings(const auth::Grant& grant, cluster::Findings* findings) {
     return std::tuple(!stops_scheduling(one), one.severity, !ranks_above_jobs(one));
   });
   const auth::Action health{auth::kByPath, auth::bit(auth::Verb::Read), "/v1/cluster/health"};
-  if (auth::authorize(grant.shared_principal(), health)) return;
-  for (Finding& one : *findings) {
-    std::erase_if(one.jobs, [&](const std::string& job) {
-      return !one.is("jobs_without_node") ||
-             !auth::may(grant.principal(), auth::Capability::Read, job);
-    });
+  if (auth::authorize(grant.shared_principal(), health)) return {};
+  for (const Finding& one : std::exchange(*findings, {})) {
+    DK_ASSIGN(auto told, restrict_finding(reader, grant.principal(), one));
+    if (told) findings->push_back(std::move(*told));
   }
-  std::erase_if(*findings,
-                [](const Finding& one) { return !stops_scheduling(one) && one.jobs.empty(); });
-  for (Finding& one : *findings) {
-    if (!one.jobs.empty()) {
-      one.cause = "no live node can run some of your jobs";
-      one.next_step = "See why with `dkron job status " + one.jobs.front() + "`";
-      continue;
-    }
-    const char* cause = leader_in(one) == JobAdviser::Leader::Unknown
-                            ? "this server cannot tell whether scheduled runs start"
-                            : "no scheduled runs start";
-    one = {one.code, one.severity, "", cause, "Ask the cluster's operator"};
-  }
+  return {};
 }
 
 void write_job_entry(JsonWriter& json, const state::FoundJob& job, const TroubleKind& kind,
@@ -128,6 +174,7 @@ Result<void> write_owed_summary(JsonWriter& json, OwedView& view, const Troubled
   DK_ASSIGN(const auto cluster, state::read_cluster(view.reader()));
   if (jobs.is_loading || state::cluster_version_of(cluster) < state::kOwedVersion) return {};
   json.key("owed").begin_object().field("times", jobs.owed_times).field("jobs", jobs.owing.size());
+  json.field_if_set("has_hidden_root", jobs.has_hidden_root);
   json.field("other_jobs", jobs.others).key("groups").begin_array();
   std::uint64_t shown = 0;
   for (const OwedGroup& group : groups) {
@@ -144,6 +191,8 @@ std::string headline_about_jobs(const TroubledJobs& jobs) {
   std::string others = std::to_string(jobs.others);
   if (jobs.others == 1) others += are_all_failing ? " job is failing" : " job needs attention";
   if (jobs.others > 1) others += are_all_failing ? " jobs are failing" : " jobs need attention";
+  if (jobs.total == 0)
+    return jobs.has_hidden_root ? "Steps of yours owe work, as `dkron owed` explains" : "";
   if (jobs.owed_times == 0) return others;
   return std::to_string(jobs.owed_times) +
          (jobs.owed_times == 1 ? " scheduled time is owed" : " scheduled times are owed") +
@@ -154,7 +203,8 @@ std::string attention_headline(const cluster::Findings& findings, const Troubled
   const std::string about_jobs = headline_about_jobs(jobs);
   if (findings.empty() || !ranks_above_jobs(findings.front())) {
     if (jobs.is_loading) return "Jobs are still loading";
-    return jobs.total == 0 ? "No jobs need attention" : about_jobs;
+    if (!about_jobs.empty()) return about_jobs;
+    return jobs.is_behind ? "This server is behind the leader" : "No jobs need attention";
   }
   const Finding& worst = findings.front();
   std::string text = worst.is("scheduler_paused") ? "Scheduled runs are paused" : title_of(worst);
@@ -165,9 +215,9 @@ std::string attention_headline(const cluster::Findings& findings, const Troubled
   if (has_other && worst.severity == Severity::Degraded) {
     text = "The cluster is degraded";
   } else if (has_other) {
-    text += jobs.total == 0 ? ", and the cluster is degraded" : ", the cluster is degraded";
+    text += about_jobs.empty() ? ", and the cluster is degraded" : ", the cluster is degraded";
   }
-  return jobs.total == 0 ? text : text + ", and " + about_jobs;
+  return about_jobs.empty() ? text : text + ", and " + about_jobs;
 }
 
 }  // namespace
@@ -178,8 +228,8 @@ Result<std::string> attention_json(const Services& services, const Exchange& exc
   const Instant now = services.clock.wall();
   const auth::Principal& caller = exchange.grant().principal();
   DK_ASSIGN(const auto limit, read_limit(exchange, kDefaultTroubledJobs, kTroubledJobsLimit));
-  select_findings(exchange.grant(), &findings);
   const auto reader = services.store.snapshot();
+  DK_TRY(select_findings(*reader, exchange.grant(), &findings));
   DK_ASSIGN(const auto outages, OutageLog::read(*reader, now));
   OwedView view(*reader, caller, outages);
   DK_ASSIGN(const auto jobs, find_troubled_jobs(services, exchange, view, limit, now));

@@ -57,6 +57,18 @@ class AttentionRoute : public testing_support::ApiTest {
   std::int64_t group_ = 1'000;
 };
 
+TEST_F(AttentionRoute, a_server_that_is_behind_calls_no_job_late) {
+  bench_.set_job(state::testing_support::job_named("due"));
+  follow();
+  bench_.aim_at("due", -1'000'000'000);
+  follow();
+  EXPECT_EQ(get("/v1/jobs?attention=late").as_array().size(), 1U);
+  index_.set_behind(true);
+  EXPECT_EQ(get("/v1/jobs?attention=late").as_array().size(), 0U);
+  EXPECT_EQ(get("/v1/attention").at("counts").at("late"), 0);
+  EXPECT_EQ(get("/v1/attention").at("headline"), "This server is behind the leader");
+}
+
 TEST_F(AttentionRoute, one_late_job_hides_neither_the_others_nor_the_cluster) {
   for (int i = 0; i < 21; ++i) run_once("failing" + std::to_string(i), false);
   bench_.set_job(state::testing_support::job_named("late"));

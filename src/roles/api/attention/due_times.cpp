@@ -8,6 +8,7 @@
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "roles/api/history/waiting_steps.h"
+#include "roles/api/jobs/job_query.h"
 #include "roles/api/jobs/job_troubles.h"
 #include "roles/api/runs/ledger_entries.h"
 
@@ -45,7 +46,8 @@ Result<std::vector<store::RunSummary>> list_due_times(const store::Reader& reade
   if (!query.outcomes.empty() && !query.outcomes.contains(store::RunSummary::WAITING)) return times;
   // Otherwise the times of a burst would be listed just before their launch.
   DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
-  const Instant due_before = pause ? query.now : query.now - kLateAfter;
+  DK_ASSIGN(const Instant due_before,
+            pause ? query.now : read_late_before(reader, index, query.now));
   std::vector<state::RunPosition> due;
   std::vector<std::uint64_t> queued;
   store::RunSummary probe;

@@ -221,8 +221,14 @@ Result<JobAdvice> JobAdviser::on_blocked(const state::FoundJob& job) const {
   DK_ASSIGN(const auto above, state::find_job_rows(context_.reader, name));
   const std::uint64_t uid = above ? above->state.uid() : 0;
   DK_ASSIGN(const auto run, state::find_pipeline(context_.reader, state::pipeline_root(uid, id)));
-  if (run || !above || !model::parents_of(above->definition).empty())
-    return with_resume(std::move(advice), job.state, id);
+  if (run || !above || !model::parents_of(above->definition).empty()) {
+    advice = with_resume(std::move(advice), job.state, id);
+    if (is_shown(name)) return advice;
+    // A resume would start that step again.
+    advice.action = "inspect";
+    advice.next_step = "Ask the owner of its pipeline";
+    return advice;
+  }
   // The root has missed that time, so there is no pipeline run to resume.
   advice.time = Instant::from_unix_nanos(id);
   advice.action = "inspect";

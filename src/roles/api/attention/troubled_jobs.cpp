@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <functional>
+#include <string>
 #include <tuple>
 #include <utility>
 
 #include "lib/base/try.h"
 #include "roles/api/jobs/job_query.h"
+#include "roles/api/owed/owed_selection.h"
 #include "roles/api/owed/owed_troubles.h"
 
 namespace dkron::api {
@@ -16,17 +18,24 @@ namespace {
 constexpr std::size_t kExaminedTroublesLimit = 1'000;
 
 Result<std::vector<state::JobSummary>> select_troubled(const Services& services,
-                                                       const Exchange& exchange, bool is_filtered,
-                                                       Instant late_before, Instant now) {
+                                                       const Exchange& exchange,
+                                                       Instant late_before, Instant now,
+                                                       TroubledJobs* found) {
   std::vector<state::JobSummary> jobs;
   services.index.visit_notable(late_before, [&](const state::JobSummary& job) {
     if (job.is_held || worst_trouble(job, late_before) != nullptr) jobs.push_back(job);
   });
-  std::erase_if(jobs, [&exchange](const state::JobSummary& job) {
-    return !auth::may(exchange.grant().principal(), auth::Capability::Read, job.name);
+  const auth::Principal& caller = exchange.grant().principal();
+  std::vector<std::string> hidden_roots;
+  std::erase_if(jobs, [&](const state::JobSummary& job) {
+    if (auth::may(caller, auth::Capability::Read, job.name)) return false;
+    if (job.owes && !found->is_filtered) hidden_roots.push_back(job.name);
+    return true;
   });
+  DK_ASSIGN(found->has_hidden_root,
+            stops_at_shown_step(services.store.reader(), caller, hidden_roots));
   std::ranges::sort(jobs, {}, &state::JobSummary::name);
-  if (is_filtered)
+  if (found->is_filtered)
     DK_TRY(keep_matching_jobs(exchange, services.index, services.store.reader(), now, &jobs));
   return jobs;
 }
@@ -54,12 +63,11 @@ void keep_troubled(std::size_t limit, std::vector<TroubledJobs::Job>* jobs) {
 Result<TroubledJobs> find_troubled_jobs(const Services& services, const Exchange& exchange,
                                         const OwedView& view, std::size_t limit, Instant now) {
   if (services.index.is_loading()) return TroubledJobs{.is_loading = true};
-  TroubledJobs found;
+  TroubledJobs found{.is_behind = services.index.is_behind()};
   found.is_filtered =
       std::ranges::any_of(exchange.request().query, is_job_filter, &net::QueryParameter::name);
-  DK_ASSIGN(const Instant late_before, read_late_before(view.reader(), now));
-  DK_ASSIGN(const auto jobs,
-            select_troubled(services, exchange, found.is_filtered, late_before, now));
+  DK_ASSIGN(const Instant late_before, read_late_before(view.reader(), services.index, now));
+  DK_ASSIGN(const auto jobs, select_troubled(services, exchange, late_before, now, &found));
   for (const state::JobSummary& job : jobs) {
     if (job.owes) found.owing.push_back(job.uid);
     found.owed_times += job.owed.total();

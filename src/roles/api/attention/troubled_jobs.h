@@ -27,7 +27,9 @@ struct TroubledJobs {
   std::size_t others = 0;  // Of the total: those without an owing root.
   std::vector<std::uint64_t> owing{};
   std::uint64_t owed_times = 0;
+  bool has_hidden_root = false;  // It owes a time because of a step that the caller may read.
   bool is_filtered = false;
+  bool is_behind = false;   // See JobIndex.
   bool is_loading = false;  // Nothing else is known then.
 };
 

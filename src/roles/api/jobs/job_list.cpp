@@ -92,7 +92,8 @@ Result<std::string> job_list_json(const Services& services, JobCache& cache,
                                   Instant now) {
   if (!exchange.flag("with_troubles"))
     return render_jobs(services, cache, exchange.grant(), jobs).map(&concatenate);
-  DK_ASSIGN(const Instant late_before, read_late_before(services.store.reader(), now));
+  DK_ASSIGN(const Instant late_before,
+            read_late_before(services.store.reader(), services.index, now));
   auto list = JsonWriter::array();
   for (const state::JobRef& job : jobs) {
     DK_ASSIGN(const auto rendered, render_jobs(services, cache, exchange.grant(), {job}));

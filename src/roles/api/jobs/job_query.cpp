@@ -138,11 +138,11 @@ bool read_state_conditions(const Exchange& exchange, state::JobConditions* condi
 // Null if `name` is empty.
 using AttentionTest = std::function<bool(const state::JobSummary&)>;
 Result<AttentionTest> attention_test(std::string_view name, const store::Reader& reader,
-                                     Instant now) {
+                                     const state::JobIndex& index, Instant now) {
   using Job = const state::JobSummary&;
   if (name.empty()) return AttentionTest();
   if (name == "held") return AttentionTest([](Job job) { return job.is_held; });
-  DK_ASSIGN(const Instant late_before, read_late_before(reader, now));
+  DK_ASSIGN(const Instant late_before, read_late_before(reader, index, now));
   if (name == "any")
     return AttentionTest([=](Job job) { return worst_trouble(job, late_before) != nullptr; });
   if (name == "unsuccessful") return AttentionTest(is_unsuccessful);
@@ -153,7 +153,8 @@ Result<AttentionTest> attention_test(std::string_view name, const store::Reader&
   return AttentionTest([=](Job job) { return has_trouble(job, kind->trouble, late_before); });
 }
 
-Result<ListQuery> parse_query(const Exchange& exchange, const store::Reader& reader, Instant now) {
+Result<ListQuery> parse_query(const Exchange& exchange, const store::Reader& reader,
+                              const state::JobIndex& index, Instant now) {
   ListQuery query;
   const auto since = missed_since(exchange, now);
   if (!since) return fail(since.error());
@@ -186,7 +187,7 @@ Result<ListQuery> parse_query(const Exchange& exchange, const store::Reader& rea
   } else if (definition_field(query.sort) == nullptr) {
     return fail(ErrorCode::InvalidArgument, "cannot sort by " + query.sort);
   }
-  DK_ASSIGN(const auto test, attention_test(exchange.query("attention"), reader, now));
+  DK_ASSIGN(const auto test, attention_test(exchange.query("attention"), reader, index, now));
   if (query.ids.empty() && since->is_zero() && test == nullptr) return query;
   query.index.filter = [ids = query.ids, since = *since, test](const state::JobSummary& job) {
     return job.last_missed >= since && (ids.empty() || ids.count(job.name) != 0) &&
@@ -221,9 +222,10 @@ Result<std::vector<state::JobRef>> confirm_undecided(const ListQuery& query,
 
 }  // namespace
 
-Result<Instant> read_late_before(const store::Reader& reader, Instant now) {
+Result<Instant> read_late_before(const store::Reader& reader, const state::JobIndex& index,
+                                 Instant now) {
   DK_ASSIGN(const auto pause, state::read_scheduler_pause(reader));
-  return pause ? Instant() : now - kLateAfter;
+  return pause || index.is_behind() ? Instant() : now - kLateAfter;
 }
 
 std::string with_troubles(std::string_view job_json, const state::JobIndex& index,
@@ -284,7 +286,7 @@ std::vector<std::string> find_filter_faults(const Exchange& exchange, const stor
 Result<state::IndexPage> find_jobs(const Exchange& exchange, const state::JobIndex& index,
                                    const store::Reader& reader, Instant now,
                                    auth::Capability capability, const JobSearch& search) {
-  auto query = parse_query(exchange, reader, now);
+  auto query = parse_query(exchange, reader, index, now);
   if (!query) return fail(query.error());
   DK_TRY(index.check_loaded());
   if (!query->can_match) return state::IndexPage();
@@ -308,7 +310,7 @@ Result<void> keep_matching_jobs(const Exchange& exchange, const state::JobIndex&
                                 const store::Reader& reader, Instant now,
                                 std::vector<state::JobSummary>* jobs) {
   DK_ASSERT(std::ranges::is_sorted(*jobs, {}, &state::JobSummary::name));
-  DK_ASSIGN(ListQuery query, parse_query(exchange, reader, now));
+  DK_ASSIGN(ListQuery query, parse_query(exchange, reader, index, now));
   std::vector<state::NameRange>& ranges = query.index.ranges.emplace();
   for (const state::JobSummary& job : *jobs) {
     if (query.can_match) ranges.push_back({job.name, job.name + '\0'});

@@ -19,8 +19,9 @@
 
 namespace dkron::api {
 
-// For has_trouble(). No job is late while the scheduler is paused.
-Result<Instant> read_late_before(const store::Reader& reader, Instant now);
+// For has_trouble(). No job is late while the scheduler is paused, or this server is behind.
+Result<Instant> read_late_before(const store::Reader& reader, const state::JobIndex& index,
+                                 Instant now);
 // The job's JSON with the field `troubles`. It judges as the filter `attention` does. A job becomes
 // late without any change, so the result must not be cached.
 std::string with_troubles(std::string_view job_json, const state::JobIndex& index,

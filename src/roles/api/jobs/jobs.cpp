@@ -214,7 +214,8 @@ Reply get_job(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto job, state::require_job(reader, exchange->parameter(0)));
   Response response = answer_stored(exchange, 200, job);
   if (exchange->flag("with_troubles")) {
-    DK_ASSIGN(const Instant late_before, read_late_before(reader, services.clock.wall()));
+    DK_ASSIGN(const Instant late_before,
+              read_late_before(reader, services.index, services.clock.wall()));
     response.http.body = with_troubles(response.http.body, services.index, job.uid, late_before);
   }
   if (!exchange->flag("explain_nodes")) return response;

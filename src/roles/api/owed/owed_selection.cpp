@@ -35,24 +35,6 @@ Result<bool> add_roots_of(const store::Reader& reader, const auth::Principal& ca
   return has_root;
 }
 
-// Whether one of the roots owes a time because of a step that the caller may read.
-Result<bool> stops_at_shown_step(const store::Reader& reader, const auth::Principal& caller,
-                                 const std::vector<std::string>& roots) {
-  constexpr std::size_t kExaminedLimit = 2'000;  // Of roots and entries.
-  std::size_t examined = 0;
-  bool is_found = false;
-  for (auto name = roots.begin(); name != roots.end() && !is_found && examined++ < kExaminedLimit;
-       ++name) {
-    DK_ASSIGN(const auto root, state::find_job_rows(reader, *name));
-    if (!root || root->state.owed().steps() == 0) continue;
-    DK_TRY(state::visit_owed(reader, root->state.uid(), "", [&](const OwedEntry& entry) {
-      is_found = !entry.step().empty() && auth::may(caller, auth::Capability::Read, entry.step());
-      return !is_found && examined++ < kExaminedLimit;
-    }));
-  }
-  return is_found;
-}
-
 Result<bool> has_undone_step(const store::Reader& reader, const store::JobState& root,
                              const std::set<std::string>& named, const OwedEntry& entry) {
   if (named.contains(root.name())) return true;
@@ -84,6 +66,23 @@ Result<void> read_owed_time(const std::string& name, std::string_view text, std:
                 ErrorDetail::InvalidTime);
   *time = std::min(state::index_time(*parsed), INT64_MAX - 1);
   return {};
+}
+
+Result<bool> stops_at_shown_step(const store::Reader& reader, const auth::Principal& caller,
+                                 const std::vector<std::string>& roots) {
+  constexpr std::size_t kExaminedLimit = 2'000;  // Of roots and entries.
+  std::size_t examined = 0;
+  bool is_found = false;
+  for (auto name = roots.begin(); name != roots.end() && !is_found && examined++ < kExaminedLimit;
+       ++name) {
+    DK_ASSIGN(const auto root, state::find_job_rows(reader, *name));
+    if (!root || root->state.owed().steps() == 0) continue;
+    DK_TRY(state::visit_owed(reader, root->state.uid(), "", [&](const OwedEntry& entry) {
+      is_found = !entry.step().empty() && auth::may(caller, auth::Capability::Read, entry.step());
+      return !is_found && examined++ < kExaminedLimit;
+    }));
+  }
+  return is_found;
 }
 
 Result<OwedRoots> find_owed_roots(const store::Reader& reader, const state::JobIndex& index,

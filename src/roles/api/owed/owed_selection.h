@@ -28,6 +28,10 @@ struct OwedSelection {
 // Leaves `time` as it is if `text` is empty. `name` is for the error.
 Result<void> read_owed_time(const std::string& name, std::string_view text, std::int64_t* time);
 
+// Whether one of the roots owes a time because of a step that the caller may read.
+Result<bool> stops_at_shown_step(const store::Reader& reader, const auth::Principal& caller,
+                                 const std::vector<std::string>& roots);
+
 // The jobs that can have selected entries, each with the named jobs that led to it.
 using OwedRoots = std::map<std::string, std::set<std::string>>;
 // A named job must exist, and the caller needs the capability on it. If it has that on none of the

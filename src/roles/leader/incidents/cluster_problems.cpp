@@ -18,7 +18,7 @@ using cluster::KnownCode;
 constexpr auto kAdviceCodes = std::to_array<KnownCode>(
     {"alerts_off", "backup_off", "backup_only_local", "dkron4_servers", "even_voters",
      "insecure_setting", "job_dir_unsafe", "jobs_loading", "mixed_versions", "node_limit_ignored",
-     "node_unregistered", "nodes_drained", "read_only", "recovery_kit_unsaved",
+     "node_unregistered", "nodes_drained", "nodes_joining", "read_only", "recovery_kit_unsaved",
      "rotation_unfinished", "site_holds_quorum", "standby_settings_differ", "tags_ignored"});
 // Each of their jobs is a problem of its own.
 constexpr auto kSummaryCodes = std::to_array<KnownCode>(

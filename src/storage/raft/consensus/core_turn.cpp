@@ -213,11 +213,12 @@ void Core::publish_status() {
                           now.role == Status::Role::Leader && followers_lack_space(raft_)},
                          &now);
   const bool is_change = is_event || now != status_;
+  const bool has_new_lag = now.is_behind != status_.is_behind;
   note_commit(now.commit_index);
   status_ = std::move(now);
   if (!is_change) return;
   shared_.status.set(status_);
-  if (is_event && options_.on_change) options_.post(options_.on_change);
+  if ((is_event || has_new_lag) && options_.on_change) options_.post(options_.on_change);
 }
 
 }  // namespace dkron::raft

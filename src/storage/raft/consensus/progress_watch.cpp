@@ -21,6 +21,7 @@ bool ProgressWatch::Progress::update(Duration now, std::uint64_t new_index, bool
 
 void ProgressWatch::update(const Facts& facts, Status* status) {
   update_commit(facts, status);
+  update_lag(facts, status);
   std::erase_if(peers_, [status](const auto& peer) {
     return std::ranges::count(status->followers, peer.first, &Status::Follower::id) == 0;
   });
@@ -41,6 +42,20 @@ void ProgressWatch::update_commit(const Facts& facts, Status* status) {
   log::warning(is_leader ? "raft: Cannot commit: too few voters store new entries"
                          : "raft: This server has not reached the leader's commit index",
                {{"index", reached}, {"target_index", target}, {"waited", kLimit}});
+}
+
+// Under constant load, a follower may never have applied the very latest entry.
+void ProgressWatch::update_lag(const Facts& facts, Status* status) {
+  status->is_behind = false;
+  if (!status->has_leader) return awaited_.reset();
+  if (status->role == Status::Role::Leader || status->applied_index >= facts.leader_commit) {
+    current_as_of_ = facts.now;
+    return awaited_.reset();
+  }
+  if (awaited_ && status->applied_index >= awaited_->leader_commit)
+    current_as_of_ = std::exchange(awaited_, std::nullopt)->now;
+  if (!awaited_) awaited_ = facts;
+  status->is_behind = !current_as_of_ || facts.now - *current_as_of_ > kLagLimit;
 }
 
 void ProgressWatch::update_follower(Duration now, const Status& status,

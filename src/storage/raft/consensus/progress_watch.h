@@ -1,8 +1,8 @@
 // ProgressWatch: notices replication that has work to do and does not advance.
 //
 // It sets Status::cannot_commit and Status::Follower::is_stuck, and logs their changes. A server
-// that lags but advances is not stuck, and neither is one with nothing to replicate. Owned by Core;
-// raft thread only.
+// that lags but advances is not stuck, and neither is one with nothing to replicate. It also sets
+// Status::is_behind. Owned by Core; raft thread only.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +18,7 @@ namespace dkron::raft {
 class ProgressWatch {
  public:
   static constexpr Duration kLimit = seconds(5);
+  static constexpr Duration kLagLimit = seconds(2);
 
   // The bytes that the running snapshot transfer to this server has sent; 0 without one.
   using SentBytes = std::function<std::uint64_t(std::uint64_t server_id)>;
@@ -48,10 +49,13 @@ class ProgressWatch {
   };
 
   void update_commit(const Facts& facts, Status* status);
+  void update_lag(const Facts& facts, Status* status);
   void update_follower(Duration now, const Status& status, Status::Follower* follower);
 
   const SentBytes sent_bytes_;
   Progress commit_;
+  std::optional<Facts> awaited_;           // The leader's commit index at one moment.
+  std::optional<Duration> current_as_of_;  // All that was committed by then has been applied.
   std::unordered_map<std::uint64_t, Peer> peers_;
 };
 

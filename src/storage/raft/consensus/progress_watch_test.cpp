@@ -33,6 +33,24 @@ TEST_F(ProgressWatchTest, a_follower_that_lags_is_stuck_only_while_it_does_not_a
   EXPECT_FALSE(is_stuck_despite([this] { ++status_.followers[0].match_index; }));
 }
 
+TEST_F(ProgressWatchTest, a_follower_is_behind_while_it_catches_up_but_not_under_steady_load) {
+  status_.role = Status::Role::Follower;
+  const auto is_behind = [this](std::uint64_t applied, std::uint64_t committed) {
+    status_.applied_index = applied;
+    watch_.update({now_ += milliseconds(500), applied, committed}, &status_);
+    return status_.is_behind;
+  };
+  for (std::uint64_t applied = 0; applied < 100; applied += 10)
+    EXPECT_TRUE(is_behind(applied, 100));
+  EXPECT_FALSE(is_behind(100, 100));
+  for (std::uint64_t applied = 100; applied < 120; ++applied)
+    EXPECT_FALSE(is_behind(applied, applied + 1));
+  now_ += ProgressWatch::kLagLimit;
+  EXPECT_TRUE(is_behind(119, 130));
+  status_.has_leader = false;
+  EXPECT_FALSE(is_behind(119, 130)) << "jobs are late in an outage";
+}
+
 TEST_F(ProgressWatchTest, idle_time_does_not_count) {
   EXPECT_FALSE(is_stuck_despite([this] { status_.followers[0].match_index = 100; }));
   ++status_.last_log_index;

@@ -143,7 +143,8 @@ constexpr std::array kStatusOptions{
 Reply failing_on_owed(Reply reply, const json::object* attention) {
   const json::object* owed = codec::find_object(attention, "owed");
   if (owed == nullptr) reply.notes.emplace_back("Error: the server cannot tell yet what is owed");
-  if (owed == nullptr || text_of(*owed, "times") != "0") reply.status = kExitDegraded;
+  if (owed == nullptr || text_of(*owed, "times") != "0" || is_true(*owed, "has_hidden_root"))
+    reply.status = kExitDegraded;
   return reply;
 }
 
