@@ -48,6 +48,9 @@ class Mistakes(ManagedTest):
         self.assertEqual(clone.launch().wait_exit(), 1)
         self.assertIn("A copy of a machine", clone.log())
         messages = [clone.set_up("join", token).stderr]
+        unnamed = run_dkron("join", server.join_token("--agent", WORKER), f"--config-dir={clone.config_dir}",
+                            environment=clone.environment)
+        self.assertIn(f"has the identity of the node {original.name}", unnamed.stderr)
         config.write_text(config.read_text().replace(original.name, clone.name))
         self.assertEqual(clone.launch().wait_exit(), 1)
         for message in (*messages, clone.log(), clone.set_up("join", token).stderr):

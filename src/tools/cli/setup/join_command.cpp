@@ -101,6 +101,12 @@ Result<void> join_again(const NodeFiles& files, const Flags& flags, const trust:
   if (flags.has("node-name") && given_value(flags, "node-name") != name)
     return fail(ErrorCode::Conflict,
                 file + " already belongs to the node " + name + ". " + trust::kNewIdentityAdvice);
+  if (!flags.has("node-name") && name != host_name()) {
+    std::fprintf(stderr,
+                 "warning: this machine has the identity of the node %s, so the token's tags also "
+                 "apply to any other machine that has it. %s\n",
+                 name.c_str(), trust::kNewIdentityAdvice);
+  }
   const auto warn_if = [&](const char* flag, bool differs) {
     if (flags.has(flag) && differs)
       std::fprintf(stderr, "warning: ignoring --%s: change it in %s\n", flag, file.c_str());
