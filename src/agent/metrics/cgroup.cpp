@@ -87,7 +87,7 @@ std::optional<std::uint64_t> read_free_memory(const Path& group, bool is_v2) {
   auto used = read_cgroup_number(group / (is_v2 ? "memory.current" : "memory.usage_in_bytes"));
   if (!used) return std::nullopt;
   const std::string prefix = is_v2 ? "" : "total_";
-  for (const char* cache : {"active_file", "inactive_file"})
+  for (const char* cache : {"active_file", "inactive_file", "slab_reclaimable"})
     *used -= std::min(*used, read_keyed_number(stat, prefix + cache).value_or(0));
   return limit - std::min(limit, *used);
 }

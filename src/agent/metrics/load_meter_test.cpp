@@ -54,6 +54,8 @@ TEST_F(LoadMeterTest, free_memory_is_what_the_tightest_limit_leaves) {
   put("cg/slice/memory.current", "8000");
   put("cg/slice/memory.stat", "file 900\ninactive_file 200\nactive_file 100");
   EXPECT_EQ(sample().free_memory_bytes, 1300U);
+  put("cg/slice/memory.stat", "active_file 100\nslab_reclaimable 400\nslab_unreclaimable 50");
+  EXPECT_EQ(sample().free_memory_bytes, 1500U);
   put("cg/slice/node/memory.high", "900");
   EXPECT_EQ(sample().free_memory_bytes, 0U);
 }
