@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "domain/model/execution_cause.h"
 #include "extensions/executor/secret_settings.h"
 #include "lib/base/checksum.h"
 #include "lib/base/error_detail.h"
@@ -267,9 +268,10 @@ void OwnRuns::on_finished(const node::RunKey& key, model::Execution execution) {
   const bool is_news = told_.erase(key) > 0;
   if (is_news && options_.on_over) options_.on_over(execution);
   if (is_news && !execution.success) {
-    log::error("grpc_agent: command error output",
-               {{"job", execution.job_name},
-                {"error", execution.output.substr(0, execution.output.find('\n'))}});
+    log::error(
+        "grpc_agent: command error output",
+        {{"job", execution.job_name},
+         {"error", model::mask_urls(execution.output.substr(0, execution.output.find('\n')))}});
   }
   if (is_foreign(key) && streams_->is_open(key)) {
     streams_->send(key, execution);

@@ -138,6 +138,14 @@ class Connections(ServerTest):
         web.server.tls.load_cert_chain(*self.authority.issue("web", "127.0.0.1"))
         self.assertTrue(self.succeeds(web, "c"))
 
+    def test_the_log_of_a_failure_hides_the_query(self):
+        web = self.receiver(ip="127.0.0.2")
+        self.node.set_job("a", executor="http", executor_config={
+            "method": "GET", "url": f"https://127.0.0.1:{web.port}/?token=hunter2"})
+        self.node.run("a")
+        self.node.wait_log("command error output.*token=")
+        self.assertNotIn("hunter2", self.node.log())
+
     def test_a_server_that_fails_to_resume_gets_the_request_once_and_no_further_session(self):
         for kind, headers in (("own", '["Connection: close"]'), ("pooled", "")):
             web = self.receiver()
