@@ -66,7 +66,10 @@ bool leaves_rest(const alerts::Destination& destination, const store::Incident& 
       Instant::from_unix(destination.row().changed_at().seconds() + 1).unix_nanos() >
       incident.since_ns();
   return std::ranges::any_of(problems, [&](const KeyedProblem& one) {
-    return *one.key == incident.key() && (is_edited || destination.covers(one.problem->job));
+    if (*one.key != incident.key()) return false;
+    const bool is_of_job = !one.problem->job.name.empty();
+    if (is_of_job && destination.covers(one.problem->job)) return true;
+    return (is_edited || !is_of_job) && is_reported(*one.problem, incident);
   });
 }
 
@@ -116,7 +119,8 @@ std::vector<IncidentStep> IncidentPlanner::plan(const View& view) {
     for (const auto& [key, group] : own) {
       auto step = plan_incident(view, {destination, key, group});
       if (!step) continue;
-      step->leaves_rest = step->erases && leaves_rest(destination, step->incident, problems);
+      step->leaves_rest =
+          step->erases && group.open != nullptr && leaves_rest(destination, *group.open, problems);
       step->leaves_owed = step->erases && has_owed_work(own);
       steps.push_back(std::move(*step));
     }

@@ -66,6 +66,7 @@ class Planning : public testing::Test {
         if (!step.erases) open_.push_back(step.incident);
         if (step.message)
           sent.push_back(store::AlertMessage::State_Name(*step.message) + " " + key);
+        leaves_rest_ = step.leaves_rest;
       }
     }
     return joined(sent);
@@ -80,6 +81,7 @@ class Planning : public testing::Test {
   Problems problems_;
   std::optional<EndedOutage> ended_;
   IncidentPlanner planner_;
+  bool leaves_rest_ = false;
 };
 
 TEST_F(Planning, a_step_and_its_deadline_are_one_incident_that_gets_worse) {
@@ -100,6 +102,17 @@ TEST_F(Planning, a_further_missed_deadline_is_sent_within_the_half_minute_that_i
   EXPECT_EQ(pass(seconds(6)), "OPEN job/a");
   problems_.push_back(deadline_below("a", "c", true));
   EXPECT_EQ(pass(seconds(26)), "UPDATE job/a");
+}
+
+TEST_F(Planning, a_finding_that_a_destination_never_got_is_not_left_over_for_it) {
+  set_destination(R"(, "events": ["owed"])");
+  const Problem finding{
+      .severity = alerts::Severity::Error, .key = "jobs_without_node", .onset_ns = 1};
+  problems_ = {finding, owed_by("a", finding.key)};
+  EXPECT_EQ(pass(minutes(1)), "OPEN jobs_without_node");
+  problems_.pop_back();
+  EXPECT_EQ(pass(minutes(5)), "RESOLVED jobs_without_node");
+  EXPECT_FALSE(leaves_rest_);
 }
 
 TEST_F(Planning, a_job_that_keeps_failing_is_repeated_twice_a_day) {
