@@ -84,6 +84,8 @@ class Notices(ServerTest):
         create = ("job", "create", "--schedule=0 30 2 * * *", "--timezone=Europe/Berlin")
         output = self.dkron(*create, "a", "--env", "A=1, 2", "--env=B=", "--concurrency=queue", "--", "printenv", "A")
         self.assertNotIn("notice: job a: when the clocks", output)
+        self.assertIn("If it hangs:  nothing stops it", output)
+        self.assertNotIn("If it hangs", self.dkron(*create, "bounded", "--timeout=1h", "--", "true"))
         job = self.node.get("/v1/jobs/a")
         self.assertEqual((job["dst_policy"], job["concurrency"]), ("run_once_after_gap", "queue"))
         self.node.run("a")
@@ -99,6 +101,13 @@ class Notices(ServerTest):
         self.assertEqual(self.node.get("/v1/jobs/told")["notify"], ["billing"])
         for flags in (["--env=A"], ["--env=A=1", "--env=A=2"], ["--parent=a"], ["--header=A: b"]):
             self.assertIn(flags[0].split("=")[0], self.dkron(*create, "d", *flags, "--", "true", status=1))
+
+    def test_a_shared_key_that_can_skip_every_time_gets_a_notice(self):
+        for concurrency in ("forbid", "queue"):
+            saved = self.node.call("POST", "/v1/jobs", {
+                "name": "a", "schedule": "@daily", "executor": "shell", "executor_config": {"command": "true"},
+                "concurrency": concurrency, "concurrency_key": "db"})
+            self.assertEqual("holds the concurrency_key" in str(saved.headers), concurrency == "forbid")
 
     def test_a_time_on_a_closed_day_moves_in_every_view(self):
         closed = datetime.datetime.now(datetime.timezone.utc).date() + 3 * DAY

@@ -243,6 +243,8 @@ void print_created_job(const ApiClient& client, JobStore& store, const model::Jo
   } else if (job.missed_runs) {
     row("Must succeed:", "the latest time; a success makes up for earlier ones");
   }
+  if (job.executor == "shell" && !job.executor_config->contains("timeout"))
+    row("If it hangs:", "nothing stops it or tells you; set a timeout");
   row("Notifies:", describe_recipients(client, job));
   if (job.is_child()) return row("Runs after:", joined(job.all_parents(), " and "));
   const TimeZone server_zone = store.guess_server_zone();
