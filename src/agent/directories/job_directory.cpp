@@ -54,6 +54,15 @@ Result<Path> make_job_directory(const config::Config& config, const Path& settin
                              made.error().message, ::geteuid()));
 }
 
+// A container or a chart can bring the setting without its user noticing.
+void log_job_directory(const Path& directory, const char* setting) {
+  log::info(
+      fmt::format("config: Shell jobs start in {0}, not in the node's working directory; "
+                  "to keep that, set {0} to \"\"",
+                  setting),
+      {{"directory", directory.string()}, {"working_directory", absolute_path(".").string()}});
+}
+
 Error as_job_dir_error(Error error) {
   error.message.insert(0, "config: cannot use job-dir: ");
   return error;
@@ -66,8 +75,12 @@ Result<void> check_job_directory(const config::Config& config) {
 }
 
 Result<Path> open_job_directory(const config::Config& config) {
-  if (!config.job_dir.empty())
-    return make_job_directory(config, config.job_dir).map_error(as_job_dir_error);
+  if (!config.job_dir.empty()) {
+    DK_ASSIGN(Path directory,
+              make_job_directory(config, config.job_dir).map_error(as_job_dir_error));
+    log_job_directory(directory, "job-dir");
+    return directory;
+  }
   const Path mark = config.data_dir / kInitialJobDirMark;
   const bool is_marked = path_exists(mark);
   if (config.initial_job_dir.empty() || (!is_marked && path_exists(config.data_dir / "runs")))
@@ -81,6 +94,7 @@ Result<Path> open_job_directory(const config::Config& config) {
   if (!is_marked) {
     DK_TRY(make_directories(config.data_dir));
     DK_TRY(write_file_durably(mark, ""));
+    log_job_directory(*directory, "initial-job-dir");
   }
   return directory;
 }

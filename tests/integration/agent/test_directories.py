@@ -58,6 +58,7 @@ class JobDirectory(ServerTest):
         old, new = self.server(), self.server(arguments=["--initial-job-dir=jobs"])
         for server, directory in ((old, old.directory), (new, new.directory / "jobs")):
             server.start().stop()
+            self.assertEqual("Shell jobs start in initial-job-dir" in server.log(), server is new)
             server.arguments = new.arguments
             self.assertEqual(output_of(server.start(), "where", "pwd"), [str(directory)])
         self.assertIn("Set job-dir", eventually(lambda: findings(old).get("job_dir_unsafe"), "advice")["next_step"])
