@@ -5,9 +5,12 @@ import io
 import json
 import os
 import random
+import shutil
 import subprocess
 import tarfile
+import tempfile
 import threading
+import unittest
 
 import cases
 from cluster import ClusterTest
@@ -169,6 +172,16 @@ class OneServer(ServerTest):
         again = snapshot("restore", s.directory / kept[0], "--yes", "--api-addr", s.address)
         self.assertEqual(again.returncode, 0, again.stderr)
         self.assertEqual(names(s), {"a", "late"})
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_a_new_cluster_is_started_as_the_owner_of_its_directory(self):
+        s = self.started()
+        file = s.directory / "one.snapshot"
+        self.assertEqual(snapshot("save", file, "--api-addr", s.address).returncode, 0)
+        with tempfile.TemporaryDirectory() as data:
+            shutil.chown(data, "daemon")
+            made = snapshot("restore", file, "--as-new-cluster", "--data-dir", data, "--node-name", "other")
+        self.assertIn("start it with: runuser -u daemon -- dkron agent", made.stdout, made.stderr)
 
     def test_a_new_cluster_begins_with_a_snapshot(self):
         s = self.started()

@@ -18,6 +18,7 @@
 #include "core/state/alerts/alert_rows.h"
 #include "core/state/restrictions.h"
 #include "lib/base/clock.h"
+#include "lib/base/paths.h"
 #include "lib/base/random.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/lists.h"
@@ -290,12 +291,19 @@ Result<Reply> make_new_cluster(const Path& file, const Flags& flags) {
              " in new cluster " + std::to_string(cluster));
   // A snapshot does not show whether certificates or single sign-on protected its cluster, so the
   // command is never complete without a configuration.
-  print_line(
-      "start it with: dkron agent --server --node-name=" + node_name + " --data-dir=" + directory +
-      (contents.kinds.contains(state::kAccessRows) ? " --acl-enabled" : "") + " --config=<file>");
+  // As root, the server would run its jobs as root, and leave files that the service cannot use.
+  const std::string as_user = user.is_service() ? "runuser -u " + user.name() + " -- " : "";
+  print_line("start it with: " + as_user + "dkron agent --server --node-name=" + node_name +
+             " --data-dir=" + directory +
+             (contents.kinds.contains(state::kAccessRows) ? " --acl-enabled" : "") +
+             " --config=<file>");
   print_line(
       "a snapshot has no settings: <file> needs the old cluster's TLS, ACL, gossip encryption and "
       "secrets settings");
+  if (has_service() && is_same_path(directory, kSystemDataDir))
+    print_line(
+        "to run it as the service, put all these settings in its dkron.yml, and run `systemctl "
+        "start dkron`");
   if (is_paused) {
     print_line("the scheduler is paused; start it with `dkron scheduler resume`");
   } else if (!is_disabled) {
