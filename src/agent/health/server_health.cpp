@@ -133,9 +133,8 @@ ServerHealth::ServerHealth(const Services& services)
            [&core = services.core](const model::Job& job, const needs::Needs& needs) {
              const auto need = leader::executor_need(job, core.executors(), core.peers());
              return !core.peers().select(job.tags, system_random(), nullptr, needs, need).empty();
-           },
-           [&replica = services.replica] { return replica.is_loading_jobs(); }},
-          services.replica.index().size() > 0 || services.replica.is_loading_jobs()),
+           }},
+          services.replica.is_loading_jobs() ? SIZE_MAX : services.replica.index().size()),
       regions_({services.core.loop(), system_clock(), services.core.request_workers(),
                 services.replica.store(), services.replica.raft(), services.core.peers(),
                 [&replica = services.replica] { return replica.cluster_version(); },

@@ -31,12 +31,13 @@ std::string name_unfit_node(const PeerTable& peers, const Placement& placement) 
 
 }  // namespace
 
-JobCoverage::JobCoverage(Services services, bool has_jobs)
+JobCoverage::JobCoverage(Services services, std::size_t jobs)
     : services_(std::move(services)),
       timer_(services_.loop.make_timer()),
       started_at_(services_.clock.steady()),
-      is_unchecked_(has_jobs) {
-  timer_->start(has_jobs ? kTick : kStartGrace - kGrace, [this] { tick(); });
+      is_unchecked_(jobs > 0) {
+  timer_->start(jobs > 0 && jobs <= kEarlyScanJobs ? kTick : kStartGrace - kGrace,
+                [this] { tick(); });
 }
 
 void JobCoverage::on_job_saved(DefinitionRow definition) {
@@ -51,8 +52,12 @@ void JobCoverage::on_job_saved(DefinitionRow definition) {
 void JobCoverage::tick() {
   timer_->start(kTick, [this] { tick(); });
   check_placements();
-  if (is_reading_ || services_.is_loading()) return;
+  if (is_reading_) return;
   const Duration now = services_.clock.steady();
+  if (now - started_at_ < kStartGrace - kGrace) {
+    if (is_unchecked_) scan(now);  // `needs_scan_` stays set, so no saved job is parsed meanwhile.
+    return;
+  }
   const bool needs_count = std::ranges::any_of(verdicts_, [&](const auto& entry) {
     const std::optional<Duration>& since = entry.second.without_node_since;
     return since &&
@@ -82,6 +87,7 @@ void JobCoverage::check_placements() {
     verdict.peers_revision = revision;
     if (services_.has_node(job_of(entry->first), std::get<needs::Needs>(entry->first))) {
       verdict.without_node_since.reset();
+      verdict.is_joining = false;
     } else if (!verdict.without_node_since) {
       verdict.without_node_since = services_.clock.steady();
     }
@@ -128,7 +134,10 @@ void JobCoverage::scan(Duration started_at) {
     census_ = std::move(*census);
     std::erase_if(verdicts_, [this](const auto& entry) { return !census_.contains(entry.first); });
     for (const auto& entry : census_) verdicts_.try_emplace(entry.first);
-    if (std::exchange(is_unchecked_, false)) check_placements();
+    if (!std::exchange(is_unchecked_, false)) return;
+    check_placements();
+    for (auto& entry : verdicts_)
+      entry.second.is_joining = entry.second.without_node_since.has_value();
   };
   is_reading_ = true;
   take_census({services_.loop, services_.workers, services_.store, services_.clock.wall()},
@@ -138,13 +147,15 @@ void JobCoverage::scan(Duration started_at) {
 Findings JobCoverage::findings() const {
   const Duration now = services_.clock.steady();
   const bool is_starting = now - started_at_ < kStartGrace;
+  bool is_joining = true;
   JobSample all;
   std::string too_old;  // One example.
   for (const auto& [placement, verdict] : verdicts_) {
     const std::optional<Duration>& since = verdict.without_node_since;
-    const bool is_early = since && *since - started_at_ < kStartGrace - kGrace;
-    if (!since || (is_starting ? !is_early : *since > scanned_at_ || now - *since < kGrace))
-      continue;
+    if (!since) continue;
+    const bool is_confirmed = !is_starting && *since <= scanned_at_ && now - *since >= kGrace;
+    if (!is_confirmed && !verdict.is_joining) continue;
+    is_joining = is_joining && !is_confirmed;
     const auto jobs = census_.find(placement);
     if (jobs == census_.end()) continue;
     all.add(jobs->second, kKnownJobs);
@@ -154,8 +165,8 @@ Findings JobCoverage::findings() const {
   const std::string cause = "no live node can run " + std::to_string(all.count) +
                             (all.count == 1 ? " enabled job" : " enabled jobs") + too_old;
   Finding finding =
-      is_starting ? make_finding("nodes_joining", "", "this server has just started, and " + cause)
-                  : make_finding("jobs_without_node", "", cause);
+      is_joining ? make_finding("nodes_joining", "", "this server has just started, and " + cause)
+                 : make_finding("jobs_without_node", "", cause);
   finding.jobs = all.examples;
   finding.jobs.resize(std::min(finding.jobs.size(), kExampleJobs));
   finding.has_unknown_jobs = all.count > all.examples.size();

@@ -28,6 +28,7 @@ class JobCoverage {
   static constexpr std::size_t kChecksPerTick = 128;
   static constexpr std::size_t kExampleJobs = 10;
   static constexpr std::size_t kKnownJobs = 1'000;
+  static constexpr std::size_t kEarlyScanJobs = 500;
   static constexpr Duration kTick = milliseconds(250);
   static constexpr Duration kStartGrace = seconds(10);  // For the members to join.
   static constexpr Duration kGrace = seconds(3);        // For a node to restart.
@@ -40,10 +41,10 @@ class JobCoverage {
     const PeerTable& peers;
     // The job has only its tags and its executor.
     std::function<bool(const model::Job&, const needs::Needs&)> has_node;
-    std::function<bool()> is_loading = [] { return false; };  // A scan would slow that down.
   };
-  // A server that starts with jobs checks them at once.
-  explicit JobCoverage(Services services, bool has_jobs = false);
+  // `jobs` is the number with which the server starts. It scans a few at once. More would compete
+  // with the catch-up, so they stay unchecked until the members have had time to join.
+  explicit JobCoverage(Services services, std::size_t jobs = 0);
 
   using DefinitionRow = std::shared_ptr<const std::string>;
   void on_job_saved(DefinitionRow definition);
@@ -58,6 +59,7 @@ class JobCoverage {
   struct Verdict {
     std::optional<std::uint64_t> peers_revision;
     std::optional<Duration> without_node_since;
+    bool is_joining = false;  // It has had no node since the server started with its jobs.
   };
 
   void tick();

@@ -67,7 +67,7 @@ TEST_F(JobCoverageTest, a_restarted_server_warns_at_once_and_gives_the_nodes_tim
   for (int i = 0; i < 20; ++i) save("job" + std::to_string(i), "web");
   JobCoverage restarted({loop_, clock_, workers_, bench_.store, peers_,
                          [](const model::Job&, const needs::Needs&) { return false; }},
-                        true);
+                        20);
   EXPECT_TRUE(restarted.is_unchecked());
   cause_after(JobCoverage::kTick);
   EXPECT_FALSE(restarted.is_unchecked());
@@ -77,6 +77,20 @@ TEST_F(JobCoverageTest, a_restarted_server_warns_at_once_and_gives_the_nodes_tim
     cause_after(JobCoverage::kTick);
   }
   EXPECT_EQ(restarted.findings().at(0).known_jobs.size(), 20U);
+}
+
+TEST_F(JobCoverageTest, many_jobs_are_unchecked_until_the_first_regular_scan) {
+  save("job", "web");
+  JobCoverage restarted({loop_, clock_, workers_, bench_.store, peers_,
+                         [](const model::Job&, const needs::Needs&) { return false; }},
+                        JobCoverage::kEarlyScanJobs + 1);
+  cause_after(seconds(6));
+  EXPECT_TRUE(restarted.is_unchecked());
+  EXPECT_EQ(reads_, 0);
+  cause_after(seconds(1));
+  EXPECT_EQ(restarted.findings().at(0).code, "nodes_joining");
+  cause_after(seconds(4));
+  EXPECT_EQ(restarted.findings().at(0).code, "jobs_without_node");
 }
 
 TEST_F(JobCoverageTest, reads_many_saved_jobs_in_pages_instead_of_scanning) {

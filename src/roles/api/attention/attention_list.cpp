@@ -200,7 +200,7 @@ std::string headline_about_jobs(const TroubledJobs& jobs) {
 }
 
 std::string attention_headline(const cluster::Findings& findings, const TroubledJobs& jobs) {
-  const std::string about_jobs = headline_about_jobs(jobs);
+  std::string about_jobs = headline_about_jobs(jobs);
   if (findings.empty() || !ranks_above_jobs(findings.front())) {
     if (jobs.is_loading) return "Jobs are still loading";
     if (!about_jobs.empty()) return about_jobs;
