@@ -56,6 +56,27 @@ class Repairs(OwedTest):
         self.assertEqual([line[0] for line in self.work.done()], ["export", "export", "pdf", "send"])
         self.wait_green()
 
+    def test_the_plan_warns_that_a_repeated_root_does_not_change_its_values(self):
+        self.node.set_job("export", executor_config={"command": "echo file=1 >> $DKRON_OUTPUT", "shell": "true"},
+                          **DAILY)
+        self.add("pdf", parent_job="export")
+        self.work.fail("pdf")
+        self.backfill("export", 1, "--include-dependents")
+        self.assertNotIn("uses the values", self.dkron("owed", "finish", "export", "--dry-run"))
+        self.backfill("export", 1)
+        self.assertIn("uses the values of the first run", self.dkron("owed", "finish", "export", "--dry-run"))
+        self.assertIn("values of the first run",
+                      self.dkron("job", "backfill", "export", "--from", day(0), "--to", day(0), "--from-step=pdf"))
+
+    def test_a_backfill_that_lacks_a_needed_step_is_explained_with_advice_that_works(self):
+        self.add_pipeline(schedule="0 0 2 1 1 *", timezone="UTC")
+        self.add("report", needs=[{"job": "pdf", "within": "12h"}], max_wait="1s", **DAILY)
+        self.backfill("report", 1)
+        entry, = eventually(lambda: self.node.get("/v1/owed")["entries"], "it is owed")
+        self.assertIn("A backfill skipped it", self.dkron("job", "explain", "report", entry["last"]))
+        self.assertIn("backfill that includes the dependents", self.dkron("status"))
+        self.assertNotIn("owed mark pdf", self.dkron("status"))
+
     def test_a_replay_warns_if_it_does_not_count_for_an_unfinished_run(self):
         self.add_pipeline(**DAILY)
         self.work.fail("send")

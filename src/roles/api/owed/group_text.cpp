@@ -74,6 +74,9 @@ Result<std::string> advise_on_needed_time(const OwedView& view, const store::Nee
   const std::string& name = need.need().job();
   DK_ASSIGN(const auto entry, state::find_owed_need(view.reader(), need));
   if (entry) return "First finish that work, which `dkron owed " + name + "` lists. ";
+  // A step can be marked only in a pipeline run.
+  if (!need.root().empty() && need.pipeline_run() == 0)
+    return "First run its pipeline for that time, with a backfill that includes the dependents. ";
   return fmt::format(
       "First repeat that time with a backfill, or accept it with `dkron owed mark {} {} --reason "
       "TEXT`. ",

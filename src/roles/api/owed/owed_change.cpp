@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "core/state/backfill/backfill_plan.h"
 #include "core/state/pipelines/turned_off.h"
 #include "lib/base/assert.h"
 #include "lib/base/text/lists.h"
@@ -100,6 +101,19 @@ std::string describe_root_repeat(const OwedEntry& entry, const std::string& root
              : ", then repeats " + root;
 }
 
+// A pipeline run keeps the values of its root, also if a backfill has repeated only the root since.
+Result<std::string> describe_older_values(const OwedView& view, const store::JobState& root,
+                                          const OwedEntry& entry, const state::FinishPlan& plan) {
+  if (plan.action != state::FinishPlan::Action::Resume) return "";
+  const Instant time = Instant::from_unix_nanos(state::time_to_finish(entry));
+  DK_ASSIGN(const bool is_older,
+            state::has_newer_root_values(view.reader(), root.uid(), root.name(),
+                                         entry.pipeline_run(), time));
+  if (!is_older) return "";
+  return "; uses the values of the first run of " + view.name_of(root.name()) +
+         ", not those of its later backfill; for new ones, backfill with --include-dependents";
+}
+
 class OwedPlanner {
  public:
   OwedPlanner(OwedView& view, const OwedSelection& selection, const ChangeOwedCommand& request,
@@ -159,6 +173,8 @@ class OwedPlanner {
     if (!shown.is_changed) return shown;
     shown.text += describe_root_repeat(entry, view_.name_of(job.state.name()));
     shown.text += describe_left_out_steps(view_, entry, plan, disabled_steps_);
+    DK_ASSIGN(const auto older_values, describe_older_values(view_, job.state, entry, plan));
+    shown.text += older_values;
     return shown;
   }
 

@@ -7,6 +7,8 @@
 #include "core/scheduler/plan.h"
 #include "core/state/changes.h"
 #include "core/state/cluster/scheduler_pause.h"
+#include "core/state/history/run_index.h"
+#include "core/state/owed/owed_rows.h"
 #include "core/state/reasons.h"
 #include "core/state/start/need_status.h"
 #include "core/state/start/rivals.h"
@@ -290,7 +292,10 @@ Result<std::string> explanation_json(const JobBackend& jobs, const store::Reader
     DK_ASSIGN(child, explain_child(reader, caller, job, std::min(at, now), now));
     text = child.text;
   } else {
-    text = explain_unrecorded(at, job, now);
+    DK_ASSIGN(const auto owed, state::find_owed_time(reader, job.uid, state::index_time(at)));
+    text = owed && owed->reason() == LedgerRow::NEEDS_UNMET
+               ? "A backfill skipped it, because the jobs that it needs had not succeeded."
+               : explain_unrecorded(at, job, now);
   }
   if (!text) return text;
   const bool is_queued = entry && !entry->has_run() && entry->row.reason() == LedgerRow::QUEUED;
