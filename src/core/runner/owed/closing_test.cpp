@@ -157,6 +157,18 @@ TEST_F(ClosingOwed, a_launch_that_lost_servers_report_closes_a_time_only_with_it
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(ClosingOwed, a_new_leader_does_not_owe_a_step_that_a_user_had_disabled) {
+  each();
+  step("b", "a", "disabled: true");
+  pass_until(10);
+  end("a");
+  step("b", "a");
+  ASSERT_EQ(owed(), "");
+  pass_without_leader(12);
+  pass_until(15);
+  EXPECT_EQ(owed(), "");
+}
+
 // The only node has lost a run of the job, and the user has agreed to repeat it.
 class RepeatOfLostRun : public ClosingOwed {
  protected:

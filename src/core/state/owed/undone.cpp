@@ -118,9 +118,14 @@ Result<void> add_failed_pipelines(const store::Reader& reader, const store::JobS
     DK_ASSIGN(const auto pipeline, Pipeline::find(reader, pipeline_root(job.uid(), id)));
     if (!pipeline || is_running(pipeline->run()) || pipeline->run().is_manual()) continue;
     DK_ASSIGN(auto entry, undone_pipeline(*pipeline));
-    // Only the step's present state says whether a user or its failure limit had disabled it.
-    if (entry && (entry->reason() != LedgerRow::DISABLED || id == job.pipelines().failed_run()))
-      entries->push_back(std::move(*entry));
+    if (!entry) continue;
+    // Only the step's present state says whether a user or its failure limit had disabled it. Every
+    // new leader looks, so a step that was enabled since must not become owed.
+    if (entry->reason() == LedgerRow::DISABLED) {
+      DK_ASSIGN(const auto step, find_job_rows(reader, entry->step()));
+      if (id != job.pipelines().failed_run() || !step || !step->definition.disabled()) continue;
+    }
+    entries->push_back(std::move(*entry));
   }
   return {};
 }
