@@ -144,6 +144,16 @@ class Restore(ManagedTest):
         self.assertEqual(server.registered(), {"server1", "late"})
         cluster.wait_working([late])
 
+    def test_init_says_that_the_restored_destinations_get_alerts(self):
+        cluster = self.managed()
+        old, snapshot = cluster["server1"], cluster.directory / "snapshot"
+        old.cli("notify", "add", "ops", "http://127.0.0.1:9/", "--no-test")
+        old.cli("snapshot", "save", str(snapshot))
+        output = succeed(cluster.add("new", True).set_up(
+            "init", f"--restore={snapshot}", f"--recovery-kit={old.config_dir / 'recovery-kit'}"))
+        self.assertIn("close those at their receivers", output)
+        self.assertNotIn("notifies nobody", output)
+
     def test_a_kit_from_before_a_rotation_is_recognized(self):
         cluster = self.managed()
         old, snapshot = cluster["server1"], cluster.directory / "snapshot"

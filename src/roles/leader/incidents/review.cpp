@@ -7,6 +7,7 @@
 #include "core/state/cluster/outages.h"
 #include "core/state/commands.h"
 #include "core/state/outbox/outbox.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "roles/leader/incidents/cluster_problems.h"
 #include "roles/leader/incidents/messages.h"
@@ -17,16 +18,17 @@ namespace {
 
 // Apart from the steps about an outage, which belong with their AlertState.
 constexpr std::size_t kIncidentStepsPerCommand = 32;
-// An older one comes from a restored snapshot, or from before there was a destination.
+// An older one is from before there was a destination.
 constexpr Duration kRecentOutage = hours(1);
 
-// Moves the state's cursor past it.
-std::optional<EndedOutage> take_ended_outage(const store::Outages& outages, Instant now,
-                                             store::AlertState* state) {
+// Moves the state's cursor past it. Those before a restore belong to the cluster of the snapshot.
+std::optional<EndedOutage> take_ended_outage(const store::Outages& outages, Instant restored_at,
+                                             Instant now, store::AlertState* state) {
   std::optional<EndedOutage> ended;
   std::int64_t until = state->outages_until_ns();
   if (Instant::from_unix_nanos(until) > now + kRecentOutage) until = 0;  // A clock was wrong.
-  const std::int64_t known_until = std::max(until, (now - kRecentOutage).unix_nanos());
+  const std::int64_t known_until =
+      std::max(until, std::max(restored_at, now - kRecentOutage).unix_nanos());
   for (const store::Outage& outage : outages.list()) {
     if (outage.until_ns() <= known_until || outage.until_ns() > now.unix_nanos() ||
         Duration(outage.until_ns() - outage.since_ns()) < OutageAlerter::kAlertAfter)
@@ -115,7 +117,11 @@ Result<IncidentReview::Outcome> IncidentReview::run(const store::Reader& reader,
   std::erase_if(by_job_, [](const auto& job) { return job.second.empty(); });
   const bool holds_outage = request.leading_for < kOutageSettlingTime;
   store::AlertState after = before;
-  const auto ended = holds_outage ? std::nullopt : take_ended_outage(outages, request.wall, &after);
+  DK_ASSIGN(const auto restore, state::read_restore(reader));
+  const auto ended = holds_outage
+                         ? std::nullopt
+                         : take_ended_outage(outages, model::get_time(restore.decided_until()),
+                                             request.wall, &after);
   outcome.knows_outages = !holds_outage && !ended;
   const auto is_queued = [&reader](std::uint64_t id) {
     return reader.get(state::notification_key(id)).value_or(std::nullopt).has_value();

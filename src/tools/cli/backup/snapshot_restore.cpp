@@ -25,6 +25,7 @@
 #include "lib/base/try.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/backup/backup_state.h"
+#include "tools/cli/backup/restore_notes.h"
 #include "tools/cli/backup/restore_upload.h"
 #include "tools/cli/backup/snapshot_continuous.h"
 #include "tools/cli/backup/snapshot_location.h"
@@ -304,6 +305,8 @@ Result<Reply> make_new_cluster(const Path& file, const Flags& flags) {
     print_line(
         "to run it as the service, put all these settings in its dkron.yml, and run `systemctl "
         "start dkron`");
+  if (!is_disabled && contents.kinds.contains(state::kDestinationRows))
+    print_line(kRestoredDestinationsNote);
   if (is_paused) {
     print_line("the scheduler is paused; start it with `dkron scheduler resume`");
   } else if (!is_disabled) {

@@ -11,6 +11,7 @@
 #include "coordination/recover/apply.h"
 #include "coordination/trust/setup.h"
 #include "core/archive/new_cluster.h"
+#include "core/state/alerts/alert_rows.h"
 #include "domain/auth/token.h"
 #include "domain/config/address.h"
 #include "domain/config/file.h"
@@ -20,6 +21,7 @@
 #include "lib/base/text/saved_text.h"
 #include "lib/base/try.h"
 #include "tools/cli/backup/backup_state.h"
+#include "tools/cli/backup/restore_notes.h"
 #include "tools/cli/backup/snapshot_continuous.h"
 #include "tools/cli/backup/snapshot_secrets.h"
 #include "tools/cli/commands.h"
@@ -39,6 +41,7 @@ struct RestoreSource {
   std::uint64_t jobs = 0;
   std::string region{};
   store::RecoveryKit kit{};
+  bool has_destinations = false;
   bool lacks_authority = false;  // The snapshot's nodes use a CA that is not in the kit.
 };
 
@@ -53,6 +56,7 @@ Result<RestoreSource> open_restore_source(const Flags& flags, const NodeUser& us
                 "the snapshot cannot be restored: " + verified.report.problems.front());
   source.time = verified.contents.meta.time;
   source.jobs = verified.contents.meta.jobs;
+  source.has_destinations = verified.contents.kinds.contains(state::kDestinationRows);
   source.region = verified.contents.meta.region;
   DK_ASSIGN(const auto keys, secrets::Keyring::parse(trust::secrets_keys_text(source.kit.keys())));
   DK_ASSIGN(const std::string problem, check_secrets(source.snapshot, keys));
@@ -278,9 +282,12 @@ class ClusterInit {
       print_line(
           "\nMove the recovery kit off this machine, and then run:\n  dkron recovery-kit confirm");
     }
+    print_line(source_ && source_->has_destinations
+                   ? std::string("\n") + kRestoredDestinationsNote
+                   : "\nSo far, a failing job or an outage notifies nobody. Add a chat, a pager or "
+                     "an address:\n"
+                     "  dkron notify add ops URL");
     print_line(
-        "\nSo far, a failing job or an outage notifies nobody. Add a chat, a pager or an address:\n"
-        "  dkron notify add ops URL\n"
         "To learn when the whole cluster is down, add this to each server's configuration:\n"
         "  heartbeat-url: URL  # A monitor that alerts you when the calls stop");
     print_line(
