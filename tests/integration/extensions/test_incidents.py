@@ -147,6 +147,17 @@ class Incidents(OwedTest):
         self.assertEqual([(one["event"], one["jobs"]) for one in runs.messages()], [("success", ["good"])])
 
     @cases.takes(20)
+    def test_a_long_retry_after_is_reported_and_ends_with_its_address(self):
+        old, new = self.destination(), Receiver(self)
+        old.status, old.headers = 429, {"Retry-After": "600"}
+        self.add("load", **DAILY)
+        self.work.fail("load")
+        self.backfill("load", 1)
+        eventually(lambda: "takes no notifications until" in self.dkron("status"), "the finding")
+        self.dkron("notify", "update", "ops", new.url)
+        new.wait_state("open", "job/load")
+        eventually(lambda: "notifications_failing" not in findings(self.node), "the finding ends")
+
     def test_a_revoked_address_keeps_its_incident_for_the_new_one(self):
         old, new = self.destination(), Receiver(self)
         old.status = 410

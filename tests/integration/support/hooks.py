@@ -23,6 +23,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         hook.requests.append(Request(self.command, self.path, self.headers["webhook-id"], message, status))
         hook.before_response()
         self.send_response(status)
+        for name, value in hook.headers.items():
+            self.send_header(name, value)
         self.end_headers()
         self.wfile.write(RESPONSE_BODY.encode())
 
@@ -35,6 +37,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Hook:
     def __init__(self, test, status=200):
         self.status = status
+        self.headers = {}
         self.requests = []
         self.before_response = lambda: None
         server = WebServer(("127.0.0.1", 0), Handler)

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 
 #include "core/state/outbox/outbox.h"
@@ -39,6 +40,17 @@ void check_destinations(const store::FailingDestinations& failing, OutboxStatus*
   status->findings.back().jobs.assign(jobs.begin(), jobs.end());
 }
 
+// Such a destination is not tried often enough to be recorded as failing. Empty for any other.
+std::string describe_long_throttling(const store::Delivery& delivery) {
+  constexpr Duration kLongPause = seconds(30);
+  const Instant until = model::get_time(delivery.next_try());
+  if (!delivery.is_throttled() || until - model::get_time(delivery.last_try()) < kLongPause)
+    return "";
+  return fmt::format("{} ({}) takes no notifications until {}, which also stops the heartbeat: {}",
+                     delivery.channel(), delivery.target(), format_rfc3339(until.floor_seconds()),
+                     delivery.last_response());
+}
+
 Findings check_overflow(const store::OutboxOverflow& overflow, Instant now) {
   std::uint64_t dropped = overflow.unreported();
   if (overflow.has_reported_at() &&
@@ -63,18 +75,24 @@ Result<OutboxStatus> read_outbox_status(const store::Reader& reader, Instant now
   add_findings(&status.findings, check_overflow(overflow, now));
   DK_ASSIGN(const auto outbox, state::read_message<store::Outbox>(reader, state::kOutboxKey));
   if (outbox.count() == 0) return status;
-  const auto count = [&status](std::string_view, const store::Notification& notification) {
+  std::string throttled;
+  const auto count = [&](std::string_view, const store::Notification& notification) {
     for (const store::Delivery& delivery : notification.deliveries()) {
       if (delivery.state() == store::Delivery::PENDING) ++status.pending;
       if (delivery.state() == store::Delivery::FAILED) ++status.failed;
       // Unlike the list of failing destinations, this outlasts every failover.
       const bool is_stuck = delivery.state() == store::Delivery::PENDING && delivery.tries() > 0;
-      if (is_stuck && notification.is_ordered() && !delivery.is_of_job()) status.is_cut_off = true;
+      if (!is_stuck || !notification.is_ordered() || delivery.is_of_job()) continue;
+      status.is_cut_off = true;
+      if (throttled.empty()) throttled = describe_long_throttling(delivery);
     }
     return true;
   };
   DK_TRY(state::scan_prefix<store::Notification>(reader, std::string(state::kNotificationRows),
                                                  count));
+  const auto is_reported = [](const Finding& one) { return one.is("notifications_failing"); };
+  if (!throttled.empty() && std::ranges::none_of(status.findings, is_reported))
+    status.findings.push_back(make_finding("notifications_failing", "", throttled));
   return status;
 }
 

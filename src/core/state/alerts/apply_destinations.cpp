@@ -38,6 +38,21 @@ Result<void> redirect_queued_incidents(Txn& txn, const store::Destination& row) 
   return {};
 }
 
+// A Retry-After of the old address does not hold for the new one.
+Result<void> end_throttling(Txn& txn, const std::string& name) {
+  DK_ASSIGN(const auto queued, list_notifications(txn.batch()));
+  const auto is_throttled = [channel = alerts::channel_of(name)](const store::Delivery& delivery) {
+    return delivery.channel() == channel && delivery.state() == store::Delivery::PENDING &&
+           delivery.is_throttled();
+  };
+  store::RetryNotificationsCommand retry;
+  for (const store::Notification& row : queued) {
+    if (std::ranges::any_of(row.deliveries(), is_throttled)) retry.add_ids(row.id());
+  }
+  DK_TRY(apply_retry_notifications(txn, retry));
+  return {};
+}
+
 // Otherwise what it has refused would count as a failing destination for days.
 Result<void> discard_messages(Txn& txn, const std::string& name) {
   DK_ASSIGN(const auto queued, list_notifications(txn.batch()));
@@ -107,8 +122,10 @@ Result<Outcome> apply_set_destination(Txn& txn, const store::SetDestinationComma
   }
   *row.mutable_created_at() = stored ? stored->created_at() : row.changed_at();
   txn.put(key, row);
-  if (stored && stored->address_id() != row.address_id())
+  if (stored && stored->address_id() != row.address_id()) {
     DK_TRY(redirect_queued_incidents(txn, row));
+    DK_TRY(end_throttling(txn, row.name()));
+  }
   if (stored && row.disabled()) DK_TRY(discard_messages(txn, row.name()));
   publish_destination(txn, row.name(), to_row_bytes(row));
   if (row.has_sealed_address()) row.mutable_sealed_address()->clear_ciphertext();
