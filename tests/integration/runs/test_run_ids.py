@@ -42,6 +42,8 @@ class RunIds(PipelineTest):
             for line in (f"job logs other {value}", f"job cancel other {value}", f"runs other --run {value}"):
                 self.assertRegex(self.dkron(line, 1).stderr, f"run {number} belongs to job .*, not to job other")
             self.dkron(f"job replay {name} {value} --wait --yes")
+            if not value.endswith("="):
+                self.assertIn(f"belongs to job {name}", self.dkron(f"job status {value}", 1).stderr)
         self.assertIn("put the job's name before it", self.dkron(f"job logs {value}", 1).stderr)
         self.assertIn("no stored run has", self.dkron(f"job logs other {'A' * 43}=", 1).stderr)
         self.assertEqual(self.dkron(f"job logs {self.started('größe')[0]}").stdout, "output of größe\n")

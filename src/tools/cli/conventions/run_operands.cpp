@@ -22,7 +22,15 @@ void expand_run_flag(config::Flags* flags) {
 Result<void> expand_run_operands(const Found& found, config::Flags* flags) {
   if (found.is_within("runs") && flags->has("run")) expand_run_flag(flags);
   std::vector<std::string>& given = flags->positional;
-  if (given.empty() || argument_word(*found.command, 1) != "RUN") return {};
+  if (given.empty()) return {};
+  if (argument_word(*found.command, 1) != "RUN") {
+    const auto named = found.is_within("job") && argument_word(*found.command, 0) == "NAME"
+                           ? api::parse_run_id(given.front())
+                           : std::nullopt;
+    if (!named || !named->hash.empty()) return {};
+    return usage_error("this command takes a job, not a run; that run belongs to job " +
+                       named->job);
+  }
   const auto id = api::parse_run_id(given.back(), given.front());
   if (!id) return {};
   if (given.size() == 1 && !id->hash.empty())
