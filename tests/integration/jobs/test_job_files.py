@@ -7,6 +7,8 @@ import pty
 import subprocess
 
 import cases
+from cluster import ClusterTest
+from fencing import wait_no_leader
 from harness import BINARY, DEADLINE_S, ROOT, Server, ServerTest, run_dkron
 
 SHELL = {"schedule": "@yearly", "executor": "shell", "executor_config": {"command": "true"}}
@@ -230,6 +232,40 @@ class JobFiles(JobCommandTest):
         documents = [exported, self.shared.get("/v1/jobs"), {"name": "a", "retires": 1}, [{"name": "a", "jitter": "5"}]]
         errors = ask_oracle("schema", [(schema, document) for document in documents])
         self.assertEqual([len(found) for found in errors], [0, 0, 1, 1], errors)
+
+
+class StaleServer(ClusterTest):
+    def test_apply_does_not_succeed_because_a_server_has_missed_a_change(self):
+        cluster = self.cluster(servers=3).start()
+        leader, (stale, other) = cluster.wait_leader(), cluster.followers()
+
+        def job(verb, node, command):
+            file = {"name": "a", "schedule": "@daily", "executor": "shell", "executor_config": {"command": command}}
+            return run_dkron("job", verb, "-", stdin=json.dumps(file), environment={"DKRON_API_ADDR": node.address})
+
+        self.assertEqual(job("apply", leader, "true").returncode, 0)
+        self.assertIn("unchanged", job("apply", stale, "true").stdout)
+        stale.kill()
+        self.assertIn("updated", job("apply", leader, "false").stdout)
+        leader.kill()
+        other.kill()
+        wait_no_leader([stale.start()])
+        rollback, diff = job("apply", stale, "true"), job("diff", stale, "true")
+        self.assertEqual((rollback.returncode, rollback.stdout), (1, ""))
+        self.assertIn("no leader", rollback.stderr)
+        self.assertIn("may be outdated", diff.stderr)
+
+    def test_a_waiting_run_says_that_there_is_no_leader(self):
+        cluster = self.cluster(servers=2).start()
+        leader, (follower,) = cluster.wait_leader(), cluster.followers()
+        follower.set_job("a")
+        leader.kill()
+        wait_no_leader([follower])
+        with subprocess.Popen([BINARY, "job", "run", "a", "--wait", "--api-addr", follower.address],
+                              stderr=subprocess.PIPE, text=True) as waiting:
+            line = waiting.stderr.readline()
+            waiting.kill()
+        self.assertRegex(line, "retrying for up to 2m.*no leader")
 
 
 if __name__ == "__main__":

@@ -59,13 +59,25 @@ Result<jobfile::Definitions> read_job_arguments(const Flags& flags, Instant now)
   return definitions;
 }
 
-Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Instant now) {
+// Otherwise a change that this server has missed would count as no difference, and stay.
+Result<void> await_current_state(const JobStore& store, const jobfile::Definitions& definitions,
+                                 bool writes) {
+  if (!definitions.errors.empty()) return {};
+  auto current = store.catch_up(definitions.jobs.empty() ? "" : definitions.jobs.front().job.name);
+  if (current || writes) return current;
+  print_warnings({"this comparison may be outdated: " + current.error().message});
+  return {};
+}
+
+Result<jobfile::Plan> plan_from_flags(const Flags& flags, JobStore& store, Instant now,
+                                      bool writes) {
   const jobfile::PlanOptions options{flags.get("set", kJobDiffOptions), flags.is_on("prune"), now,
                                      flags.is_on("allow-empty")};
   if (flags.has("set") && !model::validate_name(options.set))
     return usage_error("--set must be a name of up to 255 lowercase letters, digits, _ and -");
   const auto definitions = read_job_arguments(flags, now);
   if (!definitions) return fail(definitions.error());
+  DK_TRY(await_current_state(store, *definitions, writes));
   // The list only saves requests. If it fails, the request for a single job reports why.
   if (definitions->jobs.size() > kJobsReadSingly) static_cast<void>(store.list_set(""));
   // A job that could not be read would seem to be missing, so such files are not compared.
@@ -300,7 +312,7 @@ Result<Reply> apply_job_files(const Flags& flags) {
     return usage_error("--prune needs a terminal to confirm on, or --yes; nothing was changed");
   const Instant now = system_clock().wall();
   JobStore store(client_of(flags), now);
-  const auto plan = plan_from_flags(flags, store, now);
+  const auto plan = plan_from_flags(flags, store, now, !is_dry_run);
   if (!plan) return fail(plan.error());
   print_warnings(plan->notices(), "notice: ");
   if (is_dry_run) {
@@ -320,7 +332,7 @@ Result<Reply> apply_job_files(const Flags& flags) {
 Result<Reply> diff_job_files(const Flags& flags) {
   const Instant now = system_clock().wall();
   JobStore store(client_of(flags), now);
-  DK_ASSIGN(jobfile::Plan plan, plan_from_flags(flags, store, now));
+  DK_ASSIGN(jobfile::Plan plan, plan_from_flags(flags, store, now, false));
   const std::vector<std::string> unreadable = take_unreadable_steps(&plan);
   Reply reply = show_job_plan(flags, plan, store, now);
   print_notes("error: not compared: ", unreadable);

@@ -114,6 +114,13 @@ Result<std::vector<std::string>> warnings_of_dry_run(const Result<net::FetchResu
 
 }  // namespace
 
+Result<void> JobStore::catch_up(const std::string& job) const {
+  const std::string path = job.empty() ? "/v1/jobs?_start=0&_end=1&" : job_path(job) + "?";
+  const auto response = client_.ask("GET", path + "consistent=true");
+  if (response && is_server_away(response)) return ApiClient::failure(*response, ErrorCode::Io);
+  return {};
+}
+
 Result<jobfile::Stored<model::Job>> JobStore::find_job(const std::string& name) {
   if (const auto found = listed_.find(name); found != listed_.end())
     return jobfile::Stored<model::Job>{found->second};

@@ -26,6 +26,10 @@ class JobStore final : public jobfile::ClusterView {
 
   JobStore(ApiClient client, Instant now) : client_(std::move(client)), now_(now) {}
 
+  // Has the server apply all acknowledged writes. It fails only if the server says that it cannot;
+  // the requests that follow report anything else. `job` is a name that the caller may read, if
+  // any.
+  Result<void> catch_up(const std::string& job) const;
   Result<jobfile::Stored<model::Job>> find_job(const std::string& name) override;
   Result<jobfile::Stored<model::Calendar>> find_calendar(const std::string& name) override;
   Result<jobfile::Stored<store::Pool>> find_pool(const std::string& name) override;

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "lib/base/clock.h"
 #include "lib/base/random.h"
@@ -48,6 +49,7 @@ constexpr std::array kRunOptions{
 
 // For so long a server may be away that somebody waits at.
 constexpr Duration kAwayLimit = minutes(2);
+constexpr Duration kSilentRetryTime = seconds(3);  // Longer than a failover.
 constexpr Duration kAgainPause = seconds(1);
 // A start is recorded within a fifth of a second, unless its node is in trouble.
 constexpr Duration kRecordLimit = seconds(1);
@@ -130,12 +132,16 @@ Result<net::FetchResult> run_to_the_end(const ApiClient& client, const std::stri
   if (auto reached = client.ask("GET", "/health/live"); !reached) return reached;
   const net::Headers key = {{"Idempotency-Key", std::to_string(system_random().next())}};
   Duration away_since = system_clock().steady();
-  for (;;) {
+  for (bool is_announced = false;;) {
     const Duration asked_at = system_clock().steady();
     auto answer = client.ask("POST", path, body, Duration(0), key);
     const Duration now = system_clock().steady();
     if (now - asked_at > kAgainPause) away_since = now;  // It was there all the time.
     if (!is_server_away(answer) || now - away_since >= kAwayLimit) return answer;
+    if (now - away_since >= kSilentRetryTime && !std::exchange(is_announced, true)) {
+      const std::string cause = answer ? ApiClient::error_text(*answer) : answer.error().message;
+      print_notes("note: ", {"retrying for up to " + format_duration(kAwayLimit) + ": " + cause});
+    }
     let_pass(kAgainPause);
   }
 }
