@@ -131,6 +131,16 @@ class Output(unittest.TestCase):
         self.assertEqual(result.returncode, 1)
         self.assertIn("cannot write to standard output", result.stderr)
 
+    def test_a_full_disk_fails_a_list_or_a_secret_and_warns_after_a_change(self):
+        for line, status in (("keygen", 1), ("acl token create --name=lost", 1), ("members", 1),
+                             ("pool apply unprinted --max-running=1", 0)):
+            with self.subTest(line), open("/dev/full", "w") as full:
+                result = subprocess.run([BINARY, *line.split()], stdout=full, stderr=subprocess.PIPE, text=True,
+                                        env={**os.environ, **self.environment}, timeout=DEADLINE_S)
+                self.assertEqual(result.returncode, status, result.stderr)
+                self.assertIn("cannot write to standard output", result.stderr)
+        self.dkron("pool delete unprinted")
+
     def test_a_new_secret_is_only_in_the_data(self):
         for line, field in (("keygen", "key"), ("acl token create --name=ci", "secret"),
                             ("join-token create --agent", "token")):

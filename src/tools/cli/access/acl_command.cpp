@@ -161,7 +161,9 @@ Result<Reply> create_acl_token(const Flags& flags) {
     if (auto valid = auth::check_policy_name(name); !valid) return fail(valid.error());
     token.add_policies(name);
   }
-  return request_token(flags, token).map(show_token);
+  DK_ASSIGN(Reply reply, request_token(flags, token).map(show_token));
+  reply.is_only_copy = true;
+  return reply;
 }
 
 Result<Reply> list_acl_tokens(const Flags& flags) {

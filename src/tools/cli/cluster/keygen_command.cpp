@@ -20,7 +20,7 @@ Command keygen_command() {
   command.reads_config = false;
   command.run = [](const config::Flags&) -> Result<Reply> {
     const std::string key = encode_base64(random_bytes(kKeyBytes));
-    return Reply{.data = boost::json::object{{"key", key}}, .text = key};
+    return Reply{.data = boost::json::object{{"key", key}}, .text = key, .is_only_copy = true};
   };
   return command;
 }

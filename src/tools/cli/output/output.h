@@ -63,6 +63,7 @@ struct Reply {
   std::vector<std::string_view> extra_columns{};  // The titles of those shown on request.
   bool omits_table = false;                       // It is empty, or has been printed already.
   bool is_verbatim = false;                       // `text` is neither escaped nor ended.
+  bool is_only_copy = false;                      // It has a secret that cannot be shown again.
 };
 
 // Whether the text and the table are printed. If not, a command can skip what only they need.

@@ -1,6 +1,7 @@
 #include "tools/cli/output/printing.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <cerrno>
 
@@ -24,6 +25,21 @@ std::string as_printable_lines(const std::string& text) {
 
 bool prints_by_itself(const Output& output) {
   return output.kind == Output::Kind::File || output.kind == Output::Kind::Exempt;
+}
+
+// A command that may have changed something keeps its status, or a script would repeat it.
+Result<void> check_text_written(const Output& output, const Reply& reply) {
+  if (prints_by_itself(output) || (std::fflush(stdout) == 0 && std::ferror(stdout) == 0)) return {};
+  struct stat file {};
+  const bool is_unwanted =
+      ::fstat(STDOUT_FILENO, &file) != 0 || S_ISFIFO(file.st_mode) || S_ISSOCK(file.st_mode);
+  if (is_unwanted) return {};  // It was closed, or its reader has had enough.
+  if (reply.is_only_copy)
+    return fail(ErrorCode::Io, "cannot write to standard output, so the new secret is lost");
+  if (output.kind != Output::Kind::Summary)
+    return fail(ErrorCode::Io, "cannot write to standard output");
+  std::fputs("warning: cannot write to standard output\n", stderr);
+  return {};
 }
 
 std::string data_text(const Flags& flags, const Reply& reply) {
@@ -121,6 +137,7 @@ Result<int> run_and_print(const Command& command, const Flags& flags) {
   if (!keeps_output && !reply.error && (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) &&
       errno != EPIPE)
     return fail_errno("cannot write to standard output", errno);
+  if (keeps_output && !reply.error) DK_TRY(check_text_written(command.output, reply));
   if (!reply.notes.empty() || reply.error) std::fflush(stdout);
   for (const std::string& note : reply.notes) std::fputs(as_printable_lines(note).c_str(), stderr);
   if (reply.error) return fail(*reply.error);

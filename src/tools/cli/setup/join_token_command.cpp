@@ -52,7 +52,7 @@ Result<Reply> create_join_token(const Flags& flags) {
   const std::string note = "Token " + text_of(created, "id") + " is valid until " +
                            time_of(created, "expires_at") + ". Use it with `dkron join TOKEN`.";
   std::fprintf(stderr, "%s\n", escape_control_characters(note).c_str());
-  return Reply{.data = created, .text = text_of(created, "token")};
+  return Reply{.data = created, .text = text_of(created, "token"), .is_only_copy = true};
 }
 
 std::string token_uses_cell(const json::object& token) {
