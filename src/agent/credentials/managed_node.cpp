@@ -49,6 +49,13 @@ Result<void> ManagedNode::open() {
 }
 
 void ManagedNode::reload(const config::Config& config) {
+  if (const auto tags = trust::unbound_tags(config, keeper_.view()->state.identity());
+      !tags.empty()) {
+    log::warning(
+        "config: Ignoring tags that differ from the join token's; run `dkron join` with a token "
+        "that has them",
+        {{"tags", joined(tags)}});
+  }
   keeper_.update(std::bind_front(trust::adopt, config));
 }
 

@@ -41,6 +41,10 @@ class Managed(ManagedTest):
         agent.signal(signal.SIGHUP)
         eventually(lambda: loads(server).get(agent.name, {}).get("max_running_jobs") == 7, "the limit")
         self.assertNotIn("tags_ignored", server.findings())
+        with next(agent.directory.rglob("dkron.yml")).open("a") as file:
+            file.write("tags: {rack: b}\n")
+        agent.signal(signal.SIGHUP)
+        agent.wait_log("level=warning.*Ignoring tags.*rack")
 
 
 class Findings(ServerTest):
