@@ -10,7 +10,6 @@
 #include "core/state/changes.h"
 #include "core/state/definitions/job_rows.h"
 #include "core/state/definitions/job_versions.h"
-#include "core/state/pipelines/pipeline.h"
 #include "core/state/reasons.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/run_history.h"
@@ -58,22 +57,6 @@ Result<void> check_first_step(const store::Reader& reader, const model::Job& job
   DK_ASSIGN(const auto above, with_ancestors(reader, {request.from_step()}));
   if (request.from_step() != job.name && above.contains(job.name)) return {};
   return invalid("from_step must name a job below job " + job.name);
-}
-
-Result<void> warn_about_older_values(const store::Reader& reader, const model::Job& job,
-                                     BackfillPlan* plan) {
-  for (const Instant time : plan->times) {
-    DK_ASSIGN(const auto run, find_pipeline_at(reader, job.uid, time));
-    DK_ASSIGN(
-        const bool is_older,
-        run ? has_newer_root_values(reader, job.uid, job.name, run->root().group(), time) : false);
-    if (!is_older) continue;
-    plan->warnings.push_back(
-        "for " + format_rfc3339(time) + ", the steps get the values of the first run of " +
-        job.name + ", not those of its later backfill; for new ones, do not start at a step");
-    break;
-  }
-  return {};
 }
 
 struct TimeRange {
@@ -229,18 +212,6 @@ Result<std::map<Instant, Work>> read_work(const store::Reader& reader, std::uint
   return work;
 }
 
-Result<bool> has_newer_root_values(const store::Reader& reader, std::uint64_t uid,
-                                   const std::string& root, std::int64_t pipeline_run,
-                                   Instant time) {
-  DK_ASSIGN(const auto repeat,
-            read_message<store::BackfilledRun>(reader, store::keys::backfilled(uid, time)));
-  if (repeat.result() != "success") return false;
-  DK_ASSIGN(const auto step, read_message<store::PipelineStep>(
-                                 reader, step_key(pipeline_root(uid, pipeline_run), root)));
-  return step.outcome() == store::RunSummary::SUCCESS && !step.values().empty() &&
-         step.group() < repeat.group() && repeat.group() > pipeline_run;
-}
-
 Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job& job,
                                    const store::BackfillRequest& request,
                                    const TimeZone& server_zone, Instant now) {
@@ -264,7 +235,6 @@ Result<BackfillPlan> plan_backfill(const store::Reader& reader, const model::Job
   if (!job.dependent_jobs.empty() && !request.include_dependents())
     plan.warnings.emplace_back(
         "a backfill does not trigger the jobs that depend on this one, unless it includes them");
-  if (!request.from_step().empty()) DK_TRY(warn_about_older_values(reader, job, &plan));
   if (!job.needs.empty())
     plan.warnings.emplace_back(
         "each time waits for the jobs that this one needs, and is skipped after max_wait");

@@ -36,10 +36,4 @@ Result<std::map<Instant, Work>> read_work(const store::Reader& reader, std::uint
 // An @every schedule has the phase of the job's regular runs. Without any, it starts at `from`.
 Instant first_time_from(Instant from, const model::Job& job, const cron::Schedule& schedule);
 
-// Whether a backfill of the root alone has succeeded for the time after the pipeline run took its
-// values. The steps of that run keep getting the earlier ones.
-Result<bool> has_newer_root_values(const store::Reader& reader, std::uint64_t uid,
-                                   const std::string& root, std::int64_t pipeline_run,
-                                   Instant time);
-
 }  // namespace dkron::state

@@ -20,6 +20,7 @@
 #include "lib/base/text/json_writer.h"
 #include "lib/base/text/numbers.h"
 #include "lib/base/try.h"
+#include "roles/api/backfill/older_values.h"
 #include "roles/api/json_fields.h"
 #include "roles/api/pipelines/needed_values.h"
 #include "roles/api/pipelines/step_starts.h"
@@ -288,6 +289,7 @@ Reply preview_or_submit_backfill(const Services& services, const ExchangePtr& ex
   if (!request.from_step().empty()) {
     DK_ASSIGN(warnings, check_backfill_values(*reader, exchange->grant().principal(), job.name,
                                               request.from_step(), plan.times));
+    DK_TRY(warn_of_older_values(*reader, job, plan.times, &warnings));
   } else if (may_repeat_owed_steps(services, job.name, request)) {
     // The leader decides whether a request to start is valid.
     if (!body.is_dry_run)

@@ -5,11 +5,11 @@
 #include <span>
 #include <utility>
 
-#include "core/state/backfill/backfill_plan.h"
 #include "core/state/pipelines/turned_off.h"
 #include "lib/base/assert.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
+#include "roles/api/backfill/older_values.h"
 
 namespace dkron::api {
 namespace {
@@ -101,14 +101,12 @@ std::string describe_root_repeat(const OwedEntry& entry, const std::string& root
              : ", then repeats " + root;
 }
 
-// A pipeline run keeps the values of its root, also if a backfill has repeated only the root since.
 Result<std::string> describe_older_values(const OwedView& view, const store::JobState& root,
                                           const OwedEntry& entry, const state::FinishPlan& plan) {
   if (plan.action != state::FinishPlan::Action::Resume) return "";
   const Instant time = Instant::from_unix_nanos(state::time_to_finish(entry));
-  DK_ASSIGN(const bool is_older,
-            state::has_newer_root_values(view.reader(), root.uid(), root.name(),
-                                         entry.pipeline_run(), time));
+  DK_ASSIGN(const bool is_older, has_older_root_values(view.reader(), root.uid(), root.name(),
+                                                       entry.pipeline_run(), time));
   if (!is_older) return "";
   return "; uses the values of the first run of " + view.name_of(root.name()) +
          ", not those of its later backfill; for new ones, backfill with --include-dependents";
