@@ -65,6 +65,21 @@ TEST_F(SharedSnapshots, a_server_at_another_address_waits_a_day) {
   EXPECT_EQ(expired(minutes(1)), "10 20 40 ");
 }
 
+TEST_F(SharedSnapshots, a_copy_waits_a_day_even_if_production_has_moved_before) {
+  tenures_.mutable_list(1)->set_address("10.0.0.2:6868");
+  store::Tenure& copy = *tenures_.add_list() = tenures_.list(1);
+  copy.set_id(3);
+  copy.set_is_copy(true);
+  copy.set_first_index(61);
+  copy.set_began_at_ns((start_ + hours(72)).unix_nanos());
+  add(70, 3);
+  const auto count_expired = [this](Duration after) {
+    return inventory().expired(1, "70", start_ + after).size();
+  };
+  EXPECT_EQ(count_expired(hours(73)), 0U);
+  EXPECT_EQ(count_expired(hours(97)), 4U);
+}
+
 TEST_F(SharedSnapshots, a_copy_never_deletes_those_of_a_production_that_has_continued) {
   add(55, 1);
   EXPECT_EQ(expired(hours(24 * 30)), "40 ");

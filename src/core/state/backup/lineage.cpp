@@ -49,18 +49,22 @@ std::vector<const store::Tenure*> Lineage::list_possible_copies() const {
   return found;
 }
 
+// An earlier change of address must not use up the time that a later copy or recovery has to wait.
 Instant Lineage::inherited_at(std::uint64_t index) const {
-  Instant first;
-  const auto note = [&first](Instant time) {
-    if (first.is_zero() || time < first) first = time;
+  Instant copied_at;
+  Instant moved_at;
+  const auto note = [](Instant time, Instant* first) {
+    if (first->is_zero() || time < *first) *first = time;
   };
   for (const store::Tenure* tenure : list_possible_copies()) {
-    if (index < tenure->first_index()) note(Instant::from_unix_nanos(tenure->began_at_ns()));
+    if (index >= tenure->first_index()) continue;
+    note(Instant::from_unix_nanos(tenure->began_at_ns()),
+         tenure->is_copy() ? &copied_at : &moved_at);
   }
   for (const store::Recovery& recovery : recoveries_.list()) {
-    if (index <= recovery.kept_index()) note(model::get_time(recovery.at()));
+    if (index <= recovery.kept_index()) note(model::get_time(recovery.at()), &copied_at);
   }
-  return first;
+  return std::max(copied_at, moved_at);
 }
 
 Instant Lineage::began_at() const {

@@ -35,8 +35,8 @@ class Lineage {
 
   // The tenures that began from a copied data directory, or on another host than their node's last.
   std::vector<const store::Tenure*> list_possible_copies() const;
-  // When the cluster was first recovered, or such a tenure began, after the state had this index.
-  // Either may be a rehearsal. Zero if neither has happened.
+  // When the cluster was first recovered or copied after the state had this index, or first moved
+  // if that was later. Each may be a rehearsal. Zero if none has happened.
   Instant inherited_at(std::uint64_t index) const;
   // The time of the latest recovery, or else of the first known tenure.
   Instant began_at() const;
