@@ -131,8 +131,8 @@ class Output(unittest.TestCase):
         self.assertEqual(result.returncode, 1)
         self.assertIn("cannot write to standard output", result.stderr)
 
-    def test_a_full_disk_fails_a_list_or_a_secret_and_warns_after_a_change(self):
-        for line, status in (("keygen", 1), ("acl token create --name=lost", 1), ("members", 1),
+    def test_a_full_disk_fails_a_command_whose_secret_it_loses_and_warns_after_others(self):
+        for line, status in (("keygen", 1), ("acl token create --name=lost", 1), ("members", 0),
                              ("pool apply unprinted --max-running=1", 0)):
             with self.subTest(line), open("/dev/full", "w") as full:
                 result = subprocess.run([BINARY, *line.split()], stdout=full, stderr=subprocess.PIPE, text=True,

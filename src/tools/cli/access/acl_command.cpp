@@ -93,7 +93,8 @@ Reply show_token(const AclToken& token) {
   if (token.has_create_time()) text += "\nCreateTime: " + token_time_as_in_go(token.create_time());
   if (token.has_expire_time()) text += "\nExpireTime: " + token_time_as_in_go(token.expire_time());
   return {.data = token_to_json(token),
-          .text = text + "\nPolicies: " + joined(token.policies(), ",")};
+          .text = text + "\nPolicies: " + joined(token.policies(), ","),
+          .is_only_copy = !token.secret().empty()};
 }
 
 std::string policy_names_cell(const json::object& token, std::string_view field) {
@@ -161,9 +162,7 @@ Result<Reply> create_acl_token(const Flags& flags) {
     if (auto valid = auth::check_policy_name(name); !valid) return fail(valid.error());
     token.add_policies(name);
   }
-  DK_ASSIGN(Reply reply, request_token(flags, token).map(show_token));
-  reply.is_only_copy = true;
-  return reply;
+  return request_token(flags, token).map(show_token);
 }
 
 Result<Reply> list_acl_tokens(const Flags& flags) {

@@ -27,7 +27,7 @@ bool prints_by_itself(const Output& output) {
   return output.kind == Output::Kind::File || output.kind == Output::Kind::Exempt;
 }
 
-// A command that may have changed something keeps its status, or a script would repeat it.
+// Unless a secret is lost, the status stays, or a script would repeat what the command has changed.
 Result<void> check_text_written(const Output& output, const Reply& reply) {
   if (prints_by_itself(output) || (std::fflush(stdout) == 0 && std::ferror(stdout) == 0)) return {};
   struct stat file {};
@@ -36,8 +36,6 @@ Result<void> check_text_written(const Output& output, const Reply& reply) {
   if (is_unwanted) return {};  // It was closed, or its reader has had enough.
   if (reply.is_only_copy)
     return fail(ErrorCode::Io, "cannot write to standard output, so the new secret is lost");
-  if (output.kind != Output::Kind::Summary)
-    return fail(ErrorCode::Io, "cannot write to standard output");
   std::fputs("warning: cannot write to standard output\n", stderr);
   return {};
 }
