@@ -158,6 +158,7 @@ class Incidents(OwedTest):
         new.wait_state("open", "job/load")
         eventually(lambda: "notifications_failing" not in findings(self.node), "the finding ends")
 
+    @cases.takes(20)
     def test_a_revoked_address_keeps_its_incident_for_the_new_one(self):
         old, new = self.destination(), Receiver(self)
         old.status = 410

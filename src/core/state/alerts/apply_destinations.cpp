@@ -39,13 +39,15 @@ Result<void> redirect_queued_incidents(Txn& txn, const store::Destination& row) 
 }
 
 // A Retry-After of the old address does not hold for the new one.
-Result<void> end_throttling(Txn& txn, const std::string& name) {
+Result<void> end_throttling(Txn& txn, const store::Destination& changed) {
   DK_ASSIGN(const auto queued, list_notifications(txn.batch()));
-  const auto is_throttled = [channel = alerts::channel_of(name)](const store::Delivery& delivery) {
-    return delivery.channel() == channel && delivery.state() == store::Delivery::PENDING &&
-           delivery.is_throttled();
-  };
+  const auto is_throttled =
+      [channel = alerts::channel_of(changed.name())](const store::Delivery& delivery) {
+        return delivery.channel() == channel && delivery.state() == store::Delivery::PENDING &&
+               delivery.is_throttled();
+      };
   store::RetryNotificationsCommand retry;
+  *retry.mutable_now() = changed.changed_at();
   for (const store::Notification& row : queued) {
     if (std::ranges::any_of(row.deliveries(), is_throttled)) retry.add_ids(row.id());
   }
@@ -124,7 +126,7 @@ Result<Outcome> apply_set_destination(Txn& txn, const store::SetDestinationComma
   txn.put(key, row);
   if (stored && stored->address_id() != row.address_id()) {
     DK_TRY(redirect_queued_incidents(txn, row));
-    DK_TRY(end_throttling(txn, row.name()));
+    DK_TRY(end_throttling(txn, row));
   }
   if (stored && row.disabled()) DK_TRY(discard_messages(txn, row.name()));
   publish_destination(txn, row.name(), to_row_bytes(row));
