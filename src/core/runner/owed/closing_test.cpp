@@ -207,6 +207,17 @@ TEST_F(RepeatOfLostRun, does_not_start_for_a_step_either) {
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(RepeatOfLostRun, waits_under_a_new_leader_too) {
+  once();
+  pass_until(10);
+  const std::int64_t run = lose_and_return("a");
+  pass_without_leader(19);
+  pass_until(22);
+  report("a", run, "success: true");
+  pass_until(40);
+  EXPECT_EQ(started(), "a");
+}
+
 TEST_F(RepeatOfLostRun, starts_if_the_node_returns_without_a_result) {
   once();
   pass_until(10);

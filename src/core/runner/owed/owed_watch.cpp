@@ -94,7 +94,8 @@ bool OwedWatch::awaits_late_result(const OwedStep& step) {
   const Duration now = services_.clock.steady();
   if (services_.nodes.is_alive(step.lost_node)) {
     const auto absent = absent_at_.find(step.uid);
-    return absent != absent_at_.end() && now - absent->second < kReportTime;
+    // It may have returned together with this leader.
+    return now - (absent != absent_at_.end() ? absent->second : began_at_) < kReportTime;
   }
   absent_at_[step.uid] = now;
   const model::Job& job = *step.lost_job;

@@ -57,6 +57,7 @@ class OwedWatch {
   std::uint64_t last_read_ = 0;        // The jobs take turns.
   // By job: the steady time at which the node of its lost attempt was last seen to be away.
   std::map<std::uint64_t, Duration> absent_at_;
+  const Duration began_at_ = services_.clock.steady();
   bool is_in_round_ = false;
   Term term_{services_};
   Term::Alarm poll_alarm_{term_};
