@@ -96,6 +96,7 @@ dkron_integration_test(manual TIMEOUT 180 CORES 0.2 SECONDS 15
 dkron_integration_test(traces TIMEOUT 120 CORES 0.3 SECONDS 10 SOURCES lib/telemetry agent/metrics)
 dkron_integration_test(recurrence TIMEOUT 180 CORES 1 SECONDS 10
   SOURCES domain/model/calendars tests/integration/calendars/recurrence_oracle.py)
+dkron_integration_test(apply_connections TIMEOUT 120 CORES 0.5 SECONDS 3 SOURCES tools/cli/jobs)
 dkron_integration_test(job_files TIMEOUT 180 CORES 0.5 SECONDS 5
   SOURCES tools/jobfile tools/cli/jobs core/state/definitions docs/reference/job-file.schema.json
   tests/integration/jobs/job_files_oracle.py)

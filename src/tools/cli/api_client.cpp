@@ -1,10 +1,13 @@
 #include "tools/cli/api_client.h"
 
+#include <memory>
+
 #include "lib/base/clock.h"
 #include "lib/base/error_detail.h"
 #include "lib/base/file.h"
 #include "lib/base/text/go_text.h"
 #include "lib/base/text/unknown_outcome.h"
+#include "lib/net/http/http_session.h"
 #include "lib/net/tls/certificate_check.h"
 #include "tools/cli/api_addresses.h"
 #include "tools/cli/credentials.h"
@@ -21,6 +24,12 @@ constexpr int kForbidden = 403;
 constexpr int kServiceUnavailable = 503;
 constexpr int kBadGateway = 502;
 constexpr int kGatewayTimeout = 504;
+constexpr Duration kIdleConnectionLimit = milliseconds(500);
+
+struct KeptConnection {
+  net::HttpSession session;
+  Duration used_at{0};
+};
 
 std::string describe_failure(const std::string& base_url, const Error& cause) {
   const std::string address = without_credentials(base_url);
@@ -170,6 +179,17 @@ class ApiClient::Failover {
 
 ApiClient::ApiClient(const std::string& addresses, TlsFiles tls, Fetch fetch)
     : base_urls_(split_api_addresses(addresses)), tls_(std::move(tls)), fetch_(std::move(fetch)) {}
+
+void ApiClient::keep_connections() {
+  fetch_ = [kept = std::make_shared<KeptConnection>()](const net::FetchOptions& request) {
+    // A write that meets the server's idle limit would have an unknown outcome.
+    if (system_clock().steady() - kept->used_at > kIdleConnectionLimit) kept->session = {};
+    Response response =
+        request.method == "GET" ? kept->session.fetch(request) : kept->session.fetch_once(request);
+    kept->used_at = system_clock().steady();
+    return response;
+  };
+}
 
 ApiClient ApiClient::pinned_to(const std::string& base_url) const {
   ApiClient pinned = *this;

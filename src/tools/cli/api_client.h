@@ -40,6 +40,10 @@ class ApiClient {
   // Appended to the error when a request gets no response: how the user can change the address.
   void set_advice(std::string advice) { advice_ = std::move(advice); }
 
+  // For a command that makes many requests: those that closely follow one another share a
+  // connection. So do the copies of this client, which must therefore stay on one thread.
+  void keep_connections();
+
   // Gives the Authorization header for a server; empty: none. A request that has one does not
   // follow redirects.
   using Authorization = std::function<Result<std::string>(const std::string& base_url)>;

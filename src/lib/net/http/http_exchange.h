@@ -21,7 +21,7 @@ bool initialise_curl();
 class Exchange {
  public:
   // What to do when a connection that was used before closes without a response. The server may
-  // have processed the request. Those that never resend are a Fetcher's, and share TLS sessions.
+  // have processed the request. Those that never resend also share TLS sessions.
   enum class Resend : std::uint8_t { OnNewConnection, Never };
 
   // The options outlive it. So does `handle` (a CURL*), which keeps connections for later

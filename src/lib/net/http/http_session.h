@@ -1,7 +1,6 @@
 // HttpSession: makes requests as http_fetch does, but keeps the connection open between them.
 //
-// If the server closes a reused connection without responding, libcurl sends the request again, so
-// use it only for requests that may be repeated. Blocking; for one thread at a time.
+// Blocking; for one thread at a time.
 #pragma once
 
 #include <memory>
@@ -12,9 +11,14 @@ namespace dkron::net {
 
 class HttpSession {
  public:
+  // If the server closes a reused connection without responding, this sends the request again.
   Result<FetchResult> fetch(const FetchOptions& options);
+  // This fails instead, so it suits requests that must not be repeated.
+  Result<FetchResult> fetch_once(const FetchOptions& options);
 
  private:
+  void* handle();
+
   std::unique_ptr<void, void (*)(void*)> handle_{nullptr, nullptr};  // A CURL*, once it is needed.
 };
 

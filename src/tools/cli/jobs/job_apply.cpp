@@ -237,10 +237,11 @@ Result<void> apply_step(const JobStore& store, std::string_view noun, const Step
       step.action == Action::Keep ? std::string() : store.carry_out(step, outputs...);
   if (!warning) {
     std::fflush(stdout);
+    const char* others =
+        changes->empty() ? "No other change was sent"
+                         : "The changes listed so far were made; the remaining ones were not sent";
     return fail(ErrorCode::Io,
-                fmt::format("{}: {}\nStopped. The changes listed so far were made; the remaining "
-                            "ones were not sent",
-                            label, warning.error().message),
+                fmt::format("{}: {}\nStopped. {}", label, warning.error().message, others),
                 warning.error().detail);
   }
   const std::string_view outcome = kOutcomes[static_cast<std::size_t>(step.action)];

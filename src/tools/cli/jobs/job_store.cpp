@@ -114,6 +114,10 @@ Result<std::vector<std::string>> warnings_of_dry_run(const Result<net::FetchResu
 
 }  // namespace
 
+JobStore::JobStore(ApiClient client, Instant now) : client_(std::move(client)), now_(now) {
+  client_.keep_connections();
+}
+
 Result<void> JobStore::catch_up(const std::string& job) const {
   const std::string path = job.empty() ? "/v1/jobs?_start=0&_end=1&" : job_path(job) + "?";
   const auto response = client_.ask("GET", path + "consistent=true");

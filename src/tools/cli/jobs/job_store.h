@@ -24,7 +24,7 @@ class JobStore final : public jobfile::ClusterView {
     model::Job job;
   };
 
-  JobStore(ApiClient client, Instant now) : client_(std::move(client)), now_(now) {}
+  JobStore(ApiClient client, Instant now);
 
   // Has the server apply all acknowledged writes. It fails only if the server says that it cannot;
   // the requests that follow report anything else. `job` is a name that the caller may read, if
