@@ -117,7 +117,7 @@ groups:
           # The same reasons as in GET /v1/jobs?missed_within.
           and on (job, namespace, reason) last_over_time(dkron_instants_without_run_total{
             # Generated from src/core/state/reasons.cpp.
-            reason=~"no target|outside window|superseded|policy skip|overload|drained|unknown time zone|parent lost|pool full|node full|needs not met"
+            reason=~"no target|outside window|superseded|policy skip|overload|drained|unknown time zone|parent lost|pool full|node full|needs not met|no node"
             # End of the generated table.
           }[15m])
         labels:

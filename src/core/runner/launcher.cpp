@@ -449,6 +449,7 @@ std::optional<std::vector<Step>> Launcher::steps_of(const state::JobSummary& sum
                    ? std::optional(scheduler::plan(input))
                    : plan_with_node_wait(input, job.node_wait(), has_node());
   if (!steps) return std::nullopt;
+  if (summary.node_window_s > 0) attribute_to_node_wait(services_, summary.uid, &*steps);
   return attribute_to_pauses(std::move(*steps), job, planned.schedule, pauses_, now);
 }
 

@@ -54,4 +54,16 @@ std::optional<std::vector<scheduler::Step>> plan_with_node_wait(scheduler::PlanI
   return steps;
 }
 
+void attribute_to_node_wait(const Services& services, std::uint64_t uid,
+                            std::vector<scheduler::Step>* steps) {
+  const auto length = services.node_waits->length_of(uid, services.clock.steady());
+  if (!length) return;
+  // Earlier times were delayed by something else, such as an outage.
+  const Instant began = services.clock.wall() - *length - scheduler::kOnTime;
+  for (scheduler::Step& step : *steps) {
+    if (!step.is_launch && step.reason == scheduler::MissReason::Superseded && step.first >= began)
+      step.reason = scheduler::MissReason::NoNode;
+  }
+}
+
 }  // namespace dkron::runner

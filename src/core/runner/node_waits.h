@@ -40,5 +40,8 @@ model::MissedRuns missed_runs_with_wait(model::MissedRuns missed, Duration wait)
 // Replaces scheduler::plan(). Nullopt: the oldest due time is waiting.
 std::optional<std::vector<scheduler::Step>> plan_with_node_wait(scheduler::PlanInput input,
                                                                 Duration wait, bool has_node);
+// Names the lack of a node as the reason for the times that were superseded while the job waited.
+void attribute_to_node_wait(const Services& services, std::uint64_t uid,
+                            std::vector<scheduler::Step>* steps);
 
 }  // namespace dkron::runner

@@ -15,7 +15,7 @@
 
 namespace dkron::scheduler {
 
-// plan() gives all but Restored, Failover, Paused and UnknownTimeZone.
+// plan() gives all but Restored, Failover, Paused, UnknownTimeZone and NoNode.
 enum class MissReason {
   OutsideWindow,
   Superseded,
@@ -24,7 +24,8 @@ enum class MissReason {
   Restored,
   Failover,
   Paused,
-  UnknownTimeZone
+  UnknownTimeZone,
+  NoNode
 };
 
 struct Step {

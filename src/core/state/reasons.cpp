@@ -223,6 +223,13 @@ constexpr auto kReasonRows = std::to_array<ReasonRow>({
      .sentence = "it was canceled while it was queued",
      .awaited = "",
      .advice = ""},
+    {.reason = LedgerRow::NO_NODE,
+     .name = "no node",
+     .traits = kMarksJob | kNotifies | kOutageMayCause | kOwed,
+     .title = "No node before the next time",
+     .sentence = "no node could run it until a later scheduled time took its place",
+     .awaited = "",
+     .advice = ""},
 });
 
 constexpr bool has_every_reason_in_order() {

@@ -58,6 +58,10 @@ inline bool may_have_run(store::LedgerRow::Reason reason) {
 inline bool is_cancellation(store::LedgerRow::Reason reason) {
   return reason == store::LedgerRow::CANCELED || reason == store::LedgerRow::DEQUEUED;
 }
+// Whether a later run has taken its place.
+inline bool is_superseded(store::LedgerRow::Reason reason) {
+  return reason == store::LedgerRow::SUPERSEDED || reason == store::LedgerRow::NO_NODE;
+}
 inline bool is_past_deadline(store::LedgerRow::Reason reason) {
   return has_trait(reason, kPastDeadline);
 }

@@ -244,5 +244,13 @@ export const REASON_TABLE: Record<string, ReasonRow> = {
     marksJob: false,
     mayHaveRun: false,
   },
+  "no node": {
+    title: "No node before the next time",
+    sentence: "no node could run it until a later scheduled time took its place",
+    awaited: "",
+    advice: "",
+    marksJob: true,
+    mayHaveRun: false,
+  },
 };
 // End of the generated table.

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "lib/base/time.h"
@@ -34,6 +35,12 @@ class NodeWaitLog {
     std::erase_if(waits_,
                   [now](const auto& one) { return now - one.second.noted_at > kEndedAfter; });
     return waits_;
+  }
+  // Nullopt if the job is not waiting.
+  std::optional<Duration> length_of(std::uint64_t uid, Duration now) const {
+    const auto wait = waits_.find(uid);
+    if (wait == waits_.end() || now - wait->second.noted_at > kEndedAfter) return std::nullopt;
+    return now - wait->second.since;
   }
   // Forgets all waits. `on_first` is called whenever the log stops being empty.
   void reset(std::function<void()> on_first) {

@@ -126,6 +126,30 @@ TEST_F(NodeWindowTest, an_undelivered_attempt_gives_way_to_the_latest_time) {
   leader_.nodes.dead.erase("n1");
   pass_until(148);
   EXPECT_THAT(dispatched(), ElementsAre(10, 130));
+  EXPECT_THAT(rows(), testing::Not(testing::Contains(testing::HasSubstr("superseded"))));
+  EXPECT_THAT(rows(), testing::Contains("10+1 no node"));
+}
+
+TEST_F(NodeWindowTest, times_that_pass_during_the_wait_are_missed_for_lack_of_a_node) {
+  schedule_ = "@every 1m";
+  start("n1");
+  pass_until(140);
+  leader_.nodes.dead.clear();
+  pass_until(148);
+  EXPECT_THAT(dispatched(), ElementsAre(130));
+  EXPECT_THAT(rows(), testing::Contains("10+2 no node"));
+}
+
+TEST_F(NodeWindowTest, times_that_passed_before_the_wait_keep_their_reason) {
+  schedule_ = "@every 1m";
+  start("n1");
+  step_down();
+  pass_until(140);
+  become_leader();
+  pass_until(143);
+  leader_.nodes.dead.clear();
+  pass_until(155);
+  EXPECT_THAT(rows(), testing::Contains("10+2 superseded"));
 }
 
 TEST_F(NodeWindowTest, a_wait_for_a_node_says_nothing_about_the_limits_of_pools) {

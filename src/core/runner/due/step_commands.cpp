@@ -20,6 +20,7 @@ store::LedgerRow::Reason to_reason(scheduler::MissReason reason) {
     case scheduler::MissReason::Failover: return store::LedgerRow::FAILOVER;
     case scheduler::MissReason::Paused: return store::LedgerRow::PAUSED;
     case scheduler::MissReason::UnknownTimeZone: return store::LedgerRow::UNKNOWN_TIMEZONE;
+    case scheduler::MissReason::NoNode: return store::LedgerRow::NO_NODE;
   }
   return store::LedgerRow::NONE;
 }

@@ -396,7 +396,7 @@ void SlotQueue::review_without_node(const WaitLine& line, Duration absence) {
       services_.node_waits->note(waiter->run->uid(), services_.clock.steady());
     }
   }
-  for (const Waiter* waiter : superseded) drop(*waiter, store::LedgerRow::SUPERSEDED, "");
+  for (const Waiter* waiter : superseded) drop(*waiter, store::LedgerRow::NO_NODE);
   for (const Waiter* waiter : expired) {
     drop(*waiter, store::LedgerRow::NO_TARGET,
          "its node became unavailable while it waited, and no other could take it");

@@ -57,8 +57,7 @@ class EventCollector {
     if (!found) return {};
     const model::Job& job = found->parsed->job;
     // A missed root has no pipeline run that could fail.
-    const bool stops_pipeline =
-        wants(job, News::PipelineFailed) && change.reason != store::LedgerRow::SUPERSEDED;
+    const bool stops_pipeline = wants(job, News::PipelineFailed) && !is_superseded(change.reason);
     if (stops_pipeline || wants(job, News::Missed)) {
       add_wanted(*found, event_of(change));
     } else if (change.reason == store::LedgerRow::UNKNOWN_TIMEZONE) {

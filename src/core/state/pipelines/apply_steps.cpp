@@ -235,7 +235,7 @@ Result<void> skip_step(Txn& txn, const store::Root& root, const std::string& job
   const auto id = pipeline ? pipeline->graph().find(job) : std::nullopt;
   if (!id) return {};
   store::PipelineStep end = skipped_step(job, reason);
-  end.set_is_replaced(reason == LedgerRow::SUPERSEDED);
+  end.set_is_replaced(is_superseded(reason));
   end.set_is_lost(reason == LedgerRow::DELETED && step.group() != 0);
   end.set_never_started(!may_have_run(end));
   if (pipeline->run().is_backfill() && !may_have_run(reason))

@@ -66,7 +66,7 @@ struct EndingWait {
     if (!is_automatic(run) || !is_unstarted(run))
       return drop(reason,
                   "the run may have started in the lost region, so it was not started here");
-    if (reason == LedgerRow::SUPERSEDED && is_scheduled(run))
+    if (is_superseded(reason) && is_scheduled(run))
       *state.mutable_last_missed() = run.scheduled_at();
     if (is_past_deadline(reason)) remember_missed(run.scheduled_at(), &state);
     DK_TRY(skip_waiting_run(txn, reason, now, &run, &state));
@@ -213,8 +213,8 @@ Result<Outcome> apply_end_wait(Txn& txn, const store::EndWaitCommand& command) {
     return wait.drop(LedgerRow::NONE,
                      "canceled by " + target->canceled_by() + " while it was waiting for a slot");
   if (definition.revision() != command.job_revision()) return wait.keep_waiting();
-  if (command.reason() == LedgerRow::SUPERSEDED && target->lacks_node() && is_unstarted(run))
-    return wait.skip({.action = Verdict::Action::Skip, .reason = LedgerRow::SUPERSEDED});
+  if (command.reason() == LedgerRow::NO_NODE && target->lacks_node() && is_unstarted(run))
+    return wait.skip({.action = Verdict::Action::Skip, .reason = LedgerRow::NO_NODE});
   if (wait.is_surplus(job->parsed->job)) return wait.retire();
   if (!command.failure().empty()) return wait.drop(command.reason(), command.failure());
   DK_ASSIGN(const bool is_usable, wait.is_usable(command.chosen_node()));

@@ -194,7 +194,8 @@ std::string_view shared_incident_of(const OwedView& view, const state::OwedEntry
   if (view.outage_of(entry) != nullptr || was_cut_off || view.was_replaced(entry) ||
       view.was_lost_in_outage(entry) || is_canceled_backfill(entry))
     return leader::kOutageIncident;
-  if (entry.reason() == Row::NO_TARGET || entry.reason() == Row::DRAINED)
+  if (entry.reason() == Row::NO_TARGET || entry.reason() == Row::NO_NODE ||
+      entry.reason() == Row::DRAINED)
     return leader::kNoNodeIncident;
   return entry.reason() == Row::PAUSED ? leader::kPauseIncident : "";
 }

@@ -112,6 +112,8 @@ OwedNextStep advise_finish(const OwedGroup& group) {
     return advise_command("Use `dkron node undrain` for a node that can run it, then run ", finish);
   if (entry.reason() == store::LedgerRow::NO_TARGET)
     return advise_command("Start a node that can run it, or correct its tags; then run ", finish);
+  if (entry.reason() == store::LedgerRow::NO_NODE)
+    return advise_command("Once a node can run it again, run ", finish);
   const bool has_failed = entry.cause() == OwedEntry::FAILED && !entry.has_root_success();
   return advise_command(has_failed ? "Fix the cause, then run " : "Run ", finish);
 }
