@@ -4,6 +4,7 @@ import datetime
 import json
 import re
 import select
+import signal
 import subprocess
 import time
 
@@ -468,6 +469,16 @@ class WithoutLeader(ClusterTest):
         leader.kill()
         result = run_dkron("owed", "--api-addr", server.address)
         self.assertEqual((result.returncode, result.stdout), (1, ""))
+
+    def test_status_does_not_vouch_for_a_server_that_has_just_been_cut_off(self):
+        nodes = self.cluster(servers=3).start()
+        leader, (server, other) = nodes.wait_leader(), nodes.followers()
+        monitor = ("status", "--fail-on=owed", "--api-addr", server.address)
+        eventually(lambda: run_dkron(*monitor).returncode == 0, "the cluster is healthy")
+        for node in (leader, other):
+            node.signal(signal.SIGSTOP)
+            self.addCleanup(node.signal, signal.SIGCONT)
+        self.assertNotEqual(run_dkron(*monitor).returncode, 0)
 
 
 class Teams(ClusterTest):

@@ -177,7 +177,14 @@ Result<Reply> fetch_cluster_status(const Flags& flags) {
   if (flags.has("fail-on") && flags.get("fail-on", kStatusOptions) != "owed")
     return invalid("--fail-on must be owed");
   const ApiClient client = client_of(flags);
-  DK_ASSIGN(const auto response, client.ask("GET", "/v1/cluster/health?with_attention=true"));
+  // A server that is behind or cut off may not know the latest failures, but can describe itself.
+  const std::string path = "/v1/cluster/health?with_attention=true";
+  bool is_current = flags.has("fail-on");
+  DK_ASSIGN(auto response, client.ask("GET", is_current ? path + "&consistent=true" : path));
+  if (is_current && is_server_away(response)) {
+    is_current = false;
+    DK_ASSIGN(response, client.ask("GET", path));
+  }
   if (response.status == 403) {
     // A token that may not read any job either gets the refusal of the first request.
     auto own = fetch_own_status(client, flags.has("fail-on"));
@@ -193,7 +200,8 @@ Result<Reply> fetch_cluster_status(const Flags& flags) {
   const std::string status = text_of(*health, "status");
   if (status != "healthy") reply.status = status == "degraded" ? kExitDegraded : kExitUnavailable;
   if (reply.status != 0 || !flags.has("fail-on")) return reply;
-  return failing_on_owed(std::move(reply), codec::find_object(health, "attention"));
+  return failing_on_owed(std::move(reply),
+                         is_current ? codec::find_object(health, "attention") : nullptr);
 }
 
 Result<Reply> run_status(const Flags& flags) {
