@@ -131,6 +131,21 @@ class ReportedSteps {
     return true;
   }
 
+  // Of the steps that this cluster had seen to their end before it heard of the pipeline run.
+  Result<void> take_recalled_results() {
+    const store::Root root = pipeline_.run().root();
+    for (StepId id = 0; id < graph_.size(); ++id) {
+      const std::uint64_t uid = graph_[id].uid();
+      DK_ASSIGN(const auto results, list_recalled_results(txn_.batch(), uid, root));
+      for (const store::PipelineStep& result : results) {
+        DK_ASSIGN(const auto attempts, read_attempts(txn_.batch(), uid, result.group()));
+        if (attempts.empty()) continue;
+        DK_TRY(take_result(id, {root, uid, result.group(), result.values(), now_}, attempts));
+      }
+    }
+    return {};
+  }
+
   Result<void> judge_steps_below(StepId changed) {
     std::vector<bool> is_below(graph_.size());
     for (StepId id = 0; id < graph_.size(); ++id) {
@@ -285,6 +300,7 @@ Result<void> record_reported_step(Txn& txn, const ReportedStep& reported) {
   const auto id = pipeline->graph().find(attempts.back().job_name());
   DK_ASSIGN(const bool is_taken, id ? steps.take_result(*id, reported, attempts) : false);
   if (!is_taken && !steps.is_new()) return {};
+  if (steps.is_new()) DK_TRY(steps.take_recalled_results());
   DK_TRY(steps.judge_steps_below(id.value_or(kRootStep)));
   return save_and_advance(txn, &*pipeline, reported.now);
 }

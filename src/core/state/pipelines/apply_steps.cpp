@@ -11,6 +11,8 @@
 #include "core/state/runs/no_start.h"
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_outcome.h"
+#include "core/state/start/facts.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state {
@@ -153,6 +155,47 @@ Result<void> unblock_by_backfill(Txn& txn, const store::PipelineRun& run, store:
   return {};
 }
 
+// Only the lost servers of a recovery knew the root of this step, and with it the scheduled time
+// and the values. So no child may follow, and the result counts as that of a reported run.
+Result<void> begin_step_without_root(Txn& txn, const store::JobState& state,
+                                     store::OpenGroup* run) {
+  if (!run->is_recalled() || !run->has_root()) return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const bool is_known, has_run(txn.batch(), run->root().uid(), run->root().group()));
+  if (version < kUnreportedStepsVersion || is_known) return {};
+  run->set_lacks_root(true);
+  run->mutable_step()->set_has_children(!state.dependent_jobs().empty());
+  return {};
+}
+
+// If the root ran without a scheduled time, and is never reported, this is all that shows.
+Result<void> doubt_children(Txn& txn, const EndedRun& ended) {
+  store::PipelineRun run;
+  *run.mutable_root() = ended.run.root();
+  for (const std::string& name : ended.state.dependent_jobs()) {
+    DK_ASSIGN(const auto child, txn.find_job(name));
+    if (!child || !follows(child->definition, outcome_of(ended.run) == RunSummary::SUCCESS))
+      continue;
+    DK_ASSIGN(const bool is_known,
+              has_recalled_trigger(txn.batch(), child->state.uid(), run.root()));
+    if (is_known) continue;
+    DK_TRY(record_unstarted_step(txn, run, skipped_step(name, LedgerRow::RESTORED), ended.end));
+    txn.publish(InstantsSkipped{child->state.uid(), name, LedgerRow::RESTORED, 1, {}, {}});
+  }
+  return {};
+}
+
+Result<void> end_step_without_root(Txn& txn, const EndedRun& ended) {
+  const store::OpenGroup& run = ended.run;
+  DK_ASSIGN(const auto pipeline, find_pipeline(txn.batch(), run.root()));
+  if (pipeline) {
+    return record_reported_step(
+        txn, {run.root(), run.uid(), run.group(), run.step().produced(), ended.end});
+  }
+  keep_recalled_result(txn, run);
+  return doubt_children(txn, ended);
+}
+
 }  // namespace
 
 Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store::JobState* state,
@@ -163,7 +206,8 @@ Result<void> begin_step(Txn& txn, const store::JobDefinition& definition, store:
   DK_ASSIGN(const bool is_current, has_graphs(txn));
   if (!is_current) return version9::begin_step(txn, definition, state, run);
   DK_ASSIGN(auto pipeline, find_or_create_pipeline(txn, definition, state, run));
-  const auto id = pipeline ? pipeline->graph().find(definition.name()) : std::nullopt;
+  if (!pipeline) return begin_step_without_root(txn, *state, run);
+  const auto id = pipeline->graph().find(definition.name());
   if (!id) return {};
   const bool was_triggered = is_open(pipeline->phase(*id)) && !run->is_recalled();
   if (!was_triggered) DK_TRY(add_untriggered_run(txn, *run, *id, state, &*pipeline));
@@ -197,6 +241,7 @@ Result<void> retry_step(Txn& txn, const store::JobDefinition& definition, store:
 
 Result<void> end_step(Txn& txn, const EndedRun& ended) {
   const store::OpenGroup& run = ended.run;
+  if (run.lacks_root()) return end_step_without_root(txn, ended);
   if (run.is_reopened() || (!run.has_step() && ended.state.dependent_jobs().empty())) return {};
   DK_ASSIGN(const bool is_current, has_graphs(txn));
   // A run that began before its job had children, or before version 9, has no pipeline run.

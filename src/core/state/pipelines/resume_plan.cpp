@@ -210,6 +210,19 @@ class StepReopener {
     return pipeline_.put(id, std::move(step));
   }
 
+  // A lost run that was reopened, or one that was recalled before this pipeline run was known.
+  Result<bool> has_uncounted_run(const store::PipelineStep& step) const {
+    DK_ASSIGN(const auto reopened, reader_.get(store::keys::group(step.uid(), step.group())));
+    if (reopened || !may_have_run(step)) return reopened.has_value();
+    DK_ASSIGN(const auto runs,
+              list_messages<store::OpenGroup>(reader_, store::keys::groups_of(step.uid())));
+    const store::Root& root = pipeline_.run().root();
+    return std::ranges::any_of(runs, [&root](const store::OpenGroup& run) {
+      return run.lacks_root() && run.root().uid() == root.uid() &&
+             run.root().group() == root.group();
+    });
+  }
+
   // Returns true, and notes why, if an earlier run of the step may be done or in progress.
   Result<bool> stop_if_uncertain(StepId id) {
     const StepPhase phase = pipeline_.phase(id);
@@ -219,8 +232,8 @@ class StepReopener {
     DK_ASSIGN(const auto step, pipeline_.step(id));
     DK_ASSIGN(const bool is_unknown, pipeline_.is_uncertain(id));
     if (!is_unknown) return false;
-    DK_ASSIGN(const auto reopened, reader_.get(store::keys::group(step.uid(), step.group())));
-    if (reopened) {
+    DK_ASSIGN(const bool is_running, has_uncounted_run(step));
+    if (is_running) {
       plan_.stopped[step.job()] = "its lost run is still in progress";
       return true;
     }
@@ -282,8 +295,8 @@ class StepReopener {
 
   Result<void> mark(StepId id) {
     DK_ASSIGN(auto step, pipeline_.step(id));
-    DK_ASSIGN(const auto reopened, reader_.get(store::keys::group(step.uid(), step.group())));
-    if (reopened) plan_.refusal = "the lost run of that step is still in progress";
+    DK_ASSIGN(const bool is_running, has_uncounted_run(step));
+    if (is_running) plan_.refusal = "the lost run of that step is still in progress";
     step.set_outcome(store::RunSummary::SUCCESS);
     step.set_mark_reason(choice_.request.mark_reason());
     step.set_succeeded_runs(step.succeeded_runs() + 1);

@@ -192,8 +192,9 @@ Result<void> record_reported_run(Txn& txn, const store::ReportRunsCommand& repor
   DK_ASSIGN(const bool is_corrected, deliver_reported(txn, report, run));
   std::optional<store::RunSummary> summary;
   DK_ASSIGN(const bool is_imported, import_reported(txn, run, root, report.now(), &summary));
-  // The end of a run that was open here has advanced its pipeline run as usual.
-  if (root && !open) {
+  // The end of a run that was open here has advanced its pipeline run as usual, if it had one.
+  DK_ASSIGN(const auto still_open, txn.batch().get(store::keys::group(run.uid(), run.group())));
+  if (root && (!open || (open->lacks_root() && !still_open))) {
     DK_ASSIGN(const bool is_completed, complete_reported(txn, run));
     ReportedStep step{*root, run.uid(), run.group(), run.values(), model::get_time(report.now())};
     if (run.lacks_values()) step.values.reset();

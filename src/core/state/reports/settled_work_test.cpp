@@ -353,6 +353,76 @@ TEST_F(ReportedPipelines, a_returning_node_does_not_continue_a_step_that_has_run
   EXPECT_EQ(recall("b", 11), ErrorCode::Conflict);
 }
 
+// Only the step b ran on a node that has survived, and this cluster has never heard of its root.
+class StepWithoutRoot : public ReportedPipelines {
+ protected:
+  void recall_after(int events) {
+    cut();
+    run_events(0, 3);
+    const std::int64_t run = group_;
+    run_events(3, events);
+    take_over("east");
+    store::RecallRunCommand command = recall_of("b", 0);
+    command.set_group(group_ = run);
+    ASSERT_EQ(bench_.apply(Kind::RecallRun, command).code, ErrorCode::Ok);
+  }
+};
+
+TEST_F(StepWithoutRoot, starts_no_child_and_counts_once_the_root_is_reported) {
+  recall_after(6);
+  end_step("b");
+  EXPECT_THAT(triggered(), IsEmpty());
+  report();
+  EXPECT_THAT(triggered(), IsEmpty());
+  EXPECT_TRUE(has_succeeded(pipeline().run()));
+  EXPECT_THAT(owed(), IsEmpty());
+}
+
+TEST_F(StepWithoutRoot, also_if_the_report_brings_its_result) {
+  recall_after(6);
+  report();
+  EXPECT_THAT(triggered(), IsEmpty());
+  EXPECT_TRUE(has_succeeded(pipeline().run()));
+}
+
+TEST_F(StepWithoutRoot, leaves_its_child_owed_with_its_values_if_it_ends_after_the_report) {
+  recall_after(3);
+  report_all();
+  end_step("b");
+  EXPECT_THAT(triggered(), IsEmpty());
+  EXPECT_THAT(owed_steps(), ElementsAre(testing::StartsWith("c ")));
+  EXPECT_EQ(pipeline().step(1)->values().size(), 1U);
+}
+
+TEST_F(StepWithoutRoot, keeps_its_result_and_values_for_a_report_that_does_not_have_them) {
+  recall_after(3);
+  end_step("b");
+  report_all();
+  EXPECT_THAT(owed_steps(), ElementsAre(testing::StartsWith("c ")));
+  EXPECT_EQ(pipeline().step(1)->values().size(), 1U);
+}
+
+TEST_F(StepWithoutRoot, is_not_repeated_while_it_runs) {
+  recall_after(3);
+  report();
+  bench_.resume(30);
+  ResumeRequest consent;
+  consent.set_include_may_have_run(true);
+  const auto plan = plan_resume(reader(), pipeline().run(), later_, consent).value();
+  EXPECT_THAT(plan.jobs, IsEmpty());
+  EXPECT_THAT(plan.stopped, testing::Contains(testing::Pair("b", testing::HasSubstr("progress"))));
+}
+
+TEST_F(StepWithoutRoot, shows_that_its_child_may_not_have_run) {
+  ASSERT_EQ(recall("b", 11), ErrorCode::Ok);
+  group_ = group_at(11);
+  end_step("b");
+  EXPECT_THAT(triggered(), IsEmpty());
+  const auto skips = bench_.changes_of<InstantsSkipped>();
+  ASSERT_EQ(skips.size(), 1U);
+  EXPECT_EQ(skips[0].job_name, "c");
+}
+
 TEST_F(ReportedPipelines, a_time_that_may_have_run_is_marked_step_by_step) {
   cut();
   take_over();

@@ -15,6 +15,7 @@
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "domain/model/twin_messages.h"
+#include "lib/base/assert.h"
 #include "storage/store/keys.h"
 
 namespace dkron::state {
@@ -301,6 +302,27 @@ void forget_recalled_trigger(Txn& txn, std::uint64_t uid, const store::Root& roo
 Result<bool> has_recalled_trigger(const store::Reader& reader, std::uint64_t uid,
                                   const store::Root& root) {
   return has_rows(reader, trigger_key(uid, root, 0), trigger_key(uid, root, INT64_MAX));
+}
+
+void keep_recalled_result(Txn& txn, const store::OpenGroup& run) {
+  DK_ASSERT(run.lacks_root());
+  store::PipelineStep result;
+  result.set_group(run.group());
+  *result.mutable_values() = run.step().produced();
+  txn.put(trigger_key(run.uid(), run.root(), run.group()), result);
+}
+
+Result<std::vector<store::PipelineStep>> list_recalled_results(const store::Reader& reader,
+                                                               std::uint64_t uid,
+                                                               const store::Root& root) {
+  std::vector<store::PipelineStep> results;
+  const auto add = [&results](std::string_view, store::PipelineStep row) {
+    if (row.group() != 0) results.push_back(std::move(row));
+    return true;
+  };
+  DK_TRY(scan_rows<store::PipelineStep>(reader, trigger_key(uid, root, 0),
+                                        trigger_key(uid, root, INT64_MAX), add));
+  return results;
 }
 
 Result<void> remember_erased_run(Txn& txn, std::int64_t group, store::JobState* state) {

@@ -134,6 +134,12 @@ void forget_recalled_trigger(Txn& txn, std::uint64_t uid, const store::Root& roo
 // Whether any run is left. Unlike take_recalled_trigger(), it leaves the run to be counted.
 Result<bool> has_recalled_trigger(const store::Reader& reader, std::uint64_t uid,
                                   const store::Root& root);
+// For a recalled step that has ended before its pipeline run is known. The results have only the
+// run's group and values.
+void keep_recalled_result(Txn& txn, const store::OpenGroup& run);
+Result<std::vector<store::PipelineStep>> list_recalled_results(const store::Reader& reader,
+                                                               std::uint64_t uid,
+                                                               const store::Root& root);
 // Keeps a run whose executions are deleted from being recalled.
 Result<void> remember_erased_run(Txn& txn, std::int64_t group, store::JobState* state);
 
