@@ -221,7 +221,8 @@ std::string describe_pending(const Outlook& outlook) {
   lines.reserve(outlook.pending.size());
   for (const Outlook::Pending& run : outlook.pending) lines.push_back(runner::describe(run));
   return "Pending runs, which start unless a reachable node has run them (--paused holds them):\n" +
-         limited_lines(lines, outlook.pending_total) + runner::describe_retry_risk(outlook.pending);
+         limited_lines(lines, outlook.pending_total) +
+         runner::describe_repeat_risk(outlook.pending);
 }
 
 std::string describe_backfills(const Outlook& outlook) {

@@ -230,10 +230,19 @@ std::string describe(const PendingRun& run) {
          (run.may_have_run ? "; it may have run in the lost region, so it is owed instead" : "");
 }
 
-std::string describe_retry_risk(const std::vector<PendingRun>& runs) {
-  if (std::ranges::count(runs, "retry", &PendingRun::kind) == 0) return {};
-  return "  The lost servers may already have run these retries. If the work is done, stop the\n"
-         "  retry with `dkron job cancel JOB` while the scheduler is paused.\n";
+std::string describe_repeat_risk(const std::vector<PendingRun>& runs) {
+  const auto has = [&runs](std::string_view kind) {
+    return std::ranges::any_of(
+        runs, [kind](const PendingRun& run) { return run.kind == kind && !run.may_have_run; });
+  };
+  if (!has("retry") && !has("child run")) return {};
+  const char* kinds = !has("child run") ? "retries"
+                      : has("retry")    ? "retries and child runs"
+                                        : "child runs";
+  return std::string("  The lost servers may already have run these ") + kinds +
+         ", and --missed=skip does not stop them.\n"
+         "  If the work is done, stop one with `dkron job cancel JOB` while the scheduler is "
+         "paused.\n";
 }
 
 Result<std::vector<PendingRun>> list_pending_runs(const store::Reader& reader, Instant now) {

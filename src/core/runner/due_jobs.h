@@ -39,8 +39,9 @@ struct PendingRun {
 };
 // "report: child run"
 std::string describe(const PendingRun& run);
-// For a list that the lost servers of a recovery may have worked on. Empty if it has no retry.
-std::string describe_retry_risk(const std::vector<PendingRun>& runs);
+// For a list that the lost servers of a recovery may have worked on. Empty if none of
+// its retries and child runs would start.
+std::string describe_repeat_risk(const std::vector<PendingRun>& runs);
 // What waits to start for another reason than a scheduled time that has no outcome yet.
 Result<std::vector<PendingRun>> list_pending_runs(const store::Reader& reader, Instant now);
 

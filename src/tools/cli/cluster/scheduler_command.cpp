@@ -57,7 +57,7 @@ std::string pending_runs_report(const json::object& response) {
   for (std::size_t index = 0; index < shown; ++index)
     text += "  " + runner::describe(runs[index]) + "\n";
   if (shown < runs.size()) text += "  and " + std::to_string(runs.size() - shown) + " more\n";
-  if (is_true(response, "lacks_reports")) text += runner::describe_retry_risk(runs);
+  if (is_true(response, "lacks_reports")) text += runner::describe_repeat_risk(runs);
   if (const auto running = strings_in(response, "running_jobs"); !running.empty())
     text +=
         "Jobs that count as running: " + joined(running) +
