@@ -134,9 +134,9 @@ Result<void> choose_ledgers(const Flags& flags, simulate::Scenario* scenario) {
   return {};
 }
 
-// `cluster` is null for job files.
+// `cluster` is null for job files. The `unused` jobs have never run, so it is not asked about them.
 Result<void> choose_durations(const GivenDurations& given, const ApiClient* cluster,
-                              SimulationResult* result) {
+                              const std::set<std::string>& unused, SimulationResult* result) {
   std::vector<simulate::SimulatedJob>& jobs = result->scenario.jobs;
   for (const auto& [name, duration] : given) {
     if (auto known = check_simulated_job(result->scenario, "duration", name); !known) return known;
@@ -148,7 +148,7 @@ Result<void> choose_durations(const GivenDurations& given, const ApiClient* clus
         found != given.end()) {
       one.duration = found->second;
       source = "given";
-    } else if (cluster != nullptr) {
+    } else if (cluster != nullptr && !unused.contains(one.job.name)) {
       const auto observed = observe_duration(*cluster, one.job.name);
       if (!observed) return fail(observed.error());
       one.duration = observed->value_or(one.duration);
@@ -170,15 +170,17 @@ Result<void> read_scenario(const Flags& flags, SimulationResult* result) {
     if (!flags.has("api-addr") && api_address_variable().empty() && !uses_context(flags))
       return usage_error("name job files with -f, or a cluster with --api-addr");
     cluster = client_of(flags);
+    cluster->keep_connections();
   }
-  auto added = cluster ? add_jobs_of_cluster(*cluster, &scenario)
+  std::set<std::string> unused;
+  auto added = cluster ? add_jobs_of_cluster(*cluster, &scenario, &unused)
                        : add_jobs_of_files(flags.given.at("file"), &scenario);
   if (!added) return added;
   if (scenario.jobs.empty()) return fail(ErrorCode::NotFound, "there are no jobs to simulate");
   added = add_pools_and_nodes(flags, cluster ? &*cluster : nullptr, &scenario);
   if (!added) return added;
   if (auto chosen = choose_ledgers(flags, &scenario); !chosen) return chosen;
-  return choose_durations(*durations, cluster ? &*cluster : nullptr, result);
+  return choose_durations(*durations, cluster ? &*cluster : nullptr, unused, result);
 }
 
 Result<simulate::Report> simulate_with_progress(const simulate::Scenario& scenario) {

@@ -93,7 +93,8 @@ void leave_out_decided_times(const simulate::Scenario& scenario, model::Job* job
     job->decided_until = job->next - nanoseconds(1);
 }
 
-Result<void> add_jobs_of_cluster(const ApiClient& client, simulate::Scenario* scenario) {
+Result<void> add_jobs_of_cluster(const ApiClient& client, simulate::Scenario* scenario,
+                                 std::set<std::string>* unused) {
   const auto jobs = fetch_objects(client, "/v1/jobs");
   if (!jobs) return fail(jobs.error());
   bool uses_calendars = false;
@@ -114,6 +115,9 @@ Result<void> add_jobs_of_cluster(const ApiClient& client, simulate::Scenario* sc
       warn_about_input("the next time of job " + job->name +
                        " shows that the servers are in another time zone; set --server-timezone");
     }
+    if (text_of(value.as_object(), "success_count") == "0" &&
+        text_of(value.as_object(), "error_count") == "0")
+      unused->insert(job->name);
     scenario->jobs.push_back({std::move(*job)});
   }
   return uses_calendars ? add_calendars_of_cluster(client, scenario) : Result<void>();

@@ -3,6 +3,7 @@
 
 #include <boost/json/fwd.hpp>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 
@@ -16,7 +17,9 @@ Result<boost::json::array> fetch_objects(const ApiClient& client, const std::str
 
 // Both add jobs and calendars to a scenario that has its range and time zone, and print warnings.
 Result<void> add_jobs_of_files(std::span<const std::string> paths, simulate::Scenario* scenario);
-Result<void> add_jobs_of_cluster(const ApiClient& client, simulate::Scenario* scenario);
+// `unused` gets the names of the jobs that have never run.
+Result<void> add_jobs_of_cluster(const ApiClient& client, simulate::Scenario* scenario,
+                                 std::set<std::string>* unused);
 
 // The median duration of the job's latest executions; nullopt if none has finished.
 Result<std::optional<Duration>> observe_duration(const ApiClient& client, const std::string& job);
