@@ -29,6 +29,18 @@ class DryRun(AccessTest):
         self.assertEqual([one["name"] for one in admin.ok("GET", "/v1/jobs")], ["other-old"])
         self.assertEqual(admin.ok("GET", "/v1/calendars"), [])
 
+    def test_it_refuses_to_prune_a_job_with_a_hidden_dependent(self):
+        _, admin = self.secured()
+        admin.ok("POST", "/v1/jobs", job("team-old", metadata={"dkron_set": "s"}))
+        admin.ok("POST", "/v1/jobs", job("other-step", schedule="", parent_job="team-old"))
+        team = admin.grant("team", {"job": {"team-*": {"capabilities": ["read", "write"]}}})
+        file = admin.server.directory / "jobs.json"
+        file.write_text(json.dumps([job("team-a")]))
+        refused = team.dkron("job", "apply", "--dry-run", "--set=s", "--prune", str(file))
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("a job that you may not read depends on job team-old", refused.stderr)
+        self.assertNotIn("other-step", refused.stdout + refused.stderr)
+
     def test_a_team_compares_applies_and_exports_jobs_with_a_calendar(self):
         _, admin = self.secured()
         admin.ok("PUT", "/v1/calendars/off", {"dates": ["2099-01-01"]})

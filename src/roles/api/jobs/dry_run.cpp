@@ -1,5 +1,6 @@
 #include "roles/api/jobs/dry_run.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "coordination/cluster/version_gate.h"
@@ -32,11 +33,26 @@ Reply answer_dry_run(const Services& services, const state::Requirement& require
 
 namespace {
 
+// The other dependents are no reason to refuse, because the caller may change them first.
+Result<void> check_hidden_dependents(const store::Reader& reader, const auth::Grant& grant,
+                                     const std::string& name) {
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, name));
+  const auto is_shown = [&grant](const std::string& other) {
+    return grant.allows(auth::Capability::Read, other);
+  };
+  if (!job || (std::ranges::all_of(job->state.dependent_jobs(), is_shown) &&
+               std::ranges::all_of(job->state.needed_by(), is_shown)))
+    return {};
+  return fail(ErrorCode::Conflict,
+              "a job that you may not read depends on job " + name + "; ask an administrator");
+}
+
 Reply try_delete_job(const Services& services, const ExchangePtr& exchange) {
   const std::string& name = exchange->parameter(0);
   DK_TRY(authorize_as(exchange, {auth::on_job(auth::Capability::Write), bit(auth::Verb::Delete),
                                  "/v1/jobs/" + auth::as_one_segment(name), name}));
   return on_worker(services, exchange, [&services, name](const ExchangePtr& e) -> Reply {
+    DK_TRY(check_hidden_dependents(services.store.reader(), e->grant(), name));
     DK_ASSIGN(auto warnings,
               read_deletion_warnings(services.store.reader(), services.index, name, true));
     return on_loop(services, e, [&services, warnings = std::move(warnings)] {
