@@ -111,12 +111,19 @@ class IncidentWriter {
               group_owed_work(view_, {owing.begin(), owing.end()}, may_select_all, context_.now));
     const bool has_any_cause =
         key_.starts_with(leader::kJobIncident) || key_ == leader::kOverflowIncident;
+    std::set<std::string> split_causes;
     for (const OwedGroup& group : groups) {
       if (!has_any_cause && shared_incident_of(view_, group.example) != key_) continue;
-      has_more_ = owed_.size() == kIncidentItemsLimit;
-      if (has_more_) break;
+      has_more_ = has_more_ || owed_.size() == kIncidentItemsLimit;
+      if (owed_.size() == kIncidentItemsLimit) break;
       DK_ASSIGN(const auto words, describe_owed_group(view_, group, context_.now));
-      if (words) owed_.push_back({words->title + ": " + words->cause, words->next_step});
+      if (!words) continue;
+      // One cause with many jobs comes in parts, of which the first says it all.
+      if (group.job_count == OwedGroup::kNamedJobs && !split_causes.insert(words->cause).second) {
+        has_more_ = true;
+        continue;
+      }
+      owed_.push_back({words->title + ": " + words->cause, words->next_step});
     }
     return {};
   }
