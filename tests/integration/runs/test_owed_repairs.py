@@ -185,6 +185,80 @@ class Repairs(OwedTest):
             self.dkron(*re.search(r"`dkron (pipeline mark .*?)`", self.dkron("status")).group(1).split())
         self.wait_green()
 
+    def replace_middle_step(self):
+        """The pipeline export, pdf, sign, send loses its step sign, and returns the warning."""
+        self.add("send", parent_job="pdf")
+        return self.dkron("job", "delete", "sign")
+
+    def add_long_pipeline(self):
+        self.add_pipeline(**DAILY)
+        self.add("sign", parent_job="pdf")
+        self.add("send", parent_job="sign")
+
+    def go_on_below_deleted_step(self, done=("export", "pdf", "send")):
+        self.wait_owed(1)
+        status = self.dkron("status")
+        self.assertNotIn("pipeline resume", status)
+        self.dkron(*re.search(r"`dkron (pipeline mark sign .*?)`", status).group(1).split())
+        self.wait_green()
+        self.assertEqual(self.work.done(), self.work.expected(done, [day(0)]))
+
+    def test_a_time_stays_owed_for_the_steps_below_a_deleted_one(self):
+        self.add_long_pipeline()
+        self.work.fail("pdf")
+        self.backfill("export", 1, "--include-dependents")
+        self.replace_middle_step()
+        self.work.repair()
+        self.assertIn("Still owed", self.dkron("owed", "finish", "export", "--wait", status=1))
+        self.go_on_below_deleted_step()
+
+    def test_it_also_stays_owed_if_the_step_above_the_deleted_one_is_marked(self):
+        self.add_long_pipeline()
+        self.work.fail("pdf")
+        self.backfill("export", 1, "--include-dependents")
+        self.replace_middle_step()
+        self.dkron("owed", "mark", "pdf", day(0), "--reason=by hand")
+        self.go_on_below_deleted_step(["export", "send"])
+
+    def start_pipeline_with_waiting_step(self, days):
+        self.add_long_pipeline()
+        self.dkron("pool", "apply", "p", "--max-running=1")
+        self.dkron("pool", "pause", "p")
+        self.add("pdf", parent_job="export", pool="p")
+        self.dkron("job", "backfill", "export", "--from", day(0), "--to", day(days - 1), "--include-dependents")
+        self.node.wait_finished("export")
+
+    def test_deleting_a_step_before_its_turn_warns_and_leaves_the_rest_owed(self):
+        self.start_pipeline_with_waiting_step(1)
+        self.assertIn("will not finish in 1 pipeline run that is in progress", self.replace_middle_step())
+        self.dkron("pool", "resume", "p")
+        self.go_on_below_deleted_step()
+
+    def test_deleting_a_root_warns_of_its_pipeline_runs_and_its_backfill(self):
+        self.start_pipeline_with_waiting_step(3)
+        warnings = self.node.call("DELETE", "/v1/dry-run/jobs/export").json["warnings"]
+        self.assertEqual(warnings, ["1 pipeline run of job export is in progress, and would start no further steps",
+                                    "the backfill of job export would never run its remaining 2 times"])
+
+    def test_a_mark_of_the_wrong_step_names_the_undone_one(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("pdf")
+        self.backfill("export", 1, "--include-dependents")
+        self.assertIn("The undone step is pdf", self.dkron("owed", "mark", "export", day(0), "--reason=x", status=1))
+
+    def test_a_pipeline_without_a_node_is_advised_to_get_one(self):
+        self.add_pipeline(schedule=soon(2), tags={"kind": "absent"})
+        self.wait_owed(1)
+        self.assertIn("Start a node", self.attention()["owed"]["groups"][0]["next_step"])
+
+    def test_a_long_list_of_failures_says_how_to_finish_all(self):
+        for number in range(12):
+            self.work.fail(f"load{number}")
+            self.add(f"load{number}", schedule=soon(2))
+        self.wait_owed(12)
+        command = re.search(r"More is owed.*`dkron (owed finish .*?)`", self.dkron("status")).group(1)
+        self.assertIn("12 times", self.dkron(*command.split()))
+
     def test_a_finished_time_is_explained_without_advice(self):
         self.add("load", schedule=soon(3), must_succeed="each")
         self.dkron("job", "hold", "load", "--reason", "test")

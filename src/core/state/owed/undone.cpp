@@ -51,7 +51,7 @@ Result<bool> is_unwanted_step(const Pipeline& pipeline, StepId id,
   if (graph[id].needs_any() ? std::ranges::all_of(graph[id].parents(), is_off)
                             : std::ranges::any_of(graph[id].parents(), is_off))
     return true;
-  return is_job_turned_off(pipeline.reader(), graph[id].job());
+  return is_job_turned_off(pipeline, id);
 }
 
 Result<void> name_undone_step(const Pipeline& pipeline, StepId id, OwedEntry* entry) {
@@ -62,6 +62,8 @@ Result<void> name_undone_step(const Pipeline& pipeline, StepId id, OwedEntry* en
   entry->set_reason(phase == StepPhase::Blocked ? LedgerRow::BLOCKED : step.reason());
   DK_ASSIGN(const auto attempts, read_attempts(pipeline.reader(), step.uid(), step.group()));
   keep_failed_attempt(attempts, entry);
+  if (entry->attempt().found_no_node() && entry->reason() == LedgerRow::NONE)
+    entry->set_reason(LedgerRow::NO_TARGET);
   // max_run_time cancels a run too, but that is a failure.
   const bool is_stopped = step.outcome() == RunSummary::CANCELED &&
                           !entry->attempt().canceled_by().starts_with(model::kRunLimitText);

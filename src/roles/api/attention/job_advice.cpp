@@ -223,10 +223,12 @@ Result<JobAdvice> JobAdviser::on_blocked(const state::FoundJob& job) const {
   DK_ASSIGN(const auto run, state::find_pipeline(context_.reader, state::pipeline_root(uid, id)));
   if (run || !above || !model::parents_of(above->definition).empty()) {
     advice = with_resume(std::move(advice), job.state, id);
-    if (is_shown(name)) return advice;
-    // A resume would start that step again.
+    if (is_shown(name) && above) return advice;
+    // A resume would start a hidden step again, and cannot start a deleted one.
     advice.action = "inspect";
-    advice.next_step = "Ask the owner of its pipeline";
+    advice.next_step =
+        is_shown(name) ? "That step was deleted; follow the next step of the pipeline's first job"
+                       : "Ask the owner of its pipeline";
     return advice;
   }
   // The root has missed that time, so there is no pipeline run to resume.

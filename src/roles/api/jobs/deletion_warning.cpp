@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "core/state/backfill/backfill_rows.h"
 #include "core/state/owed/owed_rows.h"
+#include "core/state/pipelines/pipeline.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
@@ -10,6 +12,12 @@
 
 namespace dkron::api {
 namespace {
+
+Result<std::vector<state::ActiveRun>> list_runs_in_progress(const store::Reader& reader,
+                                                            std::uint64_t root_uid) {
+  constexpr std::size_t kCountedRunsLimit = 1'000;
+  return state::list_active_runs(reader, state::active_runs_of(root_uid), kCountedRunsLimit);
+}
 
 // The owed pipeline runs of all roots above the job in which it has not succeeded.
 Result<std::size_t> count_runs_that_owe(const store::Reader& reader,
@@ -33,6 +41,49 @@ Result<std::size_t> count_runs_that_owe(const store::Reader& reader,
     if (row && state::is_unsuccessful(*row)) ++count;
   }
   return count;
+}
+
+// The pipeline runs in progress of all roots above the job in which it has not ended.
+Result<std::size_t> count_runs_that_await(const store::Reader& reader,
+                                          const store::JobDefinition& step) {
+  DK_ASSIGN(const auto above, state::with_ancestors(reader, model::parents_of(step)));
+  std::size_t count = 0;
+  for (const std::string& name : above) {
+    DK_ASSIGN(const auto root, state::find_job_rows(reader, name));
+    DK_ASSIGN(const auto runs, list_runs_in_progress(reader, root ? root->state.uid() : 0));
+    for (const state::ActiveRun& run : runs) {
+      DK_ASSIGN(const auto pipeline, state::Pipeline::find(reader, run.root));
+      const auto id = pipeline ? pipeline->graph().find(step.name()) : std::nullopt;
+      if (id && pipeline->phase(*id) <= state::StepPhase::Started) ++count;
+    }
+  }
+  return count;
+}
+
+Result<void> warn_of_work_in_progress(const store::Reader& reader, const state::FoundJob& job,
+                                      const char* will, std::vector<std::string>* warnings) {
+  const std::string& name = job.state.name();
+  DK_ASSIGN(const std::size_t awaiting, count_runs_that_await(reader, job.definition));
+  if (awaiting > 0) {
+    warnings->push_back(
+        fmt::format("job {} {} not finish in {} pipeline {} in progress, which blocks any steps "
+                    "that were below it",
+                    name, will, awaiting, awaiting == 1 ? "run that is" : "runs that are"));
+  }
+  DK_ASSIGN(const auto own, list_runs_in_progress(reader, job.state.uid()));
+  if (!own.empty()) {
+    const bool is_one = own.size() == 1;
+    warnings->push_back(
+        fmt::format("{} pipeline run{} of job {} {} in progress, and {} start no further steps",
+                    own.size(), is_one ? "" : "s", name, is_one ? "is" : "are", will));
+  }
+  DK_ASSIGN(const auto backfill, state::find_backfill(reader, job.state.uid()));
+  if (backfill && state::has_pending(*backfill)) {
+    const std::uint32_t times = backfill->total() - backfill->launched();
+    warnings->push_back(fmt::format("the backfill of job {} {} never run its remaining {} time{}",
+                                    name, will, times, times == 1 ? "" : "s"));
+  }
+  return {};
 }
 
 }  // namespace
@@ -62,6 +113,7 @@ Result<std::vector<std::string>> read_deletion_warnings(const store::Reader& rea
                     "not succeeded",
                     name, is_dry_run ? "would" : "will", runs, runs == 1 ? "" : "s"));
   }
+  DK_TRY(warn_of_work_in_progress(reader, *job, is_dry_run ? "would" : "will", &warnings));
   return warnings;
 }
 

@@ -1,4 +1,4 @@
-// The warning that a deletion gives up owed work.
+// The warning that a deletion gives up owed work, or work that is in progress.
 #pragma once
 
 #include <cstdint>

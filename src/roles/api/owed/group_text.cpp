@@ -110,8 +110,14 @@ OwedNextStep advise_finish(const OwedGroup& group) {
                           finish);
   if (entry.reason() == store::LedgerRow::DRAINED)
     return advise_command("Use `dkron node undrain` for a node that can run it, then run ", finish);
-  if (entry.reason() == store::LedgerRow::NO_TARGET)
-    return advise_command("Start a node that can run it, or correct its tags; then run ", finish);
+  if (entry.reason() == store::LedgerRow::NO_TARGET) {
+    // The entry of a pipeline run has this reason also if the nodes are drained.
+    return advise_command(
+        entry.pipeline_run() == 0
+            ? "Start a node that can run it, or correct its tags; then run "
+            : "Start a node that can run it or undrain one, or correct its tags; then run ",
+        finish);
+  }
   if (entry.reason() == store::LedgerRow::NO_NODE)
     return advise_command("Once a node can run it again, run ", finish);
   const bool has_failed = entry.cause() == OwedEntry::FAILED && !entry.has_root_success();

@@ -72,7 +72,12 @@ Result<state::Write> plan_step_mark(const Exchange& exchange, const PipelineView
   const store::PipelineRun& run = view.pipeline().run();
   DK_ASSIGN(const auto plan, state::plan_resume(view.reader(), run, now, mark));
   *warnings = view.obstacles_in(plan);
-  if (!plan.refusal.empty()) return fail(ErrorCode::Conflict, warnings->front());
+  if (!plan.refusal.empty()) {
+    const std::string& undone = run.failed_step();
+    const bool is_other = !undone.empty() && undone != mark.marked_step() && view.is_shown(undone);
+    return fail(ErrorCode::Conflict,
+                warnings->front() + (is_other ? ". The undone step is " + undone : ""));
+  }
   DK_TRY(check_mark_values(view, mark, UnknownValues::Refuse, warnings));
   store::ResumePipelineCommand command;
   *command.mutable_root() = run.root();

@@ -22,7 +22,10 @@ std::string owed_groups_text(const json::object& owed) {
           "  Next step: " + text_of(*group, "next_step")})
       text += escape_control_characters(with_shown_times(line)) + "\n";
   }
-  return is_true(owed, "is_partial") ? text + "More is owed: see `dkron owed`\n" : text;
+  if (!is_true(owed, "is_partial")) return text;
+  return text +
+         "More is owed: see `dkron owed`. For a plan to finish all of it, run `dkron owed finish "
+         "--all --dry-run`\n";
 }
 
 }  // namespace
