@@ -383,10 +383,19 @@ Result<std::unique_ptr<Journal>> Journal::open(const Path& path, Post post, cons
   journal->path = path;
   journal->post = std::move(post);
   journal->on_stall = std::move(on_stall);
-  const std::string kept = frames(keep(*records));
-  if (auto written = write_file_durably(path, kept); !written) return fail(written.error());
-  journal->file_bytes = kept.size();
-  journal->rewritten_bytes = kept.size();
+  const std::vector<journal::Record> kept = keep(*records);
+  const std::string compacted = frames(kept);
+  // With the same header, the old file says the same, so a node can start on a full disk.
+  if (!kept.empty() && valid_bytes > 0 && bytes.starts_with(frames({kept.front()}))) {
+    journal->file_bytes = valid_bytes;
+    journal->is_torn = valid_bytes < bytes.size();
+    if (const auto replaced = journal->replace(compacted); !replaced)
+      log::warning("journal: Could not compact the file", {{"error", replaced.error()}});
+  } else {
+    if (auto written = write_file_durably(path, compacted); !written) return fail(written.error());
+    journal->file_bytes = compacted.size();
+    journal->rewritten_bytes = compacted.size();
+  }
   if (auto prepared = journal->prepare_file(); !prepared) return fail(prepared.error());
   journal->thread = std::thread([raw = journal.get()] { raw->run(); });
   return journal;

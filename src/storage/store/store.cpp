@@ -253,6 +253,12 @@ class RocksStore final : public Store {
     auto options = database_options(block_cache_);
     pace_compactions(pace_, &options);
     const auto status = rocksdb::DB::Open(options, database_path().string(), &db);
+    if (status.IsNoSpace()) {
+      return fail(ErrorCode::Unavailable,
+                  "the store in " + directory_.string() +
+                      " cannot open, because its disk is full. Nothing is lost; free some space "
+                      "outside of the data directory, and start the server again");
+    }
     if (!status.ok()) return failure(status);
     row_cache_.clear();
     slot_->fill(db);

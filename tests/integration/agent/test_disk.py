@@ -109,6 +109,21 @@ class FullDisk(ServerTest):
         s.start()
         self.assertEqual(len(s.get("/v1/jobs")), 20)
 
+    def test_a_server_that_cannot_start_on_a_full_disk_says_what_to_do(self):
+        s = self.server(directory=self.mount / "node")
+        s.directory.mkdir()
+        s.start()
+        s.set_job("kept")
+        s.run("kept")
+        s.kill()
+        ballast = disks.fill(self.mount)
+        s.launch()
+        s.wait_log("its disk is full. Nothing is lost; free some space")
+        s.process.wait()
+        ballast.unlink()
+        s.start()
+        s.run("kept")
+        self.assertEqual(len(s.finished("kept")), 2)
 
     def test_a_recovery_without_room_says_how_much_it_takes(self):
         s = self.server(directory=self.mount / "node")
@@ -230,6 +245,25 @@ class FullNode(ClusterTest):
         ballast.unlink()
         eventually(lambda: leader.leader() and "cannot_commit" not in codes(), "status stops naming it", 15)
         leader.set_job("after")
+
+    def test_an_agent_starts_on_a_full_disk_and_reports_the_run_that_it_had(self):
+        cluster = self.cluster(servers=1, agents=1)
+        server, agent = cluster.nodes.values()
+        data = self.put_on_small_disk(agent)
+        agent.arguments.append("--tag=kind=worker")
+        cluster.start()
+        eventually(lambda: agent.name in server.members(), "the agent is a member")
+        started, release = cluster.directory / "started", cluster.directory / "release"
+        server.set_job("long", f"sh -c 'touch {started}; until test -e {release}; do sleep 0.05; done'",
+                       tags={"kind": "worker"})
+        server.run("long", wait=False)
+        eventually(started.exists, "it runs")
+        agent.kill()
+        ballast = disks.fill(data)
+        agent.start()
+        ballast.unlink()
+        release.touch()
+        self.assertTrue(server.wait_finished("long", 1)[0]["success"])
 
     def test_jobs_run_on_a_node_whose_disk_is_full_and_only_their_output_is_lost(self):
         cluster = self.cluster(servers=1, agents=1)
