@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -38,13 +39,39 @@ void raise_complete_since(std::int64_t time, store::RunIndexState* index) {
     series.set_complete_since(std::max(series.complete_since(), time));
 }
 
-Result<store::RunIndexState> open_run_index(Txn& txn, std::size_t new_runs, std::int64_t now) {
+// The attempts of the new runs and of open ones. It stops at the first attempt of any other run.
+Result<std::uint64_t> count_current_attempts(Txn& txn,
+                                             const std::vector<Txn::IndexedRun>& new_runs) {
+  std::set<std::pair<std::uint64_t, std::int64_t>> open;
+  DK_TRY(scan_prefix<store::OpenGroup>(txn.batch(), "g/", [&open](auto, const auto& run) {
+    open.emplace(run.uid(), run.group());
+    return true;
+  }));
+  std::set<std::int64_t> new_groups;
+  for (const Txn::IndexedRun& run : new_runs) new_groups.insert(run.time);
+  std::uint64_t count = 0;
+  DK_TRY(scan_prefix<store::Execution>(txn.batch(), "x/", [&](auto key, const auto& row) {
+    const std::uint64_t uid = store::keys::read_u64(key.substr(store::keys::kKindBytes));
+    const bool is_current = open.contains({uid, row.group()}) || new_groups.contains(row.group());
+    if (is_current) ++count;
+    return is_current;
+  }));
+  return count;
+}
+
+// A new index is complete unless the statistics count results that it will never have.
+Result<store::RunIndexState> open_run_index(Txn& txn, const std::vector<Txn::IndexedRun>& new_runs,
+                                            std::int64_t now) {
+  constexpr ClusterVersion kCountedAttemptsVersion = 11;
   DK_ASSIGN(auto index, txn.read<store::RunIndexState>(kRunIndexKey));
   if (index.series_size() == kRunSeriesCount) return index;
   DK_ASSIGN(const auto days, list_messages<store::DailyStatistics>(txn.batch(), "d/"));
   std::uint64_t results = 0;
   for (const auto& day : days) results += day.success_count() + day.failed_count();
-  raise_complete_since(results > new_runs ? now + 1 : 0, &index);
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(const std::uint64_t attempts,
+            version >= kCountedAttemptsVersion ? count_current_attempts(txn, new_runs) : 0);
+  raise_complete_since(results > std::max(attempts, new_runs.size()) ? now + 1 : 0, &index);
   return index;
 }
 
@@ -157,7 +184,7 @@ Result<void> write_run_index(Txn& txn) {
     row.bytes += run.bytes;
     now = std::max(now, run.time + run.length_ns);
   }
-  DK_ASSIGN(auto index, open_run_index(txn, runs.size(), now));
+  DK_ASSIGN(auto index, open_run_index(txn, runs, now));
   for (const auto& [place, row] : rows) {
     const auto [number, second] = place;
     std::string key = run_index_key(number, row.time);

@@ -95,6 +95,22 @@ TEST_F(RunIndex, successes_displace_no_failure_and_old_rows_expire) {
   EXPECT_TRUE(check_invariants(bench.store.reader())->empty());
 }
 
+// The reports of a recovery rely on it.
+TEST_F(RunIndex, is_complete_although_an_open_run_had_a_result_before_its_first_row) {
+  bench.raise_version(11);
+  store::JobDefinition retried = testing_support::job_named("a");
+  retried.set_retries(1);
+  bench.set_job(retried);
+  bench.set_job(testing_support::job_named("b"));
+  for (const char* job : {"a", "b"}) {
+    bench.launch(job, 1);
+    bench.finish(job, 1, false);
+  }
+  const auto index = read_message<store::RunIndexState>(bench.store.reader(), kRunIndexKey).value();
+  ASSERT_EQ(index.series_size(), kRunSeriesCount);
+  for (const auto& series : index.series()) EXPECT_LT(series.complete_since(), kStart * kSecondNs);
+}
+
 TEST_F(RunIndex, runs_from_before_the_upgrade_and_late_results_are_listed) {
   const std::uint64_t uid = bench.set_job(testing_support::job_named("a"));
   query.jobs = [uid] { return std::vector{JobRef{uid, 0, "a"}}; };
