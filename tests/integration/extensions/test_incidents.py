@@ -80,6 +80,18 @@ class Incidents(OwedTest):
                           schedule="@every 3s", finish_by="8s")
         self.assertIn("poll missed its deadline", pager.wait_state("open", "job/poll")["title"])
 
+    @cases.takes(70)
+    def test_an_incident_is_updated_when_its_failed_step_is_done_and_the_next_has_not_run(self):
+        receiver = self.destination()
+        self.work.fail("pdf")
+        self.add("export", schedule=soon(3))
+        self.add("pdf", parent_job="export")
+        self.add("send", parent_job="pdf")
+        receiver.wait_state("open", "job/export")
+        self.dkron("job", "hold", "send", "--reason=test")
+        self.dkron("owed", "mark", "pdf", "--reason=by hand")
+        self.assertIn("step send did not run", receiver.wait_state("update", "job/export")["title"])
+
     @cases.takes(20)
     def test_restoring_one_job_opens_no_outage(self):
         snapshot = str(self.node.directory / "saved.snap")

@@ -139,12 +139,17 @@ class ProblemReader {
       if (problem.onset_ns == 0 || (first != 0 && first < problem.onset_ns))
         problem.onset_ns = first;
       problem.amount += times;
+      return &problem;
     };
     std::size_t entries = 0;
     DK_TRY(state::visit_owed(view_.reader(), base.uid, "", [&](const state::OwedEntry& entry) {
       const bool is_tolerated = entry.kind() == state::OwedEntry::LATEST &&
                                 entry.cause() == state::OwedEntry::FAILED && tolerates_failure(job);
-      if (!is_tolerated) add(shared_incident_of(view_, entry), entry.first(), entry.count());
+      if (!is_tolerated) {
+        Problem* problem = add(shared_incident_of(view_, entry), entry.first(), entry.count());
+        if (entries == 0 && entry.cause() == state::OwedEntry::MISSED)
+          problem->unstarted_step = entry.step();
+      }
       times_left -= std::min(times_left, entry.count());
       return ++entries < kClassifiedEntriesLimit;
     }));

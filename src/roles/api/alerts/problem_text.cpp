@@ -95,6 +95,8 @@ class IncidentWriter {
     }
     add_items(problems.front()->kind == Problem::Kind::Owed && !owed_.empty(), &text);
     if (has_more_) text.text += "\nFor the rest, see `dkron status`.";
+    if (has_more_ && times > 0)
+      text.text += " For a plan to finish all of it, run `dkron owed finish --all --dry-run`.";
     DK_ASSIGN(text.output, is_shared ? std::string() : read_last_output(problems));
     return text;
   }

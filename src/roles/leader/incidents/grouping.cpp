@@ -40,7 +40,8 @@ void merge_overflow(std::size_t limit, ProblemGroups* groups) {
 
 std::uint64_t identity_of(const Problem& problem) {
   if (problem.kind == Problem::Kind::Owed && problem.is_effect) return 0;
-  return checksum64(problem.job.name + " " + std::to_string(std::size_t(problem.kind)));
+  return checksum64(problem.job.name + " " + std::to_string(std::size_t(problem.kind)) +
+                    problem.unstarted_step);
 }
 
 bool is_reported(const Problem& problem, const store::Incident& incident) {

@@ -6,6 +6,7 @@
 #include "core/state/alerts/alert_rows.h"
 #include "core/state/outbox/outbox.h"
 #include "lib/base/assert.h"
+#include "lib/net/tls/certificate_info.h"
 #include "roles/leader/incidents/messages.h"
 #include "roles/leader/notifications/delivery_policy.h"
 
@@ -65,6 +66,14 @@ void OutageAlerter::follow_outage(const View& view) {
   is_outage_ = !view.causes.empty();
   if (weight_ == Duration(0)) since_ = view.wall;
   weight_ = std::clamp(weight_ + (is_outage_ ? elapsed : -elapsed / 4), Duration(0), kAlertAfter);
+  const std::string diagnosis = is_outage_ ? describe_causes(view.causes).title : "";
+  if (std::exchange(diagnosis_, diagnosis) != diagnosis) diagnosed_at_ = view.now;
+}
+
+bool OutageAlerter::has_news(const std::string& destination, Duration now) const {
+  const auto told = told_.find(destination);
+  return told == told_.end() ||
+         (!told->second.contains(diagnosis_) && now - diagnosed_at_ >= kUpdateAfter);
 }
 
 std::vector<store::AlertMessage> OutageAlerter::observe(const View& view) {
@@ -76,8 +85,7 @@ std::vector<store::AlertMessage> OutageAlerter::observe(const View& view) {
   for (const alerts::Destination& destination : view.router.stored()) {
     const std::string& name = destination.name();
     if (!destination.wants({}, alerts::Event::Cluster) || sending_.contains(name) ||
-        view.now < tries_[name].next_at ||
-        (alert_ && std::ranges::count(alert_->accepted_by(), name) > 0))
+        view.now < tries_[name].next_at || !has_news(name, view.now))
       continue;
     if (!alert_) alert_.emplace().set_since_ns(since_.unix_nanos());
     alert_->set_sent_at_ns(view.wall.unix_nanos());
@@ -110,8 +118,13 @@ store::AlertMessage OutageAlerter::next_message(const View& view,
   }
   incident.set_sequence(incident.sequence() + 1);
   store::AlertMessage message = view.router.start_message(incident);
-  message.set_state(incident.sequence() == 1 ? store::AlertMessage::OPEN
-                                             : store::AlertMessage::UPDATE);
+  const bool is_told = told_.contains(destination);
+  if (is_told) {
+    const std::string digest = net::sha256_hex(message.id() + " " + diagnosis_);
+    message.set_id("msg_" + digest.substr(0, 32));
+  }
+  message.set_state(incident.sequence() == 1 && !is_told ? store::AlertMessage::OPEN
+                                                         : store::AlertMessage::UPDATE);
   message.set_severity(to_string(alerts::Severity::Critical));
   message.set_event(to_string(alerts::Event::Cluster));
   message.set_at_ns(view.wall.unix_nanos());
@@ -128,7 +141,8 @@ void OutageAlerter::finish(const store::AlertMessage& message, const DeliveryRes
   if (!sent.mapped() && !is_temporary) {
     flushed_.insert(message.id());
   } else if (result.kind == DeliveryResult::Kind::Delivered) {
-    alert_->add_accepted_by(name);
+    if (!told_.contains(name)) alert_->add_accepted_by(name);
+    told_[name].insert(message.title());
   } else {
     Tries& tries = tries_[name];
     tries.next_at =
@@ -143,6 +157,7 @@ void OutageAlerter::on_reported(const store::OutageAlert& reported) {
   weight_ = Duration(0);
   tries_.clear();
   flushed_.clear();
+  told_.clear();
 }
 
 }  // namespace dkron::leader

@@ -2,7 +2,8 @@
 //
 // Every server has one, and one of those that reach each other sends. A message's ID follows from
 // the replica, so the next sender and the next leader repeat it under the same ID. When a leader is
-// back, the tries stop, and the leader is told who has accepted the message.
+// back, the tries stop, and the leader is told who has accepted the message. Each other diagnosis
+// that lasts gets one update, whose ID is outside the incident's sequence.
 //
 // It has no clock and does no I/O. Not thread-safe.
 #pragma once
@@ -36,6 +37,7 @@ class OutageAlerter {
  public:
   // A quarter of the time with a leader is subtracted.
   static constexpr Duration kAlertAfter = seconds(30);
+  static constexpr Duration kUpdateAfter = seconds(10);
   static constexpr Duration kRefusedPause = minutes(5);
 
   struct View {
@@ -49,7 +51,10 @@ class OutageAlerter {
   };
 
   explicit OutageAlerter(std::optional<store::OutageAlert> unreported = {})
-      : alert_(std::move(unreported)) {}
+      : alert_(std::move(unreported)) {
+    if (!alert_) return;
+    for (const std::string& name : alert_->accepted_by()) told_[name] = {alert_->title()};
+  }
 
   // To be called about once a second. Each message must be followed by finish().
   std::vector<store::AlertMessage> observe(const View& view);
@@ -67,6 +72,7 @@ class OutageAlerter {
   };
 
   void follow_outage(const View& view);
+  bool has_news(const std::string& destination, Duration now) const;
   store::AlertMessage next_message(const View& view, const std::string& destination) const;
 
   std::optional<store::OutageAlert> alert_;
@@ -74,6 +80,9 @@ class OutageAlerter {
   Duration weight_{0};
   Instant since_;
   bool is_outage_ = false;
+  std::string diagnosis_;  // The title of the present cause.
+  Duration diagnosed_at_{0};
+  std::map<std::string, std::set<std::string>> told_;  // The titles that each has accepted.
   std::map<std::string, bool> sending_;  // By destination: whether it is about this outage.
   std::map<std::string, Tries> tries_;
   std::set<std::string> flushed_;  // The IDs of queued messages that have been sent from here.

@@ -47,6 +47,7 @@ struct Problem {
   // About a job.
   alerts::JobAudience job{};
   std::uint64_t uid = 0;
+  std::string unstarted_step{};  // Of owed work. Unlike a failed one, it is no problem of its own.
   // The incidents of its roots, with the one that it is about first. It keeps all of them open.
   std::vector<std::string> families{};
   bool is_effect = false;  // If its root's work is owed for a shared cause, it has that cause too.
