@@ -8,7 +8,7 @@ import urllib.parse
 
 import cases
 from cluster import ClusterTest
-from harness import ZERO_TIME, Server, ServerTest, eventually, parse_time, run_dkron
+from harness import ZERO_TIME, Server, ServerTest, eventually, parse_time, run_dkron, soon
 from receivers import open_web
 
 ZONES = pathlib.Path("/usr/share/zoneinfo")
@@ -19,6 +19,14 @@ class OneServer(ServerTest):
     def setUpClass(cls):
         cls.shared = Server().start()
         cls.addClassCleanup(cls.shared.close)
+
+    def test_a_timer_whose_time_passed_while_it_was_disabled_says_so(self):
+        time = self.shared.set_job("off", schedule=soon(2), disabled=True)["schedule"].split()[1]
+        eventually(lambda: "future" not in self.shared.get(f"/v1/jobs/off/explain?at={time}")["text"], "its time")
+        answer = self.shared.call("POST", "/v1/jobs/off/toggle")
+        self.assertIn("passed while it was disabled", answer.headers.get("X-Dkron-Warning", ""))
+        self.assertIn("disabled", self.shared.get(f"/v1/jobs/off/explain?at={time}")["text"])
+        self.assertIn(f"only time is {time}", self.shared.get("/v1/jobs/off/explain?at=2020-01-01T00:00:00Z")["text"])
 
     def test_a_cut_command_is_reported_when_it_is_saved_and_when_it_runs(self):
         answer = self.shared.call("POST", "/v1/jobs", {

@@ -25,16 +25,24 @@ std::vector<Instant> next_runs(const Job& job, const TimeZone& server_zone, Inst
 
 std::optional<Duration> suggest_missed_window(Job job, Instant now) {
   constexpr std::size_t kRunsCompared = 16;
-  job.timezone.clear();  // A change of daylight saving time must not affect the result.
+  // A change of daylight saving time must not affect the result, but a timer may need its zone.
+  const auto schedule = parse_schedule(job, TimeZone::utc());
+  if (schedule && schedule->kind() == cron::Schedule::Kind::Fields) job.timezone.clear();
   const std::vector<Instant> runs = next_runs(job, TimeZone::utc(), now, kRunsCompared);
   if (runs.empty()) return std::nullopt;
-  const auto schedule = parse_schedule(job, TimeZone::utc());
   if (schedule && schedule->kind() == cron::Schedule::Kind::After)
     return std::max(schedule->grace(), MissedRuns::kDefaultWindow);
   Duration window = hours(runs.size() == 1 ? 1 : 24);
   for (std::size_t i = 1; i < runs.size(); ++i)
     window = std::min(window, (runs[i] - runs[i - 1]) / 2);
   return std::max<Duration>(std::chrono::floor<minutes>(window), MissedRuns::kDefaultWindow);
+}
+
+Instant time_of_timer(const Job& job, const TimeZone& server_zone) {
+  const auto schedule = parse_schedule(job, server_zone);
+  const bool is_timer = schedule && (schedule->kind() == cron::Schedule::Kind::At ||
+                                     schedule->kind() == cron::Schedule::Kind::After);
+  return is_timer ? schedule->instant() : Instant();
 }
 
 }  // namespace dkron::model

@@ -18,4 +18,7 @@ std::vector<Instant> next_runs(const Job& job, const TimeZone& server_zone, Inst
 // Nullopt if the job has no scheduled time, or a grace period of its own.
 std::optional<Duration> suggest_missed_window(Job job, Instant now);
 
+// The one time of an @at or @after job. Zero for any other.
+Instant time_of_timer(const Job& job, const TimeZone& server_zone);
+
 }  // namespace dkron::model

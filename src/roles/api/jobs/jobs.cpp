@@ -6,6 +6,7 @@
 #include "domain/model/jobs/job_file.h"
 #include "domain/model/jobs/job_json.h"
 #include "domain/model/jobs/job_warnings.h"
+#include "domain/model/jobs/next_runs.h"
 #include "extensions/executor/secret_settings.h"
 #include "lib/base/assert.h"
 #include "lib/base/error_detail.h"
@@ -247,6 +248,16 @@ void warn_if_needed(const ExchangePtr& exchange, const model::Job& job) {
                                 ", and will skip the times that depend on its next runs"});
 }
 
+void warn_if_timer_has_passed(const ExchangePtr& exchange, const model::Job& job, Instant now) {
+  if (job.disabled || !job.next.is_zero() || !job.last_instant.is_zero()) return;
+  const Instant time = model::time_of_timer(job, TimeZone::local());
+  if (time.is_zero() || time > now) return;
+  add_warning_header(exchange, {"the time of job " + job.name +
+                                " has passed while it was disabled, so it will not run; use "
+                                "`dkron job run " +
+                                job.name + "`"});
+}
+
 Reply answer_started(const Services& services, const ExchangePtr& exchange,
                      const state::StartedRun& started, bool has_waited,
                      std::int64_t continued_run) {
@@ -406,6 +417,8 @@ Reply toggle_job(const Services& services, const ExchangePtr& exchange) {
                         exchange->audit().detail = job.disabled ? "disabled" : "enabled";
                         exchange->audit().set_changed(job.schedule_revision != revision);
                         warn_if_needed(exchange, job);
+                        if (job.schedule_revision != revision)
+                          warn_if_timer_has_passed(exchange, job, services.clock.wall());
                         exchange->add_header("Location", exchange->request().target);
                         return answer_written(services, exchange, 200, job);
                       });

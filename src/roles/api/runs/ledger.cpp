@@ -13,6 +13,7 @@
 #include "core/state/start/need_status.h"
 #include "core/state/start/rivals.h"
 #include "core/state/views.h"
+#include "domain/model/jobs/next_runs.h"
 #include "domain/model/rows.h"
 #include "lib/base/error_detail.h"
 #include "lib/base/text/json_writer.h"
@@ -155,17 +156,22 @@ std::string explain_unrecorded(Instant at, const model::Job& job, Instant now) {
                 : "the job's next scheduled time is " + format_rfc3339(job.next) + ".");
   }
   if (job.schedule == "@manually") return "The job runs only when it is started manually.";
-  if (!is_activation(at, job)) return "The job's current schedule does not include " + when + ".";
+  if (!is_activation(at, job)) {
+    const Instant only = model::time_of_timer(job, TimeZone::local());
+    return "The job's current schedule does not include " + when + "." +
+           (only.is_zero() ? "" : " Its only time is " + format_rfc3339(only) + ".");
+  }
   if (!job.last_instant.is_zero() && at <= job.last_instant) {
     return "The ledger has no row for " + when +
-           ": that time is before the job or its current schedule was created, or the row has been "
+           ": the job was disabled then, or did not have this schedule yet, or the row has been "
            "removed.";
   }
   if (job.disabled) return "It did not run because the job is disabled.";
   if (at < job.starts_at) return "It did not run because that time is before the job's starts_at.";
   if (!job.next.is_zero() && job.next <= at)
     return "It is due, but the leader has not recorded an outcome yet.";
-  return "Nothing is recorded for " + when + ": the job did not have this schedule then.";
+  return "Nothing is recorded for " + when +
+         ": the job was disabled then, or did not have this schedule.";
 }
 
 std::string explain_no_start(const LedgerEntry& entry) {
