@@ -23,11 +23,14 @@ std::string advise_on_undecided(const state::UndecidedCensus& census) {
 cluster::Finding describe_undecided(const state::UndecidedCensus& census) {
   constexpr std::size_t kJobsShown = 5;
   const std::size_t jobs = census.jobs.size();
+  // A partial count of the times can be far below that of the owed work.
+  const std::string times =
+      census.is_partial ? "scheduled times of at least "
+                        : std::to_string(census.times) +
+                              (census.times == 1 ? " scheduled time of " : " scheduled times of ");
   cluster::Finding finding = cluster::make_finding(
       "times_undecided", "",
-      (census.is_partial ? "at least " : "") + std::to_string(census.times) +
-          (census.times == 1 ? " scheduled time of " : " scheduled times of ") +
-          std::to_string(jobs) + (jobs == 1 ? " job" : " jobs") + " may or may not have run",
+      times + std::to_string(jobs) + (jobs == 1 ? " job" : " jobs") + " may or may not have run",
       advise_on_undecided(census));
   finding.jobs = census.jobs;
   finding.jobs.resize(std::min(jobs, kJobsShown));

@@ -218,6 +218,7 @@ class Repairs(OwedTest):
         self.backfill("export", 1, "--include-dependents")
         self.replace_middle_step()
         self.dkron("owed", "mark", "pdf", day(0), "--reason=by hand")
+        self.assertIn("had not succeeded when its turn came", self.dkron("owed"))
         self.go_on_below_deleted_step(["export", "send"])
 
     def start_pipeline_with_waiting_step(self, days):
@@ -258,6 +259,16 @@ class Repairs(OwedTest):
         self.wait_owed(12)
         command = re.search(r"More is owed.*`dkron (owed finish .*?)`", self.dkron("status")).group(1)
         self.assertIn("12 times", self.dkron(*command.split()))
+
+    def test_many_times_that_may_have_run_get_advice_for_all_of_them(self):
+        for number in range(12):
+            self.add(f"load{number}", schedule=soon(4), must_succeed="each")
+        snapshot = str(self.node.directory / "early.snap")
+        self.dkron("snapshot", "save", snapshot)
+        self.node.wait_finished("load11")
+        self.dkron("snapshot", "restore", snapshot, "--yes")
+        self.wait_owed(12)
+        self.assertIn("dismiss the rest all at once", self.attention()["owed"]["groups"][0]["next_step"])
 
     def test_a_finished_time_is_explained_without_advice(self):
         self.add("load", schedule=soon(3), must_succeed="each")

@@ -105,9 +105,15 @@ OwedNextStep advise_finish(const OwedGroup& group) {
   const CommandWords finish = owed_command("finish", group);
   if (entry.is_partial() && !state::is_uncertain(entry))
     return advise_command("Fix the cause. To repeat it on all of its nodes, run ", finish);
-  if (state::needs_consent(entry))
-    return advise_command("Check whether the work was done. If so, mark it as done; if not, run ",
-                          finish);
+  if (state::needs_consent(entry)) {
+    constexpr std::uint64_t kFewTimes = 10;  // A mark takes one time.
+    return advise_command(
+        fmt::format("Check whether the work was done. If so, {}; if not, run ",
+                    group.times <= kFewTimes ? "mark it as done"
+                                             : "mark the times that other work waits for, and "
+                                               "dismiss the rest all at once"),
+        finish);
+  }
   if (entry.reason() == store::LedgerRow::DRAINED)
     return advise_command("Use `dkron node undrain` for a node that can run it, then run ", finish);
   if (entry.reason() == store::LedgerRow::NO_TARGET) {

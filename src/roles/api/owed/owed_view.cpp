@@ -52,7 +52,12 @@ Result<std::string> OwedView::describe_outcome(const state::FoundJob& job, const
   const std::string& name = entry.step().empty() ? job.state.name() : entry.step();
   std::string text = name == job.state.name() ? "" : "step " + name_of(name) + " ";
   if (entry.cause() == OwedEntry::MISSED) {
-    text += state::is_uncertain(entry) ? "has no known result: " : "did not run: ";
+    text += !state::is_uncertain(entry) ? "did not run: "
+            : text.empty()              ? "no known result: "
+                                        : "has no known result: ";
+    // A blocked step is named only once nothing above it is undone any longer.
+    if (entry.reason() == store::LedgerRow::BLOCKED && entry.pipeline_run() != 0)
+      return text + "a step above it had not succeeded when its turn came";
     DK_ASSIGN(const auto rival, state::find_blocking_run(reader_, job.state, entry));
     if (!rival) return text.append(state::reason_row(entry.reason()).sentence);
     return text + (rival->is_pipeline ? "pipeline run " : "run ") + std::to_string(rival->id) +

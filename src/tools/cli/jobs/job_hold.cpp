@@ -11,7 +11,8 @@ namespace dkron::cli {
 namespace {
 
 constexpr std::array kHoldOptions{
-    kApiAddr, Option{"reason", Type::String, "", "Why the job is held, in at most 500 bytes"},
+    kApiAddr,
+    Option{"reason", Type::String, "", "Why the job is held, in at most 500 bytes. Required."},
     Option{"until", Type::String, "",
            "When the hold ends by itself, such as 2h, tomorrow or a date"}};
 constexpr std::array kReleaseOptions{

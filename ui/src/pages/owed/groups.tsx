@@ -33,7 +33,9 @@ function JobLinks({ group: { jobs, job_count: count } }: { group: OwedGroup }) {
 
 /** The server's advice, in which the button takes the place of the command that finishes. */
 function NextStep({ text }: { text: string }) {
-  const advice = text.replace(/(run )?`dkron owed finish[^`]*`/i, 'finish it');
+  const advice = text
+    .replace(/(run )?`dkron owed finish[^`]*`/i, 'finish it')
+    .replace('. finish it', '. Finish it');
   return advice !== 'finish it' && <small className="soft">Next step: {withCode(advice)}.</small>;
 }
 
