@@ -27,12 +27,17 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
       .index = replica.index(),
       .raft = replica.raft(),
       .propose =
-          [&replica, &instruments = services.instruments](auto commands, raft::ProposeCallback done,
-                                                          bool linger) {
+          [&replica, &instruments = services.instruments, &guard = services.epoch_guard](
+              auto commands, raft::ProposeCallback done, bool linger) {
             // What a full disk refuses never reaches Raft, so it is not measured.
             if (!replica.store().is_out_of_space())
               done = instruments.measured_proposal(std::move(done));
-            replica.propose(std::move(commands), std::move(done), linger);
+            if (!guard.is_checking_again())
+              return replica.propose(std::move(commands), std::move(done), linger);
+            guard.after_check(
+                [&replica, commands = std::move(commands), done = std::move(done)]() mutable {
+                  replica.propose(std::move(commands), std::move(done), false);
+                });
           },
       .peers = core.peers(),
       .client = core.client(),

@@ -39,7 +39,7 @@ struct LeaderParts {
     const cluster::VersionGate& version_gate;
     Core::Deliver deliver_result;
     std::function<bool()> is_stalled;
-    const recover::EpochGuard& epoch_guard;
+    recover::EpochGuard& epoch_guard;
     std::shared_ptr<archive::EntryBuffer> backup_entries;
   };
   explicit LeaderParts(const Services& services);

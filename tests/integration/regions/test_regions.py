@@ -1,6 +1,7 @@
 """A standby region: joining, readiness, planned switches, and the takeover after a site is lost."""
 
 import json
+import signal
 import time
 
 import cases
@@ -8,7 +9,18 @@ from cluster import ClusterTest, start_together
 from fencing import job_names, wait_fenced, wait_no_leader
 from harness import eventually, parse_time, run_dkron
 from managed import WORKER, ManagedCluster, succeed
-from sites import PASSIVE, EverySecond, LongRun, Sites, Witnessed, cli, findings, region_status, request_switch
+from sites import (
+    PASSIVE,
+    EverySecond,
+    LongRun,
+    Sites,
+    Witnessed,
+    cli,
+    findings,
+    region_of,
+    region_status,
+    request_switch,
+)
 
 
 class SitesTest(ClusterTest):
@@ -182,6 +194,32 @@ class Takeover(SitesTest):
         self.assertIn("standby_not_ready", findings(west))
         cli(west, "recover", "forget", "east")
         self.assertNotIn("standby_not_ready", findings(west))
+
+    @cases.takes(35)
+    def test_a_frozen_region_repeats_nothing_when_it_wakes_after_a_takeover(self):
+        cluster = self.cluster().start()
+        west, tick = cluster["west-1"], EverySecond(cluster)
+        tick.next_regions()
+        for node in cluster.site("east"):
+            node.signal(signal.SIGSTOP)
+            self.addCleanup(node.signal, signal.SIGCONT)
+        lost_at = time.time()
+        eventually(lambda: west.members()["east-1"]["Status"] != 1, "east counts as lost")
+        cli(west, "recover", "--yes")
+        cli(west, "scheduler", "resume")
+        self.assertEqual(tick.next_regions(3), {"west"})
+        # The old leader sees that times are due before any response can reach it.
+        west.signal(signal.SIGSTOP)
+        self.addCleanup(west.signal, signal.SIGCONT)
+        for node in reversed(cluster.site("east")):
+            node.signal(signal.SIGCONT)
+        cluster["east-1"].wait_log("The event loop was delayed")
+        cluster["east-1"].get("/v1/jobs/tick/executions")
+        west.signal(signal.SIGCONT)
+        wait_fenced([cluster["east-1"]])
+        tick.next_regions(2)
+        self.assertEqual({region_of(run.node) for run in tick.runs() if run.scheduled_at > lost_at}, {"west"})
+        self.assertEqual(tick.repeated_times(), [])
 
     @cases.takes(25)
     def test_the_old_region_cannot_overrule_a_takeover_by_accident(self):
