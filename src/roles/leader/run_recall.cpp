@@ -137,6 +137,14 @@ void RunRecall::take(const state::RunTarget& node, const std::vector<model::Know
       Instant& until = decided_.jobs[job.uid];
       until = std::max(until, run.scheduled_at);
     }
+    // The root of a step was launched too, for a time that only the lost servers may know.
+    const Instant root_launch = Instant::from_unix_nanos(run.origin.root_group);
+    if (state::JobSummary root; root_launch < services_.own.recovered_at() &&
+                                services_.runner.index.find(run.origin.root_uid, &root) &&
+                                !root.next.is_zero() && root.next <= root_launch) {
+      Instant& until = decided_.jobs[root.uid];
+      until = std::max(until, root_launch);
+    }
     store::RecallRunCommand& command = found_[{run.key.group, job.uid}];
     command.set_uid(job.uid);
     command.set_group(run.key.group);

@@ -92,6 +92,24 @@ TEST_F(RunRecallTest, takes_unknown_runs_into_the_state_and_decides_what_was_due
   EXPECT_EQ(model::get_time(runs[0].scheduled_at()), at(kStart - 60));
 }
 
+TEST_F(RunRecallTest, a_step_shows_that_the_due_times_of_its_root_may_have_run) {
+  store::SetJobCommand step;
+  *step.mutable_definition() = job_named("b", "a");
+  leader_.bench.apply(state::Kind::SetJob, step);
+  ASSERT_TRUE(state::load_index(leader_.bench.store.reader(), &leader_.index));
+  const auto step_of_root = [](std::int64_t second) -> model::KnownRun {
+    const std::int64_t root = at(second).unix_nanos();
+    return {{2, root + 1, 1}, checksum64("b"), {}, {model::RunOrigin::Cause::Parent, 1, 1, root}};
+  };
+  start();
+  answer({step_of_root(kStart - 50)});
+  answer({step_of_root(kStart - 5)});  // From after the recovery.
+  leader_.work();
+  leader_.commit();
+  ASSERT_TRUE(decided_);
+  EXPECT_EQ(decided_->jobs, (std::map<std::uint64_t, Instant>{{1, at(kStart - 50)}}));
+}
+
 TEST_F(RunRecallTest, waits_for_loading_jobs_only_until_one_shows_a_launch) {
   leader_.index.begin_loading(leader_.bench.store.snapshot(), 1);
   start();

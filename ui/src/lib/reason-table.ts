@@ -134,9 +134,9 @@ export const REASON_TABLE: Record<string, ReasonRow> = {
   },
   "parent lost": {
     title: "The parent succeeded too late",
-    sentence: "the parent's run succeeded only after it had been recorded as lost",
+    sentence: "the parent's run succeeded only after it had been recorded as lost, or after its pipeline run was lost",
     awaited: "",
-    advice: "Run this job manually if it is still needed.",
+    advice: "Run this job manually if it is still needed. After a recovery, first check that the lost servers have not run it.",
     marksJob: true,
     mayHaveRun: false,
   },

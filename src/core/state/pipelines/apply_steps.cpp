@@ -168,19 +168,31 @@ Result<void> begin_step_without_root(Txn& txn, const store::JobState& state,
   return {};
 }
 
-// If the root ran without a scheduled time, and is never reported, this is all that shows.
+// A root with a schedule has a time that is owed. For any other, the children need attention.
 Result<void> doubt_children(Txn& txn, const EndedRun& ended) {
+  DK_ASSIGN(const auto root, txn.find_job(ended.run.root().uid()));
+  const bool has_time = root && (root->state.has_next() || root->state.has_last_instant());
   store::PipelineRun run;
   *run.mutable_root() = ended.run.root();
   for (const std::string& name : ended.state.dependent_jobs()) {
-    DK_ASSIGN(const auto child, txn.find_job(name));
+    DK_ASSIGN(auto child, txn.find_job(name));
     if (!child || !follows(child->definition, outcome_of(ended.run) == RunSummary::SUCCESS))
       continue;
     DK_ASSIGN(const bool is_known,
               has_recalled_trigger(txn.batch(), child->state.uid(), run.root()));
     if (is_known) continue;
-    DK_TRY(record_unstarted_step(txn, run, skipped_step(name, LedgerRow::RESTORED), ended.end));
-    txn.publish(InstantsSkipped{child->state.uid(), name, LedgerRow::RESTORED, 1, {}, {}});
+    const bool is_marked = !has_time && !child->state.has_next() && !child->definition.disabled();
+    const auto reason = is_marked ? LedgerRow::PARENT_LOST : LedgerRow::RESTORED;
+    if (is_marked) {
+      store::Time now;
+      model::set_time(&now, ended.end);
+      DK_TRY(add_skipped_child(txn, ended.end, now, reason, {ended.state.name(), ended.run.group()},
+                               &child->state));
+      txn.put_state(child->definition, &child->state);
+    } else {
+      DK_TRY(record_unstarted_step(txn, run, skipped_step(name, reason), ended.end));
+    }
+    txn.publish(InstantsSkipped{child->state.uid(), name, reason, 1, ended.end, ended.end});
   }
   return {};
 }

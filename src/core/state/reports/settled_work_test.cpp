@@ -413,6 +413,15 @@ TEST_F(StepWithoutRoot, is_not_repeated_while_it_runs) {
   EXPECT_THAT(plan.stopped, testing::Contains(testing::Pair("b", testing::HasSubstr("progress"))));
 }
 
+TEST_F(StepWithoutRoot, makes_its_child_need_attention_if_no_time_stands_for_the_root) {
+  job_.set_schedule("@manually");
+  bench_.set_job(job_);
+  ASSERT_EQ(recall("b", 11), ErrorCode::Ok);
+  group_ = group_at(11);
+  end_step("b");
+  EXPECT_TRUE(bench_.state("c").has_last_missed());
+}
+
 TEST_F(StepWithoutRoot, shows_that_its_child_may_not_have_run) {
   ASSERT_EQ(recall("b", 11), ErrorCode::Ok);
   group_ = group_at(11);
