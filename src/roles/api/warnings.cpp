@@ -23,6 +23,8 @@
 namespace dkron::api {
 namespace {
 
+constexpr Duration kTimeToOpenIncident = seconds(15);  // Also across a failover.
+
 std::optional<std::string> find_secret_obstacle(const Services& services, const model::Job& job) {
   if (services.vault == nullptr) return std::nullopt;
   const std::string error = services.vault->find_obstacle(job.secrets);
@@ -180,6 +182,11 @@ void add_notice_headers(const Services& services, const ExchangePtr& exchange,
       notices.push_back("notify names the destination " + name +
                         ", which does not exist; add it with: dkron notify add " + name + " URL");
   }
+  if (stored.delete_after > Duration(0) && stored.delete_after < kTimeToOpenIncident &&
+      services.samples != nullptr && !services.samples->router()->stored().empty())
+    notices.push_back(
+        "if it fails, delete_after can delete the job before its incident is opened; use " +
+        format_duration(kTimeToOpenIncident) + " or more");
   std::size_t size_bytes = 0;
   for (std::string& notice : notices) {
     if ((size_bytes += notice.size()) > kWarningLimitBytes) break;

@@ -128,6 +128,15 @@ class Incidents(OwedTest):
         self.dkron("owed", "finish", "load", "--yes")
         self.assertIn("Other work is owed", receiver.wait_state("resolved", "scheduler_paused")["text"])
 
+    @cases.takes(30)
+    def test_the_end_of_an_incident_says_that_delete_after_has_given_up_the_work(self):
+        receiver = self.destination()
+        self.work.fail("timer")
+        self.add("timer", schedule=soon(2), delete_after="15s")
+        self.assertIn("given up", receiver.wait_state("resolved", "job/timer")["text"])
+        brief = self.node.call("POST", "/v1/jobs", {"name": "brief", "schedule": soon(600), "delete_after": "1s"})
+        self.assertIn("before its incident", brief.headers["X-Dkron-Notice"])
+
     @cases.takes(45)
     def test_a_brief_resume_does_not_resolve_a_pause(self):
         receiver = self.destination()
@@ -212,6 +221,12 @@ class Setup(ServerTest):
         self.assertIn("a comma", dkron_at(server, *add, "--jobs=a,b").stderr)
         self.assertIn("min_severity", dkron_at(server, *add, "--events=success", "--min-severity=error").stderr)
         self.assertNotIn("Signed:", succeed(dkron_at(server, *add, f"--secret-file={secret}")))
+
+    def test_the_preview_of_a_new_url_says_that_it_replaces_the_signing_secret(self):
+        server, receiver = self.server().start(), Receiver(self)
+        succeed(dkron_at(server, "notify", "add", "ops", receiver.url))
+        preview = server.call("PUT", "/v1/dry-run/destinations/ops", {"url": receiver.url + "/other"})
+        self.assertIn("signing secret", " ".join(preview.json["warnings"]))
 
     def test_the_test_fails_if_the_settings_would_send_no_failure(self):
         hook = Hook(self)

@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "core/state/cluster/outages.h"
+#include "core/state/definitions/job_rows.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/execution_cause.h"
 #include "domain/model/unicode.h"
@@ -57,13 +58,18 @@ Instant start_of_episode(const store::Outages& outages, Instant incident_began) 
   return incident_began;
 }
 
-std::string resolution_text(const IncidentStep& step) {
+Result<std::string> resolution_text(const store::Reader& reader, const IncidentStep& step) {
   if (step.leaves_rest) return "What is left is not for this destination; see `dkron status`.";
   const std::string& key = step.incident.key();
   if (step.leaves_owed &&
       (key == kOutageIncident || key == kNoNodeIncident || key == kPauseIncident))
     return "Other work is owed, including any that was run again and failed; see `dkron owed`.";
   if (key == kOutageIncident) return "No work is owed because of it.";
+  const std::string& job = step.incident.job();
+  if (!job.empty() && (step.incident.kinds() & auth::bit(Problem::Kind::Owed)) != 0) {
+    DK_ASSIGN(const auto rows, state::find_job_rows(reader, job));
+    if (!rows) return "Job " + job + " has been deleted. Any work that it still owed is given up.";
+  }
   return "This no longer needs attention. It was first reported at " +
          format_rfc3339(Instant::from_unix_nanos(step.incident.since_ns()).floor_seconds()) + ".";
 }
@@ -80,7 +86,8 @@ Result<IncidentText> describe_step(const MessageContext& context, const Incident
     const std::string& job = step.incident.job();
     if (all.title.empty())
       all = {.title = step.incident.title(), .page = job.empty() ? "/" : "/jobs/" + job + "/show"};
-    add_section({.text = resolution_text(step)}, &all);
+    DK_ASSIGN(const auto resolution, resolution_text(context.reader, step));
+    add_section({.text = resolution}, &all);
     return all;
   }
   ProblemRefs of_jobs;
