@@ -1,6 +1,7 @@
 """After a recovery that missed the last seconds, the work of those seconds is neither repeated nor forgotten."""
 
 import json
+import re
 import time
 
 import cases
@@ -185,6 +186,31 @@ class Takeover(ClusterTest):
 
 
 class LostQuorum(ClusterTest):
+    @cases.takes(25)
+    def test_the_advice_for_runs_that_were_lost_with_a_server_can_be_followed(self):
+        cluster = self.cluster(servers=3, arguments=["--lost-run-timeout=1s"])
+        lost, survivor, work = cluster["server1"], cluster["server3"], Work(cluster.directory)
+        lost.arguments.append("--tag=kind=worker")
+        cluster.start()
+        work.add(survivor, "load", seconds=20, schedule=f"@at {stamp(time.time() + 2)}", **NODE)
+        work.add(survivor, "export", schedule="@manually", **NODE)
+        work.add(survivor, "send", seconds=20, parent_job="export", **NODE)
+        survivor.run("export", wait=False)
+        eventually(lambda: all(map(survivor.executions, ("load", "send"))), "both have started")
+        for node in cluster.servers[:2]:
+            node.kill()
+        wait_no_leader([survivor])
+        cli(survivor, "recover", "--yes")
+
+        def status():
+            return run_dkron("status", "--api-addr", survivor.address).stdout
+
+        resume = eventually(lambda: re.search(r"`dkron (pipeline resume export .*?)`", status()), "it is lost")
+        cli(survivor, *resume.group(1).split(), "--dry-run")
+        start_together([lost])
+        wait_fenced([lost])
+        eventually(lambda: "Rejoin the fenced server server1 first" in status(), "the advice names the server")
+
     @cases.takes(25)
     def test_nothing_that_the_lost_servers_may_have_run_is_repeated_without_a_warning(self):
         cluster = self.cluster(servers=3).start()

@@ -168,7 +168,8 @@ Result<OwedAdvice> advise_on_owed(const store::Reader& reader, const state::Foun
   DK_ASSIGN(const auto pool, state::find_pool(reader, job.definition.pool()));
   if (plan.action == PlannedAction::Launch && pool && pool->has_pause())
     return OwedAdvice{AdvisedAction::ResumePool, pool->name()};
-  if (entry.progress() == state::OwedEntry::IDLE) return OwedAdvice{};
+  if (entry.progress() == state::OwedEntry::IDLE)
+    return OwedAdvice{.merged = plan.merged, .passed_over = plan.passed_over};
   return OwedAdvice{.action = AdvisedAction::Wait,
                     .detail = "it is being finished, and waits for " +
                               (waits ? plan.cause : "its turn and a matching node")};

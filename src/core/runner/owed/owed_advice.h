@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "core/state/owed/finish_plan.h"
 
@@ -28,6 +29,9 @@ struct OwedAdvice {
   std::string detail{};  // A clause for people. It names no job.
   // With Inspect: a resume cannot start the root outside its period, but a backfill can.
   bool can_backfill_root = false;
+  // With Finish: see state::ResumePlan.
+  std::vector<std::string> merged{};
+  std::vector<std::string> passed_over{};
 };
 
 Result<OwedAdvice> advise_on_owed(const store::Reader& reader, const state::FoundJob& job,

@@ -46,6 +46,8 @@ Result<FinishPlan> plan_finish_by_resume(const store::Reader& reader, std::uint6
   if (!resume.refusal.empty()) return FinishPlan{FinishAction::Blocked, resume.refusal};
   plan.resumed = std::move(resume.jobs);
   plan.following = std::move(resume.following);
+  plan.merged = std::move(resume.merged);
+  plan.passed_over = std::move(resume.passed_over);
   if (marks_root || !plan.resumed.empty()) return plan;
   auto stopped = resume.stopped.find(entry.step());
   if (stopped == resume.stopped.end()) stopped = resume.stopped.begin();

@@ -48,6 +48,8 @@ struct FinishPlan {
   ResumeRequest request{};
   std::vector<std::string> resumed{};    // The steps that start again.
   std::vector<std::string> following{};  // Those that may run after them.
+  std::vector<std::string> merged{};     // See ResumePlan.
+  std::vector<std::string> passed_over{};
 };
 
 // Whether the job's starts_at has not come, or it has expired.

@@ -42,6 +42,23 @@ Result<std::string> why_time_is_taken(const store::Reader& reader, const Pipelin
          "`dkron pipeline mark`";
 }
 
+// Whether a value may have differed between the runs of a repeating step.
+Result<bool> had_different_values(const Pipeline& pipeline, StepId id) {
+  const PipelineGraph& graph = pipeline.graph();
+  DK_ASSIGN(const std::uint32_t triggers, pipeline.count_triggers(id));
+  if (triggers < 2) return false;
+  std::map<std::string, std::string> values;
+  for (const StepId parent : graph[id].parents()) {
+    if (!pipeline.has(parent, StepFlag::HasValues)) continue;
+    DK_ASSIGN(const auto step, pipeline.step(parent));
+    if (graph.is_repeating(parent) && step.succeeded_runs() > 1) return true;
+    for (const auto& [name, value] : step.values()) {
+      if (values.try_emplace(name, value).first->second != value) return true;
+    }
+  }
+  return false;
+}
+
 // One pass over the graph, from the root down.
 class StepReopener {
  public:
@@ -171,7 +188,11 @@ class StepReopener {
       DK_ASSIGN(marks_[id].is_needless, is_needless(id));
       return marks.is_needless ? wait_again(id, &pipeline_) : follow(id);
     }
-    if (phase != StepPhase::NotNeeded) return ignore_affected_parents(id);
+    if (phase != StepPhase::NotNeeded) {
+      if (graph_[id].needs_any() && graph_.is_repeating(id) && graph_.follows(id, true))
+        plan_.passed_over.push_back(graph_[id].job());
+      return ignore_affected_parents(id);
+    }
     DK_ASSIGN(const bool is_needed, is_allowed_by_parents(id));
     return is_needed ? start(id) : follow(id);
   }
@@ -267,6 +288,10 @@ class StepReopener {
     }
     DK_ASSIGN(const bool is_stopped, stop_if_uncertain(id));
     if (is_stopped) return {};
+    if (id != from_ && id != choice_.named && !marks_[id].follows_start) {
+      DK_ASSIGN(const bool is_merged, had_different_values(pipeline_, id));
+      if (is_merged) plan_.merged.push_back(graph_[id].job());
+    }
     pipeline_.reset(id, StepPhase::Requested);
     marks_[id].is_affected = marks_[id].follows_start = true;
     plan_.jobs.push_back(graph_[id].job());

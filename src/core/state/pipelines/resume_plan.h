@@ -21,6 +21,11 @@ struct ResumePlan {
   // The steps that cannot start now. Each text completes "It cannot start again, because ...".
   std::map<std::string, std::string> stopped{};
   std::vector<std::string> uncertain{};  // Those of them that need include_may_have_run.
+  // Steps with `parents_needed: any`, or below one. The first start once for several runs, which
+  // had different values. The others have succeeded, and do not follow the parents that start
+  // again.
+  std::vector<std::string> merged{};
+  std::vector<std::string> passed_over{};
   // Set if the request is refused as a whole. Completes "The run cannot be changed, because ...".
   std::string refusal{};
   bool is_at_limit = false;    // Only max_active_runs is the reason for that.

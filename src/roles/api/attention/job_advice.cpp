@@ -33,6 +33,12 @@ JobAdvice with_resume(JobAdvice advice, const store::JobState& job, std::int64_t
   return advice;
 }
 
+void add_consent(const std::string& job, JobAdvice* advice) {
+  advice->next_step =
+      "Check whether the work was done. If it was not, run `dkron pipeline resume " + job + " " +
+      std::to_string(advice->pipeline_run) + " --include-may-have-run`";
+}
+
 Result<void> doubt_resume(const store::Reader& reader, const std::string& job, JobAdvice* advice) {
   if (advice->action != "resume") return {};
   // Finding the run of a step is slow.
@@ -40,9 +46,14 @@ Result<void> doubt_resume(const store::Reader& reader, const std::string& job, J
   if (Instant::from_unix_nanos(advice->pipeline_run) > lost_until) return {};
   const auto run = require_pipeline_run(reader, job, std::to_string(advice->pipeline_run));
   DK_ASSIGN(const bool is_doubtful, run ? state::may_have_been_finished(reader, *run) : false);
-  if (!is_doubtful) return {};
-  advice->cause += "; it may have been finished before the restore or recovery";
-  advice->next_step = "Check whether the work was done. If it was not: " + advice->next_step;
+  DK_ASSIGN(const auto plan,
+            run ? state::plan_resume(reader, *run, lost_until) : state::ResumePlan());
+  if (is_doubtful) advice->cause += "; it may have been finished before the restore or recovery";
+  if (plan.jobs.empty() && !plan.uncertain.empty()) {
+    add_consent(job, advice);
+  } else if (is_doubtful && !advice->next_step.starts_with("Check whether")) {
+    advice->next_step = "Check whether the work was done. If it was not: " + advice->next_step;
+  }
   return {};
 }
 
@@ -201,6 +212,7 @@ Result<JobAdvice> JobAdviser::on_failed_pipeline(const store::JobState& root) {
     if (!cause.empty()) advice.cause += ": " + cause;
   }
   advice = with_resume(std::move(advice), root, id);
+  if (state::may_have_run(step)) add_consent(root.name(), &advice);
   DK_ASSIGN(const auto job, state::find_job_rows(context_.reader, name));
   if (job && job->definition.disabled() && is_shown(name))
     advice.next_step = "If that step is needed, run " + job_command("enable", job->state) +

@@ -1,16 +1,20 @@
 // The words and the commands for a group of owed work (owed_groups.h).
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "core/state/needs/judge.h"
 #include "core/state/reasons.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "roles/api/owed/owed_groups.h"
+#include "roles/api/pipelines/resume_caveats.h"
 
 namespace dkron::api {
 namespace {
@@ -130,6 +134,27 @@ OwedNextStep advise_finish(const OwedGroup& group) {
   return advise_command(has_failed ? "Fix the cause, then run " : "Run ", finish);
 }
 
+OwedNextStep advise_with_caveats(const OwedView& view, const OwedGroup& group) {
+  const runner::OwedAdvice& advice = group.advice;
+  const auto name_of = std::bind_front(&OwedView::name_of, &view);
+  if (!advice.merged.empty() && !state::needs_consent(group.example))
+    return {"Fix the cause. Note that " + describe_merged_step(advice.merged, name_of)};
+  OwedNextStep step = advise_finish(group);
+  if (!advice.passed_over.empty())
+    step.text += ". Note that " + describe_passed_step(advice.passed_over, group.jobs.front(),
+                                                       group.example.pipeline_run(), name_of);
+  return step;
+}
+
+// A fenced server keeps the results of its own runs until it has rejoined.
+Result<std::string> advise_on_fenced_node(const OwedView& view, const OwedEntry& entry) {
+  if (!entry.attempt().lost()) return "";
+  DK_ASSIGN(const auto fenced, state::read_fenced_servers(view.reader()));
+  const std::string& node = entry.attempt().node();
+  if (std::ranges::count(fenced, node, &store::FencedServer::name) == 0) return "";
+  return "Rejoin the fenced server " + node + " first, because it may have the result. ";
+}
+
 OwedNextStep advise_on_obstacle(const runner::OwedAdvice& advice, Instant now) {
   const std::string run = std::to_string(advice.target_run);
   switch (advice.action) {
@@ -204,8 +229,9 @@ Result<OwedNextStep> describe_next_step(const OwedView& view, const OwedGroup& g
     DK_ASSIGN(const auto need, describe_unmet_need(view, group, now));
     if (advice.action == OwedAction::Wait)
       return OwedNextStep{need.empty() ? "None; " + advice.detail : need + "It then continues"};
-    OwedNextStep step = advise_finish(group);
-    step.text.insert(0, need);
+    DK_ASSIGN(const auto rejoin, advise_on_fenced_node(view, group.example));
+    OwedNextStep step = advise_with_caveats(view, group);
+    step.text.insert(0, need + rejoin);
     return step;
   }
   OwedNextStep step = advise_on_obstacle(advice, now);

@@ -11,6 +11,7 @@
 #include "roles/api/owed/routes.h"
 #include "roles/api/pipelines/mark_request.h"
 #include "roles/api/pipelines/needed_values.h"
+#include "roles/api/pipelines/resume_caveats.h"
 #include "roles/api/warnings.h"
 
 namespace dkron::api {
@@ -79,6 +80,9 @@ Result<state::Write> plan_step_mark(const Exchange& exchange, const PipelineView
                 warnings->front() + (is_other ? ". The undone step is " + undone : ""));
   }
   DK_TRY(check_mark_values(view, mark, UnknownValues::Refuse, warnings));
+  if (!plan.passed_over.empty())
+    warnings->push_back(describe_passed_step(plan.passed_over, run.job(), run.root().group(),
+                                             std::bind_front(&PipelineView::name_of, &view)));
   store::ResumePipelineCommand command;
   *command.mutable_root() = run.root();
   *command.mutable_request() = mark;

@@ -10,6 +10,7 @@
 #include "lib/base/text/lists.h"
 #include "lib/base/try.h"
 #include "roles/api/backfill/older_values.h"
+#include "roles/api/pipelines/resume_caveats.h"
 
 namespace dkron::api {
 namespace {
@@ -50,6 +51,10 @@ EntryPlan describe_finish(const OwedView& view, const state::FoundJob& job, cons
                 ", because " + plan.cause};
   if (state::needs_consent(entry) && !has_consent)
     return {false, true, "needs_consent", "is left out, because its work could be done twice"};
+  if (!plan.merged.empty() && !has_consent)
+    return {false, true, "needs_consent",
+            "is left out, because " +
+                describe_merged_step(plan.merged, std::bind_front(&OwedView::name_of, &view))};
   if (plan.action == Action::Wait) return {true, false, "wait", "waits for " + plan.cause};
   if (entry.has_root_success()) return {true, false, "resume", "runs the steps below the job"};
   if (plan.action == Action::Resume && plan.resumed.empty())
@@ -173,6 +178,10 @@ class OwedPlanner {
     shown.text += describe_left_out_steps(view_, entry, plan, disabled_steps_);
     DK_ASSIGN(const auto older_values, describe_older_values(view_, job.state, entry, plan));
     shown.text += older_values;
+    if (!plan.passed_over.empty())
+      shown.text +=
+          "; " + describe_passed_step(plan.passed_over, job.state.name(), entry.pipeline_run(),
+                                      std::bind_front(&OwedView::name_of, &view_));
     return shown;
   }
 

@@ -11,6 +11,7 @@
 #include "roles/api/json_fields.h"
 #include "roles/api/pipelines/mark_request.h"
 #include "roles/api/pipelines/needed_values.h"
+#include "roles/api/pipelines/resume_caveats.h"
 #include "roles/api/pipelines/routes.h"
 #include "roles/api/pipelines/run_to_resume.h"
 #include "roles/api/pipelines/step_starts.h"
@@ -119,6 +120,12 @@ Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
                                      : ""),
           plan.uncertain.empty() ? ErrorDetail::None : ErrorDetail::StepMayBeRunning);
     }
+  }
+  const auto name_of = std::bind_front(&PipelineView::name_of, &view);
+  for (const std::string& caveat :
+       {describe_merged_step(plan.merged, name_of),
+        describe_passed_step(plan.passed_over, run.job(), run.root().group(), name_of)}) {
+    if (!caveat.empty()) change.warnings.push_back(caveat);
   }
   DK_ASSIGN(const auto root, state::find_job_definition(view.reader(), run.job()));
   if (root && root->is_child() && run.inherited().empty())
