@@ -34,10 +34,12 @@ leader::Leader::Services leader_services(const LeaderParts::Services& services,
               done = instruments.measured_proposal(std::move(done));
             if (!guard.is_checking_again())
               return replica.propose(std::move(commands), std::move(done), linger);
-            guard.after_check(
-                [&replica, commands = std::move(commands), done = std::move(done)]() mutable {
-                  replica.propose(std::move(commands), std::move(done), false);
-                });
+            guard.after_check([&replica, term = replica.raft().status().term,
+                               commands = std::move(commands), done = std::move(done)]() mutable {
+              if (replica.raft().status().term != term)
+                return done(fail(ErrorCode::Unavailable, "the leader has changed"));
+              replica.propose(std::move(commands), std::move(done), false);
+            });
           },
       .peers = core.peers(),
       .client = core.client(),

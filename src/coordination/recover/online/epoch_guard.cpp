@@ -73,7 +73,7 @@ bool EpochGuard::is_checking_again() {
     woke_at_ = awake_at_;
     failed_checks_.clear();
     for (const std::string& address : known_addresses()) watch_.on_hint(address);
-    is_checking_again_ = !watch_.has_checked();
+    if (!watch_.has_checked()) is_checking_again_ = true;
   }
   return is_checking_again_;
 }
