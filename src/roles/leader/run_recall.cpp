@@ -4,6 +4,7 @@
 
 #include "core/state/cluster/regions.h"
 #include "core/state/runs/node_reports.h"
+#include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/checksum.h"
@@ -14,6 +15,24 @@ namespace {
 
 // Launches of one moment may be committed in another order than that of their instants.
 constexpr Duration kMargin = minutes(1);
+
+// A step shows that its root was launched, perhaps for a time that is still due here. Returns the
+// latest such launch of each root.
+Result<std::map<std::uint64_t, Instant>> find_unknown_roots(
+    const store::Reader& reader, const std::vector<store::RecallRunCommand>& runs) {
+  std::map<std::uint64_t, Instant> launches;
+  for (const store::RecallRunCommand& run : runs) {
+    if (!run.has_root()) continue;
+    const store::Root& root = run.root();
+    const Instant launch = Instant::from_unix_nanos(root.group());
+    DK_ASSIGN(const auto job,
+              state::read_message<store::JobState>(reader, store::keys::state(root.uid())));
+    if (!job.has_next() || model::get_time(job.next()) > launch) continue;
+    DK_ASSIGN(const bool is_known, state::has_run(reader, root.uid(), root.group()));
+    if (!is_known) launches[root.uid()] = std::max(launches[root.uid()], launch);
+  }
+  return launches;
+}
 
 }  // namespace
 
@@ -137,14 +156,6 @@ void RunRecall::take(const state::RunTarget& node, const std::vector<model::Know
       Instant& until = decided_.jobs[job.uid];
       until = std::max(until, run.scheduled_at);
     }
-    // The root of a step was launched too, for a time that only the lost servers may know.
-    const Instant root_launch = Instant::from_unix_nanos(run.origin.root_group);
-    if (state::JobSummary root; root_launch < services_.own.recovered_at() &&
-                                services_.runner.index.find(run.origin.root_uid, &root) &&
-                                !root.next.is_zero() && root.next <= root_launch) {
-      Instant& until = decided_.jobs[root.uid];
-      until = std::max(until, root_launch);
-    }
     store::RecallRunCommand& command = found_[{run.key.group, job.uid}];
     command.set_uid(job.uid);
     command.set_group(run.key.group);
@@ -182,9 +193,16 @@ void RunRecall::record_batch() {
   if (done_ == nullptr) hold_launches(kPatience);
   const bool is_accepted = term_.read(
       [runs = batch_, &store = services_.runner.store] {
-        return state::plan_recall(*store.snapshot(), runs);
+        const auto reader = store.snapshot();
+        return std::pair(state::plan_recall(*reader, runs), find_unknown_roots(*reader, runs));
       },
-      [this](auto commands) { propose(std::move(commands)); });
+      [this](auto plan) {
+        if (!plan.second) return propose(fail(plan.second.error()));
+        for (const auto& [uid, until] : *plan.second)
+          decided_.jobs[uid] = std::max(decided_.jobs[uid], until);
+        if (done_ == nullptr) services_.launcher.add_decided(*plan.second);
+        propose(std::move(plan.first));
+      });
   if (!is_accepted) propose(fail(ErrorCode::Overloaded, "all worker threads are busy"));
 }
 

@@ -92,7 +92,7 @@ TEST_F(RunRecallTest, takes_unknown_runs_into_the_state_and_decides_what_was_due
   EXPECT_EQ(model::get_time(runs[0].scheduled_at()), at(kStart - 60));
 }
 
-TEST_F(RunRecallTest, a_step_shows_that_the_due_times_of_its_root_may_have_run) {
+TEST_F(RunRecallTest, a_step_of_an_unknown_root_shows_that_its_due_times_may_have_run) {
   store::SetJobCommand step;
   *step.mutable_definition() = job_named("b", "a");
   leader_.bench.apply(state::Kind::SetJob, step);
@@ -101,9 +101,14 @@ TEST_F(RunRecallTest, a_step_shows_that_the_due_times_of_its_root_may_have_run) 
     const std::int64_t root = at(second).unix_nanos();
     return {{2, root + 1, 1}, checksum64("b"), {}, {model::RunOrigin::Cause::Parent, 1, 1, root}};
   };
+  store::ManualRunCommand known;
+  known.set_name("a");
+  known.set_group(at(kStart - 20).unix_nanos());
+  known.add_targets("n1");
+  ASSERT_EQ(leader_.bench.apply(state::Kind::ManualRun, known).code, ErrorCode::Ok);
   start();
   answer({step_of_root(kStart - 50)});
-  answer({step_of_root(kStart - 5)});  // From after the recovery.
+  answer({step_of_root(kStart - 20)});
   leader_.work();
   leader_.commit();
   ASSERT_TRUE(decided_);

@@ -199,7 +199,10 @@ Result<void> record_pipeline(OwedList& list, std::int64_t id, bool is_correction
   const OwedSource source = run.is_manual() ? OwedSource::Manual
                             : is_correction ? OwedSource::Correction
                                             : OwedSource::Regular;
-  return record_undone_run(list, std::move(*entry), source, listed.run());
+  // A step that was still running when the reports were complete leaves no doubt below it.
+  const bool is_unreported = entry->reason() == LedgerRow::RESTORED && entry->run() == 0;
+  DK_TRY(record_undone_run(list, std::move(*entry), source, listed.run()));
+  return is_unreported ? clear_unreported(list) : Result<void>();
 }
 
 }  // namespace

@@ -168,10 +168,13 @@ Result<void> begin_step_without_root(Txn& txn, const store::JobState& state,
   return {};
 }
 
-// A root with a schedule has a time that is owed. For any other, the children need attention.
+// Unless a time of the root is due or owed, nothing else shows that its children are left.
 Result<void> doubt_children(Txn& txn, const EndedRun& ended) {
   DK_ASSIGN(const auto root, txn.find_job(ended.run.root().uid()));
-  const bool has_time = root && (root->state.has_next() || root->state.has_last_instant());
+  const Instant launch = Instant::from_unix_nanos(ended.run.root().group());
+  const bool has_time =
+      root && (root->state.has_owed() ||
+               (root->state.has_next() && model::get_time(root->state.next()) <= launch));
   store::PipelineRun run;
   *run.mutable_root() = ended.run.root();
   for (const std::string& name : ended.state.dependent_jobs()) {

@@ -108,7 +108,11 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   }
   auto& [definition, state] = *job;
   StartRequest& request = trigger->request;
+  std::vector<store::PipelineStep> results;  // Of runs that ended before their root was known.
   if (trigger->root) {
+    if (state.has_recalled_at()) {
+      DK_ASSIGN(results, list_recalled_results(txn.batch(), state.uid(), *trigger->root));
+    }
     DK_ASSIGN(request.is_recalled, take_recalled_trigger(txn, *trigger->root, request.now, &state));
   }
   NewRun run = triggered_run(command, *trigger);
@@ -136,6 +140,9 @@ Result<Outcome> apply_dependent_run(Txn& txn, const store::DependentRunCommand& 
   } else {
     DK_TRY(record_unstarted(txn, command, *trigger, verdict, &*job));
   }
+  for (const store::PipelineStep& result : results)
+    DK_TRY(record_reported_step(
+        txn, {*trigger->root, state.uid(), result.group(), result.values(), request.now}));
   return is_backfill_step ? Outcome{} : accept_launch(verdict.reason, group);
 }
 

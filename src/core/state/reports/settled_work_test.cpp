@@ -390,8 +390,35 @@ TEST_F(StepWithoutRoot, leaves_its_child_owed_with_its_values_if_it_ends_after_t
   report_all();
   end_step("b");
   EXPECT_THAT(triggered(), IsEmpty());
-  EXPECT_THAT(owed_steps(), ElementsAre(testing::StartsWith("c ")));
+  EXPECT_THAT(owed_steps(), ElementsAre("c missed"));
   EXPECT_EQ(pipeline().step(1)->values().size(), 1U);
+}
+
+TEST_F(StepWithoutRoot, counts_if_a_returning_node_continues_its_root) {
+  recall_after(3);
+  end_step("b");
+  ASSERT_EQ(recall("a", 10), ErrorCode::Ok);
+  group_ = group_at(10);
+  end_step("a");
+  bench_.resume(now_ = 30);
+  start_step("b");
+  EXPECT_EQ(pipeline().phase(1), StepPhase::Succeeded);
+  EXPECT_EQ(pipeline().step(1)->values().size(), 1U);
+  EXPECT_THAT(triggered(), IsEmpty());
+  EXPECT_THAT(owed_steps(), ElementsAre(testing::StartsWith("c ")));
+}
+
+TEST_F(StepWithoutRoot, makes_its_child_need_attention_if_the_root_was_not_due) {
+  launch(5);
+  end_step("a");
+  run_events(2, 6);
+  store::RecallRunCommand command = recall_of("b", 0);
+  const Instant manual_run = model::get_time(bench_.state("a").next()) - milliseconds(1);
+  command.mutable_root()->set_group(manual_run.unix_nanos());
+  command.set_group(group_ = group_at(20));
+  ASSERT_EQ(bench_.apply(Kind::RecallRun, command).code, ErrorCode::Ok);
+  end_step("b");
+  EXPECT_TRUE(bench_.state("c").has_last_missed());
 }
 
 TEST_F(StepWithoutRoot, keeps_its_result_and_values_for_a_report_that_does_not_have_them) {
