@@ -115,7 +115,11 @@ void DefinitionReader::add_directory(const Path& directory, int depth) {
 }
 
 void DefinitionReader::add_content(const std::string& file, const Result<std::string>& bytes) {
-  if (!bytes) return add_error(file, bytes.error().message);
+  if (!bytes) {
+    const bool is_large = bytes.error().code == ErrorCode::TooLarge;
+    return add_error(file,
+                     bytes.error().message + (is_large ? "; split it into several files" : ""));
+  }
   size_bytes_ += bytes->size();
   if (size_bytes_ > kTotalLimitBytes) {
     is_over_limit_ = true;

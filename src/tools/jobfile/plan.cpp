@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "core/state/calendars/calendars.h"
 #include "domain/model/calendars/dates.h"
 #include "domain/model/jobs/job_needs.h"
 #include "domain/model/jobs/job_warnings.h"
@@ -131,6 +132,7 @@ class Planner {
   Plan plan_;
   Calendars calendars_before_;
   Calendars calendars_after_;
+  std::map<std::string, std::set<std::string>> calendar_users_;  // In the files.
   std::map<std::string, Stored<store::Pool>> pools_;
   std::set<std::string> new_pools_;
   std::map<std::string, bool> lacks_destination_;  // After the plan, by name.
@@ -312,6 +314,12 @@ Result<void> Planner::link_calendars(const JobDefinition& definition, JobStep* s
   for (const std::string& name : calendar_names(*step->after)) {
     DK_TRY(load_calendar(name));
     const Stored<model::Calendar>& calendar = calendars_after_[name];
+    std::set<std::string>& users = calendar_users_[name];
+    if (users.insert(step->after->name).second && users.size() == state::kCalendarJobsLimit + 1) {
+      report(&plan_.errors, definition,
+             fmt::format("more than {} jobs use calendar {}, which is the limit",
+                         state::kCalendarJobsLimit, name));
+    }
     if (calendar.is_absent()) {
       report(&plan_.errors, definition,
              fmt::format("calendar {} is neither in the files nor on the server", name));

@@ -83,6 +83,14 @@ TEST(Plan, a_changed_calendar_moves_the_runs_of_an_unchanged_job) {
 )");
 }
 
+TEST(Plan, refuses_more_jobs_than_a_calendar_can_have) {
+  FileCluster cluster("{kind: calendar, name: c, dates: [2035-01-02]}");
+  std::string jobs;
+  for (int number = 0; number <= 10'000; ++number)
+    jobs += "- {name: j" + std::to_string(number) + ", schedule: '@daily', not_on: [c]}\n";
+  EXPECT_THAT(cluster.plan(jobs).errors, ElementsAre(HasSubstr("more than 10000 jobs")));
+}
+
 TEST(Plan, omitted_fields_are_reset_unless_the_server_has_written_them) {
   FileCluster cluster(
       "{name: a, schedule: '@daily', disabled: true, owner: o, jitter: 60s,"

@@ -33,6 +33,21 @@ Reply answer_dry_run(const Services& services, const state::Requirement& require
 
 namespace {
 
+Result<void> check_room_in_calendars(const store::Reader& reader, const model::Job& job) {
+  for (const auto* names : {&job.only_on, &job.not_on}) {
+    for (const std::string& name : *names) {
+      DK_ASSIGN(const auto calendar, state::find_calendar(reader, name));
+      if (!calendar || calendar->jobs() < state::kCalendarJobsLimit) continue;
+      DK_ASSIGN(const auto stored, state::find_job_definition(reader, job.name));
+      if (stored && state::uses_calendar(*stored, name)) continue;
+      return fail(ErrorCode::Conflict, "the calendar " + name + " is used by " +
+                                           std::to_string(calendar->jobs()) +
+                                           " jobs, which is the limit");
+    }
+  }
+  return {};
+}
+
 // The other dependents are no reason to refuse, because the caller may change them first.
 Result<void> check_hidden_dependents(const store::Reader& reader, const auth::Grant& grant,
                                      const std::string& name) {
@@ -84,6 +99,7 @@ Result<model::JobReview> try_definition(const Services& services, model::Job job
     DK_ASSIGN(const auto pool, state::find_pool(services.store.reader(), job.pool));
     if (!pool) return fail(ErrorCode::NotFound, "pool " + job.pool + " not found");
   }
+  DK_TRY(check_room_in_calendars(services.store.reader(), job));
   if (const auto schedule = model::parse_schedule(job, TimeZone::local()))
     job.next = model::next_activation(job, *schedule, services.clock.wall());
   return review_job(services, job);

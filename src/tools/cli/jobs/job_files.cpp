@@ -74,6 +74,10 @@ Result<Reply> print_job_file(const std::string& text) {
   print(text);
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
     return fail_errno("cannot write to standard output", errno);
+  if (text.size() > jobfile::kFileLimitBytes)
+    print_warnings(
+        {"this output exceeds 16 MiB, the limit of one job file; split it into several "
+         "files of one directory before you apply it"});
   return Reply{};
 }
 
