@@ -81,9 +81,7 @@ Result<DestinationChange> plan_destination_change(const store::Reader& reader,
   DK_TRY(check_destination_access(grant, destination));
   if (!row.body_template().empty()) DK_TRY(notify::check_alert_template(row.body_template()));
   if (!stored) return change;
-  if (!change.generated_key.empty())
-    change.warnings.emplace_back(
-        "its new address gets a new signing secret; to keep the old one, give it as the key");
+  change.replaces_key = !change.generated_key.empty();
   DK_ASSIGN(const auto open, state::count_rows(reader, state::incidents_of(row.name())));
   if (open > 0 && change.changes_address)
     change.warnings.emplace_back(

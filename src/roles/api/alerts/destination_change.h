@@ -14,6 +14,7 @@ struct DestinationChange {
   store::SetDestinationCommand command{};
   std::string generated_key{};
   bool changes_address = false;
+  bool replaces_key = false;  // With the generated one.
   std::vector<std::string> warnings{};
 };
 

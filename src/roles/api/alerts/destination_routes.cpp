@@ -114,7 +114,12 @@ Reply try_put_destination(const Services& services, const ExchangePtr& exchange)
       services, exchange, [&services](const DestinationChange& change) -> Reply {
         DK_TRY(answer_dry_run(services, state::requirement_of(state::Kind::SetDestination), {}));
         auto json = JsonWriter::object();
-        json.field("warnings", change.warnings).field("changes_address", change.changes_address);
+        std::vector<std::string> warnings = change.warnings;
+        // The real response has the new secret itself.
+        if (change.replaces_key)
+          warnings.emplace_back(
+              "its new address gets a new signing secret; to keep the old one, give it as the key");
+        json.field("warnings", warnings).field("changes_address", change.changes_address);
         return Response::json(200, json.take());
       });
 }
