@@ -42,6 +42,15 @@ class AnyParent(OwedTest):
         self.wait_green()
         self.assertEqual(self.loaded(), ["eu.csv", "us.csv"])
 
+    def test_that_also_holds_if_another_parent_is_repaired_or_marked_with_it(self):
+        self.step("asia", "test ! -e fails.eu.csv", parent_job="root")
+        self.step("load", self.node.get("/v1/jobs/load")["executor_config"]["command"],
+                  parents=["eu", "us", "asia"], parents_needed="any")
+        self.run_with_failure("eu.csv")
+        self.assertIn("only once", self.dkron("owed", "finish", "root", status=1))
+        self.assertIn("only once", self.dkron("owed", "finish", "root", "--include-may-have-run", "--dry-run"))
+        self.assertIn("only once", self.dkron("owed", "mark", "asia", "--reason=x", "--dry-run"))
+
     def test_the_repair_of_a_parent_says_that_the_step_does_not_follow_it(self):
         self.run_with_failure("us")
         self.assertIn("does not run again", self.dkron("pipeline", "resume", "root", "--dry-run"))

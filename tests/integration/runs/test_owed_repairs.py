@@ -270,6 +270,42 @@ class Repairs(OwedTest):
         self.wait_owed(12)
         self.assertIn("dismiss the rest all at once", self.attention()["owed"]["groups"][0]["next_step"])
 
+    def test_a_step_that_has_moved_to_another_pipeline_still_selects_its_times(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("pdf")
+        self.backfill("export", 2, "--include-dependents")
+        self.add("other", **DAILY)
+        self.add("pdf", parent_job="other")
+        self.work.repair()
+        self.assertIn("step pdf failed", self.dkron("owed", "pdf"))
+        self.dkron("owed", "mark", "pdf", day(0), "--reason=x")
+        self.dkron("owed", "finish", "pdf", "--wait")
+        self.wait_owed(0)
+
+    def test_the_advice_for_an_expired_step_names_its_period(self):
+        self.add_pipeline(schedule="@manually")
+        self.add("pdf", parent_job="export", expires_at="2020-01-01T00:00:00Z")
+        self.node.run("export")
+        eventually(lambda: "starts_at or expires_at" in self.dkron("status"), "the advice names the period")
+
+    def test_restored_steps_do_not_show_a_failure_that_has_been_repaired_since(self):
+        self.add_pipeline(schedule=soon(2), must_succeed="each")
+        self.work.fail("pdf")
+        self.wait_owed(1)
+        snapshot = str(self.node.directory / "failed.snap")
+        self.dkron("snapshot", "save", snapshot)
+        self.work.repair()
+        self.dkron("owed", "finish", "export", "--wait")
+        self.dkron("job", "delete", "send", "pdf")
+        self.dkron("snapshot", "restore", snapshot, "--only", "pdf", "send", "--yes")
+        self.assertEqual(self.node.get("/v1/attention?consistent=true")["headline"], "No jobs need attention")
+
+    def test_a_catch_up_does_not_advise_a_resume_that_is_out_of_date(self):
+        self.add_pipeline(schedule=soon(2))
+        self.work.fail("pdf")
+        self.wait_owed(1)
+        self.assertIn("Resume only those that `dkron owed` lists", self.dkron("catch-up"))
+
     def test_a_finished_time_is_explained_without_advice(self):
         self.add("load", schedule=soon(3), must_succeed="each")
         self.dkron("job", "hold", "load", "--reason", "test")

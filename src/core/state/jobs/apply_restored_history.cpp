@@ -16,6 +16,7 @@
 #include "core/state/reports/rules.h"
 #include "core/state/runs/ledger_notes.h"
 #include "core/state/runs/rules.h"
+#include "core/state/runs/run_outcome.h"
 #include "core/state/subject_builder.h"
 #include "reports.pb.h"
 
@@ -135,6 +136,28 @@ Result<void> note_copied_history(Txn& txn, std::uint64_t uid, Instant now) {
   return {};
 }
 
+// The cluster has kept the root of a step, and may have repaired its pipeline run since the copy.
+Result<void> forget_repaired_runs(Txn& txn, const store::JobDefinition& step,
+                                  store::JobState* state) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kReportedStepsVersion || model::parents_of(step).empty()) return {};
+  DK_ASSIGN(const auto attempts, read_attempts(txn.batch(), state->uid(), state->status_group()));
+  const std::int64_t last_run = attempts.empty() ? 0 : attempts.back().root_group();
+  DK_ASSIGN(const auto above, with_ancestors(txn.batch(), model::parents_of(step)));
+  for (const std::string& name : above) {
+    DK_ASSIGN(const auto root, txn.find_job(name));
+    for (const std::int64_t id : {state->blocked_run(), last_run}) {
+      DK_ASSIGN(const auto run,
+                find_pipeline(txn.batch(), pipeline_root(root ? root->state.uid() : 0, id)));
+      if (!run || run->graph_id() == 0 || !has_succeeded(*run)) continue;
+      if (id == state->blocked_run()) state->clear_blocked_by();
+      if (id == last_run && state->status() != "success")
+        state->set_settled_run(state->status_group());
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<void> adopt_history(Txn& txn, const store::Reader& snapshot, const std::string& name) {
@@ -154,6 +177,7 @@ Result<void> adopt_history(Txn& txn, const store::Reader& snapshot, const std::s
   }
   const Instant now = model::get_time(job->definition.changed_at());
   DK_TRY(note_copied_history(txn, state.uid(), now));
+  DK_TRY(forget_repaired_runs(txn, job->definition, &state));
   DK_TRY(arm_deadlines(txn, job->definition, job->definition, now, &state));
   txn.put_state(job->definition, &state);
   DK_TRY(adopt_needed_results(txn, state));

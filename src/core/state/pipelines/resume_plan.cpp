@@ -288,7 +288,7 @@ class StepReopener {
     }
     DK_ASSIGN(const bool is_stopped, stop_if_uncertain(id));
     if (is_stopped) return {};
-    if (id != from_ && id != choice_.named && !marks_[id].follows_start) {
+    if (id != from_ && id != choice_.named && !is_repeated(id)) {
       DK_ASSIGN(const bool is_merged, had_different_values(pipeline_, id));
       if (is_merged) plan_.merged.push_back(graph_[id].job());
     }

@@ -218,6 +218,11 @@ Result<JobAdvice> JobAdviser::on_failed_pipeline(const store::JobState& root) {
     advice.next_step = "If that step is needed, run " + job_command("enable", job->state) +
                        ", and then `dkron pipeline resume " + root.name() + " " +
                        std::to_string(id) + "`";
+  if (job && state::has_trait(step.reason(), state::kOutsidePeriod) && is_shown(name))
+    advice.next_step = "If that step is needed, change its starts_at or expires_at with " +
+                       job_command("edit", job->state) +
+                       ", and then resume the runs that `dkron pipeline list " + root.name() +
+                       "` shows as failed";
   if (!job && is_shown(name))
     advice.next_step = "To go on without that step, run `dkron pipeline mark " + name + " " +
                        std::to_string(id) + " --pipeline " + root.name() +

@@ -80,6 +80,9 @@ Result<state::Write> plan_step_mark(const Exchange& exchange, const PipelineView
                 warnings->front() + (is_other ? ". The undone step is " + undone : ""));
   }
   DK_TRY(check_mark_values(view, mark, UnknownValues::Refuse, warnings));
+  if (!plan.merged.empty())
+    warnings->push_back(
+        describe_merged_step(plan.merged, std::bind_front(&PipelineView::name_of, &view)));
   if (!plan.passed_over.empty())
     warnings->push_back(describe_passed_step(plan.passed_over, run.job(), run.root().group(),
                                              std::bind_front(&PipelineView::name_of, &view)));
@@ -133,6 +136,8 @@ Reply mark_time(const Services& services, const ExchangePtr& exchange) {
   DK_ASSIGN(const auto above, state::with_ancestors(*reader, {name}));
   OwedRoots roots;
   for (const std::string& job : above) roots[job] = {name};
+  DK_ASSIGN(const auto former, find_former_roots(*reader, services.index, name, roots));
+  for (const std::string& job : former) roots[job] = {name};
   DK_ASSIGN(auto marked, find_marked_time(*reader, roots, name, time));
   // The root has succeeded in the pipeline run, so only its backfill is left to mark.
   DK_ASSIGN(const auto own, state::find_owed_time(*reader, named.uid, marked.time));

@@ -85,6 +85,32 @@ Result<bool> stops_at_shown_step(const store::Reader& reader, const auth::Princi
   return is_found;
 }
 
+Result<std::set<std::string>> find_former_roots(const store::Reader& reader,
+                                                const state::JobIndex& index,
+                                                const std::string& step, const OwedRoots& roots) {
+  constexpr std::size_t kExaminedLimit = 2'000;  // Of roots and entries.
+  std::set<std::string> found;
+  for (const auto& [name, named] : roots) {
+    DK_ASSIGN(const auto root, state::find_job_rows(reader, name));
+    if (root && root->state.has_owed() && named.contains(step)) return found;
+  }
+  std::vector<std::uint64_t> owing;
+  index.visit_owing([&owing](const state::JobSummary& job) {
+    if (owing.size() < kExaminedLimit) owing.push_back(job.uid);
+  });
+  std::size_t examined = 0;
+  for (const std::uint64_t uid : owing) {
+    DK_ASSIGN(const auto root,
+              state::read_message<store::JobState>(reader, store::keys::state(uid)));
+    if (root.owed().steps() == 0) continue;
+    DK_TRY(state::visit_owed(reader, uid, "", [&](const OwedEntry& entry) {
+      if (entry.step() == step) found.insert(root.name());
+      return entry.step() != step && ++examined < kExaminedLimit;
+    }));
+  }
+  return found;
+}
+
 Result<OwedRoots> find_owed_roots(const store::Reader& reader, const state::JobIndex& index,
                                   const auth::Principal& caller, auth::Capability capability,
                                   const OwedSelection& selection, bool* is_hidden) {
@@ -94,9 +120,16 @@ Result<OwedRoots> find_owed_roots(const store::Reader& reader, const state::JobI
   constexpr std::array kCodes{"", "failed", "canceled", "missed", "may_have_run"};
   if (std::ranges::count(kCodes, selection.code) == 0)
     return invalid("the code of a cause must be failed, canceled, missed or may_have_run");
+  constexpr std::size_t kFewNames = 10;  // Each costs a search.
   OwedRoots roots;
   for (const std::string& name : selection.jobs) {
     DK_ASSIGN(const bool has_root, add_roots_of(reader, caller, capability, name, &roots));
+    DK_ASSIGN(const auto former, selection.jobs.size() <= kFewNames
+                                     ? find_former_roots(reader, index, name, roots)
+                                     : std::set<std::string>());
+    for (const std::string& root : former) {
+      if (auth::may(caller, capability, root)) roots[root].insert(name);
+    }
     if (has_root) continue;
     if (is_hidden == nullptr) return auth::deny(caller, capability, "(the root of " + name + ")");
     *is_hidden = true;

@@ -34,6 +34,11 @@ Result<bool> stops_at_shown_step(const store::Reader& reader, const auth::Princi
 
 // The jobs that can have selected entries, each with the named jobs that led to it.
 using OwedRoots = std::map<std::string, std::set<std::string>>;
+// The roots that owe a time because of the step, which has since got other parents. It searches a
+// limited number of entries, and only if its present `roots` owe nothing.
+Result<std::set<std::string>> find_former_roots(const store::Reader& reader,
+                                                const state::JobIndex& index,
+                                                const std::string& step, const OwedRoots& roots);
 // A named job must exist, and the caller needs the capability on it. If it has that on none of the
 // job's roots, `is_hidden` is set, or without that the request is denied. Without named jobs, it is
 // set if a root that is left out owes a time because of a step that the caller may read.

@@ -25,7 +25,8 @@ std::string describe_passed_step(const std::vector<std::string>& steps, const st
   return fmt::format(
       "step {0}{1} has run for another parent, and does not run again; if it must, use `dkron "
       "pipeline resume {2} {3} --from {0}` afterwards",
-      name_of(steps.front()), others_of(steps), name_of(root), pipeline_run);
+      name_of(steps.front()), others_of(steps), name_of(root),
+      pipeline_run == 0 ? "RUN" : std::to_string(pipeline_run));
 }
 
 }  // namespace dkron::api

@@ -158,6 +158,9 @@ void print_unfinished_pipelines(const json::array& roots) {
       print_line("  and " + std::to_string(runs.size() - kRunsLimit) +
                  " more; see `dkron pipeline list " + job + " --limit 100`");
   }
+  print_line(
+      "A resume uses the values of its own time. Resume only those that `dkron owed` lists;\nthe "
+      "others are out of date, or were given up.");
 }
 
 void mention_owed_work(const ApiClient& client) {
