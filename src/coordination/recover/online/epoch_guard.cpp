@@ -5,7 +5,6 @@
 
 #include "core/state/views.h"
 #include "domain/model/rows.h"
-#include "lib/base/assert.h"
 #include "lib/base/log.h"
 
 namespace dkron::recover {
@@ -20,11 +19,8 @@ bool is_follower_of(const store::Recovery& recovery, const rpc::Standing& server
 
 EpochGuard::EpochGuard(Services services)
     : services_(std::move(services)),
-      watch_({services_.loop, services_.client, [this] { return standing(); },
-              [this] {
-                is_checking_again();  // Every round shows that this server is awake.
-                return addresses_to_probe();
-              },
+      watch_({services_.loop, services_.clock, services_.client, [this] { return standing(); },
+              [this] { return addresses_to_probe(); },
               [this](const rpc::Standing& later) {
                 services_.on_transition(transition_for(standing(), later, services_.clock.wall()));
               },
@@ -33,7 +29,6 @@ EpochGuard::EpochGuard(Services services)
                 if (response) note_if_following(*response);
                 if (response) record_if_fenced(*response);
                 forget_if_replaced(address, response);
-                if (is_checking_again()) continue_check(address, response.has_value());
               }}) {}
 
 Result<void> EpochGuard::open() {
@@ -64,34 +59,7 @@ std::vector<std::string> EpochGuard::known_addresses() const {
 }
 
 void EpochGuard::start() {
-  watch_.start(known_addresses());
-}
-
-bool EpochGuard::is_checking_again() {
-  const Instant before = std::exchange(awake_at_, services_.clock.wall());
-  if (!before.is_zero() && awake_at_ - before > kLongStall) {
-    woke_at_ = awake_at_;
-    failed_checks_.clear();
-    for (const std::string& address : known_addresses()) watch_.on_hint(address);
-    if (!watch_.has_checked()) is_checking_again_ = true;
-  }
-  return is_checking_again_;
-}
-
-void EpochGuard::after_check(Task task) {
-  DK_ASSERT(is_checking_again_);
-  after_check_.push_back(std::move(task));
-}
-
-// A connection or a request from before the stall fails at once, which says nothing of the server.
-void EpochGuard::continue_check(const std::string& address, bool has_responded) {
-  constexpr int kTries = 3;
-  if (!has_responded && awake_at_ - woke_at_ < EpochWatch::kTimeout / 2 &&
-      ++failed_checks_[address] < kTries)
-    watch_.on_hint(address);
-  if (!watch_.has_checked()) return;
-  is_checking_again_ = false;
-  for (Task& task : std::exchange(after_check_, {})) task();
+  watch_.start([this] { return known_addresses(); });
 }
 
 std::set<std::string> EpochGuard::lost_servers() const {

@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "coordination/recover/left_behind.h"
@@ -29,8 +30,6 @@ bool is_follower_of(const store::Recovery& recovery, const rpc::Standing& server
 class EpochGuard {
  public:
   static constexpr Duration kUnrecordedMemory = seconds(30);
-  // A server that did not run for this long may have been replaced by a recovery.
-  static constexpr Duration kLongStall = seconds(5);
   static constexpr std::size_t kUnrecordedLimit = 32;
 
   struct Services {
@@ -69,10 +68,8 @@ class EpochGuard {
   rpc::Standing standing() const;
   // Whether this server has tried to reach the servers that it knows. It must not lead before.
   bool has_checked() const { return watch_.has_checked(); }
-  // Whether it is trying them again, after a long stall. A leader must propose nothing meanwhile.
-  bool is_checking_again();
-  // Runs the tasks in order when that has ended, unless this server turns out to be superseded.
-  void after_check(Task task);
+  bool is_checking_again() { return watch_.is_checking_again(); }
+  void after_check(Task task) { watch_.after_check(std::move(task)); }
   std::vector<store::FencedServer> fenced_servers() const;
   // Of the servers that this server's recovery excluded, those that do not follow it.
   std::set<std::string> lost_servers() const;
@@ -87,7 +84,6 @@ class EpochGuard {
   Result<void> read_history();
   std::vector<std::string> known_addresses() const;
   std::vector<std::string> addresses_to_probe() const;
-  void continue_check(const std::string& address, bool has_responded);
   bool resets(const rpc::Standing& other) const;
   std::vector<store::FencedServer> recorded_servers() const;
   void report_unverified(const std::string& address, const Result<rpc::Standing>& response);
@@ -101,11 +97,6 @@ class EpochGuard {
   EpochWatch watch_;
   std::vector<raft::Server> excluded_;         // By the recovery of this server.
   std::map<std::string, std::string> claims_;  // Members whose tags are being verified, by address.
-  Instant awake_at_;  // By the wall clock, which also runs while the machine is suspended.
-  bool is_checking_again_ = false;
-  Instant woke_at_;
-  std::map<std::string, int> failed_checks_;  // Since then, by address.
-  std::vector<Task> after_check_;
   bool has_other_voters_ = false;
   std::optional<rpc::Standing> follower_;
   Duration follower_seen_at_{0};

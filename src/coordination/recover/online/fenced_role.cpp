@@ -33,7 +33,7 @@ FencedRole::FencedRole(const OnlineRecovery::Process& process, Fence fence, rpc:
                process_.client.submit(leader_address_, std::move(write), std::move(done));
              },
              own_.node_name, own_.recovery_epoch, configuration_}),
-      watch_({process.loop, process.client.recovery(), [this] { return standing(); },
+      watch_({process.loop, process.clock, process.client.recovery(), [this] { return standing(); },
               [this] { return known_addresses(); },
               std::bind_front(&FencedRole::on_later_epoch, this)}),
       online_(process, {[this] { return standing(); },
@@ -72,7 +72,9 @@ void FencedRole::on_later_epoch(rpc::Standing later) {
   Transition transition = transition_for(own_, later, fence_.since);
   auto* fence = std::get_if<Fence>(&transition);
   if (fence == nullptr) return static_cast<void>(online_.begin_transition(transition));
-  const bool is_led = later.has_leader && fence->epoch >= fence_.epoch;
+  // A server that has just joined follows a leader before it has the Raft configuration.
+  const bool is_led =
+      later.has_leader && !later.leader_address.empty() && fence->epoch >= fence_.epoch;
   if (is_led) {
     leader_seen_at_ = process_.clock.steady();
     leader_gossip_address_ = later.gossip_address;

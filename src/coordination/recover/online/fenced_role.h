@@ -23,7 +23,9 @@ class FencedRole {
   // `own` and `configuration` describe the server's data, which does not change while it is fenced.
   FencedRole(const OnlineRecovery::Process& process, Fence fence, rpc::Standing own,
              std::vector<raft::Server> configuration);
-  void start() { watch_.start({}); }
+  void start() {
+    watch_.start([] { return std::vector<std::string>(); });
+  }
 
   const Fence& fence() const { return fence_; }
   rpc::Standing standing() const;
