@@ -20,6 +20,7 @@
 //   --promise=P   of the promises in starts/ or pipelines/, check only that one
 //   --raft        terms, roles and groups of the servers, on stderr
 //   --verbose     the program's own log lines on stderr
+//   --commands    the same with every applied command, in the simulations without Raft
 #include <chrono>
 #include <algorithm>
 #include <cstdio>
@@ -64,6 +65,7 @@ struct Wish {
   bool twice = false;
   bool raft = false;
   bool verbose = false;
+  bool commands = false;
 };
 
 struct NamedScenario {
@@ -103,6 +105,8 @@ bool read_wish(int argc, char** argv, Wish* wish) {
   for (int i = 1; i < argc; ++i) {
     if (std::strcmp(argv[i], "--verbose") == 0) {
       wish->verbose = true;
+    } else if (std::strcmp(argv[i], "--commands") == 0) {
+      wish->commands = true;
     } else if (std::strcmp(argv[i], "--raft") == 0) {
       wish->raft = true;
     } else if (std::ranges::count(scenarios_of(*wish), argv[i], &NamedScenario::flag) > 0) {
@@ -128,7 +132,7 @@ bool read_wish(int argc, char** argv, Wish* wish) {
                    "[--replication] [--bootstrap] [--fencing] [--recovery] [--regions] [--sites] "
                    "[--backup] [--mixed] [--all] [--promise=NAME] [--job=NAME] [--raft] "
                    "[--pipelines] [--alerts] [--deadlines] [--owed] [--incidents] "
-                   "[--quiet-week] [--verbose]\n");
+                   "[--quiet-week] [--verbose] [--commands]\n");
       return false;
     }
   }
@@ -219,6 +223,7 @@ extern "C" const char* __lsan_default_suppressions() {
 int main(int argc, char** argv) {
   dkron::sim::Wish wish;
   if (!dkron::sim::read_wish(argc, argv, &wish)) return 2;
-  if (!wish.verbose) dkron::log::set_level(dkron::log::Level::Fatal);
+  if (wish.commands) dkron::log::set_level(dkron::log::Level::Debug);
+  if (!wish.verbose && !wish.commands) dkron::log::set_level(dkron::log::Level::Fatal);
   return dkron::sim::run_all(wish);
 }

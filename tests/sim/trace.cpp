@@ -7,13 +7,16 @@
 
 namespace dkron::sim {
 
+std::string describe_command(const raft::Command& command) {
+  const state::CommandInfo& info = *state::find_command(static_cast<state::Kind>(command.kind));
+  const std::unique_ptr<google::protobuf::Message> message(info.prototype->New());
+  message->ParseFromString(command.payload);
+  return std::string(info.name) + " " + message->ShortDebugString();
+}
+
 void trace_job(const Entry& entry, Duration now, const std::string& name, std::uint64_t uid) {
   for (std::size_t i = 0; i < entry.commands.size(); ++i) {
-    const state::CommandInfo& info =
-        *state::find_command(static_cast<state::Kind>(entry.commands[i].kind));
-    const std::unique_ptr<google::protobuf::Message> message(info.prototype->New());
-    message->ParseFromString(entry.commands[i].payload);
-    const std::string text = std::string(info.name) + " " + message->ShortDebugString() + " ";
+    const std::string text = describe_command(entry.commands[i]) + " ";
     if (name != "*" && text.find('"' + name + '"') == text.npos &&
         text.find(" uid: " + std::to_string(uid) + " ") == text.npos)
       continue;

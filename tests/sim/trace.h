@@ -9,6 +9,9 @@
 
 namespace dkron::sim {
 
+// The kind of the command and its fields, on one line.
+std::string describe_command(const raft::Command& command);
+
 // Prints each command of `entry` that names the job, or its uid, on stderr. `uid` 0: not known.
 void trace_job(const Entry& entry, Duration now, const std::string& name, std::uint64_t uid);
 

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include "core/state/command_table.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/typed_rows.h"
+#include "trace.h"
 
 namespace dkron::sim {
 namespace {
@@ -89,18 +89,11 @@ std::vector<store::PipelineRun> Transition::siblings() const {
       state::list_messages<store::PipelineRun>(reader, state::pipelines_of(after.id().first)));
 }
 
-std::string Transition::describe_command() const {
-  const state::CommandInfo& info = *state::find_command(static_cast<state::Kind>(command.kind));
-  const std::unique_ptr<google::protobuf::Message> message(info.prototype->New());
-  message->ParseFromString(command.payload);
-  return fmt::format("{} {}", info.name, message->ShortDebugString());
-}
-
 void Transition::expect(bool holds, const std::string& step, const char* fault) const {
   if (holds) return;
   const auto job = find_job(step).value_or(state::FoundJob());
   fail_simulation(fmt::format("{}: step {}\n{}\njob: {}\nbefore: {}\nafter: {}", fault, step,
-                              describe_command(), job.definition.ShortDebugString(),
+                              describe_command(command), job.definition.ShortDebugString(),
                               before.describe(), after.describe()));
 }
 

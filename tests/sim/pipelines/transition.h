@@ -83,7 +83,6 @@ struct Transition {
   std::optional<state::FoundJob> find_job(const std::string& name) const;
   // All kept runs of the same root.
   std::vector<store::PipelineRun> siblings() const;
-  std::string describe_command() const;
   void expect(bool holds, const std::string& step, const char* fault) const;
 };
 

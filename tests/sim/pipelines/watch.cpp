@@ -5,6 +5,7 @@
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/txn.h"
 #include "lib/base/log.h"
+#include "trace.h"
 
 namespace dkron::sim {
 namespace {
@@ -73,7 +74,7 @@ void PipelineWatch::check_command(const store::Reader& before, const store::Over
     add_runs_of_steps(after, &t);
     if (log::is_enabled(log::Level::Info))
       log::info("sim: A pipeline run changes",
-                {{"run", run.root().group()}, {"command", t.describe_command()}});
+                {{"run", run.root().group()}, {"command", describe_command(command)}});
     if (t.is_new()) ++runs_;
     if (t.is_resume()) ++resumes_;
     if (t.is(state::Kind::CancelPipeline)) ++cancellations_;

@@ -2,7 +2,9 @@
 
 #include "core/state/commands.h"
 #include "domain/model/rows.h"
+#include "lib/base/log.h"
 #include "report.h"
+#include "trace.h"
 
 namespace dkron::sim {
 
@@ -80,6 +82,9 @@ std::vector<raft::Outcome> LoneLeader::apply(const std::vector<raft::Command>& c
     views.push_back({command.kind, command.version, command.request_id, command.payload});
   if (world_.before_entry) world_.before_entry(machine_->applied_index() + 1, commands);
   auto outcomes = must(machine_->apply(machine_->applied_index() + 1, views));
+  for (std::size_t i = 0; i < commands.size() && log::is_enabled(log::Level::Debug); ++i)
+    log::debug("sim: A command is applied",
+               {{"command", describe_command(commands[i])}, {"error", outcomes[i].message}});
   machine_->publish();
   return outcomes;
 }
