@@ -87,10 +87,8 @@ Result<Outcome> move_to_calendars(Txn& txn, const store::JobDefinition* before,
     if (is_named) revision = std::max(revision, calendar->revision());
     if (is_named == (old_names.count(name) != 0)) continue;
     const std::uint32_t jobs = calendar->jobs();
-    if (is_named && jobs >= kCalendarJobsLimit) {
-      return refuse(ErrorCode::Conflict, "the calendar " + name + " is used by " +
-                                             std::to_string(jobs) + " jobs, which is the limit");
-    }
+    if (const auto room = check_room_in_calendar(name, *calendar); is_named && !room)
+      return refuse(room.error().code, room.error().message);
     calendar->set_jobs(is_named ? jobs + 1 : std::max(jobs, 1U) - 1);
     txn.put(keys::calendar(name), *calendar);
   }

@@ -57,6 +57,13 @@ Result<std::optional<store::Calendar>> find_calendar(const store::Reader& reader
   return calendar;
 }
 
+Result<void> check_room_in_calendar(const std::string& name, const store::Calendar& calendar) {
+  if (calendar.jobs() < kCalendarJobsLimit) return {};
+  return fail(ErrorCode::Conflict, "the calendar " + name + " is used by " +
+                                       std::to_string(calendar.jobs()) +
+                                       " jobs, which is the limit");
+}
+
 Result<void> visit_calendars(
     const store::Reader& reader,
     const std::function<void(const std::string& name, const store::Calendar&)>& visit) {

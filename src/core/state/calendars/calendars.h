@@ -33,6 +33,8 @@ struct CalendarChange {
 
 Result<std::optional<store::Calendar>> find_calendar(const store::Reader& reader,
                                                      const std::string& name);
+// Fails if no further job may use the calendar.
+Result<void> check_room_in_calendar(const std::string& name, const store::Calendar& calendar);
 // In the order of names.
 Result<void> visit_calendars(
     const store::Reader& reader,

@@ -34,6 +34,7 @@ JobAdvice with_resume(JobAdvice advice, const store::JobState& job, std::int64_t
 }
 
 void add_consent(const std::string& job, JobAdvice* advice) {
+  advice->needs_consent = true;
   advice->next_step =
       "Check whether the work was done. If it was not, run `dkron pipeline resume " + job + " " +
       std::to_string(advice->pipeline_run) + " --include-may-have-run`";
@@ -51,7 +52,7 @@ Result<void> doubt_resume(const store::Reader& reader, const std::string& job, J
   if (is_doubtful) advice->cause += "; it may have been finished before the restore or recovery";
   if (plan.jobs.empty() && !plan.uncertain.empty()) {
     add_consent(job, advice);
-  } else if (is_doubtful && !advice->next_step.starts_with("Check whether")) {
+  } else if (is_doubtful && !advice->needs_consent) {
     advice->next_step = "Check whether the work was done. If it was not: " + advice->next_step;
   }
   return {};

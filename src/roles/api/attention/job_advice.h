@@ -21,6 +21,7 @@ struct JobAdvice {
   std::int64_t pipeline_run = 0;
   Instant since{};                  // Set if a catch-up must look back further than by default.
   std::uint64_t owing_root = 0;     // Set if a deadline is about a time that this job owes.
+  bool needs_consent = false;       // The next step asks whether the work was done.
   bool lacks_pipeline_run = false;  // The root has missed the time.
 };
 

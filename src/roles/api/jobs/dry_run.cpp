@@ -37,12 +37,10 @@ Result<void> check_room_in_calendars(const store::Reader& reader, const model::J
   for (const auto* names : {&job.only_on, &job.not_on}) {
     for (const std::string& name : *names) {
       DK_ASSIGN(const auto calendar, state::find_calendar(reader, name));
-      if (!calendar || calendar->jobs() < state::kCalendarJobsLimit) continue;
+      if (!calendar) continue;
       DK_ASSIGN(const auto stored, state::find_job_definition(reader, job.name));
-      if (stored && state::uses_calendar(*stored, name)) continue;
-      return fail(ErrorCode::Conflict, "the calendar " + name + " is used by " +
-                                           std::to_string(calendar->jobs()) +
-                                           " jobs, which is the limit");
+      if (!stored || !state::uses_calendar(*stored, name))
+        DK_TRY(state::check_room_in_calendar(name, *calendar));
     }
   }
   return {};

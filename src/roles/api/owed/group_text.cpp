@@ -140,12 +140,10 @@ OwedNextStep advise_with_caveats(const OwedView& view, const OwedGroup& group) {
   if (!advice.merged.empty() && !state::needs_consent(group.example))
     return {"Fix the cause. Note that " + describe_merged_step(advice.merged, name_of)};
   OwedNextStep step = advise_finish(group);
-  if (!advice.merged.empty())
-    step.text += ". Note that " + describe_merged_step(advice.merged, name_of);
   const std::int64_t run = group.times == 1 ? group.example.pipeline_run() : 0;
-  if (!advice.passed_over.empty())
-    step.text +=
-        ". Note that " + describe_passed_step(advice.passed_over, group.jobs.front(), run, name_of);
+  for (const std::string& caveat :
+       list_resume_caveats(advice.merged, advice.passed_over, group.jobs.front(), run, name_of))
+    step.text += ". Note that " + caveat;
   return step;
 }
 

@@ -80,12 +80,10 @@ Result<state::Write> plan_step_mark(const Exchange& exchange, const PipelineView
                 warnings->front() + (is_other ? ". The undone step is " + undone : ""));
   }
   DK_TRY(check_mark_values(view, mark, UnknownValues::Refuse, warnings));
-  if (!plan.merged.empty())
-    warnings->push_back(
-        describe_merged_step(plan.merged, std::bind_front(&PipelineView::name_of, &view)));
-  if (!plan.passed_over.empty())
-    warnings->push_back(describe_passed_step(plan.passed_over, run.job(), run.root().group(),
-                                             std::bind_front(&PipelineView::name_of, &view)));
+  const auto name_of = std::bind_front(&PipelineView::name_of, &view);
+  for (const std::string& caveat :
+       list_resume_caveats(plan.merged, plan.passed_over, run.job(), run.root().group(), name_of))
+    warnings->push_back(caveat);
   store::ResumePipelineCommand command;
   *command.mutable_root() = run.root();
   *command.mutable_request() = mark;

@@ -178,13 +178,10 @@ class OwedPlanner {
     shown.text += describe_left_out_steps(view_, entry, plan, disabled_steps_);
     DK_ASSIGN(const auto older_values, describe_older_values(view_, job.state, entry, plan));
     shown.text += older_values;
-    if (!plan.merged.empty())
-      shown.text +=
-          "; " + describe_merged_step(plan.merged, std::bind_front(&OwedView::name_of, &view_));
-    if (!plan.passed_over.empty())
-      shown.text +=
-          "; " + describe_passed_step(plan.passed_over, job.state.name(), entry.pipeline_run(),
-                                      std::bind_front(&OwedView::name_of, &view_));
+    const auto name_of = std::bind_front(&OwedView::name_of, &view_);
+    for (const std::string& caveat : list_resume_caveats(
+             plan.merged, plan.passed_over, job.state.name(), entry.pipeline_run(), name_of))
+      shown.text += "; " + caveat;
     return shown;
   }
 

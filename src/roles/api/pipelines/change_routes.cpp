@@ -123,10 +123,8 @@ Result<PipelineChange<store::ResumePipelineCommand>> plan_resume_or_mark(
   }
   const auto name_of = std::bind_front(&PipelineView::name_of, &view);
   for (const std::string& caveat :
-       {describe_merged_step(plan.merged, name_of),
-        describe_passed_step(plan.passed_over, run.job(), run.root().group(), name_of)}) {
-    if (!caveat.empty()) change.warnings.push_back(caveat);
-  }
+       list_resume_caveats(plan.merged, plan.passed_over, run.job(), run.root().group(), name_of))
+    change.warnings.push_back(caveat);
   DK_ASSIGN(const auto root, state::find_job_definition(view.reader(), run.job()));
   if (root && root->is_child() && run.inherited().empty())
     change.warnings.push_back("pipeline run " + view.id() + " began at job " +

@@ -10,10 +10,13 @@ namespace dkron::api {
 
 using NameOfJob = std::function<std::string(const std::string&)>;
 
-// Both take a list of state::ResumePlan, and return a clause, or "" for an empty list.
-std::string describe_merged_step(const std::vector<std::string>& steps, const NameOfJob& name_of);
+// One clause for each of these lists of state::ResumePlan that is not empty, in this order.
 // `pipeline_run` is 0 for several runs.
-std::string describe_passed_step(const std::vector<std::string>& steps, const std::string& root,
-                                 std::int64_t pipeline_run, const NameOfJob& name_of);
+std::vector<std::string> list_resume_caveats(const std::vector<std::string>& merged,
+                                             const std::vector<std::string>& passed_over,
+                                             const std::string& root, std::int64_t pipeline_run,
+                                             const NameOfJob& name_of);
+// The clause for `merged` alone, which must not be empty.
+std::string describe_merged_step(const std::vector<std::string>& merged, const NameOfJob& name_of);
 
 }  // namespace dkron::api
