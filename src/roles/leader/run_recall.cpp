@@ -1,6 +1,8 @@
 #include "roles/leader/run_recall.h"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "core/state/cluster/regions.h"
 #include "core/state/runs/node_reports.h"
@@ -20,10 +22,12 @@ constexpr Duration kMargin = minutes(1);
 // latest such launch of each root.
 Result<std::map<std::uint64_t, Instant>> find_unknown_roots(
     const store::Reader& reader, const std::vector<store::RecallRunCommand>& runs) {
+  std::set<std::pair<std::uint64_t, std::int64_t>> recalled;
+  for (const store::RecallRunCommand& run : runs) recalled.emplace(run.uid(), run.group());
   std::map<std::uint64_t, Instant> launches;
   for (const store::RecallRunCommand& run : runs) {
-    if (!run.has_root()) continue;
     const store::Root& root = run.root();
+    if (!run.has_root() || recalled.contains({root.uid(), root.group()})) continue;
     const Instant launch = Instant::from_unix_nanos(root.group());
     DK_ASSIGN(const auto job,
               state::read_message<store::JobState>(reader, store::keys::state(root.uid())));

@@ -19,8 +19,8 @@ Result<void> record_unstarted_step(Txn& txn, const store::PipelineRun& run,
   const LedgerRow::Reason reason = is_blocked ? LedgerRow::BLOCKED : step.reason();
   DK_ASSIGN(auto job, txn.find_job(step.job()));
   if (!job || (is_blocked && job->definition.disabled())) return {};
-  // The ledger of a job with a schedule must stay in the order of its times.
-  if (!run.is_backfill() && !job->state.has_next() && !may_have_run(reason)) {
+  DK_ASSIGN(const bool has_ledger_row, records_skipped_steps(txn, job->state));
+  if (!run.is_backfill() && has_ledger_row && !may_have_run(reason)) {
     store::Time time;
     model::set_time(&time, now);
     DK_TRY(add_skipped_child(txn, now, time, reason, {step.blocked_by(), run.root().group()},

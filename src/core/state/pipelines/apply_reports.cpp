@@ -48,6 +48,8 @@ void record_if_unstarted(Txn& txn, const store::Root& root, const std::string& j
     DK_ASSIGN(const auto step, later.read<store::PipelineStep>(step_key(root, job)));
     if (!run || step.group() != 0 || !is_unsuccessful(step)) return {};
     DK_TRY(record_unstarted_step(later, *run, step, now));
+    // A skip does not end the block of an earlier pipeline run.
+    if (step.blocked_by().empty()) return {};
     return show_blocked(later, *run, job, step.blocked_by());
   });
 }
@@ -110,8 +112,9 @@ class ReportedSteps {
         pipeline_.phase(id) == StepPhase::Succeeded || is_success_without_values(step);
     const bool is_outdated =
         reported.group < step.group() || reported.root.group() != pipeline_.run().root().group();
-    // Only a repeating step can still get the trigger for which the old servers launched the run.
-    if (!graph_.is_repeating(id) || !is_running(pipeline_.run()))
+    // The trigger for which the old servers launched the run may still wait here, and a repeating
+    // step can still get it.
+    if (step.open_runs() == 0 && (!graph_.is_repeating(id) || !is_running(pipeline_.run())))
       forget_recalled_trigger(txn_, reported.uid, reported.root, reported.group);
     if (pipeline_.phase(id) == StepPhase::Started || !step.marked_by().empty() ||
         (has_succeeded && !is_counted && !graph_.is_repeating(id)) || (!is_success && is_outdated))
@@ -237,7 +240,12 @@ class ReportedSteps {
       DK_TRY(pipeline_.put(id, std::move(step)));
       if (is_open(pipeline_.phase(id))) return {};
     }
-    return verdict.phase == StepPhase::Waiting ? Result<void>() : put_verdict(id, verdict);
+    if (verdict.phase == StepPhase::Waiting) return {};
+    // A step that a node has reported was not blocked, whatever is known of its parents.
+    DK_ASSIGN(const bool is_recalled,
+              has_recalled_trigger(txn_.batch(), graph_[id].uid(), pipeline_.run().root()));
+    return is_recalled && verdict.phase == StepPhase::Blocked ? skip_due_step(id, step)
+                                                              : put_verdict(id, verdict);
   }
 
   // A trigger that this cluster has already made stays, and so does its reason for a skip.

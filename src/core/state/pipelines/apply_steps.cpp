@@ -12,6 +12,7 @@
 #include "core/state/runs/rules.h"
 #include "core/state/runs/run_outcome.h"
 #include "core/state/start/facts.h"
+#include "core/state/typed_rows.h"
 #include "core/state/views.h"
 #include "domain/model/rows.h"
 
@@ -168,13 +169,26 @@ Result<void> begin_step_without_root(Txn& txn, const store::JobState& state,
   return {};
 }
 
-// Unless a time of the root is due or owed, nothing else shows that its children are left.
+// Whether the root has a time for which the lost servers can have launched it. That is its last
+// time before the launch, if it is still due, or owed without a run.
+Result<bool> has_time_for(Txn& txn, const store::Root& root) {
+  DK_ASSIGN(const auto job, txn.find_job(root.uid()));
+  if (!job) return false;
+  const Instant launch = Instant::from_unix_nanos(root.group());
+  bool is_found = job->state.has_next() && model::get_time(job->state.next()) <= launch;
+  if (is_found || job->state.owed().uncertain_times() == 0) return is_found;
+  DK_TRY(scan_prefix<LedgerRow>(txn.batch(), store::keys::ledger_of(root.uid()),
+                                [&](auto, const LedgerRow& row) {
+                                  if (model::get_time(row.first()) > launch) return true;
+                                  is_found = row.group() == 0 && may_have_run(row.reason());
+                                  return false;
+                                }));
+  return is_found;
+}
+
+// Without such a time, nothing else shows that the children are left.
 Result<void> doubt_children(Txn& txn, const EndedRun& ended) {
-  DK_ASSIGN(const auto root, txn.find_job(ended.run.root().uid()));
-  const Instant launch = Instant::from_unix_nanos(ended.run.root().group());
-  const bool has_time =
-      root && (root->state.has_owed() ||
-               (root->state.has_next() && model::get_time(root->state.next()) <= launch));
+  DK_ASSIGN(const bool has_time, has_time_for(txn, ended.run.root()));
   store::PipelineRun run;
   *run.mutable_root() = ended.run.root();
   for (const std::string& name : ended.state.dependent_jobs()) {

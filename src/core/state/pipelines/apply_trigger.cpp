@@ -66,9 +66,9 @@ Result<void> record_unstarted(Txn& txn, const store::DependentRunCommand& comman
   if (!is_queued && !lacks_node(reason)) DK_TRY(skip_trigger(txn, trigger, state.name(), reason));
   const Holder holder =
       reason == LedgerRow::CANCELED ? Holder{"", trigger.root->group()} : verdict.holder;
-  // The ledger of a job that has got a schedule since must stay in the order of its times,
-  // and a report could not take a row back.
-  const bool has_ledger_row = !state.has_next() && !is_unreported_step;
+  DK_ASSIGN(const bool is_child, records_skipped_steps(txn, state));
+  // A report could not take a row back.
+  const bool has_ledger_row = is_child && !is_unreported_step;
   if (is_reported && (!had_turn || trigger.pipeline) && !is_queued && has_ledger_row)
     DK_TRY(add_skipped_child(txn, Instant::from_unix_nanos(command.group()), command.now(), reason,
                              holder, &state));

@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <deque>
+#include <optional>
 #include <utility>
 
 #include "core/state/pipelines/pipeline_rows.h"
+#include "core/state/start/facts.h"
 #include "core/state/typed_rows.h"
+#include "core/state/views.h"
 #include "domain/model/rows.h"
 #include "lib/base/assert.h"
 
@@ -30,6 +33,8 @@ class GraphBuilder {
     if (recorded != nullptr) nodes_[found->second].recorded = recorded;
   }
 
+  void doubt_edits_after(Instant time) { began_ = time; }
+
   Result<PipelineGraphPtr> build() {
     DK_ASSERT(!nodes_.empty());
     for (std::size_t i = 0; i < nodes_.size(); ++i) DK_TRY(read(&nodes_[i]));
@@ -43,6 +48,7 @@ class GraphBuilder {
     const store::PipelineStep* recorded = nullptr;
     std::vector<std::string> parent_names;
     std::vector<std::size_t> children;
+    bool is_edited = false;  // Since the pipeline run began.
     int sorted_parents = 0;
     StepId id = 0;
   };
@@ -54,6 +60,7 @@ class GraphBuilder {
     node->step.set_uid(recorded != nullptr ? recorded->uid() : job.uid());
     if (node != &nodes_.front()) node->step.set_condition(condition_of(job));
     node->step.set_needs_any(job.parents_needed() == "any");
+    node->is_edited = began_ && model::get_time(job.changed_at()) > *began_;
     node->parent_names = model::parents_of(job);
     if (recorded != nullptr) {
       if (!recorded->parents().empty())
@@ -76,6 +83,22 @@ class GraphBuilder {
         step.set_outside_parent(name);
       }
     }
+    if (nodes_[position].is_edited && has_passed_a_parent(nodes_[position]))
+      step.set_needs_any(true);
+  }
+
+  // Version 9 recorded the parents of a step, but not whether it needed all of them. It did not, if
+  // it was triggered without one.
+  bool has_passed_a_parent(const Node& node) const {
+    if (node.recorded == nullptr || node.step.parents_size() < 2 ||
+        (node.recorded->open_runs() == 0 && node.recorded->group() == 0))
+      return false;
+    return std::ranges::any_of(node.step.parents(), [&](std::uint32_t position) {
+      const store::PipelineStep* parent = nodes_[position].recorded;
+      if (parent == nullptr || parent->outcome() == store::RunSummary::WAITING) return true;
+      return node.step.condition() == store::PipelineGraph::SUCCESS &&
+             parent->outcome() != store::RunSummary::SUCCESS;
+    });
   }
 
   // Leaves out the jobs of a cycle, which only a damaged state can have.
@@ -99,6 +122,7 @@ class GraphBuilder {
   }
 
   const store::Reader& reader_;
+  std::optional<Instant> began_;
   std::deque<Node> nodes_;
   std::unordered_map<std::string, std::size_t> positions_;
 };
@@ -201,13 +225,20 @@ Result<PipelineGraphPtr> find_graph(const store::Reader& reader, std::uint64_t r
 }
 
 Result<PipelineGraphPtr> read_current_graph(const store::Reader& reader, const std::string& root) {
-  return reconstruct_graph(reader, root, {});
-}
-
-Result<PipelineGraphPtr> reconstruct_graph(const store::Reader& reader, const std::string& root,
-                                           const std::vector<store::PipelineStep>& steps) {
   GraphBuilder builder(reader);
   builder.add(root);
+  return builder.build();
+}
+
+Result<PipelineGraphPtr> reconstruct_graph(const store::Reader& reader,
+                                           const store::PipelineRun& run,
+                                           const std::vector<store::PipelineStep>& steps) {
+  GraphBuilder builder(reader);
+  DK_ASSIGN(const auto cluster, read_cluster(reader));
+  // A backfill can begin below the parents of a step.
+  if (cluster_version_of(cluster) >= kUnreportedStepsVersion && !run.is_backfill())
+    builder.doubt_edits_after(Instant::from_unix_nanos(run.root().group()));
+  builder.add(run.job());
   for (const store::PipelineStep& step : steps) builder.add(step.job(), &step);
   return builder.build();
 }

@@ -73,7 +73,8 @@ Result<PipelineGraphPtr> find_graph(const store::Reader& reader, std::uint64_t r
 // The graph that a run of the job would get now.
 Result<PipelineGraphPtr> read_current_graph(const store::Reader& reader, const std::string& root);
 // For a run without a stored graph: its steps so far, and the jobs below the unfinished ones.
-Result<PipelineGraphPtr> reconstruct_graph(const store::Reader& reader, const std::string& root,
+Result<PipelineGraphPtr> reconstruct_graph(const store::Reader& reader,
+                                           const store::PipelineRun& run,
                                            const std::vector<store::PipelineStep>& steps);
 
 }  // namespace dkron::state

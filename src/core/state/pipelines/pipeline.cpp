@@ -76,7 +76,7 @@ Result<Pipeline> Pipeline::read(const store::Reader& reader, store::PipelineRun 
   DK_ASSIGN(auto graph, find_graph(reader, run.root().uid(), run.graph_id()));
   if (graph != nullptr) return Pipeline(reader, std::move(run), std::move(graph));
   DK_ASSIGN(const auto steps, list_steps(reader, run.root()));
-  DK_ASSIGN(graph, reconstruct_graph(reader, run.job(), steps));
+  DK_ASSIGN(graph, reconstruct_graph(reader, run, steps));
   run.clear_graph_id();
   run.clear_progress();
   run.set_is_adopted(true);

@@ -175,7 +175,8 @@ Result<void> skip_waiting_run(Txn& txn, LedgerRow::Reason reason, Instant now,
     target.set_phase(store::Target::FINAL);
   }
   run->set_is_replaced(true);
-  if (run->kind() == store::OpenGroup::DEPENDENT && !state->has_next()) {
+  DK_ASSIGN(const bool is_child, records_skipped_steps(txn, *state));
+  if (run->kind() == store::OpenGroup::DEPENDENT && is_child) {
     store::Time recorded_at;
     model::set_time(&recorded_at, now);
     DK_TRY(add_skipped_child(txn, Instant::from_unix_nanos(run->group()), recorded_at, reason, {},

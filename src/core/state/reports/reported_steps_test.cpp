@@ -227,6 +227,49 @@ TEST_F(ReportedPipelines, an_abandoned_backfill_from_a_step_is_finished_from_tha
   EXPECT_EQ(owed().front().first(), group_at(-30));
 }
 
+TEST_F(ReportedPipelines, a_corrected_result_of_a_recalled_step_does_not_let_its_trigger_run) {
+  run_events(0, 2);
+  cut();
+  take_over("east");
+  ASSERT_EQ(recall("b", 11), ErrorCode::Ok);
+  lose_step("b", group_at(11));
+  model::KnownRun failure = step_in_journal("b");
+  failure.success = false;
+  report_journal({failure});
+  bench_.resume(now_ = 30);
+  if (!triggered().empty()) start_step("b");
+  EXPECT_EQ(bench_.state("b").open_groups(), 0U);
+}
+
+TEST_F(ReportedPipelines, a_step_that_is_running_is_not_blocked_by_a_parent_without_values) {
+  cut();
+  run_events(0, 5);
+  take_over("east");
+  ASSERT_EQ(recall("c", 12), ErrorCode::Ok);
+  report_journal({step_in_journal("a")});
+  EXPECT_EQ(pipeline().phase(1), StepPhase::Blocked);
+  EXPECT_TRUE(may_have_run(pipeline().step(2).value()));
+}
+
+TEST_F(ReportedPipelines, a_skipped_resume_of_a_disabled_root_does_not_invent_a_time) {
+  launch(10);
+  end_step("a", false);
+  store::ResumePipelineCommand resume;
+  *resume.mutable_root() = pipeline().run().root();
+  resume.add_jobs("a");
+  resume.set_revision(pipeline().run().revision());
+  submit(Kind::ResumePipeline, resume);
+  job_.set_disabled(true);
+  bench_.set_job(job_);
+  ASSERT_THAT(triggered(), ElementsAre("a"));
+  store::CancelRunsCommand cancel;
+  cancel.set_uid(uid());
+  model::set_time(cancel.mutable_dequeue_at(), at(kStart + 101));
+  ASSERT_EQ(bench_.apply(Kind::CancelRuns, cancel).code, ErrorCode::Ok);
+  ASSERT_EQ(owed().size(), 1U);
+  EXPECT_EQ(owed().front().last(), group_at(10));
+}
+
 TEST_F(ReportedPipelines, a_reported_time_is_listed_once) {
   cut();
   run_events(0, 6);

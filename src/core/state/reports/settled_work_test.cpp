@@ -421,6 +421,19 @@ TEST_F(StepWithoutRoot, makes_its_child_need_attention_if_the_root_was_not_due) 
   EXPECT_TRUE(bench_.state("c").has_last_missed());
 }
 
+TEST_F(StepWithoutRoot, makes_its_child_need_attention_although_the_root_owes_another_time) {
+  launch(5);
+  end_step("a", false);
+  ASSERT_EQ(owed().size(), 1U);
+  store::RecallRunCommand command = recall_of("b", 0);
+  const Instant manual_run = model::get_time(bench_.state("a").next()) - milliseconds(1);
+  command.mutable_root()->set_group(manual_run.unix_nanos());
+  command.set_group(group_ = group_at(20));
+  ASSERT_EQ(bench_.apply(Kind::RecallRun, command).code, ErrorCode::Ok);
+  end_step("b");
+  EXPECT_EQ(bench_.ledger("c").front().reason(), store::LedgerRow::PARENT_LOST);
+}
+
 TEST_F(StepWithoutRoot, keeps_its_result_and_values_for_a_report_that_does_not_have_them) {
   recall_after(3);
   end_step("b");

@@ -131,6 +131,14 @@ void add_defaults(const store::JobDefinition& definition, store::OpenGroup* grou
   }
 }
 
+Result<bool> records_skipped_steps(Txn& txn, const store::JobState& state) {
+  if (state.has_next()) return false;
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kUnreportedStepsVersion) return true;
+  DK_ASSIGN(const auto job, txn.read<store::JobDefinition>(store::keys::definition(state.name())));
+  return !model::parents_of(job).empty();
+}
+
 // A child has no due instants; what kept it from running stands under the time of its run, which is
 // its number, too, unless the clock has been ahead. Rows follow each other also when the clock was
 // set back.

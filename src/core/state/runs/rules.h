@@ -95,6 +95,10 @@ Result<Outcome> apply_mark_node_wait(Txn& txn, const store::MarkNodeWaitCommand&
 // Another target of the run may have used the attempt's number on its node.
 Result<void> skip_used_attempts(Txn& txn, const store::OpenGroup& group, store::Target* target);
 void add_defaults(const store::JobDefinition& definition, store::OpenGroup* group);
+// Whether the job's ledger takes the rows of add_skipped_child(). That of a job with a schedule
+// must stay in the order of its times, and in that of any root, a row would count as a scheduled
+// time.
+Result<bool> records_skipped_steps(Txn& txn, const store::JobState& state);
 // Records why a dependent job did not run at `time`.
 Result<void> add_skipped_child(Txn& txn, Instant time, const store::Time& now,
                                store::LedgerRow::Reason reason, const Holder& holder,

@@ -1,6 +1,7 @@
 #include <map>
 
 #include "core/state/invariants.h"
+#include "core/state/pipelines/pipeline.h"
 #include "core/state/pipelines/pipeline_rows.h"
 #include "core/state/test_support.h"
 #include "core/state/typed_rows.h"
@@ -122,6 +123,20 @@ TEST_F(Pipelines, a_job_that_needs_any_parent_is_blocked_only_by_all) {
   EXPECT_EQ(outcome("either"), "WAITING");
   end("left", false);
   EXPECT_EQ(outcome("either"), "BLOCKED left");
+}
+
+TEST_F(Pipelines, an_upgrade_does_not_give_a_started_step_the_rule_of_a_later_edit) {
+  add("either", {"left", "right"}, "", "any");
+  end("root", true);
+  end("left", true);
+  store::JobDefinition edited = bench.definition("either");
+  edited.set_parents_needed("all");
+  edited.mutable_changed_at()->set_seconds(testing_support::kStart + clock);
+  bench.set_job(edited);
+  bench.raise_version(kMaxClusterVersion);
+  const Pipeline pipeline = Pipeline::find(bench.store.reader(), root).value().value();
+  EXPECT_TRUE(pipeline.graph()[pipeline.graph().find("either").value()].needs_any());
+  EXPECT_FALSE(pipeline.graph()[pipeline.graph().find("join").value()].needs_any());
 }
 
 TEST_F(Pipelines, a_step_without_a_node_fails_within_its_pipeline_run) {
