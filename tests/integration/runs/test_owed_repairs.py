@@ -282,6 +282,28 @@ class Repairs(OwedTest):
         self.dkron("owed", "finish", "pdf", "--wait")
         self.wait_owed(0)
 
+    def test_a_moved_step_selects_its_times_in_both_pipelines(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("pdf")
+        self.work.fail("other")
+        self.backfill("export", 2, "--include-dependents")
+        self.add("other", **DAILY)
+        self.add("pdf", parent_job="other")
+        self.assertIn("step pdf failed", self.dkron("owed", "send"))
+        self.backfill("other", 1, "--include-dependents")
+        self.work.repair()
+        self.dkron("owed", "finish", "pdf", "--wait")
+        self.wait_owed(0)
+
+    def test_a_job_that_takes_the_name_of_a_deleted_step_does_not_select_its_times(self):
+        self.add_pipeline(**DAILY)
+        self.work.fail("pdf")
+        self.backfill("export", 1, "--include-dependents")
+        self.add("send", parent_job="export")
+        self.dkron("job", "delete", "pdf")
+        self.add("pdf", **DAILY)
+        self.assertIn("Nothing is owed", self.dkron("owed", "pdf"))
+
     def test_the_advice_for_an_expired_step_names_its_period(self):
         self.add_pipeline(schedule="@manually")
         self.add("pdf", parent_job="export", expires_at="2020-01-01T00:00:00Z")
@@ -304,7 +326,7 @@ class Repairs(OwedTest):
         self.add_pipeline(schedule=soon(2))
         self.work.fail("pdf")
         self.wait_owed(1)
-        self.assertIn("Resume only those that `dkron owed` lists", self.dkron("catch-up"))
+        self.assertIn("`dkron owed finish JOB` resumes only those that are still owed", self.dkron("catch-up"))
 
     def test_a_finished_time_is_explained_without_advice(self):
         self.add("load", schedule=soon(3), must_succeed="each")

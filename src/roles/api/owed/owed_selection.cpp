@@ -47,6 +47,17 @@ Result<bool> has_undone_step(const store::Reader& reader, const store::JobState&
          });
 }
 
+// Whether the job itself, and not an earlier one of its name, is an undone step of the entry.
+Result<bool> is_undone_in(const store::Reader& reader, std::uint64_t root, const OwedEntry& entry,
+                          const store::JobDefinition& job) {
+  if (entry.pipeline_run() == 0) return false;
+  DK_ASSIGN(const auto pipeline,
+            state::Pipeline::find(reader, state::pipeline_root(root, entry.pipeline_run())));
+  const auto id = pipeline ? pipeline->graph().find(job.name()) : std::nullopt;
+  return id && pipeline->graph().is_job_of(*id, job) &&
+         pipeline->phase(*id) < state::StepPhase::Succeeded;
+}
+
 // An entry that cannot be split is selected whole if the period touches it.
 std::optional<OwedEntry> selected_part(const OwedEntry& entry, const OwedSelection& selection) {
   if (!selection.code.empty() && selection.code != state::cause_name(entry)) return std::nullopt;
@@ -89,24 +100,27 @@ Result<std::set<std::string>> find_former_roots(const store::Reader& reader,
                                                 const state::JobIndex& index,
                                                 const std::string& step, const OwedRoots& roots) {
   constexpr std::size_t kExaminedLimit = 2'000;  // Of roots and entries.
-  std::set<std::string> found;
-  for (const auto& [name, named] : roots) {
-    DK_ASSIGN(const auto root, state::find_job_rows(reader, name));
-    if (root && root->state.has_owed() && named.contains(step)) return found;
-  }
+  DK_ASSIGN(const auto job, state::find_job_rows(reader, step));
   std::vector<std::uint64_t> owing;
-  index.visit_owing([&owing](const state::JobSummary& job) {
-    if (owing.size() < kExaminedLimit) owing.push_back(job.uid);
+  index.visit_owing([&](const state::JobSummary& root) {
+    const auto known = roots.find(root.name);
+    if (job && owing.size() < kExaminedLimit &&
+        (known == roots.end() || !known->second.contains(step)))
+      owing.push_back(root.uid);
   });
+  std::set<std::string> found;
   std::size_t examined = 0;
   for (const std::uint64_t uid : owing) {
     DK_ASSIGN(const auto root,
               state::read_message<store::JobState>(reader, store::keys::state(uid)));
     if (root.owed().steps() == 0) continue;
+    Result<bool> is_found = false;
     DK_TRY(state::visit_owed(reader, uid, "", [&](const OwedEntry& entry) {
-      if (entry.step() == step) found.insert(root.name());
-      return entry.step() != step && ++examined < kExaminedLimit;
+      is_found = is_undone_in(reader, uid, entry, job->definition);
+      return is_found && !*is_found && ++examined < kExaminedLimit;
     }));
+    DK_TRY(is_found);
+    if (*is_found) found.insert(root.name());
   }
   return found;
 }

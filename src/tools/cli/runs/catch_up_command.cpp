@@ -159,8 +159,8 @@ void print_unfinished_pipelines(const json::array& roots) {
                  " more; see `dkron pipeline list " + job + " --limit 100`");
   }
   print_line(
-      "A resume uses the values of its own time. Resume only those that `dkron owed` lists;\nthe "
-      "others are out of date, or were given up.");
+      "A resume uses the values of its own time, so it can overwrite the work of a later run.\n"
+      "`dkron owed finish JOB` resumes only those that are still owed.");
 }
 
 void mention_owed_work(const ApiClient& client) {
