@@ -62,6 +62,8 @@ void DrillSchedule::check_after(Duration delay) {
 
 void DrillSchedule::check() {
   const auto drills = services_.read();
+  if (drills && drills->running().node() == services_.node_name && drills->count() > own_.number())
+    return give_up(*drills);
   if (!drills || is_running(*drills) || services_.clock.wall() < due_at(*drills)) {
     due_since_.reset();
     return check_after(kTick);
@@ -92,6 +94,15 @@ void DrillSchedule::start(std::uint64_t number) {
                      own_ = command;
                      services_.run([this](const Result<Instant>& result) { finish(result); });
                    });
+}
+
+// The others wait for a drill that this server does not run: it has restarted since, or never
+// learned that its start was recorded. A start without a node and a time holds up nobody.
+void DrillSchedule::give_up(const store::Drills& drills) {
+  store::RecordDrillCommand command;
+  command.set_number(drills.count() + 1);
+  services_.submit(state::make_write(state::Kind::RecordDrill, command),
+                   [this](const Result<std::string>&) { check_after(kShortestFollowerLead); });
 }
 
 void DrillSchedule::finish(const Result<Instant>& result) {

@@ -55,6 +55,7 @@ class DrillSchedule {
   void check_after(Duration delay);
   void check();
   void start(std::uint64_t number);
+  void give_up(const store::Drills& drills);
   void finish(const Result<Instant>& result);
   void record_result();
 
