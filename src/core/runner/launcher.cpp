@@ -326,8 +326,14 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     return put_off(summary.uid, Instant());  // Resuming schedules every job again.
   }
   // A launch that waits is planned again and again, so a long miss before it is recorded first.
+  // But one that can take its key now must not leave it to a newer time of another job.
+  const auto takes_key = [&] {
+    return !planned.job->concurrency_key.empty() && !summary.is_running &&
+           planned.facts != nullptr &&
+           !is_blocked(*planned.job, *planned.facts, steps.back().first, true);
+  };
   if (steps.back().is_launch && CatchUp::applies_to(*planned.job) &&
-      std::ranges::max(steps, {}, &Step::count).count > kRecountLimit)
+      std::ranges::max(steps, {}, &Step::count).count > kRecountLimit && !takes_key())
     steps.pop_back();
   const Step& last = steps.back();
   if (last.is_launch && state::find_pause(pauses_, last.first) != nullptr)

@@ -113,6 +113,15 @@ TEST_F(StartRulesTest, jobs_that_share_a_key_start_oldest_first_after_a_pause) {
   EXPECT_EQ(started(), "adcba");
 }
 
+TEST_F(StartRulesTest, a_catch_up_that_follows_many_missed_times_gets_the_key_first) {
+  pause();
+  save("a", kQueueOnKey + " missed_runs <policy: ALL window_ns: 10000000000>", 1, "@every 1s");
+  save("b", kQueueOnKey, 98);
+  pass_until(100);
+  resume();
+  EXPECT_EQ(started(), "a");
+}
+
 TEST_F(StartRulesTest, a_turn_that_a_manual_run_takes_away_keeps_its_place) {
   save("x", kQueueOnKey);
   save("a", kQueueOnKey, 1);
