@@ -117,9 +117,18 @@ bool would_change_quota(const PrincipalPtr& principal, const Action& action) {
 }  // namespace
 
 std::string as_one_segment(std::string parameter) {
-  for (std::size_t at = 0; (at = parameter.find('/', at)) != std::string::npos;)
-    parameter.replace(at, 1, "%2F");
-  return parameter;
+  const auto slashes = static_cast<std::size_t>(std::ranges::count(parameter, '/'));
+  if (slashes == 0) return parameter;
+  std::string segment(parameter.size() + 2 * slashes, '\0');
+  auto out = segment.begin();
+  for (const char byte : parameter) {
+    if (byte == '/') {
+      out = std::copy_n("%2F", 3, out);
+    } else {
+      *out++ = byte;
+    }
+  }
+  return segment;
 }
 
 Result<Grant> authorize(const PrincipalPtr& principal, const Action& action) {

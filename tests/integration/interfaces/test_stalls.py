@@ -249,6 +249,7 @@ class Stalls(unittest.TestCase):
         for number in (12, 18, 20, 27):  # The maps of a job.
             entries = b"".join(field(number, field(1, name)) for name in names(GRPC_BYTES, 8))
             self.assertIn("larger than 256 KiB", call(f"field {number}", "SetJob", field(1, definition + entries))[1])
+        call("slashes", "GetJob", field(1, "/" * GRPC_BYTES))  # Each is escaped for the path of a policy.
         for pattern in self.patterns():
             for number in (1, 2, 3, 7, 8, 15, 16, 17, 24):  # Its strings.
                 call(f"field {number}: {pattern!r}", "SetJob",

@@ -109,9 +109,12 @@ std::string incident_digest(const store::AlertMessage& message) {
 }
 
 std::string replace_every(std::string text, std::string_view from, std::string_view to) {
-  for (std::size_t at = 0; (at = text.find(from, at)) != text.npos; at += to.size())
-    text.replace(at, from.size(), to);
-  return text;
+  std::string replaced;
+  std::size_t start = 0;
+  for (std::size_t at = 0; (at = text.find(from, start)) != text.npos; start = at + from.size())
+    replaced.append(text, start, at - start).append(to);
+  if (start == 0) return text;
+  return replaced.append(text, start);
 }
 
 }  // namespace dkron::notify
