@@ -115,14 +115,26 @@ def queued_times_start_oldest_first(history):
             yield f"{run['job']} ran for {format_time(later)} before {format_time(first.scheduled_at)}"
 
 
+def may_have_waited(history, run):
+    """For a slot, or behind another run. The ledger of a timer is deleted with it."""
+    ledger = history.ledgers.get(run["job"])
+    return (ledger is None or history.jobs[run["job"]]["concurrency"] == "queue"
+            or any("wait" in row and row["group"] == run["run_id"] for row in ledger))
+
+
 def deadlines_apply_after_any_wait(history):
+    """With `skip`, only the pauses count while a run waits (docs/reference/scheduling-rules.md)."""
     for run, admitted_at, first in history.started_runs("scheduled"):
         job = history.jobs[run["job"]]
         if "missed_runs" not in job:
             continue
         window = 0 if job["missed_runs"]["policy"] == "skip" else int(job["missed_runs"]["window"].removesuffix("s"))
         deadline = max(window, int(job.get("wait_for_node", "0s").removesuffix("s")) + ON_TIME_S)
-        if (delay := admitted_at - first.scheduled_at) > deadline + ROUNDING_S:
+        delay = admitted_at - first.scheduled_at
+        if window == 0 and may_have_waited(history, run):
+            delay = sum(max(0, min(pause.until, admitted_at) - max(pause.since, first.scheduled_at))
+                        for pause in history.periods("pause"))
+        if delay > deadline + ROUNDING_S:
             yield f"{first} started {delay:.1f} s late, but its deadline is {deadline} s"
 
 
