@@ -114,7 +114,8 @@ class ReportedSteps {
         reported.group < step.group() || reported.root.group() != pipeline_.run().root().group();
     // The trigger for which the old servers launched the run may still wait here, and a repeating
     // step can still get it.
-    if (step.open_runs() == 0 && (!graph_.is_repeating(id) || !is_running(pipeline_.run())))
+    const bool has_trigger = step.open_runs() > 0 && (is_counted || step.group() == 0);
+    if (!has_trigger && (!graph_.is_repeating(id) || !is_running(pipeline_.run())))
       forget_recalled_trigger(txn_, reported.uid, reported.root, reported.group);
     if (pipeline_.phase(id) == StepPhase::Started || !step.marked_by().empty() ||
         (has_succeeded && !is_counted && !graph_.is_repeating(id)) || (!is_success && is_outdated))
@@ -237,7 +238,7 @@ class ReportedSteps {
       DK_ASSIGN(const bool is_withdrawn,
                 withdraw_trigger(txn_, pipeline_.run().root(), step.job()));
       if (is_withdrawn) step.set_open_runs(step.open_runs() - 1);
-      DK_TRY(pipeline_.put(id, std::move(step)));
+      DK_TRY(pipeline_.put(id, step));
       if (is_open(pipeline_.phase(id))) return {};
     }
     if (verdict.phase == StepPhase::Waiting) return {};

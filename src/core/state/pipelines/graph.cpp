@@ -88,16 +88,15 @@ class GraphBuilder {
   }
 
   // Version 9 recorded the parents of a step, but not whether it needed all of them. It did not, if
-  // it was triggered without one.
+  // it was triggered before a run of one of them had ended.
   bool has_passed_a_parent(const Node& node) const {
     if (node.recorded == nullptr || node.step.parents_size() < 2 ||
         (node.recorded->open_runs() == 0 && node.recorded->group() == 0))
       return false;
     return std::ranges::any_of(node.step.parents(), [&](std::uint32_t position) {
       const store::PipelineStep* parent = nodes_[position].recorded;
-      if (parent == nullptr || parent->outcome() == store::RunSummary::WAITING) return true;
-      return node.step.condition() == store::PipelineGraph::SUCCESS &&
-             parent->outcome() != store::RunSummary::SUCCESS;
+      return parent == nullptr || parent->group() == 0 ||
+             parent->outcome() == store::RunSummary::WAITING;
     });
   }
 
@@ -235,8 +234,9 @@ Result<PipelineGraphPtr> reconstruct_graph(const store::Reader& reader,
                                            const std::vector<store::PipelineStep>& steps) {
   GraphBuilder builder(reader);
   DK_ASSIGN(const auto cluster, read_cluster(reader));
-  // A backfill can begin below the parents of a step.
-  if (cluster_version_of(cluster) >= kUnreportedStepsVersion && !run.is_backfill())
+  // A backfill can begin below the parents of a step, and a resume starts them again.
+  if (cluster_version_of(cluster) >= kUnreportedStepsVersion && !run.is_backfill() &&
+      run.resumes() == 0)
     builder.doubt_edits_after(Instant::from_unix_nanos(run.root().group()));
   builder.add(run.job());
   for (const store::PipelineStep& step : steps) builder.add(step.job(), &step);

@@ -1,6 +1,7 @@
 // What the runs of the old servers change in pipeline runs and in the list of owed work.
 #include "core/state/history/run_search.h"
 #include "core/state/reports/pipeline_fixture.h"
+#include "core/state/runs/rules.h"
 
 namespace dkron::state::testing_support {
 namespace {
@@ -239,6 +240,19 @@ TEST_F(ReportedPipelines, a_corrected_result_of_a_recalled_step_does_not_let_its
   bench_.resume(now_ = 30);
   if (!triggered().empty()) start_step("b");
   EXPECT_EQ(bench_.state("b").open_groups(), 0U);
+}
+
+TEST_F(ReportedPipelines, a_step_that_both_sides_have_launched_leaves_no_recalled_trigger) {
+  run_events(0, 2);
+  cut();
+  run_events(2, 4);
+  take_over("east");
+  bench_.resume(now_ = 30);
+  start_step("b");
+  ASSERT_EQ(pipeline().phase(1), StepPhase::Started);
+  report();
+  EXPECT_FALSE(
+      has_recalled_trigger(reader(), bench_.state("b").uid(), pipeline().run().root()).value());
 }
 
 TEST_F(ReportedPipelines, a_step_that_is_running_is_not_blocked_by_a_parent_without_values) {

@@ -139,6 +139,21 @@ TEST_F(Pipelines, an_upgrade_does_not_give_a_started_step_the_rule_of_a_later_ed
   EXPECT_FALSE(pipeline.graph()[pipeline.graph().find("join").value()].needs_any());
 }
 
+TEST_F(Pipelines, an_upgrade_during_a_resume_does_not_make_an_edited_join_repeat) {
+  add("both", {"left", "right"}, "always");
+  end("root", true);
+  end("left", false);
+  end("right", true);
+  end("both", true);
+  store::JobDefinition edited = bench.definition("both");
+  edited.mutable_changed_at()->set_seconds(testing_support::kStart + clock);
+  bench.set_job(edited);
+  ASSERT_EQ(resume("left"), ErrorCode::Ok);
+  bench.raise_version(kMaxClusterVersion);
+  const Pipeline pipeline = Pipeline::find(bench.store.reader(), root).value().value();
+  EXPECT_FALSE(pipeline.graph()[pipeline.graph().find("both").value()].needs_any());
+}
+
 TEST_F(Pipelines, a_step_without_a_node_fails_within_its_pipeline_run) {
   bench.finish("root", 1, true);
   start_triggered("right");
