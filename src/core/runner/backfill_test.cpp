@@ -130,6 +130,18 @@ TEST_F(BackfillTest, an_exclusive_job_backfills_only_in_gaps_that_fit_a_run) {
   EXPECT_EQ(rows(), Texts{"10+1  run"});
 }
 
+TEST_F(BackfillTest, the_time_that_a_run_waited_to_start_is_not_part_of_the_estimate) {
+  define("forbid");
+  pass_until(18);
+  store::DoneCommand done = bench_.done_of("a", 17, true);
+  done.set_group(leader_.nodes.dispatched.at(0).group);
+  ASSERT_EQ(bench_.apply(state::Kind::Done, done).code, ErrorCode::Ok);
+  settle();
+  EXPECT_EQ(obstacle(), "");
+  pass_until(19);
+  EXPECT_THAT(obstacle(), HasSubstr("a gap of 1.35s between regular runs"));
+}
+
 TEST_F(BackfillTest, a_regular_run_is_queued_and_not_skipped_if_a_backfill_run_overruns) {
   define("forbid");
   ASSERT_EQ(start(request(-30, -10)), "");

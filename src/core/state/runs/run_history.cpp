@@ -37,6 +37,10 @@ void merge_attempt(const store::Execution& row, RunRecord* run) {
   if (row.lost()) return;
   const Instant launched_at = Instant::from_unix_nanos(row.group());
   run->length = std::max(run->length, model::get_time(row.finished_at()) - launched_at);
+  if (row.node().empty() || row.never_started()) return;
+  // The node's clock can be behind the leader's.
+  const Instant started_at = std::max(launched_at, model::get_time(row.started_at()));
+  run->started_at = std::min(run->started_at.value_or(started_at), started_at);
 }
 
 // The executions of one run are adjacent, so only those are in memory.

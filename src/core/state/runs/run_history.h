@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -29,6 +30,7 @@ struct RunRecord {
   Work work = Work::NotStarted;  // A run in progress counts as started.
   store::RunSummary::Outcome outcome = store::RunSummary::RUNNING;
   Duration length{0};  // From the launch to the end of the last attempt that was not lost.
+  std::optional<Instant> started_at{};  // Of the first such attempt that started.
   std::uint32_t http_error = 0;  // See store::Target.
 
   bool is_in_progress() const;
