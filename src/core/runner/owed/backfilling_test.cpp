@@ -51,6 +51,25 @@ TEST_F(BackfillingOwed, a_backfill_from_a_step_keeps_what_a_backfill_of_the_root
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(BackfillingOwed, a_step_that_a_backfill_leaves_out_is_not_blocked_by_a_successful_root) {
+  each();
+  step("b", "a");
+  step("c", "a");
+  step("d", "c");
+  pass_on_hold(11);
+  backfill_time(10);
+  end("a");
+  backfill_time(10, "include_dependents: true from_step: 'b'");
+  end("b");
+  EXPECT_EQ(outcome("a") + " " + outcome("c") + " " + outcome("d"), "SUCCESS SKIPPED BLOCKED");
+  EXPECT_EQ(pipeline().step(pipeline().graph().find("d").value())->blocked_by(), "c");
+  EXPECT_EQ(owed(), "10+1 missed");
+  finish_owed();
+  end("cd");
+  EXPECT_EQ(started(), "abcd");
+  EXPECT_EQ(owed(), "");
+}
+
 TEST_F(BackfillingOwed, a_lost_catch_up_of_the_root_alone_does_not_make_its_steps_owed) {
   latest();
   step("b", "a");

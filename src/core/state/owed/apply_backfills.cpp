@@ -20,6 +20,12 @@ namespace {
 
 using store::LedgerRow;
 
+// A pipeline run that takes over the entry's time must keep its doubt.
+LedgerRow::Reason reason_with_doubt(const OwedEntry& entry) {
+  const bool would_lose_doubt = is_uncertain(entry) && !may_have_run(entry.reason());
+  return would_lose_doubt ? LedgerRow::RESTORED : entry.reason();
+}
+
 // The root has succeeded outside of any pipeline run, so the new one cannot have copied that.
 Result<void> keep_root_success(Txn& txn, const OwedEntry& entry, Pipeline* pipeline) {
   DK_ASSERT(entry.has_root_success());
@@ -28,7 +34,7 @@ Result<void> keep_root_success(Txn& txn, const OwedEntry& entry, Pipeline* pipel
   *root.mutable_values() = entry.root_success().values();
   DK_TRY(put_succeeded_root(std::move(root), pipeline));
   // The other steps that the backfill leaves out stay owed.
-  pipeline->run().set_unstarted_root(entry.reason());
+  pipeline->run().set_unstarted_root(reason_with_doubt(entry));
   return pipeline->write(txn.batch());
 }
 
@@ -108,8 +114,7 @@ Result<void> note_unstarted_root(Txn& txn, const store::Backfill&,
                           has_trait(row->reason(), kOwed | kOwedIfEach);
   // An entry with a pipeline run is about the steps that this run has copied from that one.
   if (entry && !entry->is_root_only() && entry->pipeline_run() == 0) {
-    const bool would_lose_doubt = is_uncertain(*entry) && !may_have_run(entry->reason());
-    pipeline->run().set_unstarted_root(would_lose_doubt ? LedgerRow::RESTORED : entry->reason());
+    pipeline->run().set_unstarted_root(reason_with_doubt(*entry));
   } else if (was_missed) {
     pipeline->run().set_unstarted_root(row->reason());
   }

@@ -5,9 +5,11 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/backfill/rules.h"
 #include "core/state/pipelines/rules.h"
+#include "core/state/reasons.h"
 #include "core/state/runs/gaps.h"
 #include "core/state/runs/rules.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 
 namespace dkron::state {
 namespace {
@@ -66,10 +68,24 @@ Result<void> report_to_backfill(Txn& txn, Pipeline* pipeline) {
   return count_backfilled_time(txn, run.root().uid(), has_succeeded(run), run.finished_at());
 }
 
+// Its parents have succeeded by now, but not when its turn came.
+Result<void> skip_left_out_step(Txn& txn, StepId id, Pipeline* pipeline, Instant now) {
+  DK_ASSERT(pipeline->phase(id) == StepPhase::LeftOut);
+  const PipelineRun& run = pipeline->run();
+  const bool is_doubtful = may_have_run(run.unstarted_root());
+  store::PipelineStep step = skipped_step(
+      pipeline->graph()[id].job(), is_doubtful ? run.unstarted_root() : store::LedgerRow::BLOCKED);
+  step.set_uid(pipeline->graph()[id].uid());
+  step.set_never_started(!is_doubtful);
+  DK_TRY(record_unstarted_step(txn, run, step, now));
+  return pipeline->put(id, std::move(step));
+}
+
 // The backfill has done what it was asked for, but the steps that it left out have never run for
 // this time. A resume runs them, so a catch-up must not.
-Result<void> record_left_out_steps(Txn& txn, Pipeline* pipeline) {
+Result<void> record_left_out_steps(Txn& txn, Pipeline* pipeline, Instant now) {
   PipelineRun& run = pipeline->run();
+  const bool has_root_succeeded = pipeline->phase(kRootStep) == StepPhase::Succeeded;
   for (StepId id = 0; id < pipeline->graph().size(); ++id) {
     if (pipeline->phase(id) != StepPhase::LeftOut) continue;
     if (id == kRootStep) {
@@ -83,8 +99,10 @@ Result<void> record_left_out_steps(Txn& txn, Pipeline* pipeline) {
       continue;
     }
     DK_ASSIGN(auto verdict, pipeline->judge(id));
-    if (verdict.phase != StepPhase::NotNeeded) verdict = {StepPhase::Blocked, kRootStep};
-    DK_TRY(pipeline->put(id, verdict));
+    if (verdict.phase != StepPhase::NotNeeded && !has_root_succeeded)
+      verdict = {StepPhase::Blocked, kRootStep};
+    DK_TRY(verdict.phase <= StepPhase::Triggered ? skip_left_out_step(txn, id, pipeline, now)
+                                                 : pipeline->put(id, verdict));
   }
   run.clear_unstarted_root();
   return claim_time(txn, run, true);
@@ -122,7 +140,7 @@ Result<void> store_advanced(Txn& txn, Pipeline* pipeline, Instant now) {
   } else {
     if (has_just_finished) model::set_time(run.mutable_finished_at(), now);
     DK_TRY(report_to_backfill(txn, pipeline));
-    if (run.has_unstarted_root()) DK_TRY(record_left_out_steps(txn, pipeline));
+    if (run.has_unstarted_root()) DK_TRY(record_left_out_steps(txn, pipeline, now));
     if (const auto id = pipeline->first_failure()) {
       run.set_failed_step(pipeline->graph()[*id].job());
       if (run.has_scheduled_at())

@@ -243,6 +243,7 @@ std::string PipelineView::describe(const PipelineStep& step) const {
                            : "not triggered, because " + cause + " is not part of this run";
     case RunSummary::SKIPPED:
       if (state::may_have_run(step.reason())) return "interrupted by a restore or recovery" + doubt;
+      if (step.reason() == store::LedgerRow::BLOCKED) return "left out of a backfill, and not run";
       return step.reason() == store::LedgerRow::NONE
                  ? "not triggered"
                  : "skipped (" + std::string(state::reason_name(step.reason())) + ")" + doubt;
