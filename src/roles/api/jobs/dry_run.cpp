@@ -34,12 +34,12 @@ Reply answer_dry_run(const Services& services, const state::Requirement& require
 namespace {
 
 Result<void> check_room_in_calendars(const store::Reader& reader, const model::Job& job) {
+  if (job.only_on.empty() && job.not_on.empty()) return {};
+  DK_ASSIGN(const auto stored, state::find_job_definition(reader, job.name));
   for (const auto* names : {&job.only_on, &job.not_on}) {
     for (const std::string& name : *names) {
       DK_ASSIGN(const auto calendar, state::find_calendar(reader, name));
-      if (!calendar) continue;
-      DK_ASSIGN(const auto stored, state::find_job_definition(reader, job.name));
-      if (!stored || !state::uses_calendar(*stored, name))
+      if (calendar && !(stored && state::uses_calendar(*stored, name)))
         DK_TRY(state::check_room_in_calendar(name, *calendar));
     }
   }
