@@ -366,6 +366,14 @@ class StepWithoutRoot : public ReportedPipelines {
     command.set_group(group_ = run);
     ASSERT_EQ(bench_.apply(Kind::RecallRun, command).code, ErrorCode::Ok);
   }
+  // Its root was a manual run, because no time was due.
+  void recall_step_before_next_time() {
+    store::RecallRunCommand command = recall_of("b", 0);
+    const Instant manual_run = model::get_time(bench_.state("a").next()) - milliseconds(1);
+    command.mutable_root()->set_group(manual_run.unix_nanos());
+    command.set_group(group_ = group_at(20));
+    ASSERT_EQ(bench_.apply(Kind::RecallRun, command).code, ErrorCode::Ok);
+  }
 };
 
 TEST_F(StepWithoutRoot, starts_no_child_and_counts_once_the_root_is_reported) {
@@ -412,11 +420,7 @@ TEST_F(StepWithoutRoot, makes_its_child_need_attention_if_the_root_was_not_due) 
   launch(5);
   end_step("a");
   run_events(2, 6);
-  store::RecallRunCommand command = recall_of("b", 0);
-  const Instant manual_run = model::get_time(bench_.state("a").next()) - milliseconds(1);
-  command.mutable_root()->set_group(manual_run.unix_nanos());
-  command.set_group(group_ = group_at(20));
-  ASSERT_EQ(bench_.apply(Kind::RecallRun, command).code, ErrorCode::Ok);
+  recall_step_before_next_time();
   end_step("b");
   EXPECT_TRUE(bench_.state("c").has_last_missed());
 }
@@ -425,13 +429,18 @@ TEST_F(StepWithoutRoot, makes_its_child_need_attention_although_the_root_owes_an
   launch(5);
   end_step("a", false);
   ASSERT_EQ(owed().size(), 1U);
-  store::RecallRunCommand command = recall_of("b", 0);
-  const Instant manual_run = model::get_time(bench_.state("a").next()) - milliseconds(1);
-  command.mutable_root()->set_group(manual_run.unix_nanos());
-  command.set_group(group_ = group_at(20));
-  ASSERT_EQ(bench_.apply(Kind::RecallRun, command).code, ErrorCode::Ok);
+  recall_step_before_next_time();
   end_step("b");
   EXPECT_EQ(bench_.ledger("c").front().reason(), store::LedgerRow::PARENT_LOST);
+}
+
+TEST_F(StepWithoutRoot, leaves_its_child_to_a_time_of_the_root_that_may_have_run) {
+  lose_record(10, 10);
+  ASSERT_EQ(owed().size(), 1U);
+  recall_step_before_next_time();
+  end_step("b");
+  EXPECT_FALSE(bench_.state("c").has_last_missed());
+  EXPECT_EQ(owed().size(), 1U);
 }
 
 TEST_F(StepWithoutRoot, keeps_its_result_and_values_for_a_report_that_does_not_have_them) {
