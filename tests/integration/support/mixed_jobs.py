@@ -10,9 +10,11 @@ PARENTS = {"left": [ROOT], "right": [ROOT], "merge": ["left", "right"], "last": 
 INDEPENDENT_JOBS = 8
 
 # Each process appends a line when it starts and when it ends. A canceled one ends with status 143.
+# The signal goes to the whole process group, so it can also end `date`.
 SCRIPT = """
 note() {{
-  echo "$1 $(date +%s.%N) $DKRON_JOB_NAME $DKRON_EXECUTION_GROUP $DKRON_ATTEMPT $DKRON_NODE_NAME" \\
+  until at=$(date +%s.%N); do :; done
+  echo "$1 $at $DKRON_JOB_NAME $DKRON_EXECUTION_GROUP $DKRON_ATTEMPT $DKRON_NODE_NAME" \\
     "${{DKRON_SCHEDULED_AT:--}} {received}" >> {notes}
 }}
 trap 'note 143; exit 143' TERM
