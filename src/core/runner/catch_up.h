@@ -1,7 +1,7 @@
 // CatchUp: decides which due times wait for a conflicting run instead of being skipped.
 //
 // It concerns jobs with the missed-run policy `all` whose runs are limited. Their backlog is
-// every time that could not be launched promptly, whatever the cause, and it waits without a limit.
+// every time that could not be launched promptly, whatever the cause, and it waits for its window.
 // A time that comes due during the catch-up waits for as long as the previous launch was delayed.
 // The catch-up therefore costs no run, and a job that outlasts its period does not fall ever
 // further behind. A new leader treats all overdue times as backlog. Main loop's thread.
@@ -21,7 +21,7 @@ class CatchUp {
 
   // The job's times up to `until` could not be launched.
   void add_backlog(const model::Job& job, Instant until);
-  // Until when the launch waits for conflicting runs. Zero: without a limit. Nullopt: it does not.
+  // Until when the launch waits for conflicting runs. Zero: for its window. Nullopt: it does not.
   std::optional<Instant> wait_limit(const model::Job& job, const scheduler::Step& launch,
                                     Instant now);
   // A run for `time` was committed, having been proposed at `now`.

@@ -83,6 +83,29 @@ TEST_P(CatchUpTest, a_run_that_outlasts_its_period_still_blocks_times_after_the_
   EXPECT_THAT(rows().back(), testing::EndsWith("concurrency"));
 }
 
+TEST_P(CatchUpTest, times_behind_a_hung_run_are_missed_when_their_window_passes) {
+  add_job("a");
+  lack_node_until(21);
+  pass_until(3'600);
+  EXPECT_THAT(rows(), ElementsAre("10+1  run"));
+  pass_until(3'649);
+  EXPECT_THAT(rows(), ElementsAre("10+1  run", "20+3 outside window"));
+  finish_at({3'649});
+  EXPECT_THAT(dispatched(), ElementsAre(10, 50));
+}
+
+TEST_P(CatchUpTest, so_are_those_behind_a_hung_run_of_another_job) {
+  bench_.raise_version(state::kMaxClusterVersion);
+  add_job("b", "till");
+  leader_.loop.pass(seconds(1));
+  add_job("a", "till");
+  lack_node_until(21);
+  pass_until(3'649);
+  EXPECT_EQ(dispatched().size(), 1U);
+  const auto is_missed = testing::Contains(testing::EndsWith("outside window"));
+  EXPECT_THAT(rows(), is_missed);
+}
+
 TEST_P(CatchUpTest, a_queued_time_goes_before_the_backlog_of_a_pause) {
   add_job("a");
   become_leader();

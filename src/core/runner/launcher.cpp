@@ -46,6 +46,10 @@ Result<std::optional<raft::Command>> renew_activation(const model::Job& job, con
                           model::next_activation(job, *schedule, now), now, true);
 }
 
+bool awaits_own_run(const state::JobSummary& summary, const model::Job& job) {
+  return summary.is_running && (job.concurrency == "forbid" || job.concurrency == "queue");
+}
+
 bool is_caused_by_delay(scheduler::MissReason reason) {
   using enum scheduler::MissReason;
   return reason == Overload || reason == Superseded || reason == PolicySkip ||
@@ -325,16 +329,7 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     held_.erase(summary.uid);
     return put_off(summary.uid, Instant());  // Resuming schedules every job again.
   }
-  // A launch that waits is planned again and again, so a long miss before it is recorded first.
-  // But one that can take its key now must not leave it to a newer time of another job.
-  const auto takes_key = [&] {
-    return !planned.job->concurrency_key.empty() && !summary.is_running &&
-           planned.facts != nullptr &&
-           !is_blocked(*planned.job, *planned.facts, steps.back().first, true);
-  };
-  if (steps.back().is_launch && CatchUp::applies_to(*planned.job) &&
-      std::ranges::max(steps, {}, &Step::count).count > kRecountLimit && !takes_key())
-    steps.pop_back();
+  if (records_miss_first(summary, planned, steps)) steps.pop_back();
   const Step& last = steps.back();
   if (last.is_launch && state::find_pause(pauses_, last.first) != nullptr)
     catch_up_.add_backlog(*planned.job, last.first);
@@ -383,14 +378,31 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
   }
 }
 
+// A catch-up can wait for a run that never ends, so the times that it has missed must not wait too.
+bool Launcher::records_miss_first(const state::JobSummary& summary, const Planned& planned,
+                                  const std::vector<Step>& steps) const {
+  const model::Job& job = *planned.job;
+  if (steps.size() < 2 || !steps.back().is_launch || !CatchUp::applies_to(job)) return false;
+  if (awaits_own_run(summary, job)) return true;
+  const bool is_known = planned.facts != nullptr;
+  if (is_known && is_blocked(job, *planned.facts, steps.back().first, true)) return true;
+  // One that can take its key now must not leave it to a newer time of another job.
+  if (is_known && !job.concurrency_key.empty()) return false;
+  // It may be planned again and again, and a long miss is costly to count.
+  return std::ranges::max(steps, {}, &Step::count).count > kRecountLimit;
+}
+
 // If it returns true, it has arranged for the job to be planned again.
 bool Launcher::waits_for_conflicts(const state::JobSummary& summary, const Planned& planned,
                                    Instant time, std::optional<Instant> catch_up_limit,
                                    Instant now) {
   const model::Job& job = *planned.job;
-  if (catch_up_limit && summary.is_running &&
-      (job.concurrency == "forbid" || job.concurrency == "queue")) {
-    put_off(job.uid, *catch_up_limit);  // The end of the run changes the job.
+  if (catch_up_limit && awaits_own_run(summary, job)) {
+    // The end of the run changes the job, and so ends the wait earlier.
+    const Duration window = missed_runs_with_wait(job.missed(), job.node_wait()).window;
+    const Instant missed_at =
+        std::max(time + std::max(window, planned.schedule.grace()), now) + kReviewPause;
+    put_off(job.uid, catch_up_limit->is_zero() ? missed_at : std::min(*catch_up_limit, missed_at));
   } else if (planned.facts == nullptr) {
     load({job.uid});
   } else if (is_blocked(job, *planned.facts, time, catch_up_limit.has_value())) {

@@ -127,6 +127,8 @@ class Launcher {
   std::optional<std::vector<scheduler::Step>> steps_of(const state::JobSummary& summary,
                                                        const Planned& planned, Instant now) const;
   Instant decided_until(std::uint64_t uid) const;
+  bool records_miss_first(const state::JobSummary& summary, const Planned& planned,
+                          const std::vector<scheduler::Step>& steps) const;
   bool waits_for_conflicts(const state::JobSummary& summary, const Planned& planned, Instant time,
                            std::optional<Instant> catch_up_limit, Instant now);
   bool is_blocked(const model::Job& job, const state::StartFacts& facts, Instant time,
