@@ -17,6 +17,7 @@ namespace {
 
 constexpr ClusterVersion kChildlessCopiesVersion = 11;
 constexpr ClusterVersion kManualPipelinesVersion = 11;
+constexpr ClusterVersion kRejudgedBlocksVersion = 11;
 constexpr ClusterVersion kUnreachableStepsVersion = 11;
 // The times that come due while a backlog passes through the pipeline wait with it. This bounds
 // them, so that a step which is slower than the schedule does not fall ever further behind.
@@ -81,6 +82,13 @@ Result<Pipeline> new_pipeline(Txn& txn, const store::JobDefinition& definition,
   return Pipeline(txn.batch(), std::move(run), std::move(graph));
 }
 
+// After an edit of the dependencies, the step that blocked it may no longer be above it.
+bool has_left_its_blocker(const PipelineGraph& graph, StepId id, const store::PipelineStep& step) {
+  if (phase_of(step) != StepPhase::Blocked) return false;
+  const auto blocker = graph.find(step.blocked_by());
+  return !blocker || !graph.steps_from(*blocker)[id];
+}
+
 // A step that the backfill does not run keeps what the earlier run of that time has for it.
 Result<void> carry_over_step(Txn& txn, const std::optional<store::PipelineRun>& earlier, StepId id,
                              Pipeline* pipeline) {
@@ -94,6 +102,13 @@ Result<void> carry_over_step(Txn& txn, const std::optional<store::PipelineRun>& 
   if (version >= kChildlessCopiesVersion && step.outcome() == store::RunSummary::SUCCESS &&
       pipeline->graph().children(id).empty())
     step.clear_is_replaced();
+  if (version >= kRejudgedBlocksVersion && earlier->graph_id() != pipeline->run().graph_id() &&
+      has_left_its_blocker(pipeline->graph(), id, step)) {
+    DK_ASSIGN(const auto verdict, pipeline->judge(id));
+    // A blocked step has an end only if it may have run; see Pipeline::is_uncertain().
+    return end_left_out_step(txn, id, verdict, step.has_finished_at(),
+                             Instant::from_unix_nanos(pipeline->run().root().group()), pipeline);
+  }
   return phase_of(step) > StepPhase::Started ? pipeline->put(id, std::move(step)) : Result<void>();
 }
 

@@ -68,19 +68,6 @@ Result<void> report_to_backfill(Txn& txn, Pipeline* pipeline) {
   return count_backfilled_time(txn, run.root().uid(), has_succeeded(run), run.finished_at());
 }
 
-// Its parents have succeeded by now, but not when its turn came.
-Result<void> skip_left_out_step(Txn& txn, StepId id, Pipeline* pipeline, Instant now) {
-  DK_ASSERT(pipeline->phase(id) == StepPhase::LeftOut);
-  const PipelineRun& run = pipeline->run();
-  const bool is_doubtful = may_have_run(run.unstarted_root());
-  store::PipelineStep step = skipped_step(
-      pipeline->graph()[id].job(), is_doubtful ? run.unstarted_root() : store::LedgerRow::BLOCKED);
-  step.set_uid(pipeline->graph()[id].uid());
-  step.set_never_started(!is_doubtful);
-  DK_TRY(record_unstarted_step(txn, run, step, now));
-  return pipeline->put(id, std::move(step));
-}
-
 // The backfill has done what it was asked for, but the steps that it left out have never run for
 // this time. A resume runs them, so a catch-up must not.
 Result<void> record_left_out_steps(Txn& txn, Pipeline* pipeline, Instant now) {
@@ -101,14 +88,27 @@ Result<void> record_left_out_steps(Txn& txn, Pipeline* pipeline, Instant now) {
     DK_ASSIGN(auto verdict, pipeline->judge(id));
     if (verdict.phase != StepPhase::NotNeeded && !has_root_succeeded)
       verdict = {StepPhase::Blocked, kRootStep};
-    DK_TRY(verdict.phase <= StepPhase::Triggered ? skip_left_out_step(txn, id, pipeline, now)
-                                                 : pipeline->put(id, verdict));
+    DK_TRY(end_left_out_step(txn, id, verdict, may_have_run(run.unstarted_root()), now, pipeline));
   }
   run.clear_unstarted_root();
   return claim_time(txn, run, true);
 }
 
 }  // namespace
+
+Result<void> end_left_out_step(Txn& txn, StepId id, const Pipeline::Verdict& verdict,
+                               bool is_doubtful, Instant now, Pipeline* pipeline) {
+  DK_ASSERT(pipeline->phase(id) == StepPhase::LeftOut);
+  if (verdict.phase > StepPhase::Triggered) return pipeline->put(id, verdict);
+  // Its parents have succeeded by now, but had not when its turn came.
+  store::PipelineStep step =
+      skipped_step(pipeline->graph()[id].job(),
+                   is_doubtful ? store::LedgerRow::RESTORED : store::LedgerRow::BLOCKED);
+  step.set_uid(pipeline->graph()[id].uid());
+  step.set_never_started(!is_doubtful);
+  DK_TRY(record_unstarted_step(txn, pipeline->run(), step, now));
+  return pipeline->put(id, std::move(step));
+}
 
 Result<void> find_failed_run(const store::Reader& reader, std::uint64_t uid,
                              store::JobState::Pipelines* counts) {

@@ -106,6 +106,9 @@ Result<void> block_below_missed_time(Txn& txn, std::uint64_t uid, const std::str
                                      const store::LedgerRow& row);
 
 // apply_finish.cpp
+// Gives an outcome to a step that a backfill has left out, and that has not run for its time.
+Result<void> end_left_out_step(Txn& txn, StepId id, const Pipeline::Verdict& verdict,
+                               bool is_doubtful, Instant now, Pipeline* pipeline);
 // Sets the run for which the root needs attention, when the one that it has shown no longer does.
 Result<void> find_failed_run(const store::Reader& reader, std::uint64_t uid,
                              store::JobState::Pipelines* counts);
