@@ -70,6 +70,60 @@ TEST_F(BackfillingOwed, a_step_that_a_backfill_leaves_out_is_not_blocked_by_a_su
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(BackfillingOwed, a_catch_up_leaves_out_a_time_that_is_replayed_before_its_turn) {
+  each();
+  pass_on_hold(31);
+  pause();
+  apply<store::StartBackfillCommand>(state::Kind::StartBackfill,
+                                     uid_text() + "request <parallel: 1 missed_only: true> times " +
+                                         "<steps_ns: [" + nanos(10) + ", 10000000000]>");
+  const auto replay = [this](std::int64_t second) {
+    apply<store::ManualRunCommand>(
+        state::Kind::ManualRun,
+        "name: 'a' targets: 'n1' repeats: '1-n1' group: " + std::to_string(groups_.next()) +
+            " scheduled_at <seconds: " + std::to_string(testing_support::kStart + second) + ">");
+    end("a");
+  };
+  const auto backfill = [this] {
+    return bench_.row<store::Backfill>(store::keys::backfill(bench_.state("a").uid())).value();
+  };
+  replay(10);
+  EXPECT_EQ(backfill().total(), 1U);
+  store::BackfillRunCommand stale;
+  stale.set_uid(backfill().uid());
+  stale.set_id(backfill().id());
+  stale.set_group(groups_.next());
+  model::set_time(stale.mutable_scheduled_at(), testing_support::at(testing_support::kStart + 10));
+  EXPECT_EQ(bench_.apply(state::Kind::BackfillRun, stale).message,
+            "this is not the next time of the backfill");
+  replay(20);
+  EXPECT_EQ(backfill().status(), store::Backfill::COMPLETED);
+  EXPECT_EQ(backfill().warnings_size(), 2);
+  resume();
+  pass_second();
+  EXPECT_EQ(started(), "aa");
+  EXPECT_EQ(owed(), "30+1 missed");
+}
+
+TEST_F(BackfillingOwed, a_backfill_does_not_copy_a_block_by_a_job_that_is_no_longer_above) {
+  each();
+  step("b", "a");
+  step("c", "a");
+  step("d", "c");
+  step("e", "d");
+  pass_until(10);
+  end("ab");
+  fail("c");
+  step("d", "a");
+  backfill_time(10, "include_dependents: true from_step: 'b'");
+  end("b");
+  EXPECT_EQ(outcome("d", 1), "SKIPPED");
+  EXPECT_EQ(pipeline(1).step(pipeline(1).graph().find("e").value())->blocked_by(), "d");
+  finish_owed();
+  end("cde");
+  EXPECT_EQ(owed(), "");
+}
+
 TEST_F(BackfillingOwed, a_lost_catch_up_of_the_root_alone_does_not_make_its_steps_owed) {
   latest();
   step("b", "a");

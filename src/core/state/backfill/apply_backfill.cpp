@@ -1,6 +1,6 @@
 // Backfills: running a job for a range of past scheduled times.
 //
-// The times are fixed when the backfill starts. Each run is committed together with the position
+// The times are listed when the backfill starts. Each run is committed together with the position
 // in that list, so a new leader continues at the next time and none runs twice.
 #include <algorithm>
 #include <string>
@@ -25,6 +25,10 @@
 
 namespace dkron::state {
 namespace {
+
+constexpr ClusterVersion kReplayedTimesVersion = 11;
+constexpr std::uint32_t kNamedTimes = 10;  // Of those that a backfill skips.
+constexpr int kWarningsLimit = 20;
 
 Outcome accept_backfill(const store::Backfill& backfill) {
   store::BackfillAnswer answer;
@@ -68,6 +72,28 @@ void put_backfill(Txn& txn, const store::Backfill& backfill) {
   txn.publish(BackfillChanged{backfill.uid(), has_pending(backfill)});
 }
 
+void put_or_complete(Txn& txn, const store::Time& now, store::Backfill* backfill) {
+  if (backfill->status() == store::Backfill::RUNNING && !has_pending(*backfill) &&
+      running_of(*backfill) == 0) {
+    backfill->set_status(store::Backfill::COMPLETED);
+    *backfill->mutable_finished_at() = now;
+  }
+  put_backfill(txn, *backfill);
+}
+
+// A replay can take a time out of a catch-up after the leader has read it.
+Result<bool> is_next_time(Txn& txn, const store::Backfill& backfill,
+                          const store::BackfillRunCommand& command) {
+  if (backfill.id() != command.id() || !has_pending(backfill) ||
+      backfill.launched() != command.position())
+    return false;
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kReplayedTimesVersion || !backfill.request().missed_only()) return true;
+  DK_ASSIGN(const auto times, read_backfill_times(txn.batch(), backfill.uid()));
+  return command.position() < times.size() &&
+         times[command.position()] == model::get_time(command.scheduled_at());
+}
+
 void count_time_of(Txn& txn, bool has_succeeded, const store::Time& now,
                    store::Backfill* backfill) {
   if (has_succeeded) {
@@ -75,12 +101,7 @@ void count_time_of(Txn& txn, bool has_succeeded, const store::Time& now,
   } else {
     backfill->set_failed(backfill->failed() + 1);
   }
-  if (backfill->status() == store::Backfill::RUNNING && !has_pending(*backfill) &&
-      running_of(*backfill) == 0) {
-    backfill->set_status(store::Backfill::COMPLETED);
-    *backfill->mutable_finished_at() = now;
-  }
-  put_backfill(txn, *backfill);
+  put_or_complete(txn, now, backfill);
 }
 
 // The job itself does not run, but what would delay its run delays this too.
@@ -100,7 +121,6 @@ Result<Outcome> launch_at_step(Txn& txn, const store::BackfillRunCommand& comman
 Result<Outcome> skip_for_needs(Txn& txn, const FoundJob& job, const StartRequest& request,
                                Instant time, const store::NeedStatus& unmet,
                                store::Backfill* backfill) {
-  constexpr std::uint32_t kNamedTimes = 10;
   DK_ASSIGN(const auto facts, read_start_facts(txn.batch(), job.definition, job.state, request));
   const Verdict verdict = may_start(facts, request);
   if (verdict.action != Verdict::Action::Skip) return refusal_of(verdict, request.kind, job.state);
@@ -229,9 +249,8 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
   if (!job) return refuse(ErrorCode::NotFound, "the job was deleted");
   auto& [definition, state] = *job;
   DK_ASSIGN(auto found, find_backfill(txn.batch(), command.uid()));
-  if (!found || found->id() != command.id() || !has_pending(*found) ||
-      found->launched() != command.position())
-    return refuse(ErrorCode::Conflict, "this is not the next time of the backfill");
+  DK_ASSIGN(const bool is_next, found ? is_next_time(txn, *found, command) : false);
+  if (!is_next) return refuse(ErrorCode::Conflict, "this is not the next time of the backfill");
   store::Backfill& backfill = *found;
   const Instant now = Instant::from_unix_nanos(command.group());
   NewRun launch = new_run(command, {RunKind::Backfill, now, now}, store::OpenGroup::BACKFILL);
@@ -258,6 +277,30 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
   txn.put_state(definition, &state);
   put_backfill(txn, backfill);
   return Outcome{};
+}
+
+// A catch-up is for times whose work never started.
+Result<void> leave_out_replayed_time(Txn& txn, const store::JobDefinition&, store::JobState*,
+                                     store::OpenGroup* run) {
+  if (run->repeats().empty() || !run->has_scheduled_at()) return {};
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(auto backfill, find_backfill(txn.batch(), run->uid()));
+  if (version < kReplayedTimesVersion || !backfill || !has_pending(*backfill) ||
+      !backfill->request().missed_only())
+    return {};
+  const Instant time = model::get_time(run->scheduled_at());
+  DK_ASSIGN(auto times, read_backfill_times(txn.batch(), run->uid()));
+  const auto position = std::ranges::find(times, time);
+  if (position == times.end() || position - times.begin() < backfill->launched()) return {};
+  times.erase(position);
+  txn.put(store::keys::backfill_times(run->uid()), encode_times(times));
+  backfill->set_total(backfill->total() - 1);
+  if (backfill->warnings_size() < kWarningsLimit)
+    backfill->add_warnings("left out " + format_rfc3339(time) + ", which a replay has started");
+  store::Time now;
+  model::set_time(&now, Instant::from_unix_nanos(run->group()));
+  put_or_complete(txn, now, &*backfill);
+  return {};
 }
 
 Result<void> end_backfill_run(Txn& txn, const EndedRun& ended) {

@@ -24,6 +24,8 @@ Result<void> record_backfill_launch(Txn& txn, std::uint64_t uid, const store::Ti
 // The run for one time has ended, and so have those of the dependent jobs that it includes.
 Result<void> count_backfilled_time(Txn& txn, std::uint64_t uid, bool has_succeeded,
                                    const store::Time& now);
+Result<void> leave_out_replayed_time(Txn& txn, const store::JobDefinition& definition,
+                                     store::JobState* state, store::OpenGroup* run);
 Result<void> end_backfill_run(Txn& txn, const EndedRun& ended);
 Result<void> correct_backfill_run(Txn& txn, const store::JobState& state,
                                   const store::DoneCommand& result,

@@ -86,7 +86,8 @@ Subject backfill_subject() {
        .is_readable = is_row_of<store::BackfillTimes, kUidKeyBytes>,
        .owner = Owner::JobOnce},
   };
-  subject.hooks = {.run_closed = end_backfill_run,
+  subject.hooks = {.run_opening = leave_out_replayed_time,
+                   .run_closed = end_backfill_run,
                    .result_corrected = correct_backfill_run,
                    .start_reported = settle_lost_time,
                    .cluster_recovered = abandon_after_recovery};
