@@ -94,7 +94,20 @@ TEST_P(CatchUpTest, times_behind_a_hung_run_are_missed_when_their_window_passes)
   EXPECT_THAT(dispatched(), ElementsAre(10, 50));
 }
 
-TEST_P(CatchUpTest, so_are_those_behind_a_hung_run_of_another_job) {
+TEST_P(CatchUpTest, a_hold_skips_the_times_behind_a_hung_run) {
+  bench_.raise_version(state::kMaxClusterVersion);
+  add_job("a");
+  lack_node_until(21);
+  store::HoldJobCommand hold;
+  hold.set_name("a");
+  hold.mutable_hold()->set_reason("maintenance");
+  model::set_time(hold.mutable_now(), leader_.clock.wall());
+  ASSERT_EQ(bench_.apply(state::Kind::HoldJob, hold).code, ErrorCode::Ok);
+  pass_until(41);
+  EXPECT_THAT(rows(), ElementsAre("10+1  run", "20+3 held"));
+}
+
+TEST_P(CatchUpTest, times_behind_a_hung_run_of_another_job_are_missed_too) {
   bench_.raise_version(state::kMaxClusterVersion);
   add_job("b", "till");
   leader_.loop.pass(seconds(1));
@@ -102,8 +115,7 @@ TEST_P(CatchUpTest, so_are_those_behind_a_hung_run_of_another_job) {
   lack_node_until(21);
   pass_until(3'649);
   EXPECT_EQ(dispatched().size(), 1U);
-  const auto is_missed = testing::Contains(testing::EndsWith("outside window"));
-  EXPECT_THAT(rows(), is_missed);
+  EXPECT_THAT(rows(), testing::Contains(testing::EndsWith("outside window")));
 }
 
 TEST_P(CatchUpTest, a_queued_time_goes_before_the_backlog_of_a_pause) {

@@ -335,14 +335,15 @@ void Launcher::add_commands(const state::JobSummary& summary, const Planned& pla
     catch_up_.add_backlog(*planned.job, last.first);
   const auto limit = last.is_launch ? catch_up_.wait_limit(*planned.job, last, now) : std::nullopt;
   const bool is_deferred = steps.front().is_launch && deferred_.contains(summary.uid);
-  if ((limit || is_deferred) && waits_for_conflicts(summary, planned, last.first, limit, now))
+  const bool is_skipped = summary.is_held && (summary.hold_end_ns == 0 ||
+                                              last.first.unix_nanos() < summary.hold_end_ns);
+  if (!is_skipped && (limit || is_deferred) &&
+      waits_for_conflicts(summary, planned, last.first, limit, now))
     return;
   Admission::Targets targets;
   using Time = needs::RunTraits::Time;
   const needs::Needs needs = last.late ? needs::of_run(*planned.job, {Time::Late}) : planned.needs;
   if (last.is_launch) targets = services_.nodes.select(*planned.job, planned.job->tags, needs);
-  const bool is_skipped = summary.is_held && (summary.hold_end_ns == 0 ||
-                                              last.first.unix_nanos() < summary.hold_end_ns);
   const bool is_paced = !summary.has_pool && !is_skipped;  // A pool sets its own pace.
   if (const auto node = admission_.obstacle(targets, held_.contains(summary.uid)); node && is_paced)
     return hold_back(summary.uid, *node, targets.size());
