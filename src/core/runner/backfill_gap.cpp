@@ -40,10 +40,9 @@ Result<std::optional<Duration>> estimate_run_length(const store::Reader& reader,
   std::size_t counted = 0;
   for (auto run = runs.rbegin(); run != runs.rend() && counted < kRunsForEstimate; ++run) {
     // A hung run that was canceled after hours would leave no gap long enough.
-    if (!run->started_at || run->outcome == store::RunSummary::CANCELED) continue;
-    // Nor would one that waited for a paused pool or for a node.
-    const Duration waited = *run->started_at - Instant::from_unix_nanos(run->group);
-    const Duration length = std::min<Duration>(run->length - waited, hours(24 * 365));
+    // Nor would one that waited for a paused pool or for a node, if that wait counted.
+    if (run->running_time == Duration(0) || run->outcome == store::RunSummary::CANCELED) continue;
+    const Duration length = std::min<Duration>(run->running_time, hours(24 * 365));
     longest = std::max(longest.value_or(Duration(0)), length);
     ++counted;
   }

@@ -142,6 +142,20 @@ TEST_F(BackfillTest, the_time_that_a_run_waited_to_start_is_not_part_of_the_esti
   EXPECT_THAT(obstacle(), HasSubstr("a gap of 1.35s between regular runs"));
 }
 
+TEST_F(BackfillTest, nor_is_the_wait_of_a_retry) {
+  job_.set_retries(1);
+  define("forbid");
+  pass_until(11);
+  for (const auto& [attempt, second] : {std::pair{1U, 10}, {2U, 16}}) {
+    pass_until(second + 1);
+    store::DoneCommand done = bench_.done_of("a", second, attempt == 2, "n1", attempt);
+    done.set_group(leader_.nodes.dispatched.at(0).group);
+    ASSERT_EQ(bench_.apply(state::Kind::Done, done).code, ErrorCode::Ok);
+  }
+  pass_until(18);
+  EXPECT_THAT(obstacle(), HasSubstr("a gap of 2.6s between regular runs"));
+}
+
 TEST_F(BackfillTest, a_regular_run_is_queued_and_not_skipped_if_a_backfill_run_overruns) {
   define("forbid");
   ASSERT_EQ(start(request(-30, -10)), "");

@@ -10,6 +10,7 @@
 #include "core/state/runs/run_outcome.h"
 #include "core/state/typed_rows.h"
 #include "domain/model/rows.h"
+#include "lib/base/assert.h"
 #include "lib/base/try.h"
 #include "storage/store/keys.h"
 
@@ -37,10 +38,24 @@ void merge_attempt(const store::Execution& row, RunRecord* run) {
   if (row.lost()) return;
   const Instant launched_at = Instant::from_unix_nanos(row.group());
   run->length = std::max(run->length, model::get_time(row.finished_at()) - launched_at);
-  if (row.node().empty() || row.never_started()) return;
-  // The node's clock can be behind the leader's.
-  const Instant started_at = std::max(launched_at, model::get_time(row.started_at()));
-  run->started_at = std::min(run->started_at.value_or(started_at), started_at);
+}
+
+Duration running_time_of(const std::vector<store::Execution>& attempts) {
+  DK_ASSERT(!attempts.empty());
+  std::vector<std::pair<Instant, Instant>> periods;
+  for (const store::Execution& row : attempts) {
+    if (!row.node().empty() && !row.never_started() && !row.lost())
+      periods.emplace_back(model::get_time(row.started_at()), model::get_time(row.finished_at()));
+  }
+  std::ranges::sort(periods);
+  Duration total{0};
+  Instant counted_until = Instant::from_unix_nanos(attempts.front().group());
+  for (const auto& [start, end] : periods) {
+    if (end <= std::max(start, counted_until)) continue;
+    total += end - std::max(start, counted_until);
+    counted_until = end;
+  }
+  return total;
 }
 
 // The executions of one run are adjacent, so only those are in memory.
@@ -50,6 +65,7 @@ Result<void> merge_executions(const store::Reader& reader, std::uint64_t uid,
   const auto close_run = [&] {
     if (attempts.empty()) return;
     RunRecord& run = runs->at(attempts.front().group());
+    run.running_time = running_time_of(attempts);
     const store::OpenGroup finished = finished_run_of(std::exchange(attempts, {}));
     run.outcome = outcome_of(finished);
     run.http_error = http_error_of(finished);

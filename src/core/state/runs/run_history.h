@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -30,7 +29,7 @@ struct RunRecord {
   Work work = Work::NotStarted;  // A run in progress counts as started.
   store::RunSummary::Outcome outcome = store::RunSummary::RUNNING;
   Duration length{0};  // From the launch to the end of the last attempt that was not lost.
-  std::optional<Instant> started_at{};  // Of the first such attempt that started.
+  Duration running_time{0};      // The part of `length` in which such an attempt was running.
   std::uint32_t http_error = 0;  // See store::Target.
 
   bool is_in_progress() const;
