@@ -88,7 +88,8 @@ Result<void> record_left_out_steps(Txn& txn, Pipeline* pipeline, Instant now) {
     DK_ASSIGN(auto verdict, pipeline->judge(id));
     if (verdict.phase != StepPhase::NotNeeded && !has_root_succeeded)
       verdict = {StepPhase::Blocked, kRootStep};
-    DK_TRY(end_left_out_step(txn, id, verdict, may_have_run(run.unstarted_root()), now, pipeline));
+    const bool is_doubtful = has_root_succeeded && may_have_run(run.unstarted_root());
+    DK_TRY(end_left_out_step(txn, id, verdict, is_doubtful, now, pipeline));
   }
   run.clear_unstarted_root();
   return claim_time(txn, run, true);
@@ -99,7 +100,13 @@ Result<void> record_left_out_steps(Txn& txn, Pipeline* pipeline, Instant now) {
 Result<void> end_left_out_step(Txn& txn, StepId id, const Pipeline::Verdict& verdict,
                                bool is_doubtful, Instant now, Pipeline* pipeline) {
   DK_ASSERT(pipeline->phase(id) == StepPhase::LeftOut);
-  if (verdict.phase > StepPhase::Triggered) return pipeline->put(id, verdict);
+  if (verdict.phase > StepPhase::Triggered) {
+    DK_TRY(pipeline->put(id, verdict));
+    if (verdict.phase != StepPhase::Blocked || !is_doubtful) return {};
+    DK_ASSIGN(auto blocked, pipeline->step(id));
+    model::set_time(blocked.mutable_finished_at(), now);  // See Pipeline::is_uncertain().
+    return pipeline->put(id, std::move(blocked));
+  }
   // Its parents have succeeded by now, but had not when its turn came.
   store::PipelineStep step =
       skipped_step(pipeline->graph()[id].job(),
