@@ -26,7 +26,7 @@
 namespace dkron::state {
 namespace {
 
-constexpr ClusterVersion kReplayedTimesVersion = 11;
+constexpr ClusterVersion kShrinkingCatchUpVersion = 11;
 constexpr std::uint32_t kNamedTimes = 10;  // Of those that a backfill skips.
 constexpr int kWarningsLimit = 20;
 
@@ -81,14 +81,14 @@ void put_or_complete(Txn& txn, const store::Time& now, store::Backfill* backfill
   put_backfill(txn, *backfill);
 }
 
-// A replay can take a time out of a catch-up after the leader has read it.
+// A time can leave a catch-up after the leader has read it.
 Result<bool> is_next_time(Txn& txn, const store::Backfill& backfill,
                           const store::BackfillRunCommand& command) {
   if (backfill.id() != command.id() || !has_pending(backfill) ||
       backfill.launched() != command.position())
     return false;
   DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  if (version < kReplayedTimesVersion || !backfill.request().missed_only()) return true;
+  if (version < kShrinkingCatchUpVersion || !backfill.request().missed_only()) return true;
   DK_ASSIGN(const auto times, read_backfill_times(txn.batch(), backfill.uid()));
   return command.position() < times.size() &&
          times[command.position()] == model::get_time(command.scheduled_at());
@@ -279,28 +279,39 @@ Result<Outcome> apply_backfill_run(Txn& txn, const store::BackfillRunCommand& co
   return Outcome{};
 }
 
-// A catch-up is for times whose work never started.
+Result<void> leave_out_of_catch_up(Txn& txn, std::uint64_t uid, const SettledTimes& settled) {
+  DK_ASSERT(settled.first <= settled.last);
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  DK_ASSIGN(auto backfill, find_backfill(txn.batch(), uid));
+  if (version < kShrinkingCatchUpVersion || !backfill || !has_pending(*backfill) ||
+      !backfill->request().missed_only())
+    return {};
+  DK_ASSIGN(auto times, read_backfill_times(txn.batch(), uid));
+  const auto pending =
+      times.begin() + std::min<std::ptrdiff_t>(backfill->launched(), std::ssize(times));
+  const auto first = std::lower_bound(pending, times.end(), settled.first);
+  const auto end = std::upper_bound(first, times.end(), settled.last);
+  if (first == end) return {};
+  if (backfill->warnings_size() < kWarningsLimit) {
+    const std::string more = end - first > 1 ? " to " + format_rfc3339(*(end - 1)) : "";
+    backfill->add_warnings("left out " + format_rfc3339(*first) + more + ", because " +
+                           std::string(settled.cause));
+  }
+  times.erase(first, end);
+  txn.put(store::keys::backfill_times(uid), encode_times(times));
+  backfill->set_total(static_cast<std::uint32_t>(times.size()));
+  store::Time now;
+  model::set_time(&now, std::max(settled.now, model::get_time(backfill->started_at())));
+  put_or_complete(txn, now, &*backfill);
+  return {};
+}
+
 Result<void> leave_out_replayed_time(Txn& txn, const store::JobDefinition&, store::JobState*,
                                      store::OpenGroup* run) {
   if (run->repeats().empty() || !run->has_scheduled_at()) return {};
-  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
-  DK_ASSIGN(auto backfill, find_backfill(txn.batch(), run->uid()));
-  if (version < kReplayedTimesVersion || !backfill || !has_pending(*backfill) ||
-      !backfill->request().missed_only())
-    return {};
   const Instant time = model::get_time(run->scheduled_at());
-  DK_ASSIGN(auto times, read_backfill_times(txn.batch(), run->uid()));
-  const auto position = std::ranges::find(times, time);
-  if (position == times.end() || position - times.begin() < backfill->launched()) return {};
-  times.erase(position);
-  txn.put(store::keys::backfill_times(run->uid()), encode_times(times));
-  backfill->set_total(backfill->total() - 1);
-  if (backfill->warnings_size() < kWarningsLimit)
-    backfill->add_warnings("left out " + format_rfc3339(time) + ", which a replay has started");
-  store::Time now;
-  model::set_time(&now, Instant::from_unix_nanos(run->group()));
-  put_or_complete(txn, now, &*backfill);
-  return {};
+  return leave_out_of_catch_up(txn, run->uid(),
+                               {time, time, "of a replay", Instant::from_unix_nanos(run->group())});
 }
 
 Result<void> end_backfill_run(Txn& txn, const EndedRun& ended) {

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/state/backfill/backfill_rows.h"
+#include "core/state/backfill/rules.h"
 #include "core/state/definitions/max_wait.h"
 #include "core/state/definitions/node_wait.h"
 #include "core/state/runs/gaps.h"
@@ -108,6 +109,9 @@ Result<void> restart_or_miss(Txn& txn, const StartReport& report, LedgerRow* row
 
 Result<void> settle_lost_time(Txn& txn, const StartReport& report) {
   if (report.time.is_zero()) return {};
+  if (report.has_started)
+    DK_TRY(leave_out_of_catch_up(
+        txn, report.uid, {report.time, report.time, "its run has been reported", report.now}));
   const std::string backfilled_key = store::keys::backfilled(report.uid, report.time);
   DK_ASSIGN(auto backfilled, txn.find<store::BackfilledRun>(backfilled_key));
   if (backfilled && backfilled->group() == report.group) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "backfill.pb.h"
 #include "core/state/subject.h"
@@ -24,8 +25,18 @@ Result<void> record_backfill_launch(Txn& txn, std::uint64_t uid, const store::Ti
 // The run for one time has ended, and so have those of the dependent jobs that it includes.
 Result<void> count_backfilled_time(Txn& txn, std::uint64_t uid, bool has_succeeded,
                                    const store::Time& now);
+
+struct SettledTimes {
+  Instant first;
+  Instant last;
+  std::string_view cause;  // Completes "left out TIME, because".
+  Instant now{};           // Zero if it is unknown.
+};
+// Takes the times out of the job's catch-up, if that has yet to launch them.
+Result<void> leave_out_of_catch_up(Txn& txn, std::uint64_t uid, const SettledTimes& settled);
 Result<void> leave_out_replayed_time(Txn& txn, const store::JobDefinition& definition,
                                      store::JobState* state, store::OpenGroup* run);
+
 Result<void> end_backfill_run(Txn& txn, const EndedRun& ended);
 Result<void> correct_backfill_run(Txn& txn, const store::JobState& state,
                                   const store::DoneCommand& result,

@@ -1,4 +1,5 @@
 // Dismissing undecided times (undecided.h), and settling the jobs that have none left.
+#include "core/state/backfill/rules.h"
 #include "core/state/owed/rules.h"
 #include "core/state/reports/rules.h"
 #include "core/state/reports/undecided.h"
@@ -42,9 +43,13 @@ Result<Outcome> apply_dismiss_times(Txn& txn, const store::DismissTimesCommand& 
     dismissals.DeleteSubrange(0, dismissals.size() - kDismissalsLimit);
   txn.put(note_key(kLedgerNotesRows, command.uid()), notes);
   txn.put_state(job->definition, &job->state);
-  for (const auto& dismissal : command.dismissals())
-    DK_TRY(dismiss_uncertain(txn, job->state, model::get_time(dismissal.first()),
-                             model::get_time(dismissal.last())));
+  for (const auto& dismissal : command.dismissals()) {
+    const Instant first = model::get_time(dismissal.first());
+    const Instant last = model::get_time(dismissal.last());
+    DK_TRY(dismiss_uncertain(txn, job->state, first, last));
+    if (first <= last)
+      DK_TRY(leave_out_of_catch_up(txn, command.uid(), {first, last, "of a dismissal"}));
+  }
   return accept(answer);
 }
 

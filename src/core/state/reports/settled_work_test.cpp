@@ -353,6 +353,34 @@ TEST_F(ReportedPipelines, a_returning_node_does_not_continue_a_step_that_has_run
   EXPECT_EQ(recall("b", 11), ErrorCode::Conflict);
 }
 
+class WaitingCatchUp : public ReportFixture {
+ protected:
+  WaitingCatchUp() {
+    cut();
+    take_over();
+    lose_record(10, 13);
+    store::StartBackfillCommand command;
+    command.set_uid(uid());
+    command.mutable_request()->set_parallel(1);
+    command.mutable_request()->set_missed_only(true);
+    command.mutable_request()->set_include_may_have_run(true);
+    *command.mutable_times() =
+        encode_times({at(kStart + 10), at(kStart + 11), at(kStart + 12), at(kStart + 13)});
+    EXPECT_EQ(bench_.apply(Kind::StartBackfill, command).code, ErrorCode::Ok);
+  }
+  std::vector<Instant> pending() { return read_backfill_times(reader(), uid()).value(); }
+};
+
+TEST_F(WaitingCatchUp, leaves_out_a_time_that_is_dismissed) {
+  ASSERT_EQ(dismiss(11, 12), 2U);
+  EXPECT_THAT(pending(), ElementsAre(at(kStart + 10), at(kStart + 13)));
+}
+
+TEST_F(WaitingCatchUp, leaves_out_a_time_whose_run_is_reported) {
+  report_journal({success_at(11)});
+  EXPECT_THAT(pending(), ElementsAre(at(kStart + 10), at(kStart + 12), at(kStart + 13)));
+}
+
 // Only the step b ran on a node that has survived, and this cluster has never heard of its root.
 class StepWithoutRoot : public ReportedPipelines {
  protected:
