@@ -22,12 +22,19 @@ using AdvisedAction = OwedAdvice::Action;
 using PlannedAction = state::FinishPlan::Action;
 using OwedObstacle = std::optional<OwedAdvice>;
 
-// Without a success to compare it with, every repair that takes a minute would be canceled.
-Result<bool> is_first_repair(const store::Reader& reader, const store::JobState& job,
-                             const store::OpenGroup& run) {
+// Without a success to compare it with, every repair that takes a minute would be canceled. The
+// limit grows with a canceled run, so that the next one gets further.
+Result<bool> may_be_long_repair(const store::Reader& reader, const store::OpenGroup& run,
+                                Duration age) {
+  constexpr Duration kShortestLimit = hours(6);
   if (!run.finishes_owed()) return false;
-  DK_ASSIGN(const auto runs, state::list_runs(reader, job.uid()));
-  return std::ranges::count(runs, store::RunSummary::SUCCESS, &state::RunRecord::outcome) == 0;
+  DK_ASSIGN(const auto runs, state::list_runs(reader, run.uid()));
+  Duration longest(0);
+  for (const state::RunRecord& one : runs) {
+    if (one.outcome == store::RunSummary::SUCCESS) return false;
+    longest = std::max(longest, one.running_time);
+  }
+  return age <= kShortestLimit || age / 3 <= longest;
 }
 
 // Of one run of the job, or of its oldest one if `id` is 0.
@@ -59,7 +66,8 @@ Result<OwedObstacle> find_stuck_run(const store::Reader& reader, std::uint64_t u
       aged.id = std::max(aged.id, model::get_time(target.admitted_at()).unix_nanos());
   }
   DK_ASSIGN(const bool hangs, state::is_hung(reader, aged, now));
-  DK_ASSIGN(const bool is_spared, is_first_repair(reader, job->state, *run));
+  DK_ASSIGN(const bool is_spared,
+            may_be_long_repair(reader, *run, now - Instant::from_unix_nanos(aged.id)));
   if (!hangs || is_spared) return std::nullopt;
   return OwedAdvice{AdvisedAction::CancelRun, job->state.name(), run->group()};
 }

@@ -64,5 +64,17 @@ TEST_F(AdviceOnOwed, lets_a_job_that_has_never_succeeded_finish_a_time) {
   EXPECT_EQ(advice().action, Action::Wait);
 }
 
+TEST_F(AdviceOnOwed, but_does_not_wait_for_that_run_without_a_limit) {
+  each("concurrency: 'forbid'");
+  pass_on_hold(11);
+  finish_owed();
+  leader_.loop.pass(hours(5));
+  settle();
+  EXPECT_EQ(advice().action, Action::Wait);
+  leader_.loop.pass(hours(2));
+  settle();
+  EXPECT_EQ(advice().action, Action::CancelRun);
+}
+
 }  // namespace
 }  // namespace dkron::runner
