@@ -153,9 +153,10 @@ class ReportedSteps {
   Result<void> judge_steps_below(StepId changed) {
     std::vector<bool> is_below(graph_.size());
     for (StepId id = 0; id < graph_.size(); ++id) {
-      const bool was_undecided = pipeline_.phase(id) <= StepPhase::Started;
+      const bool is_unrecorded =
+          pipeline_.phase(id) <= StepPhase::Started || pipeline_.phase(id) == StepPhase::NotNeeded;
       if (is_below[id] || (id != kRootStep && is_new_)) DK_TRY(judge_step(id));
-      if (was_undecided && is_unsuccessful(pipeline_.phase(id)))
+      if (is_unrecorded && is_unsuccessful(pipeline_.phase(id)))
         record_if_unstarted(txn_, pipeline_.run().root(), graph_[id].job(), now_);
       if (id == changed && graph_.is_repeating(id)) DK_TRY(judge_step(id));
       pipeline_.update_flags(id);

@@ -78,6 +78,22 @@ TEST_F(ReportedPipelines, a_failure_that_the_old_site_has_resumed_is_no_longer_o
   EXPECT_TRUE(has_succeeded(pipeline().run()));
 }
 
+TEST_F(ReportedPipelines, a_step_that_a_later_report_blocks_says_so) {
+  add_rollback();
+  bench_.set_job(job_named("d", "rollback"));
+  cut();
+  take_over();
+  report_journal({step_in_journal("a")});
+  ASSERT_EQ(pipeline().phase(pipeline().graph().find("d").value()), StepPhase::NotNeeded);
+  model::KnownRun rollback = step_in_journal("b");
+  rollback.key.uid = bench_.definition("rollback").uid();
+  rollback.job = checksum64("rollback");
+  rollback.success = false;
+  report_journal({rollback});
+  ASSERT_EQ(pipeline().phase(pipeline().graph().find("d").value()), StepPhase::Blocked);
+  EXPECT_EQ(bench_.state("d").blocked_by(), "rollback");
+}
+
 TEST_F(ReportedPipelines, a_failure_that_nobody_has_touched_is_plainly_owed_again) {
   run_events(0, 3);
   end_step("b", false);
