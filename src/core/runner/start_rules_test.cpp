@@ -419,7 +419,7 @@ TEST_F(StartRulesTest, waiting_runs_share_the_preferences_of_their_job) {
     row->set_uid(job.uid);
     row->set_group(group);
     row->add_targets();
-    shared.push_back(list.add({std::make_shared<const model::Job>(job), row}).job);
+    shared.push_back(list.add({std::make_shared<const model::Job>(job), row}, Instant()).job);
   }
   EXPECT_EQ(shared[0], shared[1]);
   EXPECT_EQ(shared[0]->prefer_tags, job.prefer_tags);

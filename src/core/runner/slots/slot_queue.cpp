@@ -72,7 +72,7 @@ Task SlotQueue::keep_freed_slot() {
 
 void SlotQueue::apply(const state::AttemptWaiting& change) {
   DK_ASSERT(change.run->targets(change.index).phase() == store::Target::WAITING);
-  Waiter& waiter = waiting_.add(change);
+  Waiter& waiter = waiting_.add(change, services_.clock.wall());
   const std::string& pool = waiter.target->pool();
   if (waiting_.pools().at(pool).by_age.size() <= kPoolWaitingLimit &&
       waiting_.all().size() <= kWaitingLimit)

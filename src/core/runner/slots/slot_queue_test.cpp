@@ -112,6 +112,20 @@ TEST_F(SlotQueueTest, a_wait_survives_a_failover_and_does_not_count_as_run_time)
   EXPECT_EQ(leader_.nodes.canceled.size(), 1U);
 }
 
+TEST_F(SlotQueueTest, max_wait_limits_a_run_whose_id_is_from_a_clock_that_was_ahead) {
+  save("b");
+  run("b");
+  store::ManualRunCommand command;
+  command.set_name("b");
+  command.set_group((leader_.clock.wall() + hours(24)).unix_nanos());
+  state::add_targets(&command, {{"n1", 1}});
+  apply_now(state::Kind::ManualRun, command);
+  pass_until(59);
+  EXPECT_EQ(bench_.state("b").open_groups(), 2U);
+  pass_until(62);
+  EXPECT_EQ(bench_.state("b").open_groups(), 1U);
+}
+
 TEST_F(SlotQueueTest, a_result_during_a_failover_frees_its_slot) {
   block_a();
   fail_over([this] { finish(0, true); });

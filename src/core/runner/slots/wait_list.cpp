@@ -32,7 +32,7 @@ const WaitingJob* WaitList::share_job(const state::AttemptWaiting& attempt) {
   return &shared;
 }
 
-Waiter& WaitList::add(const state::AttemptWaiting& attempt) {
+Waiter& WaitList::add(const state::AttemptWaiting& attempt, Instant now) {
   const model::Job& job = *attempt.job;
   const store::Target& target = attempt.run->targets(attempt.index);
   const SlotKey key{job.uid, attempt.run->group(), target.node()};
@@ -48,10 +48,13 @@ Waiter& WaitList::add(const state::AttemptWaiting& attempt) {
   const auto line = pool.lines.try_emplace(std::move(shared)).first;
   line->second.job = attempt.job;
   ++line->second.size;
+  constexpr Duration kSinceTolerance = seconds(10);  // Within it, the order of the runs stays.
+  // It can come from the run's ID, which stays in the future after the clock has been ahead.
+  const Instant since = model::get_time(target.waiting_since());
   Waiter& waiter = waiters_[key];
   waiter = {.run = attempt.run,
             .target = &target,
-            .since = model::get_time(target.waiting_since()),
+            .since = since - now > kSinceTolerance ? now : since,
             .line = line,
             .job = shared_job,
             .job_revision = job.revision,

@@ -89,7 +89,7 @@ class WaitList {
   };
 
   // Replaces an earlier entry of the attempt. The caller decides whether it is ready.
-  Waiter& add(const state::AttemptWaiting& attempt);
+  Waiter& add(const state::AttemptWaiting& attempt, Instant now);
   // Also removes its line and its pool if they become empty.
   void remove(const SlotKey& key);
   void remove_job(std::uint64_t uid);
