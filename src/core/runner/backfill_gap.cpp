@@ -36,12 +36,15 @@ Result<std::vector<model::Job>> read_blocked_jobs(const store::Reader& reader,
 Result<std::optional<Duration>> estimate_run_length(const store::Reader& reader,
                                                     const model::Job& job) {
   DK_ASSIGN(const auto runs, state::list_runs(reader, job.uid));
+  // A run that hung, or the wait for a paused pool, would leave no gap long enough.
+  const bool has_success =
+      std::ranges::count(runs, store::RunSummary::SUCCESS, &state::RunRecord::outcome) > 0;
   std::optional<Duration> longest;
   std::size_t counted = 0;
   for (auto run = runs.rbegin(); run != runs.rend() && counted < kRunsForEstimate; ++run) {
-    // A hung run that was canceled after hours would leave no gap long enough.
-    // Nor would one that waited for a paused pool or for a node, if that wait counted.
-    if (run->running_time == Duration(0) || run->outcome == store::RunSummary::CANCELED) continue;
+    const bool is_typical = has_success ? run->outcome == store::RunSummary::SUCCESS
+                                        : run->outcome != store::RunSummary::CANCELED;
+    if (!is_typical || run->running_time == Duration(0)) continue;
     const Duration length = std::min<Duration>(run->running_time, hours(24 * 365));
     longest = std::max(longest.value_or(Duration(0)), length);
     ++counted;

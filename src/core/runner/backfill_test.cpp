@@ -156,6 +156,16 @@ TEST_F(BackfillTest, nor_is_the_wait_of_a_retry) {
   EXPECT_THAT(obstacle(), HasSubstr("a gap of 2.6s between regular runs"));
 }
 
+TEST_F(BackfillTest, a_failed_run_counts_for_the_estimate_only_without_a_success) {
+  define("forbid");
+  pass_until(19);
+  finish(0, false);
+  EXPECT_THAT(obstacle(), HasSubstr("a gap of 11s between regular runs"));
+  pass_until(21);
+  finish(1, true);
+  EXPECT_EQ(obstacle(), "");
+}
+
 TEST_F(BackfillTest, a_regular_run_is_queued_and_not_skipped_if_a_backfill_run_overruns) {
   define("forbid");
   ASSERT_EQ(start(request(-30, -10)), "");
