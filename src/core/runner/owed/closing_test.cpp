@@ -93,6 +93,22 @@ TEST_F(ClosingOwed, a_replaced_step_that_succeeded_is_finished_if_nothing_follow
   EXPECT_EQ(owed(), "");
 }
 
+TEST_F(ClosingOwed, a_late_success_of_a_replaced_run_leaves_its_child_owed) {
+  each("concurrency: 'replace'");
+  step("b", "a");
+  pass_until(10);
+  const std::int64_t replaced = open_runs("a").at(0).group();
+  pass_until(20);
+  report("a", replaced, "lost: true");
+  report("a", replaced, "success: true");
+  end("ab");
+  ASSERT_EQ(entries().size(), 1U);
+  finish_owed();
+  end("b");
+  EXPECT_EQ(started(), "aabb");
+  EXPECT_EQ(owed(), "");
+}
+
 class ResumingOwed : public testing_support::OwedFixture {
  protected:
   void expect_next_time_to_wait(const std::string& next_ends) {

@@ -17,6 +17,7 @@ namespace {
 
 constexpr ClusterVersion kWithdrawnHandlersVersion = 11;
 constexpr ClusterVersion kReportedChildrenVersion = 11;
+constexpr ClusterVersion kReplacedParentsVersion = 11;
 
 // The run was recorded as failed because an attempt was lost, and has now turned out to be a
 // success.
@@ -64,7 +65,10 @@ Result<void> take_late_result(Txn& txn, const store::Execution& lost,
     step.set_is_lost(!is_success && std::ranges::any_of(attempts, &store::Execution::lost));
     step.set_never_started(std::ranges::all_of(attempts, &store::Execution::never_started));
     step.clear_reason();
-    if (is_success) step.clear_is_replaced();
+    // No child has followed a replaced step, so it stays unsuccessful for their sake.
+    const bool leaves_children =
+        version >= kReplacedParentsVersion && !pipeline->graph().children(*id).empty();
+    if (is_success && !leaves_children) step.clear_is_replaced();
   }
   *step.mutable_finished_at() = result.finished_at();
   for (const auto& [name, value] : result.values()) (*step.mutable_values())[name] = value;
