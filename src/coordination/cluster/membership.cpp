@@ -264,10 +264,10 @@ model::GossipStatus Membership::status() {
   status.member_time = clocks.member + 1;
   status.event_time = clocks.event + 1;
   status.query_time = clocks.query + 1;
-  using Kind = gossip::SerfBroadcasts::Kind;
-  status.intent_queue = serf.waiting(Kind::Intent);
-  status.event_queue = serf.waiting(Kind::Event);
-  status.query_queue = serf.waiting(Kind::Query);
+  using Queue = gossip::SerfBroadcasts::Kind;
+  status.intent_queue = serf.waiting(Queue::Intent);
+  status.event_queue = serf.waiting(Queue::Event);
+  status.query_queue = serf.waiting(Queue::Query);
   return status;
 }
 

@@ -225,8 +225,8 @@ cluster::Findings Authority::findings() const {
     const bool is_held = newest_key(keys, kind).stage() == Key::PREPARED;
     found.push_back(cluster::make_finding(
         "rotation_unfinished", "",
-        std::string("the rotation of the ") + kKindNames.at(kind) + " is unfinished" +
-            (waiting.empty() ? "" : ", and waits for " + waiting),
+        std::string("the rotation of the ") + kKindNames.at(static_cast<std::size_t>(kind)) +
+            " is unfinished" + (waiting.empty() ? "" : ", and waits for " + waiting),
         is_held ? "Run `dkron rotate` again without --prepare" : ""));
   }
   for (const auto& [name, peer] : services_.peers.all()) {

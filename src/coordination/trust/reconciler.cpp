@@ -150,7 +150,8 @@ bool Reconciler::advance_rotations() {
   if (next.keys().empty()) return false;
   for (const Key& key : next.keys())
     log::info("credentials: Advancing a rotation",
-              {{"key", kKindNames.at(key.kind())}, {"stage", kStageNames.at(key.stage())}});
+              {{"key", kKindNames.at(static_cast<std::size_t>(key.kind()))},
+               {"stage", kStageNames.at(static_cast<std::size_t>(key.stage()))}});
   services_.keeper.merge_keys(std::move(next), after_step());
   return true;
 }

@@ -56,8 +56,10 @@ Reply show_credentials(const Services& services, const ExchangePtr&) {
   for (const auto kind : trust::kKeyKinds) {
     const trust::Key& key = trust::newest_key(set, kind);
     const auto stage = trust::is_rotating(set, kind) ? key.stage() : trust::Key::SOLE;
-    json.key(trust::kKindNames.at(kind)).begin_object().field("id", key.id());
-    json.field("stage", trust::kStageNames.at(stage)).end();
+    json.key(trust::kKindNames.at(static_cast<std::size_t>(kind)))
+        .begin_object()
+        .field("id", key.id());
+    json.field("stage", trust::kStageNames.at(static_cast<std::size_t>(stage))).end();
   }
   return Response::json(200, json.take());
 }
@@ -71,7 +73,7 @@ trust::OnDone show_credentials_when_done(const Services& services, const Exchang
 
 Reply rotate_cluster_key(const Services& services, const ExchangePtr& exchange) {
   for (const auto kind : trust::kKeyKinds) {
-    if (exchange->parameter(0) != trust::kKindNames.at(kind)) continue;
+    if (exchange->parameter(0) != trust::kKindNames.at(static_cast<std::size_t>(kind))) continue;
     const auto stage = exchange->flag("prepare") ? trust::Key::PREPARED : trust::Key::INSTALLED;
     exchange->audit().detail = stage == trust::Key::PREPARED ? "prepare only" : "full rotation";
     services.authority->rotate(kind, stage, show_credentials_when_done(services, exchange));
