@@ -27,7 +27,7 @@ void RowCache::Row::assign(std::string_view key, const Overlay::Change& value) {
   const std::string_view text = value ? std::string_view(*value) : std::string_view();
   const std::size_t size = allocated_size(key.size() + text.size());
   DK_ASSERT(!key.empty() && size <= kRowLimitBytes);
-  if (size != allocated_size(static_cast<std::size_t>(key_size_ + std::max<int>(value_size_, 0))))
+  if (size != allocated_size(key_size_ + static_cast<std::size_t>(std::max<int>(value_size_, 0))))
     bytes_ = std::make_unique_for_overwrite<char[]>(size);
   key.copy(bytes_.get(), key.size());
   text.copy(bytes_.get() + key.size(), text.size());

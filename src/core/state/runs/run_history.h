@@ -28,8 +28,8 @@ struct RunRecord {
   bool has_node = false;         // False for the failure that is recorded when no node matches.
   Work work = Work::NotStarted;  // A run in progress counts as started.
   store::RunSummary::Outcome outcome = store::RunSummary::RUNNING;
-  Duration length{0};  // From the launch to the end of the last attempt that was not lost.
-  Duration running_time{0};      // The part of `length` in which such an attempt was running.
+  Duration length{0};        // From the launch to the end of the last attempt that was not lost.
+  Duration running_time{0};  // The part of `length` in which such an attempt was running.
   std::uint32_t http_error = 0;  // See store::Target.
 
   bool is_in_progress() const;
