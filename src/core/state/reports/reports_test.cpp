@@ -160,6 +160,22 @@ TEST_F(RunReports, a_success_whose_execution_is_gone_is_not_retried) {
   EXPECT_EQ(bench_.count("w/"), 1U) << "the child would lack its values";
 }
 
+TEST_F(RunReports, a_lost_attempt_takes_its_result_although_many_runs_have_followed) {
+  job_.set_retries(1);
+  job_.set_keep_executions(4);
+  bench_.set_job(job_);
+  launch(10);
+  end(End::Lost);
+  succeed(20, 40);
+  EXPECT_TRUE(bench_.store.rows().contains(store::keys::execution(uid(), group_at(37), "n1", 1)));
+  report_journal({success_at(10)});
+  EXPECT_EQ(bench_.state("a").open_groups(), 0U) << "the retry would repeat the work";
+  EXPECT_EQ(bench_.state("a").error_count(), 0);
+  succeed(41, 43);
+  EXPECT_FALSE(bench_.store.rows().contains(store::keys::execution(uid(), group_at(10), "n1", 1)));
+  EXPECT_LE(bench_.state("a").execution_count(), 5U);
+}
+
 TEST_F(RunReports, a_timer_that_was_deleted_after_its_run_is_not_launched_again) {
   job_.set_ephemeral(true);
   bench_.set_job(job_);

@@ -19,6 +19,36 @@ using model::get_time;
 namespace {
 
 constexpr std::size_t kShortOutputBytes = 256;  // Part of the replicated semantics.
+constexpr ClusterVersion kKeptLostAttemptsVersion = 11;
+
+// An execution that is beyond the number to keep.
+struct Surplus {
+  Surplus(std::string_view row_key, const store::Execution& row)
+      : key(row_key),
+        group(row.group()),
+        is_lost(row.lost()),
+        has_output_row(row.short_output().empty()) {}
+
+  std::string key;
+  std::int64_t group;
+  bool is_lost;
+  bool has_output_row;
+};
+
+// Returns false for a lost attempt of an open run. It stays, because its real result needs the row,
+// and can save the run a retry.
+Result<bool> erase_surplus(Txn& txn, const Surplus& execution, store::JobState* state) {
+  if (execution.is_lost) {
+    DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+    DK_ASSIGN(const auto open, txn.batch().get(keys::group(state->uid(), execution.group)));
+    if (open && version >= kKeptLostAttemptsVersion) return false;
+  }
+  txn.batch().erase(execution.key);
+  // The key of an output differs only in its first letter.
+  if (execution.has_output_row) txn.batch().erase('o' + execution.key.substr(1));
+  state->set_execution_count(state->execution_count() - 1);
+  return true;
+}
 
 // Whether a run was launched after all results of its job, so that none of them can be its own.
 // This saves most runs a lookup in every level of the store.
@@ -31,47 +61,48 @@ bool is_after_all_results(const store::DoneCommand& result, const store::JobStat
 // Erases the oldest executions of backfills beyond half of `keep`, until at most `keep` executions
 // are left. This keeps a long backfill from displacing all regular runs.
 Result<void> erase_backfill_executions(Txn& txn, std::uint32_t keep, store::JobState* state) {
-  std::vector<std::string> backfilled;
+  std::vector<Surplus> backfilled;
   const std::string rows = store::keys::executions_of(state->uid());
   DK_TRY(txn.batch().scan(
       rows, store::keys::end_of(rows), [&backfilled](std::string_view key, std::string_view value) {
         store::Execution row;
         if (row.ParseFromArray(value.data(), static_cast<int>(value.size())) && row.is_backfill())
-          backfilled.emplace_back(key);
+          backfilled.emplace_back(key, row);
         return true;
       }));
   const std::size_t share = (keep + 1) / 2;
-  for (std::size_t i = 0; i + share < backfilled.size() && state->execution_count() > keep; ++i) {
-    txn.batch().erase(backfilled[i]);
-    txn.batch().erase(backfilled[i].replace(0, 1, "o"));
-    state->set_execution_count(state->execution_count() - 1);
-  }
+  for (std::size_t i = 0; i + share < backfilled.size() && state->execution_count() > keep; ++i)
+    DK_TRY(erase_surplus(txn, backfilled[i], state));
   return {};
 }
 
-// Erases from the group `from` on, until `keep` are left. Returns the group at which it stopped.
-Result<std::int64_t> erase_executions(Txn& txn, std::int64_t from, std::uint32_t keep,
-                                      store::JobState* state) {
+struct Trimmed {
+  std::int64_t stopped_at = 0;  // The group of the first execution after the surplus.
+  std::int64_t oldest = 0;      // The same, or the group of one that stays.
+};
+
+// Erases from the group `from` on, until `keep` are left besides those that must stay.
+Result<Trimmed> erase_executions(Txn& txn, std::int64_t from, std::uint32_t keep,
+                                 store::JobState* state) {
   const std::size_t excess = state->execution_count() - keep;
-  std::vector<std::string> doomed;
-  std::uint32_t erased = 0;
+  std::vector<Surplus> surplus;
   store::Execution row;
   bool readable = true;
   DK_TRY(txn.batch().scan(
       keys::executions_from(state->uid(), from), keys::end_of(keys::executions_of(state->uid())),
       [&](std::string_view key, std::string_view value) {
         readable = row.ParseFromArray(value.data(), static_cast<int>(value.size()));
-        if (erased == excess || !readable) return false;
-        ++erased;
-        doomed.emplace_back(key);
-        // The key of an output differs only in its first letter.
-        if (row.short_output().empty()) doomed.emplace_back(key).front() = 'o';
+        if (surplus.size() == excess || !readable) return false;
+        surplus.emplace_back(key, row);
         return true;
       }));
   if (!readable) return fail(ErrorCode::Corrupt, "store: unreadable execution row");
-  for (const std::string& key : doomed) txn.batch().erase(key);
-  state->set_execution_count(state->execution_count() - erased);
-  return row.group();
+  Trimmed trimmed{row.group(), row.group()};
+  for (const Surplus& execution : surplus) {
+    DK_ASSIGN(const bool is_erased, erase_surplus(txn, execution, state));
+    if (!is_erased) trimmed.oldest = std::min(trimmed.oldest, execution.group);
+  }
+  return trimmed;
 }
 
 }  // namespace
@@ -117,9 +148,9 @@ Result<void> trim_executions(Txn& txn, const store::DoneCommand& newest,
       std::max(get_time(newest.now()), Instant::from_unix_nanos(newest.group()));
   const Duration ahead = (present + kClockBack) - Instant::from_unix(0);
   DK_TRY(erase_executions(txn, ahead.count(), keep, state));
-  DK_ASSIGN(const auto oldest, erase_executions(txn, state->oldest_group(), keep, state));
-  state->set_oldest_group(oldest);
-  return remember_erased_run(txn, std::min(oldest, ahead.count()) - 1, state);
+  DK_ASSIGN(const auto trimmed, erase_executions(txn, state->oldest_group(), keep, state));
+  state->set_oldest_group(trimmed.oldest);
+  return remember_erased_run(txn, std::min(trimmed.stopped_at, ahead.count()) - 1, state);
 }
 
 }  // namespace dkron::state
