@@ -80,12 +80,10 @@ class StepSweep {
     if (verdict.phase != StepPhase::Blocked)
       return was_blocked ? show_blocked(txn_, pipeline_.run(), graph_[id].job(), "")
                          : Result<void>();
-    DK_ASSIGN(auto step, pipeline_.step(id));
     DK_ASSIGN(const bool is_doubtful, may_have_run_elsewhere(pipeline_, id, change_.now));
-    if (is_doubtful || pipeline_.run().stop() == PipelineRun::RESTORED) {
-      model::set_time(step.mutable_finished_at(), change_.now);
-      DK_TRY(pipeline_.put(id, step));
-    }
+    if (is_doubtful || pipeline_.run().stop() == PipelineRun::RESTORED)
+      DK_TRY(pipeline_.doubt_block(id, change_.now));
+    DK_ASSIGN(const auto step, pipeline_.step(id));
     if (!was_blocked) DK_TRY(record_unstarted_step(txn_, pipeline_.run(), step, change_.now));
     return show_blocked(txn_, pipeline_.run(), step.job(), step.blocked_by());
   }

@@ -103,9 +103,7 @@ Result<void> end_left_out_step(Txn& txn, StepId id, const Pipeline::Verdict& ver
   if (verdict.phase > StepPhase::Triggered) {
     DK_TRY(pipeline->put(id, verdict));
     if (verdict.phase != StepPhase::Blocked || !is_doubtful) return {};
-    DK_ASSIGN(auto blocked, pipeline->step(id));
-    model::set_time(blocked.mutable_finished_at(), now);  // See Pipeline::is_uncertain().
-    return pipeline->put(id, std::move(blocked));
+    return pipeline->doubt_block(id, now);
   }
   // Its parents have succeeded by now, but had not when its turn came.
   store::PipelineStep step =

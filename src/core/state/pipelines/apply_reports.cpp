@@ -266,10 +266,7 @@ class ReportedSteps {
     if (verdict.phase != StepPhase::Blocked)
       return show_blocked(txn_, pipeline_.run(), graph_[id].job(), "");
     DK_ASSIGN(const bool is_doubtful, pipeline_.is_uncertain(verdict.parent));
-    if (!is_doubtful) return {};
-    DK_ASSIGN(auto step, pipeline_.step(id));
-    model::set_time(step.mutable_finished_at(), now_);
-    return pipeline_.put(id, std::move(step));
+    return is_doubtful ? pipeline_.doubt_block(id, now_) : Result<void>();
   }
 
   Result<void> accept_unneeded_values() {

@@ -292,6 +292,13 @@ Result<void> Pipeline::put(StepId id, const Verdict& verdict) {
   return put(id, std::move(row));
 }
 
+Result<void> Pipeline::doubt_block(StepId id, Instant now) {
+  DK_ASSERT(phase(id) == StepPhase::Blocked);
+  DK_ASSIGN(auto row, step(id));
+  model::set_time(row.mutable_finished_at(), now);
+  return put(id, std::move(row));
+}
+
 void Pipeline::reset(StepId id, StepPhase new_phase) {
   DK_ASSERT(!is_open(phase(id)));
   DK_ASSERT(is_untriggered(new_phase) || new_phase == StepPhase::LeftOut);

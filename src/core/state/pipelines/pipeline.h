@@ -101,6 +101,8 @@ class Pipeline {
   Result<void> put(StepId id, store::PipelineStep step);
   // Gives the step the outcome Blocked or NotNeeded.
   Result<void> put(StepId id, const Verdict& verdict);
+  // Notes that a blocked step may have run all the same, as known at `now`; see is_uncertain().
+  Result<void> doubt_block(StepId id, Instant now);
   // Erases the row of a step that is not open.
   void reset(StepId id, StepPhase phase);
   void set(StepId id, StepFlag flag, bool is_set);
