@@ -227,7 +227,7 @@ Result<std::vector<DueJob>> list_due_jobs(const store::Reader& reader, Instant n
 
 std::string describe(const PendingRun& run) {
   return run.job + ": " + run.kind +
-         (run.may_have_run ? "; it may have run in the lost region, so it is owed instead" : "");
+         (run.may_have_run ? "; it may have run on the lost servers, so it is owed instead" : "");
 }
 
 std::string describe_repeat_risk(const std::vector<PendingRun>& runs) {
@@ -253,7 +253,8 @@ Result<std::vector<PendingRun>> list_pending_runs(const store::Reader& reader, I
       DK_ASSIGN(const auto trigger, state::read_trigger(reader, follow_up, job, now));
       const bool is_step = trigger.pipeline && trigger.request.kind != state::RunKind::Queued;
       runs.push_back({job, job == follow_up.job_name() ? "queued run" : "child run",
-                      is_step && trigger.request.is_unreported, is_step});
+                      is_step && (trigger.request.is_unreported || trigger.request.was_passed),
+                      is_step});
     }
   }
   std::set<std::pair<std::uint64_t, store::Target::Phase>> phases;

@@ -5,7 +5,7 @@ import { countOf, formatCount } from './count';
 export const undoesRecovery = (plan: RecoveryPlan) => plan.overruled_epoch !== '0';
 
 export const describePendingRun = (run: { job: string; kind: string; may_have_run?: boolean }) =>
-  `${run.job}: ${run.kind}${run.may_have_run ? '; it may have run in the lost region, so it is owed instead' : ''}`;
+  `${run.job}: ${run.kind}${run.may_have_run ? '; it may have run on the lost servers, so it is owed instead' : ''}`;
 
 /** Empty if no retry is pending. */
 export const describeRetryRisk = (pending: { kind: string }[]) =>

@@ -60,7 +60,9 @@ Result<void> record_unstarted(Txn& txn, const store::DependentRunCommand& comman
   const LedgerRow::Reason reason = verdict.reason;
   const bool is_queued = verdict.action == Verdict::Action::Queue;
   const bool had_turn = request.turn_ticket != 0;
-  const bool is_unreported_step = reason == LedgerRow::FAILOVER && request.kind != RunKind::Queued;
+  const bool is_unreported_step =
+      (reason == LedgerRow::FAILOVER && request.kind != RunKind::Queued) ||
+      (reason == LedgerRow::RESTORED && request.was_passed && !request.is_recalled);
   const bool is_reported =
       (!may_have_run(reason) || is_unreported_step) && !(had_turn && is_queued);
   if (!is_queued && !lacks_node(reason)) DK_TRY(skip_trigger(txn, trigger, state.name(), reason));

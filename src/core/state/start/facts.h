@@ -53,6 +53,7 @@ struct StartRequest {
   bool is_awaited = false;     // A regular run is queued behind this backfill run.
   bool is_recalled = false;    // The servers that a recovery lost had launched it.
   bool is_unreported = false;  // A lost region may have launched this step.
+  bool was_passed = false;     // The lost servers had launched a step that waits for this one.
   bool ignores_rivals = false;
   bool is_catching_up = false;          // It would rather wait for a rival than be skipped.
   bool is_at_parallel_limit = false;    // Of its backfill.

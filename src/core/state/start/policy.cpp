@@ -71,6 +71,10 @@ bool is_step_of_lost_region(const StartFacts&, const StartRequest& run) {
   return run.is_unreported;
 }
 
+bool is_passed_step(const StartFacts&, const StartRequest& run) {
+  return run.was_passed;
+}
+
 template <Withdrawal Cause>
 bool is_withdrawn(const StartFacts&, const StartRequest& run) {
   return run.withdrawal == Cause && !run.has_started;
@@ -228,6 +232,9 @@ constexpr std::array kObstacles{
         {kDeny,    kWait9,  kWait9,   kGo,     kGo,     kWait9,  kWait,   kWait9},
         {kWait,    kWait,   kWait,    kWait,   kWait}},
     Obstacle{is_step_of_lost_region, LedgerRow::FAILOVER, "it may have run in the lost region", "",
+        {kGo,      kGo,     kSkip11,  kGo,     kGo,     kGo,     kGo,     kSkip11},
+        {kGo,      kGo,     kGo,      kGo,     kGo}},
+    Obstacle{is_passed_step, LedgerRow::RESTORED, "a later step ran before a recovery", "",
         {kGo,      kGo,     kSkip11,  kGo,     kGo,     kGo,     kGo,     kSkip11},
         {kGo,      kGo,     kGo,      kGo,     kGo}},
     Obstacle{is_withdrawn<Withdrawal::BackfillCanceled>, LedgerRow::NONE,

@@ -5,9 +5,11 @@
 #include "core/state/backfill/backfill_rows.h"
 #include "core/state/history/run_index.h"
 #include "core/state/machine.h"
+#include "core/state/pipelines/graph.h"
 #include "core/state/pipelines/version9/pipeline_editor.h"
 #include "core/state/pipelines/version9/rules.h"
 #include "core/state/runs/rules.h"
+#include "core/state/start/facts.h"
 #include "domain/model/rows.h"
 
 namespace dkron::state::version9 {
@@ -101,6 +103,18 @@ Result<bool> is_triggered(Txn& txn, PipelineEditor* pipeline, const store::JobDe
   return verdict.outcome == RunSummary::RUNNING && step.open_runs() == 0 && step.group() == 0;
 }
 
+// A recovery can recall a job that only the lost servers had in the pipeline. The graph of the run
+// then decides about its own steps.
+Result<bool> is_left_to_graph(Txn& txn, const store::Root& root, const std::string& parent,
+                              const std::string& child) {
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kUnreportedStepsVersion) return false;
+  DK_ASSIGN(const auto run, find_pipeline(txn.batch(), root));
+  if (!run) return false;
+  DK_ASSIGN(const auto graph, find_graph(txn.batch(), root.uid(), run->graph_id()));
+  return graph != nullptr && !graph->find(parent) && graph->find(child);
+}
+
 Result<void> trigger_children(Txn& txn, PipelineEditor* pipeline, const store::JobState& state,
                               const store::OpenGroup& run) {
   const bool has_succeeded = outcome_of(run) == RunSummary::SUCCESS;
@@ -113,6 +127,8 @@ Result<void> trigger_children(Txn& txn, PipelineEditor* pipeline, const store::J
       DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
       if (version >= kStartRulesVersion) continue;
     }
+    DK_ASSIGN(const bool is_left, is_left_to_graph(txn, root_of(run), state.name(), name));
+    if (is_left) continue;
     DK_ASSIGN(const bool starts,
               is_triggered(txn, pipeline, *child, state.name(), follow_up.root()));
     if (starts) follow_up.add_children(name);
