@@ -33,6 +33,7 @@ class GraphBuilder {
     if (recorded != nullptr) nodes_[found->second].recorded = recorded;
   }
 
+  void use_job_history() { uses_history_ = true; }
   void doubt_edits_after(Instant time) { began_ = time; }
 
   Result<PipelineGraphPtr> build() {
@@ -53,9 +54,28 @@ class GraphBuilder {
     StepId id = 0;
   };
 
+  // The rules of a step belong to its parents, so they come from the newest version of the job that
+  // had the recorded ones.
+  Result<store::JobDefinition> read_definition(const Node& node) const {
+    DK_ASSIGN(auto current, read_message<store::JobDefinition>(
+                                reader_, store::keys::definition(node.step.job())));
+    if (!uses_history_ || node.recorded == nullptr || node.recorded->parents().empty())
+      return current;
+    const auto has_recorded_parents = [&node](const store::JobDefinition& job) {
+      return std::ranges::is_permutation(model::parents_of(job), node.recorded->parents());
+    };
+    if (has_recorded_parents(current)) return current;
+    DK_ASSIGN(const auto versions, list_messages<store::JobDefinition>(
+                                       reader_, store::keys::versions_of(current.uid())));
+    const auto found = std::find_if(versions.rbegin(), versions.rend(), has_recorded_parents);
+    if (found == versions.rend()) return current;
+    store::JobDefinition earlier = *found;
+    earlier.set_uid(current.uid());
+    return earlier;
+  }
+
   Result<void> read(Node* node) {
-    DK_ASSIGN(const auto job, read_message<store::JobDefinition>(
-                                  reader_, store::keys::definition(node->step.job())));
+    DK_ASSIGN(const auto job, read_definition(*node));
     const store::PipelineStep* recorded = node->recorded;
     node->step.set_uid(recorded != nullptr ? recorded->uid() : job.uid());
     if (node != &nodes_.front()) node->step.set_condition(condition_of(job));
@@ -121,6 +141,7 @@ class GraphBuilder {
   }
 
   const store::Reader& reader_;
+  bool uses_history_ = false;
   std::optional<Instant> began_;
   std::deque<Node> nodes_;
   std::unordered_map<std::string, std::size_t> positions_;
@@ -234,10 +255,12 @@ Result<PipelineGraphPtr> reconstruct_graph(const store::Reader& reader,
                                            const std::vector<store::PipelineStep>& steps) {
   GraphBuilder builder(reader);
   DK_ASSIGN(const auto cluster, read_cluster(reader));
-  // A backfill can begin below the parents of a step, and a resume starts them again.
-  if (cluster_version_of(cluster) >= kUnreportedStepsVersion && !run.is_backfill() &&
-      run.resumes() == 0)
-    builder.doubt_edits_after(Instant::from_unix_nanos(run.root().group()));
+  if (cluster_version_of(cluster) >= kUnreportedStepsVersion) {
+    builder.use_job_history();
+    // A backfill can begin below the parents of a step, and a resume starts them again.
+    if (!run.is_backfill() && run.resumes() == 0)
+      builder.doubt_edits_after(Instant::from_unix_nanos(run.root().group()));
+  }
   builder.add(run.job());
   for (const store::PipelineStep& step : steps) builder.add(step.job(), &step);
   return builder.build();

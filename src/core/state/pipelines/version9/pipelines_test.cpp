@@ -139,6 +139,25 @@ TEST_F(Pipelines, an_upgrade_does_not_give_a_started_step_the_rule_of_a_later_ed
   EXPECT_FALSE(pipeline.graph()[pipeline.graph().find("join").value()].needs_any());
 }
 
+TEST_F(Pipelines, an_upgrade_gives_a_step_the_rules_that_it_had_with_its_recorded_parents) {
+  add("either", {"left", "right"}, "", "any");
+  end("root", true);
+  end("left", true);
+  end("right", true);
+  store::JobDefinition edited = bench.definition("either");
+  edited.clear_parents();
+  edited.clear_parents_needed();
+  edited.set_parent_job("left");
+  edited.set_on_parent("failure");
+  bench.set_job(edited);
+  bench.raise_version(kMaxClusterVersion);
+  const Pipeline pipeline = Pipeline::find(bench.store.reader(), root).value().value();
+  const PipelineGraph::Step& step = pipeline.graph()[pipeline.graph().find("either").value()];
+  EXPECT_EQ(step.parents_size(), 2);
+  EXPECT_TRUE(step.needs_any());
+  EXPECT_EQ(step.condition(), store::PipelineGraph::SUCCESS);
+}
+
 TEST_F(Pipelines, an_upgrade_during_a_resume_does_not_make_an_edited_join_repeat) {
   add("both", {"left", "right"}, "always");
   end("root", true);
