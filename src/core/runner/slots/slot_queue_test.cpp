@@ -247,6 +247,21 @@ TEST_F(SlotQueueTest, each_job_of_a_line_has_its_own_wait_for_a_node) {
   EXPECT_EQ(started(), "ba");
 }
 
+TEST_F(SlotQueueTest, an_edit_does_not_restart_the_wait_for_a_node) {
+  const std::string waits = "on_no_node: 'wait' missed_runs <window_ns: 100000000000> ";
+  save("a", "pool: 'p' schedule: '@manually' " + waits);
+  save("b");
+  run("b");
+  run("a");
+  leader_.nodes.dead = {"n1"};
+  finish(0, true);
+  pass_until(80);
+  save("a", "pool: 'p' schedule: '@manually' owner: 'ann' " + waits);
+  ASSERT_EQ(bench_.state("a").open_groups(), 1U);
+  pass_until(110);
+  EXPECT_EQ(bench_.state("a").open_groups(), 0U);
+}
+
 TEST_F(SlotQueueTest, each_dropped_target_has_an_execution) {
   block_a("tags <entries <key: 'fleet' value: 'all'>>");
   pass_until(62);

@@ -37,7 +37,6 @@ Waiter& WaitList::add(const state::AttemptWaiting& attempt, Instant now) {
   const store::Target& target = attempt.run->targets(attempt.index);
   const SlotKey key{job.uid, attempt.run->group(), target.node()};
   const WaitingJob* shared_job = share_job(attempt);
-  remove(key);
   // The Retry command has already chosen the node of a retry.
   WaitLine::Key shared{
       {tags_without_counts(job), job.executor, needs::of_run(job, needs::traits_of(*attempt.run))},
@@ -48,6 +47,7 @@ Waiter& WaitList::add(const state::AttemptWaiting& attempt, Instant now) {
   const auto line = pool.lines.try_emplace(std::move(shared)).first;
   line->second.job = attempt.job;
   ++line->second.size;
+  remove(key);  // Only now, so that its line keeps the time since which it has had no node.
   constexpr Duration kSinceTolerance = seconds(10);  // Within it, the order of the runs stays.
   // It can come from the run's ID, which stays in the future after the clock has been ahead.
   const Instant since = model::get_time(target.waiting_since());
