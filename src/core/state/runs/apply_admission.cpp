@@ -70,6 +70,19 @@ void stop_waiting(store::JobState* state) {
   state->clear_queued_root();
 }
 
+Result<bool> is_passed_in_queue(Txn& txn, const store::JobDefinition& definition,
+                                const store::JobState& state) {
+  if (waits_for_active_run(definition, state)) return true;
+  const Concurrency policy = concurrency_of(definition);
+  DK_ASSIGN(const ClusterVersion version, txn.cluster_version());
+  if (version < kQueueOrderVersion || definition.concurrency_key().empty() ||
+      counts_by_node(definition) || (policy != Concurrency::Forbid && policy != Concurrency::Queue))
+    return false;
+  // The run of a deleted job of the same name need not have had this key.
+  DK_ASSIGN(const auto deleted, find_deleted_rivals(txn.batch(), definition));
+  return !deleted.list().empty();
+}
+
 // A run under way has ended, or counts no more for the job, whose row `state` is about to be.
 Result<void> give_turns(Txn& txn, const store::JobDefinition& definition, store::JobState* state) {
   if (definition.concurrency_key().empty() && !state->is_queued()) return {};
@@ -88,7 +101,8 @@ Result<void> give_turns(Txn& txn, std::vector<FoundJob> rivals, store::JobState*
                              [](const FoundJob& job) { return job.state.open_groups() == 0; });
   for (FoundJob& rival : rivals) {
     if (!rival.state.is_queued() || (!is_free && !counts_by_node(rival.definition))) continue;
-    if (waits_for_active_run(rival.definition, rival.state)) continue;
+    DK_ASSIGN(const bool is_passed, is_passed_in_queue(txn, rival.definition, rival.state));
+    if (is_passed) continue;
     if (!counts_by_node(rival.definition)) is_free = false;
     const bool is_held = held != nullptr && rival.state.uid() == held->uid();
     store::JobState* state = is_held ? held : &rival.state;

@@ -60,6 +60,19 @@ TEST_F(OutlivingRuns, HoldTheirConcurrencyKeyAndThenReleaseTheQueue) {
   EXPECT_EQ(bench.changes_of<FollowUpOpened>()[0].follow_up.job_name(), "b");
 }
 
+TEST_F(OutlivingRuns, DoNotHoldUpTheQueueOfAKeyThatTheyNeverHad) {
+  bench.raise_version(kMaxClusterVersion);
+  save("a", "allow");
+  delete_while_running("a");
+  for (const char* name : {"a", "b", "c"}) save(name, "queue", "db");
+  ASSERT_TRUE(bench.launch("b", 2).launched());
+  ASSERT_EQ(bench.launch("a", 3).reason(), store::LedgerRow::QUEUED);
+  ASSERT_EQ(bench.launch("c", 4).reason(), store::LedgerRow::QUEUED);
+  bench.finish("b", 2, true);
+  ASSERT_EQ(bench.changes_of<FollowUpOpened>().size(), 1U);
+  EXPECT_EQ(bench.changes_of<FollowUpOpened>()[0].follow_up.job_name(), "c");
+}
+
 TEST_F(OutlivingRuns, AreCanceledByANewJobThatReplaces) {
   save("a", "replace");
   const store::DoneCommand done = delete_while_running("a");

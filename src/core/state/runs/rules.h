@@ -19,6 +19,9 @@ Result<void> wait_for_turn(Txn& txn, const store::OpenGroup& run, std::uint64_t 
 // Has the leader start a time whose ledger row is queued, without the job's place in the queue.
 Result<void> open_turn_for(Txn& txn, const FoundJob& job, Instant time);
 void stop_waiting(store::JobState* state);
+// Whether the job's queued run waits for something that the others of its key need not wait for.
+Result<bool> is_passed_in_queue(Txn& txn, const store::JobDefinition& definition,
+                                const store::JobState& state);
 Result<void> give_turns(Txn& txn, const store::JobDefinition& definition, store::JobState* state);
 Result<void> give_turns(Txn& txn, std::vector<FoundJob> rivals, store::JobState* held);
 Result<Outcome> move_to_key(Txn& txn, std::uint64_t uid, const std::string& before,
